@@ -19,6 +19,7 @@ import { openTransport, type Transport } from '../network/transport.js';
 import { wireName } from '../network/wire-name.js';
 import { letsForgottenIn, type SystemDefinition } from '../refinement/definition.js';
 import type { NodeHealth } from '../refinement/health.js';
+import { traceBytesMax, traceStepsMax } from '../refinement/host/host-judge.js';
 import type { HostOf, HostTypes } from '../refinement/system-types.js';
 import { type Check, holds, type Violation } from '../spec/check.js';
 import type { EndPoint } from '../spec/endpoint.js';
@@ -103,13 +104,6 @@ export class InitViolation extends Error {
     this.violation = violation;
   }
 }
-
-/**
- * Steps that a node keeps for the trace of a violation, and bytes of their messages. Few bytes: what is kept longer
- * than the collector's young generation lasts costs a busy node a twentieth of its time.
- */
-const journalStepsMax = 256;
-const journalBytesMax = 1 << 18;
 
 /** What a node has besides its socket. */
 interface NodeParts<T extends HostTypes> {
@@ -409,8 +403,8 @@ export class ServedHost<T extends HostTypes> {
         },
         gate: durable?.kept.gate,
         time: durable?.time,
-        journalStepsMax,
-        journalBytesMax,
+        journalStepsMax: traceStepsMax,
+        journalBytesMax: traceBytesMax,
         onViolation: (violation) => {
           const goesOn = this.#node?.stopped === false;
           this.#refused(violation, this.#node?.steps ?? 0, this.#node?.journal.window() ?? [], goesOn);

@@ -10,7 +10,7 @@ import { PersistentMap } from './persistent-map.js';
 const range = 2 ** 52;
 
 /** The digest of two things together, in any order. */
-export const bothDigests = (a: number, b: number): number => (a + b) % range;
+export const bothDigests = (a: number, b: number): number => (a + b < range ? a + b : a + b - range);
 
 const number = new Float64Array(1);
 const halves = new Uint32Array(number.buffer);

@@ -6,7 +6,14 @@ import type { Touch } from '../../host/step/step-io.js';
 import { MapValue } from '../../protocol/maps/map-value.js';
 import { type Check, holds, violated } from '../../spec/check.js';
 import { E } from '../../spec/prelude.js';
-import { changedEqual, type Difference, equalValues, firstDifference, showValue } from '../values/index.js';
+import {
+  changedEqual,
+  type Difference,
+  equalChanges,
+  equalValues,
+  firstDifference,
+  showValue,
+} from '../values/index.js';
 import type { Component, TableComponent } from './host-refinement.js';
 
 /**
@@ -30,8 +37,7 @@ const fromDifference = (component: string, d: Difference | undefined): Check =>
 const equalityOf = <H, S>({ copiedFrom }: TableComponent<H, S>, host: H, state: S): typeof equalValues => {
   if (copiedFrom === undefined) return equalValues;
   const [ofHost, ofProtocol] = [copiedFrom.host(host), copiedFrom.protocol(state)];
-  return (value, hostValue) =>
-    changedEqual(ofProtocol, value, hostValue) === undefined && changedEqual(ofHost, hostValue, value) === undefined;
+  return (value, hostValue) => equalChanges(ofProtocol, value, ofHost, hostValue);
 };
 
 const compareTable = <H, S>(c: TableComponent<H, S>, keys: Iterable<string | number>, host: H, after: S): Check => {
@@ -152,7 +158,7 @@ export class ComponentComparison<H, S> {
         this.#hostLast[i] = hostIs;
         // Declared, and still the same value: if anything changed, it was written in place.
         if (this.#touched[i] && hostWas === hostIs) return compareWhole(c, host, after);
-        if (was === is && hostWas === hostIs) return holds;
+        if (equalChanges(was, is, hostWas, hostIs)) return holds;
         const protocolChange = fromDifference(c.name, changedEqual(was, is, hostIs));
         if (E.isLeft(protocolChange)) return protocolChange;
         // What the host changed and the protocol did not: `left` of this difference is the host's.

@@ -20,8 +20,8 @@ export type { Judged } from './macro-step.js';
  * Steps, and bytes of their messages, of which the judge can say from which state they began: an earlier state keeps
  * alive what was dropped since, and what lives long costs the collector the most.
  */
-const traceStepsMax = 64;
-const traceBytesMax = 1 << 18;
+export const traceStepsMax = 64;
+export const traceBytesMax = 1 << 16;
 
 /**
  * After so many steps the spec judges one again, although host and protocol agree: both may be wrong, or what they

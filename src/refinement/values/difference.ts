@@ -11,6 +11,7 @@ export interface Difference {
 }
 
 type Path = readonly (string | number)[];
+type List = readonly unknown[];
 type Table = MapValue<string | number, unknown>;
 
 /** The first difference of `a` and `b` in the order of `a`'s keys; `undefined` if they are equal. */
@@ -22,7 +23,7 @@ export const firstDifference = (a: unknown, b: unknown): Difference | undefined 
  * (right). Sizes of maps are compared too. A `before` that is `undefined` shares nothing.
  */
 export const changedEqual = (before: unknown, after: unknown, other: unknown): Difference | undefined =>
-  isChangeEqual(before, after, other) ? undefined : changeAt(before, after, other, []);
+  equalChanges(before, after, other, other) ? undefined : changeAt(before, after, other, []);
 
 const differenceAt = (a: unknown, b: unknown, path: Path): Difference | undefined => {
   if (equalValues(a, b)) return undefined;
@@ -72,52 +73,56 @@ const firstInMaps = (a: Table, b: Table, path: Path): Difference | undefined => 
   return undefined;
 };
 
-/** Whether `changeAt` finds nothing. Nearly always so, and so this makes neither paths nor kinds. */
-const isChangeEqual = (before: unknown, after: unknown, other: unknown): boolean => {
-  if (before === after || after === other) return true;
-  if (isObject(before) && isObject(after) && isObject(other)) {
-    if (Array.isArray(before) && Array.isArray(after) && Array.isArray(other))
-      return isChangeEqualInArrays(before, after, other);
-    if (before instanceof MapValue && after instanceof MapValue && other instanceof MapValue)
-      return isChangeEqualInMaps(before, after, other);
-    if (isPlainObject(before) && isPlainObject(after) && isPlainObject(other))
-      return isChangeEqualInObjects(before, after, other);
+/**
+ * Whether `a` and `b` are equal wherever `a` differs from `aBefore`, or `b` from `bBefore`: `changedEqual` both ways,
+ * in one walk. Nearly always so, and so this makes neither paths nor kinds.
+ */
+export const equalChanges = (aBefore: unknown, a: unknown, bBefore: unknown, b: unknown): boolean => {
+  if (a === b || (aBefore === a && bBefore === b)) return true;
+  if (isObject(aBefore) && isObject(a) && isObject(bBefore) && isObject(b)) {
+    if (Array.isArray(aBefore) && Array.isArray(a) && Array.isArray(bBefore) && Array.isArray(b))
+      return equalChangesOfArrays(aBefore, a, bBefore, b);
+    if (aBefore instanceof MapValue && a instanceof MapValue && bBefore instanceof MapValue && b instanceof MapValue)
+      return equalChangesOfMaps(aBefore, a, bBefore, b);
+    if (isPlainObject(aBefore) && isPlainObject(a) && isPlainObject(bBefore) && isPlainObject(b))
+      return equalChangesOfObjects(aBefore, a, bBefore, b);
   }
-  // Throws where `before` is of no kind, as it does for the other two.
-  if (before !== undefined) kindOf(before);
-  return equalValues(after, other);
+  // Throws where it is of no kind, as the comparison does for the others.
+  if (aBefore !== undefined) kindOf(aBefore);
+  return equalValues(a, b);
 };
 
 const isObject = (value: unknown): value is object => typeof value === 'object' && value !== null;
 
-const isChangeEqualInArrays = (
-  before: readonly unknown[],
-  after: readonly unknown[],
-  other: readonly unknown[],
-): boolean => {
-  if (after.length !== other.length) return false;
-  for (let i = 0; i < after.length; i++) if (!isChangeEqual(before[i], after[i], other[i])) return false;
+const equalChangesOfArrays = (aBefore: List, a: List, bBefore: List, b: List): boolean => {
+  if (a.length !== b.length) return false;
+  for (let i = 0; i < a.length; i++) if (!equalChanges(aBefore[i], a[i], bBefore[i], b[i])) return false;
   return true;
 };
 
-const isChangeEqualInObjects = (before: PlainObject, after: PlainObject, other: PlainObject): boolean => {
+const equalChangesOfObjects = (aBefore: PlainObject, a: PlainObject, bBefore: PlainObject, b: PlainObject): boolean => {
   let keys = 0;
-  for (const key in after) {
+  for (const key in a) {
     keys++;
-    if (!Object.hasOwn(other, key) || !isChangeEqual(ownAt(before, key), after[key], other[key])) return false;
+    if (!Object.hasOwn(b, key) || !equalChanges(ownAt(aBefore, key), a[key], ownAt(bBefore, key), b[key])) return false;
   }
-  for (const _ in other) keys--;
+  for (const _ in b) keys--;
   return keys === 0;
 };
 
-const isChangeEqualInMaps = (before: Table, after: Table, other: Table): boolean => {
-  if (after.size !== other.size) return false;
-  const keys = after.diff(before);
-  for (let i = 0; i < keys.length; i++) {
-    const key = keys[i] as string | number;
-    if (!isChangeEqual(before.get(key), after.get(key), other.get(key))) return false;
-  }
-  return true;
+const equalChangesOfMaps = (aBefore: Table, a: Table, bBefore: Table, b: Table): boolean => {
+  if (a.size !== b.size) return false;
+  const isEqualAt = (key: string | number): boolean => {
+    const value = a.get(key);
+    // Only what has parts can share some with what was there.
+    if (!isObject(value) || value instanceof Uint8Array) return equalValues(value, b.get(key));
+    return equalChanges(aBefore.get(key), value, bBefore.get(key), b.get(key));
+  };
+  const keys = a.diff(aBefore);
+  // The same change gives the same keys in the same order.
+  return (
+    keys.every(isEqualAt) && (b === bBefore || b.diff(bBefore).every((key, i) => key === keys[i] || isEqualAt(key)))
+  );
 };
 
 const changeAt = (before: unknown, after: unknown, other: unknown, path: Path): Difference | undefined => {

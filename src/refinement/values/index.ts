@@ -7,7 +7,7 @@
 export { UnsupportedValue } from '../../protocol/values/kind.js';
 export { fromPlain, toPlain } from '../../protocol/values/plain.js';
 export { copied } from './copy.js';
-export { changedEqual, type Difference, firstDifference } from './difference.js';
+export { changedEqual, type Difference, equalChanges, firstDifference } from './difference.js';
 export { equalValues } from './equality.js';
 export { itfNone, itfSome, toItf } from './itf.js';
 export { showValue } from './show.js';

@@ -71,6 +71,7 @@ export class StepScope {
 
   /** Hands the packets to oneself, oldest first, to `consume`, with those that this adds. */
   drainToSelf(consume: (message: RsmMessage, index: number) => void): void {
+    if (this.#selfMessages.length === 0) return;
     while (this.#selfTaken < this.#selfMessages.length) {
       const i = this.#selfTaken++;
       consume(this.#selfMessages[i] as RsmMessage, this.#selfIndices[i] as number);

@@ -7,7 +7,7 @@ import type { EndPoint } from '../../../src/spec/endpoint.js';
 import { successor } from '../../../src/spec/nat.js';
 import { E } from '../../../src/spec/prelude.js';
 import type { AnyApplication } from '../shared/application.js';
-import type { Configuration, Parameters } from '../shared/configuration.js';
+import type { Configuration, Limits, Parameters } from '../shared/configuration.js';
 import {
   type Batch,
   batchCodec,
@@ -69,6 +69,15 @@ export const endedAnswer = ({ highs }: Pick<Sessions, 'highs'>, session: number,
   high: highs.get(session) ?? null,
 });
 
+/** Field by field, as all that is made for each request: a spread of what a spread made costs twenty times as much. */
+const sessionWith = (
+  { token, ordered, opener }: Pick<Session, 'token' | 'ordered' | 'opener'>,
+  floor: number,
+  high: number,
+  use: number,
+  usedAt: number,
+): Session => ({ token, floor, high, ordered, opener, use, usedAt });
+
 /** A batch under execution: drafts of the tables that requests change, thrown away with it. */
 class BatchRun {
   app: unknown;
@@ -84,7 +93,7 @@ class BatchRun {
   readonly answers: Answer[] = [];
   readonly #time: number;
   readonly #application: AnyApplication;
-  readonly #parameters: Parameters;
+  readonly #parameters: Limits & Pick<Parameters, 'sessionWindow'>;
   readonly #live: MapDraft<number, Session>;
   readonly #done: MapDraft<number, DoneRecord>;
 
@@ -109,7 +118,7 @@ class BatchRun {
     this.oldestReplies = oldestReplies;
     this.#application = app;
     // Those of the configuration that chose the batch, to its end.
-    this.#parameters = { ...parameters, ...membership.limits };
+    this.#parameters = { sessionWindow: parameters.sessionWindow, ...membership.limits };
     this.#live = live;
     this.#done = done;
   }
@@ -128,7 +137,7 @@ class BatchRun {
     }
     const session = this.nextSession;
     this.nextSession = successor(session);
-    this.#use(session, { token, floor: 1, high: 0, ordered, opener });
+    this.#use(session, { token, floor: 1, ordered, opener }, 0);
     this.openers = counted(this.openers, opener, 1);
     this.tokens = this.tokens.set(token, session);
     this.#opened(client, token, session);
@@ -149,7 +158,7 @@ class BatchRun {
     if (r.floor > seqno) return;
     if (r.floor > s.floor) {
       for (let below = s.floor; below <= s.high && below < r.floor; below++) this.#dropDone(session, below);
-      s = { ...s, floor: r.floor };
+      s = sessionWith(s, r.floor, s.high, s.use, s.usedAt);
       this.#live.set(session, s);
     }
     const window = this.#parameters.sessionWindow;
@@ -169,7 +178,7 @@ class BatchRun {
     const reply = this.#apply(r.value);
     this.#done.set(key, { session, seqno, digest, reply });
     this.replyBytes += reply.length;
-    this.#use(session, { ...s, high: Math.max(s.high, seqno) });
+    this.#use(session, s, Math.max(s.high, seqno));
     this.answers.push({ client, message: { tag: 'reply', session, seqno, time: this.#time, value: reply } });
     this.#makeRoom(key, reply.length);
   }
@@ -180,8 +189,8 @@ class BatchRun {
     const replies = new Array<Uint8Array>(operations.length);
     let { app } = this;
     let room: number = wireMax.valueBytes;
-    for (const [i, operation] of operations.entries()) {
-      const { state, reply } = this.#application.apply(app, operation, this.#time);
+    for (let i = 0; i < operations.length; i++) {
+      const { state, reply } = this.#application.apply(app, operations[i] as Uint8Array, this.#time);
       room -= reply.length + partHeaderBytes;
       if (room < 0) return new Uint8Array();
       app = state;
@@ -195,9 +204,9 @@ class BatchRun {
     this.answers.push({ client, message: { tag: 'opened', token, session, time: this.#time } });
   }
 
-  #use(session: number, s: Omit<Session, 'use' | 'usedAt'>): void {
+  #use(session: number, s: Omit<Session, 'high' | 'use' | 'usedAt'>, high: number): void {
     this.uses = successor(this.uses);
-    this.#live.set(session, { ...s, use: this.uses, usedAt: this.#time });
+    this.#live.set(session, sessionWith(s, s.floor, high, this.uses, this.#time));
   }
 
   /** Whether the least recently used session was idle: it ended then. */

@@ -20,6 +20,7 @@ import { answerAgain, endedAnswer, refusal } from './machine.js';
 import { doneOf } from './sessions.js';
 import {
   type Effect,
+  type Election,
   indexOf,
   membershipOf,
   noReads,
@@ -47,6 +48,16 @@ export const isMine = (s: Replica): boolean =>
 /** Whether this replica's ballot is the view, and it may propose. */
 export const isLeading = (s: Replica): boolean => s.proposer.phase === 'phase2' && isMine(s);
 
+/** `s` with these two in their places. Field by field, since it is made for each request: spreads are slow. */
+const holding = (s: Replica, fresh: Election['fresh'], queue: Queue<Request>): Replica => {
+  const { view, suspectors, epochEndMs, epochLengthMs, waiting } = s.election;
+  const election = { view, suspectors, epochEndMs, epochLengthMs, fresh, waiting };
+  const { phase, ballot, promises, nextOpn, ahead } = s.proposer;
+  const proposer = queue === s.proposer.queue ? s.proposer : { phase, ballot, queue, promises, nextOpn, ahead };
+  const { constants, life, acceptor, learner, executor, transfer, timers, reads } = s;
+  return { constants, life, proposer, acceptor, learner, executor, transfer, election, timers, reads };
+};
+
 const held = (s: Replica, r: Request): Effect => {
   const mine = isMine(s);
   const { view } = s.election;
@@ -57,10 +68,8 @@ const held = (s: Replica, r: Request): Effect => {
   // Requests that were executed meanwhile, as somebody else's proposals, lie in the queue until their turn.
   const isQueueFull = s.proposer.queue.items.size >= s.constants.configuration.parameters.requestsHeldMax;
   if (heldOrFull(s, key, r) || (mine && isQueueFull)) return { state: s, sends };
-  const election = { ...s.election, fresh: s.election.fresh.set(key, r) };
-  if (!mine) return { state: { ...s, election }, sends };
-  const p = s.proposer;
-  return { state: { ...s, election, proposer: { ...p, queue: appended(p.queue, r) } }, sends };
+  const { queue } = s.proposer;
+  return { state: holding(s, s.election.fresh.set(key, r), mine ? appended(queue, r) : queue), sends };
 };
 
 export const processOpen = (s: Replica, client: EndPoint, { token, ordered, opener }: Message<'open'>): Effect => {

@@ -109,6 +109,9 @@ export const diffTries = <K extends MapKey, V>(a: Node<K, V>, b: Node<K, V>, lev
   } else diffBits(a, b, level, out);
 };
 
+/** Most values are shared, and `!==` alone would read each of them. */
+const differ = (a: unknown, b: unknown): boolean => !Object.is(a, b) && a !== b;
+
 /** The entries of two nodes that have them at the same places. */
 const diffEntries = <K extends MapKey, V>(a: Node<K, V>, b: Node<K, V>, out: K[]): void => {
   // A change of a value, or below a child, leaves the keys as they are.
@@ -116,7 +119,7 @@ const diffEntries = <K extends MapKey, V>(a: Node<K, V>, b: Node<K, V>, out: K[]
   if (sameKeys && a.values === b.values) return;
   for (let i = 0; i < a.keys.length; i++) {
     if (!sameKeys && a.keys[i] !== b.keys[i]) out.push(a.keys[i]!, b.keys[i]!);
-    else if (a.values[i] !== b.values[i]) out.push(a.keys[i]!);
+    else if (differ(a.values[i], b.values[i])) out.push(a.keys[i]!);
   }
 };
 

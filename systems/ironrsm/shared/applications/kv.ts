@@ -65,7 +65,7 @@ const answer = ({ state, reply, timeless }: Told): Applied<KvState> => ({
 const storedAt = (state: KvState, key: string, endsBefore: number, made: AppliedToKey): KvState => {
   const { value, endsAtMs } = made;
   const values = value === undefined ? state.values.delete(key) : state.values.set(key, kept(value));
-  if (endsAtMs === endsBefore) return { ...state, values };
+  if (endsAtMs === endsBefore) return { values, ends: state.ends, swept: state.swept };
   return { ...state, values, ends: endsAtMs === Infinity ? state.ends.delete(key) : state.ends.set(key, endsAtMs) };
 };
 
