@@ -19,6 +19,8 @@ const models = {
   'ironkv-age': { bounds: 'timeout, milliseconds', alone: undefined },
   age: { bounds: 'timeout, milliseconds', alone: undefined },
   members: { bounds: 'ballots, operations', alone: undefined },
+  'lock-crashes': { bounds: 'nodes, steps that wait', alone: undefined },
+  'acceptor-crashes': { bounds: 'ballots, steps that wait', alone: undefined },
   birth: {
     bounds: 'members, losses of a memory',
     alone: { property: 'two births in which a quorum', until: 'a quorum took part in each of two births' },

@@ -77,6 +77,11 @@ export const ironrsm = defineSystem({
       bound: { what: 'operations', min: 1, max: 2, default: 2 },
       make: async (size, bound) => (await import('./checks/models/members.js')).membersModel(size, bound),
     }),
+    'acceptor-crashes': entry({
+      size: { what: 'ballots', min: 1, max: 3, default: 2 },
+      bound: { what: 'steps that wait for a disk', min: 1, max: 3, default: 2 },
+      make: async (size, bound) => (await import('./checks/models/crashes.js')).acceptorCrashes(size, bound),
+    }),
     sessions: entry({
       size: { what: 'sessions', min: 1, max: 3, default: 2 },
       bound: { what: 'seqnos of a session', min: 1, max: 5, default: 2 },

@@ -4,6 +4,7 @@
  * refinement stays silent.
  */
 import type { Hunt, Plant } from '../../src/checks/plants/plant.js';
+import { crashPlants } from '../../src/checks/plants/storage.js';
 
 const hostFile = 'systems/lock/host.js';
 const protocolFile = 'systems/lock/protocol.js';
@@ -159,3 +160,6 @@ const checkFaults: readonly Plant[] = [
 
 /** The corpus for the lock: docs/plants.md has the table. */
 export const plants: readonly Plant[] = [...bugs, ...controls, ...checkFaults];
+
+/** Those for the explorer, by model. */
+export const explorationPlants = { 'lock-crashes': crashPlants(3, 2) };

@@ -121,6 +121,24 @@ describe('ironkeel explore', () => {
     expect(json.found).toMatchObject([{ code: 'INVARIANT', rule }]);
   });
 
+  it.each([
+    ['lock-crashes', '2', 1271],
+    ['acceptor-crashes', '1', 9331],
+  ])('finds nothing in %s, whose nodes let out only what is on their disks', async (model, bound, distinct) => {
+    const { code, json } = await explored(bench, model, '--bound', bound);
+    expect({ code, ...json }).toMatchObject({ code: 0, complete: true, violations: 0, distinct });
+  });
+
+  it.each([
+    ['lock-crashes', 'U1', '2', 'at most one node holds the lock'],
+    ['lock-crashes', 'U2', '2', 'at most one node holds the lock'],
+    ['acceptor-crashes', 'U1', '1', 'at most one value is chosen'],
+  ])('finds in %s %s, by which something leaves before it is on a disk', async (model, plant, bound, rule) => {
+    const { code, json } = await explored(bench, model, '--plant', plant, '--bound', bound);
+    expect(code).toBe(1);
+    expect(json.found).toMatchObject([{ code: 'INVARIANT', rule }]);
+  });
+
   it('judges only the property asked for', async () => {
     const { code, json } = await explored(bench, 'ironrsm', '--plant', 'R19', '--property', 'at most one batch');
     expect(code).toBe(1);

@@ -1,5 +1,5 @@
 /** What plants of a system's storage have in common. */
-import type { Hunt, Patch } from './plant.js';
+import type { ExplorationPlant, Hunt, Patch } from './plant.js';
 
 /** Processes that end, power that fails, and disks that do; nothing else, so that nodes are busy. */
 export const crashes: Hunt = { runs: 200, steps: 1000, faults: ['restart', 'power', 'disk'] };
@@ -11,3 +11,35 @@ export const leavesEarly = (kind: number): Patch => ({
   replace: `for (const send of sends) if (send.bytes[1] === ${kind}) send.settled = true;
     const waiting = sends.filter(({ settled }) => settled !== true);`,
 });
+
+const crashModelFile = 'src/checks/explorer/crash-model.js';
+
+/** Wrong ways to be durable, for a model that is made by `crashModel` and takes these two numbers. */
+export const crashPlants = (size: number, bound: number): readonly ExplorationPlant[] => [
+  {
+    id: 'U1',
+    title: 'packets leave before their step is on the disk',
+    seenIn: 'none known; writing beside the next steps invites it',
+    patches: [
+      {
+        file: crashModelFile,
+        find: '[...waiting, next] }), sent }',
+        replace: '[...waiting, next] }), sent: released(next) }',
+      },
+    ],
+    ...{ size, bound },
+  },
+  {
+    id: 'U2',
+    title: 'a write that ends lets go what a step sent that was taken meanwhile',
+    seenIn: 'none known; group commits invite it',
+    patches: [
+      {
+        file: crashModelFile,
+        find: 'sent: released(oldest)',
+        replace: 'sent: released({ sends: waiting.flatMap(({ sends }) => sends) })',
+      },
+    ],
+    ...{ size, bound },
+  },
+];

@@ -4,6 +4,7 @@
  * stays silent.
  */
 import type { ExplorationPlant, Plant } from '../../../../src/checks/plants/plant.js';
+import { crashPlants } from '../../../../src/checks/plants/storage.js';
 import { agePlants } from './age-exploration.js';
 import { answerPlants } from './answers.js';
 import { ballotPlants } from './ballots.js';
@@ -46,5 +47,6 @@ export const plants: readonly Plant[] = [
 export const explorationPlants: Readonly<Record<string, readonly ExplorationPlant[]>> = {
   ironrsm: ironrsmExplorationPlants,
   age: agePlants,
+  'acceptor-crashes': crashPlants(2, 2),
   members: membersExplorationPlants,
 };
