@@ -172,6 +172,7 @@ export class Proposer {
     if (vote === undefined) {
       // Votes take memory at every replica, until those who execute slowly have executed them too.
       if (count > 0 && acceptor.voteBytes >= this.#cluster.parameters.voteBytesMax) return false;
+      if (opn > this.#inheritedEnd && this.#letsFill(count)) return false;
       // An empty batch only fills a gap below a vote that must be proposed again.
       if (count === 0 && opn >= this.#inheritedEnd) return false;
     }
@@ -204,6 +205,15 @@ export class Proposer {
       if (bytes > batchBytesMax && count > 0) return count;
     }
     return countMax;
+  }
+
+  // A batch costs every replica a step, a judgement and a write, however few it holds. So one that has room does not
+  // follow many more requests than it has itself: it fills until these are executed, or it has about as many.
+  #letsFill(count: number): boolean {
+    const { batchRequestsMax, pipelineMax } = this.#cluster.parameters;
+    if (this.nextOpn <= this.#executed() || count < this.queue.length || count === batchRequestsMax) return false;
+    const underWay = this.#election.fresh.size + this.#election.waiting.size - count;
+    return underWay > count + pipelineMax;
   }
 
   #newBatch(count: number): Uint8Array {

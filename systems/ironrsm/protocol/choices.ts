@@ -4,7 +4,7 @@
  */
 import { holdersOfMissing } from './learner.js';
 import type { Asked } from './progress.js';
-import { highestVote, isLeading, nextProposal } from './proposer.js';
+import { highestVote, isLeading, nextProposal, votedMax } from './proposer.js';
 import type { Replica } from './state.js';
 import { replicasAhead } from './transfer.js';
 
@@ -25,12 +25,25 @@ const fittingCount = ({ proposer: { queue: q }, constants }: Replica): number =>
   return countMax;
 };
 
-/** How many requests the next proposal takes; none while as many as may be are proposed and not executed. */
+/** Whether a batch of `count` has room, and would follow many more requests than that. */
+const isSmall = ({ proposer, election, constants }: Replica, count: number): boolean => {
+  const { batchRequestsMax, pipelineMax } = constants.configuration.parameters;
+  const hasRoom = count === proposer.queue.items.size && count < batchRequestsMax;
+  return hasRoom && election.fresh.size + election.waiting.size > 2 * count + pipelineMax;
+};
+
+/**
+ * How many requests the next proposal takes; none while as many as may be are proposed and not executed, or some are
+ * and it would be small.
+ */
 export const batchCounts = (s: Replica): readonly number[] => {
   if (!isLeading(s)) return [];
-  const executed = Math.max(s.executor.opsComplete, s.acceptor.truncationPoint);
-  if (s.proposer.nextOpn - executed >= s.constants.configuration.parameters.pipelineMax) return [];
-  return [highestVote(s.proposer, nextProposal(s)) === undefined ? fittingCount(s) : 0];
+  const underWay = s.proposer.nextOpn - Math.max(s.executor.opsComplete, s.acceptor.truncationPoint);
+  if (underWay >= s.constants.configuration.parameters.pipelineMax) return [];
+  const opn = nextProposal(s);
+  if (highestVote(s.proposer, opn) !== undefined) return [0];
+  const count = fittingCount(s);
+  return underWay > 0 && opn > votedMax(s.proposer) && isSmall(s, count) ? [] : [count];
 };
 
 /**
