@@ -1,0 +1,109 @@
+/** A service that is asked for more than it can do, in virtual time (src/client/pace.ts). */
+import { describe, expect, it } from 'vitest';
+import type { RetryOptions } from '../../src/client/retry-clock.js';
+import type { ClientMachine } from '../../src/client/session-port.js';
+import { ClientCore as KvCore } from '../../systems/ironkv/client/client.js';
+import { ClientCore as RsmCore } from '../../systems/ironrsm/client/core.js';
+import { get, hostAt } from '../ironkv/host-cluster.js';
+
+const clients = 10;
+/** What the service can do: 200 requests a second. */
+const requestMs = 5;
+const timeoutMs = 1000;
+const host = hostAt(0);
+
+/** What a second of `run` brought. */
+interface Second {
+  answered: number;
+  refused: number;
+  unknown: number;
+}
+
+/** A client of a service that has it wait: `enqueue` takes what the service does when a message has its turn. */
+type Client = (
+  number: number,
+  retries: RetryOptions,
+  enqueue: (serve: (nowMs: number) => void) => boolean,
+  ended: (error?: { readonly known: string }) => void,
+) => { readonly core: Pick<ClientMachine<never, never>, 'wakeAtMs' | 'onTime'>; readonly ask: (nowMs: number) => void };
+
+const ironkv: Client = (number, retries, enqueue, ended) => {
+  const outcome = { tag: 'value', value: null } as const;
+  const core: KvCore = new KvCore(
+    { hosts: [host], ordered: false, window: 64, renewMs: Infinity, nonce: () => number, ...retries },
+    {
+      send: (_, m) =>
+        enqueue((time) => {
+          if (m.tag === 'open') core.onPacket(host, { tag: 'opened', session: { number, nonce: m.nonce }, time }, time);
+          if (m.tag === 'request')
+            core.onPacket(host, { tag: 'reply', session: m.session, seqno: m.seqno, time, outcome }, time);
+        }),
+      settled: (_, end) => ended(end.tag === 'outcome' ? undefined : end.error),
+    },
+  );
+  return { core, ask: (nowMs) => core.request(nowMs, get('k'), timeoutMs) };
+};
+
+const ironrsm: Client = (session, retries, enqueue, ended) => {
+  // No two operations fit into a request, so that each costs the service the same.
+  const core: RsmCore = new RsmCore(
+    { replicas: [host], ordered: false, window: 64, requestBytesMax: 16, token: () => session, ...retries },
+    {
+      send: (_, m) =>
+        enqueue((time) => {
+          if (m.tag === 'open') core.onPacket(host, { tag: 'opened', token: m.token, session, time }, time);
+          if (m.tag === 'request')
+            core.onPacket(host, { tag: 'reply', session, seqno: m.seqno, time, value: m.value }, time);
+        }),
+      settled: (_, end) => ended(end.tag === 'reply' ? undefined : end.error),
+    },
+  );
+  return { core, ask: (nowMs) => core.request(nowMs, new Uint8Array(8), timeoutMs) };
+};
+
+/** A host that takes its time for each request, first come, first served, and is asked for `times` what it can do. */
+const run = (client: Client, times: number, paced: boolean, seconds: number): readonly Second[] => {
+  const told: Second[] = [];
+  const queue: ((nowMs: number) => void)[] = [];
+  let nowMs = 0;
+  const ended = (error?: { readonly known: string }): void => {
+    const second = told[Math.floor(nowMs / 1000)] as Second;
+    if (error === undefined) second.answered++;
+    else if (error.known === 'not executed') second.refused++;
+    else second.unknown++;
+  };
+  const all = Array.from({ length: clients }, (_, i) => {
+    const retries = { retryMs: 100, retryMsMax: 1000, paced, random: () => i / clients };
+    return client(i, retries, (serve) => queue.push(serve) > 0, ended);
+  });
+  let asked = 0;
+  for (; nowMs < seconds * 1000; nowMs++) {
+    if (nowMs % 1000 === 0) told.push({ answered: 0, refused: 0, unknown: 0 });
+    for (; asked < (nowMs * times) / requestMs; asked++) all[asked % clients]?.ask(nowMs);
+    if (nowMs % requestMs === 0) queue.shift()?.(nowMs);
+    for (const { core } of all) if (core.wakeAtMs <= nowMs) core.onTime(nowMs);
+  }
+  return told;
+};
+
+describe.each(Object.entries({ ironkv, ironrsm }))('%s, asked for ten times what it can do', (_, client) => {
+  it('answers nine tenths of what it can, and the rest hears in time that it is not executed', () => {
+    const later = run(client, 10, true, 10).slice(4);
+    for (const { answered, refused, unknown } of later) {
+      expect(answered).toBeGreaterThan(180);
+      expect(answered + refused + unknown).toBeGreaterThan(1800);
+      expect(unknown).toBeLessThan(10);
+    }
+  });
+
+  it('answers hardly anybody where clients keep no pace', () => {
+    const later = run(client, 10, false, 3).slice(2);
+    const answered = later.reduce((sum, second) => sum + second.answered, 0);
+    expect(answered).toBeLessThan(later.length * 40);
+  });
+
+  it('answers all again soon after it is asked for less', () => {
+    const seconds = run(client, 0.8, true, 5);
+    expect(seconds.at(-1)).toMatchObject({ refused: 0, unknown: 0 });
+  });
+});
