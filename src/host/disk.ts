@@ -32,8 +32,10 @@ export interface Disk {
   size(file: number): number;
   /** Reads up to `length` bytes at `position` into `bytes`, from `from` on; how many there were. */
   read(file: number, bytes: Uint8Array, from: number, length: number, position: number): number;
-  /** Adds bytes to the end of a file; how many it took. */
+  /** Adds bytes behind those that were written to a file before; how many it took. */
   write(file: number, bytes: Uint8Array, from: number, length: number): number;
+  /** Lets up to `length` zeros follow the `written` bytes of a file; later writes take their place. */
+  preallocate(file: number, written: number, length: number): void;
   /** Brings what was written to the disk. */
   sync(file: number): void;
   /** As `sync`, and calls back from another turn. */
@@ -54,6 +56,7 @@ export const systemDisk: Disk = {
   size: (file) => fstatSync(file).size,
   read: readSync,
   write: writeSync,
+  preallocate: (file, written, length) => writeSync(file, Buffer.alloc(length), 0, length, written),
   sync: fdatasyncSync,
   syncLater: fdatasync,
   close: closeSync,

@@ -27,6 +27,8 @@ export interface KeptParts<T extends HostTypes> extends StoreParts<T> {
   /** Steps that may wait for the disk, and bytes of them that are not even handed to it. */
   readonly heldMax?: number;
   readonly heldBytesMax?: number;
+  /** As of `JournalWriterOptions`. */
+  readonly preallocatedBytes?: number;
   /** Called once, where the disk fails: nothing that is not on it leaves any more. */
   readonly onFailure: (error: Error) => void;
   /** A state could not be written, and why. Nothing is lost: the records say the same, and grow until one can be. */
@@ -63,13 +65,13 @@ export class KeptNode<T extends HostTypes> {
     parts: KeptParts<T>,
     then: T['constants'],
   ): E.Either<string, KeptNode<T>> {
-    const { disk, directory, identity, definition, constants, me, keeper, heldBytesMax } = parts;
+    const { disk, directory, identity, definition, constants, me, keeper, heldBytesMax, preallocatedBytes } = parts;
     const recovered = store.recover(then);
     if (E.isLeft(recovered)) return recovered;
     if (recovered.right !== undefined) keeper.resume(recovered.right);
     const fileBytesMax = Number.MAX_SAFE_INTEGER; // A new file begins whenever a state is written.
     try {
-      const limits = { fileBytesMax, heldBytesMax };
+      const limits = { fileBytesMax, heldBytesMax, preallocatedBytes };
       const writer = new JournalWriter({ disk, directory, identity, actionText, ...limits, durable: true });
       store.begin(writer, recovered.right ?? definition.refinement.protocol.init(constants, me));
       return E.right(new KeptNode(parts, store, writer, recovered.right !== undefined));

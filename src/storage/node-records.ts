@@ -63,6 +63,8 @@ export interface FollowedParts<T extends HostTypes> extends RecordsParts {
   /** Of nobody else. */
   readonly constants: T['constants'];
   readonly me: EndPoint;
+  /** Whether their node may be writing further ones. */
+  readonly mayRun?: boolean;
 }
 
 /** What a node was after its last record. */
@@ -118,7 +120,7 @@ export const headerIn = (parts: RecordsParts): E.Either<string, JournalHeader | 
 
 /** The state after all steps that `reader` reads. */
 const runThrough = <T extends HostTypes>(
-  { definition, me }: FollowedParts<T>,
+  { definition, me, mayRun }: FollowedParts<T>,
   reader: JournalReader<T['action']>,
   initial: T['state'],
   sinceMs: number,
@@ -129,6 +131,8 @@ const runThrough = <T extends HostTypes>(
     if (item.tag === 'fault') {
       // Damage behind the last write that is known to have come to its end: of those steps nothing left.
       if (!reader.wasDurable) break;
+      // Asked second, so that a write which ends between the two questions is seen by this one.
+      if (mayRun === true && reader.wasOverwritten) break;
       return E.left(`${reader.path} is damaged: ${String(item.violation.evidence.why)}`);
     }
     if (item.tag !== 'step') continue;

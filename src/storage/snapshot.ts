@@ -9,7 +9,7 @@ import { MapValue } from '../protocol/maps/map-value.js';
 import { OrderedMap } from '../protocol/maps/ordered-map.js';
 import { type MapKey, PersistentMap } from '../protocol/maps/persistent-map.js';
 import { isPlainObject } from '../protocol/values/kind.js';
-import { fromPlain, toPlain } from '../protocol/values/plain.js';
+import { fromPlain, plainText, toPlain } from '../protocol/values/plain.js';
 import { E } from '../spec/prelude.js';
 
 /** The shape of a state: a map's entries stand in lines that name its number. */
@@ -32,7 +32,7 @@ function* linesOf(head: unknown, state: unknown): Generator<string> {
   const maps: Entries[] = [];
   yield JSON.stringify({ head, shape: shapeOf(state, maps) });
   for (const [number, map] of maps.entries())
-    for (const [key, value] of map) yield JSON.stringify([number, key, toPlain(value)]);
+    for (const [key, value] of map) yield `[${number},${JSON.stringify(key)},${plainText(value)}]`;
 }
 
 /** Small: a node that writes a snapshot between its steps is not to be held up by a piece. */

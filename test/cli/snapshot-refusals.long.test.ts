@@ -85,8 +85,9 @@ describe('ironkeel snapshot save', () => {
     mkdirSync(folder);
     for (const name of readdirSync(clusters.folderOf('old', 'a'))) {
       const bytes = readFileSync(`${clusters.folderOf('old', 'a')}/${name}`);
-      if (name.endsWith('.journal'))
-        bytes.writeUInt8((bytes.readUInt8(bytes.length >> 1) ^ 1) & 255, bytes.length >> 1);
+      // In the middle of the records, which zeros follow.
+      const at = bytes.findLastIndex((byte) => byte !== 0) >> 1;
+      if (name.endsWith('.journal')) bytes.writeUInt8(bytes.readUInt8(at) ^ 1, at);
       writeFileSync(`${folder}/${name}`, bytes);
     }
     await save(folder, `${bench.folder}/never`, /is damaged/);

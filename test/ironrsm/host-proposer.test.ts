@@ -201,7 +201,7 @@ describe('the proposer', () => {
       const io = lone.step(...lengths.map((n, i) => [clientAt(0), request(i + 1, { text: 'x'.repeat(n) })] as const));
       return io.actions.flatMap((a) => (a.action === 'nominate' ? [a.witness] : []));
     };
-    expect(counts(leadingWithSessions({ batchRequestsMax: 3 }), Array(7).fill(1))).toEqual([3, 3, 1]);
+    expect(counts(leadingWithSessions({ batchRequestsMax: 3 }), Array(8).fill(1))).toEqual([3, 3, 2]);
     const small = leadingWithSessions({ batchBytesMax: 400, pipelineMax: 10 });
     expect(counts(small, [1000, 100, 100, 100, 300])).toEqual([1, 2, 1, 1]);
     expect(bytes(small).filter((n) => n > 400)).toHaveLength(1);
@@ -231,6 +231,16 @@ describe('the proposer', () => {
       [0, 0],
       [1, 1],
     ]);
+  });
+
+  test('lets a small batch fill behind many requests, until it has about as many or they are executed', () => {
+    const lone = leadingWithSessions({ pipelineMax: 4, sessionWindow: 64, batchRequestsMax: 64 });
+    let seqno = 0;
+    const sizes = (io: Parameters<typeof proposed>[0]) => proposed(io).map(([, requests]) => requests.length);
+    const ask = (length: number) =>
+      sizes(lone.step(...Array.from({ length }, () => [clientAt(0), request(++seqno)] as const)));
+    expect([ask(1), ask(11), ask(1), ask(7), ask(1)]).toEqual([[1], [11], [], [8], []]);
+    expect([1, 2, 3].map((opn) => sizes(votedFor(lone, opn)))).toEqual([[], [], [1]]);
   });
 
   test('stops at the end of the log, and while the pipeline is full', () => {

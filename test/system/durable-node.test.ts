@@ -98,6 +98,9 @@ const increment = async (times: number): Promise<number> => {
 
 const journal = (): string => join(dataDir, readdirSync(dataDir).find((name) => name.endsWith('.journal')) as string);
 
+/** Bytes of its records, without the zeros that follow them. */
+const recordBytes = (): number => readFileSync(journal()).findLastIndex((byte) => byte !== 0) + 1;
+
 describe('a durable node that ended', () => {
   it('goes on with all that it did, in the same life, again and again', async () => {
     const first = await start();
@@ -114,7 +117,7 @@ describe('a durable node that ended', () => {
   it('goes on without a record that was cut off, of which nothing left', async () => {
     await start();
     await increment(3);
-    const { length } = readFileSync(journal());
+    const length = recordBytes();
     await increment(1);
     await crash();
     truncateSync(journal(), length + 10);
@@ -139,14 +142,17 @@ describe('a durable node that ended', () => {
     expect(await increment(1)).toBe(4);
   });
 
-  it('does not go on from records that were changed, and leaves them as they are', async () => {
+  it.each([
+    ['changed', (bytes: Buffer, at: number) => bytes.fill((bytes[at] as number) ^ 1, at, at + 1)],
+    ['wiped in part', (bytes: Buffer, at: number) => bytes.fill(0, at, at + 300)],
+  ])('does not go on from records that were %s, and leaves them as they are', async (_, damage) => {
     await start();
+    await increment(3);
+    const at = recordBytes();
     await increment(3);
     await crash();
     const path = journal();
-    const bytes = readFileSync(path);
-    const at = Math.floor(bytes.length / 2);
-    bytes[at] = (bytes[at] as number) ^ 1;
+    const bytes = damage(readFileSync(path), at);
     writeFileSync(path, bytes);
     expect(await start()).toEqual(E.left(expect.stringMatching(/is damaged/)));
     expect(readFileSync(path)).toEqual(bytes);

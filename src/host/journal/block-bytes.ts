@@ -25,7 +25,10 @@ export interface RawBlock {
   readonly bytes: Buffer;
 }
 
-/** What comes next: a block; nothing yet, in the middle of a block or not; or bytes that are no block. */
+/**
+ * What comes next: a block; nothing yet, in the middle of a block or not; or bytes that are no block. Zeros up to the
+ * end of the file are nothing yet: a durable node writes them ahead.
+ */
 export type NextBlock = RawBlock | 'end' | 'torn' | 'garbled';
 
 /** One file that is read from its start. */
@@ -34,10 +37,12 @@ export class BlockBytes {
   readonly #disk: Disk;
   readonly #file: number;
   /** Unread bytes, from `#at`; the digest before them stands right before. */
-  #buffer = Buffer.alloc(0);
+  #buffer: Buffer = Buffer.alloc(0);
   #at = 0;
   /** Where `#buffer` begins in the file. */
   #offset = 0;
+  /** Where in the file `next` began last. */
+  #lastOffset = 0;
 
   /** Opens the file; throws what the system says. */
   constructor(path: string, disk: Disk = systemDisk) {
@@ -59,11 +64,15 @@ export class BlockBytes {
     return header;
   }
 
-  next(): NextBlock {
-    if (!this.#have(blockHeaderBytes)) return this.#at === this.#buffer.length ? 'end' : 'torn';
+  /** `isOver`: the last block said that none follows, so that a few zeros are not the beginning of one. */
+  next(isOver: boolean): NextBlock {
+    this.#lastOffset = this.offset;
+    if (!this.#have(blockHeaderBytes))
+      return this.#at === this.#buffer.length || (isOver && this.#isRestBlank()) ? 'end' : 'torn';
     const at = this.#at;
     const checked = at + blockHeaderBytes - 4;
-    if (crc32(this.#buffer.subarray(at, checked)) !== this.#buffer.readUInt32BE(checked)) return 'garbled';
+    if (crc32(this.#buffer.subarray(at, checked)) !== this.#buffer.readUInt32BE(checked))
+      return this.#isRestBlank() ? 'end' : 'garbled';
     const bodyBytes = this.#buffer.readUInt32BE(at);
     if (bodyBytes >= bodyBytesMax) return 'garbled';
     const length = blockHeaderBytes + bodyBytes + digestBytes;
@@ -81,8 +90,38 @@ export class BlockBytes {
     };
   }
 
+  /** Whether the block that `next` gave last, or what stood in the place of a block's header, is another by now. */
+  get wasOverwritten(): boolean {
+    const from = this.#lastOffset - this.#offset;
+    const read = this.#buffer.subarray(from, Math.max(this.#at, from + blockHeaderBytes));
+    return !read.equals(this.#bytesAt(this.#lastOffset, read.length));
+  }
+
   close(): void {
     this.#disk.close(this.#file);
+  }
+
+  #isRestBlank(): boolean {
+    let rest: Buffer = this.#buffer.subarray(this.#at);
+    for (let at = this.offset; rest.length > 0; rest = this.#bytesAt(at, chunkBytes)) {
+      if (!rest.equals(Buffer.alloc(rest.length))) return false;
+      at += rest.length;
+    }
+    return true;
+  }
+
+  /** Up to `length` bytes of the file as it is now, behind a copy of `before`. */
+  #bytesAt(position: number, length: number, before: Uint8Array = new Uint8Array()): Buffer {
+    const unread = Math.max(this.#disk.size(this.#file) - position, 0);
+    const bytes = Buffer.allocUnsafe(before.length + Math.min(length, unread));
+    bytes.set(before);
+    let end = before.length;
+    while (end < bytes.length) {
+      const read = this.#disk.read(this.#file, bytes, end, bytes.length - end, position + end - before.length);
+      if (read === 0) break;
+      end += read;
+    }
+    return bytes.subarray(0, end);
   }
 
   /** Whether `bytes` are there, read from the file if need be. */
@@ -92,17 +131,8 @@ export class BlockBytes {
     const rest = this.#buffer.subarray(this.#at - keep);
     this.#offset += this.#at - keep;
     this.#at = keep;
-    let length = rest.length;
-    const unread = Math.max(this.#disk.size(this.#file) - this.#offset - length, 0);
     // A new buffer each time: blocks that were handed out are views of the old one.
-    const grown = Buffer.allocUnsafe(length + Math.min(Math.max(bytes, chunkBytes), unread));
-    rest.copy(grown);
-    while (length < grown.length) {
-      const read = this.#disk.read(this.#file, grown, length, grown.length - length, this.#offset + length);
-      if (read === 0) break;
-      length += read;
-    }
-    this.#buffer = grown.subarray(0, length);
-    return length - this.#at >= bytes;
+    this.#buffer = this.#bytesAt(this.#offset + rest.length, Math.max(bytes, chunkBytes), rest);
+    return this.#buffer.length - this.#at >= bytes;
   }
 }

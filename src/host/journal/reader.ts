@@ -94,9 +94,14 @@ export class JournalReader<W> {
     return this.#following() !== undefined || (durableBlocks(this.#disk, this.path, this.offset) ?? 0) > this.#blocks;
   }
 
+  /** Whether what could not be read was written to since: its node was not done with it. Throws the system's error. */
+  get wasOverwritten(): boolean {
+    return this.#bytes.wasOverwritten;
+  }
+
   next(): JournalItem<W> {
     for (;;) {
-      const block = this.#bytes.next();
+      const block = this.#bytes.next(this.#rotated || this.#ended);
       if (typeof block !== 'string') {
         const item = this.#read(block);
         if (item !== undefined) return item;

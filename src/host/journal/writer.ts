@@ -48,11 +48,15 @@ export interface JournalWriterOptions<W> {
   readonly heldBytesMax?: number | undefined;
   /** Whether a file is on the disk before another follows it; what is in the last one `sync` brings there. */
   readonly durable?: boolean;
+  /** Zeros that `sync` lets follow the records whenever none are left. */
+  readonly preallocatedBytes?: number | undefined;
 }
 
 const fileBytesDefault = 64 * 1024 * 1024;
 
 const heldBytesDefault = 256 * 1024;
+
+const preallocatedBytesDefault = 256 * 1024;
 
 const initialBufferBytes = 64 * 1024;
 
@@ -79,10 +83,13 @@ export class JournalWriter<W> {
   readonly #fileBytesMax: number;
   readonly #heldBytesMax: number;
   readonly #durable: boolean;
+  readonly #preallocatedBytes: number;
   #path = '';
   #handle = -1;
   #file = 0;
   #fileBytes = 0;
+  /** Where the zeros behind the records end. */
+  #zerosEnd = 0;
   #block = 0;
   #lastStep = 0;
   /** The last block that is known to be on the disk, and the last of which this file says so. */
@@ -105,6 +112,7 @@ export class JournalWriter<W> {
     this.#fileBytesMax = fileBytesMax ?? fileBytesDefault;
     this.#heldBytesMax = heldBytesMax ?? heldBytesDefault;
     this.#durable = durable === true;
+    this.#preallocatedBytes = options.preallocatedBytes ?? preallocatedBytesDefault;
     try {
       this.#disk.makeFolder(directory);
       this.#identity = { ...identity, incarnation: nextIncarnation(this.#disk, directory, identity.node) };
@@ -190,6 +198,7 @@ export class JournalWriter<W> {
     if (this.#durableBlock > this.#markedBlock) this.#mark(blockKinds.durable, this.#durableBlock);
     this.#markedBlock = this.#durableBlock;
     this.flush();
+    if (this.#fileBytes >= this.#zerosEnd) this.#preallocate();
     const file = this.#file;
     const block = this.#block;
     const synced = (error: NodeJS.ErrnoException | null): void => {
@@ -204,6 +213,16 @@ export class JournalWriter<W> {
     };
     if (waits) synced(this.#syncNow());
     else this.#disk.syncLater(this.#handle, synced);
+  }
+
+  // A file that grew takes twice as long to reach the disk: the file system has its new length to write down, too.
+  #preallocate(): void {
+    try {
+      this.#disk.preallocate(this.#handle, this.#fileBytes, this.#preallocatedBytes);
+    } catch (error) {
+      throw because(this.#path, error);
+    }
+    this.#zerosEnd = this.#fileBytes + this.#preallocatedBytes;
   }
 
   #syncNow(): NodeJS.ErrnoException | null {
@@ -255,6 +274,7 @@ export class JournalWriter<W> {
       throw because(this.#path, error);
     }
     this.#fileBytes = header.length;
+    this.#zerosEnd = 0;
     header.copy(this.#buffer, 0, header.length - digestBytes);
     this.#forgetNumbers();
   }

@@ -21,7 +21,7 @@ export const toPlain = (value: unknown): unknown => {
     case 'primitive':
       return plainPrimitive(v.value);
     case 'bytes':
-      return { '#bytes': Buffer.from(v.value.buffer, v.value.byteOffset, v.value.length).toString('base64') };
+      return { '#bytes': base64Of(v.value) };
     case 'array':
       return v.value.map(toPlain);
     case 'map':
@@ -37,6 +37,13 @@ export const toPlain = (value: unknown): unknown => {
     }
   }
 };
+
+/** `JSON.stringify(toPlain(value))`. Bytes, which most of a large state is, need no search for what to escape. */
+export const plainText = (value: unknown): string =>
+  value instanceof Uint8Array ? `{"#bytes":"${base64Of(value)}"}` : JSON.stringify(toPlain(value));
+
+const base64Of = (bytes: Uint8Array): string =>
+  Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length).toString('base64');
 
 const plainPrimitive = (value: Primitive): unknown => {
   if (value === undefined) return { '#undefined': true };

@@ -48,7 +48,7 @@ const found = async <T extends HostTypes>(
   const me = nodes.find(({ id }) => id === owner.node)?.address as EndPoint;
   const constants = await definition.constantsFor(clusterIn(header.right), 'judge');
   if (E.isLeft(constants)) return E.left(`its records cannot be followed: ${constants.left.join('; ')}`);
-  const parts = { disk, directory, owner, definition, me, constants: constants.right };
+  const parts = { disk, directory, owner, definition, me, constants: constants.right, mayRun: true };
   const recovered = recoveredFrom(parts, constants.right);
   if (E.isLeft(recovered)) return recovered;
   // A node that has nothing to do may have written no step yet.

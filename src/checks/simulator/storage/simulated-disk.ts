@@ -11,6 +11,8 @@ import type { Random } from '../random.js';
 interface Inode {
   bytes: Buffer;
   length: number;
+  /** Where the zeros end that follow, if that is behind `length`. */
+  zerosEnd: number;
   /** Bytes from the start that are on the disk. */
   synced: number;
   /** Bytes from the start that a sync before the last one brought there. */
@@ -86,7 +88,7 @@ export class SimulatedDisk implements Disk {
     }
     if (how === 'wx' && found !== undefined) throw failure('EEXIST');
     this.#changing('open', () => {
-      const inode: Inode = { bytes: Buffer.alloc(256), length: 0, synced: 0, settled: 0, lost: [] };
+      const inode: Inode = { bytes: Buffer.alloc(256), length: 0, zerosEnd: 0, synced: 0, settled: 0, lost: [] };
       this.#name(new Map([[path, inode]]));
       this.#open.set(file, inode);
     });
@@ -94,12 +96,13 @@ export class SimulatedDisk implements Disk {
   }
 
   size(file: number): number {
-    return this.#inode(file).length;
+    const { length, zerosEnd } = this.#inode(file);
+    return Math.max(length, zerosEnd);
   }
 
   read(file: number, bytes: Uint8Array, from: number, length: number, position: number): number {
     const inode = this.#inode(file);
-    const end = Math.min(position + length, inode.length);
+    const end = Math.min(position + length, this.size(file));
     if (end <= position) return 0;
     bytes.set(inode.bytes.subarray(position, end), from);
     return end - position;
@@ -115,6 +118,15 @@ export class SimulatedDisk implements Disk {
       inode.length = end;
     });
     return length;
+  }
+
+  // It stands between a write and a sync, whose crash points are its own.
+  preallocate(file: number, written: number, length: number): void {
+    const inode = this.#inode(file);
+    this.#refuse('write');
+    inode.zerosEnd = written + length;
+    if (inode.zerosEnd > inode.bytes.length) inode.bytes = Buffer.concat([inode.bytes], 2 * inode.zerosEnd);
+    inode.bytes.fill(0, written, inode.zerosEnd);
   }
 
   sync(file: number): void {
@@ -236,12 +248,12 @@ const rename = (names: Map<string, Inode>, change: NameChange): void => {
 };
 
 /** What a file holds after a failure of the power: of what was not synced anything, nothing, or zeros in its place. */
-const afterPowerLoss = ({ bytes: before, length, synced, settled, lost }: Inode, random: Chances): Inode => {
+const afterPowerLoss = ({ bytes: before, length, zerosEnd, synced, settled, lost }: Inode, random: Chances): Inode => {
   const whole = random.chance(0.3);
   const end = whole ? length : random.int(synced, length);
-  const bytes = Buffer.from(before.subarray(0, end));
+  const bytes = Buffer.concat([before.subarray(0, end)], Math.max(end, zerosEnd));
   // A later part may be there without an earlier one.
   if (random.chance(0.3)) bytes.fill(0, synced, random.int(synced, end));
   for (const [from, to] of lost) bytes.fill(0, from, Math.min(to, end));
-  return { bytes, length: end, synced: end, settled: Math.min(settled, end), lost: [] };
+  return { bytes, length: end, zerosEnd, synced: end, settled: Math.min(settled, end), lost: [] };
 };

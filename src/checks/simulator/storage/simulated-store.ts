@@ -65,12 +65,12 @@ const folder = '/node';
 
 /**
  * Bytes of records after which a state is written; steps that may wait for the disk, and bytes of them that are not
- * handed to it: few, so that each often happens.
+ * handed to it; zeros behind the records: few, so that each often happens.
  */
 const limits = [
-  { recordBytesMax: 4_000, heldMax: 1, heldBytesMax: 100 },
-  { recordBytesMax: 30_000, heldMax: 8, heldBytesMax: 2_000 },
-  { recordBytesMax: 300_000 },
+  { recordBytesMax: 4_000, heldMax: 1, heldBytesMax: 100, preallocatedBytes: 0 },
+  { recordBytesMax: 30_000, heldMax: 8, heldBytesMax: 2_000, preallocatedBytes: 300 },
+  { recordBytesMax: 300_000, preallocatedBytes: 5_000 },
 ] as const;
 
 export class SimulatedStore<T extends HostTypes> {
@@ -86,7 +86,7 @@ export class SimulatedStore<T extends HostTypes> {
   /** The disk as it was when the power failed last. */
   #cut: SimulatedDisk | undefined;
   readonly #parts: SimulatedStoreParts<T>;
-  readonly #limits: Pick<KeptParts<T>, 'recordBytesMax' | 'heldMax' | 'heldBytesMax'>;
+  readonly #limits: Pick<KeptParts<T>, 'recordBytesMax' | 'heldMax' | 'heldBytesMax' | 'preallocatedBytes'>;
   /** The node's state after its last step that took place. */
   #state: T['state'];
   #waiting: Waiting<T>[] = [];

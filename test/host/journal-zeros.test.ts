@@ -1,0 +1,82 @@
+/** The zeros that a durable node writes ahead of its records. */
+import { mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { expect, it, onTestFinished } from 'vitest';
+import { JournalReader, JournalWriter, journalFileName } from '../../src/host/journal/index.js';
+import { E } from '../../src/spec/prelude.js';
+
+const nodes = [{ id: 'a', address: '10.0.0.1:7000' }];
+const identity = {
+  system: 'lock',
+  cluster: 'test',
+  configuration: 1,
+  application: null,
+  nodes,
+  parameters: {},
+  node: 'a',
+};
+
+const journal = (preallocatedBytes: number) => {
+  const directory = mkdtempSync(join(tmpdir(), 'ironkeel-zeros-'));
+  const writer = new JournalWriter({ directory, identity, actionText: String, durable: true, preallocatedBytes });
+  onTestFinished(() => {
+    writer.end('the test has ended');
+    rmSync(directory, { recursive: true });
+  });
+  const path = join(directory, journalFileName('a', 1, 1));
+  let step = 0;
+  const write = (steps: number): void => {
+    for (let i = 0; i < steps; i++) {
+      writer.append({ step: ++step, events: [{ tag: 'clock', timeMs: step }], actions: [], touches: [] }, false);
+      writer.sync((error) => expect(error).toBeUndefined(), true);
+    }
+  };
+  const open = (): JournalReader<string> => {
+    const reader = new JournalReader<string>([path], E.right);
+    onTestFinished(() => reader.close());
+    return reader;
+  };
+  return { writer, path, write, open };
+};
+
+const endOf = (reader: JournalReader<string>) => {
+  let item = reader.next();
+  while (item.tag === 'step') item = reader.next();
+  return { ...item, steps: reader.steps, wasDurable: reader.wasDurable, wasOverwritten: reader.wasOverwritten };
+};
+
+it('a file does not grow with each write', () => {
+  const { path, write } = journal(4000);
+  write(1);
+  const { size } = statSync(path);
+  write(10);
+  expect(statSync(path).size).toBe(size);
+});
+
+it.each([0, 5, 54, 73, 200, 3_000_000])('%i zeros at the ends of files are no records', (zeros) => {
+  const { writer, write, open } = journal(zeros);
+  write(3);
+  writer.turnPage(3);
+  write(4);
+  expect(endOf(open())).toMatchObject({ tag: 'nothing', steps: 7 });
+});
+
+it('who reads zeros that are records by now can tell that from damage', () => {
+  const { write, open } = journal(300);
+  write(1);
+  const reader = open();
+  write(10);
+  expect(endOf(reader)).toMatchObject({ tag: 'fault', steps: 1, wasDurable: true, wasOverwritten: true });
+});
+
+it('zeros in the place of records are damage, also while the node writes on', () => {
+  const { path, write, open } = journal(4000);
+  write(5);
+  const first = open();
+  first.next();
+  writeFileSync(path, readFileSync(path).fill(0, first.offset, first.offset + 100));
+  const reader = open();
+  write(5);
+  expect(endOf(reader)).toMatchObject({ tag: 'fault', steps: 1, wasDurable: true, wasOverwritten: false });
+});
