@@ -27,13 +27,15 @@ export interface RawBlock {
 
 /**
  * What comes next: a block; nothing yet, in the middle of a block or not; or bytes that are no block. Zeros up to the
- * end of the file are nothing yet: a durable node writes them ahead.
+ * end of a durable node's file are nothing yet: it writes them ahead.
  */
 export type NextBlock = RawBlock | 'end' | 'torn' | 'garbled';
 
 /** One file that is read from its start. */
 export class BlockBytes {
   readonly path: string;
+  /** Of the header: empty where that has none, `undefined` where it could not be read. */
+  salt: string | undefined;
   readonly #disk: Disk;
   readonly #file: number;
   /** Unread bytes, from `#at`; the digest before them stands right before. */
@@ -60,7 +62,9 @@ export class BlockBytes {
   header(): E.Either<HeaderFault, ReadHeader> {
     this.#have(headerBytesMax);
     const header = decodeHeader(this.#buffer);
-    if (E.isRight(header)) this.#at = header.right.length;
+    if (E.isLeft(header)) return header;
+    this.#at = header.right.length;
+    this.salt = header.right.header.salt ?? '';
     return header;
   }
 
@@ -102,6 +106,7 @@ export class BlockBytes {
   }
 
   #isRestBlank(): boolean {
+    if (this.salt === '') return false;
     let rest: Buffer = this.#buffer.subarray(this.#at);
     for (let at = this.offset; rest.length > 0; rest = this.#bytesAt(at, chunkBytes)) {
       if (!rest.equals(Buffer.alloc(rest.length))) return false;

@@ -1,5 +1,5 @@
 /**
- * The form of a journal on disk, version 3 (docs/audit.md has the tables). A journal is one node's in one incarnation:
+ * The form of a journal on disk, version 4 (docs/audit.md has the tables). A journal is one node's in one incarnation:
  * files that follow each other, each a header and then blocks. All numbers are big-endian.
  *
  * Every header and every block ends in a digest of the digest before it and of its own bytes. The digest before stands
@@ -12,8 +12,8 @@ import { E } from '../../spec/prelude.js';
 /** The first bytes of each file. */
 export const magic = 'IKJRNL';
 
-/** The version of the form, which is the only one that can be read. */
-export const version = 3;
+/** The version of the form. The one before can be read, too: it is the same without a `salt`. */
+export const version = 4;
 
 /** Bytes of a digest: sha256. */
 export const digestBytes = 32;
@@ -109,6 +109,11 @@ export interface JournalHeader extends JournalIdentity {
   readonly file: number;
   readonly firstStep: number;
   readonly firstBlock: number;
+  /**
+   * Of a durable node: a text drawn for this file, which is the body of its `durable` marks, so that nothing in a
+   * client's value passes for one. Zeros may follow the last block of such a file.
+   */
+  readonly salt?: string;
 }
 
 /** The digest of an identity without what is a node's own, in hexadecimal digits. */
@@ -165,7 +170,7 @@ const isHeader = (h: Partial<Record<keyof JournalHeader, unknown>> | null): h is
   );
   const isList = Array.isArray(h?.nodes) && (h.administrators === undefined || Array.isArray(h.administrators));
   const rest = isList && typeof h.parameters === 'object' && h.application !== undefined;
-  return texts && numbers && rest;
+  return texts && numbers && rest && typeof (h.salt ?? '') === 'string';
 };
 
 /** Why a file has no header: it is no journal that can be read, or one that was altered or cut off. */
@@ -182,8 +187,11 @@ export const decodeHeader = (bytes: Buffer): E.Either<HeaderFault, ReadHeader> =
     return noHeader('foreign', 'it is not a journal of a node');
   if (bytes.length < preambleBytes) return noHeader('cut', 'its header is cut off');
   const found = bytes.readUInt16BE(magic.length);
-  if (found !== version)
-    return noHeader('foreign', `it is of version ${found}, and only version ${version} can be read`);
+  if (found !== version && found !== version - 1)
+    return noHeader(
+      'foreign',
+      `it is of version ${found}, and only versions ${version - 1} and ${version} can be read`,
+    );
   const jsonEnd = preambleBytes + bytes.readUInt32BE(magic.length + 2);
   const end = jsonEnd + 2 * digestBytes;
   if (jsonEnd > headerBytesMax) return noHeader('altered', 'its header was altered');

@@ -91,7 +91,10 @@ export class JournalReader<W> {
   /** Whether what could not be read was on the disk once, as the files say behind it. Throws the system's error. */
   get wasDurable(): boolean {
     // A file is on the disk before another follows.
-    return this.#following() !== undefined || (durableBlocks(this.#disk, this.path, this.offset) ?? 0) > this.#blocks;
+    return (
+      this.#following() !== undefined ||
+      (durableBlocks(this.#disk, this.path, this.offset, this.#bytes.salt) ?? 0) > this.#blocks
+    );
   }
 
   /** Whether what could not be read was written to since: its node was not done with it. Throws the system's error. */
@@ -135,7 +138,7 @@ export class JournalReader<W> {
   #open(path: string): JournalItem<W> | undefined {
     const bytes = new BlockBytes(path, this.#disk);
     const read = bytes.header();
-    if (E.isLeft(read) && read.left.kind === 'cut') {
+    if (E.isLeft(read) && read.left.kind === 'cut' && durableBlocks(this.#disk, path, 0) === undefined) {
       // Its node has just made it: it is looked at again later.
       bytes.close();
       return { tag: 'nothing', torn: true };

@@ -3,6 +3,7 @@
  * before its packets leave, so that whatever a killed node sent is in its journal. A power failure may still take the
  * end of it.
  */
+import { randomBytes } from 'node:crypto';
 import { join } from 'node:path';
 import { crc32 } from 'node:zlib';
 import { packEndPoint } from '../../network/codec/packed-endpoint.js';
@@ -85,6 +86,7 @@ export class JournalWriter<W> {
   readonly #durable: boolean;
   readonly #preallocatedBytes: number;
   #path = '';
+  #salt = '';
   #handle = -1;
   #file = 0;
   #fileBytes = 0;
@@ -195,10 +197,11 @@ export class JournalWriter<W> {
    */
   sync(done: (error: JournalWriteError | undefined) => void, waits = false): void {
     // Whoever finds damage before this mark knows that it is none of what a power failure leaves at the end of a file.
-    if (this.#durableBlock > this.#markedBlock) this.#mark(blockKinds.durable, this.#durableBlock);
+    if (this.#durableBlock > this.#markedBlock)
+      this.#mark(blockKinds.durable, this.#durableBlock, Buffer.from(this.#salt));
     this.#markedBlock = this.#durableBlock;
     this.flush();
-    if (this.#fileBytes >= this.#zerosEnd) this.#preallocate();
+    if (this.#durable && this.#fileBytes >= this.#zerosEnd) this.#preallocate();
     const file = this.#file;
     const block = this.#block;
     const synced = (error: NodeJS.ErrnoException | null): void => {
@@ -257,7 +260,13 @@ export class JournalWriter<W> {
     const { node, incarnation } = this.#identity;
     this.#path = join(this.#directory, journalFileName(node, incarnation, this.#file));
     const common = commonDigest(this.#identity);
-    const place = { file: this.#file, firstStep, firstBlock: this.#block + 1 };
+    this.#salt = randomBytes(9).toString('base64');
+    const place = {
+      file: this.#file,
+      firstStep,
+      firstBlock: this.#block + 1,
+      ...(this.#durable && { salt: this.#salt }),
+    };
     const header = encodeHeader({ ...this.#identity, common, ...place }, this.#buffer.subarray(0, digestBytes));
     try {
       // Never over a file that is there: it may be the journal of an earlier life.

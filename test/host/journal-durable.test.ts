@@ -1,9 +1,10 @@
-/** The zeros that a durable node writes ahead of its records. */
-import { mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
+/** The ends of a durable node's records: zeros that it writes ahead, what the power cut off, and damage. */
+import { appendFileSync, mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
 import { JournalReader, JournalWriter, journalFileName } from '../../src/host/journal/index.js';
+import { endPoint } from '../../src/spec/endpoint.js';
 import { E } from '../../src/spec/prelude.js';
 
 const nodes = [{ id: 'a', address: '10.0.0.1:7000' }];
@@ -17,9 +18,9 @@ const identity = {
   node: 'a',
 };
 
-const journal = (preallocatedBytes: number) => {
+const journal = (preallocatedBytes: number, durable = true) => {
   const directory = mkdtempSync(join(tmpdir(), 'ironkeel-zeros-'));
-  const writer = new JournalWriter({ directory, identity, actionText: String, durable: true, preallocatedBytes });
+  const writer = new JournalWriter({ directory, identity, actionText: String, durable, preallocatedBytes });
   onTestFinished(() => {
     writer.end('the test has ended');
     rmSync(directory, { recursive: true });
@@ -79,4 +80,39 @@ it('zeros in the place of records are damage, also while the node writes on', ()
   const reader = open();
   write(5);
   expect(endOf(reader)).toMatchObject({ tag: 'fault', steps: 1, wasDurable: true, wasOverwritten: false });
+});
+
+it('zeros are damage in a journal that no durable node keeps', () => {
+  const { path, write, open } = journal(0, false);
+  write(2);
+  appendFileSync(path, Buffer.alloc(100));
+  expect(endOf(open())).toMatchObject({ tag: 'fault', steps: 2 });
+});
+
+it("marks in a client's value do not make damage of a write that the power cut off", () => {
+  const other = journal(0);
+  other.write(20);
+  const { writer, path, write, open } = journal(0);
+  write(3);
+  const { size } = statSync(path);
+  const received = { tag: 'receive', source: endPoint('10.0.1.1:9000'), bytes: readFileSync(other.path) } as const;
+  writer.append({ step: 4, events: [received], actions: [], touches: [] }, false);
+  writer.flush();
+  writeFileSync(path, readFileSync(path).fill(0, size, size + 100));
+  expect(endOf(open())).toMatchObject({ tag: 'fault', steps: 3, wasDurable: false });
+});
+
+it.each([
+  ['its text', 20],
+  ['its length, so that it looks cut off', 9],
+])('the header of a later file was on the disk once, where a bit is another in %s', (_, at) => {
+  const { writer, path, write, open } = journal(0);
+  write(1);
+  writer.turnPage(1);
+  write(3);
+  const later = path.replace('000001', '000002');
+  const bytes = readFileSync(later);
+  bytes.writeUInt8(bytes.readUInt8(at) ^ 1, at);
+  writeFileSync(later, bytes);
+  expect(endOf(open())).toMatchObject({ tag: 'fault', steps: 1, wasDurable: true });
 });
