@@ -30,7 +30,7 @@ beforeAll(async () => {
     'npm init -y',
     'npm pkg set type=module',
     'npm install ironkeel',
-    'npm install -D typescript @types/node',
+    'npm install -D typescript @types/node vitest',
   ];
   for (const line of lines) expect(await outside.run(line, 'mine')).toMatchObject({ code: 0 });
 });
@@ -93,4 +93,25 @@ it('an application of 30 lines: on three replicas, and simulated with every faul
     'mine',
   );
   expect(simulated).toMatchObject({ code: 0, said: expect.stringContaining('\n0 violations') });
+});
+
+it("a test replays a model's trace against an implementation, and fails where that does something else", async () => {
+  const replay = programsIn('docs/exploration.md').find((program) => program.includes('witnesses')) ?? '';
+  file('replay.test.ts', replay);
+  expect(await outside.run('npx vitest run replay', 'mine')).toMatchObject({ code: 0 });
+  file('replay.test.ts', replay.replace("things.push('book')", "things[0] = 'book'"));
+  const wrong = await outside.run('npx vitest run replay', 'mine');
+  expect(wrong).toMatchObject({ code: 1, said: expect.stringContaining('length of 2 but got 1') });
+});
+
+it('a shrunk trace is written as a test, which fails until the model is mended', async () => {
+  const right = installed('examples/petersons-lock.ts');
+  file('lock.ts', right.replace('turn: other', 'turn: i'));
+  expect(await outside.run('npx ironkeel explore ./lock.ts --random 100 --traces kept', 'mine')).toMatchObject({
+    code: 1,
+  });
+  const red = await outside.run('npx vitest run kept', 'mine');
+  expect(red).toMatchObject({ code: 1, said: expect.stringContaining('INVARIANT') });
+  file('lock.ts', right);
+  expect(await outside.run('npx vitest run kept', 'mine')).toMatchObject({ code: 0 });
 });

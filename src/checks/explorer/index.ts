@@ -23,6 +23,7 @@ export {
   judgeInduction,
 } from './induction.js';
 export { type TraceOf, traceItf } from './itf.js';
+export { brokenAlong, type ModelImport, traceTest } from './kept-trace.js';
 export {
   type ActionModel,
   type ActionValue,
@@ -43,6 +44,16 @@ export {
 } from './model.js';
 export { exploreInParallel } from './parallel.js';
 export { PartPool } from './part-pool.js';
+export {
+  type Multiset,
+  multisetOf,
+  type NetworkAction,
+  networkActions,
+  networkAfter,
+  withItems,
+  withoutItem,
+} from './parts/multiset.js';
+export { symmetrySets } from './parts/symmetry.js';
 export {
   type ExploredCluster,
   type HostStep,

@@ -226,11 +226,18 @@ const runExplore = async (explorations: Explorations, name: string, flags: Explo
     const [walks, seed, steps] = [flags.random, flags.seed ?? 1, flags.steps ?? 200];
     const same = `${replay} --random ${walks} --seed ${seed} --steps ${steps}`;
     const model = await modelOf(name, request);
-    return runRandom(name, model, { seed, walks, steps, json: flags.json === true, replay: same });
+    return runRandom(name, model, {
+      seed,
+      walks,
+      steps,
+      json: flags.json === true,
+      replay: same,
+      traces: flags.traces,
+    });
   }
   const result = await run(name, request, flags);
   tell(result, replay);
-  if (flags.traces !== undefined) writeTraces(result, flags.traces);
+  if (flags.traces !== undefined) await writeTraces(name, result, flags.traces);
   const { actions, found, fault, open, witnesses, ...counts } = result;
   const fields = {
     system: name,
@@ -281,7 +288,7 @@ export const registerExplore = async (program: Command): Promise<void> => {
     .option('--seed <n>', 'of random behaviors (default: 1)', wholeFlag('--seed', 0))
     .option('--steps <n>', 'of each random behavior (default: 200)', wholeFlag('--steps', 1))
     .option('--all', 'go on after a violation, and find every property that does not hold')
-    .option('--traces <folder>', 'write each trace there, to a violation or a goal, in ITF')
+    .option('--traces <folder>', 'write each trace there, to a violation or a goal, in ITF; a violation as a test too')
     .option('--max-states <n>', 'stop when more different states were found', wholeFlag('--max-states', 1))
     .option('--time-limit <seconds>', 'stop after so many seconds', wholeFlag('--time-limit', 1))
     .option('--checkpoint <file>', 'write what was explored to a file, every minute and at a limit')

@@ -1,7 +1,9 @@
 /** The models that `ironkeel explore` knows: those of the systems, and classics. */
-import type { ActionValue, StateModel } from '../../checks/explorer/index.js';
+import type { ActionValue, ModelImport, StateModel } from '../../checks/explorer/index.js';
+import { E } from '../../spec/prelude.js';
 import type { System } from '../../system/define-system.js';
 import { type ExplorationEntry, entry } from '../../system/exploration-entry.js';
+import { importModule } from '../../system/modules.js';
 import { exportOf, isSystem, loadSystem, moduleOf, systemNames } from './systems.js';
 
 const others: Readonly<Record<string, ExplorationEntry>> = {
@@ -35,9 +37,23 @@ const isExplored = (value: unknown): value is Explored =>
   (typeof value === 'object' && value !== null && 'name' in value && 'init' in value && 'properties' in value) ||
   (typeof value === 'object' && value !== null && 'make' in value && 'size' in value);
 
+const exploredIn = (module: string): Promise<Explored> =>
+  exportOf(module, isExplored, 'model', 'export a model, or the system that has one');
+
+/** The file and the export that are the model `name`; `undefined` unless a module exports it as it is. */
+export const importOf = async (name: string): Promise<ModelImport | undefined> => {
+  const module = Object.hasOwn(await loadExplorations(), name) ? undefined : moduleOf(name);
+  if (module === undefined) return undefined;
+  const [from = ''] = module.split('#');
+  const [explored, exports] = [await exploredIn(module), await importModule(from)];
+  if (!('properties' in explored) || E.isLeft(exports)) return undefined;
+  const exported = Object.keys(exports.right).find((key) => exports.right[key] === explored);
+  return exported === undefined ? undefined : { from, name: exported };
+};
+
 /** What a module has to explore: a system's model, one that takes numbers (`entry`), or one as it is. */
 const explorationIn = async (module: string): Promise<ExplorationEntry | undefined> => {
-  const explored = await exportOf(module, isExplored, 'model', 'export a model, or the system that has one');
+  const explored = await exploredIn(module);
   if ('explorations' in explored) return explored.explorations[explored.name];
   if ('make' in explored) return explored;
   const one = { what: 'models', min: 1, max: 1, default: 1 };

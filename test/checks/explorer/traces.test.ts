@@ -3,13 +3,16 @@ import { describe, expect, it } from 'vitest';
 import {
   type ActionModel,
   always,
+  alwaysEventually,
   alwaysStep,
+  brokenAlong,
   explore,
   follow,
   noDeadlock,
   randomWalks,
   sometimes,
   traceItf,
+  traceTest,
 } from '../../../src/checks/explorer/index.js';
 
 type Action = 'put' | 'take' | { readonly tag: 'drop'; readonly count: number };
@@ -110,5 +113,27 @@ describe('random behaviors', () => {
     const { found } = await randomWalks({ ...shelf(noDeadlock()), actions: () => ['put'] });
     expect(found).toMatchObject([{ code: 'DEADLOCK' }]);
     expect(found[0]?.trace).toHaveLength(10);
+  });
+});
+
+describe('a trace that is kept as a test', () => {
+  const drop = { tag: 'drop', count: 2 };
+  const rules = (...args: Parameters<typeof brokenAlong<{ readonly things: number }, Action>>) =>
+    brokenAlong(...args).map(({ rule }) => rule);
+
+  it('has its states and steps judged, as far as it is possible', () => {
+    expect(rules(shelf(below(2), noDrop), ['put', 'put', drop])).toEqual(['fewer than 2', 'nothing drops']);
+    expect(rules(shelf(below(2), noDrop), ['put', drop, 'put'])).toEqual([]);
+    expect(rules({ ...shelf(noDeadlock()), actions: () => ['take'] }, [])).toEqual(['no deadlock']);
+    expect(() => rules(shelf(), [{ '#bytes': 1 }])).toThrow('action 1 of the trace');
+  });
+
+  it('is written with its actions, unless it has no end', async () => {
+    const textsOf = async (model: ReturnType<typeof shelf>) =>
+      (await explore(model)).found.map((found) => traceTest(found, { from: './shelf.js', name: 'shelf' }));
+    expect(await textsOf(shelf(noDrop))).toEqual([
+      expect.stringMatching(/"put",\s+"put",\s+\{"tag":"drop","count":2\}/),
+    ]);
+    expect(await textsOf(shelf(alwaysEventually('ten', ({ things }) => things === 10)))).toEqual([undefined]);
   });
 });

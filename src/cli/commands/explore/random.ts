@@ -2,7 +2,7 @@
 import { type ActionValue, ModelFault, randomWalks, type StateModel } from '../../../checks/explorer/index.js';
 import { onInterrupt } from '../../output/interrupt.js';
 import { conclude, exitCodes } from '../../output/outcome.js';
-import { plainTrace, tellViolations } from './traces.js';
+import { plainTrace, tellViolations, writeTraces } from './traces.js';
 
 /** What to do, and the command that does it again. */
 export interface RandomRequest {
@@ -11,13 +11,15 @@ export interface RandomRequest {
   readonly steps: number;
   readonly json: boolean;
   readonly replay: string;
+  /** The folder for what is found. */
+  readonly traces: string | undefined;
 }
 
 /** Walks, tells what was seen, and concludes the command. */
 export const runRandom = async (
   system: string,
   model: StateModel<never, ActionValue>,
-  { seed, walks, steps, json, replay }: RandomRequest,
+  { seed, walks, steps, json, replay, traces }: RandomRequest,
 ): Promise<void> => {
   const interrupted = new AbortController();
   onInterrupt(() => interrupted.abort());
@@ -30,6 +32,7 @@ export const runRandom = async (
     for (const [name, count] of Object.entries(walked.reached)) say(`reached: ${name}: ${count} times`);
     tellViolations(walked.found, replay);
     const { found, ...counts } = walked;
+    if (traces !== undefined) await writeTraces(system, { model: model.name, found, witnesses: {} }, traces);
     if (found.length === 0) say('0 violations; nobody looked at all states');
     const shown = found.map((violation) => ({ ...violation, trace: plainTrace(violation.trace), replay }));
     const fields = { system, seed, random: true, ...counts, violations: found.length, found: shown };

@@ -1,14 +1,16 @@
 /** Traces of models, as `ironkeel explore` tells and writes them. */
 import { mkdirSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { join, relative, sep } from 'node:path';
 import {
   type Exploration,
   type FoundViolation,
   type ShownStep,
   type TraceOf,
   traceItf,
+  traceTest,
 } from '../../../checks/explorer/index.js';
 import { violationWords } from '../../output/violation-words.js';
+import { importOf } from '../../systems/explorations.js';
 
 const say = (line: string): void => {
   process.stdout.write(`${line}\n`);
@@ -34,8 +36,28 @@ export const tellViolations = (violations: readonly FoundViolation[], replay: st
 /** As people see them: values are the model's own. */
 export const plainTrace = (trace: readonly ShownStep[]) => trace.map(({ action, state }) => ({ action, state }));
 
-/** Writes each trace of `result` as a file into `folder`, which is made if need be. */
-export const writeTraces = ({ model, found, witnesses }: Exploration, folder: string): void => {
+const writeTests = async (system: string, found: readonly FoundViolation[], folder: string): Promise<void> => {
+  const imported = await importOf(system);
+  if (imported === undefined) return;
+  const path = relative(folder, imported.from)
+    .replaceAll(sep, '/')
+    .replace(/\.(m?)ts$/, '.$1js');
+  const from = path.startsWith('../') ? path : `./${path}`;
+  for (const [i, violation] of found.entries()) {
+    const text = traceTest(violation, { ...imported, from });
+    if (text !== undefined) writeFileSync(join(folder, `violation-${i + 1}.test.ts`), text);
+  }
+};
+
+/**
+ * Writes each trace as a file into `folder`, which is made if need be; and each violation as a test, where `system` is a
+ * module that exports its model.
+ */
+export const writeTraces = async (
+  system: string,
+  { model, found, witnesses }: Pick<Exploration, 'model' | 'found' | 'witnesses'>,
+  folder: string,
+): Promise<void> => {
   const write = (name: string, trace: readonly ShownStep[], of: Omit<TraceOf, 'model'>): void =>
     writeFileSync(join(folder, `${name}.itf.json`), traceItf(trace, { model, ...of }));
   mkdirSync(folder, { recursive: true });
@@ -43,4 +65,5 @@ export const writeTraces = ({ model, found, witnesses }: Exploration, folder: st
     if (trace.length > 0) write(`violation-${i + 1}`, trace, { property: rule, isViolation: true, loopFrom });
   for (const [i, [property, trace]] of Object.entries(witnesses).entries())
     write(`reached-${i + 1}`, trace, { property, isViolation: false });
+  await writeTests(system, found, folder);
 };

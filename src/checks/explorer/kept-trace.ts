@@ -1,0 +1,65 @@
+/** A counterexample of a model that is kept as a test: red while the model has the bug, and green from then on. */
+import { equalValues, fromPlain, toPlain } from '../../refinement/values/index.js';
+import type { Violation } from '../../spec/check.js';
+import { E } from '../../spec/prelude.js';
+import type { FoundViolation } from './exploration.js';
+import { Judge } from './judge.js';
+import type { ActionValue, StateModel } from './model.js';
+import { StateKey } from './state-key.js';
+import { initialStatesOf, listedStepsOf } from './steps.js';
+
+/**
+ * The properties of states and steps that break along `actions`, from any initial state and as far as they are possible
+ * within the bounds. Actions are in the form of `toPlain`, which is their own where JSON can hold them. Throws where
+ * they are not, and `ModelFault`.
+ */
+export const brokenAlong = <S, A extends ActionValue>(
+  model: StateModel<S, A>,
+  actions: readonly unknown[],
+): readonly Violation[] => {
+  const [judge, key, stepsFrom] = [new Judge(model), new StateKey(model, false), listedStepsOf(model)];
+  const judgedSteps = (state: S) => {
+    if (!judge.enter(0, state)) return [];
+    const steps = stepsFrom(state);
+    if (steps.every(({ next }) => key.isOne(state, next))) judge.end(0, state);
+    return steps.map((step) => ({ state, ...step }));
+  };
+  let possible = initialStatesOf(model).flatMap(judgedSteps);
+  for (const [i, wanted] of actions.map(fromPlain).entries()) {
+    if (E.isLeft(wanted)) throw new Error(`action ${i + 1} of the trace is ${wanted.left}`);
+    const taken = possible.filter(({ action }) => equalValues(action, wanted.right));
+    for (const { state, action, next } of taken) judge.step(0, state, action, next);
+    possible = taken.flatMap(({ next }) => judgedSteps(next));
+  }
+  return judge.found.map(({ violation }) => violation);
+};
+
+/** Where a test finds its model: `import { name } from 'from'`. */
+export interface ModelImport {
+  readonly from: string;
+  readonly name: string;
+}
+
+/**
+ * The text of a vitest file that fails as long as the trace of `found` breaks a property. `undefined` for what no list
+ * of steps shows: leads-to, and goals that were not reached.
+ */
+export const traceTest = (
+  { rule, trace, loopFrom }: FoundViolation,
+  { from, name }: ModelImport,
+): string | undefined => {
+  if (trace.length === 0 || loopFrom !== undefined) return undefined;
+  return [
+    'import { brokenAlong } from "ironkeel/checks";',
+    'import { expect, test } from "vitest";',
+    `import { ${name === 'model' ? name : `${name} as model`} } from ${JSON.stringify(from)};`,
+    '',
+    `test(${JSON.stringify(rule)}, () => {`,
+    '  const broken = brokenAlong(model, [',
+    ...trace.slice(1).map(({ taken }) => `    ${JSON.stringify(toPlain(taken))},`),
+    '  ]);',
+    '  expect(broken).toEqual([]);',
+    '});',
+    '',
+  ].join('\n');
+};
