@@ -148,6 +148,16 @@ const whoActs = 'who proposes, promises or votes belongs to the configuration of
 /** By the invariant's name: what makes it false. */
 const wrongs: readonly (readonly [string, string, Wrong])[] = [
   [
+    'epochs and pauses are no longer than the parameters allow',
+    'an epoch of days',
+    { state: (s) => ({ ...s, election: { ...s.election, epochLengthMs: 1e9 } }) },
+  ],
+  [
+    'epochs and pauses are no longer than the parameters allow',
+    'a pause of days',
+    { state: (s) => ({ ...s, timers: { ...s.timers, retransmitMs: 1e9 } }) },
+  ],
+  [
     'each table of a replica holds no more than the parameters allow',
     'more suspectors than members',
     { state: (s) => ({ ...s, election: { ...s.election, suspectors: [0, 1, 2, 3] } }) },
@@ -413,7 +423,26 @@ const wrongs: readonly (readonly [string, string, Wrong])[] = [
 ];
 
 /** Of single steps, which one state does not show. */
-const wrongSteps: readonly (readonly [string, (s: Replica) => Replica])[] = [
+const wrongSteps: readonly (readonly [string, (s: Replica, history: RsmHistory) => Replica])[] = [
+  [
+    'no replica holds a request that it executed',
+    (s, { folds }) => {
+      const fresh = s.election.fresh.set(1, {
+        tag: 'execute',
+        client,
+        session: 0,
+        seqno: 1,
+        floor: 1,
+        until: 9,
+        value,
+      });
+      return executor({ ...s, election: { ...s.election, fresh } }, { machine: machineOf(folds[2] as Fold) });
+    },
+  ],
+  [
+    'a replica ends an epoch in suspicion only where a request has waited throughout',
+    (s) => ({ ...s, election: { ...s.election, epochEndMs: 99, suspectors: [0] } }),
+  ],
   ["a replica's ballots never decrease", (s) => acceptor(s, { maxBal: { seqno: 0, proposer: 0 } })],
   [
     "a replica's ballots never decrease",
@@ -429,12 +458,47 @@ const isOfView = 'a redirect names the view that its sender believes in';
 const another = joined([Uint8Array.of(2)]);
 const answered = { session: 0, seqno: 1, time: 5 };
 const refused = (reason: Refusal): RsmMessage => ({ tag: 'refused', ...answered, reason });
+const supply = (count: number): RsmMessage => ({
+  tag: 'catchUpSupply',
+  opn: 0,
+  opsComplete: count,
+  batches: Array.from({ length: count }, () => empty),
+});
+const status = (leading: boolean): RsmMessage => {
+  const { members, awaited, limits } = ironrsmProtocol.init(configuration, first).executor.machine.membership;
+  const position = { opsComplete: 1, truncationPoint: 0, sessions: 1 };
+  return {
+    tag: 'status',
+    nonce: 0,
+    view: ballot,
+    leading,
+    belongs: true,
+    members: members.map(({ address, key }) => ({ address, key })),
+    awaited,
+    limits,
+    ...position,
+  };
+};
 
 /** Answers to a request under the seqno of the executed one: `right` is true of it, `wrong` is not. */
 const wrongAnswers: readonly (readonly [string, string, Uint8Array, right: RsmMessage, wrong: RsmMessage])[] = [
   [isAnswered, 'the reply to another request', another, refused('SEQNO_REUSED'), { tag: 'reply', ...answered, value }],
   [isAnswered, 'a refusal of the very request', value, refused('REPLY_GONE'), refused('SEQNO_REUSED')],
   [isOfView, 'another view', value, { tag: 'redirect', view: ballot }, { tag: 'redirect', view: later }],
+  [
+    'a status says where its sender is, and that it leads only in a view of its own',
+    'a lead that has not begun',
+    value,
+    status(false),
+    status(true),
+  ],
+  [
+    'a catch-up brings one batch, or no more than the parameters allow',
+    'one more',
+    value,
+    supply(1),
+    supply(configuration.parameters.catchUpOpsMax + 1),
+  ],
 ];
 
 const invariantNamed = (name: string) => {

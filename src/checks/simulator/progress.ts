@@ -25,6 +25,8 @@ export interface Progress {
   readonly waitingFor: () => readonly string[];
   /** What must also hold on the way, such as a bound on view changes; asked once, at the end. */
   readonly check?: () => Check;
+  /** What is demanded next, once all this has happened: that things stay so for a while, say. */
+  readonly afterwards?: () => Progress;
 }
 
 /** Room for what a clogged link or a pause held back, which comes at once after a heal. */

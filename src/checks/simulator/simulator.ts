@@ -285,7 +285,7 @@ class Run<T extends SystemTypes> {
     return { running, stateOf: (host) => stateOf(host) as T['state'] };
   }
 
-  *#awaitProgress(progress: Progress): Generator<Pace, void> {
+  *#awaitProgress(progress: Progress, before = { steps: 0, ms: 0 }): Generator<Pace, void> {
     const [fromSteps, fromMs] = [this.#steps, this.#time.nowMs];
     let seenSteps = -1;
     let reached = false;
@@ -297,13 +297,15 @@ class Run<T extends SystemTypes> {
       const late = this.#steps - fromSteps > progress.withinSteps || this.#time.nextMs - fromMs > progress.withinMs;
       return !reached && !late;
     });
-    this.#liveness = { steps: this.#steps - fromSteps, ms: this.#time.nowMs - fromMs };
+    const [steps, ms] = [this.#steps - fromSteps, this.#time.nowMs - fromMs];
+    this.#liveness = { steps: before.steps + steps, ms: before.ms + ms };
     if (this.#found !== undefined) return;
-    const { steps, ms } = this.#liveness;
     if (!progress.reached()) this.#onViolation(wholeCluster, noProgress(progress, steps, ms), undefined);
     const check = progress.check?.();
     if (check !== undefined && E.isLeft(check))
       this.#onViolation(wholeCluster, { kind: 'LIVE', ...check.left }, undefined);
+    if (this.#found === undefined && progress.afterwards !== undefined)
+      yield* this.#awaitProgress(progress.afterwards(), this.#liveness);
   }
 
   #crash(host: EndPoint): boolean {

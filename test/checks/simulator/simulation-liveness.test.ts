@@ -133,4 +133,17 @@ describe('what IronRSM is asked for', () => {
     view = { seqno: 100, proposer: 0 };
     expect(progress.check?.()).toMatchObject({ left: { code: 'ELECTION_STORM' } });
   });
+
+  it('is afterwards a view that lasts three epochs: each other view begins the count anew', () => {
+    const { constants } = ironrsmSimulation.draw(new Random(1), { nodes: 3 });
+    const state = ironrsmProtocol.init(constants, replicas[0] as (typeof replicas)[number]);
+    let { election } = state;
+    const healed = { running: replicas, stateOf: () => ({ ...state, election }) };
+    const lasting = answersAndAgreement(constants, [], new RsmClientHistory(constants), healed).afterwards?.();
+    const reached = [1, 1, 1, 2, 2, 2, 2].map((seqno, epochEndMs) => {
+      election = { ...election, view: { seqno, proposer: 0 }, epochEndMs };
+      return lasting?.reached();
+    });
+    expect(reached.indexOf(true)).toBe(6);
+  });
 });

@@ -28,10 +28,13 @@ const boundsOf = (s: HostState): readonly Bound[] => {
 };
 
 const excessIn = (s: HostState): Evidence => {
-  const { deliveriesMax } = s.constants.configuration.parameters;
+  const { deliveriesMax, resendMs, resendMsMax } = s.constants.configuration.parameters;
   for (const [table, holds, most] of boundsOf(s)) if (holds > most) return { host: s.index, table, holds, most };
-  for (const [peer, { pieces }] of s.peers)
+  for (const [peer, { pieces, waitMs }] of s.peers) {
     if (pieces.length > deliveriesMax) return { host: s.index, peer, pieces: pieces.length, most: deliveriesMax };
+    // A wait that only doubles makes a short fault a long one.
+    if (waitMs > Math.max(resendMs, resendMsMax)) return { host: s.index, peer, waitMs, most: resendMsMax };
+  }
   return undefined;
 };
 

@@ -7,7 +7,7 @@ import { answersTo, type Resting } from '../../../../src/checks/simulator/simula
 import { holds, violated } from '../../../../src/spec/check.js';
 import type { EndPoint } from '../../../../src/spec/endpoint.js';
 import { isMember, type Replica } from '../../protocol/protocol.js';
-import { ballotOrder, configurationIn } from '../../refinement/history/history.js';
+import { ballotOrder, configurationIn, sameBallot } from '../../refinement/history/history.js';
 import { counter } from '../../shared/applications/counter.js';
 import type { Configuration } from '../../shared/configuration.js';
 import { type Ballot, ballotSpan, type Membership } from '../../shared/messages.js';
@@ -44,12 +44,39 @@ export const isServed = (hosts: readonly EndPoint[], { running, stateOf }: Heale
 const viewNumber = ({ seqno, proposer }: Ballot, replicas: number): number =>
   (seqno % ballotSpan) * replicas + proposer;
 
+/** What a replica holds raises its suspicion at the end of the second epoch; by the third the others have heard. */
+const epochsOfLastingView = 3;
+
+/**
+ * Whether a view has lasted: a majority of its members has ended `epochsOfLastingView` epochs in it. To be asked after
+ * every step. Not all of them: a few may hold what the leader never heard of, and their epochs stay long.
+ */
+const viewLasts = ({ running, stateOf }: Healed<Replica>, latestView: () => Ballot): (() => boolean) => {
+  const seen = new Map<EndPoint, { readonly view: Ballot; readonly epochEndMs: number; readonly ended: number }>();
+  const endedIn = (latest: Ballot, host: EndPoint): number => {
+    const { view, epochEndMs } = stateOf(host).election;
+    const was = seen.get(host);
+    const ended = was && sameBallot(was.view, view) ? was.ended + Number(was.epochEndMs !== epochEndMs) : 0;
+    seen.set(host, { view, epochEndMs, ended });
+    return sameBallot(view, latest) ? ended : 0;
+  };
+  return () => {
+    const latest = latestView();
+    const { members } = latestMembership(running, stateOf);
+    const content = members.filter(
+      ({ address }) => running.includes(address) && endedIn(latest, address) >= epochsOfLastingView,
+    );
+    return 2 * content.length > members.length;
+  };
+};
+
 /**
  * Every user has the outcome of its outstanding request and gets the reply to a new one, and all running replicas come
  * to the same number of executed operations; on the way there are not more than `viewChangesMaxOf` view changes, and a
  * counter is exact at the end. The slowest way there is 12 s long: every replica has just begun an epoch of the longest
  * length drawn (2,000 ms), a request is owed from one epoch to the next before it raises suspicion, and of five
- * replicas two that lead next have crashed: three views of two epochs each.
+ * replicas two that lead next have crashed: three views of two epochs each. Afterwards, while nobody asks, a view must
+ * last.
  */
 export const answersAndAgreement = (
   { replicas, joined = [], app, parameters }: Configuration,
@@ -98,5 +125,12 @@ export const answersAndAgreement = (
       });
     },
   });
-  return { ...demanded, reached: () => isLost() || demanded.reached() };
+  const lasts = viewLasts(healed, latestView);
+  const afterwards = (): Progress => ({
+    withinSteps: demanded.withinSteps,
+    withinMs: demanded.withinMs,
+    reached: () => isLost() || lasts(),
+    waitingFor: () => [`a view that lasts ${epochsOfLastingView} epochs, while no client asks`],
+  });
+  return { ...demanded, reached: () => isLost() || demanded.reached(), afterwards };
 };

@@ -60,5 +60,37 @@ const redirectsAreOfTheView = everyAnswer(
   },
 );
 
-/** Both of them. */
-export const answerInvariants: readonly Invariant[] = [repliesAreToTheirRequests, redirectsAreOfTheView];
+const statusIsTrue = everyAnswer(
+  'a status says where its sender is, and that it leads only in a view of its own',
+  'README.md, "status"',
+  (answer, { after }) => {
+    if (answer.tag !== 'status' || after === undefined) return undefined;
+    const { election, proposer, executor } = after;
+    const leading = proposer.phase === 'phase2' && sameBallot(proposer.ballot, election.view);
+    const isTrue =
+      answer.leading === leading &&
+      sameBallot(answer.view, election.view) &&
+      answer.opsComplete === executor.opsComplete;
+    return isTrue ? undefined : { answer, leading, view: election.view, opsComplete: executor.opsComplete };
+  },
+);
+
+const suppliesAreBounded = everyAnswer(
+  'a catch-up brings one batch, or no more than the parameters allow',
+  'README.md, "catchUpRequest"',
+  (answer, { after }) => {
+    if (answer.tag !== 'catchUpSupply' || after === undefined) return undefined;
+    const { catchUpOpsMax, catchUpBytesMax } = after.constants.configuration.parameters;
+    const batches = answer.batches.length;
+    const bytes = answer.batches.reduce((sum, { length }) => sum + length, 0);
+    return batches === 1 || (batches <= catchUpOpsMax && bytes <= catchUpBytesMax) ? undefined : { batches, bytes };
+  },
+);
+
+/** All of them. */
+export const answerInvariants: readonly Invariant[] = [
+  repliesAreToTheirRequests,
+  redirectsAreOfTheView,
+  statusIsTrue,
+  suppliesAreBounded,
+];

@@ -88,6 +88,17 @@ export const tablesAreBounded: ClusterInvariant<Replica, RsmMessage, RsmHistory>
   (s, _host, cluster: RsmCluster) => excessIn(ofConsensus(s)) ?? excessIn(ofExecution(s, cluster)),
 );
 
+/** A pause that only doubles makes a short fault a long one. */
+export const pausesAreBounded: ClusterInvariant<Replica, RsmMessage, RsmHistory> = everyHost(
+  'epochs and pauses are no longer than the parameters allow',
+  'README.md, "checkSuspicions" and "checkProgress"',
+  ({ constants, election: { epochLengthMs }, timers: { retransmitMs } }) => {
+    const p = constants.configuration.parameters;
+    if (epochLengthMs > Math.max(p.viewTimeoutMs, p.viewTimeoutMsMax)) return { epochLengthMs };
+    return retransmitMs > Math.max(p.retransmitPeriodMs, p.retransmitPeriodMsMax) ? { retransmitMs } : undefined;
+  },
+);
+
 /** By how many bytes the entries of a table grew. */
 const growth = <V>(
   was: PersistentMap<number, V>,

@@ -3,7 +3,8 @@
  * simulated clusters.
  */
 import { answerInvariants } from './answers.js';
-import { sumsAreTrue, tablesAreBounded } from './bounds.js';
+import { pausesAreBounded, sumsAreTrue, tablesAreBounded } from './bounds.js';
+import { electionInvariants } from './election.js';
 import { membersAct } from './members.js';
 import { messageInvariants } from './messages.js';
 import { readInvariants } from './reads.js';
@@ -13,9 +14,11 @@ import { replicaInvariants } from './replicas.js';
 export const ironrsmInvariants = [
   ...replicaInvariants,
   tablesAreBounded,
+  pausesAreBounded,
   sumsAreTrue,
   membersAct,
   ...messageInvariants,
   ...readInvariants,
   ...answerInvariants,
+  ...electionInvariants,
 ];
