@@ -31,4 +31,32 @@ export const boundPlants: readonly Plant[] = [
     ],
     hunt,
   },
+  {
+    id: 'K42',
+    title: 'the records of writes stay when their client has settled them',
+    seenIn: 'folklore',
+    planted: 'protocol and host',
+    checks: ['INV'],
+    patches: [
+      { file: protocol('requests'), find: 'records.filter(({ seqno }) => seqno >= floor)', replace: 'records' },
+      {
+        file: host('session-table'),
+        find: 'dropBelow(entry.records, entry.floor); if (record !== undefined)',
+        replace: 'if (record !== undefined)',
+      },
+    ],
+    hunt: hunt,
+  },
+  {
+    id: 'K43',
+    title: 'sessions that have expired here are stored again when another host tells of them',
+    seenIn: 'folklore',
+    planted: 'protocol and host',
+    checks: ['INV'],
+    patches: [
+      { file: protocol('sessions'), find: '|| isExpired(s.horizons, told.session)', replace: '' },
+      { file: host('session-table'), find: 'isKnown && !this.isExpired(told.session)', replace: 'isKnown' },
+    ],
+    hunt: hunt,
+  },
 ];

@@ -10,6 +10,7 @@ import { answerPlants } from './answers.js';
 import { boundPlants } from './bounds.js';
 import { checkPlants } from './checks.js';
 import { clientControls, clientPlants } from './clients.js';
+import { commandPlants } from './commands.js';
 import { controlPlants } from './controls.js';
 import { deliveryPlants } from './deliveries.js';
 import { ironkvExplorationPlants } from './exploration.js';
@@ -19,6 +20,7 @@ import { rangePlants } from './ranges.js';
 import { ironkvSessionPlants } from './session-exploration.js';
 import { sessionControls, sessionPlants } from './sessions.js';
 import { sizePlants } from './sizes.js';
+import { streamPlants } from './streams.js';
 import { ttlPlants } from './ttls.js';
 
 /** The corpus for IronKV: docs/plants.md has the table. */
@@ -32,6 +34,8 @@ export const plants: readonly Plant[] = [
   ...answerPlants,
   ...boundPlants,
   ...sizePlants,
+  ...streamPlants,
+  ...commandPlants,
   ...clientPlants,
   ...agePlants,
   ...controlPlants,

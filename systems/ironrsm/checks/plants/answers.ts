@@ -1,6 +1,6 @@
 /** Bugs of what a replica answers without the log. */
 import type { Plant } from '../../../../src/checks/plants/plant.js';
-import { counterOnly, hostFile, protocol, quick } from './places.js';
+import { counterOnly, host, hostFile, protocol, protocolFile, quick } from './places.js';
 
 /** In the order of their numbers. */
 export const answerPlants: readonly Plant[] = [
@@ -37,6 +37,46 @@ export const answerPlants: readonly Plant[] = [
       find: "{ tag: 'redirect', view }",
       replace: "{ tag: 'redirect', view: { ...view, proposer: 0 } }",
     })),
+    hunt: quick,
+  },
+  {
+    id: 'R78',
+    title: 'a catch-up brings any number of bytes in one message',
+    seenIn: 'folklore',
+    planted: 'protocol and host',
+    checks: ['INV'],
+    patches: [
+      { file: protocol('transfer'), find: 'bytes > catchUpBytesMax', replace: 'false' },
+      { file: host('transfer'), find: 'bytes > catchUpBytesMax', replace: 'false' },
+    ],
+    hunt: quick,
+  },
+  {
+    id: 'R79',
+    title: 'a leader that was deposed goes on telling operators that it leads',
+    seenIn: 'folklore',
+    planted: 'protocol and host',
+    checks: ['INV'],
+    patches: [
+      { file: protocolFile, find: 'leading: isLeading(s)', replace: "leading: s.proposer.phase === 'phase2'" },
+      {
+        file: hostFile,
+        find: 'leading: this.proposer.leading()',
+        replace: "leading: this.proposer.phase === 'phase2'",
+      },
+    ],
+    hunt: quick,
+  },
+  {
+    id: 'R80',
+    title: 'a request that has little time left is refused as too late',
+    seenIn: 'folklore',
+    planted: 'protocol and host',
+    checks: ['REF'],
+    patches: [
+      { file: protocol('proposer'), find: 'if (until <= time)', replace: 'if (until <= time + 100)' },
+      { file: host('executor'), find: 'else if (until <= this.time)', replace: 'else if (until <= this.time + 100)' },
+    ],
     hunt: quick,
   },
 ];

@@ -63,4 +63,48 @@ export const boundPlants: readonly Plant[] = [
     ],
     hunt: quick,
   },
+  {
+    id: 'R75',
+    title: 'the log of executed batches is bounded by their number, and not by their bytes',
+    seenIn: 'folklore',
+    planted: 'protocol and host',
+    checks: ['INV'],
+    patches: [
+      { file: protocol('executor'), find: '|| (logBytes > retainBytesMax && draft.size > 0)', replace: '' },
+      { file: host('executor'), find: '|| this.logBytes > retainBytesMax', replace: '' },
+    ],
+    hunt: quick,
+  },
+  {
+    id: 'R76',
+    title: 'a learner keeps the votes for what was executed',
+    seenIn: 'folklore',
+    planted: 'protocol and host',
+    checks: ['INV'],
+    patches: [
+      { file: protocol('executor'), find: 's.learner.slots.delete(opsComplete)', replace: 's.learner.slots' },
+      { file: hostFile, find: 'this.learner.drop(opsComplete - 1);', replace: '' },
+    ],
+    hunt: quick,
+  },
+  {
+    id: 'R77',
+    title: 'the pause before something is sent again doubles without a bound',
+    seenIn: 'folklore',
+    planted: 'protocol and host',
+    checks: ['INV'],
+    patches: [
+      {
+        file: protocol('progress'),
+        find: 'Math.min(2 * s.timers.retransmitMs, retransmitPeriodMsMax)',
+        replace: '2 * s.timers.retransmitMs',
+      },
+      {
+        file: host('progress'),
+        find: 'Math.min(add(retransmitMs, retransmitMs), retransmitPeriodMsMax)',
+        replace: 'add(retransmitMs, retransmitMs)',
+      },
+    ],
+    hunt: quick,
+  },
 ];

@@ -9,6 +9,7 @@ import { answerPlants } from './answers.js';
 import { ballotPlants } from './ballots.js';
 import { boundPlants } from './bounds.js';
 import { changePlants } from './change.js';
+import { churnPlants } from './churn.js';
 import { controlPlants } from './controls.js';
 import { executionPlants } from './execution.js';
 import { ironrsmExplorationPlants } from './exploration.js';
@@ -36,6 +37,7 @@ export const plants: readonly Plant[] = [
   ...boundPlants,
   ...sizePlants,
   ...answerPlants,
+  ...churnPlants,
   ...storagePlants,
   ...changePlants,
   ...handOverPlants,

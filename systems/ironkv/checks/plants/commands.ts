@@ -1,0 +1,55 @@
+/** Bugs of single commands, which only some values show. */
+import type { Plant } from '../../../../src/checks/plants/plant.js';
+import { amongHosts, host } from './places.js';
+
+/** In the order of their numbers. */
+export const commandPlants: readonly Plant[] = [
+  {
+    id: 'K44',
+    title: 'an increment takes away the TTL of its key',
+    seenIn: 'folklore',
+    planted: 'host',
+    checks: ['RC'],
+    patches: [
+      {
+        file: host('executor'),
+        find: "this.#set(key, this.#values.copy(Buffer.from(String(number), 'latin1')));",
+        replace: "this.#replace(key, Buffer.from(String(number), 'latin1'));",
+      },
+    ],
+    simulatedOnly: true,
+    hunt: amongHosts,
+  },
+  {
+    id: 'K45',
+    title: 'decimal numbers are added as if they were integers',
+    seenIn: 'folklore',
+    planted: 'host',
+    checks: ['RC'],
+    patches: [
+      {
+        file: host('executor'),
+        find: "kind === 'integer' ? integerSum(before, by) : decimalSum(before, by)",
+        replace: 'integerSum(before, by)',
+      },
+    ],
+    simulatedOnly: true,
+    hunt: amongHosts,
+  },
+  {
+    id: 'K46',
+    title: 'of several expectations only the last one counts',
+    seenIn: 'folklore',
+    planted: 'host',
+    checks: ['RC'],
+    patches: [
+      {
+        file: host('executor'),
+        find: 'for (const { key, value } of expected) {',
+        replace: 'for (const { key, value } of expected) { isSo = true;',
+      },
+    ],
+    simulatedOnly: true,
+    hunt: amongHosts,
+  },
+];

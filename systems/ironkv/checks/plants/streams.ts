@@ -1,0 +1,79 @@
+/** Bugs in the upkeep of the streams between hosts: what is counted, and what is sent again when. */
+import type { Plant } from '../../../../src/checks/plants/plant.js';
+import { host, hunt, live, protocol } from './places.js';
+
+/** In the order of their numbers. */
+export const streamPlants: readonly Plant[] = [
+  {
+    id: 'K38',
+    title: 'a body that comes again is not acked again: one lost ack, and its sender never hears',
+    seenIn: 'folklore',
+    planted: 'protocol and host',
+    checks: ['LIVE'],
+    patches: [
+      {
+        file: protocol('deliveries'),
+        find: 'return ack(s, peer.received);',
+        replace: 'return { state: s, sends: [] };',
+      },
+      { file: host('deliveries'), find: 'if (seqno > peer.received + 1)', replace: 'if (seqno !== peer.received + 1)' },
+    ],
+    hunt: live,
+  },
+  {
+    id: 'K39',
+    title: 'the newest bodies are sent again, and not the oldest, for which their receiver waits',
+    seenIn: 'folklore',
+    planted: 'protocol and host',
+    checks: ['LIVE'],
+    patches: [
+      {
+        file: protocol('deliveries'),
+        find: 'let seqno = peer.acked + 1; seqno <= end;',
+        replace: 'let seqno = peer.sent - (end - peer.acked) + 1; seqno <= peer.sent;',
+      },
+      {
+        file: host('deliveries'),
+        find: 'peer.unacked.slice(0, resendMax).entries()',
+        replace: '[...peer.unacked.entries()].slice(-resendMax)',
+      },
+    ],
+    hunt: live,
+  },
+  {
+    id: 'K40',
+    title: 'an ack of several bodies frees the bytes of the last one alone',
+    seenIn: 'folklore',
+    planted: 'protocol and host',
+    checks: ['INV'],
+    patches: [
+      {
+        file: protocol('deliveries'),
+        find: 'unackedBytes -= sizeOf(',
+        replace: 'if (dropped === seqno) unackedBytes -= sizeOf(',
+      },
+      {
+        file: host('deliveries'),
+        find: 'peer.unacked.splice(0, seqno - peer.acked)',
+        replace: 'peer.unacked.splice(0, seqno - peer.acked).slice(-1)',
+      },
+    ],
+    hunt: hunt,
+  },
+  {
+    id: 'K41',
+    title: 'the wait for an ack doubles without a bound',
+    seenIn: 'folklore',
+    planted: 'protocol and host',
+    checks: ['INV'],
+    patches: [
+      {
+        file: protocol('deliveries'),
+        find: 'Math.min(add(peer.waitMs, peer.waitMs), parameters.resendMsMax)',
+        replace: 'add(peer.waitMs, peer.waitMs)',
+      },
+      { file: host('deliveries'), find: 'Math.min(2 * peer.waitMs, resendMsMax)', replace: '2 * peer.waitMs' },
+    ],
+    hunt: hunt,
+  },
+];
