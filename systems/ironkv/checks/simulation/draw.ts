@@ -98,24 +98,34 @@ export const drawKeys = (random: Random): Keys => {
   return { keys, bounds: [...new Set(['', ...bounds])].filter((b) => b.length <= 8).sort() };
 };
 
-/** How often which commands are asked. */
+/** At the edges of what is a number. */
+const oddValues = ['', 'x', '-', '-0', '01', '-19', '1.5', '1:', '9007199254740991', '9007199254740992'];
+
+/** Mostly a digit; some are as long as may be, and a few longer. */
 const drawValue = (random: Random, valueBytesMax: number): Uint8Array => {
   if (random.chance(0.01)) return Buffer.alloc(valueBytesMax + 1, 'x');
-  if (random.chance(0.1)) return Buffer.from(random.pick(['', 'x', '-0', '01', '9007199254740991']));
+  if (random.chance(0.2)) return Buffer.from(random.pick([...oddValues, '7'.repeat(valueBytesMax)]));
   return Buffer.from(String(random.int(0, 9)));
 };
 
 /** Some are over at once, some outlast the run. */
 const ttlsMs = [0, 1, 10, 60, 400, 60_000];
 
-/** Two keys written at one moment, if one of them is still as somebody may have seen it. */
+const summands = [
+  { by: bytesOfKey('12'), kind: 'integer' },
+  { by: bytesOfKey('-0.5'), kind: 'decimal' },
+] as const;
+
+/** Two keys written at one moment, if they are still as somebody may have seen them. */
 const together = (
   random: Random,
   keys: readonly string[],
   [key, value]: readonly [Uint8Array, Uint8Array],
 ): Command => {
   const other = bytesOfKey(random.pick(keys));
-  const expected = random.chance(0.5) ? [] : [{ key: other, value: random.chance(0.5) ? null : drawValue(random, 8) }];
+  const expected = random
+    .pick([[], [other], [other, key]])
+    .map((one) => ({ key: one, value: random.chance(0.5) ? null : drawValue(random, 8) }));
   const set = (one: Uint8Array) => ({ tag: 'set', key: one, value, when: 'always' }) as const;
   return { tag: 'together', key, expected, commands: [set(key), set(other)] };
 };
@@ -157,7 +167,7 @@ export const commandsOn = (keys: readonly string[], { valueBytesMax, keyBytesMax
       }
       case 14:
         return random.chance(0.5)
-          ? { tag: 'add', key, by: bytesOfKey('12'), kind: 'integer' }
+          ? { tag: 'add', key, ...random.pick(summands) }
           : { tag: 'overwrite', key, at: random.int(0, 3), value };
       case 15:
         return together(random, keys, [key, value]);
