@@ -5,7 +5,7 @@
  *
  * A mutant meets only those runs that come to its place, the quickest first, and ends with the first violation. What
  * was judged is kept under .ironkeel/mutants, so that the same command goes on where it was interrupted. `--again FILE`
- * judges once more who survived in such a file.
+ * judges once more who survived in such a file, or only missed a goal.
  */
 import { fork } from 'node:child_process';
 import { createHash } from 'node:crypto';
@@ -39,8 +39,11 @@ const linesOf = (file) =>
         .map((line) => JSON.parse(line))
     : [];
 
+/** Among few runs a goal may be missed by chance. */
+const isOpen = ({ by }) => by === '' || by === 'GOAL';
+
 const all = allMutants(dist, system);
-const survivedBefore = values.again === undefined ? undefined : linesOf(values.again).filter(({ by }) => by === '');
+const survivedBefore = values.again === undefined ? undefined : linesOf(values.again).filter(isOpen);
 const names = new Set(survivedBefore?.map(({ name }) => name));
 const mutants = survivedBefore === undefined ? drawn(all, count, firstSeed) : all.filter((m) => names.has(nameOf(m)));
 

@@ -52,14 +52,17 @@ const simulationOf = async (number, runner = 'host') => {
   return Object.values(exported).find(isSystem).simulation(runner);
 };
 
-/** Runs a seed as `ironkeel simulate` does; with more patience again where the processor was only busy elsewhere. */
+/**
+ * Runs a seed as `ironkeel simulate` does, each third one with `--hand-overs`; with more patience again where the
+ * processor was only busy elsewhere.
+ */
 const runOf = async (simulation, seed) => {
   const { faultsFor } = await import(hrefOf('src/cli/commands/simulate/flags.js'));
   const options = { seed, steps: setup.steps, faults: faultsFor({}, simulation.claims), nodes: undefined };
   for (let stepMsMax = 20_000; ; stepMsMax *= 4) {
     alive();
     const begunMs = cpuMs();
-    const result = await simulation.run({ ...options, stepMsMax });
+    const result = await simulation.run({ ...options, stepMsMax, handOvers: seed % 3 === 0 });
     if (result.endless !== true || cpuMs() - begunMs > cpuMsMax.step) return result;
   }
 };
