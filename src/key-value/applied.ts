@@ -57,12 +57,13 @@ const incremented = (held: Held, by: number): Applied => {
 
 const zero = Buffer.from('0');
 
-const added = (held: Held, { by, kind }: Extract<Command, { tag: 'add' }>): Applied => {
+const added = (held: Held, { by, kind }: Extract<Command, { tag: 'add' }>, valueBytesMax: number): Applied => {
   const { value = zero } = held;
   // What is longer than any number is none.
   const text = value.length > numberBytesMax ? '' : textOfKey(value);
   const sum = (kind === 'integer' ? integerSum : decimalSum)(text, textOfKey(by));
   if (typeof sum !== 'string') return failed(held, sum.error);
+  if (sum.length > valueBytesMax) return failed(held, 'VALUE_TOO_LARGE');
   return { value: Buffer.from(sum), endsAtMs: held.endsAtMs, outcome: { tag: 'sum', sum } };
 };
 
@@ -131,7 +132,7 @@ const executed = (held: Held, command: Command, { timeMs, valueBytesMax }: Bound
     case 'append':
       return appended(held, command.value, valueBytesMax);
     case 'add':
-      return added(held, command);
+      return added(held, command, valueBytesMax);
     case 'overwrite':
       return written(held, command.at, command.value, valueBytesMax);
     case 'expire':

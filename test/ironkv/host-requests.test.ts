@@ -89,6 +89,12 @@ describe('commands', () => {
     expect(answers).toEqual(['done true', 'failed VALUE_TOO_LARGE', 'length 30', 'number 32']);
   });
 
+  test('a decimal sum fails above the longest value, and changes nothing', () => {
+    const add = { tag: 'add', key: Buffer.from('k'), by: Buffer.from('0.5'), kind: 'decimal' } as const;
+    const answers = run(new HostCluster(1, { valueBytesMax: 32 }), set('k', '7'.repeat(31)), add, length('k'));
+    expect(answers).toEqual(['done true', 'failed VALUE_TOO_LARGE', 'length 31']);
+  });
+
   const max = Number.MAX_SAFE_INTEGER;
   test.each([
     [null, 5, 'number 5'],

@@ -189,6 +189,8 @@ export class Executor {
     const before = current === undefined ? '0' : current.length > numberBytesMax ? '' : textOfKey(current);
     const sum = kind === 'integer' ? integerSum(before, by) : decimalSum(before, by);
     if (typeof sum !== 'string') return failure(sum.error);
+    // No other host would take a piece with such a value.
+    if (sum.length > this.#valueBytesMax) return failure('VALUE_TOO_LARGE');
     this.#set(key, this.#values.copy(Buffer.from(sum, 'latin1')));
     return { tag: 'sum', sum };
   }
