@@ -1,4 +1,5 @@
 /** The table's model of linearizability: what each operation may be answered, and what not. */
+import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import {
   type Call,
@@ -8,6 +9,8 @@ import {
   type Result,
   tableModelOf,
 } from '../../../src/checks/linearizability/index.js';
+import { sumOfDecimals } from '../../../src/checks/linearizability/models/decimals.js';
+import { decimalSum } from '../../../src/key-value/numbers.js';
 import { E } from '../../../src/spec/prelude.js';
 
 const model = tableModelOf(4);
@@ -76,6 +79,18 @@ describe('a table', () => {
       ['add', ['1', 'integer'], '9007199254740994'],
       ['add', ['1', 'integer'], '9007199254740993'],
     ],
+    [
+      'add of decimals',
+      [['set', ['1'], true]],
+      ['add', ['-1.5', 'decimal'], '-0.5'],
+      ['add', ['-1.5', 'decimal'], { error: 'NOT_AN_INTEGER' }],
+    ],
+    [
+      'a sum that is too long',
+      [],
+      ['add', ['1e4', 'decimal'], { error: 'VALUE_TOO_LARGE' }],
+      ['add', ['1e4', 'decimal'], '10000'],
+    ],
     ['overwrite', [['set', ['123'], true]], ['overwrite', [1, 'x'], 3], ['overwrite', [1, 'x'], 2]],
     [
       'overwrite at a place that no text reaches',
@@ -122,4 +137,14 @@ describe('a table', () => {
     expect(judged(2)).toBe('linearizable');
     expect(judged(3)).toBe('not');
   });
+});
+
+it('the model adds decimals as the stores do, by other code', () => {
+  const text = fc.stringMatching(/^[+-]?[0-9]{0,3}\.?[0-9]{0,3}([eE][+-]?[0-9]{0,2})?$/);
+  fc.assert(
+    fc.property(text, text, (a, b) => {
+      expect(sumOfDecimals(a, b)).toEqual(decimalSum(a, b));
+    }),
+    { numRuns: 2_000 },
+  );
 });

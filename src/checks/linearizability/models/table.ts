@@ -6,6 +6,7 @@
 import { O, unreachable } from '../../../spec/prelude.js';
 import { callKey, callText, isError, keyOf, type Result, valueText } from '../value.js';
 import { type CallModel, type CallShape, readerOf } from './call-model.js';
+import { sumOfDecimals } from './decimals.js';
 
 /** A key's value; null is an absent key. */
 export type TableValue = string | null;
@@ -92,7 +93,12 @@ const incremented = (held: Held, by: number): Told => {
   return typeof sum === 'string' ? told(Number(sum), { ...held, value: sum }) : told(sum, held);
 };
 
-/** Decimals are told apart from integers by those who test them: clients of simulations add integers alone. */
+const addedDecimal = (held: Held, by: string, lengthMax: number): Told => {
+  const sum = sumOfDecimals(held.value ?? '0', by);
+  if (typeof sum !== 'string') return told(sum, held);
+  return sum.length > lengthMax ? told({ error: 'VALUE_TOO_LARGE' }, held) : told(sum, { ...held, value: sum });
+};
+
 const added = (held: Held, by: string): Told => {
   const long = 2n ** 63n;
   const sum = summed(held, by, -long, long - 1n);
@@ -162,7 +168,7 @@ const answered = (held: Held, call: TableCall, lengthMax: number): readonly Told
     case 'increment':
       return [incremented(held, call.args[0])];
     case 'add':
-      return [added(held, call.args[0])];
+      return [call.args[1] === 'decimal' ? addedDecimal(held, call.args[0], lengthMax) : added(held, call.args[0])];
     case 'append': {
       const after = (value ?? '') + call.args[0];
       return [
