@@ -33,6 +33,9 @@ interface Change {
 /** Changes that make no sense, as a part of all. */
 const senselessShare = 0.1;
 
+/** Changes on whose heels another one is ordered, once, as by a second administrator. */
+const hastyShare = 0.3;
+
 /** Tries after which it looks again at what there is, unless a host is to leave: nobody else would see to that. */
 const triesMax = 20;
 
@@ -132,6 +135,13 @@ export class SimulatedRegistrar implements ClientProgram<KvMessage> {
     const [change, host] = drawn;
     this.#change = { host, change, tries: 0, from: new Uint8Array(), shard: undefined };
     this.#try(io, this.#change);
+    const hasty = io.random.chance(hastyShare) ? this.#draw(io.random) : undefined;
+    if (hasty !== undefined) this.#order(io, ...hasty);
+  }
+
+  // The one that keeps the list may change at any moment: all are asked, and the others say that they do not.
+  #order(io: ClientIo<KvMessage>, change: MemberChange, host: EndPoint): void {
+    for (const target of this.#habits.hosts) io.send(target, { tag: 'member', host, key: '', change });
   }
 
   #draw(random: Random): readonly [MemberChange, EndPoint] | undefined {
@@ -163,9 +173,7 @@ export class SimulatedRegistrar implements ClientProgram<KvMessage> {
       this.#look(io);
       return;
     }
-    // The one that keeps the list may change at any moment: all are asked, and the others say that they do not.
-    for (const host of this.#habits.hosts)
-      io.send(host, { tag: 'member', host: change.host, key: '', change: change.change });
+    this.#order(io, change.change, change.host);
     if (change.change === 'leave') {
       io.send(change.host, { tag: 'statusRequest', nonce: 0, from: change.from });
       if (isLeaving && change.shard !== undefined) io.send(change.host, change.shard);
