@@ -122,8 +122,14 @@ const goalLost = (number, reached) => {
 
 const judged = async (runner, number) => {
   const met = quickestFirst.filter(({ covered }) => covered.includes(number));
-  const question = { mutant: number, runs: met.map(({ seed, traceHash }) => ({ seed, traceHash })) };
-  if (met.length === 0) return { by: '', met: 0 };
+  // What a protocol allows and no host does shows where it acts by itself; some of its code runs there alone.
+  const byProtocol = /\/host[./]/.test(mutants[number].file) ? [] : met.length > 0 ? met : quickestFirst;
+  const question = {
+    mutant: number,
+    runs: met.map(({ seed, traceHash }) => ({ seed, traceHash })),
+    byProtocol: byProtocol.map(({ seed }) => ({ seed })),
+  };
+  if (met.length + byProtocol.length === 0) return { by: '', met: 0 };
   const answer = (await runner.ask(question)) ?? (await runner.ask(question)) ?? { by: 'ENDED' };
   if (answer.by !== '') return answer;
   const goal = goalLost(number, answer.reached);

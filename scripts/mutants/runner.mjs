@@ -1,6 +1,6 @@
 /**
  * A process that judges mutants, one after the other, by simulated runs. It is told `{ dist, system, mutants, steps }`
- * first, then `{ survey: seeds }` or `{ mutant: N, runs }`, and answers each.
+ * first, then `{ survey: seeds }` or `{ mutant: N, runs, byProtocol }`, and answers each.
  */
 import { Session } from 'node:inspector/promises';
 import { register } from 'node:module';
@@ -112,7 +112,7 @@ const survey = async (seeds) => {
 };
 
 /** Runs seeds until one finds something. `runs` are those of the survey that this mutant could change. */
-const judge = async (number, runs) => {
+const judge = async ({ mutant: number, runs, byProtocol }) => {
   const reached = {};
   let same = true;
   const verdict = (by, rest) => ({ by, ...rest });
@@ -122,9 +122,7 @@ const judge = async (number, runs) => {
   } catch (error) {
     return verdict('LOADING', { rule: String(error) });
   }
-  // What a protocol allows and no host does shows where the protocol acts by itself.
-  const byProtocol = /\/host[./]/.test(setup.mutants[number].file) ? [] : runs;
-  const all = [...runs, ...byProtocol.map(({ seed }) => ({ seed }))];
+  const all = [...runs, ...byProtocol];
   for (const [place, { seed, traceHash }] of all.entries()) {
     if (place === runs.length) simulation = await simulationOf(number, 'protocol');
     let result;
@@ -154,7 +152,7 @@ const judge = async (number, runs) => {
 process.on('message', async (told) => {
   try {
     if (told.setup !== undefined) await begin(told.setup);
-    else process.send(told.survey === undefined ? await judge(told.mutant, told.runs) : await survey(told.survey));
+    else process.send(told.survey === undefined ? await judge(told) : await survey(told.survey));
   } catch (error) {
     process.send({ failure: error.stack ?? String(error) });
   }
