@@ -1,6 +1,6 @@
 /** Bugs of what a replica answers without the log. */
 import type { Plant } from '../../../../src/checks/plants/plant.js';
-import { counterOnly, host, hostFile, protocol, protocolFile, quick } from './places.js';
+import { counterOnly, drawing, host, hostFile, protocol, protocolFile, quick } from './places.js';
 
 /** In the order of their numbers. */
 export const answerPlants: readonly Plant[] = [
@@ -43,11 +43,12 @@ export const answerPlants: readonly Plant[] = [
     id: 'R78',
     title: 'a catch-up brings any number of bytes in one message',
     seenIn: 'folklore',
-    planted: 'protocol and host',
+    planted: 'protocol and host; a long log, and few bytes for a catch-up',
     checks: ['INV'],
     patches: [
       { file: protocol('transfer'), find: 'bytes > catchUpBytesMax', replace: 'false' },
       { file: host('transfer'), find: 'bytes > catchUpBytesMax', replace: 'false' },
+      drawing('catchUpBytesMax: 200, catchUpOpsMax: 64, retainOpsMax: 1024, retainBytesMax: 1 << 25'),
     ],
     hunt: quick,
   },

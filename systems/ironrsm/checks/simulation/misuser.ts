@@ -7,6 +7,7 @@ import type { ClientIo, ClientProgram } from '../../../../src/checks/simulator/s
 import type { EndPoint } from '../../../../src/spec/endpoint.js';
 import { natMax } from '../../../../src/spec/nat.js';
 import type { Packet } from '../../../../src/spec/packet.js';
+import type { Parameters } from '../../shared/configuration.js';
 import { joined, type Message, type RsmMessage, sessionIdsMax } from '../../shared/messages.js';
 import type { MachineParts } from './client.js';
 
@@ -21,14 +22,18 @@ const executionsMax = 5;
 export class Misuser implements ClientProgram<RsmMessage> {
   readonly #parts: MachineParts;
   readonly #requestBytesMax: number;
+  readonly #window: number;
   readonly #opens: Message<'open'>;
   #session: number | undefined;
+  /** The log's time as it was told last: a request that ends then is only just too late. */
+  #time = 0;
   #left = requestsMax;
   readonly #executions = new Map<string, Uint8Array>();
 
-  constructor(parts: MachineParts, requestBytesMax: number, ordered: boolean) {
+  constructor(parts: MachineParts, { requestBytesMax, sessionWindow }: Parameters, ordered: boolean) {
     this.#parts = parts;
     this.#requestBytesMax = requestBytesMax;
+    this.#window = sessionWindow;
     this.#opens = { tag: 'open', token: natMax - 1, ordered, opener: '' };
   }
 
@@ -43,14 +48,17 @@ export class Misuser implements ClientProgram<RsmMessage> {
 
   receive({ message }: Packet<RsmMessage>): void {
     if (message.tag === 'opened') this.#session = message.session;
+    if ('time' in message) this.#time = message.time;
   }
 
   #next(random: Random, me: EndPoint, nowMs: number): RsmMessage {
     if (this.#session === undefined) return this.#opens;
     const request = this.#request(this.#session, random, me, nowMs);
     switch (random.int(0, 9)) {
-      case 0:
-        return { ...request, value: new Uint8Array(this.#requestBytesMax + 1) };
+      case 0: {
+        const value = new Uint8Array(this.#requestBytesMax + 1);
+        return request.seqno === 1 ? { ...request, value } : { tag: 'read', reader: 0, number: this.#left, value };
+      }
       case 1:
         return {
           ...request,
@@ -68,7 +76,7 @@ export class Misuser implements ClientProgram<RsmMessage> {
 
   /** A request that may be executed: one of few seqnos, at the edges of what there is. */
   #request(session: number, random: Random, me: EndPoint, nowMs: number): Message<'request'> {
-    const seqno = random.pick([1, 1, 1, 1, 1, 2, 2, 7, natMax - 1, natMax]);
+    const seqno = random.pick([1, 1, 1, 1, 1, 2, 2, this.#window + 1, natMax - 1, natMax]);
     const floor = random.pick([0, 1, 1, 1, 1, 1, 1, 1, seqno]);
     const named = { tag: 'request', session, token: this.#opens.token } as const;
     const name = `${session}.${seqno}`;
@@ -79,6 +87,6 @@ export class Misuser implements ClientProgram<RsmMessage> {
       this.#executions.set(name, value);
       this.#parts.history.mayAsk(me, value, nowMs);
     }
-    return { ...named, seqno, floor, until: random.pick([0, nowMs, natMax, natMax, natMax, natMax]), value };
+    return { ...named, seqno, floor, until: random.pick([this.#time, nowMs, natMax, natMax, natMax, natMax]), value };
   }
 }

@@ -90,7 +90,7 @@ const clientsOf = (scenario: Scenario, c: Configuration, random: Random, parts: 
   // Drawn in any case: a run with fewer clients is that run otherwise.
   const drawn = scenario.machines ?? random.int(1, 3);
   const machines = options.clients ?? drawn;
-  const { sessionWindow, sessionsMax, requestBytesMax } = c.parameters;
+  const { sessionWindow, sessionsMax } = c.parameters;
   const sessions =
     scenario.sessions ?? Math.min(machines * random.int(1, sessionsOfMachineMax), sessionsMax + crowdMax);
   const crowded = sessions > sessionsMax ? crowdedThinkMs : 0;
@@ -105,7 +105,7 @@ const clientsOf = (scenario: Scenario, c: Configuration, random: Random, parts: 
     );
   });
   const misuses = random.chance(0.6) && scenario.wellBehaved !== true;
-  const misusers = misuses ? [new Misuser(parts, requestBytesMax, random.chance(0.5))] : [];
+  const misusers = misuses ? [new Misuser(parts, c.parameters, random.chance(0.5))] : [];
   return { clients, misusers };
 };
 
