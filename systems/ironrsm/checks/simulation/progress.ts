@@ -44,6 +44,9 @@ export const isServed = (hosts: readonly EndPoint[], { running, stateOf }: Heale
 const viewNumber = ({ seqno, proposer }: Ballot, replicas: number): number =>
   (seqno % ballotSpan) * replicas + proposer;
 
+const latestViewOf = (hosts: readonly EndPoint[], stateOf: (host: EndPoint) => Replica): Ballot =>
+  hosts.map((host) => stateOf(host).election.view).reduce((a, b) => (ballotOrder(a, b) < 0 ? b : a));
+
 /** What a replica holds raises its suspicion at the end of the second epoch; by the third the others have heard. */
 const epochsOfLastingView = 3;
 
@@ -51,7 +54,7 @@ const epochsOfLastingView = 3;
  * Whether a view has lasted: a majority of its members has ended `epochsOfLastingView` epochs in it. To be asked after
  * every step. Not all of them: a few may hold what the leader never heard of, and their epochs stay long.
  */
-const viewLasts = ({ running, stateOf }: Healed<Replica>, latestView: () => Ballot): (() => boolean) => {
+const viewLasts = ({ running, stateOf }: Healed<Replica>): (() => boolean) => {
   const seen = new Map<EndPoint, { readonly view: Ballot; readonly epochEndMs: number; readonly ended: number }>();
   const endedIn = (latest: Ballot, host: EndPoint): number => {
     const { view, epochEndMs } = stateOf(host).election;
@@ -61,11 +64,11 @@ const viewLasts = ({ running, stateOf }: Healed<Replica>, latestView: () => Ball
     return sameBallot(view, latest) ? ended : 0;
   };
   return () => {
-    const latest = latestView();
     const { members } = latestMembership(running, stateOf);
-    const content = members.filter(
-      ({ address }) => running.includes(address) && endedIn(latest, address) >= epochsOfLastingView,
-    );
+    // Who is no member may believe in a view that nobody ever hears of.
+    const present = members.map(({ address }) => address).filter((host) => running.includes(host));
+    const latest = latestViewOf(present, stateOf);
+    const content = present.filter((host) => endedIn(latest, host) >= epochsOfLastingView);
     return 2 * content.length > members.length;
   };
 };
@@ -96,8 +99,7 @@ export const answersAndAgreement = (
     const wanted = [...members.map(({ address }) => address), awaited?.address];
     return running.filter((host) => wanted.includes(host) && !isMember(stateOf(host)));
   };
-  const latestView = (): Ballot =>
-    running.map((host) => stateOf(host).election.view).reduce((a, b) => (ballotOrder(a, b) < 0 ? b : a));
+  const latestView = (): Ballot => latestViewOf(running, stateOf);
   const viewAtHeal = latestView();
   const demanded = answersTo(clients, {
     reached: () => agree() && outside().length === 0,
@@ -125,7 +127,7 @@ export const answersAndAgreement = (
       });
     },
   });
-  const lasts = viewLasts(healed, latestView);
+  const lasts = viewLasts(healed);
   const afterwards = (): Progress => ({
     withinSteps: demanded.withinSteps,
     withinMs: demanded.withinMs,
