@@ -30,7 +30,7 @@ const renamed = (part: unknown, names: ReadonlyMap<unknown, unknown>): unknown =
 };
 
 /**
- * A model's `canonical`, where the names within each set are interchangeable. A name is exchanged wherever it is a whole
+ * A model's `canonical`, where the names within each set are interchangeable. A name is exchanged where it is a whole
  * text, as a value or as a key: it must mean nothing else, and nothing may depend on the order of names. Every
  * permutation is tried for every state, so sets are to be small. Throws where a name is given twice.
  */

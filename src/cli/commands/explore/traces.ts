@@ -50,7 +50,7 @@ const writeTests = async (system: string, found: readonly FoundViolation[], fold
 };
 
 /**
- * Writes each trace as a file into `folder`, which is made if need be; and each violation as a test, where `system` is a
+ * Writes each trace into `folder`, which is made if need be; and each violation as a test, where `system` is a
  * module that exports its model.
  */
 export const writeTraces = async (
