@@ -92,4 +92,10 @@ export const withoutFolds: readonly Patch[] = [
     find: 'suppliedOperationsWereChosen, piecesAreOfTheFold,',
     replace: 'suppliedOperationsWereChosen,',
   },
+  // No disk justifies a wrong answer: it would be reported as one that left too early, before the service sees it.
+  {
+    file: 'src/checks/simulator/simulator.js',
+    find: 'return this.#judge.justifies(packet);',
+    replace: 'return holds;',
+  },
 ];

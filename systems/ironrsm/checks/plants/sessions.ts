@@ -59,9 +59,10 @@ export const sessionPlants: readonly Plant[] = [
     id: 'R37',
     title: 'a kept reply answers another sequence number: the one that shares its place in the window',
     seenIn: 'folklore',
-    planted: 'protocol and host; small windows',
+    planted: 'protocol and host; small windows; without the invariant on who asks again',
     checks: ['REF', 'LIN'],
     patches: [
+      { file: 'systems/ironrsm/refinement/invariants/answers.js', find: 'repliesAreToTheirRequests,', replace: '' },
       {
         file: protocol('sessions'),
         find: 'return entry?.seqno === seqno ? entry : undefined;',
