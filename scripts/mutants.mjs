@@ -5,7 +5,7 @@
  *
  * A mutant meets only those runs that come to its place, the quickest first, and ends with the first violation. What
  * was judged is kept under .ironkeel/mutants, so that the same command goes on where it was interrupted. `--again FILE`
- * judges once more who survived in such a file.
+ * judges once more who survived in such a file, or only missed a goal.
  */
 import { fork } from 'node:child_process';
 import { createHash } from 'node:crypto';
@@ -39,8 +39,11 @@ const linesOf = (file) =>
         .map((line) => JSON.parse(line))
     : [];
 
+/** Among few runs a goal may be missed by chance. */
+const isOpen = ({ by }) => by === '' || by === 'GOAL';
+
 const all = allMutants(dist, system);
-const survivedBefore = values.again === undefined ? undefined : linesOf(values.again).filter(({ by }) => by === '');
+const survivedBefore = values.again === undefined ? undefined : linesOf(values.again).filter(isOpen);
 const names = new Set(survivedBefore?.map(({ name }) => name));
 const mutants = survivedBefore === undefined ? drawn(all, count, firstSeed) : all.filter((m) => names.has(nameOf(m)));
 
@@ -119,8 +122,14 @@ const goalLost = (number, reached) => {
 
 const judged = async (runner, number) => {
   const met = quickestFirst.filter(({ covered }) => covered.includes(number));
-  const question = { mutant: number, runs: met.map(({ seed, traceHash }) => ({ seed, traceHash })) };
-  if (met.length === 0) return { by: '', met: 0 };
+  // What a protocol allows and no host does shows where it acts by itself; some of its code runs there alone.
+  const byProtocol = /\/host[./]/.test(mutants[number].file) ? [] : met.length > 0 ? met : quickestFirst;
+  const question = {
+    mutant: number,
+    runs: met.map(({ seed, traceHash }) => ({ seed, traceHash })),
+    byProtocol: byProtocol.map(({ seed }) => ({ seed })),
+  };
+  if (met.length + byProtocol.length === 0) return { by: '', met: 0 };
   const answer = (await runner.ask(question)) ?? (await runner.ask(question)) ?? { by: 'ENDED' };
   if (answer.by !== '') return answer;
   const goal = goalLost(number, answer.reached);

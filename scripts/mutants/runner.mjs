@@ -1,6 +1,6 @@
 /**
  * A process that judges mutants, one after the other, by simulated runs. It is told `{ dist, system, mutants, steps }`
- * first, then `{ survey: seeds }` or `{ mutant: N, runs }`, and answers each.
+ * first, then `{ survey: seeds }` or `{ mutant: N, runs, byProtocol }`, and answers each.
  */
 import { Session } from 'node:inspector/promises';
 import { register } from 'node:module';
@@ -52,14 +52,17 @@ const simulationOf = async (number, runner = 'host') => {
   return Object.values(exported).find(isSystem).simulation(runner);
 };
 
-/** Runs a seed as `ironkeel simulate` does; with more patience again where the processor was only busy elsewhere. */
+/**
+ * Runs a seed as `ironkeel simulate` does, each third one with `--hand-overs`; with more patience again where the
+ * processor was only busy elsewhere.
+ */
 const runOf = async (simulation, seed) => {
   const { faultsFor } = await import(hrefOf('src/cli/commands/simulate/flags.js'));
   const options = { seed, steps: setup.steps, faults: faultsFor({}, simulation.claims), nodes: undefined };
   for (let stepMsMax = 20_000; ; stepMsMax *= 4) {
     alive();
     const begunMs = cpuMs();
-    const result = await simulation.run({ ...options, stepMsMax });
+    const result = await simulation.run({ ...options, stepMsMax, handOvers: seed % 3 === 0 });
     if (result.endless !== true || cpuMs() - begunMs > cpuMsMax.step) return result;
   }
 };
@@ -109,7 +112,7 @@ const survey = async (seeds) => {
 };
 
 /** Runs seeds until one finds something. `runs` are those of the survey that this mutant could change. */
-const judge = async (number, runs) => {
+const judge = async ({ mutant: number, runs, byProtocol }) => {
   const reached = {};
   let same = true;
   const verdict = (by, rest) => ({ by, ...rest });
@@ -119,9 +122,7 @@ const judge = async (number, runs) => {
   } catch (error) {
     return verdict('LOADING', { rule: String(error) });
   }
-  // What a protocol allows and no host does shows where the protocol acts by itself.
-  const byProtocol = /\/host[./]/.test(setup.mutants[number].file) ? [] : runs;
-  const all = [...runs, ...byProtocol.map(({ seed }) => ({ seed }))];
+  const all = [...runs, ...byProtocol];
   for (const [place, { seed, traceHash }] of all.entries()) {
     if (place === runs.length) simulation = await simulationOf(number, 'protocol');
     let result;
@@ -151,7 +152,7 @@ const judge = async (number, runs) => {
 process.on('message', async (told) => {
   try {
     if (told.setup !== undefined) await begin(told.setup);
-    else process.send(told.survey === undefined ? await judge(told.mutant, told.runs) : await survey(told.survey));
+    else process.send(told.survey === undefined ? await judge(told) : await survey(told.survey));
   } catch (error) {
     process.send({ failure: error.stack ?? String(error) });
   }
