@@ -21,6 +21,8 @@ export type { Judged } from './macro-step.js';
  * alive what was dropped since, and what lives long costs the collector the most.
  */
 export const traceStepsMax = 64;
+
+/** Bytes of the messages of those `traceStepsMax` steps, at most. */
 export const traceBytesMax = 1 << 16;
 
 /**
