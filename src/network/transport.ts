@@ -8,6 +8,7 @@ import { addressOf, type EndPoint, endPoint, portOf } from '../spec/endpoint.js'
 import { E } from '../spec/prelude.js';
 import type { Codec } from './codec/codec.js';
 import { type NetworkCounters, newCounters } from './counters.js';
+import { machineDgram } from './direct/direct.js';
 import { outsider, type Speaker } from './frame.js';
 import { Inbox } from './inbox.js';
 import type { Lane, PacingLimits } from './large-messages/lane.js';
@@ -67,7 +68,7 @@ export interface TransportOptions<M> {
    * build's own, messages that this one does not know. Called for each such datagram, of whoever sent it.
    */
   readonly onOtherBuild?: ((source: EndPoint, version: number) => void) | undefined;
-  /** Another dgram module: the simulated network's. */
+  /** Another dgram module than `machineDgram()`, such as the simulated network's. */
   readonly dgram?: typeof dgram;
 }
 
@@ -371,7 +372,7 @@ export const openTransport = async <M>(options: TransportOptions<M>): Promise<E.
     reuseAddr: false,
     recvBufferSize: recvBufferBytes,
     lookup,
-    ...(options.dgram === undefined ? {} : { dgram: options.dgram }),
+    dgram: options.dgram ?? machineDgram(),
   });
   let bound: Awaited<ReturnType<typeof socket.bind>>;
   try {

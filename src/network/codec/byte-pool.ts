@@ -31,6 +31,8 @@ export class BytePool {
 
   /** A copy of `bytes`, from `start` up to `end`; the caller's own. */
   copy(bytes: Uint8Array, start = 0, end = bytes.length): Uint8Array {
+    // The engine does not clear what it fills at once.
+    if (end - start > blockBytes / 4) return new Uint8Array(bytes.subarray(start, end));
     const own = this.take(end - start);
     // For a short one a loop is faster than the call into native code, and needs no view of it.
     if (own.length <= shortBytesMax) for (let i = 0; i < own.length; i++) own[i] = bytes[start + i] as number;

@@ -90,7 +90,8 @@ export class Assembly {
   /** Takes a chunk that agrees, is new and not beyond; keeps a view of its bytes. */
   take({ index, bytes }: Chunk): void {
     if (index !== this.#missing) {
-      this.#ahead.set(index, bytes);
+      // A copy: a small datagram would keep a whole block of others alive, for which nobody is charged.
+      this.#ahead.set(index, new Uint8Array(bytes));
       this.#aheadCost += bytes.length + aheadOverheadBytes;
       return;
     }

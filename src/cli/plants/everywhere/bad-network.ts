@@ -43,6 +43,9 @@ const isCut = (port: number): boolean => {
 
 type Send = (this: Socket, datagram: Buffer, port: number, address: string, sent?: () => void) => void;
 
+// A direct socket would go past it.
+process.env.IRONKEEL_SOCKET = 'node';
+
 const send = Socket.prototype.send as Send;
 
 // With a `send` of its own: a socket that is not bound yet calls it again.

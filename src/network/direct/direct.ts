@@ -1,0 +1,167 @@
+/**
+ * A dgram module whose sockets make the system calls themselves (docs/adr/0026-a-direct-socket.md). `node:dgram` makes
+ * a native object for each datagram that leaves, and 64 KiB for each that comes, which costs more than the kernel does.
+ */
+import * as dgram from 'node:dgram';
+import { EventEmitter } from 'node:events';
+import { isIPv4 } from 'node:net';
+import { constants } from 'node:os';
+import { getSystemErrorName } from 'node:util';
+import { ReceiveArea } from './receive-area.js';
+import { ipv4, type Place, placeAt, socketAddressBytes, writePlace } from './socket-address.js';
+import { loadSystemCalls, type Poll, type SystemCalls } from './system-calls.js';
+
+/** `SOCK_DGRAM | SOCK_NONBLOCK | SOCK_CLOEXEC`. */
+const socketType = 2 | 0o4000 | 0o2000000;
+
+/** `SOL_SOCKET` and `SO_RCVBUF`. */
+const receiveBuffer = [1, 8] as const;
+
+/** Datagrams that wait while the system has no room for them; more fail. */
+export const unsentMax = 4096;
+
+const { EAGAIN, EBADF, EINVAL, ENOBUFS } = constants.errno;
+
+const systemError = (call: string, errno: number): Error => {
+  const code = getSystemErrorName(-errno);
+  return Object.assign(new Error(`${call} ${code}`), { code });
+};
+
+let isResuming = false;
+
+const resumed = (): void => {
+  isResuming = false;
+};
+
+/** Node runs ticks and promises around callbacks of its own, and koffi's are none: one follows in this turn. */
+const resumeSoon = (): void => {
+  if (!isResuming) setImmediate(resumed);
+  isResuming = true;
+};
+
+type Sent = (error: Error | null) => void;
+
+/** The part of dgram's Socket that a transport and dgram-as-promised call. */
+class DirectSocket extends EventEmitter {
+  readonly #calls: SystemCalls;
+  readonly #area: ReceiveArea;
+  readonly #receiveBytes: number | undefined;
+  readonly #place = Buffer.from(new ArrayBuffer(socketAddressBytes));
+  readonly #unsent: (readonly [datagram: Uint8Array, port: number, address: string, sent: Sent])[] = [];
+  /** -1 while it is not open: its number may be that of another file by then. */
+  #fd = -1;
+  #poll: Poll | undefined;
+
+  constructor(calls: SystemCalls, area: ReceiveArea, { recvBufferSize }: dgram.SocketOptions) {
+    super();
+    this.#calls = calls;
+    this.#area = area;
+    this.#receiveBytes = recvBufferSize;
+  }
+
+  bind({ address, port }: Place): this {
+    const errno = isIPv4(address) ? this.#open(address, port) : EINVAL;
+    // As in Node, whoever waits for the outcome may subscribe after the call.
+    queueMicrotask(() => (errno === 0 ? this.emit('listening') : this.emit('error', systemError('bind', errno))));
+    return this;
+  }
+
+  address(): Place {
+    if (this.#calls.getsockname(this.#fd, this.#place, Int32Array.of(socketAddressBytes)) < 0)
+      throw systemError('getsockname', this.#calls.errno());
+    return placeAt(this.#place, 0);
+  }
+
+  /** Calls back at once, unless the datagram has to wait for room. */
+  send(datagram: Uint8Array, port: number, address: string, sent: Sent): void {
+    if (this.#unsent.length === 0 && this.#handOver(datagram, port, address, sent)) return;
+    if (this.#unsent.length >= unsentMax) sent(systemError('send', ENOBUFS));
+    else if (this.#unsent.push([datagram, port, address, sent]) === 1) this.#watch();
+  }
+
+  close(): this {
+    this.#poll?.close();
+    this.#poll = undefined;
+    if (this.#fd >= 0) this.#calls.close(this.#fd);
+    this.#fd = -1;
+    for (const [, , , sent] of this.#unsent.splice(0)) sent(systemError('send', EBADF));
+    queueMicrotask(() => this.emit('close'));
+    return this;
+  }
+
+  /** 0, or why not. */
+  #open(address: string, port: number): number {
+    const calls = this.#calls;
+    this.#fd = calls.socket(ipv4, socketType, 0);
+    if (this.#fd < 0) return calls.errno();
+    // A wish, of which the system grants what it likes.
+    if (this.#receiveBytes !== undefined)
+      calls.setsockopt(this.#fd, ...receiveBuffer, Int32Array.of(this.#receiveBytes), Int32Array.BYTES_PER_ELEMENT);
+    writePlace(this.#place, address, port);
+    if (calls.bind(this.#fd, this.#place, socketAddressBytes) < 0) return calls.errno();
+    this.#poll = calls.poll(this.#fd, this.#onReady);
+    return 0;
+  }
+
+  /** Whether the system took the datagram or refused it; not where it has no room now. */
+  #handOver(datagram: Uint8Array, port: number, address: string, sent: Sent): boolean {
+    writePlace(this.#place, address, port);
+    const bytes = this.#calls.sendto(this.#fd, datagram, datagram.length, 0, this.#place, socketAddressBytes);
+    const errno = bytes < 0 ? this.#calls.errno() : 0;
+    if (errno === EAGAIN) return false;
+    sent(errno === 0 ? null : systemError('send', errno));
+    return true;
+  }
+
+  #watch(): void {
+    this.#poll?.start({ readable: true, writable: this.#unsent.length > 0 }, this.#onReady);
+  }
+
+  readonly #onReady = (): void => {
+    resumeSoon();
+    try {
+      if (this.#unsent.length > 0) this.#sendUnsent();
+      this.#receive();
+    } catch (error) {
+      // Of a listener. koffi would keep it to itself.
+      process.nextTick(() => {
+        throw error;
+      });
+    }
+  };
+
+  #sendUnsent(): void {
+    const waiting = this.#unsent.findIndex((unsent) => !this.#handOver(...unsent));
+    this.#unsent.splice(0, waiting < 0 ? Infinity : waiting);
+    if (waiting < 0) this.#watch();
+  }
+
+  #receive(): void {
+    const area = this.#area;
+    const count = area.fill(this.#fd);
+    for (let i = 0; i < count && this.#fd >= 0; i++) this.emit('message', area.datagram(i), area.source(i));
+    const errno = count < 0 ? this.#calls.errno() : EAGAIN;
+    if (errno === EAGAIN) return;
+    // The event loop stops watching a descriptor that has an error to tell.
+    this.#watch();
+    this.emit('error', systemError('receive', errno));
+  }
+}
+
+/** What a transport takes as `dgram`: of that module it has `createSocket` only. */
+export const directDgram = (calls: SystemCalls): typeof dgram => {
+  const area = new ReceiveArea(calls);
+  const createSocket = (options: dgram.SocketOptions): DirectSocket => new DirectSocket(calls, area, options);
+  return { createSocket } as unknown as typeof dgram;
+};
+
+let chosen: typeof dgram | undefined;
+
+/** The direct module where it can be had and the variable `IRONKEEL_SOCKET` is not `node`; else Node's own. */
+export const machineDgram = (): typeof dgram => {
+  if (chosen === undefined) {
+    const calls = process.env.IRONKEEL_SOCKET === 'node' ? undefined : loadSystemCalls();
+    chosen = calls === undefined ? dgram : directDgram(calls);
+  }
+  return chosen;
+};

@@ -1,0 +1,62 @@
+/**
+ * The system calls of a UDP socket on 64-bit Linux, through koffi (docs/adr/0026-a-direct-socket.md). Constants and
+ * layouts are those of the kernel's interface, which are the same on x64 and arm64.
+ */
+import { createRequire } from 'node:module';
+import { isMainThread } from 'node:worker_threads';
+
+/** Calls back while a descriptor can be read, or written. */
+export interface Poll {
+  start(events: { readonly readable: boolean; readonly writable: boolean }, callback: () => void): void;
+  close(): void;
+}
+
+/** Calls that never block. Each answers -1 where it failed; `errno` says why. */
+export interface SystemCalls {
+  socket(domain: number, type: number, protocol: number): number;
+  setsockopt(fd: number, level: number, name: number, value: Int32Array, bytes: number): number;
+  bind(fd: number, address: Uint8Array, bytes: number): number;
+  getsockname(fd: number, address: Uint8Array, bytes: Int32Array): number;
+  sendto(fd: number, data: Uint8Array, bytes: number, flags: number, to: Uint8Array, toBytes: number): number;
+  recvmmsg(fd: number, headers: Uint8Array, count: number, flags: number, timeout: null): number;
+  close(fd: number): number;
+  errno(): number;
+  /** Where `bytes` lie in memory. */
+  addressOf(bytes: Uint8Array): bigint;
+  /** Calls back while `fd` can be read. */
+  poll(fd: number, callback: () => void): Poll;
+}
+
+/** What the package offers, as far as it is used here. */
+interface Koffi {
+  load(path: null): { func<F>(prototype: string): F };
+  errno(): number;
+  address(bytes: Uint8Array): bigint;
+  readonly node: Pick<SystemCalls, 'poll'>;
+}
+
+const callsOf = (koffi: Koffi): SystemCalls => {
+  const own = koffi.load(null);
+  return {
+    socket: own.func('int socket(int, int, int)'),
+    setsockopt: own.func('int setsockopt(int, int, int, const void *, uint32_t)'),
+    bind: own.func('int bind(int, const void *, uint32_t)'),
+    getsockname: own.func('int getsockname(int, void *, void *)'),
+    sendto: own.func('int64_t sendto(int, const void *, size_t, int, const void *, uint32_t)'),
+    recvmmsg: own.func('int recvmmsg(int, void *, uint32_t, int, void *)'),
+    close: own.func('int close(int)'),
+    errno: () => koffi.errno(),
+    addressOf: (bytes) => koffi.address(bytes),
+    poll: (fd, callback) => koffi.node.poll(fd, callback),
+  };
+};
+
+/** `undefined` on other machines, where koffi does not load, and on a worker, whose end would leave sockets open. */
+export const loadSystemCalls = (): SystemCalls | undefined => {
+  if (process.platform !== 'linux' || !['x64', 'arm64'].includes(process.arch) || !isMainThread) return undefined;
+  try {
+    return callsOf(createRequire(import.meta.url)('koffi') as Koffi);
+  } catch {
+    return undefined;
+  }
+};

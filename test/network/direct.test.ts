@@ -1,0 +1,128 @@
+/** The direct socket (src/network/direct), held against Node's own. */
+import { spawnSync } from 'node:child_process';
+import * as dgram from 'node:dgram';
+import { once } from 'node:events';
+import { constants } from 'node:os';
+import fc from 'fast-check';
+import { afterEach, describe, expect, it } from 'vitest';
+import { directDgram, unsentMax } from '../../src/network/direct/direct.js';
+import { placeAt, socketAddressBytes, writePlace } from '../../src/network/direct/socket-address.js';
+import { loadSystemCalls, type SystemCalls } from '../../src/network/direct/system-calls.js';
+
+const address = '127.0.0.1';
+const isOffered = process.platform === 'linux' && ['x64', 'arm64'].includes(process.arch);
+const calls = loadSystemCalls() as SystemCalls;
+
+const opened: dgram.Socket[] = [];
+afterEach(() => {
+  for (const socket of opened.splice(0)) socket.close();
+});
+
+const open = async (module: typeof dgram, place = { address, port: 0 }): Promise<dgram.Socket> => {
+  const socket = module.createSocket({ type: 'udp4', recvBufferSize: 1 << 20 });
+  opened.push(socket);
+  await once(socket.bind(place), 'listening');
+  return socket;
+};
+
+/** The code with which it failed; `undefined` where it left. */
+const send = (from: dgram.Socket, to: dgram.Socket, bytes: Uint8Array): Promise<string | undefined> =>
+  new Promise((resolve) => {
+    from.send(bytes, to.address().port, address, (error: NodeJS.ErrnoException | null) => resolve(error?.code));
+  });
+
+/** The first byte of each of the next datagrams, read once all have come. */
+const firstBytes = (socket: dgram.Socket, count: number): Promise<readonly unknown[]> =>
+  new Promise((resolve) => {
+    const kept: Uint8Array[] = [];
+    socket.on('message', (datagram) => kept.push(datagram) === count && resolve(kept.map(([first]) => first)));
+  });
+
+const upTo = (count: number): number[] => Array.from({ length: count }, (_, i) => i);
+
+/** Runs `code` in a process of its own, where `machineDgram` is known. */
+const run = (code: string, env: Record<string, string> = {}, flags: readonly string[] = []) => {
+  const built = new URL('../../dist/src/network/direct/direct.js', import.meta.url);
+  const program = `import { machineDgram } from '${built}'; ${code}`;
+  const options = { env, encoding: 'utf8', timeout: 60_000 } as const;
+  return spawnSync(process.execPath, [...flags, '--input-type=module', '-e', program], options);
+};
+
+it('reads every socket address as it was written', () => {
+  const bytes = Buffer.alloc(socketAddressBytes);
+  fc.assert(
+    fc.property(fc.ipV4(), fc.nat(65_535), (text, port) => {
+      writePlace(bytes, text, port);
+      expect(placeAt(bytes, 0)).toEqual({ address: text, port });
+    }),
+  );
+});
+
+describe.skipIf(!isOffered)('a direct socket (64-bit Linux)', () => {
+  it("exchanges datagrams of every size with Node's, and tells from whom", async () => {
+    const [ours, theirs] = [await open(directDgram(calls)), await open(dgram)];
+    for (const length of [0, 1, 64, 65, 1024, 1025, 2049, 65_507]) {
+      const bytes = Uint8Array.from(upTo(length + 3), (i) => i % 251).subarray(3);
+      for (const [from, to] of [[ours, theirs] as const, [theirs, ours] as const]) {
+        const [[datagram, source]] = await Promise.all([once(to, 'message'), send(from, to, bytes)]);
+        expect(Buffer.compare(datagram, bytes)).toBe(0);
+        expect(source).toMatchObject({ address, port: from.address().port });
+      }
+    }
+  });
+
+  it('hands over more than one call takes, in order, and never writes to them again', async () => {
+    const socket = await open(directDgram(calls));
+    for (const i of upTo(150)) void send(socket, socket, Uint8Array.of(i));
+    expect(await firstBytes(socket, 150)).toEqual(upTo(150));
+  });
+
+  it("fails with the codes of Node's", async () => {
+    for (const module of [directDgram(calls), dgram]) {
+      const socket = await open(module);
+      await expect(open(module, socket.address())).rejects.toMatchObject({ code: 'EADDRINUSE' });
+      await expect(open(module, { address: '192.0.2.1', port: 0 })).rejects.toMatchObject({ code: 'EADDRNOTAVAIL' });
+      expect(await send(socket, socket, new Uint8Array(65_508))).toBe('EMSGSIZE');
+    }
+  });
+
+  it('keeps what the system has no room for, in order and within a bound', async () => {
+    let tries = 0;
+    const sendto: SystemCalls['sendto'] = (...parts) => (++tries % 7 === 1 ? -1 : calls.sendto(...parts));
+    const socket = await open(directDgram({ ...calls, sendto, errno: () => constants.errno.EAGAIN }));
+    const heard = firstBytes(socket, 100);
+    const codes = await Promise.all(upTo(unsentMax + 1).map((i) => send(socket, socket, Uint8Array.of(i))));
+    expect(codes.filter(Boolean)).toEqual(['ENOBUFS']);
+    expect(await heard).toEqual(upTo(100));
+  });
+
+  it("hears and sends nothing once it is closed, though its descriptor's number is used again", async () => {
+    const socket = await open(directDgram(calls));
+    const place = socket.address();
+    let heard = 0;
+    socket.on('message', () => ++heard && socket.close());
+    for (const i of upTo(3)) void send(socket, socket, Uint8Array.of(i));
+    await once(socket, 'close');
+    expect(await send(socket, await open(directDgram(calls), place), Uint8Array.of(0))).toBe('EBADF');
+    expect(heard).toBe(1);
+  });
+
+  const hearing = (listener: string): string => `const s = machineDgram().createSocket({});
+    s.on('message', ${listener}).bind({ address: '${address}', port: 0 });
+    setTimeout(() => s.send(Uint8Array.of(1), s.address().port, '${address}', () => {}));`;
+
+  it('lets promises go on where nothing else happens, and its process end once it is closed', () => {
+    expect(run(hearing('() => Promise.resolve().then(() => s.close())')).status).toBe(0);
+  });
+
+  it('does not swallow what a listener throws', () => {
+    const { status, stderr } = run(hearing("() => { throw new Error('of the ' + 'listener'); }"));
+    expect([status, stderr]).toEqual([1, expect.stringContaining('of the listener')]);
+  });
+
+  it("gives way to Node's where that is asked for, or no binary loads", () => {
+    const code = "console.log(machineDgram() === await import('node:dgram'))";
+    const runs = [run(code), run(code, { IRONKEEL_SOCKET: 'node' }), run(code, {}, ['--no-addons'])];
+    expect(runs.map(({ stdout }) => stdout.trim())).toEqual(['false', 'true', 'true']);
+  });
+});
