@@ -5,24 +5,23 @@
  * 1989). What has to wait meanwhile is not asked again, and costs the service nothing.
  */
 
-/** Under way at first: more where answers come soon, twice as many with each round of them. */
-const limitAtFirst = 16;
-
-/** An answer is slow where it takes so many times as long as the quickest ever did. */
-const slowFactor = 3;
-
-/** The share of the last answer in `#expectedMs`. */
-const smoothing = 1 / 8;
+/** The share of the last answer in `#expectedMs`: who expects too little asks again in vain, so that rises soon. */
+const smoothing = { up: 1 / 2, down: 1 / 8 };
 
 /** The pace of one client. */
 export class Pace {
   readonly #slowMs: number;
   readonly #waitMsMax: number;
-  #limit = limitAtFirst;
+  /** One at first, since one may be a megabyte; twice as many with each round of answers that come soon. */
+  #limit = 1;
+  /** The most that were under way lately. A limit that was never tried is not raised (as in RFC 7661). */
+  #tried = 0;
   /** Up to here the limit rises with every answer, and above it with every round of them. */
   #soon = Infinity;
   #quickestMs = Infinity;
   #expectedMs = 0;
+  /** The longest wait in vain since the last answer. */
+  #silentMs = 0;
   #slowedAtMs = Number.NEGATIVE_INFINITY;
   /** Until when requests count that were given up: the service has them still. In order. */
   #givenUp: number[] = [];
@@ -41,7 +40,7 @@ export class Pace {
 
   /** How long an answer takes, by all that is known. */
   get expectedMs(): number {
-    return this.#expectedMs;
+    return Math.max(this.#expectedMs, this.#silentMs);
   }
 
   /** When one that was given up counts no more; `Infinity` where there is none. */
@@ -53,26 +52,28 @@ export class Pace {
   allows(underWay: number, nowMs: number): boolean {
     while (this.roomAtMs <= nowMs) this.#givenUp.shift();
     this.#holdsBack = underWay + this.#givenUp.length >= this.#limit;
+    this.#tried = Math.max(this.#tried, underWay);
     return !this.#holdsBack;
   }
 
   /** An answer took `ms`. */
   answeredAfter(ms: number, nowMs: number): void {
     this.#quickestMs = Math.min(this.#quickestMs, ms);
-    this.#expectedMs += (ms - this.#expectedMs) * smoothing;
-    if (ms > Math.max(this.#slowMs, slowFactor * this.#quickestMs)) this.#slowDown(ms, nowMs);
-    else this.#limit += this.#limit < this.#soon ? 1 : 1 / this.#limit;
+    this.#expectedMs += (ms - this.#expectedMs) * (ms > this.#expectedMs ? smoothing.up : smoothing.down);
+    this.#silentMs = 0;
+    if (ms > Math.max(this.#slowMs, this.#quickestMs + this.#slowMs / 2)) this.#slowDown(ms, nowMs);
+    else if (this.#limit < 2 * (this.#tried + 1)) this.#limit += this.#limit < this.#soon ? 1 : 1 / this.#limit;
   }
 
   /** There was no answer for `ms`. */
   silentFor(ms: number, nowMs: number): void {
-    this.#expectedMs = Math.max(this.#expectedMs, ms);
+    this.#silentMs = Math.max(this.#silentMs, ms);
     this.#slowDown(ms, nowMs);
   }
 
   /** So many that were sent have no answer, and nobody waits for one any more. */
   gaveUp(count: number, nowMs: number): void {
-    const waitMs = Math.min(Math.max(2 * this.#expectedMs, this.#slowMs), this.#waitMsMax);
+    const waitMs = Math.min(Math.max(2 * this.expectedMs, this.#slowMs), this.#waitMsMax);
     const untilMs = Math.max(nowMs + waitMs, this.#givenUp.at(-1) ?? 0);
     for (let i = 0; i < count; i++) this.#givenUp.push(untilMs);
   }
@@ -83,5 +84,6 @@ export class Pace {
     this.#slowedAtMs = nowMs;
     this.#limit = Math.max(this.#limit / 2, 1);
     this.#soon = this.#limit;
+    this.#tried = 0;
   }
 }

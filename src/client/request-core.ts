@@ -20,6 +20,9 @@ export interface Request<A> {
 /** A request by its id, and how it ended. */
 export type Ended<O> = readonly [id: number, outcome: O];
 
+/** How often the queue is looked at, at most, within the time that a request must have left to be sent. */
+const looksPerHopeless = 8;
+
 /** A client as a deterministic state machine. `M` its messages, `A` what it is asked, `O` how that ends. */
 export abstract class RequestCore<M, A, O> implements ClientMachine<M, A> {
   protected readonly effects: ClientEffects<M, O>;
@@ -90,6 +93,7 @@ export abstract class RequestCore<M, A, O> implements ClientMachine<M, A> {
     this.#unsettled -= overdue.length + unsent.length;
     this.askAgain(nowMs);
     this.clock.sleepUntil(Math.min(this.waiting.deadlineMs, this.nextWakeMs(nowMs)));
+    this.#wakeForHopeless(nowMs);
     for (const [id, outcome] of overdue) this.effects.settled(id, outcome);
     for (const { id, timeoutMs } of unsent) this.effects.settled(id, this.unsent(timeoutMs));
     this.advance(nowMs);
@@ -114,6 +118,14 @@ export abstract class RequestCore<M, A, O> implements ClientMachine<M, A> {
   /** With how little time left a request is given up that was not sent; it may wait a quarter of its time at least. */
   #hopelessMs(timeoutMs: number): number {
     return Math.min(this.clock.hopelessMs, 0.75 * timeoutMs);
+  }
+
+  /** Or what is sent next would have waited until no time is left for its answer. Not for each request by itself. */
+  #wakeForHopeless(nowMs: number): void {
+    const { first } = this.waiting;
+    if (first === undefined) return;
+    const hopelessMs = this.#hopelessMs(first.timeoutMs);
+    this.clock.wakeBy(Math.max(first.deadlineMs - hopelessMs, nowMs + hopelessMs / looksPerHopeless));
   }
 
   /** Nothing that the servers knew before is known any more. */

@@ -100,7 +100,7 @@ export class RetryClock {
    */
   get firstWaitMs(): number {
     const { retryMs, retryMsMax } = this.#options;
-    return Math.min(Math.max(retryMs, 2 * this.#usualMs), retryMsMax);
+    return Math.min(Math.max(retryMs, 2 * (this.#pace?.expectedMs ?? this.#usualMs)), retryMsMax);
   }
 
   /** When a wait that begins now is over. */

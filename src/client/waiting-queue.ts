@@ -14,6 +14,8 @@ export class WaitingQueue<R extends Expiring> {
   #items: (R | undefined)[] = [];
   #head = 0;
   #end = 0;
+  /** Whether no deadline lies before that of one further ahead, as where all may wait equally long. */
+  #ascends = true;
 
   get empty(): boolean {
     return this.#head === this.#end;
@@ -31,6 +33,7 @@ export class WaitingQueue<R extends Expiring> {
   }
 
   push(request: R): void {
+    this.#ascends = this.empty || (this.#ascends && (this.#items[this.#end - 1] as R).deadlineMs <= request.deadlineMs);
     this.#items[this.#end++] = request;
   }
 
@@ -57,18 +60,24 @@ export class WaitingQueue<R extends Expiring> {
     return first;
   }
 
-  /** Takes those out whose deadline has come, or comes within what `earlyMs` says of them; the caller's own. */
+  /**
+   * Takes those out whose deadline has come, and from the front those whose deadline comes within what `earlyMs` says of
+   * them; the caller's own. Where deadlines ascend, those that stay cost nothing.
+   */
   takeExpired(nowMs: number, earlyMs: (request: R) => number = () => 0): readonly R[] {
     const expired: R[] = [];
+    while (this.first !== undefined && nowMs >= this.first.deadlineMs - earlyMs(this.first))
+      expired.push(this.shift() as R);
+    if (this.#ascends) return expired;
     const kept: R[] = [];
-    for (const request of this.#waiting())
-      (nowMs >= request.deadlineMs - earlyMs(request) ? expired : kept).push(request);
+    for (const request of this.#waiting()) (nowMs >= request.deadlineMs ? expired : kept).push(request);
     this.#take(kept);
     return expired;
   }
 
   /** The first deadline; `Infinity` where none waits. */
   get deadlineMs(): number {
+    if (this.#ascends) return this.first?.deadlineMs ?? Infinity;
     let min = Infinity;
     for (let i = this.#head; i < this.#end; i++) min = Math.min(min, (this.#items[i] as R).deadlineMs);
     return min;
@@ -83,5 +92,6 @@ export class WaitingQueue<R extends Expiring> {
     this.#items = requests;
     this.#head = 0;
     this.#end = requests.length;
+    this.#ascends = requests.every(({ deadlineMs }, i) => deadlineMs >= (requests[i - 1]?.deadlineMs ?? deadlineMs));
   }
 }

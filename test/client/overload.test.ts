@@ -6,7 +6,6 @@ import { ClientCore as KvCore } from '../../systems/ironkv/client/client.js';
 import { ClientCore as RsmCore } from '../../systems/ironrsm/client/core.js';
 import { get, hostAt } from '../ironkv/host-cluster.js';
 
-const clients = 10;
 /** What the service can do: 200 requests a second. */
 const requestMs = 5;
 const timeoutMs = 1000;
@@ -62,7 +61,7 @@ const ironrsm: Client = (session, retries, enqueue, ended) => {
 };
 
 /** A host that takes its time for each request, first come, first served, and is asked for `times` what it can do. */
-const run = (client: Client, times: number, paced: boolean, seconds: number): readonly Second[] => {
+const run = (client: Client, times: number, paced: boolean, seconds: number, clients = 10): readonly Second[] => {
   const told: Second[] = [];
   const queue: ((nowMs: number) => void)[] = [];
   let nowMs = 0;
@@ -92,6 +91,14 @@ describe.each(Object.entries({ ironkv, ironrsm }))('%s, asked for ten times what
     for (const { answered, refused, unknown } of later) {
       expect(answered).toBeGreaterThan(180);
       expect(answered + refused + unknown).toBeGreaterThan(1800);
+      expect(unknown).toBeLessThan(10);
+    }
+  });
+
+  it('does so too where one request of each client takes longer than they wait before they ask again', () => {
+    const later = run(client, 10, true, 10, 50).slice(4);
+    for (const { answered, unknown } of later) {
+      expect(answered).toBeGreaterThan(160);
       expect(unknown).toBeLessThan(10);
     }
   });

@@ -8,11 +8,18 @@ const roomOf = (pace: Pace, nowMs: number): number => {
   return room;
 };
 
+/** Sends all that it may, and has it answered after `ms`, so many times; how many it sent each time. */
+const rounds = (pace: Pace, count: number, ms: number): readonly number[] =>
+  Array.from({ length: count }, () => {
+    const room = roomOf(pace, 0);
+    for (let i = 0; i < room; i++) pace.answeredAfter(ms, ms);
+    return room;
+  });
+
 describe('the pace of a client', () => {
   it('doubles with each round of quick answers, and halves once for all that was slow together', () => {
     const pace = new Pace(100, 1000);
-    expect(roomOf(pace, 0)).toBe(16);
-    for (let i = 0; i < 16; i++) pace.answeredAfter(5, 10);
+    expect(rounds(pace, 5, 5)).toEqual([1, 2, 4, 8, 16]);
     expect(roomOf(pace, 10)).toBe(32);
     for (let i = 0; i < 32; i++) pace.answeredAfter(200, 210);
     expect(roomOf(pace, 210)).toBe(16);
@@ -30,8 +37,29 @@ describe('the pace of a client', () => {
 
   it('takes no answer for slow that is as quick as others over a long way', () => {
     const pace = new Pace(100, 1000);
-    for (let i = 0; i < 16; i++) pace.answeredAfter(250, 250);
+    rounds(pace, 5, 250);
     expect(roomOf(pace, 250)).toBe(32);
+  });
+
+  it('earns no room by asking for one thing at a time', () => {
+    const pace = new Pace(100, 1000);
+    for (let nowMs = 0; nowMs < 1000; nowMs++) if (pace.allows(0, nowMs)) pace.answeredAfter(1, nowMs);
+    expect(roomOf(pace, 1000)).toBe(2);
+  });
+
+  it('slows down although its first answers were slow already', () => {
+    const pace = new Pace(100, 1000);
+    rounds(pace, 3, 400);
+    pace.answeredAfter(500, 900);
+    expect(roomOf(pace, 900)).toBe(4);
+  });
+
+  it('expects as long as it waited in vain, until the next answer', () => {
+    const pace = new Pace(100, 1000);
+    pace.silentFor(300, 300);
+    expect(pace.expectedMs).toBe(300);
+    pace.answeredAfter(4, 310);
+    expect(pace.expectedMs).toBeLessThan(5);
   });
 
   it('counts what was given up until the service has had time for it', () => {
