@@ -69,7 +69,7 @@ export class AskingCore<M, Asked, Answer> extends RequestCore<M, Asked, AskingOu
     const request = this.#outstanding === undefined ? this.waiting.shift() : undefined;
     if (request === undefined) return;
     const waitMs = this.clock.firstWaitMs;
-    this.#outstanding = { ...request, sentAtMs: nowMs, waitMs, retryAtMs: this.clock.after(nowMs, waitMs) };
+    this.#outstanding = { sentAtMs: nowMs, waitMs, retryAtMs: this.clock.after(nowMs, waitMs), ...request };
     this.#send(this.#outstanding);
   }
 

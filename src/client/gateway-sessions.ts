@@ -10,6 +10,7 @@ import type { Transport } from '../network/transport.js';
 import type { EndPoint } from '../spec/endpoint.js';
 import { E } from '../spec/prelude.js';
 import type { ClientEffects, ClientMachine } from './session-port.js';
+import { UnderWay } from './under-way.js';
 
 /** Opens the door of a node (`RunningNode.openDoor`). */
 export type OpenDoor<M> = (client: EndPoint, listener: (messages: readonly Uint8Array[]) => void) => LocalDoor<M>;
@@ -56,7 +57,7 @@ const tickMs = 10;
 /** One session and who waits in it. */
 interface Lane<M, A, O> {
   readonly core: ClientMachine<M, A>;
-  readonly waiting: Map<number, (outcome: O) => void>;
+  readonly waiting: UnderWay<(outcome: O) => void>;
   /** The oldest first. */
   readonly names: Set<number>;
 }
@@ -91,7 +92,7 @@ export class GatewaySessions<M, A, O> {
     const lane = this.#spare.pop() ?? this.#newLane();
     const { core, waiting } = lane;
     return {
-      request: (asked, settled) => waiting.set(core.request(monotonicNowMs(), asked, this.#place.timeoutMs), settled),
+      request: (asked, settled) => waiting.put(core.request(monotonicNowMs(), asked, this.#place.timeoutMs), settled),
       close: () => this.#release(lane),
     };
   }
@@ -111,14 +112,10 @@ export class GatewaySessions<M, A, O> {
   }
 
   #newLane(): Lane<M, A, O> {
-    const waiting: Lane<M, A, O>['waiting'] = new Map();
+    const waiting: Lane<M, A, O>['waiting'] = new UnderWay();
     const core = this.#words.core({
       send: (targets, message) => this.#send(lane, targets, message),
-      settled: (id, outcome) => {
-        const settled = waiting.get(id);
-        waiting.delete(id);
-        settled?.(outcome);
-      },
+      settled: (id, outcome) => waiting.take(id)?.(outcome),
       know: (server, key) => this.#transport.know(server, key),
       defer: () => {
         this.#deferred.push(lane);

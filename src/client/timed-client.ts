@@ -3,6 +3,7 @@
  * of.
  */
 import { monotonicNowMs } from '../host/real-time.js';
+import { UnderWay } from './under-way.js';
 
 /** A port as its timer needs it; `SessionPort` is one. */
 export interface TimedPort<A, O> {
@@ -17,7 +18,7 @@ export interface TimedPort<A, O> {
 /** One client, its socket and its timer. `A` what is asked, `O` how that ends. */
 export class TimedClient<A, O> {
   readonly #port: TimedPort<A, O>;
-  readonly #settles = new Map<number, (outcome: O) => void>();
+  readonly #settles = new UnderWay<(outcome: O) => void>();
   #timer: NodeJS.Timeout | undefined;
   #timerAtMs = Infinity;
   #closed = false;
@@ -25,11 +26,7 @@ export class TimedClient<A, O> {
   /** Takes over `port`. */
   constructor(port: TimedPort<A, O>) {
     this.#port = port;
-    port.onSettled((id, outcome) => {
-      const settle = this.#settles.get(id);
-      this.#settles.delete(id);
-      settle?.(outcome);
-    });
+    port.onSettled((id, outcome) => this.#settles.take(id)?.(outcome));
     port.onWake(this.#arm);
   }
 
@@ -40,7 +37,7 @@ export class TimedClient<A, O> {
 
   /** Asks; `settle` is called once, later than this call and at the latest `timeoutMs` from now. */
   ask(asked: A, timeoutMs: number, settle: (outcome: O) => void): void {
-    this.#settles.set(this.#port.request(asked, timeoutMs), settle);
+    this.#settles.put(this.#port.request(asked, timeoutMs), settle);
     this.#arm();
   }
 

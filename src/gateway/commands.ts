@@ -267,7 +267,8 @@ export const keyCommands: ReadonlyMap<string, KeyCommand> = new Map<string, KeyC
     pexpiretime: reads(2, planTtl(1, Date.now)),
     type: reads(2, (a) =>
       answering({ tag: 'length', key: first(a) }, (o) => ({
-        ...{ tag: 'simple', text: o.tag === 'length' && o.length !== null ? 'string' : 'none' },
+        tag: 'simple',
+        text: o.tag === 'length' && o.length !== null ? 'string' : 'none',
       })),
     ),
     del: writes(-2, removes, every),

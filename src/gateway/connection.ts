@@ -264,13 +264,13 @@ export class RespConnection {
     }
   }
 
-  #ioOf(slot: Slot, at: StoreAt): ExecutionIo {
+  #ioOf(slot: Slot, { session, store }: StoreAt): ExecutionIo {
     const gathered = (bytes: number): void => {
       if (this.#ended) return;
       this.#slots.gather(slot, bytes);
       this.#turnSoon();
     };
-    return { ...at, gathered, replyBytesMax: this.#parts.limits.replyBytesMax };
+    return { session, store, gathered, replyBytesMax: this.#parts.limits.replyBytesMax };
   }
 
   /** Bytes that the values in the reply may have: the most that there can be of one whose size is not known here. */

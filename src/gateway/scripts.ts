@@ -128,7 +128,7 @@ const unknownScript = errorReply(
 
 const executed = async (plan: Plan | Reply | Reading, at: StoreAt, replyBytesMax: number): Promise<Reply> => {
   if ('tag' in plan) return plan;
-  const io = { ...at, gathered: () => undefined, replyBytesMax };
+  const io = { gathered: () => undefined, replyBytesMax, ...at };
   if ('commands' in plan) return new Promise((resolve) => execute(plan, io, resolve));
   const refused = refusalOf(plan.reads, at.store);
   if (refused !== undefined) return refused;

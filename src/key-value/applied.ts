@@ -31,12 +31,14 @@ export interface Bounds {
 const decimal = /^(?:0|-?[1-9][0-9]*)$/;
 
 const failed = ({ value, endsAtMs }: Held, error: CommandError): Applied => ({
-  ...{ value, endsAtMs },
+  value,
+  endsAtMs,
   outcome: { tag: 'failed', error },
 });
 
 const numbered = (value: Uint8Array, endsAtMs: number, number: number): Applied => ({
-  ...{ value, endsAtMs },
+  value,
+  endsAtMs,
   outcome: { tag: 'number', number },
 });
 

@@ -88,8 +88,8 @@ export class Reassembler {
   ackOf(source: EndPoint, chunk: Chunk): Ack | undefined {
     const { id } = chunk;
     const last = { tag: 'ack', id, assembly: 0, missing: 0, bitmap: nothing } as const;
-    if (this.#finished.get(source)?.has(id) === true) return { ...last, status: 'complete' };
-    if (this.#tooLarge(chunk)) return { ...last, status: 'refused' };
+    if (this.#finished.get(source)?.has(id) === true) return { status: 'complete', ...last };
+    if (this.#tooLarge(chunk)) return { status: 'refused', ...last };
     const assembly = this.#shares.get(source)?.assemblies.get(id);
     if (assembly === undefined || !assembly.agrees(chunk)) return undefined;
     const { token, missing } = assembly;

@@ -108,8 +108,8 @@ export class ComponentComparison<H, S> {
   changed(host: H, touches: readonly Touch[], before: S, after: S): Check {
     const declared = this.#declare(touches);
     if (E.isLeft(declared)) return declared;
-    for (const [i, c] of this.#components.entries()) {
-      const check = this.#changedComponent(i, c, host, before, after);
+    for (let i = 0; i < this.#components.length; i++) {
+      const check = this.#changedComponent(i, this.#components[i] as Component<H, S>, host, before, after);
       this.#touched[i] = false;
       if (E.isLeft(check)) return check;
     }
@@ -137,12 +137,12 @@ export class ComponentComparison<H, S> {
   }
 
   #changedComponent(i: number, c: Component<H, S>, host: H, before: S, after: S): Check {
+    if (this.#touched[i] && c.kind === 'whole') return compareWhole(c, host, after);
     const was = c.protocol(before);
     const is = c.protocol(after);
     switch (c.kind) {
       case 'whole':
-        if (!this.#touched[i] && was === is) return holds;
-        return compareWhole(c, host, after);
+        return was === is || equalValues(is, c.host(host)) ? holds : compareWhole(c, host, after);
       case 'table': {
         if (was !== is && !this.#touched[i])
           for (const key of (is as MapValue<string | number, unknown>).diff(was as MapValue<string | number, unknown>))

@@ -19,6 +19,15 @@ const roundsMax = 64;
 type Io<M> = StepIo<M, ActionRecord>;
 type From = Pick<ActionRecord, 'index' | 'toSelf'>;
 
+/** Field by field: spreads cost several times as much, and there is a record for each request. */
+const recordOf = (action: string, { index, toSelf }: From, witness: unknown): ActionRecord => {
+  const record: { -readonly [Name in keyof ActionRecord]: ActionRecord[Name] } = { action };
+  if (toSelf !== undefined) record.toSelf = toSelf;
+  if (index !== undefined) record.index = index;
+  if (witness !== undefined) record.witness = witness;
+  return record;
+};
+
 /** One step of a protocol that runs by itself. */
 export interface ProtocolStep<S, M> {
   readonly host: EndPoint;
@@ -84,7 +93,7 @@ export class ProtocolRunner<C, S, M> implements Host<M, ActionRecord> {
     for (const step of this.#protocol.stepsFor(action, this.#state, packet, this.#nowMs)) {
       const next = this.#protocol.step(this.#state, step);
       if (O.isNone(next)) continue;
-      io.record({ action, ...from, ...(step.witness !== undefined && { witness: step.witness }) });
+      io.record(recordOf(action, from, step.witness));
       const { state: after, sends } = next.value;
       this.#taken.push({ host: this.#me, before: this.#state, step, after, sends });
       this.#state = after;

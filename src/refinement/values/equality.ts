@@ -39,12 +39,16 @@ const equalArrays = (a: readonly unknown[], b: readonly unknown[]): boolean => {
 };
 
 const equalObjects = (a: PlainObject, b: PlainObject): boolean => {
-  let keys = 0;
+  // By own keys: what `b` inherits (`toString`, `__proto__`) is no part of its value.
+  const keys = Object.keys(b);
+  const values = Object.values(b);
+  let count = 0;
   for (const key in a) {
-    keys++;
-    // By own keys: what `b` inherits (`toString`, `__proto__`) is no part of its value.
-    if (!Object.hasOwn(b, key) || !equalValues(a[key], b[key])) return false;
+    // Mostly both have their keys in one order, and nothing is looked up.
+    const isEqual =
+      key === keys[count] ? equalValues(a[key], values[count]) : Object.hasOwn(b, key) && equalValues(a[key], b[key]);
+    if (!isEqual) return false;
+    count++;
   }
-  for (const _ in b) keys--;
-  return keys === 0;
+  return count === keys.length;
 };

@@ -43,7 +43,11 @@ export const endOf = (window: Window, pending: Pending, ordered: boolean): numbe
 
 /** A request that was not sent yet. */
 export const pendingOf = (request: Request<Command>, window: Window, waitMs: number): Pending => ({
-  ...request,
+  // No spread: with further fields behind it, each object would get hidden classes of its own.
+  id: request.id,
+  asked: request.asked,
+  timeoutMs: request.timeoutMs,
+  deadlineMs: request.deadlineMs,
   key: textOfKey(request.asked.key),
   window,
   seqno: -1,

@@ -33,7 +33,7 @@ export interface Requester {
 /** How a request is made. */
 export interface RequestOptions {
   /** How long it may take before its outcome is reported as unknown. */
-  readonly timeoutMs?: number;
+  readonly timeoutMs?: number | undefined;
   /**
    * The operation only reads: the leader answers it without the log. Where that is not so it goes through the log, a
    * little later. Typed clients know it themselves.
@@ -206,7 +206,10 @@ export class KvClient {
     if (problem !== undefined) return E.left(badArgument(problem));
     const excess = excessOf(command);
     if (excess !== undefined) return E.left(excess);
-    const answer = await this.#client.request(encodeCommand(command), { ...options, reads: isReading(command) });
+    const answer = await this.#client.request(encodeCommand(command), {
+      timeoutMs: options?.timeoutMs,
+      reads: isReading(command),
+    });
     if (E.isLeft(answer)) return answer;
     const decoded = decodeReply(answer.right);
     if (E.isLeft(decoded)) return refused('UNREADABLE_REPLY');

@@ -18,6 +18,7 @@ import {
   type Replica,
   toAll,
   type Vote,
+  withRoles,
 } from './state.js';
 
 const { equals } = ballotOrd;
@@ -98,8 +99,9 @@ export const process2a = (s: Replica, sender: number, m: Message<'2a'>, now: num
   const maxBal = equals(ballot, a.maxBal) ? a.maxBal : ballot;
   const stamp = stampOf(batch);
   const clock = stamp > estimated(a, now) ? { stamp, atMs: now } : a.clock;
-  const acceptor: Acceptor = { ...room, maxBal, voteBytes, votes: room.votes.set(opn, vote), clock };
-  return { state: { ...s, acceptor }, sends: toHearers(s, { tag: '2b', ballot, opn, digest: vote.digest }) };
+  const { truncationPoint, checkpoints } = room;
+  const acceptor = { maxBal, votes: room.votes.set(opn, vote), voteBytes, truncationPoint, checkpoints, clock };
+  return { state: withRoles(s, { acceptor }), sends: toHearers(s, { tag: '2b', ballot, opn, digest: vote.digest }) };
 };
 
 export const processBatchRequest = (s: Replica, source: EndPoint, { ballot, opn }: Message<'batchRequest'>): Effect => {

@@ -69,6 +69,12 @@ export const heldOrFull = ({ election: e, constants }: Replica, key: RequestKey,
   covers(e.waiting.get(key), r) ||
   e.fresh.size + e.waiting.size >= constants.configuration.parameters.requestsHeldMax;
 
+/** `e` with these tables. Field by field, as `withRoles`. */
+export const withHeld = (e: Election, fresh: Requests, waiting: Requests): Election => {
+  const { view, suspectors, epochEndMs, epochLengthMs } = e;
+  return { view, suspectors, epochEndMs, epochLengthMs, fresh, waiting };
+};
+
 /** Forgets the requests of an executed batch, whatever became of them. */
 export const forgetting = (e: Election, executed: readonly Request[], window: number): Election => {
   const without = (table: Requests): Requests => {
@@ -84,7 +90,7 @@ export const forgetting = (e: Election, executed: readonly Request[], window: nu
   };
   const fresh = without(e.fresh);
   const waiting = without(e.waiting);
-  return fresh === e.fresh && waiting === e.waiting ? e : { ...e, fresh, waiting };
+  return fresh === e.fresh && waiting === e.waiting ? e : withHeld(e, fresh, waiting);
 };
 
 /** Those requests that this replica may yet execute. */

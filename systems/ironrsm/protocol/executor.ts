@@ -3,7 +3,7 @@ import { successor } from '../../../src/spec/nat.js';
 import { inConfiguration } from './configurations.js';
 import { forgetting } from './election.js';
 import { batchIn, ran } from './machine.js';
-import { type Effect, type Executor, indexOf, packetTo, type Replica } from './state.js';
+import { type Effect, type Executor, indexOf, packetTo, type Replica, type Transfer, withRoles } from './state.js';
 
 /** The log of executed batches with one more, and without those that are too old to be kept. */
 const logged = (s: Replica, batch: Uint8Array): Pick<Executor, 'log' | 'logStart' | 'logBytes'> => {
@@ -22,6 +22,13 @@ const logged = (s: Replica, batch: Uint8Array): Pick<Executor, 'log' | 'logStart
   return { log, logStart, logBytes };
 };
 
+/** Without what is of no use once operation `opn` is executed. */
+const transferAfter = (t: Transfer, opn: number): Transfer => {
+  const supplied = t.supplied.delete(opn);
+  const inbound = t.inbound !== null && t.inbound.opn <= successor(opn) ? null : t.inbound;
+  return supplied === t.supplied && inbound === t.inbound ? t : { ...t, supplied, inbound };
+};
+
 /** `undefined` unless the next operation is decided. */
 export const executed = (s: Replica): Effect | undefined => {
   const { decided, opsComplete, machine } = s.executor;
@@ -30,18 +37,13 @@ export const executed = (s: Replica): Effect | undefined => {
   const batch = batchIn(decided.batch);
   const { machine: after, answers } = ran(configuration, machine, opsComplete, batch);
   const next = successor(opsComplete);
-  const { inbound, supplied } = s.transfer;
-  const state: Replica = {
-    ...s,
-    executor: { opsComplete: next, machine: after, decided: null, ...logged(s, decided.batch) },
-    learner: { ...s.learner, slots: s.learner.slots.delete(opsComplete) },
-    transfer: {
-      ...s.transfer,
-      supplied: supplied.delete(opsComplete),
-      inbound: inbound !== null && inbound.opn <= next ? null : inbound,
-    },
+  const { log, logStart, logBytes } = logged(s, decided.batch);
+  const state = withRoles(s, {
+    executor: { opsComplete: next, machine: after, decided: null, log, logStart, logBytes },
+    learner: { maxBal: s.learner.maxBal, slots: s.learner.slots.delete(opsComplete) },
+    transfer: transferAfter(s.transfer, opsComplete),
     election: forgetting(s.election, batch.requests, configuration.parameters.sessionWindow),
-  };
+  });
   const mine = decided.ballot !== null && decided.ballot.proposer === indexOf(s);
   return {
     state: inConfiguration(s, state),

@@ -4,9 +4,12 @@ import { equalBytes } from '../../../src/spec/bytes.js';
 import { Ord } from '../../../src/spec/prelude.js';
 import { ballotOrd, digestOf, type Message } from '../shared/messages.js';
 import { isCurrent } from './configurations.js';
-import { type Decided, type Effect, indexOf, nothing, quorumOf, type Replica, type Slot } from './state.js';
+import { type Decided, type Effect, indexOf, nothing, quorumOf, type Replica, type Slot, withRoles } from './state.js';
 
 const lt = Ord.lt(ballotOrd);
+
+const withSlot = (s: Replica, opn: number, slot: Slot): Replica =>
+  withRoles(s, { learner: { maxBal: s.learner.maxBal, slots: s.learner.slots.set(opn, slot) } });
 
 export const process2b = (s: Replica, sender: number, m: Message<'2b'>): Replica => {
   // What another configuration votes for here is void, or follows on what this replica lacks.
@@ -22,10 +25,10 @@ export const process2b = (s: Replica, sender: number, m: Message<'2b'>): Replica
     return { ...s, learner: { maxBal: m.ballot, slots: PersistentMap.of([[m.opn, alone]]) } };
   }
   const slot = l.slots.get(m.opn);
-  if (slot === undefined) return { ...s, learner: { ...l, slots: l.slots.set(m.opn, alone) } };
+  if (slot === undefined) return withSlot(s, m.opn, alone);
   if (slot.senders.includes(sender) || !equalBytes(slot.digest, m.digest)) return s;
   const senders = [...slot.senders, sender].sort((a, b) => a - b);
-  return { ...s, learner: { ...l, slots: l.slots.set(m.opn, { ...slot, senders }) } };
+  return withSlot(s, m.opn, { digest: slot.digest, senders, batch: slot.batch });
 };
 
 export const processBatchSupply = (s: Replica, { ballot, opn, batch }: Message<'batchSupply'>): Replica => {
@@ -33,7 +36,7 @@ export const processBatchSupply = (s: Replica, { ballot, opn, batch }: Message<'
   const slot = l.slots.get(opn);
   if (slot === undefined || slot.batch !== null || !ballotOrd.equals(ballot, l.maxBal)) return s;
   if (!equalBytes(slot.digest, digestOf(batch))) return s;
-  return { ...s, learner: { ...l, slots: l.slots.set(opn, { ...slot, batch }) } };
+  return withSlot(s, opn, { ...slot, batch });
 };
 
 /** The slot of the next operation, if a quorum voted for it and nothing is decided. */
@@ -62,7 +65,9 @@ const next = (s: Replica): Decided | undefined => {
 /** `undefined` unless the next operation's batch is known to be chosen. */
 export const decided = (s: Replica): Effect | undefined => {
   const known = s.executor.decided === null ? next(s) : undefined;
-  return known && nothing({ ...s, executor: { ...s.executor, decided: known } });
+  if (known === undefined) return undefined;
+  const { opsComplete, machine, log, logStart, logBytes } = s.executor;
+  return nothing(withRoles(s, { executor: { opsComplete, machine, decided: known, log, logStart, logBytes } }));
 };
 
 /**

@@ -15,8 +15,9 @@ import {
 } from '../shared/messages.js';
 import { truncatedTo } from './acceptor.js';
 import { isMember } from './configurations.js';
-import { ballotBefore, heldOrFull, keyOf, merged } from './election.js';
+import { ballotBefore, heldOrFull, keyOf, merged, withHeld } from './election.js';
 import { answerAgain, endedAnswer, refusal } from './machine.js';
+import { appended, dropped } from './queue.js';
 import { doneOf } from './sessions.js';
 import {
   type Effect,
@@ -33,13 +34,8 @@ import {
   type Replica,
   type RequestKey,
   toAll,
+  withRoles,
 } from './state.js';
-
-const appended = (q: Queue<Request>, r: Request): Queue<Request> => ({
-  first: q.first,
-  next: successor(q.next),
-  items: q.items.set(q.next, r),
-});
 
 /** Whether this replica's ballot is the view, and it has begun to prepare or lead it. */
 export const isMine = (s: Replica): boolean =>
@@ -48,15 +44,17 @@ export const isMine = (s: Replica): boolean =>
 /** Whether this replica's ballot is the view, and it may propose. */
 export const isLeading = (s: Replica): boolean => s.proposer.phase === 'phase2' && isMine(s);
 
-/** `s` with these two in their places. Field by field, since it is made for each request: spreads are slow. */
-const holding = (s: Replica, fresh: Election['fresh'], queue: Queue<Request>): Replica => {
-  const { view, suspectors, epochEndMs, epochLengthMs, waiting } = s.election;
-  const election = { view, suspectors, epochEndMs, epochLengthMs, fresh, waiting };
-  const { phase, ballot, promises, nextOpn, ahead } = s.proposer;
-  const proposer = queue === s.proposer.queue ? s.proposer : { phase, ballot, queue, promises, nextOpn, ahead };
-  const { constants, life, acceptor, learner, executor, transfer, timers, reads } = s;
-  return { constants, life, proposer, acceptor, learner, executor, transfer, election, timers, reads };
+/** `p` with this queue and next operation. Field by field, as `withRoles`. */
+const withQueue = (p: Proposer, queue: Queue<Request>, nextOpn: number): Proposer => {
+  const { phase, ballot, promises, ahead } = p;
+  return { phase, ballot, queue, promises, nextOpn, ahead };
 };
+
+const holding = (s: Replica, fresh: Election['fresh'], queue: Queue<Request>): Replica =>
+  withRoles(s, {
+    proposer: withQueue(s.proposer, queue, s.proposer.nextOpn),
+    election: withHeld(s.election, fresh, s.election.waiting),
+  });
 
 const held = (s: Replica, r: Request): Effect => {
   const mine = isMine(s);
@@ -198,14 +196,6 @@ const batchOf = (s: Replica, count: number, now: number): Uint8Array | undefined
   return count > 1 && batch.length > batchBytesMax ? undefined : batch;
 };
 
-const dropped = (q: Queue<Request>, count: number): Queue<Request> => {
-  if (count === 0) return q;
-  const items = q.items.withMutations((draft) => {
-    for (let i = q.first; i < q.first + count; i++) draft.delete(i);
-  });
-  return { first: q.first + count, next: q.next, items };
-};
-
 /** The operation number of the next proposal: a quorum has executed what lies below the truncation point. */
 export const nextProposal = ({ proposer, acceptor }: Replica): number =>
   Math.max(proposer.nextOpn, acceptor.truncationPoint);
@@ -220,6 +210,6 @@ export const nominated = (s: Replica, now: number, count: number): Effect | unde
   if (vote !== undefined && count !== 0) return undefined;
   const batch = vote === undefined ? batchOf(s, count, now) : vote.batch;
   if (batch === undefined) return undefined;
-  const proposer: Proposer = { ...p, queue: dropped(p.queue, count), nextOpn: successor(opn) };
-  return { state: { ...s, proposer }, sends: toAll(s, { tag: '2a', ballot: p.ballot, opn, batch }) };
+  const proposer = withQueue(p, dropped(p.queue, count), successor(opn));
+  return { state: withRoles(s, { proposer }), sends: toAll(s, { tag: '2a', ballot: p.ballot, opn, batch }) };
 };

@@ -6,6 +6,7 @@ import type { EndPoint } from '../../../src/spec/endpoint.js';
 import { successor } from '../../../src/spec/nat.js';
 import { ballotOrd, joined, type Message, parted, partHeaderBytes, wireMax } from '../shared/messages.js';
 import { isLeading, nextProposal, votedMax } from './proposer.js';
+import { appended, dropped } from './queue.js';
 import {
   type Effect,
   indexOf,
@@ -13,11 +14,16 @@ import {
   noReads,
   nothing,
   packetTo,
+  type Queue,
   quorumOf,
   type Read,
   type Replica,
   toAll,
+  withRoles,
 } from './state.js';
+
+const withReads = (s: Replica, queue: Queue<Read>, round = s.reads.round, confirmed = s.reads.confirmed): Replica =>
+  withRoles(s, { reads: { round, confirmed, queue } });
 
 export const processRead = (s: Replica, client: EndPoint, m: Message<'read'>): Effect => {
   const { view } = s.election;
@@ -32,8 +38,7 @@ export const processRead = (s: Replica, client: EndPoint, m: Message<'read'>): E
   const { reader, number, value } = m;
   const opn = Math.max(nextProposal(s), votedMax(s.proposer) + 1);
   const read: Read = { client, reader, number, value, round: successor(round), opn };
-  const queue = { first: q.first, next: successor(q.next), items: q.items.set(q.next, read) };
-  return nothing({ ...s, reads: { ...s.reads, queue } });
+  return nothing(withReads(s, appended(q, read)));
 };
 
 /** `undefined` unless this replica leads, and something was asked since the last round began. */
@@ -44,7 +49,7 @@ export const roundBegun = (s: Replica): Effect | undefined => {
   if (last.round <= round) return undefined;
   const { ballot } = s.proposer;
   return {
-    state: { ...s, reads: { ...s.reads, round: last.round } },
+    state: withReads(s, queue, last.round),
     sends: toAll(s, { tag: 'confirm', ballot, round: last.round }),
   };
 };
@@ -59,7 +64,7 @@ export const processConfirmed = (s: Replica, sender: number, { ballot, round }: 
   const { reads } = s;
   const isNews = round > (reads.confirmed[sender] ?? round) && round <= reads.round;
   if (!isNews || !ballotOrd.equals(ballot, s.proposer.ballot)) return s;
-  return { ...s, reads: { ...reads, confirmed: reads.confirmed.with(sender, round) } };
+  return withReads(s, reads.queue, reads.round, reads.confirmed.with(sender, round));
 };
 
 /** The last round that a quorum confirmed: with it all before it are. */
@@ -97,14 +102,10 @@ export const answered = (s: Replica): Effect | undefined => {
     ready.push(read);
   }
   if (ready.length === 0) return undefined;
-  const first = q.first + ready.length;
-  const items = q.items.withMutations((draft) => {
-    for (let at = q.first; at < first; at++) draft.delete(at);
-  });
   const sends = ready.map(({ client, reader, number, value }) =>
     packetTo(s, client, { tag: 'answer', reader, number, value: readOf(s, value) }),
   );
-  return { state: { ...s, reads: { ...s.reads, queue: { first, next: q.next, items } } }, sends };
+  return { state: withReads(s, dropped(q, ready.length)), sends };
 };
 
 /** `undefined` unless reads wait at a replica that leads no more. */

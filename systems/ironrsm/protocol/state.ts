@@ -188,6 +188,23 @@ export interface Replica {
 /** Where an action leads. */
 export type Effect = Successor<Replica, RsmMessage>;
 
+/**
+ * `{ ...s, ...roles }`, for the steps that every request takes. Field by field: a spread of what a spread made costs
+ * twenty times as much.
+ */
+export const withRoles = (s: Replica, roles: Partial<Omit<Replica, 'constants' | 'life' | 'timers'>>): Replica => ({
+  constants: s.constants,
+  life: s.life,
+  proposer: roles.proposer ?? s.proposer,
+  acceptor: roles.acceptor ?? s.acceptor,
+  learner: roles.learner ?? s.learner,
+  executor: roles.executor ?? s.executor,
+  transfer: roles.transfer ?? s.transfer,
+  election: roles.election ?? s.election,
+  timers: s.timers,
+  reads: roles.reads ?? s.reads,
+});
+
 /** No change, nothing sent. */
 export const nothing = (state: Replica): Effect => ({ state, sends: [] });
 

@@ -342,8 +342,13 @@ const digestPool = new BytePool();
  * The digest by which votes name a batch and pieces of a state are checked: 16 bytes of SHA-256, the caller's own.
  * Nobody is known to find two inputs with one digest.
  */
-export const digestOf = (bytes: Uint8Array): Uint8Array =>
-  digestPool.copy(hash('sha256', bytes, 'buffer').subarray(0, digestBytes));
+export const digestOf = (bytes: Uint8Array): Uint8Array => {
+  // As text: a Buffer of its own costs twice as much as the hash of a small batch.
+  const text = hash('sha256', bytes, 'binary');
+  const digest = digestPool.take(digestBytes);
+  for (let i = 0; i < digestBytes; i++) digest[i] = text.charCodeAt(i);
+  return digest;
+};
 
 /**
  * The digest of a request's value, a safe integer: it tells a retry from a seqno that was used twice, which only a

@@ -2,6 +2,7 @@
  * Clients that do what a load tells them, each in its own session on its own socket. Made light, so that what is
  * measured is the service.
  */
+import { UnderWay } from '../../../client/under-way.js';
 import { E } from '../../../spec/prelude.js';
 import type { Ending } from './tally.js';
 
@@ -37,7 +38,7 @@ export interface LoadClientsOptions<R, O> {
 /** How often clients are asked whether they want to try again. */
 const tickMs = 20;
 
-interface UnderWay<R, O> {
+interface Doing<R, O> {
   readonly operation: Operation<R, O>;
   readonly sinceMs: number;
 }
@@ -74,21 +75,20 @@ export class LoadClients<R, O extends Ending> {
   }
 
   /** By client and id of the request. */
-  readonly #underWay: Map<number, UnderWay<R, O>>[] = [];
+  readonly #underWay: UnderWay<Doing<R, O>>[] = [];
 
-  #ask(client: number, doing: UnderWay<R, O>): void {
+  #ask(client: number, doing: Doing<R, O>): void {
     const id = this.#ports[client]?.request(doing.operation.asked, this.#options.timeoutMs) ?? 0;
-    this.#underWay[client]?.set(id, doing);
+    this.#underWay[client]?.put(id, doing);
   }
 
   async #opened(client: number): Promise<LoopPort<R, O>> {
     const opened = await this.#options.openPort();
     if (E.isLeft(opened)) throw new Error(opened.left);
-    const underWay = new Map<number, UnderWay<R, O>>();
+    const underWay = new UnderWay<Doing<R, O>>();
     this.#underWay.push(underWay);
     opened.right.onSettled((id, outcome) => {
-      const { operation, sinceMs } = underWay.get(id) as UnderWay<R, O>;
-      underWay.delete(id);
+      const { operation, sinceMs } = underWay.take(id) as Doing<R, O>;
       const accepted = operation.accept(outcome);
       if (accepted && operation.next !== undefined) this.#ask(client, { operation: operation.next, sinceMs });
       else this.#options.ended(client, sinceMs, outcome, accepted);
