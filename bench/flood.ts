@@ -2,8 +2,15 @@
  * Hostile datagrams against a cluster that has keys: random, mutated, replayed, reflected and forged ones, from the
  * address of a client that really spoke to it. Nothing may change, no node may end, and no more bytes may come back
  * than were sent. Run by `npm run campaign:flood -- --datagrams 10000000`; exits with 1 where something was wrong.
+ *
+ * Attackers on the same cores take half of them, wherever they send to. With `--apart` (Linux, `taskset`) they have the
+ * last core to themselves, as if they were another machine, and the cluster and its clients the others, in peace too.
  */
+import { execFileSync } from 'node:child_process';
 import dgram from 'node:dgram';
+import { readlinkSync } from 'node:fs';
+import { cpus } from 'node:os';
+import { basename } from 'node:path';
 import { setTimeout as sleep, setImmediate as turn } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
 import { isMainThread, parentPort, Worker, workerData } from 'node:worker_threads';
@@ -30,6 +37,7 @@ interface Attack {
   readonly samples: readonly Uint8Array[];
   readonly datagrams: number;
   readonly seed: number;
+  readonly apart: boolean;
 }
 
 interface Sums {
@@ -49,7 +57,8 @@ const randomFrom = (seed: number) => {
   };
 };
 
-const attack = async ({ port, targets, samples, datagrams, seed }: Attack): Promise<Sums> => {
+const attack = async ({ port, targets, samples, datagrams, seed, apart }: Attack): Promise<Sums> => {
+  if (apart) execFileSync('taskset', ['-pc', `${cpus().length - 1}`, basename(readlinkSync('/proc/thread-self'))]);
   const random = randomFrom(seed);
   const lookup: dgram.SocketOptions['lookup'] = (address, _options, callback) => callback(null, address, 4);
   const socket = dgram.createSocket({ type: 'udp4', lookup });
@@ -133,7 +142,8 @@ const startAttack = (workerData: Attack): Promise<Sums> =>
     worker.once('error', reject);
   });
 
-const run = async (datagrams: number, seconds: number): Promise<boolean> => {
+const run = async (datagrams: number, seconds: number, apart: boolean): Promise<boolean> => {
+  if (apart) execFileSync('taskset', ['-apc', `0-${cpus().length - 2}`, `${process.pid}`]);
   const cluster = await ProcessCluster.start({
     ...{ name: 'flood', nodes: 3, application: 'kv', check: 'inline', keys: true },
   });
@@ -146,7 +156,8 @@ const run = async (datagrams: number, seconds: number): Promise<boolean> => {
     accept: () => true,
     onAnswered: () => answered++,
   });
-  await sleep(1000);
+  // Or peace would be measured while the runtime compiles, and the flood would seem to cost less.
+  await sleep(4 * seconds * 1000);
   let givenUp = 0;
   const rateOver = async (during: Promise<unknown>): Promise<number> => {
     load.measure();
@@ -157,7 +168,9 @@ const run = async (datagrams: number, seconds: number): Promise<boolean> => {
   };
   const known = await Promise.all(Array.from({ length: attackers }, () => record(cluster)));
   const floodTo = (targets: readonly EndPoint[], count: number): Promise<Sums[]> =>
-    Promise.all(known.map((one, i) => startAttack({ ...one, targets, datagrams: count / attackers, seed: 7 + i })));
+    Promise.all(
+      known.map((one, i) => startAttack({ ...one, targets, datagrams: count / attackers, seed: 7 + i, apart })),
+    );
   const calm = await rateOver(sleep(seconds * 1000));
   // The machine has two things to do, and the cluster hears nothing of it.
   const aside = dgram.createSocket('udp4');
@@ -203,7 +216,11 @@ const run = async (datagrams: number, seconds: number): Promise<boolean> => {
 
 if (isMainThread) {
   const { values } = parseArgs({
-    options: { datagrams: { type: 'string', default: '10000000' }, seconds: { type: 'string', default: '5' } },
+    options: {
+      datagrams: { type: 'string', default: '10000000' },
+      seconds: { type: 'string', default: '5' },
+      apart: { type: 'boolean', default: false },
+    },
   });
-  process.exit((await run(Number(values.datagrams), Number(values.seconds))) ? 0 : 1);
+  process.exit((await run(Number(values.datagrams), Number(values.seconds), values.apart)) ? 0 : 1);
 } else parentPort?.postMessage(await attack(workerData as Attack));

@@ -31,11 +31,12 @@ const timed = async (restarting: Promise<unknown>): Promise<number> => {
 for (let i = 0; i < Number(values.restarts); i++) {
   const node = cluster.nodes[i % 3];
   if (node === undefined) break;
-  await node.end(i % 6 < 3 ? 'SIGTERM' : 'SIGKILL');
-  await load.answers(100);
+  const signal = i % 6 < 3 ? 'SIGTERM' : 'SIGKILL';
+  await node.end(signal);
+  const servedMs = await timed(load.answers(100));
   load.until += 10_000;
   backMs.push(await timed(cluster.restart(node)));
-  process.stderr.write(`restart ${i + 1}: ${backMs.at(-1)} ms\n`);
+  process.stderr.write(`restart ${i + 1}, ${signal}: served after ${servedMs} ms, back in ${backMs.at(-1)} ms\n`);
 }
 const all = durable ? cluster.nodes : [];
 await Promise.all(all.map((node) => node.end('SIGKILL')));

@@ -148,11 +148,16 @@ export const seal = (cipher: Uint8Array, plain: Uint8Array, nonce: Uint8Array, k
 
 /** Opens `cipher` into `plain`; `false` where it was not sealed so. */
 export const open = (plain: Uint8Array, cipher: Uint8Array, nonce: Uint8Array, key: Uint8Array): boolean => {
+  // It fails by an error, whose stack would cost several times what the forger paid.
+  const { stackTraceLimit } = Error;
+  Error.stackTraceLimit = 0;
   try {
     packages().sodium.crypto_aead_chacha20poly1305_ietf_decrypt(plain, null, cipher, null, nonce, key);
     return true;
   } catch {
     return false;
+  } finally {
+    Error.stackTraceLimit = stackTraceLimit;
   }
 };
 
