@@ -475,7 +475,11 @@ describe('a client on a socket', () => {
           expect(E.isRight(answer) && Buffer.from(answer.right).toString()).toBe(`${i} ${n}`);
         }
       };
-      await Promise.all(Array.from({ length: count }, (_, i) => ask(i)));
+      const askAll = () => Promise.all(Array.from({ length: count }, (_, i) => ask(i)));
+      // Its pace begins with one request at a time.
+      await askAll();
+      bundles.length = 0;
+      await askAll();
       await client.right.close();
       await socket.close();
       expect(bundles).toEqual([groups, groups, groups]);
