@@ -8,6 +8,9 @@
 /** The share of the last answer in `#expectedMs`: who expects too little asks again in vain, so that rises soon. */
 const smoothing = { up: 1 / 2, down: 1 / 8 };
 
+/** So many times what an answer usually takes, most answers take less. */
+const hopelessFactor = 3;
+
 /** The pace of one client. */
 export class Pace {
   readonly #slowMs: number;
@@ -43,6 +46,19 @@ export class Pace {
     return Math.max(this.#expectedMs, this.#silentMs);
   }
 
+  /** How long an answer is waited for before the client asks again. */
+  get waitMs(): number {
+    return Math.min(Math.max(2 * this.expectedMs, this.#slowMs), this.#waitMsMax);
+  }
+
+  /**
+   * What is held back, and has so long left of `timeoutMs`, would be answered too late, and others because of it. It
+   * may wait a quarter of its time at least.
+   */
+  hopelessMs(timeoutMs: number): number {
+    return this.#holdsBack ? Math.min(hopelessFactor * this.expectedMs, 0.75 * timeoutMs) : 0;
+  }
+
   /** When one that was given up counts no more; `Infinity` where there is none. */
   get roomAtMs(): number {
     return this.#givenUp[0] ?? Infinity;
@@ -73,8 +89,7 @@ export class Pace {
 
   /** So many that were sent have no answer, and nobody waits for one any more. */
   gaveUp(count: number, nowMs: number): void {
-    const waitMs = Math.min(Math.max(2 * this.expectedMs, this.#slowMs), this.#waitMsMax);
-    const untilMs = Math.max(nowMs + waitMs, this.#givenUp.at(-1) ?? 0);
+    const untilMs = Math.max(nowMs + this.waitMs, this.#givenUp.at(-1) ?? 0);
     for (let i = 0; i < count; i++) this.#givenUp.push(untilMs);
   }
 

@@ -20,9 +20,6 @@ export interface Request<A> {
 /** A request by its id, and how it ended. */
 export type Ended<O> = readonly [id: number, outcome: O];
 
-/** How often the queue is looked at, at most, within the time that a request must have left to be sent. */
-const looksPerHopeless = 8;
-
 /** A client as a deterministic state machine. `M` its messages, `A` what it is asked, `O` how that ends. */
 export abstract class RequestCore<M, A, O> implements ClientMachine<M, A> {
   protected readonly effects: ClientEffects<M, O>;
@@ -80,7 +77,7 @@ export abstract class RequestCore<M, A, O> implements ClientMachine<M, A> {
     this.#unsettled++;
     const deadlineMs = nowMs + timeoutMs;
     this.waiting.push({ id, asked, timeoutMs, deadlineMs });
-    this.clock.wakeBy(deadlineMs - this.#hopelessMs(timeoutMs));
+    this.clock.wakeBy(deadlineMs - this.clock.hopelessMs(timeoutMs));
     this.advance(nowMs);
     return id;
   }
@@ -89,11 +86,10 @@ export abstract class RequestCore<M, A, O> implements ClientMachine<M, A> {
   onTime(nowMs: number): void {
     if (nowMs < this.clock.wakeAtMs) return;
     const overdue = this.takeOverdue(nowMs);
-    const unsent = this.waiting.takeExpired(nowMs, ({ timeoutMs }) => this.#hopelessMs(timeoutMs));
+    const unsent = this.waiting.takeExpired(nowMs, this.#hopelessMs);
     this.#unsettled -= overdue.length + unsent.length;
     this.askAgain(nowMs);
-    this.clock.sleepUntil(Math.min(this.waiting.deadlineMs, this.nextWakeMs(nowMs)));
-    this.#wakeForHopeless(nowMs);
+    this.clock.sleepUntil(Math.min(this.waiting.lookAtMs(nowMs, this.#hopelessMs), this.nextWakeMs(nowMs)));
     for (const [id, outcome] of overdue) this.effects.settled(id, outcome);
     for (const { id, timeoutMs } of unsent) this.effects.settled(id, this.unsent(timeoutMs));
     this.advance(nowMs);
@@ -115,18 +111,7 @@ export abstract class RequestCore<M, A, O> implements ClientMachine<M, A> {
     this.end([...sent, ...unsent.map(({ id }) => [id, this.failed(closedError(false))] as const)]);
   }
 
-  /** With how little time left a request is given up that was not sent; it may wait a quarter of its time at least. */
-  #hopelessMs(timeoutMs: number): number {
-    return Math.min(this.clock.hopelessMs, 0.75 * timeoutMs);
-  }
-
-  /** Or what is sent next would have waited until no time is left for its answer. Not for each request by itself. */
-  #wakeForHopeless(nowMs: number): void {
-    const { first } = this.waiting;
-    if (first === undefined) return;
-    const hopelessMs = this.#hopelessMs(first.timeoutMs);
-    this.clock.wakeBy(Math.max(first.deadlineMs - hopelessMs, nowMs + hopelessMs / looksPerHopeless));
-  }
+  readonly #hopelessMs = ({ timeoutMs }: Request<A>): number => this.clock.hopelessMs(timeoutMs);
 
   /** Nothing that the servers knew before is known any more. */
   protected onAnotherBirth(_nowMs: number): void {}

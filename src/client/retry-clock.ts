@@ -26,9 +26,6 @@ export interface Retry {
 
 const backOff = 1.5;
 
-/** So many times what an answer usually takes, most answers take less. */
-const hopelessFactor = 3;
-
 /** The share of the last answer in `#usualMs`. */
 const smoothing = 1 / 8;
 
@@ -86,12 +83,9 @@ export class RetryClock {
     return this.#pace?.holdsBack ?? false;
   }
 
-  /**
-   * What waits while the service is asked for too much, and has so long left, would be answered too late, and others
-   * because of it.
-   */
-  get hopelessMs(): number {
-    return this.holdsBack ? hopelessFactor * (this.#pace?.expectedMs ?? 0) : 0;
+  /** As that of `Pace`; 0 without one. */
+  hopelessMs(timeoutMs: number): number {
+    return this.#pace?.hopelessMs(timeoutMs) ?? 0;
   }
 
   /**
@@ -100,7 +94,7 @@ export class RetryClock {
    */
   get firstWaitMs(): number {
     const { retryMs, retryMsMax } = this.#options;
-    return Math.min(Math.max(retryMs, 2 * (this.#pace?.expectedMs ?? this.#usualMs)), retryMsMax);
+    return this.#pace?.waitMs ?? Math.min(Math.max(retryMs, 2 * this.#usualMs), retryMsMax);
   }
 
   /** When a wait that begins now is over. */

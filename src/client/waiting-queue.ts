@@ -8,6 +8,9 @@ export interface Expiring {
 /** Places of requests that were taken which are kept for others. */
 const emptyPlacesMax = 1024;
 
+/** Looks at the queue, at most, within the time by which its first request is taken out early. */
+const looksPerEarly = 8;
+
 /** A queue in which each request waits until its deadline at most. */
 export class WaitingQueue<R extends Expiring> {
   /** Those that wait stand from `#head` up to `#end`; `undefined` elsewhere. */
@@ -81,6 +84,14 @@ export class WaitingQueue<R extends Expiring> {
     let min = Infinity;
     for (let i = this.#head; i < this.#end; i++) min = Math.min(min, (this.#items[i] as R).deadlineMs);
     return min;
+  }
+
+  /** When `takeExpired` should be called next: at each deadline, and for what comes early with several at a time. */
+  lookAtMs(nowMs: number, earlyMs: (request: R) => number): number {
+    const { first } = this;
+    if (first === undefined) return Infinity;
+    const ms = earlyMs(first);
+    return Math.min(this.deadlineMs, Math.max(first.deadlineMs - ms, nowMs + ms / looksPerEarly));
   }
 
   #waiting(): R[] {

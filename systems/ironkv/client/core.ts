@@ -3,11 +3,12 @@
  * clients add"). It opens a session when it needs one, finds the owner of each key, and asks again until an answer
  * comes. A port on a socket drives it, and the gateway of the Redis protocol.
  */
-import { closedError, keyTooLong, sessionExpired, valueTooLarge } from '../../../src/client/failure.js';
+import { closedError, keyTooLong, overloaded, sessionExpired, valueTooLarge } from '../../../src/client/failure.js';
 import { type Ended, RequestCore } from '../../../src/client/request-core.js';
 import type { EndPoint } from '../../../src/spec/endpoint.js';
 import { type Command, longestIn, type Outcome, textOfKey } from '../shared/commands.js';
 import type { KvMessage, Message } from '../shared/messages.js';
+import { Backlogs, charge } from './backlogs.js';
 import { HostDirectory } from './directory.js';
 import { HostTimes } from './host-times.js';
 import { Lane } from './lane.js';
@@ -35,10 +36,13 @@ export class ClientCore extends RequestCore<KvMessage, Command, Settlement> {
   readonly #lane: Lane;
   readonly #repeats: Repeats;
   readonly #retries: Retries;
+  /** Absent where the client keeps no pace, or an order. */
+  readonly #backlogs: Backlogs | undefined;
   protected readonly failed = failed;
 
   constructor(options: ClientCoreOptions, effects: ClientEffects) {
-    super(options, effects);
+    // What keeps an order waits in one queue, whose one pace would suit no two hosts.
+    super({ ...options, paced: options.paced === true && options.ordered && options.hosts.length === 1 }, effects);
     if (!(options.window >= 1)) throw new RangeError('a window holds at least one request');
     const { hosts, random, reliableHost } = options;
     this.#options = options;
@@ -58,6 +62,12 @@ export class ClientCore extends RequestCore<KvMessage, Command, Settlement> {
       hold: (pending) => this.#hold(pending, 0),
       pump: (nowMs) => this.advance(nowMs),
     });
+    if (options.paced !== true || options.ordered) return;
+    this.#backlogs = new Backlogs(options, {
+      ownerOf: ({ key }) => this.#ownerOf(textOfKey(key)),
+      areSeveral: () => this.#directory.after(0, 1) !== 0,
+      wakeBy: (timeMs) => this.clock.wakeBy(timeMs),
+    });
   }
 
   /** As every client. Throws, and keeps nothing of it, where `command` cannot be sent at all. */
@@ -72,6 +82,7 @@ export class ClientCore extends RequestCore<KvMessage, Command, Settlement> {
   onPacket(source: EndPoint, message: KvMessage, nowMs: number): void {
     const host = this.#directory.numberOf(source);
     if (host === undefined) return;
+    this.#backlogs?.heard(host);
     if (message.tag === 'opened') {
       if (!this.#sessions.onOpened(message.session, nowMs)) return;
       this.#times.heard(host, message.time, nowMs);
@@ -104,12 +115,13 @@ export class ClientCore extends RequestCore<KvMessage, Command, Settlement> {
   }
 
   protected nextWakeMs(nowMs: number): number {
-    return this.#retries.wakeAtMs(nowMs);
+    return Math.min(this.#retries.wakeAtMs(nowMs), this.#backlogs?.wakeAtMs(nowMs) ?? Infinity);
   }
 
   protected leaveAll(): readonly Ended<Settlement>[] {
     const sent = this.#sessions.outstanding();
     this.#sessions.close();
+    this.waiting.putBack(this.#backlogs?.takeHopeless(Infinity) ?? []);
     for (const pending of sent) this.#repeats.forget(pending);
     return sent.map(({ id, sentAtMs }) => [id, failed(closedError(sentAtMs !== undefined))]);
   }
@@ -117,26 +129,35 @@ export class ClientCore extends RequestCore<KvMessage, Command, Settlement> {
   protected advance(nowMs: number): void {
     const { ordered } = this.#options;
     const { current } = this.#sessions;
-    if (this.waiting.empty && (current === undefined || !ordered)) return;
-    const window = this.#sessions.windowFor(nowMs, !this.waiting.empty);
+    const someWait = !this.waiting.empty || this.#backlogs?.empty === false;
+    if (!someWait && (current === undefined || !ordered)) return;
+    const window = this.#sessions.windowFor(nowMs, someWait);
     if (window === undefined) {
       // What is outstanding ends under the old session.
       if (ordered && current !== undefined) this.#lane.advance(current, nowMs);
       return;
     }
     while (!window.full && this.clock.allows(window.size, nowMs)) {
-      const request = this.waiting.shift();
+      const request = this.#backlogs === undefined ? this.waiting.shift() : this.#backlogs.take(this.waiting, nowMs);
       if (request === undefined) break;
       const pending = pendingOf(request, window, this.clock.firstWaitMs);
       window.add(pending);
-      if (!ordered) this.#send(window, pending, this.#targetOf(pending), nowMs);
+      if (ordered) continue;
+      const host = this.#targetOf(pending);
+      charge(pending, this.#backlogs?.of(host));
+      pending.waitMs = pending.backlog?.pace.waitMs ?? pending.waitMs;
+      this.#send(window, pending, host, nowMs);
     }
     if (ordered) this.#lane.advance(window, nowMs);
   }
 
   #onReply(window: Window, host: number, pending: Pending, outcome: Outcome, nowMs: number): void {
     if (!fits(pending.asked, outcome)) return;
-    this.clock.answeredAfter(nowMs - (pending.sentAtMs ?? nowMs), nowMs);
+    // Who had the key may have left for good, and redirects nobody any more.
+    if (isAstray(pending) && host !== this.#ownerOf(pending.key)) this.#ranges.learnAround(pending.key, host);
+    const tookMs = nowMs - (pending.sentAtMs ?? nowMs);
+    this.clock.answeredAfter(tookMs, nowMs);
+    pending.backlog?.pace.answeredAfter(tookMs, nowMs);
     this.#settle(window, pending, { tag: 'outcome', outcome }, nowMs);
     if (host !== this.#options.reliableHost) this.#repeats.answered(host, outcome, nowMs, this.clock.firstWaitMs);
   }
@@ -144,6 +165,7 @@ export class ClientCore extends RequestCore<KvMessage, Command, Settlement> {
   /** Takes a request, whose end it is, out of its window. */
   #remove(window: Window, pending: Pending): void {
     window.remove(pending);
+    charge(pending, undefined);
     this.#repeats.forget(pending);
     this.#sessions.settledIn(window);
   }
@@ -201,13 +223,15 @@ export class ClientCore extends RequestCore<KvMessage, Command, Settlement> {
     if (host === source) return;
     if (pending.key < from || (to !== null && pending.key >= to)) return;
     this.#ranges.learn(from, to, host);
+    charge(pending, this.#backlogs?.of(host));
     pending.redirects++;
     pending.silences = 0;
     const atOnce = pending.redirects <= redirectsAtOnce;
     // Beyond that the range is probably on its way between two hosts.
     this.#hold(pending, atOnce ? 0 : this.#backedOffMs(pending, nowMs));
-    if (this.#options.ordered) this.advance(nowMs);
-    else if (atOnce) this.#send(window, pending, host, nowMs);
+    const { ordered } = this.#options;
+    if (atOnce && !ordered) this.#send(window, pending, host, nowMs);
+    if (ordered || this.#backlogs !== undefined) this.advance(nowMs);
   }
 
   /** Takes a request back, to be sent again not before `fromMs`. */
@@ -221,7 +245,10 @@ export class ClientCore extends RequestCore<KvMessage, Command, Settlement> {
 
   /** Gives the session up: what was sent of it ends with what `errorOf` gives, the rest goes on in the next one. */
   #abandon(window: Window, nowMs: number, errorOf: (pending: Pending) => ClientError): readonly Ended<Settlement>[] {
-    for (const pending of window.all()) this.#repeats.forget(pending);
+    for (const pending of window.all()) {
+      this.#repeats.forget(pending);
+      charge(pending, undefined);
+    }
     const { lost, again } = partsOf(window, this.#options.ordered, nowMs, errorOf);
     this.#sessions.leave(window);
     this.waiting.putBack(again);
@@ -235,11 +262,16 @@ export class ClientCore extends RequestCore<KvMessage, Command, Settlement> {
   protected takeOverdue(nowMs: number): readonly Ended<Settlement>[] {
     const due = this.#sessions.outstanding().filter((p) => nowMs >= p.deadlineMs);
     const { current } = this.#sessions;
-    if (due.length === 0) return [];
+    const hopeless = this.#backlogs?.takeHopeless(nowMs) ?? [];
+    const unsent = hopeless.map(({ id, timeoutMs }) => [id, failed(overloaded(timeoutMs))] as const);
+    if (due.length === 0) return unsent;
     this.clock.gaveUp(due.length, nowMs);
     if (this.#options.ordered && current !== undefined) return this.#abandon(current, nowMs, () => orderLost);
-    for (const pending of due) this.#remove(pending.window, pending);
-    return due.map(overdue);
+    for (const pending of due) {
+      pending.backlog?.pace.gaveUp(1, nowMs);
+      this.#remove(pending.window, pending);
+    }
+    return [...due.map(overdue), ...unsent];
   }
 
   #send(window: Window, pending: Pending, host: number, nowMs: number): boolean {
@@ -252,6 +284,7 @@ export class ClientCore extends RequestCore<KvMessage, Command, Settlement> {
       this.#hold(pending, nowMs + fullWaitMs);
       return false;
     }
+    this.#backlogs?.asked(host, nowMs);
     pending.target = host;
     pending.until = until;
     this.#repeats.forget(pending);
@@ -266,9 +299,13 @@ export class ClientCore extends RequestCore<KvMessage, Command, Settlement> {
     return this.#times.at(host, endOf(window, pending, this.#options.ordered));
   }
 
+  #ownerOf(key: string): number {
+    return this.#ranges.hostOf(key) ?? this.#sessions.anyHost;
+  }
+
   /** Whom to ask: the believed owner of the key, or in its turn another host. */
   #targetOf(pending: Pending): number {
-    const believed = this.#ranges.hostOf(pending.key) ?? this.#sessions.anyHost;
+    const believed = this.#ownerOf(pending.key);
     if (!isAstray(pending)) return believed;
     return this.#directory.after(believed, pending.silences / silencesPerHost);
   }

@@ -53,9 +53,7 @@ export const openKvGateway = async (
     repeats: new Repeats(),
   };
   const session = { ordered: true, window: parameters.sessionWindowMax, nonce: drawToken };
-  // As for other clients (port.ts).
-  const paced = hosts.length === 1;
-  const options = { hosts, ...session, ...retries, paced, ...shared, reliableHost: directory.learn(parts.me) };
+  const options = { hosts, ...session, ...retries, paced: true, ...shared, reliableHost: directory.learn(parts.me) };
   return E.right(
     new GatewaySessions(transport.right, parts, {
       codec: kvCodec,

@@ -5,6 +5,7 @@ import type { Retry } from '../../../src/client/retry-clock.js';
 import type { SessionWindow } from '../../../src/client/session-window.js';
 import { type Command, isRead, textOfKey } from '../shared/commands.js';
 import type { Session } from '../shared/messages.js';
+import type { Backlog } from './backlogs.js';
 import { type ClientError, failed, type Settlement } from './outcome.js';
 
 /** A request without an outcome. Of one that waits to be sent, `retryAtMs` is when it may be. */
@@ -26,6 +27,8 @@ export interface Pending extends Retry, Request<Command> {
   silences: number;
   /** Redirects followed since the last silence. */
   redirects: number;
+  /** Against whose pace it counts, where each host has one. */
+  backlog: Backlog | undefined;
 }
 
 /** Every so many silences another host is asked. */
@@ -59,6 +62,7 @@ export const pendingOf = (request: Request<Command>, window: Window, waitMs: num
   waitMs,
   silences: 0,
   redirects: 0,
+  backlog: undefined,
 });
 
 /** The end of a request whose time is over. */

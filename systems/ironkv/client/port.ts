@@ -41,8 +41,7 @@ export class ClientPort extends SessionPort<KvMessage, Command, Settlement, Clie
     const retries = {
       retryMs,
       retryMsMax,
-      // One pace for hosts of which one is slow, or gone, would keep requests from all others.
-      paced: hosts.length === 1,
+      paced: true,
       renewMs: renewMsDefault,
       random: Math.random,
       nonce: drawToken,

@@ -46,6 +46,14 @@ export class RangeCache {
     else this.#ranges.splice(from, to - from, ...replaced);
   }
 
+  /** Takes `key` to be `host`'s, and with it the range, or the gap between two, in which it lies. */
+  learnAround(key: string, host: number): void {
+    const above = this.#firstAbove(key);
+    const before = this.#ranges[above - 1];
+    if (before !== undefined && this.hostOf(key) !== undefined) this.learn(before.lo, before.hi, host);
+    else this.learn(before?.hi ?? '', this.#ranges[above]?.lo ?? null, host);
+  }
+
   /** The position of the first range that begins above `key`. */
   #firstAbove(key: string): number {
     let from = 0;

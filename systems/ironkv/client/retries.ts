@@ -113,6 +113,7 @@ export class Retries implements Repeater {
   #countSilence(pending: Pending, nowMs: number): void {
     pending.silences++;
     pending.redirects = 0;
+    pending.backlog?.pace.silentFor(pending.waitMs, nowMs);
     this.#clock.backOff(pending, nowMs);
   }
 }
