@@ -34,6 +34,7 @@ module.exports = {
     layer('explorer-knows-the-judges', 'src/checks/explorer', [
       'src/checks/explorer',
       'src/checks/simulator/random',
+      'src/checks/simulator/ends-within',
       ...judged,
     ]),
     layer('plants-know-the-judges', 'src/checks/plants', ['src/checks/plants', ...judged]),

@@ -107,6 +107,8 @@ describe('ironkeel lincheck', () => {
     const model = ['--model', 'register'];
     await refused(good.join('\n').slice(0, -5), /history:2: the "{" is never closed/, ...model);
     await refused(event(0, 'ok', 'read', '1'), /history:1: process 0 returns without a call/, ...model);
+    const call = event(0, 'invoke', 'write', '1');
+    await refused(`${call}\n${call}`, /history:2: process 0 /, ...model);
     await refused(event(0, 'invoke', 'pop', '1'), /history:1: the model register knows read and write/, ...model);
     await refused(good.join('\n'), /lincheck needs --model: choose from register,/);
     await refused(good.join('\n'), /does not know the model "set"/, '--model', 'set');

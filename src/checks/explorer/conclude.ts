@@ -1,4 +1,5 @@
 /** From a table of explored states to an answer: traces, vacuity, leads-to, coverage. */
+
 import type { Exploration, FoundViolation, OpenProperty, ShownStep, StopReason } from './exploration.js';
 import { isOutOfMemory, ModelFault } from './fault.js';
 import { collisionProbability } from './fingerprint.js';
@@ -12,11 +13,13 @@ import { type StateGraph, stateGraph } from './state-graph.js';
 import type { StateTable } from './state-table.js';
 import type { Totals } from './totals.js';
 import { Retrace, type TraceStep } from './trace.js';
+import type { Watch } from './watch.js';
 import { type WayOut, wayOut } from './way-out.js';
 
 /** Everything that was explored, however. */
 export interface Explored<S, A extends ActionValue> {
   readonly model: StateModel<S, A>;
+  readonly watch: Watch;
   readonly table: StateTable;
   readonly totals: Totals;
   readonly symmetry: boolean;
@@ -101,7 +104,7 @@ class Conclusion<S, A extends ActionValue> {
   }
 
   async #judgeAll(): Promise<void> {
-    const { model, table, totals, stop } = this.#explored;
+    const { model, table, totals, stop, watch } = this.#explored;
     const stopped = (): boolean => {
       this.stopped = stop();
       return this.stopped !== undefined;
@@ -111,7 +114,7 @@ class Conclusion<S, A extends ActionValue> {
       if (count === 0) this.#vacuous('NEVER_REACHED', name, `${where} has this property`);
     const leadsTo = model.properties.filter((p) => p.kind === 'leadsTo');
     if (leadsTo.length === 0) return;
-    const graph = await inSlices(stateGraph(model, table), stopped);
+    const graph = await inSlices(watch, stateGraph(model, table), stopped);
     if (graph === undefined) return;
     for (const [i, { name }] of leadsTo.entries()) {
       await rest();

@@ -24,6 +24,11 @@ export interface ExploreOptions {
   /** Goes on after a violation, until each property that does not hold has its shortest trace. */
   readonly all?: boolean;
   readonly timeLimitMs?: number;
+  /**
+   * Real time after which code of the model counts as code that never returns: 10,000 unless told, and never less than
+   * the exploration has taken so far.
+   */
+  readonly stepMsMax?: number | undefined;
   /** Called about once a second. */
   readonly onProgress?: (progress: Progress) => void;
   /** Stops at the next chance, as a limit does. */

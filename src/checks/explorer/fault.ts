@@ -7,7 +7,7 @@
  * Why a model cannot be explored. `not-deterministic` makes the result inconclusive; the others are errors in the
  * model.
  */
-export type FaultKind = 'threw' | 'not-serializable' | 'not-deterministic' | 'no-initial-state';
+export type FaultKind = 'threw' | 'endless' | 'not-serializable' | 'not-deterministic' | 'no-initial-state';
 
 /** One sentence that names the place. */
 export class ModelFault extends Error {

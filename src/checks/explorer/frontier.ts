@@ -1,16 +1,22 @@
 /** The states still to be explored, by number. Where a state is a number, its key in the table is the state itself. */
+
 import type { ActionValue, StateModel } from './model.js';
 import type { StateTable } from './state-table.js';
+import { initialStatesOf } from './steps.js';
+import type { Watch } from './watch.js';
 
 /** Whether the states of `model` are their own keys, so that the table alone holds them; looks at an initial state. */
-export const hasNumericStates = <S, A extends ActionValue>(model: StateModel<S, A>): boolean => {
+export const hasNumericStates = <S, A extends ActionValue>(
+  model: StateModel<S, A>,
+  watch: Watch = (slice) => slice(),
+): boolean => {
   if (model.key !== undefined) return false;
   try {
-    for (const state of model.init()) return typeof state === 'number';
+    return typeof watch(() => initialStatesOf(model))[0] === 'number';
   } catch {
     // Whoever enters the initial states tells.
+    return false;
   }
-  return false;
 };
 
 /** States that were found and not yet taken. */

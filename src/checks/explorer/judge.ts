@@ -2,6 +2,7 @@
  * Judges the properties of a model in states and steps, and counts what it saw. An exploration judges what it finds;
  * one that goes on from a file judges again what stands there.
  */
+
 import { showValue } from '../../refinement/values/index.js';
 import type { Violation } from '../../spec/check.js';
 import { E } from '../../spec/prelude.js';
@@ -9,6 +10,7 @@ import { errorWords, ModelFault } from './fault.js';
 import { type ActionValue, checkOfVerdict, type Property, type StateModel, type Verdict } from './model.js';
 import { shownState } from './shown.js';
 import { emptyTotals, type Totals } from './totals.js';
+import { running } from './watch.js';
 
 /** What was found false, and where: in the state `id`, or in a step from it. */
 export interface FoundAt {
@@ -113,7 +115,10 @@ export class Judge<S, A extends ActionValue> {
 
   #guarded<T>(what: string, state: S, judge: (state: S) => T): T {
     try {
+      running.question = what;
+      running.judged = state;
       const answer = judge(state);
+      running.question = undefined;
       if (typeof answer === 'object' && answer instanceof Promise) throw new Error('a promise: leave out async');
       return answer;
     } catch (error) {

@@ -1,4 +1,5 @@
 /** Breadth-first exploration on several threads, level by level, over one table that all share. */
+
 import { existsSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { type Checkpoint, loadCheckpoint, saveCheckpoint } from './checkpoint.js';
@@ -18,6 +19,7 @@ import { StateKey } from './state-key.js';
 import { fillSlots, grown, noParent, StateTable, type TableMemory, tableMemory } from './state-table.js';
 import { type Explorer, OtherThread, OwnThread } from './thread.js';
 import { addTotals, emptyTotals, type Totals } from './totals.js';
+import { type Watch, watchOver } from './watch.js';
 import { type Command, controlWords, loadModel, type ModelSource, type Rest, words } from './worker-protocol.js';
 
 /** States of the first table. */
@@ -28,6 +30,7 @@ class ParallelSearch {
   readonly #model: StateModel<unknown, ActionValue>;
   readonly #options: ExploreOptions;
   readonly #limits: Limits;
+  readonly #watch: Watch;
   readonly #numeric: boolean;
   readonly #symmetry: boolean;
   readonly #control = new Int32Array(new SharedArrayBuffer(4 * controlWords.count));
@@ -57,7 +60,8 @@ class ParallelSearch {
     this.#model = model;
     this.#options = options;
     this.#symmetry = options.symmetry === true;
-    this.#numeric = hasNumericStates(model);
+    this.#watch = watchOver(model, options.stepMsMax);
+    this.#numeric = hasNumericStates(model, this.#watch);
     const resumed =
       options.resume === undefined ? undefined : loadCheckpoint(options.resume, model.name, this.#symmetry);
     this.#resumed = resumed;
@@ -75,6 +79,7 @@ class ParallelSearch {
     const shared = {
       symmetry: this.#symmetry,
       all: options.all === true,
+      stepMsMax: options.stepMsMax,
       memory: this.#memory,
       control: this.#control,
       progress: this.#progress,
@@ -227,6 +232,7 @@ class ParallelSearch {
     const table = new StateTable(this.#memory, false);
     const all = this.#options.all === true;
     await inSlices(
+      this.#watch,
       judgeAgain({ model, table, symmetry, key, head, judge, all, waits }),
       () => this.#stopped !== undefined,
     );
@@ -293,6 +299,7 @@ class ParallelSearch {
     const found = all.filter(({ property }, i) => all.findIndex((other) => other.property === property) === i);
     return conclude({
       model: this.#model,
+      watch: this.#watch,
       table: new StateTable(this.#memory, false),
       totals: this.#totals(),
       symmetry: this.#symmetry,

@@ -2,6 +2,7 @@
  * Random behaviors of a model that is too large to explore: what TLC calls simulation. Whatever holds of states and
  * steps is judged on the way; that nothing was found says how far was looked, and no more.
  */
+
 import { Random } from '../simulator/random.js';
 import type { FoundViolation, ShownStep } from './exploration.js';
 import { ModelFault } from './fault.js';
@@ -12,6 +13,7 @@ import { shownAction, shownState } from './shown.js';
 import { inSlices } from './slices.js';
 import { StateKey } from './state-key.js';
 import { type Emission, initialStatesOf, listedStepsOf } from './steps.js';
+import { watchOver } from './watch.js';
 
 /** How far to look; every field may be left out. */
 export interface WalkOptions {
@@ -20,6 +22,8 @@ export interface WalkOptions {
   /** Behaviors, 1,000 unless told, and the steps of each, 200 unless told. */
   readonly walks?: number;
   readonly steps?: number;
+  /** As of an exploration. */
+  readonly stepMsMax?: number | undefined;
   /** Stops at the next chance. */
   readonly signal?: AbortSignal;
 }
@@ -66,9 +70,10 @@ class Walks<S, A extends ActionValue> {
     while (this.#walks < walks && broken === undefined && signal?.aborted !== true) {
       this.#walks++;
       broken = yield* this.#walk(random, steps, signal);
+      yield;
     }
     const reached = Object.fromEntries(this.#judge.totals.reached);
-    const found = broken === undefined ? [] : [this.#shortest(broken)];
+    const found = broken === undefined ? [] : [yield* this.#shortest(broken)];
     return { walks: this.#walks, steps: this.#steps, reached, found };
   }
 
@@ -109,7 +114,7 @@ class Walks<S, A extends ActionValue> {
   }
 
   /** The violation, without the steps that it does not need. */
-  #shortest(taken: readonly A[]): FoundViolation<S, A> {
+  *#shortest(taken: readonly A[]): Generator<void, FoundViolation<S, A>> {
     const [first] = this.#judge.found;
     let kept = taken;
     for (let at = kept.length - 1; at >= 0; ) {
@@ -118,6 +123,7 @@ class Walks<S, A extends ActionValue> {
         kept = fewer;
         at = Math.min(at, kept.length - 1);
       } else at--;
+      yield;
     }
     const states = follow(this.#model, kept, [this.#first]) as readonly S[];
     const trace = states.map((state, i): ShownStep<S, A> => {
@@ -149,4 +155,8 @@ class Walks<S, A extends ActionValue> {
 export const randomWalks = async <S, A extends ActionValue>(
   model: StateModel<S, A>,
   options: WalkOptions = {},
-): Promise<Walked<S, A>> => (await inSlices(new Walks(model).run(options), () => false)) as Walked<S, A>;
+): Promise<Walked<S, A>> => {
+  const watch = watchOver(model, options.stepMsMax);
+  const walks = watch(() => new Walks(model));
+  return (await inSlices(watch, walks.run(options), () => false)) as Walked<S, A>;
+};

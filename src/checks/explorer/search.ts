@@ -1,4 +1,5 @@
 /** Breadth-first exploration on one thread. */
+
 import { type Checkpoint, loadCheckpoint, saveCheckpoint } from './checkpoint.js';
 import { conclude } from './conclude.js';
 import { Expander } from './expander.js';
@@ -12,13 +13,10 @@ import { judgeAgain } from './resume.js';
 import { inSlices, rest } from './slices.js';
 import { StateTable, type TableMemory, tableMemory } from './state-table.js';
 import { addTotals, emptyTotals } from './totals.js';
+import { sliceMs, statesPerLook, type Watch, watchOver } from './watch.js';
 
 /** States of the first table. */
 const capacityFirst = 2 ** 16;
-
-/** States explored between two looks at the clock, and the time after which others on this thread have a turn. */
-const statesPerLook = 64;
-const sliceMs = 40;
 
 class Search<S, A extends ActionValue> {
   readonly #model: StateModel<S, A>;
@@ -26,6 +24,7 @@ class Search<S, A extends ActionValue> {
   readonly #symmetry: boolean;
   readonly #resumed: Checkpoint | undefined;
   readonly #limits: Limits;
+  readonly #watch: Watch;
   readonly #table: StateTable;
   readonly #expander: Expander<S, A>;
   readonly #numeric: boolean;
@@ -47,7 +46,8 @@ class Search<S, A extends ActionValue> {
     this.#resumed = resumed;
     this.#limits = new Limits(options, resumed?.seconds ?? 0);
     this.#table = new StateTable(resumed?.memory ?? tableMemory(capacityFirst, false), false);
-    this.#numeric = hasNumericStates(model);
+    this.#watch = watchOver(model, options.stepMsMax);
+    this.#numeric = hasNumericStates(model, this.#watch);
     this.#frontier = new Frontier(this.#table, this.#numeric);
     this.#expander = new Expander(model, this.#table, this.#symmetry, (id, state) => this.#frontier.add(id, state));
     if (resumed === undefined) return;
@@ -69,7 +69,7 @@ class Search<S, A extends ActionValue> {
   }
 
   #begin(): void {
-    if (!this.#expander.begin()) this.#stopped = 'memory';
+    if (!this.#watch(() => this.#expander.begin())) this.#stopped = 'memory';
     this.#noteViolation();
     this.#levelEnd = this.#table.size;
   }
@@ -78,7 +78,7 @@ class Search<S, A extends ActionValue> {
     const { judge, key } = this.#expander;
     const waits = (id: number, state: S): void => this.#frontier.add(id, state);
     const [model, table, symmetry, all] = [this.#model, this.#table, this.#symmetry, this.#options.all === true];
-    await inSlices(judgeAgain({ model, table, symmetry, key, head, judge, all, waits }), () => {
+    await inSlices(this.#watch, judgeAgain({ model, table, symmetry, key, head, judge, all, waits }), () => {
       this.#stopped = this.#limits.stop(judge.totals.distinct);
       this.#limits.report(() => this.#progress());
       return this.#stopped !== undefined;
@@ -94,10 +94,12 @@ class Search<S, A extends ActionValue> {
   #slice(): void {
     this.#stopped = this.#limits.stop(this.#expander.judge.totals.distinct);
     const until = performance.now() + sliceMs;
-    while (this.#stopped === undefined && this.#head < this.#table.size && performance.now() < until) {
-      for (let i = 0; i < statesPerLook && this.#stopped === undefined && this.#head < this.#table.size; i++)
-        this.#one();
-    }
+    this.#watch(() => {
+      while (this.#stopped === undefined && this.#head < this.#table.size && performance.now() < until) {
+        for (let i = 0; i < statesPerLook && this.#stopped === undefined && this.#head < this.#table.size; i++)
+          this.#one();
+      }
+    });
     this.#limits.report(() => this.#progress());
     if (this.#stopped === undefined && this.#limits.checkpointDue()) this.#save();
   }
@@ -168,6 +170,7 @@ class Search<S, A extends ActionValue> {
     const { totals, found } = judge;
     return conclude({
       model: this.#model,
+      watch: this.#watch,
       table: this.#table,
       totals,
       symmetry: this.#symmetry,

@@ -1,10 +1,12 @@
 /** One thread's share of a parallel exploration: part of each level, over a table that all share. */
+
 import { Expander } from './expander.js';
 import { ModelFault } from './fault.js';
 import { Frontier, hasNumericStates } from './frontier.js';
 import type { ActionValue, StateModel } from './model.js';
 import type { WaitingState } from './packed-states.js';
 import { StateTable } from './state-table.js';
+import { sliceMs, statesPerLook, type Watch, watchOver } from './watch.js';
 import { type Command, controlWords, type Reply, type Rest, type ShareData, words } from './worker-protocol.js';
 
 /** States taken at a time where they are numbers, and states between two reports of progress. */
@@ -24,6 +26,7 @@ export class Share {
   readonly #expander: Expander<unknown, ActionValue>;
   readonly #frontier: Frontier<unknown>;
   readonly #numeric: boolean;
+  readonly #watch: Watch;
   /** The states of this level and the next that this worker holds, by number. */
   #current: number[] = [];
   #next: number[] = [];
@@ -37,7 +40,8 @@ export class Share {
 
   constructor(data: ShareData, model: StateModel<unknown, ActionValue>) {
     this.#data = data;
-    this.#numeric = hasNumericStates(model);
+    this.#watch = watchOver(model, data.stepMsMax);
+    this.#numeric = hasNumericStates(model, this.#watch);
     this.#table = new StateTable(data.memory, true);
     this.#frontier = new Frontier(this.#table, this.#numeric);
     this.#expander = new Expander(model, this.#table, data.symmetry, (id, state) => {
@@ -51,7 +55,7 @@ export class Share {
   obey(command: Command, untilMs = Number.POSITIVE_INFINITY): Reply {
     switch (command.tag) {
       case 'begin':
-        return this.#guarded(() => (this.#expander.begin() ? 'done' : 'full'));
+        return this.#guarded(() => (this.#watch(() => this.#expander.begin()) ? 'done' : 'full'));
       case 'explore':
         this.#table.memory = command.memory;
         this.#levelEnd = command.to;
@@ -93,6 +97,13 @@ export class Share {
 
   /** Explores until the level is done, or it must rest. */
   #level(untilMs: number): Rest['why'] {
+    for (;;) {
+      const why = this.#watch(() => this.#slice(Math.min(untilMs, performance.now() + sliceMs)));
+      if (why !== 'needed' || performance.now() >= untilMs) return why;
+    }
+  }
+
+  #slice(untilMs: number): Rest['why'] {
     const { control } = this.#data;
     for (;;) {
       if (this.#numeric ? this.#at === this.#end && !this.#draw() : this.#left === 0) return this.#idle();
@@ -104,14 +115,12 @@ export class Share {
         return 'full';
       }
       this.#at++;
-      if (++this.#explored % reportEvery === 0) {
-        this.#report();
-        if (performance.now() >= untilMs) return 'needed';
-      }
+      if (++this.#explored % reportEvery === 0) this.#report();
       if (!this.#data.all && this.#expander.judge.found.length > 0) {
         Atomics.store(control, controlWords.stop, 1);
         return 'stopped';
       }
+      if (this.#explored % statesPerLook === 0 && performance.now() >= untilMs) return 'needed';
     }
   }
 

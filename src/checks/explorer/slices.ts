@@ -1,21 +1,27 @@
 /** Long work on a thread that others need too: limits, Ctrl-C, workers that report. */
-
-/** Rests between two looks at the clock, and the time after which others have a turn. */
-const restsPerLook = 64;
-const sliceMs = 40;
+import { sliceMs, statesPerLook, type Watch } from './watch.js';
 
 /** Lets others on this thread have a turn. */
 export const rest = (): Promise<void> => new Promise((resolve) => setImmediate(resolve));
 
-/** What `work` comes to, which rests often; `undefined` where it was `stopped`. */
-export const inSlices = async <T>(work: Generator<void, T>, stopped: () => boolean): Promise<T | undefined> => {
-  let until = performance.now() + sliceMs;
+const sliceOf = <T>(work: Generator<void, T>): IteratorResult<void, T> => {
+  const until = performance.now() + sliceMs;
   for (let rests = 1; ; rests++) {
-    const { done, value } = work.next();
+    const next = work.next();
+    if (next.done === true || (rests % statesPerLook === 0 && performance.now() >= until)) return next;
+  }
+};
+
+/** What `work` comes to, which rests after each state; `undefined` where it was `stopped`. */
+export const inSlices = async <T>(
+  watch: Watch,
+  work: Generator<void, T>,
+  stopped: () => boolean,
+): Promise<T | undefined> => {
+  for (;;) {
+    const { done, value } = watch(() => sliceOf(work));
     if (done === true) return value;
-    if (rests % restsPerLook !== 0 || performance.now() < until) continue;
     await rest();
     if (stopped()) return undefined;
-    until = performance.now() + sliceMs;
   }
 };

@@ -1,4 +1,5 @@
 /** The graph of the states within the bounds: every step that changes the state, by its action instance. */
+
 import type { Graph } from './components.js';
 import { errorWords, ModelFault } from './fault.js';
 import { IntList } from './int-list.js';
@@ -9,6 +10,7 @@ import { StateKey } from './state-key.js';
 import type { StateTable } from './state-table.js';
 import type { Emission } from './steps.js';
 import { elsewhere, walking } from './walk.js';
+import { running } from './watch.js';
 
 /** The label of steps without fairness. */
 export const unfair = -1;
@@ -85,7 +87,11 @@ export function* stateGraph<S, A extends ActionValue>(
 
   const markOf = ({ name, premise, goal, recurring }: LeadsTo<S, A>, state: S): number => {
     try {
-      return (premise(state) ? 1 : 0) + (goal(state) ? 2 : 0) + (recurring(state) ? 4 : 0);
+      running.question = `the property "${name}"`;
+      running.judged = state;
+      const mark = (isSo(premise(state)) ? 1 : 0) + (isSo(goal(state)) ? 2 : 0) + (isSo(recurring(state)) ? 4 : 0);
+      running.question = undefined;
+      return mark;
     } catch (error) {
       const where = shownState(model, state, stateMax);
       throw new ModelFault('threw', `the property "${name}" threw ${errorWords(error)} in the state ${where}`);
@@ -120,4 +126,10 @@ export const enabledIn = ({ starts, labels }: Graph, node: number): ReadonlySet<
     if (label !== unfair) enabled.add(label);
   }
   return enabled;
+};
+
+/** A promise would count as true. */
+const isSo = (answer: unknown): boolean => {
+  if (answer instanceof Promise) throw new Error('a promise: leave out async');
+  return Boolean(answer);
 };

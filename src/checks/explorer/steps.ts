@@ -1,7 +1,9 @@
 /** The steps of a model, where one that throws is the model's fault, told with the state that it was taken from. */
+
 import { errorWords, isOutOfMemory, ModelFault } from './fault.js';
-import { type ActionValue, type StateModel, type SuccessorModel, successorsOf } from './model.js';
+import type { ActionValue, StateModel, SuccessorModel } from './model.js';
 import { shownState } from './shown.js';
+import { running, runningStep } from './watch.js';
 
 /** Characters of a state in the sentence about a fault. */
 const stateMax = 200;
@@ -14,6 +16,7 @@ export interface Emission<S, A> {
 
 /** The initial states; throws `ModelFault`. */
 export const initialStatesOf = <S, A extends ActionValue>({ name, init }: StateModel<S, A>): readonly S[] => {
+  running.from = undefined;
   try {
     return [...init()];
   } catch (error) {
@@ -21,10 +24,31 @@ export const initialStatesOf = <S, A extends ActionValue>({ name, init }: StateM
   }
 };
 
+/** The successors of a state, while `running` tells by which action; a promise is the model's fault. */
+const toldSuccessorsOf = <S, A extends ActionValue>(model: StateModel<S, A>): SuccessorModel<S, A>['successors'] => {
+  const atOnce = <T>(answer: T): T => {
+    if (!(answer instanceof Promise)) return answer;
+    // Nobody waits for it, and its failure would end the process.
+    answer.catch(() => undefined);
+    throw new ModelFault('not-serializable', `${runningStep(model)} returned a promise: leave out async`);
+  };
+  if ('successors' in model) return (state, emit) => atOnce(model.successors(state, emit));
+  return (state, emit) => {
+    for (const action of atOnce(model.actions(state))) {
+      running.action = action;
+      const next = atOnce(model.next(state, action));
+      if (next !== undefined) emit(action, next);
+      running.action = undefined;
+    }
+  };
+};
+
 /** The successors of a state; throws `ModelFault`. */
 export const stepsOf = <S, A extends ActionValue>(model: StateModel<S, A>): SuccessorModel<S, A>['successors'] => {
-  const successors = successorsOf(model);
+  const successors = toldSuccessorsOf(model);
   return (state, emit) => {
+    running.from = state;
+    running.action = undefined;
     try {
       successors(state, emit);
     } catch (error) {

@@ -25,6 +25,7 @@ export interface ShareData {
   readonly symmetry: boolean;
   /** Whether to go on after a violation. */
   readonly all: boolean;
+  readonly stepMsMax?: number | undefined;
   readonly memory: TableMemory;
   readonly control: Int32Array;
   /** `words.count` numbers a thread. */

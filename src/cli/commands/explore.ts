@@ -1,4 +1,5 @@
 /** `ironkeel explore`: all states of a model within bounds, breadth first, with every property judged. */
+
 import type { Command } from 'commander';
 import {
   type Exploration,
@@ -8,6 +9,7 @@ import {
   exploreInParallel,
   type Progress,
 } from '../../checks/explorer/index.js';
+import { stepMsMaxDefault } from '../../checks/simulator/ends-within.js';
 import type { ExplorationEntry, ModelNumber } from '../../system/exploration-entry.js';
 import { onInterrupt } from '../output/interrupt.js';
 import { conclude, type ExitCode, exitCodes, UsageError, wholeFlag } from '../output/outcome.js';
@@ -32,6 +34,7 @@ export interface ExploreFlags {
   readonly property: string | undefined;
   readonly maxStates: number | undefined;
   readonly timeLimit: number | undefined;
+  readonly stepLimit: number;
   readonly all: boolean | undefined;
   readonly random: number | undefined;
   readonly seed: number | undefined;
@@ -176,6 +179,7 @@ const optionsOf = (flags: ExploreFlags): ExploreOptions => {
     signal: interrupted.signal,
     symmetry: flags.symmetry === true,
     all: flags.all === true,
+    stepMsMax: flags.stepLimit * 1_000,
     ...(onProgress === undefined ? {} : { onProgress }),
     ...(flags.maxStates === undefined ? {} : { statesMax: flags.maxStates }),
     ...(flags.timeLimit === undefined ? {} : { timeLimitMs: flags.timeLimit * 1_000 }),
@@ -227,6 +231,7 @@ const runExplore = async (explorations: Explorations, name: string, flags: Explo
     const same = `${replay} --random ${walks} --seed ${seed} --steps ${steps}`;
     const model = await modelOf(name, request);
     return runRandom(name, model, {
+      stepMsMax: flags.stepLimit * 1_000,
       seed,
       walks,
       steps,
@@ -291,6 +296,12 @@ export const registerExplore = async (program: Command): Promise<void> => {
     .option('--traces <folder>', 'write each trace there, to a violation or a goal, in ITF; a violation as a test too')
     .option('--max-states <n>', 'stop when more different states were found', wholeFlag('--max-states', 1))
     .option('--time-limit <seconds>', 'stop after so many seconds', wholeFlag('--time-limit', 1))
+    .option(
+      '--step-limit <seconds>',
+      'after which code of the model counts as never returning',
+      wholeFlag('--step-limit', 1, 86_400),
+      stepMsMaxDefault / 1_000,
+    )
     .option('--checkpoint <file>', 'write what was explored to a file, every minute and at a limit')
     .option('--resume <file>', 'go on from such a file')
     .option('--json', 'print one JSON object as the last line')

@@ -9,6 +9,7 @@ export interface RandomRequest {
   readonly seed: number;
   readonly walks: number;
   readonly steps: number;
+  readonly stepMsMax: number;
   readonly json: boolean;
   readonly replay: string;
   /** The folder for what is found. */
@@ -19,7 +20,7 @@ export interface RandomRequest {
 export const runRandom = async (
   system: string,
   model: StateModel<never, ActionValue>,
-  { seed, walks, steps, json, replay, traces }: RandomRequest,
+  { seed, walks, steps, stepMsMax, json, replay, traces }: RandomRequest,
 ): Promise<void> => {
   const interrupted = new AbortController();
   onInterrupt(() => interrupted.abort());
@@ -27,7 +28,7 @@ export const runRandom = async (
     process.stdout.write(`${line}\n`);
   };
   try {
-    const walked = await randomWalks(model, { seed, walks, steps, signal: interrupted.signal });
+    const walked = await randomWalks(model, { seed, walks, steps, stepMsMax, signal: interrupted.signal });
     say(`${model.name}: ${walked.walks} random behaviors, ${walked.steps} steps, from seed ${seed}`);
     for (const [name, count] of Object.entries(walked.reached)) say(`reached: ${name}: ${count} times`);
     tellViolations(walked.found, replay);
