@@ -125,14 +125,14 @@ export const counters = ({ table, sessions, moves, counters: counted }: KvHost) 
 });
 
 /** What operators are told of a host. */
-const health = ({ asked, map, index, roster, table, sessions, moves }: KvHost) =>
+export const health = ({ asked, map, index, roster, table, sessions, moves }: KvHost) =>
   healthFrom({
     ...{ index, hosts: roster.hosts, ranges: map.entries() },
     ...{ keys: table.size, sessions: sessions.size, moves: moves.length, asked },
   });
 
 /** What a host knows of the others. */
-const members: KnownMembers<KvHost> = {
+export const members: KnownMembers<KvHost> = {
   isIn: ({ index }) => index >= 0,
   hasLeft: (host) => host.hasLeft,
   newcomers: ({ roster, founders }) => newcomersIn(roster, founders),
