@@ -38,16 +38,19 @@ const body = t.type({
   /** The bug that was planted, if one was. */
   plant: nullable(t.string),
   /** The simulated run in which the violation was found. */
-  run: t.type({
-    seed: wholeNumber(0),
-    steps: wholeNumber(0),
-    simulatedMs: nullable(t.number),
-    faults: t.array(t.string),
-    nodes: nullable(wholeNumber(1)),
-    rate: nullable(t.number),
-    clients: nullable(wholeNumber(0)),
-    requests: nullable(wholeNumber(0)),
-  }),
+  run: t.intersection([
+    t.type({
+      seed: wholeNumber(0),
+      steps: wholeNumber(0),
+      simulatedMs: nullable(t.number),
+      faults: t.array(t.string),
+      nodes: nullable(wholeNumber(1)),
+      rate: nullable(t.number),
+      clients: nullable(wholeNumber(0)),
+      requests: nullable(wholeNumber(0)),
+    }),
+    t.partial({ changes: t.boolean, handOvers: t.boolean }),
+  ]),
   /** The constants; null where the run's seed draws them again. */
   cluster: nullable(
     t.intersection([

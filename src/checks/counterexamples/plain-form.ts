@@ -22,9 +22,15 @@ export const headOf = (
     version: counterexampleVersion,
     system,
     plant: plant ?? null,
-    run: { seed, steps, simulatedMs, faults: [...faults], nodes, rate, clients, requests },
+    run: { seed, steps, simulatedMs, faults: [...faults], nodes, rate, clients, requests, ...switchesOf(run) },
   };
 };
+
+/** Those that were given: with others a seed leads to another run. */
+const switchesOf = ({ changes, handOvers }: Pick<RunOptions, 'changes' | 'handOvers'>) => ({
+  ...(changes !== undefined && { changes }),
+  ...(handOvers === true && { handOvers }),
+});
 
 /** The constants; null for a system that does not describe them. */
 export const clusterOf = (described: ClusterDescription | undefined): Counterexample['cluster'] =>
@@ -106,5 +112,6 @@ export const runOptionsOf = (run: Counterexample['run']): E.Either<string, RunOp
     rate: rate ?? undefined,
     clients: clients ?? undefined,
     requests: requests ?? undefined,
+    ...switchesOf(run),
   });
 };
