@@ -283,6 +283,8 @@ describe('a state in pieces', () => {
       ],
       [false, { done: [{ ...reply, session: 1 }] }],
       [false, { done: [reply, reply] }],
+      [false, { done: [{ ...reply, seqno: 1 }] }],
+      [false, { done: [{ ...reply, seqno: 4 }] }],
       [false, { done: [{ ...reply, seqno: 4 }, reply] }],
     ] as const) {
       const lone = having(2);

@@ -45,7 +45,7 @@ export const isAcceptable = (sender: number, body: Body, { cluster, custody, mem
     case 'announce':
       return true;
     case 'introduce':
-      return members.isRightList(body);
+      return members.isRightList(body) && body.roster.hosts[sender]?.standing !== 'left';
     case 'farewell':
       return members.isRightFarewell(sender, body);
     case 'inform':

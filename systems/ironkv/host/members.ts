@@ -111,7 +111,8 @@ export class Members {
 
   /** Whether a host that follows README.md may send this list to this one. */
   isRightList({ roster: { hosts }, bounds }: Introduction): boolean {
-    if (bounds.length !== hosts.length) return false;
+    if (bounds.length !== hosts.length || new Set(hosts.map(({ address }) => address)).size < hosts.length)
+      return false;
     const mine = this.#cluster.hosts;
     const common = Math.min(mine.length, hosts.length);
     for (let i = 0; i < common; i++) if (mine[i] !== hosts[i]?.address) return false;
@@ -148,7 +149,7 @@ export class Members {
     const isNew = this.#cluster.myIndex < 0;
     // A leaver says itself that it has left, since only then is it known where its keys are.
     const isEarly = roster.hosts.some(
-      ({ standing }, index) => standing === 'left' && this.#cluster.standingOf(index) === 'leaving',
+      ({ standing }, index) => standing === 'left' && (this.#cluster.standingOf(index) ?? 'left') !== 'left',
     );
     if (isEarly && !isNew) return;
     this.#goBy(roster);

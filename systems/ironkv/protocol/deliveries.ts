@@ -41,7 +41,7 @@ const isWrong = (s: HostState, from: number, body: Body): boolean => {
     case 'announce':
       return false;
     case 'introduce':
-      return isWrongIntroduction(s, body);
+      return isWrongIntroduction(s, body) || body.roster.hosts[from]?.standing === 'left';
     case 'farewell':
       return isWrongFarewell(s, from, body.map);
     case 'inform':

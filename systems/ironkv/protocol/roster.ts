@@ -117,6 +117,7 @@ export const isWrongIntroduction = (
   { roster: { hosts }, bounds }: Introduction,
 ): boolean =>
   bounds.length !== hosts.length ||
+  hosts.some(({ address }, i) => hosts.findIndex((host) => host.address === address) < i) ||
   !hosts.some(({ address }) => address === constants.me) ||
   roster.hosts.some(({ address }, i) => i < hosts.length && hosts[i]?.address !== address);
 
@@ -133,7 +134,10 @@ export const introducedTo = (s: HostState, from: number, { roster, bounds }: Int
 const goingBy = (s: HostState, from: number, roster: Roster): HostState => {
   if (roster.version <= s.roster.version) return s;
   // Who leaves says so itself, with what its map has: until then it has not left.
-  if (s.index >= 0 && roster.hosts.some(({ standing }, i) => standing === 'left' && standingOf(s, i) === 'leaving'))
+  if (
+    s.index >= 0 &&
+    s.roster.hosts.some(({ standing }, i) => standing !== 'left' && roster.hosts[i]?.standing === 'left')
+  )
     return s;
   const next = withRoster(s, roster);
   // Who never had a key believes who brought it in, which may have had some.

@@ -52,14 +52,14 @@ export const withHorizons = (s: HostState, horizons: readonly number[]): HostSta
   }),
 });
 
-/** The records of either list from `floor` on, ascending; `mine` where both have one. */
+/** The records of either list from `floor` on, ascending; of several with one seqno `mine`, else the first. */
 const mergedRecords = (
   mine: readonly WriteRecord[],
   told: readonly WriteRecord[],
   floor: number,
 ): readonly WriteRecord[] => {
   const bySeqno = new Map<number, WriteRecord>();
-  for (const record of [...told, ...mine]) if (record.seqno >= floor) bySeqno.set(record.seqno, record);
+  for (const record of [...told.toReversed(), ...mine]) if (record.seqno >= floor) bySeqno.set(record.seqno, record);
   return [...bySeqno.values()].sort((a, b) => a.seqno - b.seqno);
 };
 

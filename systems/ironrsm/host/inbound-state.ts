@@ -36,7 +36,7 @@ export const isConsistent = (record: SessionsRecord, window: number): boolean =>
   const { uses, nextSession, sessions, done, first, ended, membership } = record;
   const addresses = new Set(membership.members.map(({ address }) => address));
   if (addresses.size === 0 || addresses.size !== membership.members.length) return false;
-  const live = new Set<number>();
+  const live = new Map<number, { readonly floor: number; readonly high: number }>();
   const usesSeen = new Set<number>();
   const tokens = new Set<number>();
   let lastId = -1;
@@ -44,7 +44,7 @@ export const isConsistent = (record: SessionsRecord, window: number): boolean =>
     if (id <= lastId || id >= nextSession || tokens.has(token)) return false;
     if (use > uses || usesSeen.has(use) || high - floor >= window) return false;
     usesSeen.add(use);
-    live.add(id);
+    live.set(id, { floor, high });
     tokens.add(token);
     lastId = id;
   }
@@ -56,7 +56,8 @@ export const isConsistent = (record: SessionsRecord, window: number): boolean =>
   let lastKey = -1;
   for (const { session, seqno } of done) {
     const key = executeKey(session, seqno, window);
-    if (key <= lastKey || !live.has(session)) return false;
+    const of = live.get(session);
+    if (key <= lastKey || of === undefined || seqno < of.floor || seqno > of.high) return false;
     lastKey = key;
   }
   return Number.isSafeInteger(first + ended.length);

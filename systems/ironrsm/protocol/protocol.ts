@@ -40,6 +40,7 @@ export { comingBack, hasLeft, isMember } from './configurations.js';
 export type { Answer, Machine } from './machine.js';
 export { isLeading, votedMax } from './proposer.js';
 export type { Session, Sessions } from './sessions.js';
+export { encodeSessions } from './sessions.js';
 export * from './state.js';
 
 type StateDigest = Omit<Message<'stateDigest'>, 'tag'>;

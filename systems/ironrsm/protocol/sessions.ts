@@ -163,7 +163,12 @@ export const decodeSessions = (
     return E.left('two sessions have one use, or one that never was');
   if (sessions.some(({ high, floor }) => high - floor >= window)) return E.left('a session is beyond its window');
   if (!Number.isSafeInteger(first + ended.length)) return E.left('the ended sessions leave the safe integers');
-  if (!ascends(done.map((d) => slotOf(d.session, d.seqno, window))) || done.some((d) => !live.has(d.session)))
+  // Nothing would ever drop such a reply, and making room would not end.
+  const isStray = ({ session, seqno }: DoneRecord): boolean => {
+    const s = live.get(session);
+    return s === undefined || !(s.floor <= seqno && seqno <= s.high);
+  };
+  if (!ascends(done.map((d) => slotOf(d.session, d.seqno, window))) || done.some(isStray))
     return E.left('the replies are not those of the sessions, in order');
   const addresses = new Set(membership.members.map(({ address }) => address));
   if (addresses.size === 0 || addresses.size < membership.members.length)
