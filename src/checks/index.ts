@@ -9,6 +9,8 @@ export * from './plants/plant.js';
 export * from './simulator/arbitrary.js';
 export * from './simulator/asking-users.js';
 export * from './simulator/campaign/campaign.js';
+export type { Conduct, PassedStep } from './simulator/conduct.js';
+export type { Detours, Fork, Leg } from './simulator/detours.js';
 export * from './simulator/driven-clients.js';
 export { type FaultName, type FaultsFired, faultNames } from './simulator/faults/faults.js';
 export type { Healed, Progress } from './simulator/progress.js';

@@ -42,10 +42,12 @@ const seedsMax = 16;
 
 /** Tries every canary. Throws `OutOfTime` as `simulate` does. */
 export const tryCanaries = async <T extends SystemTypes>(
-  system: SimulatedSystem<T>,
+  whole: SimulatedSystem<T>,
   simulate: Simulate<T>,
   patience: Patience = {},
 ): Promise<CanaryReport> => {
+  // No canary is meant for these, which could report it before the check that it tries.
+  const system: SimulatedSystem<T> = { ...whole, conduct: undefined, detours: undefined };
   const tally = new Tally();
   for (let seed = 1; seed <= seedsMax && !tally.complete; seed++) {
     const occasions = new Occasions();

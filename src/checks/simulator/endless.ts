@@ -15,7 +15,7 @@ const seconds = (ms: number): string => `${ms / 1000} s`;
 export const endless = (node: BusyNode | undefined, afterMs: number): Violation => {
   const evidence = { message: `still at work after ${seconds(afterMs)}` };
   if (node?.busy === 'host') return { code: 'HOST_ENDLESS', rule: 'a host step ends', evidence };
-  const who = node === undefined ? { who: 'a client, a fault, or a judge of the whole cluster' } : {};
+  const who = node === undefined ? { who: 'a client, a fault, a detour, or a judge of the whole cluster' } : {};
   return { code: 'JUDGE_THREW', rule: 'the judge reaches a verdict on every step', evidence: { ...who, ...evidence } };
 };
 

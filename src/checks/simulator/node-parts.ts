@@ -1,13 +1,15 @@
 /** What a simulated node is made of, and whom it tells. */
+
 import type { Birth } from '../../birth/messages.js';
 import type { StepRecord } from '../../host/step/step-io.js';
 import type { TransportSizes } from '../../network/sizes.js';
 import type { SystemDefinition } from '../../refinement/definition.js';
 import type { Transition } from '../../refinement/host/transition.js';
-import type { HostTypes } from '../../refinement/system-types.js';
+import type { HostOf, HostTypes } from '../../refinement/system-types.js';
 import type { Check, Violation } from '../../spec/check.js';
 import type { EndPoint } from '../../spec/endpoint.js';
 import type { Packet } from '../../spec/packet.js';
+import type { ConductJudge } from './conduct.js';
 import type { Random } from './random.js';
 import type { SimulatedNetwork } from './simulated-network.js';
 import type { VirtualTime } from './virtual-time.js';
@@ -40,6 +42,8 @@ export interface NodeParts<T extends HostTypes> {
   /** Called with each step before it is judged. */
   readonly onStep: (me: EndPoint, record: StepRecord<T['action']>) => void;
   readonly onTransition: (transition: Transition<T>) => Check;
+  /** Who judges what a host owes beyond its protocol, if anybody does. */
+  readonly conductOf: (host: HostOf<T>) => ConductJudge<T> | undefined;
   /** Whether a packet to a client says what the service may say by now. What goes to a host never is. */
   readonly isJustified: (packet: Packet<T['message']>) => Check;
   /** Whether the protocol goes on in the place of a host whose step was refused. */

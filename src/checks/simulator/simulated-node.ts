@@ -1,4 +1,5 @@
 /** One node of a simulation: the real host, main loop, transport and judge, on a virtual clock and network. */
+
 import type { Participation } from '../../birth/participation.js';
 import { DooredTransport, type DoorListener, type LocalDoor } from '../../host/doors.js';
 import { JournalWriteError } from '../../host/journal/index.js';
@@ -15,6 +16,7 @@ import type { HostOf, HostTypes } from '../../refinement/system-types.js';
 import { type Check, holds, type Violation } from '../../spec/check.js';
 import type { EndPoint } from '../../spec/endpoint.js';
 import { E } from '../../spec/prelude.js';
+import type { ConductJudge } from './conduct.js';
 import { HostGate } from './host-gate.js';
 import type { NodeParts } from './node-parts.js';
 import { participationIn } from './participation.js';
@@ -51,6 +53,7 @@ export class SimulatedNode<T extends HostTypes> {
   readonly #journal: Journal<T['action']> = new Journal(limits.journalSteps);
   #host: HostOf<T> | undefined;
   #judge: HostJudge<T> | undefined;
+  #conduct: ConductJudge<T> | undefined;
   #loop: MainLoop<T['message'], T['action']> | undefined;
   #participation: Participation | undefined;
   #busy: 'host' | 'judge' | undefined;
@@ -123,6 +126,7 @@ export class SimulatedNode<T extends HostTypes> {
     const judge = new HostJudge(definition.refinement, constants, me, 'full', service);
     if (state !== undefined) judge.resume(state);
     this.#judge = judge;
+    this.#conduct = this.#parts.conductOf(host);
     this.#loop = this.#loopOf(host, judge);
     const init = this.#protocolActs ? holds : judge.compareAll(host);
     this.#busy = undefined;
@@ -338,6 +342,7 @@ export class SimulatedNode<T extends HostTypes> {
     const { time, definition, handsOver } = this.#parts;
     const handOver = (): void => {
       if (!handsOver() || loop.stopped) return;
+      if (this.#conduct !== undefined) this.#conduct.isToStop = true;
       if (!this.#protocolActs && definition.handOver?.(this.#host as T['host']) === true) loop.wake();
       this.#handOverLater(loop);
     };
@@ -400,14 +405,12 @@ export class SimulatedNode<T extends HostTypes> {
     onStep(this.me, record);
     const verdict = judge.judge(record, this.#protocolActs ? undefined : host);
     if (E.isLeft(verdict)) return verdict;
-    if (this.#store !== undefined) {
-      this.#judgedNow = verdict.right;
-      return verdict;
-    }
-    for (const transition of verdict.right) {
-      const check = onTransition(transition);
-      if (E.isLeft(check)) return check;
-    }
-    return E.right(undefined);
+    if (this.#store !== undefined) this.#judgedNow = verdict.right;
+    else
+      for (const transition of verdict.right) {
+        const check = onTransition(transition);
+        if (E.isLeft(check)) return check;
+      }
+    return this.#conduct?.judge(record, verdict.right, judge.state) ?? holds;
   }
 }

@@ -2,6 +2,7 @@
  * What a system adds to be simulated: how a seed draws a cluster, who its clients are, and what a campaign must have
  * reached.
  */
+
 import type * as fc from 'fast-check';
 import type { NetworkSemantics } from '../../protocol/network.js';
 import type { Change } from '../../refinement/cluster/cluster.js';
@@ -11,6 +12,8 @@ import type { HostTypes, ModelOf, SystemTypes } from '../../refinement/system-ty
 import { type EndPoint, endPoint } from '../../spec/endpoint.js';
 import type { Packet } from '../../spec/packet.js';
 import type { HistoryVerdict } from '../linearizability/index.js';
+import type { Conduct } from './conduct.js';
+import type { Detours } from './detours.js';
 import type { Healed, Progress } from './progress.js';
 import type { Random } from './random.js';
 
@@ -115,6 +118,10 @@ export interface SimulatedSystem<T extends SystemTypes> {
   /** Clients of schedules; without them a history that is not linearizable is kept as a whole run. */
   readonly scheduledClients?: (constants: T['constants']) => ScheduledClients<T['message']>;
   readonly model: (constants: T['constants']) => ModelOf<T>;
+  /** What host code owes beyond its protocol, such as when it wakes. */
+  readonly conduct?: Conduct<T> | undefined;
+  /** What host code is handed beside a run, to be compared with its protocol over packets that no right peer sends. */
+  readonly detours?: Detours<T> | undefined;
   /** Messages that someone who is no host may send. */
   readonly strangers: fc.Arbitrary<T['message']>;
   /** Names of what a campaign must reach, or it was vacuous. */

@@ -2,18 +2,21 @@
  * The simulator: a cluster of real host code in one process, deterministic from its seed, with every check on every
  * step. After FoundationDB's simulation and TigerBeetle's; the checks are IronFleet's (SOSP 2015, section 3).
  */
+
 import type { StepRecord } from '../../host/step/step-io.js';
 import { reported, stopsNode } from '../../refinement/check-kind.js';
 import { ClusterJudge } from '../../refinement/cluster/cluster-judge.js';
 import { letsForgottenIn } from '../../refinement/definition.js';
 import type { Transition } from '../../refinement/host/transition.js';
-import type { SystemTypes } from '../../refinement/system-types.js';
+import type { HostOf, SystemTypes } from '../../refinement/system-types.js';
 import { type Check, holds, type Violation, violated } from '../../spec/check.js';
 import type { EndPoint } from '../../spec/endpoint.js';
 import type { Packet } from '../../spec/packet.js';
 import { E } from '../../spec/prelude.js';
 import { Births, type LivingNode } from './births.js';
 import { blamed, tookWithoutRight } from './blame.js';
+import { ConductJudge } from './conduct.js';
+import { DetoursOfRun } from './detours.js';
 import { endless, whereItWas } from './endless.js';
 import { Environment, stranger } from './environment.js';
 import { drawStrengths, type FaultName, Faults, storageFaults } from './faults/faults.js';
@@ -81,6 +84,7 @@ class Run<T extends SystemTypes> {
   readonly #hash = new TraceHash();
   readonly #births: Births;
   readonly #watchdog: Watchdog;
+  readonly #detours: DetoursOfRun<T> | undefined;
   readonly #reached: Record<string, number> = {};
   /** Nodes that were handed something of a stranger which no finished step has consumed. */
   readonly #fromStranger = new Set<EndPoint>();
@@ -108,6 +112,7 @@ class Run<T extends SystemTypes> {
     const { constants, hosts } = this.#cluster;
     const { protocol, codec } = system.definition.refinement;
     this.#judge = new ClusterJudge(system.model(constants), protocol, constants, hosts, codec.encode);
+    this.#detours = system.detours && new DetoursOfRun(system.detours, system.conduct, constants, options.seed);
     this.#network = new SimulatedNetwork((datagram) => this.#faults.send(datagram));
     this.#environment = new Environment({
       codec,
@@ -166,6 +171,7 @@ class Run<T extends SystemTypes> {
         onExcluded: (host) => this.#births.excludes(host),
         onStep: (host, record) => this.#onStep(host, record),
         onTransition: (transition) => this.#onTransition(transition),
+        conductOf: (host) => this.#conductOf(host),
         isJustified: (packet) => this.#isJustified(packet),
         understudies: this.#options.understudies === true,
         handsOver: () => this.#options.handOvers === true && !this.#faults.healed,
@@ -202,6 +208,23 @@ class Run<T extends SystemTypes> {
     this.#judgeAll();
     yield 'a long end';
     this.#judgeHistory();
+    yield 'steps';
+    if (this.#found === undefined) yield* this.#takeDetours();
+  }
+
+  *#takeDetours(): Generator<Pace, void> {
+    for (const check of this.#detours?.verdicts() ?? []) {
+      if (E.isLeft(check)) return this.#onViolation(wholeCluster, check.left, undefined);
+      if (this.#watchdog.sliceIsOver) yield 'steps';
+    }
+  }
+
+  #conductOf(host: HostOf<T>): ConductJudge<T> | undefined {
+    // Such a run shows what real nodes make of a wrong host, and they have their judges alone.
+    if (this.#options.understudies === true) return undefined;
+    const { definition, conduct } = this.#system;
+    const detours = this.#detours;
+    return new ConductJudge(definition, host, conduct, detours && ((step) => detours.note(step)));
   }
 
   async close(): Promise<RunResult> {

@@ -21,6 +21,8 @@ import { clientKinds, kvSchema, textOfSession } from '../../shared/messages.js';
 import { isWrite } from '../../spec.js';
 import { SimulatedAdministrator } from './administrator.js';
 import { clientMachine, type MachineParts } from './client.js';
+import { ironkvConduct } from './conduct.js';
+import { ironkvDetours } from './detours.js';
 import { commandsOn, drawHabits, drawKeys, drawParameters, drawSizes, ofConnection } from './draw.js';
 import { KvClientHistory } from './history.js';
 import { SessionInventor } from './inventor.js';
@@ -226,6 +228,8 @@ export const ironkvSimulation: SimulatedSystem<KvTypes> = {
     !hosts.includes(source) &&
     (tag === 'shard' || tag === 'member' ? !administrators.includes(source) : !clientKinds.includes(tag)),
   model: ironkvCluster,
+  conduct: ironkvConduct,
+  detours: ironkvDetours,
   strangers: arbitraryOf(kvSchema),
   goals,
   reached,

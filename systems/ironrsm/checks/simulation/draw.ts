@@ -131,7 +131,7 @@ export const drawParameters = (random: Random): Parameters => ({
   logLengthMax: random.pick([4, 8, 32, 1024]),
   voteBytesMax: random.pick([400, 1 << 26]),
   batchRequestsMax: random.pick([1, 2, 8]),
-  batchBytesMax: random.pick([100, 1 << 18]),
+  batchBytesMax: random.pick([100, 200, 1 << 18, 1 << 18]),
   requestBytesMax: random.pick([64, 256, 8_000]),
   requestsHeldMax: random.pick([8, 64, 65_536]),
   sessionsMax: random.pick([2, 4, 8, 64]),

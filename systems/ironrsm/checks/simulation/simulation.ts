@@ -22,6 +22,8 @@ import type { Configuration, Parameters } from '../../shared/configuration.js';
 import { type RsmMessage, rsmSchema } from '../../shared/messages.js';
 import { plainWith } from '../plain-constants.js';
 import { clientMachine, type MachineParts, type SessionHabits } from './client.js';
+import { ironrsmConduct } from './conduct.js';
+import { ironrsmDetours } from './detours.js';
 import { drawLimits, drawParameters, drawSizes, increment, kvCommands, requestsOf } from './draw.js';
 import { ironrsmGoals, reached } from './goals.js';
 import { RsmClientHistory } from './history.js';
@@ -180,6 +182,8 @@ export const ironrsmSimulationOf = (scenario: Scenario): IronrsmSimulation => ({
   claims: { safeUnder: networks, liveUnder: networks },
   scheduledClients: (constants) => new RsmScheduledClients(constants),
   model: ironrsmCluster,
+  conduct: ironrsmConduct,
+  detours: ironrsmDetours,
   strangers,
   goals: ironrsmGoals,
   reached,
@@ -195,6 +199,8 @@ export const simulationWith = async (place: string) => {
   return {
     // Few, and none that nobody knows of: the requests of all are about one object, whose orders are many.
     ...ironrsmSimulationOf({ application: application.right, sessions: 3, unknownMax: 2, wellBehaved: true }),
+    // It is promised pieces of its own states alone.
+    detours: undefined,
     // What an application has to do with: that the rest of IronRSM is looked at is for its own campaigns to show.
     goals: ['executed request', 'view change', 'state transfer'],
     plain: plainWith(place, application.right),

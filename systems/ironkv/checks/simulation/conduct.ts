@@ -1,0 +1,137 @@
+/**
+ * What a host of IronKV counts, which loads it tells, and the pace of its moves (README.md, "What the host adds"):
+ * reckoned anew from the steps of its protocol.
+ */
+import type { Conduct, PassedStep } from '../../../../src/checks/simulator/conduct.js';
+import type { Transition } from '../../../../src/refinement/host/transition.js';
+import { type Check, holds, violated } from '../../../../src/spec/check.js';
+import { E, O } from '../../../../src/spec/prelude.js';
+import { type HostState, ironkvProtocol } from '../../protocol/protocol.js';
+import type { KvTypes } from '../../refinement/types.js';
+import { textOfKey } from '../../shared/commands.js';
+import {
+  type KvCounters,
+  type KvMessage,
+  type Message,
+  type RangeStatus,
+  textOfSession,
+} from '../../shared/messages.js';
+import { defaultSizes } from '../../shared/sizes.js';
+import { isWrite } from '../../spec.js';
+
+type Counter = keyof KvCounters;
+
+const counterOfRequest = (s: HostState, { session }: Message<'request'>, answer?: KvMessage): Counter | undefined => {
+  if (answer === undefined) return s.sessions.has(textOfSession(session)) ? undefined : 'requestsUnannounced';
+  if (answer.tag === 'redirect') return 'requestsRedirected';
+  return answer.tag === 'refused' && answer.reason !== 'TOO_LATE' ? 'requestsRefused' : undefined;
+};
+
+/** The counter that a step raises, if any. */
+const counterOf = ({ before: s, step, sends }: Transition<KvTypes>): Counter | undefined => {
+  const packet = ironkvProtocol.consumes(step);
+  if (packet === undefined) return undefined;
+  const { source, message: m } = packet;
+  const answer = sends[0]?.message;
+  if (m.tag === 'request') return counterOfRequest(s, m, answer);
+  if (m.tag === 'shard') {
+    const isRefused = answer?.tag === 'shardReply' && !['moving', 'done'].includes(answer.verdict);
+    return isRefused && s.shards.get(source)?.seqno !== m.seqno ? 'shardsRefused' : undefined;
+  }
+  if (['open', 'takeBack', 'member', 'statusRequest'].includes(m.tag)) return undefined;
+  const sender = s.roster.hosts.findIndex(({ address }) => address === source);
+  if (sender < 0) return 'strangers';
+  if (m.tag !== 'deliver' || answer !== undefined) return undefined;
+  return sender === s.index || s.peers.get(sender)?.received === m.seqno - 1 ? 'delegatesRefused' : undefined;
+};
+
+/** Whether a request is load: in form, for a key of this host, and neither settled nor answered from its record. */
+const isLoad = (s: HostState, { session, seqno, command }: Message<'request'>, answer?: KvMessage): boolean => {
+  const known = s.sessions.get(textOfSession(session));
+  if (answer === undefined) return known === undefined;
+  if (answer.tag === 'refused') return ['SESSION_EXPIRED', 'TOO_LATE', 'OUT_OF_ORDER'].includes(answer.reason);
+  return answer.tag === 'reply' && !(isWrite(command) && known?.records.some((r) => r.seqno === seqno) === true);
+};
+
+/** What is wrong with the load of a range. `asked`: the keys of the host's last period; `isExact`: it kept all. */
+const loadDefect = ({ lo, hi, load }: RangeStatus, asked: readonly string[], isExact: boolean): string | undefined => {
+  if (load === null) return undefined;
+  const ends = [...load.cuts, { key: hi, below: load.requests }];
+  let [from, before] = [textOfKey(lo), 0];
+  for (const { key, below } of ends) {
+    const to = key === null ? null : textOfKey(key);
+    if ((to !== null && to <= from) || below < before) return 'the cuts do not ascend within the range';
+    const part = asked.filter((text) => from <= text && (to === null || text < to));
+    const isOff =
+      isExact || part.length === 0 || part.length === asked.length
+        ? below - before !== part.length
+        : below > asked.length;
+    if (isOff) return `${part.length} requests are told as ${below - before}`;
+    if (isExact && part.length > Math.max(8, Math.ceil(asked.length / 16)) && new Set(part).size > 1)
+      return `${part.length} requests for several keys are not cut`;
+    [from, before] = [to ?? '', below];
+  }
+  return undefined;
+};
+
+const canSendPiece = (s: HostState, nowMs: number): boolean =>
+  s.moves.some((_, position) =>
+    ['delegate', 'inform'].some((action) => {
+      const step = ironkvProtocol.stepOf(action, undefined, nowMs, position);
+      return step !== undefined && O.isSome(ironkvProtocol.step(s, step));
+    }),
+  );
+
+/** What is reckoned of one process. */
+class Books {
+  readonly #counts = new Map<string, number>();
+  /** The keys that were asked for, by period. */
+  readonly #asked = new Map<number, string[]>();
+  #restEndMs = 0;
+
+  judge({ transitions, state, nowMs, wakeAtMs }: PassedStep<KvTypes>): Check {
+    for (const transition of transitions) {
+      const check = this.#enter(transition, nowMs);
+      if (E.isLeft(check)) return check;
+    }
+    const dueMs = Math.max(nowMs, this.#restEndMs);
+    if (wakeAtMs <= dueMs || !canSendPiece(state, nowMs)) return holds;
+    return violated('POLICY_BROKEN', 'a host wakes for the next piece of a move', { dueMs, wakeAtMs: `${wakeAtMs}` });
+  }
+
+  #enter(transition: Transition<KvTypes>, nowMs: number): Check {
+    const { before, step, sends } = transition;
+    const { loadPeriodMs, delegateRestMs } = before.constants.configuration.parameters;
+    const period = Math.floor(nowMs / loadPeriodMs);
+    const answer = sends[0]?.message;
+    const counter = counterOf(transition);
+    if (counter !== undefined) this.#counts.set(counter, (this.#counts.get(counter) ?? 0) + 1);
+    if (step.tag === 'request' && isLoad(before, step.packet.message, answer)) {
+      const asked = this.#asked.get(period) ?? [];
+      asked.push(textOfKey(step.packet.message.command.key));
+      this.#asked.set(period, asked);
+    }
+    if (step.tag === 'delegate' || step.tag === 'inform') this.#restEndMs = nowMs + delegateRestMs;
+    return answer?.tag === 'status' ? this.#isTrue(answer, before, this.#asked.get(period - 1) ?? []) : holds;
+  }
+
+  #isTrue({ counters, ranges }: Message<'status'>, s: HostState, asked: readonly string[]): Check {
+    for (const [counter, told] of Object.entries(counters)) {
+      const counted = this.#counts.get(counter) ?? 0;
+      if (told !== counted) return violated('TOLD_WRONG', 'a host counts what it refuses', { counter, told, counted });
+    }
+    const { sampleMax } = { ...defaultSizes, ...s.constants.configuration.sizes };
+    for (const range of ranges) {
+      const why = loadDefect(range, asked, asked.length <= sampleMax);
+      if (why !== undefined)
+        return violated('TOLD_WRONG', 'the load of a range is what was asked of it', { why, range });
+    }
+    return holds;
+  }
+}
+
+/** What the host code of IronKV owes beyond its protocol. */
+export const ironkvConduct: Conduct<KvTypes> = () => {
+  const books = new Books();
+  return (step) => books.judge(step);
+};

@@ -1,0 +1,64 @@
+/** What a host of IronKV is handed beside a run: packets and pieces that are nearly right, pauses, and bursts. */
+import type { Detours, Fork, Leg } from '../../../../src/checks/simulator/detours.js';
+import { ironkvDefinition, type KvTypes } from '../../refinement/host.js';
+import { bytesOfKey } from '../../shared/commands.js';
+import { delegateOf } from '../../shared/delegate.js';
+import type { Body, KvMessage } from '../../shared/messages.js';
+
+type At = Fork<KvTypes>;
+type Legs = readonly Leg<KvMessage>[];
+
+/** The host stood still, so that keys end and timers are overdue. */
+const pause = ({ packet, random }: At): Legs => [
+  { afterMs: random.pick([20, 500, 100_000]), packets: packet === undefined ? [] : [packet] },
+];
+
+/** What came, changed, and then as it was. */
+const bentPacket = (fork: At): Legs => {
+  const { packet, bent, random } = fork;
+  if (packet === undefined) return pause(fork);
+  return [{ packets: [random.chance(0.2) ? bent(packet) : { ...packet, message: bent(packet.message) }, packet] }];
+};
+
+/** The body that came, or else a piece with TTLs. */
+const bodyAt = ({ state, packet }: At): Body => {
+  if (packet?.message.tag === 'deliver') return packet.message.body;
+  const pairs = ['b', 'c'].map(bytesOfKey).map((key) => ({ key, value: key }));
+  const ttls = pairs.map((_, pair) => ({ pair, leftMs: 10 }));
+  return delegateOf({ lo: bytesOfKey('b'), hi: bytesOfKey('d'), pairs, ttls, horizons: state.horizons, sessions: [] });
+};
+
+/** A changed body as the next of a peer's stream, with a digest that fits: only its form can tell. */
+const bentBody = (fork: At): Legs => {
+  const { state, packet, random, bent } = fork;
+  const streams = state.roster.hosts.flatMap(({ address: source }, index) => {
+    const peer = state.peers.get(index);
+    return peer === undefined ? [] : [{ source, seqno: peer.received + 1 }];
+  });
+  if (streams.length === 0) return [];
+  const { source, seqno } = streams.find((stream) => stream.source === packet?.source) ?? random.pick(streams);
+  const changed = bent(bodyAt(fork));
+  const body = changed.tag === 'delegate' ? delegateOf(changed) : changed;
+  return [{ packets: [{ source, message: { tag: 'deliver', seqno, body } }] }];
+};
+
+/** Many reads of a few keys, and a period later the question for the load. */
+const burst = (fork: At): Legs => {
+  const { state, packet, random } = fork;
+  if (packet?.message.tag !== 'request') return bentPacket(fork);
+  const { source, message } = packet;
+  const keys = [message.command.key, ...[...state.table.keys()].slice(0, random.int(1, 6)).map(bytesOfKey)];
+  const read = (): KvMessage => ({ ...message, ordered: false, command: { tag: 'get', key: random.pick(keys) } });
+  const status: KvMessage = { tag: 'statusRequest', nonce: 0, from: new Uint8Array() };
+  return [
+    { packets: Array.from({ length: random.int(8, 40) }, () => ({ source, message: read() })) },
+    { afterMs: state.constants.configuration.parameters.loadPeriodMs, packets: [{ source, message: status }] },
+  ];
+};
+
+/** The detours of IronKV's runs. */
+export const ironkvDetours: Detours<KvTypes> = {
+  definition: ironkvDefinition,
+  kindOf: (step) => (step.tag === 'deliver' ? `body ${step.packet.message.body.tag}` : step.tag),
+  draw: (fork) => fork.random.pick([pause, bentPacket, bentBody, bentBody, burst])(fork),
+};

@@ -1,0 +1,80 @@
+/** When a replica's host wakes, and how it hands over (README.md, "What the host adds"), by its protocol's state. */
+import type { Conduct, PassedStep } from '../../../../src/checks/simulator/conduct.js';
+import { type Check, holds, violated } from '../../../../src/spec/check.js';
+import type { EndPoint } from '../../../../src/spec/endpoint.js';
+import { E, O } from '../../../../src/spec/prelude.js';
+import { ironrsmProtocol, isLeading, isMember, membershipOf, type Replica } from '../../protocol/protocol.js';
+import { configurationIn, sameBallot } from '../../refinement/history/history.js';
+import type { RsmTypes } from '../../refinement/types.js';
+
+/** Whether it has called for promises in its view, and lacks them, or has requests that are not executed. */
+const isProposing = ({ proposer: p, election, executor }: Replica): boolean =>
+  p.phase !== 'idle' &&
+  sameBallot(p.ballot, election.view) &&
+  (p.phase !== 'phase2' || p.queue.items.size > 0 || p.nextOpn > executor.opsComplete);
+
+const hasOutstanding = (s: Replica): boolean => {
+  const { election, executor, acceptor, transfer } = s;
+  const open = election.fresh.size + election.waiting.size + election.suspectors.length + transfer.outbound.size;
+  const lags = transfer.inbound !== null || acceptor.checkpoints.some((opn) => opn > executor.opsComplete);
+  return open > 0 || lags || isProposing(s) || !isMember(s);
+};
+
+/** What waits for no packet and no time. */
+const urgent = ['enterPhase2', 'decide', 'execute'] as const;
+
+const wakesInTime = ({ state: s, nowMs, wakeAtMs }: PassedStep<RsmTypes>): Check => {
+  if (wakeAtMs <= nowMs) return holds;
+  const enabled = urgent.find((tag) => O.isSome(ironrsmProtocol.step(s, { tag })));
+  if (enabled !== undefined)
+    return violated('POLICY_BROKEN', 'a replica does not sleep while it can go on', { enabled, nowMs, wakeAtMs });
+  const { nextHeartbeatMs, nextProgressCheckMs, opsAtLastCheck } = s.timers;
+  const { heartbeatPeriodMs, quietHeartbeatPeriodMs } = s.constants.configuration.parameters;
+  const isQuiet = !hasOutstanding(s) && opsAtLastCheck === s.executor.opsComplete;
+  const dueMs = isQuiet
+    ? nextHeartbeatMs - heartbeatPeriodMs + Math.max(heartbeatPeriodMs, quietHeartbeatPeriodMs)
+    : Math.min(nextHeartbeatMs, nextProgressCheckMs, s.election.epochEndMs);
+  if (isQuiet ? wakeAtMs === dueMs : wakeAtMs <= dueMs) return holds;
+  const rule = 'a replica wakes for its next timer, a quiet one for its next quiet heartbeat';
+  return violated('POLICY_BROKEN', rule, { isQuiet, dueMs, wakeAtMs });
+};
+
+const handsOver = ({ isToStop, transitions, state }: PassedStep<RsmTypes>): Check => {
+  const before = transitions[0]?.before ?? state;
+  if (!isToStop || !isLeading(before) || membershipOf(before).members.length === 1) return holds;
+  const { view } = state.election;
+  if (!isLeading(state) || !sameBallot(before.election.view, view)) return holds;
+  return violated('POLICY_BROKEN', 'a leader that is about to stop hands over in its next step', { view });
+};
+
+const isBestSuccessor = (s: Replica, to: number, heardMs: ReadonlyMap<EndPoint, number>): Check => {
+  const others = membershipOf(s)
+    .members.map(({ address }, index) => ({
+      ...{ address, index },
+      ...{ executed: s.acceptor.checkpoints[index] ?? 0, heardMs: heardMs.get(address) ?? -1 },
+    }))
+    .filter(({ address }) => address !== s.constants.me);
+  const [best] = others.toSorted((a, b) => b.executed - a.executed || b.heardMs - a.heardMs);
+  const chosen = others.find(({ index }) => index === to);
+  if (chosen?.executed === best?.executed && chosen?.heardMs === best?.heardMs) return holds;
+  const rule = 'a leader hands over to who has executed most, of several to the one that was heard last';
+  return violated('POLICY_BROKEN', rule, { chosen, best });
+};
+
+/** What the host of a replica owes beyond its protocol. */
+export const ironrsmConduct: Conduct<RsmTypes> = () => {
+  const heardMs = new Map<EndPoint, number>();
+  return (passed) => {
+    for (const { before, step } of passed.transitions) {
+      const check = step.tag === 'handOver' ? isBestSuccessor(before, step.witness, heardMs) : holds;
+      if (E.isLeft(check)) return check;
+      if (step.tag !== 'process') continue;
+      const { source, message } = step.packet;
+      const { members, configuration } = membershipOf(before);
+      const counts = message.tag === 'heartbeat' && configurationIn(message.view) >= configuration;
+      if (counts && members.some(({ address }) => address === source)) heardMs.set(source, passed.nowMs);
+    }
+    const handed = handsOver(passed);
+    return E.isLeft(handed) ? handed : wakesInTime(passed);
+  };
+};

@@ -1,0 +1,109 @@
+/** Hosts that their judges pass in every run, and that are wrong all the same: in their conduct, or on a detour. */
+import { afterEach, describe, expect, it, vi } from 'vitest';
+import { headOf, runOptionsOf } from '../../../src/checks/counterexamples/plain-form.js';
+import type { SimulatedSystem } from '../../../src/checks/simulator/simulated-system.js';
+import { simulate } from '../../../src/checks/simulator/simulator.js';
+import type { SystemTypes } from '../../../src/refinement/system-types.js';
+import { ironkvSimulation } from '../../../systems/ironkv/checks/simulation/simulation.js';
+import * as counters from '../../../systems/ironkv/host/counters.js';
+import { LoadSample } from '../../../systems/ironkv/host/load-sample.js';
+import { Members } from '../../../systems/ironkv/host/members.js';
+import { Mover } from '../../../systems/ironkv/host/mover.js';
+import { ironkv } from '../../../systems/ironkv/system.js';
+import { ironrsmSimulation } from '../../../systems/ironrsm/checks/simulation/simulation.js';
+import { ReplicaHost } from '../../../systems/ironrsm/host/host.js';
+import * as inbound from '../../../systems/ironrsm/host/inbound-state.js';
+import { Learner } from '../../../systems/ironrsm/host/learner.js';
+import { Successor } from '../../../systems/ironrsm/host/successor.js';
+
+afterEach(() => vi.restoreAllMocks());
+
+const run = { steps: 400, faults: [], nodes: 3, handOvers: true };
+
+/** Code and rule of the first violation in seeds 1 to 40. */
+const firstIn = async <T extends SystemTypes>(system: SimulatedSystem<T>): Promise<string> => {
+  for (let seed = 1; seed <= 40; seed++) {
+    const { found } = await simulate(system, { ...run, seed });
+    if (found !== undefined) return `${found.code}: ${found.rule}`;
+  }
+  return 'nothing';
+};
+
+describe('a replica of IronRSM is reported that', () => {
+  const host = ReplicaHost.prototype;
+  const { choose } = Successor.prototype;
+  const worst = function (this: Successor, checkpoints: readonly number[]) {
+    return choose.call(
+      this,
+      checkpoints.map((_, index) => index),
+    );
+  };
+  it.each([
+    [
+      'says too soon that it has left',
+      /^TOLD_WRONG.*has left/,
+      () => vi.spyOn(host, 'hasLeft', 'get').mockReturnValue(true),
+    ],
+    ['sleeps through its timers', /^POLICY_BROKEN.*next timer/, () => vi.spyOn(host, 'wakeAtMs').mockReturnValue(1e9)],
+    ['never hands over', /^POLICY_BROKEN.*about to stop/, () => vi.spyOn(host, 'handOver').mockReturnValue(true)],
+    [
+      'hands over to anybody',
+      /^POLICY_BROKEN.*executed most/,
+      () => vi.spyOn(Successor.prototype, 'choose').mockImplementation(worst),
+    ],
+    [
+      'sleeps with work left',
+      /^POLICY_BROKEN.*can go on/,
+      () => vi.spyOn(Learner.prototype, 'batchOf').mockReturnValue(undefined),
+    ],
+    [
+      'takes a state that contradicts itself',
+      /^DETOUR_DIFFERS/,
+      () => vi.spyOn(inbound, 'isConsistent').mockReturnValue(true),
+    ],
+  ])('%s', async (_, words, plant) => {
+    plant();
+    expect(await firstIn(ironrsmSimulation)).toMatch(words);
+  });
+});
+
+describe('a host of IronKV is reported that', () => {
+  const none = counters.noCounts();
+  it.each([
+    [
+      'never says that it has left',
+      /^TOLD_WRONG.*has left/,
+      () => vi.spyOn(Members.prototype, 'hasLeft', 'get').mockReturnValue(false),
+    ],
+    [
+      'miscounts',
+      /^TOLD_WRONG.*counts/,
+      () => vi.spyOn(counters, 'noCounts').mockImplementation(() => ({ ...none, strangers: 1 })),
+    ],
+    ['tells no load', /^TOLD_WRONG.*load/, () => vi.spyOn(LoadSample.prototype, 'count').mockReturnValue()],
+    [
+      'lets a move wait',
+      /^POLICY_BROKEN.*next piece/,
+      () => vi.spyOn(Mover.prototype, 'wakeAtMs').mockReturnValue(Infinity),
+    ],
+    [
+      'takes horizons of hosts that there are not',
+      /^DETOUR_DIFFERS/,
+      () => vi.spyOn(Members.prototype, 'isAsMany').mockReturnValue(true),
+    ],
+  ])('%s', async (_, words, plant) => {
+    plant();
+    expect(await firstIn(ironkvSimulation)).toMatch(words);
+  });
+});
+
+it('the nodes of IronKV that are served ask their hosts what the simulated ones do', async () => {
+  const { members, health } = await ironkv.definition();
+  expect(members).toBe(ironkvSimulation.definition.members);
+  expect(health).toEqual(ironkvSimulation.definition.health);
+});
+
+it('a counterexample keeps that members changed and leaders handed over', () => {
+  const options = { ...run, seed: 1, changes: true };
+  expect(runOptionsOf(headOf('ironrsm', options, undefined).run)).toMatchObject({ right: options });
+});
