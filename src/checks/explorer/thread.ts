@@ -27,6 +27,8 @@ export abstract class Explorer {
 export class OwnThread extends Explorer {
   readonly index = 0;
   readonly #share: Share;
+  /** Outlasts a command: levels that are all short must not keep others from their turn. */
+  #untilMs = performance.now() + sliceMs;
 
   constructor(share: Share) {
     super();
@@ -34,12 +36,18 @@ export class OwnThread extends Explorer {
   }
 
   async ask(command: Command): Promise<Reply> {
-    let reply = this.#share.obey(command, performance.now() + sliceMs);
+    if (performance.now() >= this.#untilMs) await this.#giveWay();
+    let reply = this.#share.obey(command, this.#untilMs);
     while (reply.tag === 'rest' && reply.rest.why === 'needed') {
-      await rest();
-      reply = this.#share.obey({ tag: 'goOn' }, performance.now() + sliceMs);
+      await this.#giveWay();
+      reply = this.#share.obey({ tag: 'goOn' }, this.#untilMs);
     }
     return reply;
+  }
+
+  async #giveWay(): Promise<void> {
+    await rest();
+    this.#untilMs = performance.now() + sliceMs;
   }
 }
 

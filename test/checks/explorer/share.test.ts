@@ -78,7 +78,7 @@ describe('two shares of an exploration', () => {
       ...{ generated, distinct, ends, reached },
     });
     expect(distinct).toBeGreaterThan(1_000);
-    expect(given).toBeGreaterThan(50);
+    expect(given).toBeGreaterThan(20);
     expect(rests[1]?.totals.generated).toBeGreaterThan(0);
   });
 
