@@ -23,6 +23,11 @@ export interface FoundAt {
 
 type Of<S, A, K extends Property<S, A>['kind']> = Extract<Property<S, A>, { kind: K }>;
 
+/** A property with what a sentence calls it: made once, and not for each state. */
+type Called<P> = P & { readonly what: string };
+
+const called = <P extends { readonly name: string }>(p: P): Called<P> => ({ ...p, what: `the property "${p.name}"` });
+
 const pick = <S, A, K extends Property<S, A>['kind']>(
   properties: readonly Property<S, A>[],
   kind: K,
@@ -45,16 +50,16 @@ export class Judge<S, A extends ActionValue> {
   /** Whether anything is stated of steps. */
   readonly looksAtSteps: boolean;
   readonly #model: StateModel<S, A>;
-  readonly #always: readonly Of<S, A, 'always'>[];
+  readonly #always: readonly Called<Of<S, A, 'always'>>[];
   readonly #steps: readonly Of<S, A, 'alwaysStep'>[];
-  readonly #sometimes: readonly Of<S, A, 'sometimes'>[];
+  readonly #sometimes: readonly Called<Of<S, A, 'sometimes'>>[];
   readonly #noDeadlock: Of<S, A, 'noDeadlock'> | undefined;
 
   constructor(model: StateModel<S, A>) {
     this.#model = model;
-    this.#always = pick(model.properties, 'always');
+    this.#always = pick(model.properties, 'always').map(called);
     this.#steps = pick(model.properties, 'alwaysStep');
-    this.#sometimes = pick(model.properties, 'sometimes');
+    this.#sometimes = pick(model.properties, 'sometimes').map(called);
     this.#noDeadlock = pick(model.properties, 'noDeadlock')[0];
     this.looksAtSteps = this.#steps.length > 0;
     for (const { name } of this.#sometimes) this.totals.reached.set(name, 0);
@@ -68,11 +73,11 @@ export class Judge<S, A extends ActionValue> {
     }
     this.totals.distinct++;
     for (const property of this.#always) {
-      const verdict = this.#guarded(`the property "${property.name}"`, state, property.holds);
+      const verdict = this.#guarded(property.what, state, property.holds);
       if (verdict !== true) this.#judged(id, false, 'INVARIANT', property.name, verdict);
     }
-    for (const { name, holds } of this.#sometimes) {
-      if (this.#guarded(`the property "${name}"`, state, holds)) {
+    for (const { name, what, holds } of this.#sometimes) {
+      if (this.#guarded(what, state, holds)) {
         const before = this.totals.reached.get(name) ?? 0;
         if (before === 0) this.totals.witnesses.set(name, id);
         this.totals.reached.set(name, before + 1);

@@ -105,9 +105,14 @@ const stateTransfer: readonly Plant[] = [
     checks: ['LIVE'],
     patches: [
       {
+        file: 'systems/ironrsm/refinement/restore.js',
+        find: 'restoreTransfer(host, s);',
+        replace: 'restoreTransfer(host, s); host.transfer.arrived = new Set(s.transfer.arrived);',
+      },
+      {
         file: protocol('transfer'),
         find: 'if (opn >= logStart) return',
-        replace: `if (opn < logStart && s.arrived?.includes(source)) return nothing(s);
+        replace: `if (opn < logStart && s.transfer.arrived?.includes(source)) return nothing(s);
           if (opn >= logStart) return`,
       },
       {
@@ -115,7 +120,7 @@ const stateTransfer: readonly Plant[] = [
         find: 'const state = o.fresh ? s',
         replace: `if (piece.next === null) {
             const gone = { outbound: outbound.delete(source), outboundApps: s.transfer.outboundApps.delete(source) };
-            return { state: { ...withTransfer(s, gone), arrived: [...(s.arrived ?? []), source] }, sends: [packetTo(s, source, piece)] };
+            return { state: withTransfer(s, { ...gone, arrived: [...(s.transfer.arrived ?? []), source] }), sends: [packetTo(s, source, piece)] };
           }
           const state = o.fresh ? s`,
       },
@@ -136,7 +141,8 @@ const stateTransfer: readonly Plant[] = [
       },
       drawing(smallPieces),
     ],
-    hunt: { runs: 200, steps: 1000, nodes: 3 },
+    // No disks: a state with a field more is refused there.
+    hunt: { runs: 200, steps: 1000, nodes: 3, faults: ['loss', 'delay', 'reorder', 'partition', 'pause'] },
   },
   {
     id: 'R32',

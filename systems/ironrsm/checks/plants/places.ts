@@ -63,6 +63,13 @@ export const manyDelays: Patch = {
   replace: 'const delayMax = 0.5;',
 };
 
+/** Every fault of the hunt is in every run, at full strength. */
+export const allFaultsAtOnce: Patch = {
+  file: 'src/checks/simulator/faults/faults.js',
+  find: 'if (on && allowed.includes(name)) strengths[name] = strength;',
+  replace: 'if (allowed.includes(name)) strengths[name] = 1;',
+};
+
 /** A network that loses many datagrams. */
 export const manyLosses: readonly Patch[] = [
   {

@@ -1,6 +1,6 @@
 /** Bugs of reads that the leader answers without the log. */
 import type { Hunt, Patch, Plant } from '../../../../src/checks/plants/plant.js';
-import { drawing, host, protocol, quick, shortEpochs } from './places.js';
+import { allFaultsAtOnce, drawing, host, manyClients, protocol, quick, shortEpochs } from './places.js';
 
 /** Of the key-value application, three times out of four. */
 const mostlyReads: readonly Patch[] = [
@@ -15,6 +15,20 @@ const mostlyReads: readonly Patch[] = [
     replace: 'switch (random.pick([0, 0, 0, 1])) {',
   },
 ];
+
+/** Every other machine only reads, and so stays with a leader that is cut off. */
+const someOnlyRead: readonly Patch[] = [
+  ...mostlyReads,
+  {
+    file: 'systems/ironrsm/checks/simulation/draw.js',
+    find: 'random.pick([0, 0, 0, 1])',
+    replace: '(random.onlyReads ??= random.chance(0.5)) ? 0 : 1',
+  },
+  manyClients,
+  allFaultsAtOnce,
+];
+
+const cutOff: Hunt = { runs: 300, steps: 1500, nodes: 3, faults: ['partition'] };
 
 /** What one client writes others soon read. */
 const oneKey: Patch = {
@@ -56,8 +70,8 @@ export const readPlants: readonly Plant[] = [
     seenIn: 'etcd 20418, Xraft 40',
     planted: `${bothSides}, with a spec that allows any answer, and without the invariant`,
     checks: ['LIN'],
-    patches: [...unconfirmed, ...mostlyReads, oneKey, drawing(shortEpochs), withoutInvariant, silentSpec],
-    hunt: deposed,
+    patches: [...unconfirmed, ...someOnlyRead, oneKey, drawing(shortEpochs), withoutInvariant, silentSpec],
+    hunt: cutOff,
   },
   {
     id: 'RD1',
@@ -65,8 +79,8 @@ export const readPlants: readonly Plant[] = [
     seenIn: 'etcd 20418, Xraft 40',
     planted: `${bothSides}, without the invariant`,
     checks: ['REF'],
-    patches: [...unconfirmed, ...mostlyReads, withoutInvariant],
-    hunt: deposed,
+    patches: [...unconfirmed, ...someOnlyRead, withoutInvariant],
+    hunt: cutOff,
   },
   {
     id: 'RD2',

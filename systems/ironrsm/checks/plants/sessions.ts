@@ -142,6 +142,8 @@ export const sessionPlants: readonly Plant[] = [
         find: 'if (record === undefined) continue;',
         replace: 'if (record?.seqno !== seqno) continue;',
       },
+      // Replies below the floor are never dropped: making room among them would not end.
+      drawing('replyBytesMax: 1 << 26'),
       counterOnly,
       ...withoutFolds,
     ],

@@ -1,6 +1,7 @@
 /** Bugs of a node that keeps its steps on a disk, and comes back by them. */
 import type { Patch, Plant } from '../../../../src/checks/plants/plant.js';
 import { crashes, leavesEarly } from '../../../../src/checks/plants/storage.js';
+import { allFaultsAtOnce } from './places.js';
 
 /** Whoever overlooked the bug does not compare what came back with what was there. */
 const notCompared: Patch = {
@@ -102,8 +103,9 @@ const failures: readonly Plant[] = [
         find: 'else this.#fail(error);',
         replace: 'else this.#time.afterStep(() => this.#sync());',
       },
+      allFaultsAtOnce,
     ],
-    hunt: crashes,
+    hunt: { ...crashes, faults: ['disk'] },
   },
   {
     id: 'R12',

@@ -101,6 +101,15 @@ export const answersAndAgreement = (
   };
   const latestView = (): Ballot => latestViewOf(running, stateOf);
   const viewAtHeal = latestView();
+  const viewsSinceHeal = (): number => {
+    const view = latestView();
+    const isSame = configurationIn(view) === configurationIn(viewAtHeal);
+    const { length } = latest().members;
+    return viewNumber(view, length) - (isSame ? viewNumber(viewAtHeal, length) : 0);
+  };
+  const viewChangesMax = viewChangesMaxOf(parameters.viewTimeoutMsMax);
+  // Far beyond the bound nothing is waited for: the check tells.
+  const storms = (): boolean => viewsSinceHeal() > 3 * viewChangesMax;
   const demanded = answersTo(clients, {
     reached: () => agree() && outside().length === 0,
     waitingFor: () => [
@@ -111,11 +120,7 @@ export const answersAndAgreement = (
     ],
     check: () => {
       if (isLost()) return holds;
-      const view = latestView();
-      const isSame = configurationIn(view) === configurationIn(viewAtHeal);
-      const { length } = latest().members;
-      const viewChanges = viewNumber(view, length) - (isSame ? viewNumber(viewAtHeal, length) : 0);
-      const viewChangesMax = viewChangesMaxOf(parameters.viewTimeoutMsMax);
+      const viewChanges = viewsSinceHeal();
       const [one] = running;
       if (viewChanges <= viewChangesMax)
         return app === counter && one !== undefined
@@ -134,5 +139,5 @@ export const answersAndAgreement = (
     reached: () => isLost() || lasts(),
     waitingFor: () => [`a view that lasts ${epochsOfLastingView} epochs, while no client asks`],
   });
-  return { ...demanded, reached: () => isLost() || demanded.reached(), afterwards };
+  return { ...demanded, reached: () => isLost() || demanded.reached() || storms(), afterwards };
 };
