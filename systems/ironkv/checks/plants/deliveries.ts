@@ -94,7 +94,7 @@ export const deliveryPlants: readonly Plant[] = [
     seenIn: 'folklore',
     planted: 'the main loop',
     checks: ['DUR'],
-    patches: [leavesEarly(11)],
+    patches: [leavesEarly(14)],
     hunt: crashes,
   },
   {

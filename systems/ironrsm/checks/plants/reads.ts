@@ -1,6 +1,6 @@
 /** Bugs of reads that the leader answers without the log. */
 import type { Hunt, Patch, Plant } from '../../../../src/checks/plants/plant.js';
-import { allFaultsAtOnce, drawing, host, manyClients, protocol, quick, shortEpochs } from './places.js';
+import { allFaultsAtOnce, drawing, host, protocol, quick, shortEpochs } from './places.js';
 
 /** Of the key-value application, three times out of four. */
 const mostlyReads: readonly Patch[] = [
@@ -24,7 +24,22 @@ const someOnlyRead: readonly Patch[] = [
     find: 'random.pick([0, 0, 0, 1])',
     replace: '(random.onlyReads ??= random.chance(0.5)) ? 0 : 1',
   },
-  manyClients,
+  // Few requests at a time, and none that nobody knows of: to refute a history all of its orders are tried.
+  {
+    file: 'systems/ironrsm/checks/simulation/simulation.js',
+    find: 'ironrsmSimulationOf({})',
+    replace: 'ironrsmSimulationOf({ machines: 4, sessions: 4, wellBehaved: true, parameters: { sessionsMax: 64 } })',
+  },
+  {
+    file: 'systems/ironrsm/checks/simulation/simulation.js',
+    find: 'random.int(1, slowness > 1 ? 2 : 4)',
+    replace: '1',
+  },
+  {
+    file: 'systems/ironrsm/checks/simulation/simulation.js',
+    find: 'options.changes ?? random.chance(0.4)',
+    replace: 'false',
+  },
   allFaultsAtOnce,
 ];
 
@@ -79,7 +94,7 @@ export const readPlants: readonly Plant[] = [
     seenIn: 'etcd 20418, Xraft 40',
     planted: `${bothSides}, without the invariant`,
     checks: ['REF'],
-    patches: [...unconfirmed, ...someOnlyRead, withoutInvariant],
+    patches: [...unconfirmed, ...someOnlyRead, oneKey, drawing(shortEpochs), withoutInvariant],
     hunt: cutOff,
   },
   {

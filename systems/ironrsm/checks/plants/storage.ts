@@ -172,8 +172,14 @@ const recovery: readonly Plant[] = [
         replace: 'break;',
       },
       notCompared,
+      allFaultsAtOnce,
+      {
+        file: 'src/checks/simulator/faults/hosts.js',
+        find: 'if (random.chance(0.1)) return started',
+        replace: 'if (true) return started',
+      },
     ],
-    hunt: crashes,
+    hunt: { ...crashes, nodes: 3, faults: ['disk'] },
   },
   {
     id: 'R13',
