@@ -2,6 +2,7 @@
  * Judges the properties of a model in states and steps, and counts what it saw. An exploration judges what it finds;
  * one that goes on from a file judges again what stands there.
  */
+
 import { showValue } from '../../refinement/values/index.js';
 import type { Violation } from '../../spec/check.js';
 import { E } from '../../spec/prelude.js';
@@ -9,6 +10,7 @@ import { errorWords, ModelFault } from './fault.js';
 import { type ActionValue, checkOfVerdict, type Property, type StateModel, type Verdict } from './model.js';
 import { shownState } from './shown.js';
 import { emptyTotals, type Totals } from './totals.js';
+import { running } from './watch.js';
 
 /** What was found false, and where: in the state `id`, or in a step from it. */
 export interface FoundAt {
@@ -20,6 +22,11 @@ export interface FoundAt {
 }
 
 type Of<S, A, K extends Property<S, A>['kind']> = Extract<Property<S, A>, { kind: K }>;
+
+/** A property with what a sentence calls it: made once, and not for each state. */
+type Called<P> = P & { readonly what: string };
+
+const called = <P extends { readonly name: string }>(p: P): Called<P> => ({ ...p, what: `the property "${p.name}"` });
 
 const pick = <S, A, K extends Property<S, A>['kind']>(
   properties: readonly Property<S, A>[],
@@ -43,16 +50,16 @@ export class Judge<S, A extends ActionValue> {
   /** Whether anything is stated of steps. */
   readonly looksAtSteps: boolean;
   readonly #model: StateModel<S, A>;
-  readonly #always: readonly Of<S, A, 'always'>[];
+  readonly #always: readonly Called<Of<S, A, 'always'>>[];
   readonly #steps: readonly Of<S, A, 'alwaysStep'>[];
-  readonly #sometimes: readonly Of<S, A, 'sometimes'>[];
+  readonly #sometimes: readonly Called<Of<S, A, 'sometimes'>>[];
   readonly #noDeadlock: Of<S, A, 'noDeadlock'> | undefined;
 
   constructor(model: StateModel<S, A>) {
     this.#model = model;
-    this.#always = pick(model.properties, 'always');
+    this.#always = pick(model.properties, 'always').map(called);
     this.#steps = pick(model.properties, 'alwaysStep');
-    this.#sometimes = pick(model.properties, 'sometimes');
+    this.#sometimes = pick(model.properties, 'sometimes').map(called);
     this.#noDeadlock = pick(model.properties, 'noDeadlock')[0];
     this.looksAtSteps = this.#steps.length > 0;
     for (const { name } of this.#sometimes) this.totals.reached.set(name, 0);
@@ -66,11 +73,11 @@ export class Judge<S, A extends ActionValue> {
     }
     this.totals.distinct++;
     for (const property of this.#always) {
-      const verdict = this.#guarded(`the property "${property.name}"`, state, property.holds);
+      const verdict = this.#guarded(property.what, state, property.holds);
       if (verdict !== true) this.#judged(id, false, 'INVARIANT', property.name, verdict);
     }
-    for (const { name, holds } of this.#sometimes) {
-      if (this.#guarded(`the property "${name}"`, state, holds)) {
+    for (const { name, what, holds } of this.#sometimes) {
+      if (this.#guarded(what, state, holds)) {
         const before = this.totals.reached.get(name) ?? 0;
         if (before === 0) this.totals.witnesses.set(name, id);
         this.totals.reached.set(name, before + 1);
@@ -113,7 +120,10 @@ export class Judge<S, A extends ActionValue> {
 
   #guarded<T>(what: string, state: S, judge: (state: S) => T): T {
     try {
+      running.question = what;
+      running.judged = state;
       const answer = judge(state);
+      running.question = undefined;
       if (typeof answer === 'object' && answer instanceof Promise) throw new Error('a promise: leave out async');
       return answer;
     } catch (error) {

@@ -1,6 +1,6 @@
 /** Bugs of reads that the leader answers without the log. */
 import type { Hunt, Patch, Plant } from '../../../../src/checks/plants/plant.js';
-import { drawing, host, protocol, quick, shortEpochs } from './places.js';
+import { allFaultsAtOnce, drawing, host, protocol, quick, shortEpochs } from './places.js';
 
 /** Of the key-value application, three times out of four. */
 const mostlyReads: readonly Patch[] = [
@@ -15,6 +15,35 @@ const mostlyReads: readonly Patch[] = [
     replace: 'switch (random.pick([0, 0, 0, 1])) {',
   },
 ];
+
+/** Every other machine only reads, and so stays with a leader that is cut off. */
+const someOnlyRead: readonly Patch[] = [
+  ...mostlyReads,
+  {
+    file: 'systems/ironrsm/checks/simulation/draw.js',
+    find: 'random.pick([0, 0, 0, 1])',
+    replace: '(random.onlyReads ??= random.chance(0.5)) ? 0 : 1',
+  },
+  // Few requests at a time, and none that nobody knows of: to refute a history all of its orders are tried.
+  {
+    file: 'systems/ironrsm/checks/simulation/simulation.js',
+    find: 'ironrsmSimulationOf({})',
+    replace: 'ironrsmSimulationOf({ machines: 4, sessions: 4, wellBehaved: true, parameters: { sessionsMax: 64 } })',
+  },
+  {
+    file: 'systems/ironrsm/checks/simulation/simulation.js',
+    find: 'random.int(1, slowness > 1 ? 2 : 4)',
+    replace: '1',
+  },
+  {
+    file: 'systems/ironrsm/checks/simulation/simulation.js',
+    find: 'options.changes ?? random.chance(0.4)',
+    replace: 'false',
+  },
+  allFaultsAtOnce,
+];
+
+const cutOff: Hunt = { runs: 300, steps: 1500, nodes: 3, faults: ['partition'] };
 
 /** What one client writes others soon read. */
 const oneKey: Patch = {
@@ -56,8 +85,8 @@ export const readPlants: readonly Plant[] = [
     seenIn: 'etcd 20418, Xraft 40',
     planted: `${bothSides}, with a spec that allows any answer, and without the invariant`,
     checks: ['LIN'],
-    patches: [...unconfirmed, ...mostlyReads, oneKey, drawing(shortEpochs), withoutInvariant, silentSpec],
-    hunt: deposed,
+    patches: [...unconfirmed, ...someOnlyRead, oneKey, drawing(shortEpochs), withoutInvariant, silentSpec],
+    hunt: cutOff,
   },
   {
     id: 'RD1',
@@ -65,8 +94,8 @@ export const readPlants: readonly Plant[] = [
     seenIn: 'etcd 20418, Xraft 40',
     planted: `${bothSides}, without the invariant`,
     checks: ['REF'],
-    patches: [...unconfirmed, ...mostlyReads, withoutInvariant],
-    hunt: deposed,
+    patches: [...unconfirmed, ...someOnlyRead, oneKey, drawing(shortEpochs), withoutInvariant],
+    hunt: cutOff,
   },
   {
     id: 'RD2',
