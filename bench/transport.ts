@@ -1,5 +1,6 @@
 /** What the transport costs beyond the system's calls, and how many messages a second it moves over loopback. */
 
+import * as nodeDgram from 'node:dgram';
 import { SimulatedNetwork } from '../src/checks/simulator/simulated-network.js';
 import { codecOf } from '../src/network/codec/message-codec.js';
 import { schema, type TypeOf } from '../src/network/codec/schema.js';
@@ -67,8 +68,8 @@ const inMemory = async (bundle: number): Promise<void> => {
 };
 
 /** Messages a second from one socket to another of this process, both on one core. */
-const loopback = async (bundle: number, seconds: number): Promise<void> => {
-  const [a, b] = [await open(), await open()];
+const loopback = async (bundle: number, seconds: number, dgram?: typeof nodeDgram): Promise<void> => {
+  const [a, b] = [await open(dgram), await open(dgram)];
   let taken = 0;
   b.onMessages(() => {
     while (b.inbox.shift() !== undefined) taken++;
@@ -86,11 +87,11 @@ const loopback = async (bundle: number, seconds: number): Promise<void> => {
   await new Promise((done) => setTimeout(done, 100));
   const elapsed = (performance.now() - start) / 1000 - 0.1;
   console.log(
-    `loopback, ${bundle} a datagram: ${(taken / elapsed).toFixed(0)} messages/s, ` +
+    `loopback${dgram ? ' by node:dgram' : ''}, ${bundle} a datagram: ${(taken / elapsed).toFixed(0)} messages/s, ` +
       `${(taken / bundle / elapsed).toFixed(0)} datagrams/s both ways on one core, lost ${sent - taken} of ${sent}`,
   );
   await Promise.all([a.close(), b.close()]);
 };
 
 for (const bundle of [1, 64]) await inMemory(bundle);
-for (const bundle of [1, 64]) await loopback(bundle, 2);
+for (const bundle of [1, 64]) for (const dgram of [undefined, nodeDgram]) await loopback(bundle, 2, dgram);

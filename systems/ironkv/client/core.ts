@@ -267,10 +267,8 @@ export class ClientCore extends RequestCore<KvMessage, Command, Settlement> {
     if (due.length === 0) return unsent;
     this.clock.gaveUp(due.length, nowMs);
     if (this.#options.ordered && current !== undefined) return this.#abandon(current, nowMs, () => orderLost);
-    for (const pending of due) {
-      pending.backlog?.pace.gaveUp(1, nowMs);
-      this.#remove(pending.window, pending);
-    }
+    for (const { backlog } of due) backlog?.pace.gaveUp(1, nowMs);
+    for (const pending of due) this.#remove(pending.window, pending);
     return [...due.map(overdue), ...unsent];
   }
 
