@@ -84,7 +84,8 @@ export class Pace {
   /** There was no answer for `ms`. */
   silentFor(ms: number, nowMs: number): void {
     this.#silentMs = Math.max(this.#silentMs, ms);
-    this.#slowDown(ms, nowMs);
+    // Before the first answer the way may just be long.
+    if (this.#quickestMs < Infinity) this.#slowDown(ms, nowMs);
   }
 
   /** So many that were sent have no answer, and nobody waits for one any more. */

@@ -64,8 +64,8 @@ export class WaitingQueue<R extends Expiring> {
   }
 
   /**
-   * Takes those out whose deadline has come, and from the front those whose deadline comes within what `earlyMs` says of
-   * them; the caller's own. Where deadlines ascend, those that stay cost nothing.
+   * Takes those out whose deadline has come, and from the front those whose deadline comes within what `earlyMs` says
+   * of them; the caller's own. Where deadlines ascend, those that stay cost nothing.
    */
   takeExpired(nowMs: number, earlyMs: (request: R) => number = () => 0): readonly R[] {
     const expired: R[] = [];

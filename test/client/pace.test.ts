@@ -31,12 +31,14 @@ describe('the pace of a client', () => {
 
   it('never ends: one may always be under way', () => {
     const pace = new Pace(100, 1000);
+    rounds(pace, 5, 5);
     for (let nowMs = 100; nowMs < 10_000; nowMs += 100) pace.silentFor(100, nowMs);
     expect(roomOf(pace, 10_000)).toBe(1);
   });
 
   it('takes no answer for slow that is as quick as others over a long way', () => {
     const pace = new Pace(100, 1000);
+    pace.silentFor(100, 100);
     rounds(pace, 5, 250);
     expect(roomOf(pace, 250)).toBe(32);
   });

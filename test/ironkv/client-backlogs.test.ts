@@ -42,6 +42,7 @@ class World {
       {
         send: ([target = hostAt(0)], m) => {
           const host = hosts.indexOf(target);
+          if (this.messageMs[host] === Infinity) return true;
           this.#queues[host]?.push(() => core.onPacket(target, this.#answer(host, m), this.#nowMs));
           return true;
         },
@@ -86,6 +87,17 @@ describe('a client of several hosts', () => {
     world.run(1);
     world.messageMs[0] = Infinity;
     expect(world.run(1)['b answered']).toBeGreaterThan(990);
+  });
+
+  it('is answered at once by a host that is back', () => {
+    const world = new World();
+    world.run(1);
+    world.messageMs[0] = Infinity;
+    world.run(3);
+    world.messageMs[0] = 0.125;
+    const ends = world.run(1);
+    expect(ends['a answered']).toBeGreaterThan(990);
+    expect(ends['a not executed']).toBeUndefined();
   });
 
   it('asks others too for what waits behind the keys of a host that is gone', () => {

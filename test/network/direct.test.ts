@@ -1,4 +1,5 @@
 /** The direct socket (src/network/direct), held against Node's own. */
+import { AsyncLocalStorage } from 'node:async_hooks';
 import { spawnSync } from 'node:child_process';
 import * as dgram from 'node:dgram';
 import { once } from 'node:events';
@@ -118,6 +119,14 @@ describe.skipIf(!isOffered)('a direct socket (64-bit Linux)', () => {
   it('does not swallow what a listener throws', () => {
     const { status, stderr } = run(hearing("() => { throw new Error('of the ' + 'listener'); }"));
     expect([status, stderr]).toEqual([1, expect.stringContaining('of the listener')]);
+  });
+
+  it('calls its listeners in the context in which it was made', async () => {
+    const context = new AsyncLocalStorage<string>();
+    const socket = await context.run('made', () => open(directDgram(calls)));
+    void send(socket, socket, Uint8Array.of(0));
+    expect(await new Promise((resolve) => socket.on('message', () => resolve(context.getStore())))).toBe('made');
+    context.disable();
   });
 
   it("gives way to Node's where that is asked for, or no binary loads", () => {

@@ -2,6 +2,7 @@
  * A dgram module whose sockets make the system calls themselves (docs/adr/0026-a-direct-socket.md). `node:dgram` makes
  * a native object for each datagram that leaves, and 64 KiB for each that comes, which costs more than the kernel does.
  */
+import { AsyncResource } from 'node:async_hooks';
 import * as dgram from 'node:dgram';
 import { EventEmitter } from 'node:events';
 import { isIPv4 } from 'node:net';
@@ -117,18 +118,22 @@ class DirectSocket extends EventEmitter {
     this.#poll?.start({ readable: true, writable: this.#unsent.length > 0 }, this.#onReady);
   }
 
-  readonly #onReady = (): void => {
+  readonly #onReady = AsyncResource.bind((): void => {
     resumeSoon();
+    if (this.#unsent.length > 0) this.#sendUnsent();
+    this.#receive();
+  });
+
+  /** What a listener throws is uncaught, as in Node, and costs no other datagram. koffi would keep it to itself. */
+  #tell(event: 'message' | 'error', what: Uint8Array | Error, source?: Place): void {
     try {
-      if (this.#unsent.length > 0) this.#sendUnsent();
-      this.#receive();
+      this.emit(event, what, source);
     } catch (error) {
-      // Of a listener. koffi would keep it to itself.
       process.nextTick(() => {
         throw error;
       });
     }
-  };
+  }
 
   #sendUnsent(): void {
     const waiting = this.#unsent.findIndex((unsent) => !this.#handOver(...unsent));
@@ -139,12 +144,12 @@ class DirectSocket extends EventEmitter {
   #receive(): void {
     const area = this.#area;
     const count = area.fill(this.#fd);
-    for (let i = 0; i < count && this.#fd >= 0; i++) this.emit('message', area.datagram(i), area.source(i));
+    for (let i = 0; i < count && this.#fd >= 0; i++) this.#tell('message', area.datagram(i), area.source(i));
     const errno = count < 0 ? this.#calls.errno() : EAGAIN;
     if (errno === EAGAIN) return;
     // The event loop stops watching a descriptor that has an error to tell.
     this.#watch();
-    this.emit('error', systemError('receive', errno));
+    this.#tell('error', systemError('receive', errno));
   }
 }
 

@@ -1,9 +1,9 @@
-/** Where the kernel puts what one `recvmmsg` takes. One area serves all sockets: each is done with it before the next. */
+/** Where the kernel puts what one `recvmmsg` takes. One area serves all sockets, one after the other. */
 import { BytePool } from '../codec/byte-pool.js';
 import { type Place, placeAt, socketAddressBytes } from './socket-address.js';
 import type { SystemCalls } from './system-calls.js';
 
-/** Datagrams that one call takes. What is left waits for the next turn of the event loop, so that timers have theirs. */
+/** Datagrams that one call takes. What is left waits for the event loop's next turn, so that timers have theirs. */
 const slots = 64;
 
 /** Holds the largest datagram; not a power of two, at whose distance all would share a few lines of the cache. */

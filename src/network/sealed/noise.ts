@@ -150,14 +150,14 @@ export const seal = (cipher: Uint8Array, plain: Uint8Array, nonce: Uint8Array, k
 export const open = (plain: Uint8Array, cipher: Uint8Array, nonce: Uint8Array, key: Uint8Array): boolean => {
   // It fails by an error, whose stack would cost several times what the forger paid.
   const { stackTraceLimit } = Error;
-  Error.stackTraceLimit = 0;
+  Reflect.set(Error, 'stackTraceLimit', 0);
   try {
     packages().sodium.crypto_aead_chacha20poly1305_ietf_decrypt(plain, null, cipher, null, nonce, key);
     return true;
   } catch {
     return false;
   } finally {
-    Error.stackTraceLimit = stackTraceLimit;
+    Reflect.set(Error, 'stackTraceLimit', stackTraceLimit);
   }
 };
 

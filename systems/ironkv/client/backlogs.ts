@@ -1,6 +1,6 @@
 /**
- * A pace for each host, and the requests that wait for it (README.md, "What clients add"). With one pace for all, a host
- * that is slow, far away or gone would keep requests from the others.
+ * A pace for each host, and the requests that wait for it (README.md, "What clients add"). With one pace for all, a
+ * host that is slow, far away or gone would keep requests from the others.
  */
 import { Pace } from '../../../src/client/pace.js';
 import type { Request } from '../../../src/client/request-core.js';
@@ -11,14 +11,15 @@ import type { Command } from '../shared/commands.js';
 /** What a client asks of one host. */
 export class Backlog {
   readonly pace: Pace;
-  readonly waiting = new WaitingQueue<Request<Command>>();
+  readonly waiting: WaitingQueue<Request<Command>>;
   /** Requests that were sent, and count against this pace. */
   underWay = 0;
   /** Since when the host is asked and has said nothing; `Infinity` where it is not so. */
   silentSinceMs = Infinity;
 
-  constructor({ retryMs, retryMsMax }: RetryOptions) {
+  constructor({ retryMs, retryMsMax }: RetryOptions, waiting = new WaitingQueue<Request<Command>>()) {
     this.pace = new Pace(retryMs, retryMsMax);
+    this.waiting = waiting;
   }
 
   /** With how little time left a request that waits here is given up. */
@@ -72,8 +73,11 @@ export class Backlogs {
   }
 
   /** `host` said something, be it too late. */
-  heard(host: number): void {
-    this.of(host).silentSinceMs = Infinity;
+  heard(host: number, nowMs: number): void {
+    const backlog = this.of(host);
+    // What piled up while it was gone says nothing of how fast it is now, and counts against the old pace.
+    if (nowMs >= this.#goneAtMs(backlog)) this.#byHost[host] = new Backlog(this.#options, backlog.waiting);
+    backlog.silentSinceMs = Infinity;
   }
 
   /** Takes a request that may be sent now: one that waited, else one of `fresh`, of which those that may not wait. */
@@ -109,9 +113,14 @@ export class Backlogs {
     return undefined;
   }
 
-  #allows({ pace, underWay, silentSinceMs }: Backlog, nowMs: number): boolean {
-    // A host that says nothing for so long is not busy but gone, and each request has to ask its own way of the others.
-    const goneAtMs = this.#effects.areSeveral() ? silentSinceMs + this.#options.retryMsMax : Infinity;
+  /** A host that says nothing until then is taken for gone, and each request has to ask its own way of the others. */
+  #goneAtMs({ silentSinceMs }: Backlog): number {
+    return this.#effects.areSeveral() ? silentSinceMs + this.#options.retryMsMax : Infinity;
+  }
+
+  #allows(backlog: Backlog, nowMs: number): boolean {
+    const { pace, underWay } = backlog;
+    const goneAtMs = this.#goneAtMs(backlog);
     if (pace.allows(underWay, nowMs) || nowMs >= goneAtMs) return true;
     this.#effects.wakeBy(Math.min(pace.roomAtMs, goneAtMs));
     return false;

@@ -82,7 +82,7 @@ export class ClientCore extends RequestCore<KvMessage, Command, Settlement> {
   onPacket(source: EndPoint, message: KvMessage, nowMs: number): void {
     const host = this.#directory.numberOf(source);
     if (host === undefined) return;
-    this.#backlogs?.heard(host);
+    this.#backlogs?.heard(host, nowMs);
     if (message.tag === 'opened') {
       if (!this.#sessions.onOpened(message.session, nowMs)) return;
       this.#times.heard(host, message.time, nowMs);
