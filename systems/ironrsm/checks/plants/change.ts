@@ -67,7 +67,7 @@ const copyOfTheHost = `const after = ((s, { proposer: p, acceptor: a, learner: l
       queue: { first: queue.first, next: queue.next, items: between(queue) } },
     acceptor: { maxBal: a.maxBal, truncationPoint: a.truncationPoint, votes: PersistentMap.of(a.votes), voteBytes: a.voteBytes, checkpoints: [...a.checkpoints], clock: a.clock },
     learner: { maxBal: l.maxBal, slots: PersistentMap.of([...l.slots].map(([opn, slot]) => [opn, { ...slot, senders: [...slot.senders] }])) },
-    executor: { opsComplete: e.opsComplete, machine: { time: e.time, app: e.app, sessions }, decided: e.decided ?? null,
+    executor: { opsComplete: e.opsComplete, machine: { time: e.time, app: e.app, sessions, membership: e.members.current }, decided: e.decided ?? null,
       log: PersistentMap.of(e.log), logStart: e.logStart, logBytes: e.logBytes },
     transfer: { supplied: PersistentMap.of(t.supplied), source: t.source, askedOpn: t.askedOpn, inbound,
       outbound: PersistentMap.of([...t.outbound].map(([i, o]) => [i, { opn: o.opn, sessions: o.sessions, fresh: o.fresh }])),

@@ -150,9 +150,10 @@ export const readPlants: readonly Plant[] = [
     patches: [
       { file: protocol('reads'), find: '!ballotOrd.equals(ballot, s.acceptor.maxBal)', replace: 'false' },
       { file: host('reads'), find: '!ballotOrd.equals(ballot, this.#roles.acceptor.maxBal)', replace: 'false' },
-      ...mostlyReads,
+      ...someOnlyRead,
+      drawing(shortEpochs),
     ],
-    hunt: deposed,
+    hunt: { ...deposed, nodes: 3 },
   },
   {
     id: 'RD6',

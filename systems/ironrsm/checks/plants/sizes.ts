@@ -10,7 +10,8 @@ export const sizePlants: readonly Plant[] = [
     title: 'a queue that is made short loses one item too many',
     seenIn: 'folklore',
     planted: 'host, from 1,024 places on',
-    checks: ['RC'],
+    // The host throws where it asks for the lost item within the same step.
+    checks: ['RC', 'HOST'],
     simulatedOnly: true,
     patches: [
       {
@@ -19,7 +20,7 @@ export const sizePlants: readonly Plant[] = [
         replace: 'this.#items = this.#items.slice(this.#head + 1); this.#head = 0;',
       },
     ],
-    hunt: quick,
+    hunt: { ...quick, faults: ['loss', 'delay'] },
   },
   {
     id: 'R67',
