@@ -9,7 +9,8 @@ export const boundPlants: readonly Plant[] = [
     title: 'long keys that begin alike are one key',
     seenIn: 'none known; names of keys that all parts make with the same code invite it',
     planted: 'the text of a key, which all but the history of clients share',
-    checks: ['LIN'],
+    // The invariant on orders reads keys for itself too, and reports first.
+    checks: ['LIN', 'INV'],
     patches: [
       {
         file: 'src/key-value/commands.js',
