@@ -112,7 +112,8 @@ export const ironrsmExplorationPlants: readonly ExplorationPlant[] = [
         file: file('protocol/learner'),
         find: 'const l = s.learner; if (!learnable',
         replace:
-          'const l = lt(s.learner.maxBal, m.ballot) ? { ...s.learner, maxBal: m.ballot } : s.learner; if (!learnable',
+          'if (learnable && lt(s.learner.maxBal, m.ballot)) s = { ...s, learner: { ...s.learner, maxBal: m.ballot } }; ' +
+          'const l = s.learner; if (!learnable',
       },
     ],
     ...small,
