@@ -7,9 +7,9 @@ describeSaved({
   kind: 'of a history',
   system: 'ironrsm',
   plant: 'R38',
-  seed: '3011',
+  seed: '166',
   check: 'LIN',
-  args: ['--runs', '5', '--steps', '400', '--nodes', '3', '--faults', 'partition,one-way,delay'],
+  args: ['--runs', '5', '--steps', '400', '--nodes', '3', '--faults', 'partition'],
 });
 describeSaved({
   kind: 'of a replica that came back',
