@@ -3,17 +3,26 @@ import type { Hunt, Plant } from '../../../../src/checks/plants/plant.js';
 import { control, hostFile, hunt, invariantsFile, protocol } from './places.js';
 
 const drawFile = 'systems/ironkv/checks/simulation/draw.js';
+const simulationFile = 'systems/ironkv/checks/simulation/simulation.js';
 
-/** Clusters whose clients soon give up, and ask often for few keys. */
+/** Clusters whose clients soon give up, and ask for few keys over a slow network. */
 const impatient: Plant['patches'] = [
-  { file: drawFile, find: 'timeoutMs: random.pick([50, 150, 600, Infinity])', replace: 'timeoutMs: 50' },
+  { file: drawFile, find: 'timeoutMs: random.pick([50, 150, 600, Infinity])', replace: 'timeoutMs: 20' },
   { file: drawFile, find: 'const keys = random.pick(keySets);', replace: 'const keys = keySets[0];' },
-  { file: 'systems/ironkv/checks/simulation/simulation.js', find: 'random.pick([5, 15, 60])', replace: '5' },
   { file: drawFile, find: 'unknownMax: 12', replace: 'unknownMax: 40' },
+  // A session that ends takes its late requests with it.
+  { file: drawFile, find: 'sessionsMax: random.pick([2, 4, 8, 64, 64])', replace: 'sessionsMax: 64' },
+  { file: drawFile, find: 'ordered: random.chance(0.4)', replace: 'ordered: false' },
+  { file: simulationFile, find: 'gatewayShare = 0.3', replace: 'gatewayShare = 0' },
+  // What a session asks next has a floor above its late request: so it asks seldom.
+  { file: drawFile, find: 'startMsMax: 30, thinkMsMax,', replace: 'startMsMax: 30, thinkMsMax: 150,' },
+  { file: drawFile, find: 'users: random.pick([1, 1, 2, 4])', replace: 'users: 1' },
+  { file: simulationFile, find: 'length: random.int(1, 3)', replace: 'length: 3' },
+  { file: 'src/checks/simulator/faults/datagrams.js', find: 'delayMax = 0.1', replace: 'delayMax = 0.3' },
 ];
 
 /** A history knows when a request is too old only where clocks run equally fast. */
-const lateHunt: Hunt = { ...hunt, nodes: 2, faults: ['duplicate', 'delay', 'clog'] };
+const lateHunt: Hunt = { ...hunt, nodes: 2, faults: ['delay'] };
 
 /** In the order of their numbers. */
 export const agePlants: readonly Plant[] = [
