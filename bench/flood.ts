@@ -5,9 +5,11 @@
  *
  * Attackers on the same cores take half of them, wherever they send to. With `--apart` (Linux, `taskset`) they have the
  * last core to themselves, as if they were another machine, and the cluster and its clients the others, in peace too.
+ * With `--ports 1000` each sends from so many ports, which are more than a node mutes.
  */
 import { execFileSync } from 'node:child_process';
 import dgram from 'node:dgram';
+import { once } from 'node:events';
 import { readlinkSync } from 'node:fs';
 import { cpus } from 'node:os';
 import { basename } from 'node:path';
@@ -30,14 +32,19 @@ const attackers = 2;
 /** Sent in one turn; then answers are counted. */
 const burst = 200;
 
+/** What the flags say. */
+interface Manner {
+  readonly datagrams: number;
+  readonly ports: number;
+  readonly apart: boolean;
+}
+
 /** What an attacker knows, and what it does. */
-interface Attack {
+interface Attack extends Manner {
   readonly port: number;
   readonly targets: readonly EndPoint[];
   readonly samples: readonly Uint8Array[];
-  readonly datagrams: number;
   readonly seed: number;
-  readonly apart: boolean;
 }
 
 interface Sums {
@@ -57,18 +64,20 @@ const randomFrom = (seed: number) => {
   };
 };
 
-const attack = async ({ port, targets, samples, datagrams, seed, apart }: Attack): Promise<Sums> => {
+const attack = async ({ port, targets, samples, datagrams, seed, ports, apart }: Attack): Promise<Sums> => {
   if (apart) execFileSync('taskset', ['-pc', `${cpus().length - 1}`, basename(readlinkSync('/proc/thread-self'))]);
   const random = randomFrom(seed);
   const lookup: dgram.SocketOptions['lookup'] = (address, _options, callback) => callback(null, address, 4);
-  const socket = dgram.createSocket({ type: 'udp4', lookup });
+  const sockets = Array.from({ length: ports }, () => dgram.createSocket({ type: 'udp4', lookup }));
   let inBytes = 0;
   let outBytes = 0;
-  socket.on('message', ({ length }) => {
-    inBytes += length;
-  });
-  socket.on('error', () => undefined);
-  await new Promise<void>((resolve) => socket.bind(port, '127.0.0.1', resolve));
+  for (const [i, socket] of sockets.entries()) {
+    socket.on('message', ({ length }) => {
+      inBytes += length;
+    });
+    socket.on('error', () => undefined);
+    await new Promise<void>((resolve) => socket.bind(i === 0 ? port : 0, i === 0 ? '127.0.0.1' : '127.0.0.2', resolve));
+  }
   const places = targets.map((target) => [portOf(target), addressOf(target)] as const);
   const one = (): Buffer => {
     const kind = random(8);
@@ -86,12 +95,12 @@ const attack = async ({ port, targets, samples, datagrams, seed, apart }: Attack
       const datagram = one();
       const [to, address] = places[sent % places.length] as readonly [number, string];
       outBytes += datagram.length;
-      socket.send(datagram, to, address, () => undefined);
+      sockets[random(ports)]?.send(datagram, to, address, () => undefined);
     }
     await turn();
   }
   await sleep(200);
-  socket.close();
+  for (const socket of sockets) socket.close();
   return { datagrams, outBytes, inBytes };
 };
 
@@ -142,7 +151,28 @@ const startAttack = (workerData: Attack): Promise<Sums> =>
     worker.once('error', reject);
   });
 
-const run = async (datagrams: number, seconds: number, apart: boolean): Promise<boolean> => {
+/** A thread that tells a port of its own and never reads there, which costs nobody but the sender anything. */
+const deaf = `const socket = require('node:dgram').createSocket('udp4').bind(0, '127.0.0.1', () => {
+  require('node:worker_threads').parentPort.postMessage(socket.address().port);
+  Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0);
+});`;
+
+/** A new client every second, which needs keys and a session before its write is answered; how they fared. */
+const comeDuring = async (flood: Promise<unknown>, { name, replicas, keys }: ProcessCluster): Promise<string> => {
+  const waitsMs: number[] = [];
+  let came = 0;
+  for (; await Promise.race([sleep(1000, true), flood.then(() => false)]); came++) {
+    const startMs = performance.now();
+    const client = await rsm.RsmClient.open({ cluster: name, replicas, keys });
+    if (E.isLeft(client)) throw new Error(client.left);
+    if (E.isRight(await new rsm.KvClient(client.right).add(Buffer.from('new'), 1)))
+      waitsMs.push(performance.now() - startMs);
+    await client.right.close();
+  }
+  return `new clients: ${waitsMs.length} of ${came} answered, the slowest after ${Math.round(Math.max(0, ...waitsMs))} ms`;
+};
+
+const run = async ({ datagrams, ports, apart }: Manner, seconds: number): Promise<boolean> => {
   if (apart) execFileSync('taskset', ['-apc', `0-${cpus().length - 2}`, `${process.pid}`]);
   const cluster = await ProcessCluster.start({
     ...{ name: 'flood', nodes: 3, application: 'kv', check: 'inline', keys: true },
@@ -169,23 +199,20 @@ const run = async (datagrams: number, seconds: number, apart: boolean): Promise<
   const known = await Promise.all(Array.from({ length: attackers }, () => record(cluster)));
   const floodTo = (targets: readonly EndPoint[], count: number): Promise<Sums[]> =>
     Promise.all(
-      known.map((one, i) => startAttack({ ...one, targets, datagrams: count / attackers, seed: 7 + i, apart })),
+      known.map((one, i) => startAttack({ ...one, targets, datagrams: count / attackers, seed: 7 + i, ports, apart })),
     );
   const calm = await rateOver(sleep(seconds * 1000));
   // The machine has two things to do, and the cluster hears nothing of it.
-  const aside = dgram.createSocket('udp4');
-  await new Promise<void>((resolve) => aside.bind(0, '127.0.0.1', resolve));
-  const elsewhere = `127.0.0.1:${aside.address().port}` as EndPoint;
-  const busy = await rateOver(floodTo([elsewhere], Math.min(datagrams, 500_000)));
-  aside.close();
+  const aside = new Worker(deaf, { eval: true });
+  const elsewhere = `127.0.0.1:${await once(aside, 'message')}` as EndPoint;
+  const busy = await rateOver(floodTo([elsewhere], Math.min(datagrams, 1_000_000)));
+  await aside.terminate();
   const startMs = performance.now();
-  let sums: readonly Sums[] = [];
-  const flooded = await rateOver(
-    floodTo(cluster.replicas, datagrams).then((told) => {
-      sums = told;
-    }),
-  );
+  const flood = floodTo(cluster.replicas, datagrams);
+  const newcomers = comeDuring(flood, cluster);
+  const [flooded, sums] = await Promise.all([rateOver(flood), flood]);
   const floodSeconds = (performance.now() - startMs) / 1000;
+  console.log(await newcomers);
   await sleep(500);
   await load.close();
   const client = await rsm.RsmClient.open({ cluster: cluster.name, replicas: cluster.replicas, keys: cluster.keys });
@@ -219,8 +246,10 @@ if (isMainThread) {
     options: {
       datagrams: { type: 'string', default: '10000000' },
       seconds: { type: 'string', default: '5' },
+      ports: { type: 'string', default: '1' },
       apart: { type: 'boolean', default: false },
     },
   });
-  process.exit((await run(Number(values.datagrams), Number(values.seconds), values.apart)) ? 0 : 1);
+  const manner = { datagrams: Number(values.datagrams), ports: Number(values.ports), apart: values.apart };
+  process.exit((await run(manner, Number(values.seconds))) ? 0 : 1);
 } else parentPort?.postMessage(await attack(workerData as Attack));

@@ -2,13 +2,13 @@
  * The transport of a node: one UDP socket, whose life dgram-as-promised owns. Datagrams come from the socket's own
  * events and go out without a promise: a promise per datagram loses packets on the way in and time on the way out.
  */
-import * as dgram from 'node:dgram';
+import type * as dgram from 'node:dgram';
 import { DgramAsPromised, type SocketAsPromised } from 'dgram-as-promised';
 import { addressOf, type EndPoint, endPoint, portOf } from '../spec/endpoint.js';
 import { E } from '../spec/prelude.js';
 import type { Codec } from './codec/codec.js';
 import { type NetworkCounters, newCounters } from './counters.js';
-import { machineDgram } from './direct/direct.js';
+import { machineDgram, shieldOf } from './direct/direct.js';
 import { outsider, type Speaker } from './frame.js';
 import { Inbox } from './inbox.js';
 import type { Lane, PacingLimits } from './large-messages/lane.js';
@@ -148,6 +148,7 @@ export class Transport<M> {
         ...options.keys,
         emit: this.#emit,
         openQuietPort: options.dgram === undefined ? this.#openQuietPort : undefined,
+        shield: shieldOf(socket.socket),
       });
     this.#sealing = sealing;
     const datagramBytesMax = options.datagramBytesMax - (sealing === undefined ? 0 : sealedOverheadBytes);
@@ -171,7 +172,10 @@ export class Transport<M> {
       membership: this.#membership,
       heardSpeaker: this.#heardSpeaker,
       correct: (source) => sender.sendAside(source, anything),
-      otherBuild: options.onOtherBuild ?? (() => undefined),
+      otherBuild: (source, version) => {
+        sealing?.onDropped(source, time.nowMs());
+        options.onOtherBuild?.(source, version);
+      },
       aside: (source, message) => this.#onAside(source, message),
       answer: (source, ack) => sender.answer(source, ack),
       acknowledge: (source, ack) => sender.acknowledge(source, ack),
@@ -314,17 +318,16 @@ export class Transport<M> {
   }
 
   readonly #openQuietPort: OpenQuietPort = (peer, port) => {
-    const socket = dgram.createSocket({ type: 'udp4', recvBufferSize: recvBufferBytes, lookup });
+    const socket = machineDgram().createSocket({ type: 'udp4', recvBufferSize: recvBufferBytes, lookup });
     let isOpen = false;
     let isClosed = false;
     socket.on('message', this.receive);
     socket.on('error', this.#onError);
-    socket.bind({ address: addressOf(this.me), exclusive: true }, () => {
-      if (!isClosed)
-        socket.connect(port, peer, () => {
-          isOpen = true;
-        });
+    socket.once('listening', () => isClosed || socket.connect(port, peer));
+    socket.once('connect', () => {
+      isOpen = true;
     });
+    socket.bind({ address: addressOf(this.me), port: 0, exclusive: true });
     return {
       send: (datagram) => {
         if (!isOpen || isClosed) return false;

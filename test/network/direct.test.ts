@@ -5,10 +5,11 @@ import * as dgram from 'node:dgram';
 import { once } from 'node:events';
 import { constants } from 'node:os';
 import fc from 'fast-check';
-import { afterEach, describe, expect, it } from 'vitest';
-import { directDgram, unsentMax } from '../../src/network/direct/direct.js';
+import { afterEach, describe, expect, it, vi } from 'vitest';
+import { directDgram, shieldOf, unsentMax } from '../../src/network/direct/direct.js';
 import { placeAt, socketAddressBytes, writePlace } from '../../src/network/direct/socket-address.js';
 import { loadSystemCalls, type SystemCalls } from '../../src/network/direct/system-calls.js';
+import { mutedMax } from '../../src/network/sealed/loud-senders.js';
 
 const address = '127.0.0.1';
 const isOffered = process.platform === 'linux' && ['x64', 'arm64'].includes(process.arch);
@@ -16,6 +17,7 @@ const calls = loadSystemCalls() as SystemCalls;
 
 const opened: dgram.Socket[] = [];
 afterEach(() => {
+  vi.useRealTimers();
   for (const socket of opened.splice(0)) socket.close();
 });
 
@@ -85,6 +87,51 @@ describe.skipIf(!isOffered)('a direct socket (64-bit Linux)', () => {
       await expect(open(module, { address: '192.0.2.1', port: 0 })).rejects.toMatchObject({ code: 'EADDRNOTAVAIL' });
       expect(await send(socket, socket, new Uint8Array(65_508))).toBe('EMSGSIZE');
     }
+  });
+
+  it("hears its peer alone once it is connected, also after that was away, as Node's does", async () => {
+    for (const module of [directDgram(calls), dgram]) {
+      const [socket, stranger, first] = [await open(module), await open(dgram), await open(directDgram(calls))];
+      const place = first.address();
+      socket.connect(place.port, address);
+      await once(socket, 'connect');
+      first.close();
+      socket.send(Uint8Array.of(0), () => undefined);
+      expect((await once(socket, 'error'))[0]).toMatchObject({ code: 'ECONNREFUSED' });
+      const peer = await open(dgram, place);
+      const heard = Promise.all([firstBytes(socket, 1), firstBytes(peer, 1)]);
+      await send(stranger, socket, Uint8Array.of(1));
+      await send(peer, socket, Uint8Array.of(2));
+      socket.send(Uint8Array.of(3), () => undefined);
+      expect(await heard).toEqual([[2], [3]]);
+    }
+  });
+
+  it('hears nothing of who is muted, all of who has only its port or its address, and it again later', async () => {
+    const [socket, loud] = [await open(directDgram(calls)), await open(dgram)];
+    const { port } = loud.address();
+    const senders = [loud, await open(dgram), await open(dgram, { address: '127.0.0.2', port })];
+    const others = upTo(mutedMax - 1).map((i) => ({ address: `192.0.2.${i}`, port: i % 2 === 0 ? port : i }));
+    const heard = firstBytes(socket, 3);
+    shieldOf(socket)?.mute([...others, { address, port }]);
+    for (const [i, sender] of senders.entries()) await send(sender, socket, Uint8Array.of(i));
+    shieldOf(socket)?.mute([]);
+    await send(loud, socket, Uint8Array.of(3));
+    expect(await heard).toEqual([1, 2, 3]);
+  });
+
+  it('rests only when nothing waits, and loses nothing by it', async () => {
+    vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] });
+    const socket = await open(directDgram(calls));
+    let heard = 0;
+    socket.on('message', () => ++heard && shieldOf(socket)?.rest());
+    for (const i of upTo(150)) void send(socket, socket, Uint8Array.of(i));
+    await firstBytes(socket, 150);
+    await send(socket, socket, Uint8Array.of(7));
+    for (const _ of upTo(10)) await new Promise(setImmediate);
+    expect(heard).toBe(150);
+    vi.runOnlyPendingTimers();
+    expect(await firstBytes(socket, 1)).toEqual([7]);
   });
 
   it('keeps what the system has no room for, in order and within a bound', async () => {

@@ -8,7 +8,8 @@ import { EventEmitter } from 'node:events';
 import { isIPv4 } from 'node:net';
 import { constants } from 'node:os';
 import { getSystemErrorName } from 'node:util';
-import { ReceiveArea } from './receive-area.js';
+import { ReceiveArea, slots } from './receive-area.js';
+import { filterOut } from './sender-filter.js';
 import { ipv4, type Place, placeAt, socketAddressBytes, writePlace } from './socket-address.js';
 import { loadSystemCalls, type Poll, type SystemCalls } from './system-calls.js';
 
@@ -20,6 +21,9 @@ const receiveBuffer = [1, 8] as const;
 
 /** Datagrams that wait while the system has no room for them; more fail. */
 export const unsentMax = 4096;
+
+/** A receive buffer of Linux's least generous default holds what 250,000 short datagrams a second bring meanwhile. */
+const restMs = 2;
 
 const { EAGAIN, EBADF, EINVAL, ENOBUFS } = constants.errno;
 
@@ -43,7 +47,7 @@ const resumeSoon = (): void => {
 type Sent = (error: Error | null) => void;
 
 /** The part of dgram's Socket that a transport and dgram-as-promised call. */
-class DirectSocket extends EventEmitter {
+class DirectSocket extends EventEmitter implements Shield {
   readonly #calls: SystemCalls;
   readonly #area: ReceiveArea;
   readonly #receiveBytes: number | undefined;
@@ -52,6 +56,9 @@ class DirectSocket extends EventEmitter {
   /** -1 while it is not open: its number may be that of another file by then. */
   #fd = -1;
   #poll: Poll | undefined;
+  #peer: Place | undefined;
+  #wantsRest = false;
+  #resting: NodeJS.Timeout | undefined;
 
   constructor(calls: SystemCalls, area: ReceiveArea, { recvBufferSize }: dgram.SocketOptions) {
     super();
@@ -67,20 +74,43 @@ class DirectSocket extends EventEmitter {
     return this;
   }
 
+  /** From now on the system drops what others send. */
+  connect(port: number, address: string): void {
+    this.#peer = { address, port };
+    writePlace(this.#place, address, port);
+    const errno = this.#calls.connect(this.#fd, this.#place, socketAddressBytes) < 0 ? this.#calls.errno() : 0;
+    queueMicrotask(() => (errno === 0 ? this.emit('connect') : this.emit('error', systemError('connect', errno))));
+  }
+
+  rest(): void {
+    this.#wantsRest = true;
+  }
+
+  mute(senders: readonly Place[]): void {
+    filterOut(this.#calls, this.#fd, senders);
+  }
+
   address(): Place {
     if (this.#calls.getsockname(this.#fd, this.#place, Int32Array.of(socketAddressBytes)) < 0)
       throw systemError('getsockname', this.#calls.errno());
     return placeAt(this.#place, 0);
   }
 
-  /** Calls back at once, unless the datagram has to wait for room. */
-  send(datagram: Uint8Array, port: number, address: string, sent: Sent): void {
+  /** Calls back at once, unless the datagram has to wait for room. One that is connected takes no place. */
+  send(datagram: Uint8Array, ...to: [port: number, address: string, sent: Sent] | [sent: Sent]): void {
+    if (to.length === 3) this.#send(datagram, to[0], to[1], to[2]);
+    else if (this.#peer === undefined) to[0](systemError('send', EINVAL));
+    else this.#send(datagram, this.#peer.port, this.#peer.address, to[0]);
+  }
+
+  #send(datagram: Uint8Array, port: number, address: string, sent: Sent): void {
     if (this.#unsent.length === 0 && this.#handOver(datagram, port, address, sent)) return;
     if (this.#unsent.length >= unsentMax) sent(systemError('send', ENOBUFS));
     else if (this.#unsent.push([datagram, port, address, sent]) === 1) this.#watch();
   }
 
   close(): this {
+    clearTimeout(this.#resting);
     this.#poll?.close();
     this.#poll = undefined;
     if (this.#fd >= 0) this.#calls.close(this.#fd);
@@ -115,7 +145,7 @@ class DirectSocket extends EventEmitter {
   }
 
   #watch(): void {
-    this.#poll?.start({ readable: true, writable: this.#unsent.length > 0 }, this.#onReady);
+    this.#poll?.start({ readable: this.#resting === undefined, writable: this.#unsent.length > 0 }, this.#onReady);
   }
 
   readonly #onReady = AsyncResource.bind((): void => {
@@ -146,12 +176,37 @@ class DirectSocket extends EventEmitter {
     const count = area.fill(this.#fd);
     for (let i = 0; i < count && this.#fd >= 0; i++) this.#tell('message', area.datagram(i), area.source(i));
     const errno = count < 0 ? this.#calls.errno() : EAGAIN;
+    if (this.#wantsRest && count < slots && this.#fd >= 0) this.#beginRest();
     if (errno === EAGAIN) return;
     // The event loop stops watching a descriptor that has an error to tell.
     this.#watch();
     this.#tell('error', systemError('receive', errno));
   }
+
+  #beginRest(): void {
+    this.#wantsRest = false;
+    this.#resting ??= setTimeout(() => {
+      this.#resting = undefined;
+      this.#watch();
+    }, restMs);
+    this.#watch();
+  }
 }
+
+/** What a direct socket can do against a flood. */
+export interface Shield {
+  /**
+   * Once all that waits is handed over, datagrams may gather for a moment: waking up for one costs more than dropping
+   * it does (Mogul and Ramakrishnan, "Eliminating receive livelock", 1997).
+   */
+  rest(): void;
+  /** The system drops what these send, and no longer what those before them do. */
+  mute(senders: readonly Place[]): void;
+}
+
+/** `undefined` for any other socket than a direct one. */
+export const shieldOf = (socket: dgram.Socket): Shield | undefined =>
+  socket instanceof DirectSocket ? socket : undefined;
 
 /** What a transport takes as `dgram`: of that module it has `createSocket` only. */
 export const directDgram = (calls: SystemCalls): typeof dgram => {

@@ -4,7 +4,7 @@ import { type Place, placeAt, socketAddressBytes } from './socket-address.js';
 import type { SystemCalls } from './system-calls.js';
 
 /** Datagrams that one call takes. What is left waits for the event loop's next turn, so that timers have theirs. */
-const slots = 64;
+export const slots = 64;
 
 /** Holds the largest datagram; not a power of two, at whose distance all would share a few lines of the cache. */
 const slotBytes = 65_536 + 256;

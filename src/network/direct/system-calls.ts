@@ -16,6 +16,7 @@ export interface SystemCalls {
   socket(domain: number, type: number, protocol: number): number;
   setsockopt(fd: number, level: number, name: number, value: Int32Array, bytes: number): number;
   bind(fd: number, address: Uint8Array, bytes: number): number;
+  connect(fd: number, address: Uint8Array, bytes: number): number;
   getsockname(fd: number, address: Uint8Array, bytes: Int32Array): number;
   sendto(fd: number, data: Uint8Array, bytes: number, flags: number, to: Uint8Array, toBytes: number): number;
   recvmmsg(fd: number, headers: Uint8Array, count: number, flags: number, timeout: null): number;
@@ -41,6 +42,7 @@ const callsOf = (koffi: Koffi): SystemCalls => {
     socket: own.func('int socket(int, int, int)'),
     setsockopt: own.func('int setsockopt(int, int, int, const void *, uint32_t)'),
     bind: own.func('int bind(int, const void *, uint32_t)'),
+    connect: own.func('int connect(int, const void *, uint32_t)'),
     getsockname: own.func('int getsockname(int, void *, void *)'),
     sendto: own.func('int64_t sendto(int, const void *, size_t, int, const void *, uint32_t)'),
     recvmmsg: own.func('int recvmmsg(int, void *, uint32_t, int, void *)'),

@@ -11,16 +11,32 @@ import { macOf } from './noise.js';
 const periodMs = 100;
 /** Handshakes of whoever asks. */
 const freeMax = 16;
-/** Further ones of those who came with a cookie, one for each end point. */
-const provedMax = 32;
-/** Short answers: cookies, and word that keys are lost. */
-const wordsMax = 64;
+/** Under load: of strangers who came with a cookie, one for each end point. */
+const provedMax = 48;
+/** Short answers of each kind, cookies and word that keys are lost: first ones to an end point, and further ones. */
+const wordsMax = { first: 512, further: 32 } as const;
+
+/** Once more have asked than are free, none is for so long: a flood would get them all. */
+const loadMs = 1_000;
 
 /** A cookie is good for one to two of these. */
 const secretMsMax = 60_000;
 
 /** What becomes of a hello. */
 export type Verdict = 'take' | 'askForCookie' | 'drop';
+
+/** The short answers of one kind in one period. Who asks all the time does not take those of who asks once. */
+class Words {
+  readonly #answered = new Set<EndPoint>();
+  #further = 0;
+
+  take(source: EndPoint): boolean {
+    if (this.#answered.has(source)) return this.#further++ < wordsMax.further;
+    if (this.#answered.size >= wordsMax.first) return false;
+    this.#answered.add(source);
+    return true;
+  }
+}
 
 /** Decides by counts, and by the time that it is told. */
 export class HelloGate {
@@ -29,8 +45,10 @@ export class HelloGate {
   #secrets: readonly [Buffer, Buffer];
   #secretAtMs: number;
   #periodAtMs = Number.NEGATIVE_INFINITY;
-  #free = 0;
-  #words = 0;
+  #loadedUntilMs = Number.NEGATIVE_INFINITY;
+  #asked = 0;
+  #cookies = new Words();
+  #losts = new Words();
   #strangers = 0;
   readonly #proved = new Set<EndPoint>();
 
@@ -43,13 +61,9 @@ export class HelloGate {
   /** `isKnown`: the source is a member's, or has keys already. */
   judge(source: EndPoint, cookie: Uint8Array, isKnown: boolean, nowMs: number): Verdict {
     this.#turn(nowMs);
-    if (this.#free < freeMax) {
-      this.#free++;
-      return 'take';
-    }
-    if (!this.#secrets.some((secret) => timingSafeEqual(macOf(Buffer.from(source), secret), cookie))) {
-      return this.mayAnswer(nowMs) ? 'askForCookie' : 'drop';
-    }
+    if (++this.#asked > freeMax) this.#loadedUntilMs = nowMs + loadMs;
+    if (nowMs >= this.#loadedUntilMs) return 'take';
+    if (!this.#isCookieOf(source, cookie)) return this.#cookies.take(source) ? 'askForCookie' : 'drop';
     if (this.#proved.has(source) || (!isKnown && this.#strangers >= provedMax)) return 'drop';
     this.#proved.add(source);
     if (!isKnown) this.#strangers++;
@@ -61,10 +75,15 @@ export class HelloGate {
     return macOf(Buffer.from(source), this.#secrets[0]);
   }
 
-  /** Whether there is time for another short answer, which is counted. */
-  mayAnswer(nowMs: number): boolean {
+  /** Whether there is time to tell `source` that its keys are lost, which is counted. */
+  maySayLost(source: EndPoint, nowMs: number): boolean {
     this.#turn(nowMs);
-    return this.#words++ < wordsMax;
+    return this.#losts.take(source);
+  }
+
+  #isCookieOf(source: EndPoint, cookie: Uint8Array): boolean {
+    if (cookie.every((byte) => byte === 0)) return false;
+    return this.#secrets.some((secret) => timingSafeEqual(macOf(Buffer.from(source), secret), cookie));
   }
 
   #turn(nowMs: number): void {
@@ -75,8 +94,9 @@ export class HelloGate {
     }
     if (nowMs - this.#periodAtMs < periodMs) return;
     this.#periodAtMs = nowMs;
-    this.#free = 0;
-    this.#words = 0;
+    this.#asked = 0;
+    this.#cookies = new Words();
+    this.#losts = new Words();
     this.#strangers = 0;
     this.#proved.clear();
   }

@@ -23,12 +23,15 @@ const flood = { datagrams: 100, periodMs: 100, lastsMs: 10_000 } as const;
 const showMs = 1_000;
 export const quietMsMax = 6 * showMs;
 
+/** After which a port that was not shown is closed; its last sign may have been slow. */
+const unusedMs = quietMsMax + 2 * showMs;
+
 const quietPortsMax = 1_024;
 
 /** The quiet ports of one transport. */
 export class QuietPorts {
   readonly #open: OpenQuietPort;
-  readonly #quietPorts = new Map<EndPoint, { readonly port: QuietPort; shownAtMs: number }>();
+  readonly #quietPorts = new Map<EndPoint, { readonly port: QuietPort; shownAtMs: number; offeredAtMs: number }>();
   readonly #alarm: Alarm;
   #periodAtMs = Number.NEGATIVE_INFINITY;
   #dropped = 0;
@@ -36,20 +39,22 @@ export class QuietPorts {
 
   constructor(open: OpenQuietPort, time: TransportTime) {
     this.#open = open;
-    this.#alarm = new Alarm(time, () => this.#closeLater(time.nowMs()));
+    this.#alarm = new Alarm(time, () => this.#closeUnused(time.nowMs()));
   }
 
-  /** A datagram was dropped that had no business here. */
-  onDropped(nowMs: number): void {
+  /** A datagram was dropped that had no business here; whether they come in a flood just now. */
+  onDropped(nowMs: number): boolean {
     if (nowMs - this.#periodAtMs >= flood.periodMs) {
       this.#periodAtMs = nowMs;
       this.#dropped = 0;
     }
-    if (++this.#dropped >= flood.datagrams) this.#floodedUntilMs = nowMs + flood.lastsMs;
+    if (++this.#dropped < flood.datagrams) return false;
+    this.#floodedUntilMs = nowMs + flood.lastsMs;
+    return true;
   }
 
-  /** `peer` was heard: it gets a quiet port if there is a flood, and `sign`, an empty datagram, shows it the port. */
-  onHeard(
+  /** `peer` gets a quiet port if there is a flood, and `sign`, an empty datagram, shows it the port. */
+  offer(
     { endPoint, address, port }: { readonly endPoint: EndPoint; readonly address: string; readonly port: number },
     nowMs: number,
     sign: () => Buffer,
@@ -58,10 +63,11 @@ export class QuietPorts {
     let own = this.#quietPorts.get(endPoint);
     if (own === undefined) {
       if (this.#quietPorts.size >= quietPortsMax) return;
-      own = { port: this.#open(address, port), shownAtMs: Number.NEGATIVE_INFINITY };
+      own = { port: this.#open(address, port), shownAtMs: Number.NEGATIVE_INFINITY, offeredAtMs: nowMs };
+      if (this.#quietPorts.size === 0) this.#alarm.set(nowMs + unusedMs);
       this.#quietPorts.set(endPoint, own);
-      this.#alarm.set(this.#floodedUntilMs + quietMsMax);
     }
+    own.offeredAtMs = nowMs;
     if (nowMs - own.shownAtMs < showMs) return;
     if (own.port.send(sign())) own.shownAtMs = nowMs;
   }
@@ -73,9 +79,13 @@ export class QuietPorts {
     this.#quietPorts.clear();
   }
 
-  /** Not before peers have ceased to use them. */
-  #closeLater(nowMs: number): void {
-    if (nowMs >= this.#floodedUntilMs + quietMsMax) this.clear();
-    else this.#alarm.set(this.#floodedUntilMs + quietMsMax);
+  /** During a flood too, or clients that have left would keep all there are. */
+  #closeUnused(nowMs: number): void {
+    for (const [endPoint, { port, offeredAtMs }] of this.#quietPorts) {
+      if (nowMs - offeredAtMs < unusedMs) continue;
+      port.close();
+      this.#quietPorts.delete(endPoint);
+    }
+    if (this.#quietPorts.size > 0) this.#alarm.set(nowMs + showMs);
   }
 }

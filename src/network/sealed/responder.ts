@@ -62,6 +62,6 @@ export class Responder {
    * another handshake: whoever restarts is back at once.
    */
   sayLost(source: EndPoint, index: number, nowMs: number): void {
-    if (this.#gate.mayAnswer(nowMs)) this.#parts.emit(source, datagramOf('lost', index, lengthOf.lost));
+    if (this.#gate.maySayLost(source, nowMs)) this.#parts.emit(source, datagramOf('lost', index, lengthOf.lost));
   }
 }

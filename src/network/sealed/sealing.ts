@@ -5,10 +5,13 @@
  */
 import { addressOf, type EndPoint, portOf } from '../../spec/endpoint.js';
 import type { NetworkCounters, SealDrop } from '../counters.js';
+import type { Shield } from '../direct/direct.js';
+import type { Place } from '../direct/socket-address.js';
 import type { TransportTime } from '../transport-time.js';
 import { type Channel, indexIn } from './channel.js';
 import { isPlain, kindOf, type SealedKind, sealedOverheadBytes, uint32 } from './datagrams.js';
 import { Initiator } from './initiator.js';
+import { LoudSenders } from './loud-senders.js';
 import type { KeyPair } from './noise.js';
 import { type OpenQuietPort, QuietPorts, quietMsMax } from './quiet-ports.js';
 import { Responder } from './responder.js';
@@ -45,6 +48,8 @@ export interface SealingParts extends TransportKeys {
   readonly emit: (datagram: Buffer, port: number, address: string) => void;
   /** Absent where there are no other sockets to be had. */
   readonly openQuietPort?: OpenQuietPort | undefined;
+  /** Of the common port; used only together with quiet ports. */
+  readonly shield?: Shield | undefined;
 }
 
 /** Who began a handshake begins another one once its keys are so old. */
@@ -91,6 +96,7 @@ interface Peer {
   waitingBytes: number;
   /** When it was spoken to first since it was heard last; `undefined` where it was not. */
   unheardSinceMs: number | undefined;
+  heardAtMs: number;
   spokenAtMs: number;
   mayTryAtMs: number;
 }
@@ -105,6 +111,7 @@ export class Sealing {
   readonly #initiator: Initiator;
   readonly #responder: Responder | undefined;
   readonly #quietPorts: QuietPorts | undefined;
+  readonly #loudSenders: LoudSenders | undefined;
   readonly #toldAtMs = new Map<string, number>();
 
   constructor(parts: SealingParts) {
@@ -118,6 +125,7 @@ export class Sealing {
     this.#initiator = new Initiator({ ...common, onGivenUp: (target) => this.#giveUp(target) });
     this.#responder = objectionTo && new Responder({ ...common, objectionTo }, time.nowMs());
     this.#quietPorts = objectionTo && openQuietPort && new QuietPorts(openQuietPort, time);
+    this.#loudSenders = parts.shield && new LoudSenders(time, (senders) => this.#mute(senders, time.nowMs()));
   }
 
   /** Sends `frame`, to which nobody writes any more: at once, or when there are keys for it. */
@@ -148,8 +156,15 @@ export class Sealing {
     const frame = kind === 'sealed' ? this.#open(source, datagram, nowMs) : this.#onWord(kind, source, datagram, nowMs);
     if (typeof frame !== 'string') return frame;
     this.#parts.counters[frame]++;
-    if (frame !== 'handshakesReceived') this.#quietPorts?.onDropped(nowMs);
+    if (frame !== 'handshakesReceived') this.onDropped(source, nowMs);
     return undefined;
+  }
+
+  /** A datagram had no business here. Whoever drops one without `open` says so, or such a flood would go unseen. */
+  onDropped(source: EndPoint, nowMs: number): void {
+    if (!this.#quietPorts?.onDropped(nowMs)) return;
+    this.#parts.shield?.rest();
+    this.#loudSenders?.onDropped(source, nowMs);
   }
 
   /** The public key of who was heard from there, in base64; `undefined` where nobody was. */
@@ -161,6 +176,7 @@ export class Sealing {
   clear(): void {
     this.#initiator.clear();
     this.#quietPorts?.clear();
+    this.#loudSenders?.clear();
     for (const known of [this.#peers, this.#channels, this.#halfOpen]) known.clear();
   }
 
@@ -177,14 +193,28 @@ export class Sealing {
     if (!channel.isProved) this.#adopt(channel, nowMs);
     const peer = this.#peerOf(source);
     peer.unheardSinceMs = undefined;
+    peer.heardAtMs = nowMs;
     // An empty one only shows that its sender is there, and has the keys.
     if (frame.length === 0) return 'handshakesReceived';
     if (nowMs - peer.spokenAtMs > signMs) {
       peer.spokenAtMs = nowMs;
       this.#emit(peer, peer.channels[0] ?? channel, nothing, nowMs);
     }
-    this.#quietPorts?.onHeard(peer, nowMs, () => (peer.channels[0] ?? channel).seal(nothing));
+    this.#quietPorts?.offer(peer, nowMs, () => (peer.channels[0] ?? channel).seal(nothing));
     return frame;
+  }
+
+  /** Senders can be forged: no member is muted, nor a peer that speaks, and a silent one is shown a way round. */
+  #mute(loud: readonly EndPoint[], nowMs: number): void {
+    const muted: Place[] = [];
+    for (const source of loud) {
+      const peer = this.#peers.get(source);
+      if (this.#parts.keyOf(source) !== undefined || (peer && nowMs - peer.heardAtMs <= silenceMs)) continue;
+      const channel = peer?.channels[0];
+      if (peer && channel) this.#quietPorts?.offer(peer, nowMs, () => channel.seal(nothing));
+      muted.push({ address: addressOf(source), port: portOf(source) });
+    }
+    this.#parts.shield?.mute(muted);
   }
 
   /** A peer shows another port of its machine, at which it hears this side alone. */
@@ -302,6 +332,7 @@ export class Sealing {
       waiting: [],
       waitingBytes: 0,
       unheardSinceMs: undefined,
+      heardAtMs: 0,
       spokenAtMs: 0,
       mayTryAtMs: 0,
     };

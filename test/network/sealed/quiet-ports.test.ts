@@ -1,4 +1,4 @@
-/** QuietPorts of their own for peers, while strangers flood the common one. */
+/** Ports of their own for peers, and who is muted, while strangers flood the common one. */
 import { expect, test } from 'vitest';
 import { VirtualTime } from '../../../src/checks/simulator/virtual-time.js';
 import { newCounters } from '../../../src/network/counters.js';
@@ -7,10 +7,12 @@ import { type EndPoint, endPoint } from '../../../src/spec/endpoint.js';
 import { keysOf } from './keys.js';
 
 const [a, b] = [endPoint('10.0.0.1:1'), endPoint('10.0.0.2:1')] as const;
+const stranger = endPoint('10.0.0.9:9');
 const quiet = endPoint('10.0.0.2:5000');
 
-/** Two members on a network that takes a millisecond. `went`: where what a said to b arrived. */
-const opened = () => {
+/** Two members, or a client and one, on a network that takes a millisecond. `went`: where what a said to b arrived. */
+const opened = (members: readonly EndPoint[] = [a, b]) => {
+  let muted: readonly string[] = [];
   const time = new VirtualTime();
   const handlers = new Map<EndPoint, (source: EndPoint, datagram: Uint8Array) => void>();
   const went: string[] = [];
@@ -20,9 +22,15 @@ const opened = () => {
     clusterName: 'test',
     time: { nowMs: () => time.nowMs, after: (ms: number, callback: () => void) => time.after(ms, callback) },
   };
-  const atA = new Sealing({ ...parts, ...keysOf([a, b], a), counters: newCounters(), emit: emitFrom(a) });
+  const atA = new Sealing({ ...parts, ...keysOf(members, a), counters: newCounters(), emit: emitFrom(a) });
   const atB = new Sealing({
-    ...{ ...parts, ...keysOf([a, b], b), counters: newCounters(), emit: emitFrom(b) },
+    ...{ ...parts, ...keysOf(members, b), counters: newCounters(), emit: emitFrom(b) },
+    shield: {
+      rest: () => undefined,
+      mute: (senders) => {
+        muted = senders.map(({ address, port }) => `${address}:${port}`);
+      },
+    },
     openQuietPort: (address, port) => {
       const peer = endPoint(`${address}:${port}`);
       handlers.set(quiet, (source, datagram) => source === peer && hear(quiet)(source, datagram));
@@ -40,20 +48,30 @@ const opened = () => {
     if (frame !== undefined) went.push(`${Buffer.from(frame)} at ${at}`);
   };
   handlers.set(a, (source, datagram) => atA.open(source, datagram));
-  handlers.set(b, hear(b));
+  handlers.set(b, (source, datagram) => muted.includes(source) || hear(b)(source, datagram));
   const pass = (ms: number): void => {
     const untilMs = time.nowMs + ms;
     time.at(untilMs, () => undefined);
     while (time.nextMs <= untilMs) time.runNext();
   };
-  const flood = (): void => {
-    for (let i = 0; i < 200; i++) atB.open(endPoint('10.0.0.9:9'), Buffer.alloc(40, i));
+  const flood = (source = stranger): void => {
+    for (let i = 0; i < 200; i++) handlers.get(b)?.(source, Buffer.alloc(40, i));
   };
   const say = (text: string): void => {
     atA.send(b, Buffer.from(text));
     pass(5);
   };
-  return { atA, went, pass, flood, say };
+  /** For how many of so many milliseconds `source` was muted while it flooded. */
+  const mutedMsOf = (source: EndPoint, ms: number): number => {
+    let mutedMs = 0;
+    for (let passed = 0; passed < ms; passed += 10) {
+      flood(source);
+      pass(10);
+      if (muted.includes(source)) mutedMs += 10;
+    }
+    return mutedMs;
+  };
+  return { atA, mutedMsOf, muted: () => muted, went, pass, flood, say, isQuietOpen: () => handlers.has(quiet) };
 };
 
 test('a peer is heard at a quiet port as long as there is a flood, and for a while after it', () => {
@@ -72,6 +90,42 @@ test('a peer is heard at a quiet port as long as there is a flood, and for a whi
   pass(20_000);
   say('six');
   expect(went.at(-1)).toBe(`six at ${b}`);
+});
+
+test('in a long flood a port stays while its peer speaks, and goes when it is silent', () => {
+  const { say, went, pass, flood, isQuietOpen } = opened();
+  for (let second = 0; second < 30; second++) {
+    flood();
+    if (second < 20) say('here');
+    pass(1_000);
+  }
+  expect(went).toEqual([`here at ${b}`, ...Array.from({ length: 19 }, () => `here at ${quiet}`)]);
+  expect(isQuietOpen()).toBe(false);
+});
+
+test('who floods is muted most of the time; not for a burst, and not afterwards', () => {
+  const { mutedMsOf, muted, pass } = opened();
+  expect(mutedMsOf(stranger, 1_000)).toBe(0);
+  expect(mutedMsOf(stranger, 10_000)).toBeGreaterThan(9_000);
+  pass(3_000);
+  expect(muted()).toEqual([]);
+  expect(mutedMsOf(stranger, 1_000)).toBe(0);
+});
+
+test('a flood in the name of a member does not mute it', () => {
+  expect(opened().mutedMsOf(a, 10_000)).toBe(0);
+});
+
+test('a silent client is heard though a flood in its name is muted, and is not muted while it speaks', () => {
+  const { mutedMsOf, muted, say, went } = opened([b]);
+  say('one');
+  mutedMsOf(a, 10_000);
+  expect(muted()).toEqual([a]);
+  say('two');
+  expect(went.at(-1)).toBe(`two at ${quiet}`);
+  mutedMsOf(a, 1_100);
+  say('three');
+  expect(mutedMsOf(a, 1_500)).toBe(0);
 });
 
 test('what a peer says from another port is not taken for a quiet port unless it is sealed, and empty', () => {
