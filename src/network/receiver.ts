@@ -49,6 +49,8 @@ export interface ReceiverParts<M> {
   readonly messageIdBase: number;
   /** Opens what comes from `source`; `undefined` where nothing is in it. Absent where there are no keys. */
   readonly open: ((source: EndPoint, datagram: Uint8Array) => Uint8Array | undefined) | undefined;
+  /** A datagram was dropped before `open` saw it; `undefined` where its source is no end point. */
+  readonly unopened?: (source: EndPoint | undefined) => void;
   /** Whether a message says the truth of its sender's key; absent where none says anything of it. */
   readonly isTrue: ((source: EndPoint, message: M) => boolean) | undefined;
   /** Whom a member believes; absent for who is none. */
@@ -104,12 +106,14 @@ export class Receiver<M> {
     const source = this.#sourceOf(address, port);
     if (source === undefined) {
       counters.droppedSource++;
+      this.#parts.unopened?.(source);
       return false;
     }
     // Before keys: a handshake of another version is none either.
     const otherVersion = otherVersionIn(received);
     if (otherVersion !== undefined) {
       counters.droppedVersion++;
+      this.#parts.unopened?.(source);
       this.#parts.otherBuild(source, otherVersion);
       // A client hears nothing else from a node that does not understand it. What is answered is longer than the
       // answer, or two builds could answer each other for ever.

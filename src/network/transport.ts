@@ -163,6 +163,7 @@ export class Transport<M> {
       inbox,
       reassembly,
       open: sealing && ((source, datagram) => sealing.open(source, datagram)),
+      unopened: (source) => sealing?.onDropped(source, time.nowMs()),
       isTrue:
         options.openerOf &&
         ((source, message) => {
@@ -172,10 +173,7 @@ export class Transport<M> {
       membership: this.#membership,
       heardSpeaker: this.#heardSpeaker,
       correct: (source) => sender.sendAside(source, anything),
-      otherBuild: (source, version) => {
-        sealing?.onDropped(source, time.nowMs());
-        options.onOtherBuild?.(source, version);
-      },
+      otherBuild: options.onOtherBuild ?? (() => undefined),
       aside: (source, message) => this.#onAside(source, message),
       answer: (source, ack) => sender.answer(source, ack),
       acknowledge: (source, ack) => sender.acknowledge(source, ack),

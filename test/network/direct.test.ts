@@ -107,6 +107,23 @@ describe.skipIf(!isOffered)('a direct socket (64-bit Linux)', () => {
     }
   });
 
+  it('goes on hearing where a send took the error for which it was woken', async () => {
+    const poll: SystemCalls['poll'] = (fd, callback) =>
+      calls.poll(fd, (status) => {
+        socket.send(Uint8Array.of(0), (error) => socket.emit('refused', error));
+        callback(status);
+      });
+    const [socket, first] = [await open(directDgram({ ...calls, poll })), await open(directDgram(calls))];
+    const place = first.address();
+    socket.connect(place.port, address);
+    first.close();
+    socket.send(Uint8Array.of(0), () => undefined);
+    expect(await once(socket, 'refused')).toMatchObject([{ code: 'ECONNREFUSED' }]);
+    const heard = firstBytes(socket, 1);
+    await send(await open(dgram, place), socket, Uint8Array.of(1));
+    expect(await heard).toEqual([1]);
+  });
+
   it('hears nothing of who is muted, all of who has only its port or its address, and it again later', async () => {
     const [socket, loud] = [await open(directDgram(calls)), await open(dgram)];
     const { port } = loud.address();

@@ -148,8 +148,9 @@ class DirectSocket extends EventEmitter implements Shield {
     this.#poll?.start({ readable: this.#resting === undefined, writable: this.#unsent.length > 0 }, this.#onReady);
   }
 
-  readonly #onReady = AsyncResource.bind((): void => {
+  readonly #onReady = AsyncResource.bind((status: number): void => {
     resumeSoon();
+    if (status !== 0) this.#watch();
     if (this.#unsent.length > 0) this.#sendUnsent();
     this.#receive();
   });
@@ -177,10 +178,7 @@ class DirectSocket extends EventEmitter implements Shield {
     for (let i = 0; i < count && this.#fd >= 0; i++) this.#tell('message', area.datagram(i), area.source(i));
     const errno = count < 0 ? this.#calls.errno() : EAGAIN;
     if (this.#wantsRest && count < slots && this.#fd >= 0) this.#beginRest();
-    if (errno === EAGAIN) return;
-    // The event loop stops watching a descriptor that has an error to tell.
-    this.#watch();
-    this.#tell('error', systemError('receive', errno));
+    if (errno !== EAGAIN) this.#tell('error', systemError('receive', errno));
   }
 
   #beginRest(): void {

@@ -5,9 +5,12 @@
 import { createRequire } from 'node:module';
 import { isMainThread } from 'node:worker_threads';
 
+/** `status` is not 0 where a descriptor has an error to tell: then it is no longer watched. */
+type Ready = (status: number) => void;
+
 /** Calls back while a descriptor can be read, or written. */
 export interface Poll {
-  start(events: { readonly readable: boolean; readonly writable: boolean }, callback: () => void): void;
+  start(events: { readonly readable: boolean; readonly writable: boolean }, callback: Ready): void;
   close(): void;
 }
 
@@ -25,7 +28,7 @@ export interface SystemCalls {
   /** Where `bytes` lie in memory. */
   addressOf(bytes: Uint8Array): bigint;
   /** Calls back while `fd` can be read. */
-  poll(fd: number, callback: () => void): Poll;
+  poll(fd: number, callback: Ready): Poll;
 }
 
 /** What the package offers, as far as it is used here. */

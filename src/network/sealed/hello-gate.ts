@@ -15,6 +15,8 @@ const freeMax = 16;
 const provedMax = 48;
 /** Short answers of each kind, cookies and word that keys are lost: first ones to an end point, and further ones. */
 const wordsMax = { first: 512, further: 32 } as const;
+/** Cookies besides for those who are known, in whose name others may ask. */
+const knownCookiesMax = 512;
 
 /** Once more have asked than are free, none is for so long: a flood would get them all. */
 const loadMs = 1_000;
@@ -47,6 +49,7 @@ export class HelloGate {
   #periodAtMs = Number.NEGATIVE_INFINITY;
   #loadedUntilMs = Number.NEGATIVE_INFINITY;
   #asked = 0;
+  #knownCookies = 0;
   #cookies = new Words();
   #losts = new Words();
   #strangers = 0;
@@ -58,12 +61,15 @@ export class HelloGate {
     this.#secretAtMs = nowMs;
   }
 
-  /** `isKnown`: the source is a member's, or has keys already. */
+  /** `isKnown`: the source is a member's or an administrator's, or has keys already. */
   judge(source: EndPoint, cookie: Uint8Array, isKnown: boolean, nowMs: number): Verdict {
     this.#turn(nowMs);
     if (++this.#asked > freeMax) this.#loadedUntilMs = nowMs + loadMs;
     if (nowMs >= this.#loadedUntilMs) return 'take';
-    if (!this.#isCookieOf(source, cookie)) return this.#cookies.take(source) ? 'askForCookie' : 'drop';
+    if (!this.#isCookieOf(source, cookie)) {
+      const isAnswered = (isKnown && this.#knownCookies++ < knownCookiesMax) || this.#cookies.take(source);
+      return isAnswered ? 'askForCookie' : 'drop';
+    }
     if (this.#proved.has(source) || (!isKnown && this.#strangers >= provedMax)) return 'drop';
     this.#proved.add(source);
     if (!isKnown) this.#strangers++;
@@ -95,6 +101,7 @@ export class HelloGate {
     if (nowMs - this.#periodAtMs < periodMs) return;
     this.#periodAtMs = nowMs;
     this.#asked = 0;
+    this.#knownCookies = 0;
     this.#cookies = new Words();
     this.#losts = new Words();
     this.#strangers = 0;

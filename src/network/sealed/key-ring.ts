@@ -65,6 +65,7 @@ export const keysOfMember = (keys: ClientKeys & KeyRing): TransportKeys => {
       members.set(target, key);
       asClient.know(target, key);
     },
+    administrators: keys.administrators.from,
     objectionTo: (source, key) => objectionTo({ ...keys, members }, source, key.toString('base64')),
   };
 };

@@ -1,13 +1,14 @@
 /**
  * Who floods a node is muted: the system drops what it sends to the common port (docs/adr/0016-keys.md). The node
- * listens to everybody for a moment, mutes the loud for a second, and listens again. A sender is muted when it was loud
+ * listens to everybody for a moment, mutes the loud for about a second, and listens again. Muted is who was loud
  * twice in a row, so not for one burst under keys that a restart lost.
  */
 import type { EndPoint } from '../../spec/endpoint.js';
 import { Alarm, type TransportTime } from '../transport-time.js';
 
 const listenMs = 20;
-const muteMs = 1_000;
+/** Drawn, or a few bursts at the right moments would keep somebody else muted. */
+const muteMs = { least: 500, most: 1_500 } as const;
 /** Dropped datagrams of one sender in one such moment. */
 const loudMin = 8;
 /** The system compares each datagram with all who are muted. */
@@ -17,44 +18,55 @@ const countedMax = 4_096;
 /** Counts the datagrams of a flood by their senders. */
 export class LoudSenders {
   readonly #time: TransportTime;
+  readonly #random: (bytes: number) => Buffer;
   readonly #mute: (senders: readonly EndPoint[]) => void;
   readonly #alarm: Alarm;
   readonly #counts = new Map<EndPoint, number>();
   #loud: ReadonlySet<EndPoint> = new Set();
-  #listensAtMs = Number.NEGATIVE_INFINITY;
+  #phase: 'idle' | 'listening' | 'muting' = 'idle';
 
   /** `mute` is told all who are muted from then on. */
-  constructor(time: TransportTime, mute: (senders: readonly EndPoint[]) => void) {
+  constructor(time: TransportTime, random: (bytes: number) => Buffer, mute: (senders: readonly EndPoint[]) => void) {
     this.#time = time;
+    this.#random = random;
     this.#mute = mute;
-    this.#alarm = new Alarm(time, () => (this.#counts.size > 0 ? this.#muteLoud() : mute([])));
+    this.#alarm = new Alarm(time, () => (this.#phase === 'listening' ? this.#muteLoud() : this.#listen()));
   }
 
-  /** A datagram of a flood was dropped. */
-  onDropped(source: EndPoint, nowMs: number): void {
-    if (nowMs <= this.#listensAtMs) return;
-    if (this.#counts.size === 0) {
-      if (nowMs - this.#listensAtMs > muteMs) this.#loud = new Set();
-      // The alarm that was to do so may not have rung yet.
-      this.#mute([]);
-      this.#alarm.set(nowMs + listenMs);
-    }
+  /** There is a flood: senders are counted, until nobody is loud. */
+  begin(): void {
+    if (this.#phase === 'idle') this.#listen();
+  }
+
+  /** A datagram was dropped that had no business here. */
+  onDropped(source: EndPoint): void {
+    if (this.#phase !== 'listening') return;
     const count = this.#counts.get(source) ?? 0;
     if (count > 0 || this.#counts.size < countedMax) this.#counts.set(source, count + 1);
   }
 
-  /** Cancels its timer. */
+  /** Cancels its timer; everybody is heard. */
   clear(): void {
     this.#alarm.clear();
+    if (this.#phase === 'muting') this.#mute([]);
+    this.#phase = 'idle';
+  }
+
+  #listen(): void {
+    this.clear();
+    this.#phase = 'listening';
+    this.#counts.clear();
+    this.#alarm.set(this.#time.nowMs() + listenMs);
   }
 
   #muteLoud(): void {
     const loudestFirst = [...this.#counts].filter(([, count]) => count >= loudMin).sort(([, a], [, b]) => b - a);
-    const loud = loudestFirst.map(([source]) => source);
-    this.#mute(loud.filter((source) => this.#loud.has(source)).slice(0, mutedMax));
+    const [loud, before] = [loudestFirst.map(([source]) => source), this.#loud];
     this.#loud = new Set(loud);
-    this.#counts.clear();
-    this.#listensAtMs = this.#time.nowMs() + muteMs;
-    this.#alarm.set(this.#listensAtMs);
+    this.#phase = loud.length === 0 ? 'idle' : 'muting';
+    if (loud.length === 0) return;
+    this.#mute(loud.filter((source) => before.has(source)).slice(0, mutedMax));
+    const drawnMs = this.#random(2).readUInt16BE() % (muteMs.most - muteMs.least);
+    this.#alarm.set(this.#time.nowMs() + muteMs.least + drawnMs);
   }
 }

@@ -53,23 +53,23 @@ export class QuietPorts {
     return true;
   }
 
-  /** `peer` gets a quiet port if there is a flood, and `sign`, an empty datagram, shows it the port. */
+  /** `peer` gets a quiet port if there is a flood, which `sign`, an empty datagram, shows it; whether it was shown. */
   offer(
     { endPoint, address, port }: { readonly endPoint: EndPoint; readonly address: string; readonly port: number },
     nowMs: number,
     sign: () => Buffer,
-  ): void {
-    if (nowMs > this.#floodedUntilMs) return;
+  ): boolean {
+    if (nowMs > this.#floodedUntilMs) return false;
     let own = this.#quietPorts.get(endPoint);
     if (own === undefined) {
-      if (this.#quietPorts.size >= quietPortsMax) return;
+      if (this.#quietPorts.size >= quietPortsMax) return false;
       own = { port: this.#open(address, port), shownAtMs: Number.NEGATIVE_INFINITY, offeredAtMs: nowMs };
       if (this.#quietPorts.size === 0) this.#alarm.set(nowMs + unusedMs);
       this.#quietPorts.set(endPoint, own);
     }
     own.offeredAtMs = nowMs;
-    if (nowMs - own.shownAtMs < showMs) return;
-    if (own.port.send(sign())) own.shownAtMs = nowMs;
+    if (nowMs - own.shownAtMs >= showMs && own.port.send(sign())) own.shownAtMs = nowMs;
+    return nowMs - own.shownAtMs < showMs;
   }
 
   /** Closes all. */

@@ -6,7 +6,6 @@
 import { addressOf, type EndPoint, portOf } from '../../spec/endpoint.js';
 import type { NetworkCounters, SealDrop } from '../counters.js';
 import type { Shield } from '../direct/direct.js';
-import type { Place } from '../direct/socket-address.js';
 import type { TransportTime } from '../transport-time.js';
 import { type Channel, indexIn } from './channel.js';
 import { isPlain, kindOf, type SealedKind, sealedOverheadBytes, uint32 } from './datagrams.js';
@@ -33,6 +32,8 @@ export interface TransportKeys {
    * a client.
    */
   readonly objectionTo?: ((source: EndPoint, key: Buffer) => string | undefined) | undefined;
+  /** End points that anybody may know besides those of members, and which no flood in their name may keep out. */
+  readonly administrators?: ReadonlySet<EndPoint>;
   /** `target` has this public key from now on. */
   readonly know: (target: EndPoint, key: string) => void;
   /** So many random bytes. */
@@ -125,7 +126,8 @@ export class Sealing {
     this.#initiator = new Initiator({ ...common, onGivenUp: (target) => this.#giveUp(target) });
     this.#responder = objectionTo && new Responder({ ...common, objectionTo }, time.nowMs());
     this.#quietPorts = objectionTo && openQuietPort && new QuietPorts(openQuietPort, time);
-    this.#loudSenders = parts.shield && new LoudSenders(time, (senders) => this.#mute(senders, time.nowMs()));
+    this.#loudSenders =
+      parts.shield && new LoudSenders(time, parts.random, (senders) => this.#mute(senders, time.nowMs()));
   }
 
   /** Sends `frame`, to which nobody writes any more: at once, or when there are keys for it. */
@@ -161,10 +163,11 @@ export class Sealing {
   }
 
   /** A datagram had no business here. Whoever drops one without `open` says so, or such a flood would go unseen. */
-  onDropped(source: EndPoint, nowMs: number): void {
+  onDropped(source: EndPoint | undefined, nowMs: number): void {
+    if (source !== undefined) this.#loudSenders?.onDropped(source);
     if (!this.#quietPorts?.onDropped(nowMs)) return;
     this.#parts.shield?.rest();
-    this.#loudSenders?.onDropped(source, nowMs);
+    this.#loudSenders?.begin();
   }
 
   /** The public key of who was heard from there, in base64; `undefined` where nobody was. */
@@ -204,17 +207,21 @@ export class Sealing {
     return frame;
   }
 
-  /** Senders can be forged: no member is muted, nor a peer that speaks, and a silent one is shown a way round. */
+  #isNamed(source: EndPoint): boolean {
+    return this.#parts.keyOf(source) !== undefined || this.#parts.administrators?.has(source) === true;
+  }
+
+  /** Senders can be forged: a client is muted only while it is silent, and once it was shown a way round. */
   #mute(loud: readonly EndPoint[], nowMs: number): void {
-    const muted: Place[] = [];
-    for (const source of loud) {
+    const muted = loud.filter((source) => {
+      if (this.#isNamed(source)) return false;
       const peer = this.#peers.get(source);
-      if (this.#parts.keyOf(source) !== undefined || (peer && nowMs - peer.heardAtMs <= silenceMs)) continue;
       const channel = peer?.channels[0];
-      if (peer && channel) this.#quietPorts?.offer(peer, nowMs, () => channel.seal(nothing));
-      muted.push({ address: addressOf(source), port: portOf(source) });
-    }
-    this.#parts.shield?.mute(muted);
+      if (peer === undefined || channel === undefined) return true;
+      if (nowMs - peer.heardAtMs <= silenceMs || nowMs - channel.parts.madeAtMs > channelMsMax) return false;
+      return this.#quietPorts?.offer(peer, nowMs, () => channel.seal(nothing));
+    });
+    this.#parts.shield?.mute(muted.map((source) => ({ address: addressOf(source), port: portOf(source) })));
   }
 
   /** A peer shows another port of its machine, at which it hears this side alone. */
@@ -250,7 +257,7 @@ export class Sealing {
 
   #onHello(source: EndPoint, datagram: Uint8Array, nowMs: number): Fate {
     if (this.#responder === undefined) return 'droppedForged';
-    const isKnown = this.#peers.has(source) || this.#parts.keyOf(source) !== undefined;
+    const isKnown = this.#peers.has(source) || this.#isNamed(source);
     const heard = this.#responder.onHello(source, datagram, isKnown, nowMs);
     if (typeof heard === 'string') return heard;
     if ('objection' in heard) {

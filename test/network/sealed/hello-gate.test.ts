@@ -31,6 +31,11 @@ test('who asks once is answered in the midst of it, and is taken with its own co
   expect(gate.judge(newcomer, gate.cookieFor(newcomer), false, nowMs)).toBe('take');
 });
 
+test('a member gets its cookie though others ask in its name', () => {
+  const { gate, nowMs } = flooded();
+  for (let i = 0; i < 500; i++) expect(gate.judge(newcomer, noCookie, true, nowMs)).toBe('askForCookie');
+});
+
 test('short answers have a bound, from however many end points it is asked', () => {
   const { gate, nowMs } = flooded();
   const sources = Array.from({ length: 2_000 }, (_, i) => endPoint(`10.0.1.1:${1 + i}`));

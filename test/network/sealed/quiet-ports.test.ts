@@ -8,6 +8,7 @@ import { keysOf } from './keys.js';
 
 const [a, b] = [endPoint('10.0.0.1:1'), endPoint('10.0.0.2:1')] as const;
 const stranger = endPoint('10.0.0.9:9');
+const administrator = endPoint('10.0.0.8:8');
 const quiet = endPoint('10.0.0.2:5000');
 
 /** Two members, or a client and one, on a network that takes a millisecond. `went`: where what a said to b arrived. */
@@ -25,6 +26,7 @@ const opened = (members: readonly EndPoint[] = [a, b]) => {
   const atA = new Sealing({ ...parts, ...keysOf(members, a), counters: newCounters(), emit: emitFrom(a) });
   const atB = new Sealing({
     ...{ ...parts, ...keysOf(members, b), counters: newCounters(), emit: emitFrom(b) },
+    administrators: new Set([administrator]),
     shield: {
       rest: () => undefined,
       mute: (senders) => {
@@ -34,8 +36,10 @@ const opened = (members: readonly EndPoint[] = [a, b]) => {
     openQuietPort: (address, port) => {
       const peer = endPoint(`${address}:${port}`);
       handlers.set(quiet, (source, datagram) => source === peer && hear(quiet)(source, datagram));
+      const openedAtMs = time.nowMs;
       return {
         send: (datagram) => {
+          if (time.nowMs === openedAtMs) return false;
           time.after(1, () => handlers.get(peer)?.(quiet, datagram));
           return true;
         },
@@ -86,7 +90,7 @@ test('a peer is heard at a quiet port as long as there is a flood, and for a whi
     pass(900);
     say(text);
   }
-  expect(went.slice(2)).toEqual([`three at ${b}`, `four at ${quiet}`, `five at ${quiet}`]);
+  expect(went.slice(2)).toEqual([`three at ${b}`, `four at ${b}`, `five at ${quiet}`]);
   pass(20_000);
   say('six');
   expect(went.at(-1)).toBe(`six at ${b}`);
@@ -99,31 +103,36 @@ test('in a long flood a port stays while its peer speaks, and goes when it is si
     if (second < 20) say('here');
     pass(1_000);
   }
-  expect(went).toEqual([`here at ${b}`, ...Array.from({ length: 19 }, () => `here at ${quiet}`)]);
+  expect(went).toEqual(Array.from({ length: 20 }, (_, i) => `here at ${i < 2 ? b : quiet}`));
   expect(isQuietOpen()).toBe(false);
 });
 
 test('who floods is muted most of the time; not for a burst, and not afterwards', () => {
   const { mutedMsOf, muted, pass } = opened();
-  expect(mutedMsOf(stranger, 1_000)).toBe(0);
-  expect(mutedMsOf(stranger, 10_000)).toBeGreaterThan(9_000);
+  expect(mutedMsOf(stranger, 500)).toBe(0);
+  expect(mutedMsOf(stranger, 10_000)).toBeGreaterThan(8_500);
   pass(3_000);
   expect(muted()).toEqual([]);
-  expect(mutedMsOf(stranger, 1_000)).toBe(0);
+  expect(mutedMsOf(stranger, 500)).toBe(0);
 });
 
-test('a flood in the name of a member does not mute it', () => {
-  expect(opened().mutedMsOf(a, 10_000)).toBe(0);
+test('a flood in the name of a member, an administrator, or a client whose keys are too old does not mute it', () => {
+  for (const named of [a, administrator]) expect(opened().mutedMsOf(named, 10_000)).toBe(0);
+  const { say, pass, mutedMsOf } = opened([b]);
+  say('one');
+  pass(400_000);
+  expect(mutedMsOf(a, 10_000)).toBe(0);
 });
 
 test('a silent client is heard though a flood in its name is muted, and is not muted while it speaks', () => {
-  const { mutedMsOf, muted, say, went } = opened([b]);
+  const { mutedMsOf, muted, pass, say, went } = opened([b]);
   say('one');
-  mutedMsOf(a, 10_000);
+  for (let i = 0; i < 1_000 && muted().length === 0; i++) mutedMsOf(a, 10);
+  pass(2);
   expect(muted()).toEqual([a]);
   say('two');
   expect(went.at(-1)).toBe(`two at ${quiet}`);
-  mutedMsOf(a, 1_100);
+  mutedMsOf(a, 1_600);
   say('three');
   expect(mutedMsOf(a, 1_500)).toBe(0);
 });
