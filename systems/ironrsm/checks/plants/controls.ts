@@ -90,7 +90,7 @@ export const controlPlants: readonly Plant[] = [
       {
         file: host('progress'),
         find: '(last + i) % replicas.length',
-        replace: '(last + replicas.length - i) % replicas.length',
+        replace: '(last + 2 * replicas.length - i) % replicas.length',
       },
     ],
     hunt: control,

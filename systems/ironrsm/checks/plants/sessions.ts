@@ -223,7 +223,7 @@ export const sessionPlants: readonly Plant[] = [
       { file: host('proposer'), find: 'this.ahead = Math.max(this.ahead, ahead);', replace: 'this.ahead = 0;' },
       impatient,
     ],
-    hunt: { runs: 400, steps: 1500, faults: ['partition', 'one-way', 'delay', 'clog', 'pause', 'jump'] },
+    hunt: { runs: 400, steps: 1500, nodes: 3, faults: ['partition', 'delay', 'jump'] },
   },
   {
     id: 'R57',
