@@ -146,18 +146,21 @@ export const seal = (cipher: Uint8Array, plain: Uint8Array, nonce: Uint8Array, k
   packages().sodium.crypto_aead_chacha20poly1305_ietf_encrypt(cipher, plain, null, null, nonce, key);
 };
 
+/** Not where intrinsics are frozen. */
+const mayOmitStacks = Object.getOwnPropertyDescriptor(Error, 'stackTraceLimit')?.writable === true;
+
 /** Opens `cipher` into `plain`; `false` where it was not sealed so. */
 export const open = (plain: Uint8Array, cipher: Uint8Array, nonce: Uint8Array, key: Uint8Array): boolean => {
   // It fails by an error, whose stack would cost several times what the forger paid.
   const { stackTraceLimit } = Error;
-  Reflect.set(Error, 'stackTraceLimit', 0);
+  if (mayOmitStacks) Error.stackTraceLimit = 0;
   try {
     packages().sodium.crypto_aead_chacha20poly1305_ietf_decrypt(plain, null, cipher, null, nonce, key);
     return true;
   } catch {
     return false;
   } finally {
-    Reflect.set(Error, 'stackTraceLimit', stackTraceLimit);
+    if (mayOmitStacks) Error.stackTraceLimit = stackTraceLimit;
   }
 };
 
