@@ -32,7 +32,7 @@ export interface TransportKeys {
    * a client.
    */
   readonly objectionTo?: ((source: EndPoint, key: Buffer) => string | undefined) | undefined;
-  /** End points that anybody may know besides those of members, and which no flood in their name may keep out. */
+  /** End points that anybody may know besides those of members, and which are never muted. */
   readonly administrators?: ReadonlySet<EndPoint>;
   /** `target` has this public key from now on. */
   readonly know: (target: EndPoint, key: string) => void;
