@@ -276,6 +276,16 @@ describe('the election', () => {
     expect(lone.host.election.epochLengthMs).toBe(100);
   });
 
+  test('lengthens its epoch further only after views that left a request waiting', () => {
+    const lengths = (lone: LoneReplica): number[] =>
+      [2, 3, 4].map((seqno) => {
+        lone.take(0, heartbeat(ballot(seqno, 0)));
+        return lone.host.election.epochLengthMs;
+      });
+    expect(lengths(new LoneReplica({ viewTimeoutMs: 100 }))).toEqual([200, 200, 200]);
+    expect(lengths(owing())).toEqual([200, 400, 800]);
+  });
+
   test('cannot move a view alone, however long it suspects it', () => {
     const lone = owing();
     for (let ms = 100; ms < 20_000; ms += 100) lone.at(ms);

@@ -174,10 +174,12 @@ export class Election {
     return { seqno: seqnoAfter(seqno), proposer: 0 };
   }
 
-  // A longer epoch each time, so that some view lasts long enough once the network is timely again.
+  // A longer epoch each time, so that some view lasts long enough once the network is timely again. A view that
+  // left nothing waiting was long enough: else a leader that dies after some hand-overs would be suspected late.
   #enterView(view: Ballot, suspectors: number[]): void {
     this.view = view;
     this.suspectors = suspectors;
+    if (this.waiting.size === 0) this.epochLengthMs = this.#cluster.parameters.viewTimeoutMs;
     this.epochLengthMs = Math.min(
       add(this.epochLengthMs, this.epochLengthMs),
       this.#cluster.parameters.viewTimeoutMsMax,

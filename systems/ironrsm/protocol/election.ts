@@ -143,7 +143,8 @@ const epochStarted = (e: Election, now: number): Election => ({
 });
 
 const inView = (c: Constants, e: Election, view: Ballot, suspectors: readonly number[], now: number): Election => {
-  const epochLengthMs = Math.min(2 * e.epochLengthMs, c.configuration.parameters.viewTimeoutMsMax);
+  const { viewTimeoutMs, viewTimeoutMsMax } = c.configuration.parameters;
+  const epochLengthMs = Math.min(2 * (e.waiting.size === 0 ? viewTimeoutMs : e.epochLengthMs), viewTimeoutMsMax);
   return epochStarted({ ...e, view, suspectors, epochLengthMs }, now);
 };
 

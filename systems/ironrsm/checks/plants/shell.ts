@@ -22,8 +22,8 @@ const elections: readonly Plant[] = [
       },
       {
         file: protocol('election'),
-        find: 'Math.min(2 * e.epochLengthMs, c.configuration.parameters.viewTimeoutMsMax)',
-        replace: 'Math.max(1, Math.floor(e.epochLengthMs / 2))',
+        find: 'Math.min(2 * (e.waiting.size === 0 ? viewTimeoutMs : e.epochLengthMs), viewTimeoutMsMax)',
+        replace: 'Math.max(1, Math.floor((e.waiting.size === 0 ? viewTimeoutMs : e.epochLengthMs) / 2))',
       },
       {
         file: host('election'),
