@@ -141,12 +141,13 @@ export class Transport<M> {
     const pacing = { ...pacingDefaults, ...options.pacing };
     const sizes = { ...transportSizes, ...options.sizes };
     const common = { ...options, counters, bundleMessagesMax, time, sizes };
+    // No parts begin with a spread: each such object gets a shape of its own, which slows a process of many clients.
     const sealing =
       options.keys &&
       new Sealing({
+        emit: this.#emit,
         ...common,
         ...options.keys,
-        emit: this.#emit,
         openQuietPort: options.dgram === undefined ? this.#openQuietPort : undefined,
         shield: shieldOf(socket.socket),
       });
@@ -154,12 +155,12 @@ export class Transport<M> {
     const datagramBytesMax = options.datagramBytesMax - (sealing === undefined ? 0 : sealedOverheadBytes);
     const emit: SenderParts['emit'] =
       sealing === undefined ? this.#emit : (frame, _port, _address, target) => sealing.send(target, frame);
-    const sender = new Sender({ ...common, datagramBytesMax, messageBytesMax, pacing, emit });
+    const sender = new Sender({ emit, ...common, datagramBytesMax, messageBytesMax, pacing });
     this.#sender = sender;
     this.#membership = options.member === true ? new Membership(options.clusterName) : undefined;
     this.#receiver = new Receiver({
-      ...common,
       me,
+      ...common,
       inbox,
       reassembly,
       open: sealing && ((source, datagram) => sealing.open(source, datagram)),

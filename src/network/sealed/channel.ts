@@ -2,12 +2,17 @@
  * The keys that one handshake gave, as they are used: a counter on the way out, a window against replay on the way in.
  */
 import type { EndPoint } from '../../spec/endpoint.js';
+import { BytePool } from '../codec/byte-pool.js';
 import { datagramOf, sealedOverheadBytes, uint32 } from './datagrams.js';
 import { type DirectedKeys, open, seal, tagBytes } from './noise.js';
 import { ReplayWindow } from './replay-window.js';
 
 /** Of the datagram at hand: four zeros, and its counter as it travels (RFC 8439, section 2.3; Noise, section 12.3). */
-const nonce = Buffer.alloc(12);
+const nonce = new Uint8Array(new ArrayBuffer(12));
+const nonceWords = new DataView(nonce.buffer);
+
+/** Of frames that were opened. */
+const pool = new BytePool();
 
 const counterAt = 8;
 const textAt = 16;
@@ -46,9 +51,9 @@ export class Channel {
     const { remoteIndex, keys } = this.parts;
     const datagram = datagramOf('sealed', remoteIndex, frame.length + sealedOverheadBytes);
     const counter = this.#sent++;
-    nonce.writeUInt32LE(counter % 2 ** 32, 4);
-    nonce.writeUInt32LE(Math.floor(counter / 2 ** 32), 8);
-    nonce.copy(datagram, counterAt, 4);
+    nonceWords.setUint32(4, counter % 2 ** 32, true);
+    nonceWords.setUint32(8, Math.floor(counter / 2 ** 32), true);
+    for (let i = 0; i < 8; i++) datagram[counterAt + i] = nonce[4 + i] as number;
     seal(datagram.subarray(textAt), frame, nonce, keys.out);
     return datagram;
   }
@@ -56,9 +61,9 @@ export class Channel {
   /** The frame in a datagram of kind `sealed`, or why there is none: it came before, or was sealed otherwise. */
   open(datagram: Uint8Array): Uint8Array | 'droppedReplayed' | 'droppedForged' {
     for (let i = 0; i < 8; i++) nonce[4 + i] = datagram[counterAt + i] as number;
-    const counter = nonce.readUInt32LE(4) + nonce.readUInt32LE(8) * 2 ** 32;
+    const counter = nonceWords.getUint32(4, true) + nonceWords.getUint32(8, true) * 2 ** 32;
     if (!this.#seen.isNew(counter)) return 'droppedReplayed';
-    const frame = Buffer.allocUnsafe(datagram.length - textAt - tagBytes);
+    const frame = pool.take(datagram.length - textAt - tagBytes);
     if (!open(frame, datagram.subarray(textAt), nonce, this.parts.keys.in)) return 'droppedForged';
     this.#seen.see(counter);
     return frame;

@@ -59,6 +59,7 @@ export const loadNoise = (): E.Either<string, unknown> => {
 };
 
 const packages = (): NonNullable<typeof loaded> => {
+  if (loaded !== undefined) return loaded;
   const problem = loadNoise();
   if (loaded === undefined) throw new Error(E.isLeft(problem) ? problem.left : 'unreachable');
   return loaded;

@@ -330,10 +330,12 @@ export class Sealing {
   #peerOf(endPoint: EndPoint): Peer {
     const known = this.#peers.get(endPoint);
     if (known !== undefined) return known;
-    const place = { endPoint, address: addressOf(endPoint), port: portOf(endPoint) };
+    // Field by field: each object that begins with a spread may get a shape of its own, which slows every access.
     const peer: Peer = {
-      ...place,
-      quietPort: place.port,
+      endPoint,
+      address: addressOf(endPoint),
+      port: portOf(endPoint),
+      quietPort: 0,
       quietUntilMs: 0,
       channels: [],
       waiting: [],
