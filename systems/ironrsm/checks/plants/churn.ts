@@ -65,8 +65,8 @@ export const churnPlants: readonly Plant[] = [
       },
       {
         file: host('election'),
-        find: 'if (this.waiting.size === 0)',
-        replace: 'if (this.waiting.size + this.fresh.size === 0)',
+        find: 'if (this.waiting.size === 0) {',
+        replace: 'if (this.waiting.size + this.fresh.size === 0) {',
       },
     ],
     hunt: quick,
