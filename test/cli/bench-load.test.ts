@@ -49,6 +49,13 @@ describe('the choosers of YCSB', () => {
     expect(Math.max(...counts.keys())).toBeLessThan(1000);
   });
 
+  it('ask for the hundred most popular records a fifth of the time', () => {
+    const counts = counted(scrambledZipfian(1e9, drawing(2)), 20_000);
+    const popular = Array.from({ length: 100 }, (_, rank) => counts.get(Number(scattered(rank) % 10n ** 9n)) ?? 0);
+    // The sum of 1/i^0.99 up to 100 is 5.29, and 26.47 over all ranks.
+    expect(Math.abs(popular.reduce((a, b) => a + b) / 20_000 - 5.29 / 26.47)).toBeLessThan(0.02);
+  });
+
   it('prefer what is newest, also while there is more and more', () => {
     let there = 100;
     const choose = latest(() => there, drawing(3));
@@ -64,13 +71,15 @@ describe('the choosers of YCSB', () => {
 });
 
 interface Asked {
-  readonly does: 'read' | 'write';
+  readonly does: 'read' | 'write' | 'scan';
   readonly record: number;
+  readonly count?: number;
 }
 
 const store: StoreRequests<Asked, boolean> = {
   read: (record) => ({ asked: { does: 'read', record }, accept: (done) => done }),
   write: (record) => ({ asked: { does: 'write', record }, accept: (done) => done }),
+  scan: (record, count) => ({ asked: { does: 'scan', record, count }, accept: (done) => done }),
 };
 
 const kindOf = ({ asked, next }: Operation<Asked, boolean>): string =>
@@ -82,6 +91,7 @@ describe('the workloads of YCSB', () => {
     ['b', { read: 0.95, write: 0.05 }],
     ['c', { read: 1 }],
     ['d', { read: 0.95, write: 0.05 }],
+    ['e', { scan: 0.95, write: 0.05 }],
     ['f', { read: 0.5, 'read, write': 0.5 }],
   ])('%s does each thing as often as it should', (workload, shares) => {
     const next = operationsOf(workload, 1000, store, drawing(4));
@@ -94,6 +104,13 @@ describe('the workloads of YCSB', () => {
     }
     expect(Object.keys(kinds).sort()).toEqual(Object.keys(shares).sort());
     for (const [kind, share] of Object.entries(shares)) expect(kinds[kind]).toBeCloseTo(share, 1);
+  });
+
+  it('e scans 1 to 100 records, and none that is not known to be there', () => {
+    const next = operationsOf('e', 1000, store, drawing(6));
+    const scans = Array.from({ length: 5000 }, () => next().asked).filter(({ does }) => does === 'scan');
+    expect(new Set(scans.map(({ count }) => count))).toEqual(new Set(Array.from({ length: 100 }, (_, i) => i + 1)));
+    expect(Math.max(...scans.map(({ record, count = 0 }) => record + count))).toBe(1000);
   });
 
   it('d reads no record before it is known to be there, and inserts again what was given up', () => {
@@ -198,6 +215,23 @@ describe('a load', () => {
     expect(p999Ms).toBeCloseTo(100, 0);
     await loop.close();
   });
+
+  it('that cannot keep up leaves turns to the answers, and counts what it never asked', async () => {
+    vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout', 'setInterval', 'clearInterval', 'performance'] });
+    const port = new ByHand();
+    const loop = await OpenLoop.over<string, Ending>({
+      ...{ clients: 1, rate: 10_000_000, timeoutMs: 4 },
+      openPort: async () => E.right(port),
+      operation: () => ({ asked: '', accept }),
+    });
+    loop.measure();
+    vi.advanceTimersByTime(3);
+    expect(port.asked).toHaveLength(3 * 4096);
+    // All that was due a millisecond ago was asked in the first two turns, or is given up.
+    const errors = 20_000 - 2 * 4096;
+    expect(loop.result()).toMatchObject({ errors, failures: { 'never asked, the load fell behind': errors } });
+    await loop.close();
+  });
 });
 
 describe('ironkeel bench', () => {
@@ -205,11 +239,7 @@ describe('ironkeel bench', () => {
   afterEach(() => bench.clean());
 
   it.each([
-    [
-      ['kv', '--workload', 'E'],
-      'Workload e scans the values of a range of keys, for which neither system has a request',
-    ],
-    [['rsm', '--workload', 'g'], '--workload takes a, b, c, d or f, and not "g".'],
+    [['rsm', '--workload', 'g'], '--workload takes a, b, c, d, e or f, and not "g".'],
     [['rsm', '--workload', 'a', '--op', 'get'], '--op says what is asked, and so does --workload: leave it out.'],
     [['rsm', '--workload', 'a', '--app', 'counter'], '--workload goes with --app kv'],
     [['kv', '--rate', '0'], '--rate takes a whole number from 1 to 10000000, and not "0".'],

@@ -35,7 +35,8 @@ describe('asked to store a gigabyte a second', () => {
       expect(Number(over.memoryMaxMb)).toBeLessThan(600);
       const failures = over.failures as Readonly<Record<string, number>>;
       const refused = failures['Timeout, not executed'] ?? 0;
-      expect(refused).toBeGreaterThan(0.8 * Number(over.errors));
+      const failed = Number(over.errors) - (failures['never asked, the load fell behind'] ?? 0);
+      expect(refused).toBeGreaterThan(0.8 * failed);
     },
   );
 });

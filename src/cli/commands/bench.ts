@@ -169,7 +169,7 @@ export const registerBench = (program: Command): void => {
     .option('--run <who>', runHelp, 'host')
     .option('--seconds <n>', 'how long to measure, after a warm-up', wholeFlag('--seconds', 1, 3600), 10)
     .option('--warm-up <n>', 'seconds of load before that', wholeFlag('--warm-up', 0, 3600), 2)
-    .option('--workload <name>', 'what is asked, as the core workloads of YCSB: a, b, c, d or f')
+    .option('--workload <name>', 'what is asked, as the core workloads of YCSB: a, b, c, d, e or f')
     .option('--records <n>', 'keys that are used', wholeFlag('--records', 1, 100_000_000), recordsDefault)
     .option(
       '--rate <n>',

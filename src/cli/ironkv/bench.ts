@@ -23,7 +23,8 @@ export interface KvBench extends StoreLoad {
   readonly durable: boolean | undefined;
 }
 
-const keyOf = (n: number): Uint8Array => Buffer.from(`key-${String(n).padStart(6, '0')}`);
+/** In the order of their numbers. */
+const keyOf = (n: number): Uint8Array => Buffer.from(`key-${String(n).padStart(9, '0')}`);
 
 /** Writes that are under way at a time, before anything is measured. */
 const preloadedTogether = 10_000;
@@ -44,8 +45,18 @@ const preload = async (options: kv.ClientOptions, value: Uint8Array, records: nu
 
 const requestsOf = (value: Uint8Array): StoreRequests<kv.Command, kv.Settlement> => {
   const accept = isExpected(value.length);
+  const reads = (first: number, count: number): Operation<kv.Command, kv.Settlement> => {
+    const asked = { tag: 'get', key: keyOf(first) } as const;
+    return count === 1 ? { asked, accept } : { asked, accept, next: reads(first + 1, count - 1) };
+  };
   return {
-    read: (n) => ({ asked: { tag: 'get', key: keyOf(n) }, accept }),
+    read: (n) => reads(n, 1),
+    // As YCSB asks Redis: for the keys, then for one value after the other.
+    scan: (first, count) => ({
+      asked: { tag: 'keys', key: keyOf(first), count },
+      accept: (told) => told.tag === 'outcome' && told.outcome.tag === 'keys' && told.outcome.keys.length === count,
+      next: reads(first, count),
+    }),
     write: (n) => ({ asked: { tag: 'set', key: keyOf(n), value, when: 'always' }, accept }),
   };
 };

@@ -79,6 +79,17 @@ const ending =
   (outcome: rsm.Outcome): boolean =>
     outcome.tag === 'reply' && accept(outcome.value);
 
+/** The store keeps its keys in no order that a client knows: a scan names them, and reads all at one moment. */
+const scanOf = (first: number, count: number, valueBytes: number): Operation<rsm.Asked, rsm.Outcome> => {
+  const commands = Array.from({ length: count }, (_, i) => ({ tag: 'get', key: keyOf(first + i) }) as const);
+  const accept = ending((reply) => {
+    const decoded = rsm.decodeReply(reply);
+    const replies = E.isRight(decoded) && decoded.right.tag === 'all' ? decoded.right.replies : null;
+    return replies?.length === count && replies.every((one) => one.tag === 'value' && one.value?.length === valueBytes);
+  });
+  return { asked: { reads: rsm.encodeCommand({ tag: 'all', expected: [], commands }) }, accept };
+};
+
 const storeRequests = (valueBytes: number): StoreRequests<rsm.Asked, rsm.Outcome> => {
   const value = new Uint8Array(valueBytes).fill(0x78);
   const [isRead, isWritten] = [ending(toldBy('get', valueBytes)), ending(toldBy('set', valueBytes))];
@@ -88,6 +99,7 @@ const storeRequests = (valueBytes: number): StoreRequests<rsm.Asked, rsm.Outcome
       asked: rsm.encodeCommand({ tag: 'set', key: keyOf(n), value, when: 'always' }),
       accept: isWritten,
     }),
+    scan: (first, count) => scanOf(first, count, valueBytes),
   };
 };
 

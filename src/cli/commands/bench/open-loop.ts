@@ -12,6 +12,12 @@ import { type Ending, type LoadResult, Tally } from './tally.js';
  */
 export const nodesGiveWay = 10;
 
+/** Operations that are made before answers have their turn: a load that caught up first would hear none any more. */
+const madeAtOnceMax = 4096;
+
+/** The share of its time after which an operation that was not even made is given up. */
+const lateShare = 1 / 4;
+
 /** What is asked, and how often. */
 export interface OpenLoopOptions<R, O> extends Omit<LoadClientsOptions<R, O>, 'ended'> {
   /** Operations a second, of all clients together, at equal distances. */
@@ -60,9 +66,14 @@ export class OpenLoop<R, O extends Ending> {
   }
 
   readonly #turn = (): void => {
-    const { rate, clients, operation } = this.#options;
+    const { rate, clients, operation, timeoutMs } = this.#options;
     const due = ((performance.now() - this.#startedAt) / 1000) * rate;
-    for (; this.#made < due; this.#made++) {
+    const missed = Math.floor(due - this.#made - ((lateShare * timeoutMs) / 1000) * rate);
+    if (missed > 0) {
+      this.#tally.fail('never asked, the load fell behind', missed);
+      this.#made += missed;
+    }
+    for (const until = Math.min(due, this.#made + madeAtOnceMax); this.#made < until; this.#made++) {
       const client = this.#made % clients;
       const sinceMs = this.#startedAt + (this.#made / rate) * 1000;
       this.#clients.do(client, operation(client, Math.floor(this.#made / clients)), sinceMs);

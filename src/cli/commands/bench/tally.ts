@@ -49,9 +49,15 @@ export class Tally {
       this.#latencies.record(Math.min(Math.max(micros, 1), latencyMax));
       return;
     }
-    this.#errors++;
     const why = ending.tag === 'failed' ? `${ending.error.tag}, ${ending.error.known}` : 'another answer than expected';
-    this.#failures[why] = (this.#failures[why] ?? 0) + 1;
+    this.fail(why, 1);
+  }
+
+  /** So many ended without an answer. */
+  fail(why: string, count: number): void {
+    if (this.#startedAt === undefined) return;
+    this.#errors += count;
+    this.#failures[why] = (this.#failures[why] ?? 0) + count;
   }
 
   /** How many were accepted since `start`. */

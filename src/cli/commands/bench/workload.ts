@@ -6,13 +6,15 @@ import { UsageError } from '../../output/outcome.js';
 import type { Operation } from './load-clients.js';
 import { latest, scrambledZipfian } from './zipfian.js';
 
-/** A workload that both stores can serve. */
-export type Workload = 'a' | 'b' | 'c' | 'd' | 'f';
+/** A workload, by its letter. */
+export type Workload = 'a' | 'b' | 'c' | 'd' | 'e' | 'f';
 
 /** Shares of what is done besides reading. */
 interface Mix {
   readonly update?: number;
   readonly insert?: number;
+  /** Reads some records that follow each other. */
+  readonly scan?: number;
   /** Reads a record, and writes it once it is there. */
   readonly readModifyWrite?: number;
 }
@@ -22,6 +24,7 @@ const mixes: Readonly<Record<Workload, Mix>> = {
   b: { update: 0.05 },
   c: {},
   d: { insert: 0.05 },
+  e: { insert: 0.05, scan: 0.95 },
   f: { readModifyWrite: 0.5 },
 };
 
@@ -29,14 +32,13 @@ const mixes: Readonly<Record<Workload, Mix>> = {
 export const recordBytes = 1000;
 export const recordsDefault = 1000;
 
+/** Records of a scan; all lengths are equally likely. */
+const scannedMax = 100;
+
 /** The workload of the flag `--workload`. */
 export const workloadOf = (text: string): Workload => {
   const name = text.toLowerCase();
-  if (name === 'e')
-    throw new UsageError(
-      'Workload e scans the values of a range of keys, for which neither system has a request: use a, b, c, d or f.',
-    );
-  if (!Object.hasOwn(mixes, name)) throw new UsageError(`--workload takes a, b, c, d or f, and not "${text}".`);
+  if (!Object.hasOwn(mixes, name)) throw new UsageError(`--workload takes a, b, c, d, e or f, and not "${text}".`);
   return name as Workload;
 };
 
@@ -44,23 +46,25 @@ export const workloadOf = (text: string): Workload => {
 export interface StoreRequests<R, O> {
   read(record: number): Operation<R, O>;
   write(record: number): Operation<R, O>;
+  /** Reads `count` records from `first` on, all of which are there. */
+  scan(first: number, count: number): Operation<R, O>;
 }
 
 /** The operations of a workload on so many records, which were there before; `random` from 0 to 1. */
 export const operationsOf = <R, O>(
   workload: Workload,
   records: number,
-  { read, write }: StoreRequests<R, O>,
+  { read, write, scan }: StoreRequests<R, O>,
   random: () => number = Math.random,
 ): (() => Operation<R, O>) => {
-  const { update = 0, insert = 0, readModifyWrite = 0 } = mixes[workload];
+  const { update = 0, insert = 0, scan: scans = 0, readModifyWrite = 0 } = mixes[workload];
   /** Records from 0 up to here are there. */
   let there = records;
   let next = records;
   const answered = new Set<number>();
   /** Of unknown outcome, and to be inserted anew. */
   const again: number[] = [];
-  const choose = insert > 0 ? latest(() => there, random) : scrambledZipfian(records, random);
+  const choose = workload === 'd' ? latest(() => there, random) : scrambledZipfian(records, random);
   const inserted = (): Operation<R, O> => {
     const record = again.pop() ?? next++;
     const { asked, accept } = write(record);
@@ -78,6 +82,7 @@ export const operationsOf = <R, O>(
     const drawn = random();
     if (drawn < insert) return inserted();
     const record = choose();
+    if (drawn < insert + scans) return scan(record, Math.min(1 + Math.floor(random() * scannedMax), there - record));
     if (drawn < update) return write(record);
     return drawn < readModifyWrite ? { ...read(record), next: write(record) } : read(record);
   };

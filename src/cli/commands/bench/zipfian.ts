@@ -62,7 +62,7 @@ export const scattered = (n: number): bigint => {
 };
 
 /** Ranks of `scrambledZipfian`, and the sum for so many: as in YCSB. */
-const scrambledRanks = 1e16;
+const scrambledRanks = 1e10;
 const scrambledZeta = 26.46902820178302;
 
 /** Chooses of `count` records; the popular ones lie anywhere among them. */
