@@ -46,7 +46,8 @@ interface Outbox {
   readonly target: EndPoint;
   readonly address: string;
   readonly port: number;
-  readonly messages: Uint8Array[];
+  /** `undefined` while none waits. A new list costs less than emptying one, which is a call into the engine. */
+  messages: Uint8Array[] | undefined;
 }
 
 /**
@@ -60,7 +61,7 @@ export class Sender {
   #head: FrameHead;
   readonly #bodyBytesMax: number;
   readonly #outboxes = new Map<EndPoint, Outbox>();
-  readonly #waiting: Outbox[] = [];
+  #waiting: Outbox[] = [];
   readonly #large: (readonly [target: EndPoint, message: Uint8Array])[] = [];
   readonly #outgoing: Outgoing;
 
@@ -99,19 +100,21 @@ export class Sender {
       return;
     }
     const outbox = this.#outboxTo(target);
-    if (outbox.messages.length === 0) this.#waiting.push(outbox);
-    outbox.messages.push(bytes);
+    if (outbox.messages === undefined) {
+      outbox.messages = [bytes];
+      this.#waiting.push(outbox);
+    } else outbox.messages.push(bytes);
   }
 
   /** Emits all that was collected. */
   flush(): void {
     for (const outbox of this.#waiting) {
-      this.#flush(outbox);
-      outbox.messages.length = 0;
+      this.#flush(outbox, outbox.messages ?? []);
+      outbox.messages = undefined;
     }
-    this.#waiting.length = 0;
-    for (const [target, message] of this.#large) this.#outgoing.send(target, message);
-    this.#large.length = 0;
+    this.#waiting = [];
+    if (this.#large.length > 0)
+      for (const [target, message] of this.#large.splice(0)) this.#outgoing.send(target, message);
     if (this.#outboxes.size > (this.#parts.sizes ?? transportSizes).outboxesMax) this.#outboxes.clear();
   }
 
@@ -138,21 +141,20 @@ export class Sender {
 
   /** Drops all that is queued or unacknowledged, and cancels all timers. */
   abandon(): void {
-    for (const outbox of this.#waiting) outbox.messages.length = 0;
-    this.#waiting.length = 0;
+    for (const outbox of this.#waiting) outbox.messages = undefined;
+    this.#waiting = [];
     this.#outgoing.abandon();
   }
 
   #outboxTo(target: EndPoint): Outbox {
     const known = this.#outboxes.get(target);
     if (known !== undefined) return known;
-    const outbox = { target, address: addressOf(target), port: portOf(target), messages: [] };
+    const outbox = { target, address: addressOf(target), port: portOf(target), messages: undefined };
     this.#outboxes.set(target, outbox);
     return outbox;
   }
 
-  #flush(outbox: Outbox): void {
-    const { messages } = outbox;
+  #flush(outbox: Outbox, messages: readonly Uint8Array[]): void {
     const { bundleMessagesMax } = this.#parts;
     let from = 0;
     let bodyBytes = 0;
@@ -161,7 +163,7 @@ export class Sender {
       const cost = message.length + bundledMessageHeaderBytes;
       const fits = bodyBytes + cost <= this.#bodyBytesMax && i - from < bundleMessagesMax;
       if (!fits) {
-        this.#emitBundle(outbox, from, i, bodyBytes);
+        this.#emitBundle(outbox, messages, from, i, bodyBytes);
         from = i;
         bodyBytes = 0;
       }
@@ -172,13 +174,13 @@ export class Sender {
         bodyBytes += cost;
       }
     }
-    this.#emitBundle(outbox, from, messages.length, bodyBytes);
+    this.#emitBundle(outbox, messages, from, messages.length, bodyBytes);
     this.#parts.counters.messagesSent += messages.length;
   }
 
-  #emitBundle(outbox: Outbox, from: number, to: number, bodyBytes: number): void {
+  #emitBundle(outbox: Outbox, messages: readonly Uint8Array[], from: number, to: number, bodyBytes: number): void {
     if (from === to) return;
-    this.#emit(outbox, writeBundle(outbox.messages, from, to, bodyBytes, this.#head));
+    this.#emit(outbox, writeBundle(messages, from, to, bodyBytes, this.#head));
   }
 
   #emitChunks({ target }: Outbox, message: Uint8Array): void {

@@ -51,6 +51,7 @@ class DirectSocket extends EventEmitter implements Shield {
   readonly #calls: SystemCalls;
   readonly #area: ReceiveArea;
   readonly #receiveBytes: number | undefined;
+  readonly #context = new AsyncResource('DirectSocket');
   readonly #place = Buffer.from(new ArrayBuffer(socketAddressBytes));
   readonly #unsent: (readonly [datagram: Uint8Array, port: number, address: string, sent: Sent])[] = [];
   /** -1 while it is not open: its number may be that of another file by then. */
@@ -148,12 +149,15 @@ class DirectSocket extends EventEmitter implements Shield {
     this.#poll?.start({ readable: this.#resting === undefined, writable: this.#unsent.length > 0 }, this.#onReady);
   }
 
-  readonly #onReady = AsyncResource.bind((status: number): void => {
+  // Not `AsyncResource.bind`, which rebuilds its list of arguments in each call.
+  readonly #onReady = (status: number): void => this.#context.runInAsyncScope(this.#turn, this, status);
+
+  #turn(status: number): void {
     resumeSoon();
     if (status !== 0) this.#watch();
     if (this.#unsent.length > 0) this.#sendUnsent();
     this.#receive();
-  });
+  }
 
   /** What a listener throws is uncaught, as in Node, and costs no other datagram. koffi would keep it to itself. */
   #tell(event: 'message' | 'error', what: Uint8Array | Error, source?: Place): void {
