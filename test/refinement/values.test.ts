@@ -6,6 +6,7 @@ import { PersistentMap } from '../../src/protocol/maps/persistent-map.js';
 import {
   changedEqual,
   copied,
+  equalChanges,
   equalValues,
   firstDifference,
   fromPlain,
@@ -221,6 +222,35 @@ describe('a change on one side', () => {
         expect(changedEqual(before, wrong, copy(after)) === undefined).toBe(equalValues(wrong, after));
       }),
     );
+  });
+
+  test('of two maps is found on either side, at any depth and whatever it does to their shapes', () => {
+    const changes = fc.array(fc.tuple(fc.nat(59), fc.option(fc.nat(1), { freq: 3 })), { maxLength: 3 });
+    type Boxes = PersistentMap<string, readonly number[]>;
+    const changed = (map: Boxes, list: readonly (readonly [number, number | null])[]): Boxes =>
+      list.reduce((m, [key, n]) => (n === null ? m.delete(`k${key}`) : m.set(`k${key}`, [n])), map);
+    const verdicts = new Set<boolean>();
+    fc.assert(
+      fc.property(fc.nat(60), changes, changes, changes, (size, both, ofA, ofB) => {
+        const first = (): Boxes =>
+          PersistentMap.of(Array.from({ length: size }, (_, key) => [`k${key}`, [0]] as const));
+        const [aBefore, bBefore] = [first(), first()];
+        const [a, b] = [changed(aBefore, [...both, ...ofA]), changed(bBefore, [...both, ...ofB])];
+        expect(equalChanges(aBefore, a, bBefore, b)).toBe(equalValues(a, b));
+        verdicts.add(equalValues(a, b));
+      }),
+      { numRuns: 5000 },
+    );
+    expect(verdicts.size).toBe(2);
+  });
+
+  test('of a key for another in its very place is found, with the same value too', () => {
+    const holding = (key: number) => PersistentMap.of([[key, 'same']]);
+    const [aBefore, bBefore] = [holding(1), holding(1)];
+    expect(equalChanges(aBefore, holding(2), bBefore, holding(2))).toBe(true);
+    expect(equalChanges(aBefore, holding(2), bBefore, holding(3))).toBe(false);
+    expect(equalChanges(aBefore, aBefore, bBefore, holding(2))).toBe(false);
+    expect(equalChanges(aBefore, holding(2), bBefore, bBefore)).toBe(false);
   });
 
   test('costs what the change costs, not what the state does', () => {

@@ -4,6 +4,12 @@
  */
 import type { MapKey } from './persistent-map/hash.js';
 
+/** Hears of two values at one key, and what each was before; `false` ends the walk. */
+export type OnReplaced<V> = (aBefore: V, a: V, bBefore: V, b: V) => boolean;
+
+/** Keys at which one map, and another, differ from what they were. */
+export type ChangedKeys<K> = readonly [own: readonly K[], others: readonly K[]];
+
 /** An immutable map. Values are never `undefined`. */
 export abstract class MapValue<K extends MapKey, V> implements Iterable<readonly [K, V]> {
   abstract readonly size: number;
@@ -25,6 +31,19 @@ export abstract class MapValue<K extends MapKey, V> implements Iterable<readonly
     for (const [key, value] of this) if (other.get(key) !== value) keys.push(key);
     for (const key of other.keys()) if (!this.has(key)) keys.push(key);
     return keys;
+  }
+
+  /**
+   * `diff` of this map with `before`, and of `other` with `otherBefore`. A key that all four have may be left out, and
+   * its values told to `onReplaced` instead, which spares looking them up. `undefined` where that said `false`.
+   */
+  diffBeside(
+    before: MapValue<K, V>,
+    other: MapValue<K, V>,
+    otherBefore: MapValue<K, V>,
+    _onReplaced: OnReplaced<V>,
+  ): ChangedKeys<K> | undefined {
+    return [this.diff(before), other === otherBefore ? [] : other.diff(otherBefore)];
   }
 
   /** Whether both maps have the same keys, with values that are identical or `equal`. */

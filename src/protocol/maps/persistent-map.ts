@@ -3,9 +3,10 @@
  * a hash array mapped trie (Bagwell, Ideal Hash Trees, 2001) in canonical form. Its structural `diff` is why this is
  * not a library: docs/adr/0003-persistent-map.md.
  */
-import { MapValue } from './map-value.js';
+import { type ChangedKeys, MapValue, type OnReplaced } from './map-value.js';
 import { hashOf, type MapKey } from './persistent-map/hash.js';
 import { bucketLevel, Edit, emptyNode, lookup, type Node } from './persistent-map/node.js';
+import { PairedDiff } from './persistent-map/paired-diff.js';
 import { insert, remove } from './persistent-map/update.js';
 import { diffTries, equalTries, partAt, Walk } from './persistent-map/walk.js';
 
@@ -104,6 +105,18 @@ export class PersistentMap<K extends MapKey, V> extends MapValue<K, V> {
     const keys: K[] = [];
     diffTries(this.root, other.root, 0, keys);
     return keys;
+  }
+
+  override diffBeside(
+    before: MapValue<K, V>,
+    other: MapValue<K, V>,
+    otherBefore: MapValue<K, V>,
+    onReplaced: OnReplaced<V>,
+  ): ChangedKeys<K> | undefined {
+    if (!(before instanceof PersistentMap && other instanceof PersistentMap && otherBefore instanceof PersistentMap))
+      return super.diffBeside(before, other, otherBefore, onReplaced);
+    const diff = new PairedDiff<K, V>(onReplaced);
+    return diff.walk(before.root, this.root, otherBefore.root, other.root, 0) ? [diff.aKeys, diff.bKeys] : undefined;
   }
 
   override equals(other: MapValue<K, V>, equal: (a: V, b: V) => boolean): boolean {

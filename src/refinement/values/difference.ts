@@ -110,19 +110,24 @@ const equalChangesOfObjects = (aBefore: PlainObject, a: PlainObject, bBefore: Pl
   return keys === 0;
 };
 
+/** Only what has parts can share some with what was there. */
+const hasParts = (value: unknown): boolean => isObject(value) && !(value instanceof Uint8Array);
+
+const equalReplacements = (aBefore: unknown, a: unknown, bBefore: unknown, b: unknown): boolean =>
+  hasParts(a) ? equalChanges(aBefore, a, bBefore, b) : equalValues(a, b);
+
 const equalChangesOfMaps = (aBefore: Table, a: Table, bBefore: Table, b: Table): boolean => {
   if (a.size !== b.size) return false;
   const isEqualAt = (key: string | number): boolean => {
     const value = a.get(key);
-    // Only what has parts can share some with what was there.
-    if (!isObject(value) || value instanceof Uint8Array) return equalValues(value, b.get(key));
+    if (!hasParts(value)) return equalValues(value, b.get(key));
     return equalChanges(aBefore.get(key), value, bBefore.get(key), b.get(key));
   };
-  const keys = a.diff(aBefore);
+  const changed = a.diffBeside(aBefore, b, bBefore, equalReplacements);
+  if (changed === undefined) return false;
+  const [keys, otherKeys] = changed;
   // The same change gives the same keys in the same order.
-  return (
-    keys.every(isEqualAt) && (b === bBefore || b.diff(bBefore).every((key, i) => key === keys[i] || isEqualAt(key)))
-  );
+  return keys.every(isEqualAt) && otherKeys.every((key, i) => key === keys[i] || isEqualAt(key));
 };
 
 const changeAt = (before: unknown, after: unknown, other: unknown, path: Path): Difference | undefined => {
