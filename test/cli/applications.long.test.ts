@@ -64,6 +64,30 @@ describe('an application that breaks its contract', () => {
   );
 });
 
+describe('an application with a faster way through many operations', () => {
+  it.each([
+    ['manyRight', []],
+    ['manyForgets', ['STATE_MISMATCH']],
+    ['manyRepliesAlike', ['SENDS_MISMATCH']],
+    ['manyLater', ['HOST_THREW']],
+  ])('(%s) answers as apply does, and its bugs cost a log line', async (name, codes) => {
+    const config = await bench.cluster(1, `system: ironrsm\napplication: ${broken}#${name}\n`);
+    const node = bench.start('serve', '--config', config, '--node', 'a', '--in-memory', '--trace-dir', bench.folder);
+    await node.printed('"event":"ready"');
+    const address = endPoint(/"address":"([^"]+)"/.exec(node.stderr)?.[1] ?? '');
+    const client = await RsmClient.open({ cluster: 'test', replicas: [address], ordered: true });
+    if (E.isLeft(client)) throw new Error(client.left);
+    for (const from of [1, 11, 21]) {
+      const together = Array.from({ length: 10 }, (_, i) => from + i);
+      expect(await Promise.all(together.map((n) => ask(client.right, n)))).toEqual(together.map(numbers));
+    }
+    await client.right.close();
+    node.child.kill('SIGTERM');
+    const violations = logLines((await node.ended).stderr).filter(({ event }) => event === 'violation');
+    expect(violations.map(({ code }) => code)).toEqual(codes);
+  });
+});
+
 describe('an application that keeps its contract', () => {
   it('is replicated like those of the package, from the example', async () => {
     const module = fileURLToPath(new URL('../../examples/accounts.mjs', import.meta.url));

@@ -3,6 +3,7 @@ import { describe, expect, test } from 'vitest';
 import { arbitraryOf } from '../../src/checks/simulator/arbitrary.js';
 import type { CommandError } from '../../src/key-value/commands.js';
 import { PersistentMap } from '../../src/protocol/maps/persistent-map.js';
+import { firstDifference } from '../../src/refinement/values/index.js';
 import { natMax } from '../../src/spec/nat.js';
 import { E } from '../../src/spec/prelude.js';
 import { counter, decodeCount } from '../../systems/ironrsm/shared/applications/counter.js';
@@ -323,6 +324,37 @@ describe('the key-value application', () => {
     for (const goal of goals) {
       expect(reached).toContain(goal);
     }
+  });
+
+  test('gives by applyMany what apply gives, for as many as it takes', () => {
+    const taken = new Set<string>();
+    const lists = fc.array(commands, { maxLength: 6 });
+    fc.assert(
+      fc.property(lists, lists, (earlier, together) => {
+        const { state: before } = run(earlier);
+        const untouched = contents(before, 9);
+        const requests = [...together.map(encodeCommand), Uint8Array.of(0xc1)];
+        const many = kv.applyMany(before, requests, 9);
+        let state = before;
+        for (const [i, reply] of many.replies.entries()) {
+          const one = kv.apply(state, requests[i] as Uint8Array, 9);
+          expect(reply).toEqual(one.reply);
+          state = one.state;
+          taken.add(together[i]?.tag ?? 'malformed');
+        }
+        expect(firstDifference(many.state, state)).toBeUndefined();
+        expect(contents(before, 9)).toEqual(untouched);
+      }),
+      { numRuns: 1000 },
+    );
+    expect([...taken]).toEqual(expect.arrayContaining(['get', 'set', 'delete', 'increment', 'expire', 'setWithTtl']));
+  });
+
+  test('leaves long replies to apply, which is not asked for more than a message holds', () => {
+    const key = bytes('k');
+    const { state } = run([{ tag: 'set', key, value: new Uint8Array(valueBytesMax), when: 'always' }]);
+    const gets = Array.from({ length: 100 }, () => encodeCommand({ tag: 'get', key }));
+    expect(kv.applyMany(state, gets, 0).replies).toHaveLength(1);
   });
 
   test('leaves the state before a command as it was, and the command too', () => {

@@ -256,23 +256,31 @@ export class Executor {
     const operations = parted(request.value);
     const replies = new Array<Uint8Array>(operations.length);
     const before = this.app;
+    // What this throws is no failure of `apply`, by which the protocol may go on.
+    const first = operations.length > 1 ? this.#application.applyMany?.(before, operations, this.time) : undefined;
+    if (first !== undefined) this.app = first.state;
     let bytes = 0;
     try {
       for (let i = 0; i < operations.length; i++) {
-        const applied = this.#application.apply(this.app, operations[i] as Uint8Array, this.time);
-        bytes += partHeaderBytes + applied.reply.length;
+        const reply = first?.replies[i] ?? this.#applyOne(operations[i] as Uint8Array);
+        bytes += partHeaderBytes + reply.length;
         if (bytes > wireMax.valueBytes) {
           this.app = before;
           return joined([]);
         }
-        this.app = applied.state;
-        replies[i] = applied.reply;
+        replies[i] = reply;
       }
     } catch (cause) {
       throw new ApplicationFailure(this.#application.name, request, cause);
     }
     if (before !== this.app) this.#scope.touch('executor.app');
     return joined(replies);
+  }
+
+  #applyOne(operation: Uint8Array): Uint8Array {
+    const { state, reply } = this.#application.apply(this.app, operation, this.time);
+    this.app = state;
+    return reply;
   }
 
   // A replica that lags further behind than the log reaches gets a state.

@@ -23,6 +23,12 @@ export interface Application<A> {
    */
   apply(state: A, request: Uint8Array, timeMs: number): Applied<A>;
   /**
+   * A faster way through operations that came together, such as on a draft of a map (`withMutations`): applies the
+   * first ones, as many as it likes, and gives what `apply` would, one after the other. The rest go to `apply`. Only
+   * host code calls it, and is judged by `apply`: where it differs or throws, the protocol goes on in the host's place.
+   */
+  applyMany?(state: A, requests: readonly Uint8Array[], timeMs: number): AppliedMany<A>;
+  /**
    * A piece of the state as bytes, for a replica that lags: the first one where `after` is null, else the one that
    * follows the piece whose `next` was `after`. A function of its arguments, of about `bytesMax` bytes, however large
    * the state is; costs what the piece costs. `undefined` where no piece has such a `next`. An application whose state
@@ -62,6 +68,12 @@ export interface Applied<A> {
   readonly reply: Uint8Array;
   /** The reply would be the same at any other time, though `apply` takes the time. */
   readonly timeless?: boolean;
+}
+
+/** What `applyMany` gives: the state after so many operations as there are replies. */
+export interface AppliedMany<A> {
+  readonly state: A;
+  readonly replies: readonly Uint8Array[];
 }
 
 /** An application whose state the replica does not look into. */

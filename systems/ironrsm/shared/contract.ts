@@ -8,7 +8,7 @@ import { MapValue } from '../../../src/protocol/maps/map-value.js';
 import { isPlainObject, UnsupportedValue, unsupported } from '../../../src/protocol/values/kind.js';
 import { equalBytes } from '../../../src/spec/bytes.js';
 import { E } from '../../../src/spec/prelude.js';
-import type { AnyApplication, Application, Applied } from './application.js';
+import type { AnyApplication, Application, Applied, AppliedMany } from './application.js';
 
 /** The application broke its contract; the message says how. An understudy would run it too. */
 export class BrokenContract extends StopNode {
@@ -56,6 +56,21 @@ interface Given {
   readonly ours: Uint8Array;
 }
 
+/**
+ * `applyMany` on bytes of its own. What it gives is held against `apply` by the judge, and its mistakes are the host's:
+ * nothing that it throws is a `BrokenContract`, which would stop the node.
+ */
+const manyOf =
+  <A>(application: Application<A>, requests: BytePool, replies: BytePool) =>
+  (state: unknown, operations: readonly Uint8Array[], timeMs: number): AppliedMany<unknown> => {
+    const own = operations.map((operation) => requests.copy(operation));
+    const applied = application.applyMany?.(state as A, own, timeMs);
+    if (!Array.isArray(applied?.replies) || !applied.replies.every((reply) => reply instanceof Uint8Array))
+      throw new TypeError(`applyMany of ${application.name} did not give a state and replies, each a Uint8Array`);
+    settle(state, applied.state);
+    return { state: applied.state, replies: applied.replies.map((reply) => replies.copy(reply)) };
+  };
+
 /** `application`, whose `apply` throws `BrokenContract` where it breaks its contract. */
 export const heldToContract = <A>(application: Application<A>): AnyApplication => {
   const requests = new BytePool();
@@ -76,6 +91,7 @@ export const heldToContract = <A>(application: Application<A>): AnyApplication =
   return {
     ...(application as AnyApplication),
     takesTime: application.apply.length > 2,
+    ...(application.applyMany && { applyMany: manyOf(application, requests, replies) }),
     apply: (state, request, timeMs) => {
       try {
         return apply(state, request, timeMs);

@@ -83,3 +83,28 @@ export const answersLater = {
 
 /** A state that no check can look into. */
 export const nativeMap = { name: 'native-map', initial: new Map(), apply: (state) => ({ state, reply: text('ok') }) };
+
+const counting = { initial: 0, apply: (n) => ({ state: n + 1, reply: number(n + 1) }) };
+const counts = (from, requests) => requests.map((_, i) => number(from + i + 1));
+
+/** A faster way that is right, and some that are not, beside an `apply` that is. */
+export const manyRight = {
+  ...counting,
+  name: 'many-right',
+  applyMany: (n, requests) => ({ state: n + requests.length - 1, replies: counts(n, requests.slice(1)) }),
+};
+export const manyForgets = {
+  ...counting,
+  name: 'many-forgets',
+  applyMany: (n, requests) => ({ state: n, replies: counts(n, requests) }),
+};
+export const manyRepliesAlike = {
+  ...counting,
+  name: 'many-replies-alike',
+  applyMany: (n, requests) => ({ state: n + requests.length, replies: requests.map(() => number(n + 1)) }),
+};
+export const manyLater = {
+  ...counting,
+  name: 'many-later',
+  applyMany: async (n, requests) => ({ state: n + requests.length, replies: counts(n, requests) }),
+};

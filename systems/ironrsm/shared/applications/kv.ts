@@ -10,7 +10,7 @@ import { type Schema, schema } from '../../../../src/network/codec/schema.js';
 import { PersistentMap } from '../../../../src/protocol/maps/persistent-map.js';
 import { equalBytes } from '../../../../src/spec/bytes.js';
 import { E } from '../../../../src/spec/prelude.js';
-import type { Application, Applied, Piece } from '../application.js';
+import type { Application, Applied, AppliedMany, Piece } from '../application.js';
 import {
   allValuesBytesMax,
   commandCodec,
@@ -56,11 +56,10 @@ interface Told {
   readonly timeless: boolean;
 }
 
-const answer = ({ state, reply, timeless }: Told): Applied<KvState> => ({
-  state,
-  reply: reply.tag === 'done' && reply.done ? stored : replyCodec.encode(reply),
-  timeless,
-});
+const bytesOf = (reply: KvReply): Uint8Array =>
+  reply.tag === 'done' && reply.done ? stored : replyCodec.encode(reply);
+
+const answer = ({ state, reply, timeless }: Told): Applied<KvState> => ({ state, reply: bytesOf(reply), timeless });
 
 const storedAt = (state: KvState, key: string, endsBefore: number, made: AppliedToKey): KvState => {
   const { value, endsAtMs } = made;
@@ -154,6 +153,29 @@ const applyCommand = (state: KvState, command: KvCommand, timeMs: number): Told 
   }
 };
 
+/** Commands on single keys, on one draft, as long as no key has a TTL and the replies are short. */
+const applyMany = (state: KvState, requests: readonly Uint8Array[], timeMs: number): AppliedMany<KvState> => {
+  const replies: Uint8Array[] = [];
+  if (state.ends.size > 0) return { state, replies };
+  const bounds = { timeMs, valueBytesMax };
+  const values = state.values.withMutations((draft) => {
+    for (let bytes = 0; replies.length < requests.length && bytes < valueBytesMax; ) {
+      const command = commandCodec.decode(requests[replies.length] as Uint8Array);
+      if (E.isLeft(command) || !('key' in command.right)) return;
+      const key = stateKey(command.right.key);
+      const value = draft.get(key);
+      const made = applied({ value, endsAtMs: Infinity }, command.right, bounds);
+      if (made.endsAtMs !== Infinity) return;
+      if (made.value === undefined) draft.delete(key);
+      else if (made.value !== value) draft.set(key, kept(made.value));
+      const reply = bytesOf(made.outcome);
+      replies.push(reply);
+      bytes += reply.length;
+    }
+  });
+  return { state: values === state.values ? state : { values, ends: state.ends, swept: state.swept }, replies };
+};
+
 const keyBytesOf = (key: string): Uint8Array => Buffer.from(key, 'latin1');
 
 // The bound of a list in a piece: more entries than any message holds.
@@ -235,6 +257,7 @@ export const kv = {
     const { right } = command;
     return answer(applyCommand(isReading(right) ? state : swept(state, timeMs), right, timeMs));
   },
+  applyMany,
   piece,
   join,
 } satisfies Application<KvState>;
