@@ -1,6 +1,6 @@
 /**
  * Whether the other members answer, for who operates a node: it asks each of them how it is, as `status` does, and
- * nothing of the system rests on the answers.
+ * nothing of the system rests on the answers. So a node also finds out that its folder is of another birth.
  */
 import type { EndPoint } from '../spec/endpoint.js';
 import { E } from '../spec/prelude.js';
@@ -10,7 +10,7 @@ import { birthCodec, type Message } from './messages.js';
 /** What is known of a member. */
 export interface Peer {
   readonly address: EndPoint;
-  /** Whether it answered one of the last questions. */
+  /** Whether it answered one of the last questions, and not from another birth. */
   readonly answers: boolean;
   /** Whether its protocol acts in the place of its host code, as it said last. */
   readonly isUnderstudy: boolean;
@@ -22,6 +22,8 @@ interface Heard {
   /** Whether it ever answered. */
   answered: boolean;
   isUnderstudy: boolean;
+  /** Whether it said last that it takes part in another birth. */
+  isApart: boolean;
 }
 
 /** After so many questions without an answer a member counts as lost. */
@@ -33,9 +35,21 @@ export class PeerWatch {
   readonly transport: AsideTransport;
   readonly #heard = new Map<EndPoint, Heard>();
   #question: number;
+  #birth: number | undefined;
+  #onOtherBirth: ((members: readonly EndPoint[]) => void) | undefined;
 
-  /** Takes over the asides of `transport`. `question`: the number of its first question, drawn by chance. */
-  constructor(transport: AsideTransport, question: number) {
+  /**
+   * Takes over the asides of `transport`. `question`: the number of its first question, drawn by chance. `birth`: the
+   * id of that which the node remembers. `onOtherBirth` is called once, where a majority takes part in another.
+   */
+  constructor(
+    transport: AsideTransport,
+    question: number,
+    birth?: number,
+    onOtherBirth?: (members: readonly EndPoint[]) => void,
+  ) {
+    this.#birth = birth;
+    this.#onOtherBirth = onOtherBirth;
     this.#question = question;
     this.transport = {
       me: transport.me,
@@ -45,7 +59,10 @@ export class PeerWatch {
           if (!this.#hear(source, bytes)) callback(source, bytes);
         }),
       sendAside: (target, bytes) => transport.sendAside(target, bytes),
-      enter: (standing) => transport.enter(standing),
+      enter: (standing) => {
+        this.#birth = standing.birth;
+        transport.enter(standing);
+      },
     };
   }
 
@@ -55,7 +72,7 @@ export class PeerWatch {
     this.#question++;
     const message = birthCodec.encode({ tag: 'inquire', question: this.#question });
     for (const peer of peers) {
-      const heard = this.#heard.get(peer) ?? { missed: 0, answered: false, isUnderstudy: false };
+      const heard = this.#heard.get(peer) ?? { missed: 0, answered: false, isUnderstudy: false, isApart: false };
       heard.missed++;
       this.#heard.set(peer, heard);
       this.transport.sendAside(peer, message);
@@ -65,8 +82,8 @@ export class PeerWatch {
   /** Those that were asked last. One that has not answered yet, and was asked a moment ago, is not among them. */
   get peers(): readonly Peer[] {
     const known: Peer[] = [];
-    for (const [address, { missed, answered, isUnderstudy }] of this.#heard) {
-      const isLost = missed > missedMax;
+    for (const [address, { missed, answered, isUnderstudy, isApart }] of this.#heard) {
+      const isLost = missed > missedMax || isApart;
       if (answered || isLost) known.push({ address, answers: !isLost, isUnderstudy: !isLost && isUnderstudy });
     }
     return known;
@@ -81,7 +98,17 @@ export class PeerWatch {
     heard.missed = 0;
     heard.answered = true;
     heard.isUnderstudy = message.right.understudy !== null;
+    const { birth } = message.right;
+    heard.isApart = birth !== 0 && this.#birth !== undefined && birth !== this.#birth;
+    if (heard.isApart) this.#countApart();
     return true;
+  }
+
+  #countApart(): void {
+    const apart = [...this.#heard].filter(([, { isApart }]) => isApart).map(([address]) => address);
+    if (apart.length <= (this.#heard.size + 1) / 2) return;
+    this.#onOtherBirth?.(apart);
+    this.#onOtherBirth = undefined;
   }
 
   /** Late answers count too: the member runs. */

@@ -19,7 +19,7 @@ export interface StoreOwner {
 /** What stands in the file. */
 export interface Identity extends StoreOwner {
   readonly format: 'ironkeel-node';
-  readonly version: typeof version;
+  readonly version: 1 | typeof version;
   readonly life: number;
   /** What decides what is executed, as it was when the node began. */
   readonly terms: readonly Term[];
@@ -31,8 +31,8 @@ export interface Identity extends StoreOwner {
 
 const fileName = 'node.json';
 
-/** The version of the form, which is the only one that can be read. */
-export const version = 1;
+/** The version of the form. A folder of version 1 is read too, and stays so: its files need not name its life. */
+export const version = 2;
 
 /**
  * The term of a node that began from snapshots: their digest, by which nodes find out that they began from the same. No
@@ -58,7 +58,7 @@ const identityIn = (text: string): E.Either<string, Identity> => {
   try {
     const { digest, ...read } = JSON.parse(text) as Identity & { readonly digest: string };
     if (read.format !== 'ironkeel-node' || digest !== digestOf(read)) return changed;
-    return read.version === version ? E.right(read) : E.left(otherVersion(read.version, version));
+    return read.version === version || read.version === 1 ? E.right(read) : E.left(otherVersion(read.version, version));
   } catch {
     return changed;
   }

@@ -57,21 +57,21 @@ export class KeptNode<T extends HostTypes> {
 
   /**
    * Lets the node resume what `store` holds, and begins the records of this process. `then`: as in `NodeStore.recover`.
-   * The node's address must be this process's own by now, so that nobody else writes there. `Left`: one sentence
-   * without its first words.
+   * Nobody else may write there. `Left`: one sentence without its first words.
    */
   static begin<T extends HostTypes>(
     store: NodeStore<T>,
     parts: KeptParts<T>,
     then: T['constants'],
   ): E.Either<string, KeptNode<T>> {
-    const { disk, directory, identity, definition, constants, me, keeper, heldBytesMax, preallocatedBytes } = parts;
+    const { disk, directory, definition, constants, me, keeper, heldBytesMax, preallocatedBytes } = parts;
     const recovered = store.recover(then);
     if (E.isLeft(recovered)) return recovered;
     if (recovered.right !== undefined) keeper.resume(recovered.right);
     const fileBytesMax = Number.MAX_SAFE_INTEGER; // A new file begins whenever a state is written.
     try {
       const limits = { fileBytesMax, heldBytesMax, preallocatedBytes };
+      const identity = { ...parts.identity, life: store.life };
       const writer = new JournalWriter({ disk, directory, identity, actionText, ...limits, durable: true });
       store.begin(writer, recovered.right ?? definition.refinement.protocol.init(constants, me));
       return E.right(new KeptNode(parts, store, writer, recovered.right !== undefined));

@@ -4,7 +4,7 @@ import type { Disk } from '../host/disk.js';
 import { refusalWords } from '../host/folder.js';
 import { E } from '../spec/prelude.js';
 import { type Identity, version, writeIdentity } from './identity.js';
-import { firstPlace, stateFile } from './node-records.js';
+import { firstPlace, type StateHead, stateFile } from './node-records.js';
 import { writeSnapshot } from './snapshot.js';
 
 /**
@@ -22,7 +22,8 @@ export const makeNodeFolder = (
     disk.makeFolder(directory);
     if (disk.names(directory).length > 0)
       return E.left(`${directory} is not empty, and nothing in it is overwritten: name another folder`);
-    writeSnapshot(disk, join(directory, stateFile(firstPlace)), { nowMs: 0, version: stateVersion }, state, true);
+    const head: StateHead = { nowMs: 0, version: stateVersion, life: identity.life };
+    writeSnapshot(disk, join(directory, stateFile(firstPlace)), head, state, true);
     // Last: where it is missing the folder is refused, so that no node begins from a part of a state.
     writeIdentity(disk, directory, { format: 'ironkeel-node', version, ...identity, birth: null });
     return E.right(undefined);

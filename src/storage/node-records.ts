@@ -18,7 +18,7 @@ import { refineStep } from '../refinement/host/macro-step.js';
 import type { HostTypes } from '../refinement/system-types.js';
 import type { EndPoint } from '../spec/endpoint.js';
 import { E } from '../spec/prelude.js';
-import { otherVersion, type StoreOwner, startThat } from './identity.js';
+import { type Identity, otherVersion, type StoreOwner, snapshotTerm, startThat } from './identity.js';
 import { readSnapshot } from './snapshot.js';
 import { strangeField } from './state-form.js';
 
@@ -91,7 +91,23 @@ export interface StateHead {
   readonly nowMs: number;
   /** Of the state's form (`NodeDefinition.stateVersion`); absent: 1. */
   readonly version?: number | undefined;
+  /** Of the node that wrote it; absent in those of earlier builds. */
+  readonly life?: number;
 }
+
+/** What is said of a file that a node wrote and cannot do without. */
+export const isMissing = 'is missing';
+
+const missing = (path: string): E.Either<string, never> =>
+  E.left(
+    `${path} ${isMissing}, and without it the node would forget what it promised: put it back, or treat the folder as lost`,
+  );
+
+/** Lives are drawn, so that one tells cluster, birth and node as well. */
+const ofAnotherLife = (path: string, life: number | undefined, identity: Identity): string | undefined =>
+  life === identity.life || (life === undefined && identity.version === 1)
+    ? undefined
+    : `${path} was written by another node than its folder's, or in another life: put back what belongs there`;
 
 /** Where the last whole state stands. */
 const lastState = ({ disk, directory }: RecordsParts): Place | undefined => {
@@ -111,12 +127,46 @@ const headerOf = ({ disk }: RecordsParts, journal: string): E.Either<string, Jou
   return E.right(undefined);
 };
 
+/** The header of the records with which a node goes on from `place`; `undefined` where it never took part. */
+const headerAt = (
+  parts: RecordsParts,
+  identity: Identity,
+  place: Place,
+): E.Either<string, JournalHeader | undefined> => {
+  const journal = journalAt(parts, place);
+  const header = headerOf(parts, journal);
+  if (E.isLeft(header)) return header;
+  if (header.right !== undefined) {
+    const foreign = ofAnotherLife(journal, header.right.life, identity);
+    return foreign === undefined ? header : E.left(foreign);
+  }
+  // Records are begun before their state is written, and before the node takes part.
+  if (identity.birth === null) return header;
+  if (parts.disk.exists(journal)) return E.left(`${journal} is damaged: it has no header`);
+  const [later] = journalsAfter(parts, place);
+  return missing(
+    later === undefined || lastState(parts) !== undefined ? journal : join(parts.directory, stateFile(later)),
+  );
+};
+
+/** The places of the files of the journal that were begun after `place`, in their order. */
+const journalsAfter = ({ disk, directory }: RecordsParts, place: Place): readonly Place[] =>
+  disk
+    .names(directory)
+    .flatMap((name) => journalPlace(name) ?? [])
+    .filter((other) => isBefore(place, other))
+    .sort((a, b) => (isBefore(a, b) ? -1 : 1));
+
+/** Of the files after `last`, the first of which something was on the disk: nothing leads to where it begins. */
+const strayAfter = (parts: RecordsParts, last: Place): Place | undefined =>
+  journalsAfter(parts, last).find((place) => durableBlocks(parts.disk, journalAt(parts, place), 0) !== undefined);
+
 /**
  * What the last records say of the cluster in which their steps were taken; `undefined` where there are none. `Left`:
  * one sentence.
  */
-export const headerIn = (parts: RecordsParts): E.Either<string, JournalHeader | undefined> =>
-  reading(parts.directory, () => headerOf(parts, journalAt(parts, lastState(parts) ?? firstPlace)));
+export const headerIn = (parts: RecordsParts, identity: Identity): E.Either<string, JournalHeader | undefined> =>
+  reading(parts.directory, () => headerAt(parts, identity, lastState(parts) ?? firstPlace));
 
 /** The state after all steps that `reader` reads. */
 const runThrough = <T extends HostTypes>(
@@ -146,10 +196,11 @@ const runThrough = <T extends HostTypes>(
   return E.right({ state, lastMs });
 };
 
-/** The state after the steps in a journal, with the constants of now. `began`: whether `initial` was written. */
+/** The state after the steps from `place` on, with the constants of now. `began`: whether `initial` was written. */
 const replayed = <T extends HostTypes>(
   parts: FollowedParts<T>,
-  journal: string,
+  identity: Identity,
+  place: Place,
   initial: T['state'],
   began: boolean,
   sinceMs: number,
@@ -157,13 +208,15 @@ const replayed = <T extends HostTypes>(
   const { definition, constants, me, disk } = parts;
   const { protocol, trace } = definition.refinement;
   const ofNow = (state: T['state']): T['state'] => trace.restore(protocol.init(constants, me), trace.strip(state));
-  const header = headerOf(parts, journal);
+  const header = headerAt(parts, identity, place);
   if (E.isLeft(header)) return header;
   if (header.right === undefined) return E.right({ state: began ? ofNow(initial) : undefined, lastMs: sinceMs });
-  const reader = new JournalReader<T['action']>([journal], actionIn, disk);
+  const reader = new JournalReader<T['action']>([journalAt(parts, place)], actionIn, disk);
   try {
     const last = runThrough(parts, reader, initial, sinceMs);
     if (E.isLeft(last)) return last;
+    const stray = parts.mayRun === true ? undefined : strayAfter(parts, journalPlace(reader.path) ?? place);
+    if (stray !== undefined) return missing(join(parts.directory, stateFile(stray)));
     const isNew = !began && reader.steps === 0;
     return E.right({ state: isNew ? undefined : ofNow(last.right.state), lastMs: last.right.lastMs });
   } finally {
@@ -177,6 +230,7 @@ const replayed = <T extends HostTypes>(
  */
 export const recoveredFrom = <T extends HostTypes>(
   parts: FollowedParts<T>,
+  identity: Identity,
   then: T['constants'],
 ): E.Either<string, Recovered<T['state']>> => {
   const { disk, directory, definition, me } = parts;
@@ -184,16 +238,22 @@ export const recoveredFrom = <T extends HostTypes>(
   return reading(directory, () => {
     const last = lastState(parts);
     const initial = protocol.init(then, me);
-    if (last === undefined) return replayed(parts, journalAt(parts, firstPlace), initial, false, 0);
-    const path = join(directory, stateFile(last));
+    const path = join(directory, stateFile(last ?? firstPlace));
+    if (last === undefined) {
+      const wasRestored = identity.terms.some(({ name }) => name === snapshotTerm);
+      const replay = replayed(parts, identity, firstPlace, initial, false, 0);
+      return wasRestored && E.isRight(replay) ? missing(path) : replay;
+    }
     const read = readSnapshot(disk, path);
     if (E.isLeft(read)) return E.left(`${path}: ${read.left}`);
-    const { nowMs, version = 1 } = read.right.head as StateHead;
+    const { nowMs, version = 1, life } = read.right.head as StateHead;
+    const foreign = ofAnotherLife(path, life, identity);
+    if (foreign !== undefined) return E.left(foreign);
     const { stateVersion = 1, varying } = definition;
     if (version !== stateVersion) return E.left(`${path} ${otherVersion(version, stateVersion)}`);
     const strange = varying && strangeField(trace.strip(initial), read.right.state, varying);
     if (strange !== undefined)
       return E.left(`${path} has another form than this build's, of the same version (${strange}): ${startThat}`);
-    return replayed(parts, journalAt(parts, last), trace.restore(initial, read.right.state), true, nowMs);
+    return replayed(parts, identity, last, trace.restore(initial, read.right.state), true, nowMs);
   });
 };

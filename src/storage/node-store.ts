@@ -82,6 +82,7 @@ export class NodeStore<T extends HostTypes> {
       const identity = openIdentity(disk, directory, owner, terms, () => ({ life: draw(), clockSinceMs: wallMs() }));
       return E.isLeft(identity) ? identity : E.right(new NodeStore(parts, identity.right));
     } catch (error) {
+      if (error instanceof JournalWriteError) return E.left(error.message);
       return E.left(`its folder ${directory} cannot be used: ${refusalWords(error)}`);
     }
   }
@@ -116,7 +117,7 @@ export class NodeStore<T extends HostTypes> {
    * one sentence.
    */
   recordsHeader(): E.Either<string, JournalHeader | undefined> {
-    return headerIn(this.#parts);
+    return headerIn(this.#parts, this.#identity);
   }
 
   /**
@@ -124,7 +125,7 @@ export class NodeStore<T extends HostTypes> {
    * records were written. `Left`: one sentence.
    */
   recover(then: T['constants']): E.Either<string, T['state'] | undefined> {
-    const recovered = recoveredFrom(this.#parts, then);
+    const recovered = recoveredFrom(this.#parts, this.#identity, then);
     if (E.isLeft(recovered)) return recovered;
     this.#lastMs = recovered.right.lastMs;
     return E.right(recovered.right.state);
@@ -224,7 +225,7 @@ export class NodeStore<T extends HostTypes> {
   }
 
   #stateHead(): StateHead {
-    return { nowMs: this.#lastMs, version: this.#parts.definition.stateVersion };
+    return { nowMs: this.#lastMs, version: this.#parts.definition.stateVersion, life: this.life };
   }
 
   #stripped(state: T['state']): unknown {

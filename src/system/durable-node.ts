@@ -9,6 +9,7 @@ import { clusterIn, type SystemDefinition } from '../refinement/definition.js';
 import type { HostTypes } from '../refinement/system-types.js';
 import type { EndPoint } from '../spec/endpoint.js';
 import { E } from '../spec/prelude.js';
+import type { FolderLock } from '../storage/folder-lock.js';
 import { KeptNode, type KeptParts } from '../storage/kept-node.js';
 import { NodeStore } from '../storage/node-store.js';
 import type { ClusterConfig } from './cluster-file/cluster-file.js';
@@ -25,6 +26,8 @@ export interface DurableParts<T extends HostTypes>
   readonly terms: readonly Term[];
   /** Whether the node lost its folder, and is to be let in again: it must not remember anything. */
   readonly joins: boolean;
+  /** Taken here; the caller releases it, whatever comes of this. */
+  readonly lock: FolderLock;
   /** Where it counts how long the disk takes, if it does. */
   readonly syncTimes: Durations | undefined;
 }
@@ -36,16 +39,19 @@ export interface Durable<T extends HostTypes> {
 }
 
 /**
- * Opens the node's folder, and lets `keeper` resume the state that it holds. The node's address must be this process's
- * own by now, so that nobody else writes there. `Left`: one sentence without its first words.
+ * Opens the node's folder, and lets `keeper` resume the state that it holds. `Left`: one sentence without its first
+ * words.
  */
 export const openDurable = async <T extends HostTypes>({
   config,
   joins,
+  lock,
   syncTimes,
   ...given
 }: DurableParts<T>): Promise<E.Either<string, Durable<T>>> => {
   const { definition, me } = given;
+  if (!lock.take(given.directory))
+    return E.left(`its folder ${given.directory} is in use by another process: stop that one, or name another folder`);
   const identity = journalIdentity(config, me);
   const parts: KeptParts<T> = {
     ...{ ...given, identity, owner: identity, disk: syncTimes === undefined ? systemDisk : timedDisk(syncTimes) },

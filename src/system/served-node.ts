@@ -24,6 +24,7 @@ import type { HostOf, HostTypes } from '../refinement/system-types.js';
 import { type Check, holds, type Violation } from '../spec/check.js';
 import type { EndPoint } from '../spec/endpoint.js';
 import { E } from '../spec/prelude.js';
+import { FolderLock } from '../storage/folder-lock.js';
 import type { ClusterConfig, SystemShape } from './cluster-file/cluster-file.js';
 import { type Durable, openDurable } from './durable-node.js';
 import { openNodeJournal } from './node-journal.js';
@@ -80,6 +81,8 @@ export interface ServeOptions {
    * the others would let it in with `join`.
    */
   readonly onExcluded: (refusal: Refusal, mayJoin: boolean) => void;
+  /** Most members, these, take part in another birth than the node's folder. Called once; it is for the caller to end it. */
+  readonly onOtherBirth?: (members: readonly EndPoint[]) => void;
   /** The node was removed from the cluster, which can do without it now. Called once. */
   readonly onLeft?: () => void;
   /** The parameters that the nodes agree on while they run: at first, and whenever one has changed. */
@@ -113,6 +116,7 @@ interface NodeParts<T extends HostTypes> {
   /** For audits. */
   readonly journal: JournalWriter<T['action']> | undefined;
   readonly durable: Durable<T> | undefined;
+  readonly lock: FolderLock;
   /** Hands over who is told that the disk fails. */
   readonly onDiskFailure: (callback: (error: Error) => void) => void;
 }
@@ -123,6 +127,7 @@ const partsOf = async <T extends HostTypes>(
   terms: readonly Term[],
   { me, check, dataDir, join = false, journal: journalDir, times, onStateNotWritten }: ServeOptions,
   constants: T['constants'],
+  lock: FolderLock,
 ): Promise<E.Either<string, NodeParts<T>>> => {
   const host = definition.createHost(constants, me);
   const judges = await constantsOf(definition, config, 'judge');
@@ -136,13 +141,14 @@ const partsOf = async <T extends HostTypes>(
       ? E.right(undefined)
       : await openDurable({
           ...{ definition, config, me, constants: judges, keeper: judge, directory: dataDir, terms, joins: join },
+          lock,
           syncTimes: times?.sync,
           onFailure: (error) => fail(error),
           onStateNotWritten,
         });
   if (E.isLeft(durable)) return durable;
   if (isNew && !join && durable.right?.kept.store.birth === null)
-    return E.left('it is none of those with which the cluster began: start it with --join, once it was added');
+    return E.left('it is none of those with which the cluster began: start it with --join, and then add it');
   const cameBack = durable.right?.kept.cameBack === true;
   const journal =
     journalDir === undefined ? E.right(undefined) : openNodeJournal<T['action']>(config, me, journalDir, cameBack);
@@ -150,7 +156,7 @@ const partsOf = async <T extends HostTypes>(
   const onDiskFailure = (callback: typeof fail): void => {
     fail = callback;
   };
-  return E.right({ constants, host, judge, journal: journal.right, durable: durable.right, onDiskFailure });
+  return E.right({ constants, host, judge, journal: journal.right, durable: durable.right, lock, onDiskFailure });
 };
 
 /**
@@ -181,6 +187,8 @@ const objectionToJoin = <T extends HostTypes>(
     ? '--join is for replicas of ironrsm, of which there must be three or more, and for nodes that the file calls "joined"'
     : undefined;
 
+const askWhileWaitingMs = 1000;
+
 /** One node. */
 export class ServedHost<T extends HostTypes> {
   readonly constants: T['constants'];
@@ -191,10 +199,12 @@ export class ServedHost<T extends HostTypes> {
   readonly #judge: NodeJudge<T>;
   readonly #journal: JournalWriter<T['action']> | undefined;
   readonly #durable: Durable<T> | undefined;
+  readonly #lock: FolderLock;
   readonly #transport: Transport<T['message']>;
   readonly #participation: Participation | Newcomer;
   readonly #peers: PeerWatch;
   #node: RunningNode<T['message'], T['action']> | undefined;
+  #asking: NodeJS.Timeout | undefined;
   #violations = 0;
   /** Whether the protocol acts in the place of host code that was refused a step. */
   isUnderstudy = false;
@@ -220,12 +230,13 @@ export class ServedHost<T extends HostTypes> {
     this.#judge = parts.judge;
     this.#journal = parts.journal;
     this.#durable = parts.durable;
+    this.#lock = parts.lock;
     this.#transport = parts.transport;
     const { nodes } = config;
     this.#nodes = nodes;
     const { life = drawNumber(), birth = null } = parts.durable?.kept.store ?? {};
     const isOther = (of: Birth): boolean => of.lives[nodes.findIndex((n) => n.address === options.me)] !== life;
-    this.#peers = new PeerWatch(parts.transport, drawNumber());
+    this.#peers = new PeerWatch(parts.transport, drawNumber(), birth?.id, options.onOtherBirth);
     this.#participation = participationOf({
       nodes,
       transport: this.#peers.transport,
@@ -246,6 +257,8 @@ export class ServedHost<T extends HostTypes> {
     });
     parts.onDiskFailure((error) => this.#diskFailed(error));
     this.#participation.start();
+    // Among members of another birth it would wait for ever. Once it has begun its operator has it ask.
+    if (birth !== null) this.#asking = setInterval(() => this.askPeers(), askWhileWaitingMs).unref();
   }
 
   /**
@@ -278,6 +291,7 @@ export class ServedHost<T extends HostTypes> {
     });
     if (E.isLeft(transport)) return transport;
     let served: ServedHost<T> | undefined;
+    const lock = new FolderLock();
     try {
       const terms = termsOf(config, shape, definition.agreed(constants.right));
       const objection = options.objection() ?? objectionToJoin(definition, config, options);
@@ -286,13 +300,16 @@ export class ServedHost<T extends HostTypes> {
       const made =
         objection !== undefined && !(letsForgottenIn(definition) && canReturn(definition, config, options))
           ? E.left(objection)
-          : await partsOf(definition, config, terms, options, constants.right);
+          : await partsOf(definition, config, terms, options, constants.right, lock);
       if (E.isLeft(made)) return made;
       const parts = { ...made.right, transport: transport.right, forgotten };
       served = new ServedHost(definition, config, terms, options, parts);
       return E.right(served);
     } finally {
-      if (served === undefined) await transport.right.close();
+      if (served === undefined) {
+        lock.release();
+        await transport.right.close();
+      }
     }
   }
 
@@ -371,15 +388,18 @@ export class ServedHost<T extends HostTypes> {
     return last;
   }
 
-  /** Frees the address. May be called again. */
+  /** Frees the address and the folder. May be called again. */
   async close(): Promise<void> {
     this.#participation.stop();
     this.#node?.halt();
+    clearInterval(this.#asking);
     await this.#transport.close();
+    this.#lock.release();
   }
 
   #begin(birth: number): void {
     const { me } = this.#options;
+    clearInterval(this.#asking);
     this.#returningTo = birth;
     // Who takes part in the life that it always had is in.
     if (!this.#participation.returns) this.#enter(birth);

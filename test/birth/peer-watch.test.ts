@@ -24,14 +24,15 @@ const watched = () => {
     },
     enter: () => undefined,
   };
-  const watch = new PeerWatch(transport, 100);
+  const apart: (readonly EndPoint[])[] = [];
+  const watch = new PeerWatch(transport, 100, 1, (members) => apart.push(members));
   watch.transport.onAside((source) => passed.push(source));
-  const answer = (source: EndPoint, question: number, understudy = false): void => {
+  const answer = (source: EndPoint, question: number, understudy = false, birth = 1): void => {
     const why = understudy ? { code: 'X', rule: 'x', sinceMs: 1 } : null;
-    const told = { tag: 'condition', question, birth: 1, terms: new Uint8Array(16), missing: [] } as const;
+    const told = { tag: 'condition', question, birth, terms: new Uint8Array(16), missing: [] } as const;
     hear(source, birthCodec.encode({ ...told, understudy: why }));
   };
-  return { watch, sent, passed, answer, hear: (source: EndPoint, bytes: Uint8Array) => hear(source, bytes) };
+  return { watch, sent, passed, apart, answer, hear: (source: EndPoint, bytes: Uint8Array) => hear(source, bytes) };
 };
 
 test('a member is there once it answers, lost after four questions without an answer, and back by the next', () => {
@@ -49,6 +50,17 @@ test('a member is there once it answers, lost after four questions without an an
   expect(watch.peers[0]).toEqual({ address: b, answers: true, isUnderstudy: true });
   watch.ask([c]);
   expect(watch.peers.map(({ address }) => address)).toEqual([c]);
+});
+
+test('who is of another birth does not count as there, and a majority of such is told of, once', () => {
+  const { watch, answer, apart } = watched();
+  watch.ask([b, c]);
+  answer(b, 101, false, 2);
+  answer(c, 101, false, 0);
+  expect([watch.peers.map(({ answers }) => answers), apart]).toEqual([[false, true], []]);
+  answer(c, 101, false, 2);
+  answer(c, 101, false, 2);
+  expect(apart).toEqual([[b, c]]);
 });
 
 test('what is no answer to it goes on to who finds out who takes part', () => {

@@ -47,7 +47,7 @@ export class HostGate {
 /** What faults may do to `nodes` without asking whether the cluster can spare them. They may be opened later. */
 export const controlOf = (
   nodes: ReadonlyMap<EndPoint, { readonly gate: HostGate; readonly clock: SimulatedClock }>,
-): Omit<HostControl, 'crash' | 'forget' | 'restart' | 'spoil' | 'flipBit'> => ({
+): Omit<HostControl, 'crash' | 'forget' | 'restart' | 'spoil' | 'damage'> => ({
   pause: (host) => nodes.get(host)?.gate.pause(),
   resume: (host) => {
     const gate = nodes.get(host)?.gate;

@@ -145,7 +145,7 @@ class Run<T extends SystemTypes> {
         forget: (host) => this.#forget(host),
         restart: (host, losesPower) => this.#restart(host, losesPower),
         spoil: (host, fault) => this.#spoil(host, fault),
-        flipBit: (host) => this.#flipBit(host),
+        damage: (host) => this.#damage(host),
       },
       deliver: (datagram) => this.#deliver(datagram),
     });
@@ -370,12 +370,12 @@ class Run<T extends SystemTypes> {
     };
   }
 
-  #flipBit(host: EndPoint): boolean {
+  #damage(host: EndPoint): boolean {
     // Such a node may stay away for good, as one that crashed.
     const canSpare =
       this.#faults.strengths.crash === 0 && this.#cluster.hosts.length > 2 && this.#births.canSpare(host);
     const isOnly = [...this.#nodes.values()].every(({ store }) => store?.isSpoiled !== true);
-    return canSpare && isOnly && this.#endable(host)?.store?.flipBit() === true;
+    return canSpare && isOnly && this.#endable(host)?.store?.damage() === true;
   }
 
   /** The node of a host whose process may end: clients that are beside it would end with it. */

@@ -166,6 +166,7 @@ class NodeLife {
           port?.loading(takingPart.waitingWords);
         },
         onExcluded: (refusal, mayJoin) => this.#excluded(takingPart.excluded(refusal, mayJoin)),
+        onOtherBirth: (members) => this.#excluded(takingPart.ofOtherBirth(members)),
         onLeft: () => this.#stop('removed from the cluster, which can do without this node now'),
         onParameters: (now) => this.#compareParameters(loaded, now),
         onWaiting: (waiting) => {

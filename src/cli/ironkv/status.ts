@@ -41,7 +41,7 @@ const unservedProblem = (ranges: readonly ShownKeys[], silent: readonly string[]
   const who = `no host that answers has ${listed(ranges)}`;
   return silent.length === 0
     ? `${who}, and all answer, which no host that runs as it should brings about: keep their logs, and report it`
-    : `${who}; silent, and perhaps their owners: ${silent.join(', ')}; see whether they run: what a host had is lost when it has ended`;
+    : `${who}; silent, and perhaps their owners: ${silent.join(', ')}; see whether they run: what a host had comes back only with its folder`;
 };
 
 const problemsOf = (

@@ -1,5 +1,5 @@
 /**
- * The form of a journal on disk, version 4 (docs/audit.md has the tables). A journal is one node's in one incarnation:
+ * The form of a journal on disk, version 5 (docs/audit.md has the tables). A journal is one node's in one incarnation:
  * files that follow each other, each a header and then blocks. All numbers are big-endian.
  *
  * Every header and every block ends in a digest of the digest before it and of its own bytes. The digest before stands
@@ -12,8 +12,11 @@ import { E } from '../../spec/prelude.js';
 /** The first bytes of each file. */
 export const magic = 'IKJRNL';
 
-/** The version of the form. The one before can be read, too: it is the same without a `salt`. */
-export const version = 4;
+/** The version of the form. */
+export const version = 5;
+
+/** The oldest that can be read: 4 is the same without a `life`, and 3 without a `salt` too. */
+const oldestVersion = 3;
 
 /** Bytes of a digest: sha256. */
 export const digestBytes = 32;
@@ -97,6 +100,8 @@ export interface JournalIdentity {
   readonly parameters: Readonly<Record<string, number>>;
   /** The id of the node. */
   readonly node: string;
+  /** Of a durable node: that of its folder, in which records of any other are refused. */
+  readonly life?: number;
   /** From 1: how often the node has begun to write a journal. */
   readonly incarnation: number;
 }
@@ -187,10 +192,10 @@ export const decodeHeader = (bytes: Buffer): E.Either<HeaderFault, ReadHeader> =
     return noHeader('foreign', 'it is not a journal of a node');
   if (bytes.length < preambleBytes) return noHeader('cut', 'its header is cut off');
   const found = bytes.readUInt16BE(magic.length);
-  if (found !== version && found !== version - 1)
+  if (found < oldestVersion || found > version)
     return noHeader(
       'foreign',
-      `it is of version ${found}, and only versions ${version - 1} and ${version} can be read`,
+      `it is of version ${found}, and only versions ${oldestVersion} to ${version} can be read`,
     );
   const jsonEnd = preambleBytes + bytes.readUInt32BE(magic.length + 2);
   const end = jsonEnd + 2 * digestBytes;

@@ -41,7 +41,7 @@ const found = async <T extends HostTypes>(
   if (E.isLeft(identity)) return identity;
   const owner = identity.right;
   if (owner === undefined || owner.birth === null) return nothing;
-  const header = headerIn({ disk, directory, owner });
+  const header = headerIn({ disk, directory, owner }, owner);
   if (E.isLeft(header)) return header;
   if (header.right === undefined) return nothing;
   const { nodes } = header.right;
@@ -49,7 +49,7 @@ const found = async <T extends HostTypes>(
   const constants = await definition.constantsFor(clusterIn(header.right), 'judge');
   if (E.isLeft(constants)) return E.left(`its records cannot be followed: ${constants.left.join('; ')}`);
   const parts = { disk, directory, owner, definition, me, constants: constants.right, mayRun: true };
-  const recovered = recoveredFrom(parts, constants.right);
+  const recovered = recoveredFrom(parts, owner, constants.right);
   if (E.isLeft(recovered)) return recovered;
   // A node that has nothing to do may have written no step yet.
   const state = recovered.right.state ?? definition.refinement.protocol.init(constants.right, me);

@@ -45,7 +45,7 @@ const world = (name: FaultName | undefined, seed = 1) => {
       calls.push(`${fault} ${host}`);
       return () => calls.push(`mend ${host}`);
     },
-    flipBit: (host) => calls.push(`flip ${host}`) > 0,
+    damage: (host) => calls.push(`damage ${host}`) > 0,
     setClockRate: (host, rate) => calls.push(`rate ${host} ${rate}`),
     jumpClock: (host, ms) => calls.push(`jump ${host} ${ms}`),
   };

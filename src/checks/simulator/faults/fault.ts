@@ -34,8 +34,8 @@ export interface HostControl {
    * `undefined` where that is not possible.
    */
   spoil(host: EndPoint, fault: DiskFault): (() => void) | undefined;
-  /** Alters a bit on the disk of a host that ended; whether there was one, and the cluster can do without the host. */
-  flipBit(host: EndPoint): boolean;
+  /** Alters bytes on the disk of a host that ended; whether it had any, and the cluster can do without the host. */
+  damage(host: EndPoint): boolean;
   setClockRate(host: EndPoint, rate: number): void;
   jumpClock(host: EndPoint, ms: number): void;
 }

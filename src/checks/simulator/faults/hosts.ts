@@ -101,7 +101,7 @@ export const disk: Fault = {
     heal: onSchedule(world, { wait: { minMs: 0, maxMs: 800 }, spell: { minMs: 1, maxMs: 400 } }, () => {
       const { control, random, hosts, fired } = world;
       const host = random.pick(hosts);
-      if (random.chance(0.1)) return startedWithAnotherBit(world, host);
+      if (random.chance(0.1)) return startedDamaged(world, host);
       const mend = control.spoil(host, random.pick(diskFaults));
       if (mend === undefined) return () => undefined;
       fired();
@@ -110,8 +110,8 @@ export const disk: Fault = {
   }),
 };
 
-const startedWithAnotherBit = ({ control, fired }: FaultWorld, host: EndPoint): (() => void) => {
-  if (!control.flipBit(host)) return () => undefined;
+const startedDamaged = ({ control, fired }: FaultWorld, host: EndPoint): (() => void) => {
+  if (!control.damage(host)) return () => undefined;
   fired();
   return control.restart(host, true) ?? (() => undefined);
 };

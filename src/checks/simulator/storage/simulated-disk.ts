@@ -40,6 +40,10 @@ export interface DiskManners {
 /** A disk without faults, on which a sync has ended when it was asked for. */
 export const goodManners: DiskManners = { afterSync: (callback) => callback(), refusal: () => undefined };
 
+const sectorBytes = 512;
+
+const sectorAt = (at: number): number => at - (at % sectorBytes);
+
 const failure = (code: string): NodeJS.ErrnoException => Object.assign(new Error(code), { code });
 
 export class SimulatedDisk implements Disk {
@@ -193,15 +197,21 @@ export class SimulatedDisk implements Disk {
   }
 
   /**
-   * Alters one bit of what one sync had brought to the disk before another one ended; which file it was, `undefined`
-   * where there is none. Damage to the very last write looks like one that the power cut off.
+   * Alters what one sync had brought to the disk before another one ended: one bit, or a sector, which gets what was
+   * meant for another (a misdirected write). Which file it was, `undefined` where there is none. Damage to the very
+   * last write looks like one that the power cut off.
    */
-  flipBit(random: Random): string | undefined {
+  damage(random: Random): string | undefined {
     const files = [...this.#now].filter(([, { settled }]) => settled > 0);
     if (files.length === 0) return undefined;
     const [path, { bytes, settled }] = random.pick(files);
     const at = random.int(0, settled - 1);
-    bytes[at] = (bytes[at] as number) ^ (1 << random.int(0, 7));
+    if (random.chance(0.5)) bytes[at] = (bytes[at] as number) ^ (1 << random.int(0, 7));
+    else {
+      const [, other] = random.pick(files);
+      const [from, to] = [sectorAt(random.int(0, other.settled - 1)), sectorAt(at)];
+      other.bytes.copy(bytes, to, from, from + Math.min(sectorBytes, settled - to));
+    }
     return path;
   }
 

@@ -16,6 +16,7 @@ import type { EndPoint } from '../../../spec/endpoint.js';
 import type { Packet } from '../../../spec/packet.js';
 import { E } from '../../../spec/prelude.js';
 import { KeptNode, type KeptParts } from '../../../storage/kept-node.js';
+import { isMissing } from '../../../storage/node-records.js';
 import { NodeStore } from '../../../storage/node-store.js';
 import type { Random } from '../random.js';
 import { type DiskManners, SimulatedDisk } from './simulated-disk.js';
@@ -80,7 +81,7 @@ export class SimulatedStore<T extends HostTypes> {
   crashPoints = 0;
   /** What is wrong with the disk at the moment. */
   fault: DiskFault | undefined;
-  /** Whether a bit of what it holds was altered: the node may refuse to come back. */
+  /** Whether what it holds was damaged: the node may refuse to come back. */
   isSpoiled = false;
   #disk = new SimulatedDisk();
   /** The disk as it was when the power failed last. */
@@ -194,7 +195,8 @@ export class SimulatedStore<T extends HostTypes> {
 
   /** The node does not come back, since the power failed on `cut`: would it, without the leavings of its last write? */
   #refusal(why: string, cut: SimulatedDisk | undefined): E.Either<Violation, never> {
-    const isLeavings = cut !== undefined && E.isRight(this.#recovered(cleared(cut)));
+    // A file that is gone is lost, and nothing that was left.
+    const isLeavings = cut !== undefined && !why.includes(isMissing) && E.isRight(this.#recovered(cleared(cut)));
     return isLeavings
       ? violated('NOT_BACK', 'a node comes back whatever a power failure left of its last writes', { why })
       : notRecovered({ why });
@@ -236,9 +238,9 @@ export class SimulatedStore<T extends HostTypes> {
     this.#kept = undefined;
   }
 
-  /** Alters one bit of what is on the disk, which a later process finds; whether there was any. */
-  flipBit(): boolean {
-    this.isSpoiled ||= this.#disk.flipBit(this.#parts.random) !== undefined;
+  /** Damages what is on the disk, which a later process finds; whether there was anything. */
+  damage(): boolean {
+    this.isSpoiled ||= this.#disk.damage(this.#parts.random) !== undefined;
     return this.isSpoiled;
   }
 

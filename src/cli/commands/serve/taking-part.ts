@@ -37,9 +37,12 @@ const otherSnapshots = (other: string | undefined): string =>
 
 const beginAnew = 'to begin anew, with an empty cluster, stop every node, and start each with --forget';
 
+const foldersAnew =
+  'start it on its own folder, or, to begin anew with an empty cluster, remove the folders of all nodes';
+
 /** The sentence for a node that cannot take part. */
 export const exclusionSentence = (
-  { config, id, file }: Omit<NodeName, 'inMemory'>,
+  { config, id, file, inMemory }: NodeName,
   refusal: Refusal,
   different: Waiting['different'],
   mayJoin: boolean,
@@ -47,7 +50,7 @@ export const exclusionSentence = (
   const teller = config.nodes[refusal.by]?.id;
   const cannot = `Node ${id} cannot take part in cluster "${config.cluster}"`;
   if (refusal.reason === 'FORGOTTEN') {
-    return `${cannot}: the cluster began with an earlier life of it, as node ${teller} remembers, and this process has forgotten what that one promised. The others go on without it; ${mayJoin ? 'start it with --join, and they let it in again' : beginAnew}.`;
+    return `${cannot}: the cluster began with an earlier life of it, as node ${teller} remembers, and this process has forgotten what that one promised. The others go on without it; ${mayJoin ? 'start it with --join, and they let it in again' : inMemory ? beginAnew : foldersAnew}.`;
   }
   if (refusal.reason === 'OTHER_WIRE') {
     return `${cannot}: the cluster speaks a version of the wire that this build does not know; run the build that node ${teller} runs.`;
@@ -162,7 +165,7 @@ export class TakingPart {
         ? `this node is new: it counts once it was added, with ironkeel member add ${this.#name.id}, and has caught up`
         : 'this node is new, and none that takes part in the cluster answers yet';
     if (this.#returning)
-      return 'this node has forgotten what it promised: the others let it in again as soon as a majority remembers';
+      return 'this node has forgotten what it promised: the others let it in again as soon as a majority remembers, unless it was removed: then ironkeel member add does';
     if (this.#hasForgotten)
       return `this node took part before, and has forgotten: it waits for others that remember; ${beginAnew}`;
     if (this.#missing.length === 0) return 'the cluster is about to begin';
@@ -173,6 +176,14 @@ export class TakingPart {
   excluded(refusal: Refusal, mayJoin: boolean): string {
     clearTimeout(this.#timer);
     return exclusionSentence(this.#name, refusal, this.#different, mayJoin);
+  }
+
+  /** The sentence for a node whose folder is of another birth than `members` are. */
+  ofOtherBirth(members: readonly EndPoint[]): string {
+    const { config, id } = this.#name;
+    const names = members.map((member) => config.nodes.find(({ address }) => address === member)?.id ?? member);
+    const mend = this.#name.inMemory ? 'start it again' : 'name the right one with --data-dir, or treat it as lost';
+    return `Node ${id} cannot take part in cluster "${config.cluster}": ${this.#name.inMemory ? 'what it remembers' : 'its folder'} is of another beginning of the cluster than that of ${names.join(', ')}; ${mend}.`;
   }
 
   /** Says nothing more. */

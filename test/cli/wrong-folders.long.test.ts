@@ -1,0 +1,101 @@
+/** A folder that is not whole, or not this node's, is refused in one sentence: nobody goes on from a part of it. */
+import { cpSync, readdirSync, readFileSync, rmSync } from 'node:fs';
+import { join } from 'node:path';
+import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { Bench, logLines, type Running } from './command-line.js';
+
+let bench: Bench;
+beforeEach(() => {
+  bench = new Bench();
+});
+afterEach(() => bench.clean());
+
+const at = (...names: readonly string[]): string => join(bench.folder, ...names);
+
+const start = (config: string, id: string, folder: string): Running =>
+  bench.start('serve', '--config', config, '--node', id, '--data-dir', at(folder), '--trace-dir', bench.folder);
+
+/** Runs the nodes, each in the folder of `prefix` and its id, until they are ready. */
+const begin = async (config: string, ids: readonly string[], prefix: string): Promise<readonly Running[]> => {
+  const nodes = ids.map((id) => start(config, id, prefix + id));
+  await Promise.all(nodes.map((node) => node.printed('"event":"ready"')));
+  return nodes;
+};
+
+const kill = async (nodes: readonly Running[]): Promise<void> => {
+  for (const { child } of nodes) child.kill('SIGKILL');
+  await Promise.all(nodes.map(({ ended }) => ended));
+};
+
+const client = async (config: string, ...words: readonly string[]): Promise<string> =>
+  (await bench.run('client', '--config', config, ...words, '--timeout', '30000')).stdout;
+
+const contents = (folder: string) =>
+  readdirSync(at(folder)).map((name) => [name, readFileSync(at(folder, name), 'hex')]);
+
+describe.each(['system: ironrsm\napplication: kv\n', 'system: ironkv\n'])('%j', (system) => {
+  it('refuses a folder that lacks a file or has one of another life, and changes nothing', async () => {
+    const config = await bench.cluster(1, system);
+    for (const prefix of ['other-', 'own-']) {
+      for (const key of ['in the state', 'in the records']) {
+        const nodes = await begin(config, ['a'], prefix);
+        await client(config, 'set', key, prefix);
+        await kill(nodes);
+      }
+    }
+    const [journal, state] = ['a.2.000001.journal', 'state.2.1'];
+    const without =
+      (...names: readonly string[]) =>
+      () =>
+        names.map((name) => rmSync(at('tried', name)));
+    const foreign = (name: string) => () => cpSync(at('other-a', name), at('tried', name));
+    for (const [spoil, why] of [
+      [without(state), `${state} is missing`],
+      [without(journal), `${journal} is missing`],
+      [without(state, journal), 'journal is missing'],
+      [foreign(state), `${state} was written by another node than its folder's, or in another life`],
+      [foreign(journal), `${journal} was written by another node`],
+      [foreign('node.json'), 'was written by another node'],
+    ] as const) {
+      rmSync(at('tried'), { recursive: true, force: true });
+      cpSync(at('own-a'), at('tried'), { recursive: true });
+      spoil();
+      const before = contents('tried');
+      const { code, stderr } = await start(config, 'a', 'tried').ended;
+      expect([code, stderr.trimEnd().split('\n')]).toEqual([2, [expect.stringContaining(why)]]);
+      expect(contents('tried')).toEqual(before);
+    }
+    await begin(config, ['a'], 'own-');
+    expect(await client(config, 'get', 'in the records')).toContain('own-');
+  });
+
+  it('keeps a second process out of a folder, also where that has the address to itself', async () => {
+    const config = await bench.cluster(1, system);
+    await begin(config, ['a'], '');
+    const [port] = await bench.ports(1);
+    const elsewhere = bench.file('elsewhere.yaml', readFileSync(config, 'utf8').replace(/(0\.1):\d+/, `$1:${port}`));
+    const { code, stderr } = await start(elsewhere, 'a', 'a').ended;
+    expect([code, stderr]).toEqual([2, expect.stringContaining('is in use by another process')]);
+  });
+
+  it("ends a node whose folder is another node's, or of an earlier beginning of its cluster", async () => {
+    const config = await bench.cluster(3, system);
+    const earlier = await begin(config, ['a', 'b', 'c'], 'earlier-');
+    await client(config, 'set', 'k', 'earlier');
+    await kill(earlier);
+    const mixedUp = await start(config, 'b', 'earlier-a').ended;
+    expect([mixedUp.code, mixedUp.stderr]).toEqual([2, expect.stringContaining('belongs to the node "a"')]);
+    const nodes = await begin(config, ['a', 'b', 'c'], '');
+    await kill(nodes.slice(2));
+    const { code, stderr } = await start(config, 'c', 'earlier-c').ended;
+    expect(logLines(stderr).filter(({ event }) => event === 'excluded')).toMatchObject([
+      { message: expect.stringContaining('its folder is of another beginning of the cluster than that of a, b') },
+    ]);
+    expect(code).toBe(2);
+    // The others have not ended for it, and it has lost nothing.
+    expect(nodes.slice(0, 2).map(({ child }) => child.exitCode)).toEqual([null, null]);
+    await kill(nodes);
+    await begin(config, ['a', 'b', 'c'], 'earlier-');
+    expect(await client(config, 'get', 'k')).toContain('earlier');
+  });
+});
