@@ -1,6 +1,6 @@
 /** The file of a secret key: base64 of 32 bytes, for its owner's eyes only. */
 import { randomBytes } from 'node:crypto';
-import { readFileSync, statSync, writeFileSync } from 'node:fs';
+import { readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { type KeyPair, keyPairOf, loadNoise } from '../network/sealed/noise.js';
 import { E } from '../spec/prelude.js';
 
@@ -29,7 +29,9 @@ export const newKeyFile = (path: string): E.Either<string, string> => {
   try {
     writeFileSync(path, `${secret.toString('base64')}\n`, { mode: 0o600, flag: 'wx' });
   } catch (error) {
-    const { code } = error as NodeJS.ErrnoException;
+    const { code, syscall } = error as NodeJS.ErrnoException;
+    // Only a failed write has made the file; an empty one would stand in the way of the next try.
+    if (syscall === 'write') rmSync(path, { force: true });
     const why = code === 'EEXIST' ? 'is there already: a key is never overwritten' : `cannot be written (${code})`;
     return E.left(`${path} ${why}`);
   }

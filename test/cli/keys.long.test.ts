@@ -160,7 +160,8 @@ describe('a node that trusts its network', () => {
     expect(refused.code).toBe(2);
     expect(refused.stderr).toContain('192.0.2.1 is no loopback address');
     // No address of this machine: what it means is said before.
-    const trusting = await serve(config, '--trust-network');
+    const trusting = await serve(config, '--trust-network', '--resp', '0.0.0.0:0');
+    expect(trusting.stderr).toContain('whoever reaches the gateway can read and write');
     expect(trusting.stderr).toContain('can change and end everything in this cluster');
     expect(trusting.stderr).toContain('is not an address of this machine');
   });

@@ -45,6 +45,7 @@ describe("the keys in a cluster's file", () => {
   it.each([
     ['a key that is none', `key: ${a}`, 'key: abc', 'c.yaml:5: nodes[0].key must be a public key as ironkeel keys new'],
     ['a node without one', `, key: ${b}`, '', 'c.yaml:6: nodes[1] has no "key", and nodes[0] has one: give one to'],
+    ['a placeholder of zeros', `key: ${b}`, `key: ${'A'.repeat(43)}=`, "c.yaml:6: nodes[1].key is nobody's public key"],
     ['two nodes with one key', `key: ${b}`, `key: ${a}`, 'c.yaml:6: nodes[1].key is that of nodes[0] too; give each'],
     ['no key of an administrator', `  administrators: { ops: ${ops} }\n`, '', 'c.yaml:3: nobody can give orders from'],
     ['clients that are no map', `{ web: ${web} }`, 'web', 'c.yaml:9: keys.clients must be a map from names to public'],

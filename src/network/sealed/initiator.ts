@@ -64,6 +64,10 @@ export class Initiator {
     const { clusterName, own, random, newIndex } = this.#parts;
     const index = newIndex();
     const initiation = initiate(own, remote, prologueOf(clusterName, index), random(32));
+    if (initiation === undefined) {
+      this.#parts.onGivenUp(target);
+      return;
+    }
     const times = { beganAtMs: nowMs, waitMs: answerMs.first, nextAtMs: nowMs };
     const key = Buffer.from(remote).toString('base64');
     const attempt = { index, target, key, initiation, cookie: Buffer.alloc(cookieBytes), forged: 0, ...times };

@@ -88,15 +88,25 @@ export interface Initiation {
   finish(answer: Uint8Array): { readonly keys: DirectedKeys; readonly payload: Buffer } | undefined;
 }
 
-/** Begins a handshake with who has `remote`. `secret`: 32 random bytes, never used again. */
-export const initiate = (own: KeyPair, remote: Uint8Array, prologue: Uint8Array, secret: Uint8Array): Initiation => {
+/**
+ * Begins a handshake with who has `remote`. `secret`: 32 random bytes, never used again. `undefined` where nobody can
+ * have that key: it is of low order (RFC 7748, section 6.1), or of another length.
+ */
+export const initiate = (
+  own: KeyPair,
+  remote: Uint8Array,
+  prologue: Uint8Array,
+  secret: Uint8Array,
+): Initiation | undefined => {
   const begin = () => {
     const state = new (packages().noise)('IK', true, own);
     state.initialise(prologue, remote);
     state.e = keyPairOf(secret);
     return { state, hello: state.send() };
   };
-  const { state, hello } = begin();
+  const begun = E.tryCatch(begin, String);
+  if (E.isLeft(begun)) return undefined;
+  const { state, hello } = begun.right;
   let ready: NoiseState | undefined = state;
   return {
     hello,

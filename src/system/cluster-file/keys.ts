@@ -1,4 +1,5 @@
 /** The keys that a cluster's file names, and what must be right about them as a whole. */
+import { createPublicKey, diffieHellman, generateKeyPairSync } from 'node:crypto';
 import type { KeyRing, PublicKey } from '../../network/sealed/key-ring.js';
 import type { EndPoint } from '../../spec/endpoint.js';
 import { E } from '../../spec/prelude.js';
@@ -20,6 +21,15 @@ type Path = readonly (string | number)[];
 const setOf = (named: Readonly<Record<string, PublicKey>> = {}): ReadonlySet<PublicKey> =>
   new Set(Object.values(named));
 
+/** Whether no secret key has it for its public half, as with a placeholder of zeros (RFC 7748, section 6.1). */
+const isOfLowOrder = (key: PublicKey): boolean => {
+  const x = Buffer.from(key, 'base64').toString('base64url');
+  const publicKey = createPublicKey({ format: 'jwk', key: { kty: 'OKP', crv: 'X25519', x } });
+  return E.isLeft(
+    E.tryCatch(() => diffieHellman({ publicKey, privateKey: generateKeyPairSync('x25519').privateKey }), String),
+  );
+};
+
 /** The keys; `undefined` where no node has one. `Left`: what to mend; `where` begins a sentence about a place. */
 export const keyRingOf = (
   { nodes, keys, administrators = [] }: WrittenKeys,
@@ -39,6 +49,8 @@ export const keyRingOf = (
   }
   const members = new Map(nodes.map(({ address, key }) => [address, key as PublicKey]));
   for (const [i, { key }] of nodes.entries()) {
+    if (isOfLowOrder(key as PublicKey))
+      return E.left(`${where(['nodes', i, 'key'])}nodes[${i}].key is nobody's public key: ironkeel keys new makes one`);
     const first = nodes.findIndex((node) => node.key === key);
     if (first === i) continue;
     const whose = `nodes[${i}].key is that of nodes[${first}] too`;

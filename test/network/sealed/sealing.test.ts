@@ -39,6 +39,18 @@ const heardBy = (transport: Transport<Blob>): readonly string[] => {
 const kindsOf = (seen: readonly SimulatedDatagram[]) => seen.map(({ bytes }) => kindOf(bytes));
 
 describe('two transports with keys', () => {
+  test.each([`${'A'.repeat(43)}=`, 'c2hvcnQ='])(
+    'go on where a new member has %s for a key, which nobody has',
+    async (key) => {
+      const { network, atA, atB } = await opened();
+      atA.know(client, key);
+      say(atA, client, 'to nobody');
+      say(atA, b, 'to somebody');
+      network.run(50);
+      expect([atA.counters.sendsWithoutKeys, heardBy(atB)]).toEqual([1, [`${a} to somebody`]]);
+    },
+  );
+
   test('hear each other after one round trip, and nobody on the way can read it', async () => {
     const { network, seen, atA, atB } = await opened();
     say(atA, b, 'a secret');

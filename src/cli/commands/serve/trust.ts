@@ -31,36 +31,40 @@ interface Trust {
  */
 export const trustedNetwork = (config: ClusterConfig, flags: TrustFlags): string | undefined => {
   const { trustNetwork = false } = flags;
-  const trust = trustIn(config, flags);
-  if (trust === undefined) return undefined;
-  const { meaning, lack, mend } = trust;
+  const trusts = trustsIn(config, flags);
+  const [first] = trusts;
+  if (first === undefined) return undefined;
+  const meaning = trusts.map((trust) => trust.meaning).join('; ');
   if (trustNetwork) return `this node trusts its network: ${meaning}`;
+  const { lack, mend } = first;
   throw new UsageError(`${lack} is no loopback address: ${mend}, or say --trust-network, after which ${meaning}.`);
 };
 
-/** The first of what has to be trusted; `undefined` where nothing has to. */
-const trustIn = (config: ClusterConfig, { config: file, resp, metrics }: TrustFlags): Trust | undefined => {
+/** All that has to be trusted. */
+const trustsIn = (config: ClusterConfig, { config: file, resp, metrics }: TrustFlags): readonly Trust[] => {
+  const trusts: Trust[] = [];
   const open = config.nodes.map(({ address }) => addressOf(address)).find((address) => !isLoopback(address));
   if (config.keys === undefined && !isLocal(config))
-    return {
+    trusts.push({
       meaning: ofNodes,
       lack: `${file} gives its nodes no keys, and ${open}`,
       mend: 'make keys with ironkeel keys new',
-    };
+    });
   const gateway = publicHostIn(resp);
   if (config.users === undefined && gateway !== undefined)
-    return {
+    trusts.push({
       meaning: ofGateway,
       lack: `${file} names no users, and ${gateway}`,
       mend: 'name users, with ironkeel keys password',
-    };
+    });
   const watched = publicHostIn(metrics);
-  if (watched === undefined) return undefined;
-  return {
-    meaning: ofMetrics,
-    lack: `Metrics are for everybody who can connect, and ${watched}`,
-    mend: 'give a port alone, which is one of 127.0.0.1',
-  };
+  if (watched !== undefined)
+    trusts.push({
+      meaning: ofMetrics,
+      lack: `Metrics are for everybody who can connect, and ${watched}`,
+      mend: 'give a port alone, which is one of 127.0.0.1',
+    });
+  return trusts;
 };
 
 const publicHostIn = (flag: string | undefined): string | undefined => {
