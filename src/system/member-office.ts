@@ -26,7 +26,7 @@ export interface MemberChange {
   readonly parameters?: Readonly<Record<string, number>>;
 }
 
-/** How far a change came: it is done, or `late`: it was taken on, and goes on by itself. */
+/** How far a change came: it is done, or `late`: it was ordered, and may yet be carried out. */
 export interface ChangeEnd {
   readonly told: MembersTold;
   readonly late: boolean;

@@ -35,6 +35,20 @@ describe('the hosts of a cluster of IronKV', () => {
     expect([last.code, last.stderr]).toEqual([2, expect.stringContaining('b is the last member of the cluster')]);
   });
 
+  it('are not replaced by half: nobody joins for a host that cannot leave', async () => {
+    const config = await kvCluster(bench, 2);
+    const [port] = await bench.ports(1);
+    appendFileSync(config, `  - { id: c, address: "127.0.0.1:${port}", joined: true }\n`);
+    const member = (...words: readonly string[]) => bench.run('member', ...words, '--config', config, '--json');
+    const [, b] = await bench.serveAll(config, ['a', 'b']);
+    await bench.startNode(config, 'c').printed('"event":"returning"');
+    b?.child.kill('SIGKILL');
+    await b?.ended;
+    const { code, stderr } = await member('replace', 'b', 'c', '--timeout', '3000');
+    expect([code, stderr]).toEqual([2, expect.stringContaining('Nothing was changed: b did not answer')]);
+    expect(lastJson((await member('list')).stdout)).toMatchObject({ members: [{ id: 'a' }, { id: 'b' }] });
+  });
+
   it('joins a cluster with keys, whose hosts do not have it in their file, and gets ranges there', {
     timeout: 60_000,
   }, async () => {

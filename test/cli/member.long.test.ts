@@ -1,6 +1,9 @@
 /** Members of a cluster that runs are added, removed and replaced; what makes no sense is refused in a sentence. */
 import { readFileSync } from 'node:fs';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { loadAsClient } from '../../src/cli/own-key.js';
+import { E } from '../../src/spec/prelude.js';
+import { ironrsmOffice } from '../../systems/ironrsm/client/office.js';
 import { Bench, type Ended, lastJson, type Running } from './command-line.js';
 
 let bench: Bench;
@@ -76,6 +79,7 @@ describe('ironkeel member', () => {
     const late = await member(config, 'add', 'c', '--timeout', '1500');
     expect([late.code, late.stderr]).toEqual([4, expect.stringContaining('it goes on by itself')]);
     expect(await refusal('add', 'c')).toContain('A change is under way: c was added, and has not caught up yet');
+    expect(await refusal('remove', 'b')).toContain('A change is under way');
     expect(idsIn(await member(config, 'remove', 'c'))).toEqual([
       ['a', 'member'],
       ['b', 'member'],
@@ -85,6 +89,21 @@ describe('ironkeel member', () => {
     nodes[1]?.child.kill('SIGKILL');
     await nodes[1]?.ended;
     expect(await refusal('remove', 'a')).toContain('Without a the cluster would stand still, since b did not answer');
+  });
+
+  it('tells who was second that another change came first, and nobody that nothing changed where it yet may', async () => {
+    const file = await clusterOf(4, 4);
+    const nodes = await bench.serveAll(file, ['a', 'b', 'c', 'd']);
+    const { config } = await loadAsClient({ config: file });
+    const told = await ironrsmOffice.ask(config, 5000);
+    if (E.isLeft(told)) throw new Error(told.left);
+    expect((await member(file, 'remove', 'd')).code).toBe(0);
+    const second = { add: null, remove: config.nodes[2]?.address ?? null };
+    const ended = await ironrsmOffice.order(config, told.right, second, 20_000);
+    expect(ended).toEqual(E.left(expect.stringContaining('another change was made first')));
+    for (const { child } of nodes.slice(1, 3)) child.kill('SIGKILL');
+    const open = await bench.run('parameter', 'set', 'sessionsMax', '77', '--config', file, '--timeout', '300');
+    expect([open.code, open.stderr]).toEqual([4, expect.stringContaining('has taken the order, and one may still')]);
   });
 
   it('is for systems whose members change, and for administrators', async () => {

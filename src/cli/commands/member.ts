@@ -50,9 +50,17 @@ const idOf = ({ config }: LoadedCluster, address: EndPoint): string =>
 const listed = (office: Office, addresses: readonly EndPoint[]): string =>
   addresses.map((address) => idOf(office, address)).join(', ');
 
+const assertNoneUnderWay = (office: Office): void => {
+  const { awaited } = office.told;
+  if (awaited.length === 0) return;
+  throw new UsageError(
+    `A change is under way: ${listed(office, awaited)} was added, and has not caught up yet; wait for it, or remove it.`,
+  );
+};
+
 /** Why the node cannot be added; else what to order. */
 const adding = async (office: Office, file: string, word: string): Promise<NonNullable<MemberChange['add']>> => {
-  const { config, told } = office;
+  const { config } = office;
   const node = config.nodes.find(({ id }) => id === word);
   if (node === undefined)
     throw new UsageError(`The node "${word}" is not in ${file}: name it under "nodes", with "joined: true".`);
@@ -61,12 +69,9 @@ const adding = async (office: Office, file: string, word: string): Promise<NonNu
   if (E.isLeft(conditions)) throw new UsageError(`No socket can be opened to ask from: ${conditions.left}.`);
   if (conditions.right[i] === undefined)
     throw new UsageError(
-      `${word} does not answer at ${node.address}: start it first, with ironkeel serve --join, and nothing is changed until then.`,
+      `${word} does not answer at ${node.address}: start it first, with ironkeel serve --join or --in-memory, and nothing is changed until then.`,
     );
-  if (told.awaited.length > 0)
-    throw new UsageError(
-      `A change is under way: ${listed(office, told.awaited)} was added, and has not caught up yet; wait for it, or remove it.`,
-    );
+  assertNoneUnderWay(office);
   return { address: node.address, key: config.keys?.members.get(node.address) ?? '' };
 };
 
@@ -129,7 +134,10 @@ const add = async (word: string, flags: MemberFlags): Promise<void> => {
 const remove = async (word: string, flags: MemberFlags): Promise<void> => {
   const office = await openOffice(flags);
   const address = removing(office, word);
-  if (office.told.members.includes(address)) assertGoesOn(office, word, address);
+  if (office.told.members.includes(address)) {
+    assertNoneUnderWay(office);
+    assertGoesOn(office, word, address);
+  }
   await change(office, flags, { add: null, remove: address });
 };
 
@@ -165,7 +173,7 @@ export const registerMember = (program: Command): void => {
   withFlags(
     member
       .command('replace')
-      .description('remove a member and add another one in one change: for a node that is lost')
+      .description('remove a member and add another one in one change: for a replica that is lost')
       .argument('<id>', 'who goes')
       .argument('<other>', 'who comes'),
   ).action(replace);

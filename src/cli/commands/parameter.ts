@@ -75,8 +75,8 @@ const set = async (name: string, text: string, flags: ParameterFlags): Promise<v
   const change = { add: null, remove: null, parameters: { [name]: value } };
   const ended = await office.order(config, told, change, flags.timeout);
   if (E.isLeft(ended)) throw new UsageError(`Nothing was changed: ${ended.left}.`);
-  const { told: after, late } = ended.right;
-  if (late) process.stderr.write(`ironkeel: the change was not seen to be done within ${flags.timeout} ms.\n`);
+  const { told: after, late, rest = 'it goes on by itself' } = ended.right;
+  if (late) process.stderr.write(`ironkeel: the change was not seen to be done within ${flags.timeout} ms: ${rest}.\n`);
   show({ ...agreed, told: after, now: after.parameters ?? now }, flags, late ? exitCodes.inconclusive : exitCodes.ok);
 };
 

@@ -75,10 +75,14 @@ const statusByMajority = (nodes: ClusterStatus['nodes']): ClusterStatus => {
   const [last] = told.sort((a, b) => (b.configuration ?? 0) - (a.configuration ?? 0));
   const isMajority = answered - outside > (last?.members ?? nodes.length) / 2;
   const wait = outside === 0 ? '' : `, ${outside} of which forgot what they did and wait to be let in`;
+  const changed =
+    (last?.configuration ?? 1) > 1 ? '; the file may not name all members: ironkeel member list does' : '';
   return {
     nodes,
     exitCode: isMajority ? exitCodes.ok : exitCodes.inconclusive,
-    problems: isMajority ? [] : [`${answered} of ${nodes.length} nodes answered${wait}, which is no majority`],
+    problems: isMajority
+      ? []
+      : [`${answered} of ${nodes.length} nodes answered${wait}, which is no majority${changed}`],
     fields: {},
     text: '',
   };

@@ -88,10 +88,13 @@ const ordered = async (
 
 const isRefusal = (verdict: MemberVerdict): verdict is MemberRefusal => verdict !== 'changing' && verdict !== 'done';
 
-/** Why the change was not even begun; `undefined` where it is under way or done. */
-const objection = (verdict: MemberVerdict | undefined): string | undefined => {
-  if (verdict === undefined) return 'no host took the order';
-  return isRefusal(verdict) ? words[verdict] : undefined;
+/** `Left`: why nothing was changed. `Right`: what is left to do, `undefined` where nothing is. */
+type End = E.Either<string, string | undefined>;
+
+/** How a change ends that is not known to be begun; `undefined` where it is under way or done. */
+const unbegun = (verdict: MemberVerdict | undefined): End | undefined => {
+  if (verdict === undefined) return E.right('no host said that it took the order, and one may have');
+  return isRefusal(verdict) ? E.left(words[verdict]) : undefined;
 };
 
 /** Who does not answer, though a host leaves only once it has heard from all; `undefined` where all do. */
@@ -103,16 +106,9 @@ const silence = (statuses: readonly HostStatus[], by: Administrator): string | u
     : `${names.join(', ')} did not answer, and a host leaves once all others know, with all that it has: start what has stopped first`;
 };
 
-const removed = async (
-  by: Administrator,
-  host: EndPoint,
-  deadlineMs: number,
-): Promise<E.Either<string, string | undefined>> => {
-  const silent = silence(await by.status(), by);
-  if (silent !== undefined) return E.left(silent);
-  const begun = await ordered(by, host, '', 'leave', { until: ['changing', 'done'], deadlineMs });
-  const why = objection(begun);
-  if (why !== undefined) return E.left(why);
+const removed = async (by: Administrator, host: EndPoint, deadlineMs: number): Promise<End> => {
+  const early = unbegun(await ordered(by, host, '', 'leave', { until: ['changing', 'done'], deadlineMs }));
+  if (early !== undefined) return early;
   const unmoved = await emptied(by, host, deadlineMs);
   const again = 'it leaves once its ranges are moved: remove it again';
   if (unmoved !== undefined) return E.right(`${again} (${unmoved})`);
@@ -120,19 +116,19 @@ const removed = async (
   return E.right(end === 'done' ? undefined : again);
 };
 
-const changed = async (
-  by: Administrator,
-  { add, remove }: MemberChange,
-  timeoutMs: number,
-): Promise<E.Either<string, string | undefined>> => {
+const changed = async (by: Administrator, { add, remove }: MemberChange, timeoutMs: number): Promise<End> => {
   const deadlineMs = monotonicNowMs() + timeoutMs;
-  if (add !== null) {
-    const end = await ordered(by, add.address, add.key, 'join', { until: ['done'], deadlineMs });
-    const why = objection(end);
-    if (why !== undefined) return E.left(why);
-    if (end !== 'done') return E.right('some hosts have not heard of the new one yet, and will');
-  }
-  return remove === null ? E.right(undefined) : removed(by, remove, deadlineMs);
+  // Before anybody joins: else half of a replacement would be made.
+  const silent = remove === null ? undefined : silence(await by.status(), by);
+  if (silent !== undefined) return E.left(silent);
+  if (add === null) return remove === null ? E.right(undefined) : removed(by, remove, deadlineMs);
+  const joined = await ordered(by, add.address, add.key, 'join', { until: ['done'], deadlineMs });
+  const early = unbegun(joined);
+  if (early !== undefined) return early;
+  const stays = remove === null ? '' : `; ${by.nameOf(remove)} is a host still: remove it then`;
+  if (joined !== 'done') return E.right(`some hosts have not heard of the new one yet, and will${stays}`);
+  const left = remove === null ? E.right(undefined) : await removed(by, remove, deadlineMs);
+  return E.isLeft(left) ? E.right(`the new host has joined, and ${left.left}${stays}`) : left;
 };
 
 const order: MemberOffice['order'] = async (config, told, change, timeoutMs) => {

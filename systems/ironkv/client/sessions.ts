@@ -38,6 +38,7 @@ export class Sessions {
   /** Left with something outstanding. */
   readonly #leftOpen = new Set<Window>();
   readonly #directory: HostDirectory;
+  #wasAnswered = false;
   #anyHost: number;
 
   constructor(options: ClientCoreOptions, clock: RetryClock, { anyHost, directory }: Openers, effects: ClientEffects) {
@@ -106,6 +107,7 @@ export class Sessions {
   onOpened(session: Session, nowMs: number): boolean {
     if (this.#opener.underWay?.message.nonce !== session.nonce) return false;
     this.#opener.end();
+    this.#wasAnswered = true;
     this.#fresh = new SessionWindow({ session, next: 0, openedAtMs: nowMs }, this.#options.window);
     return true;
   }
@@ -121,7 +123,8 @@ export class Sessions {
     if (opening === undefined) return;
     const { reliableHost } = this.#options;
     this.#opener.again(opening, nowMs);
-    const turn = opening.tries % silencesPerHost === 0 && reliableHost === undefined;
+    // Who has never been answered knows nothing of who runs, and the file names those that left, too.
+    const turn = (!this.#wasAnswered || opening.tries % silencesPerHost === 0) && reliableHost === undefined;
     if (turn) this.#anyHost = this.#directory.after(this.#anyHost, 1);
     this.#ask(opening.message);
   }

@@ -93,11 +93,16 @@ const limitsIn = (told: MembersTold, { parameters }: MemberChange): Limits | nul
 const isSet = ({ parameters: now }: MembersTold, { parameters = {} }: MemberChange): boolean =>
   Object.entries(parameters).every(([name, value]) => now?.[name] === value);
 
-/** Whether the members are those that were ordered. */
-const isDone = ({ members, awaited }: MembersTold, { add, remove }: MemberChange): boolean => {
-  const isIn = add === null || members.includes(add.address);
-  return isIn && (remove === null || remove === add?.address || ![...members, ...awaited].includes(remove));
+/** Whether all is as the order wants it, but that who is added may have to catch up. */
+const isFollowed = (now: MembersTold, change: MemberChange): boolean => {
+  const { add, remove } = change;
+  const known = [...now.members, ...now.awaited];
+  const isOut = remove === null || remove === add?.address || !known.includes(remove);
+  return (add === null || known.includes(add.address)) && isOut && isSet(now, change);
 };
+
+const notTaken =
+  'no majority of the replicas has taken the order, and one may still; they hear orders only from the end points and keys that their own files name';
 
 const watched = async (
   transport: Transport<RsmMessage>,
@@ -118,21 +123,15 @@ const watched = async (
       for (const member of told.members) transport.send(member, order);
       transport.flush();
     }
-    now = (await look(transport, told.members, lookMs)) ?? now;
+    const isLast = monotonicNowMs() >= deadlineMs;
+    now = (await look(transport, isLast ? contacts : told.members, lookMs)) ?? now;
     const isTaken = now.configuration > configuration;
-    const isIn = add === null || [...now.members, ...now.awaited].includes(add.address);
-    const isOurs = isIn && isSet(now, change);
-    if (isTaken && !isOurs) return E.left('another change was made first: look at the members, and order it again');
-    if (isTaken && isDone(now, change)) return E.right({ told: now, late: false });
-    if (monotonicNowMs() >= deadlineMs) break;
+    if (isTaken && !isFollowed(now, change))
+      return E.left('another change was made first: look at the members, and order it again');
+    if (isTaken && (add === null || now.members.includes(add.address))) return E.right({ told: now, late: false });
+    if (isLast) return E.right({ told: now, late: true, ...(!isTaken && { rest: notTaken }) });
     await sleep(pollMs);
   }
-  if (now.configuration > configuration) return E.right({ told: now, late: true });
-  const last = await look(transport, contacts, lookMs);
-  if (last !== undefined && last.configuration > configuration) return E.right({ told: last, late: true });
-  return E.left(
-    `no majority of the replicas took the order within ${timeoutMs} ms; it may still be carried out: look at the members`,
-  );
 };
 
 const order: MemberOffice['order'] = async (config, told, change, timeoutMs) => {
