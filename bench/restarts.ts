@@ -2,7 +2,8 @@
  * Restarts of durable replicas under load: each in turn by SIGTERM, then by SIGKILL, then all at once. While one is
  * down the others, which came back before, must answer. In the end no answered increment may be lost, and the history
  * must be linearizable; exit code 1 where it is not. `npm run campaign:restarts -- --restarts 100 --operations 100000`.
- * With `--in-memory` the replicas forget, and are let in again by the others: never all at once.
+ * With `--in-memory` the replicas forget, and are let in again by the others: never all at once. With
+ * `--system ironkv` the counter is a key, which waits for its host while that is down.
  */
 import { parseArgs } from 'node:util';
 import { ProcessCluster } from '../src/cli/processes/process-cluster.js';
@@ -12,15 +13,19 @@ const { values } = parseArgs({
   options: {
     restarts: { type: 'string', default: '100' },
     operations: { type: 'string', default: '100000' },
+    system: { type: 'string', default: 'ironrsm' },
     'in-memory': { type: 'boolean', default: false },
   },
 });
 const durable = !values['in-memory'];
+const isLog = values.system === 'ironrsm';
 const cluster = await ProcessCluster.start({
-  ...{ name: 'restarts', nodes: 3, application: 'counter', check: 'inline', durable, within: process.cwd() },
+  ...{ name: 'restarts', system: values.system, nodes: 3, check: 'inline', durable, within: process.cwd() },
+  ...(isLog && { application: 'counter' }),
 });
 const load = new Load();
-await load.open(cluster.name, cluster.replicas);
+if (isLog) await load.open(cluster.name, cluster.replicas);
+else await load.openKv(cluster.name, cluster.replicas);
 await load.answers(Number(values.operations));
 const backMs: number[] = [];
 const timed = async (restarting: Promise<unknown>): Promise<number> => {
@@ -33,9 +38,11 @@ for (let i = 0; i < Number(values.restarts); i++) {
   if (node === undefined) break;
   const signal = i % 6 < 3 ? 'SIGTERM' : 'SIGKILL';
   await node.end(signal);
-  const servedMs = await timed(load.answers(100));
+  const served = timed(load.answers(100));
+  if (isLog) await served;
   load.until += 10_000;
   backMs.push(await timed(cluster.restart(node)));
+  const servedMs = await served;
   process.stderr.write(`restart ${i + 1}, ${signal}: served after ${servedMs} ms, back in ${backMs.at(-1)} ms\n`);
 }
 const all = durable ? cluster.nodes : [];

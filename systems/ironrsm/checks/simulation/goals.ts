@@ -2,7 +2,7 @@
 import type { Transition } from '../../../../src/refinement/host/transition.js';
 import { votedMax } from '../../protocol/protocol.js';
 import type { RsmTypes } from '../../refinement/types.js';
-import type { Membership, RsmMessage } from '../../shared/messages.js';
+import type { Member, Membership, RsmMessage } from '../../shared/messages.js';
 
 /** The names of the goals. */
 export const ironrsmGoals = [
@@ -33,6 +33,10 @@ export const ironrsmGoals = [
   'new replica let in',
   'replica removed',
   'limits changed',
+  'four members got a fifth',
+  'one of five members removed',
+  'leader replaced',
+  'two changes held at once',
 ] as const;
 
 type Goal = (typeof ironrsmGoals)[number];
@@ -61,6 +65,11 @@ const ofPacket = (t: RsmTransition, tag: RsmMessage['tag']): Goal | undefined =>
       return [...after.reads.queue.items.values()].some(({ opn }) => opn > after.executor.opsComplete)
         ? 'read that waited for operations'
         : undefined;
+    case 'change': {
+      const { fresh, waiting } = after.election;
+      const held = [...fresh.values(), ...waiting.values()].filter((request) => request.tag === 'change');
+      return fresh !== before.election.fresh && held.length > 1 ? 'two changes held at once' : undefined;
+    }
     case 'batchSupply':
       return after.learner === before.learner ? undefined : 'batch fetched';
     case 'statePiece':
@@ -70,9 +79,13 @@ const ofPacket = (t: RsmTransition, tag: RsmMessage['tag']): Goal | undefined =>
   }
 };
 
-const ofChange = ({ acceptor, executor }: RsmTransition['before'], is: Membership): Goal => {
+const ofChange = ({ acceptor, election, executor }: RsmTransition['before'], is: Membership): Goal => {
   const was = executor.machine.membership;
-  if (is.awaited !== null && is.awaited !== was.awaited) return 'replica awaited';
+  const sizes = `${was.members.length} to ${is.members.length}`;
+  if (is.awaited !== null && is.awaited !== was.awaited)
+    return is.members.includes(was.members[election.view.proposer] as Member) ? 'replica awaited' : 'leader replaced';
+  if (sizes === '4 to 5') return 'four members got a fifth';
+  if (sizes === '5 to 4') return 'one of five members removed';
   if (is.members.length > was.members.length) return 'new replica let in';
   if (is.former.length > was.former.length) return 'replica removed';
   if (is.limits !== was.limits) return 'limits changed';

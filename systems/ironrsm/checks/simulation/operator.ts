@@ -1,6 +1,7 @@
 /** An operator of IronRSM under simulation: adds, removes and replaces members as long as the run lasts. */
 import type { Random } from '../../../../src/checks/simulator/random.js';
 import type { ClientIo, ClientProgram } from '../../../../src/checks/simulator/simulated-system.js';
+import { equalValues } from '../../../../src/refinement/values/index.js';
 import type { EndPoint } from '../../../../src/spec/endpoint.js';
 import type { Packet } from '../../../../src/spec/packet.js';
 import type { Limits } from '../../shared/configuration.js';
@@ -25,11 +26,17 @@ const limitsShare = 0.15;
 /** Who answered within this time is taken to run. */
 const lateMs = 400;
 
+/** After which an order that is still open is given again. */
+const againMs = 100;
+
 const sizes = [1, 3, 5] as const;
 
 type Change = Pick<Message<'change'>, 'add' | 'remove'> & Partial<Pick<Message<'change'>, 'limits'>>;
 
-/** It asks everybody who the members are, and then orders a change. Nobody tells it what became of that. */
+/**
+ * It asks everybody who the members are, and then orders a change. Like `ironkeel member` it rests only once its last
+ * order that made sense was carried out, or another change came first.
+ */
 export class Operator implements ClientProgram<RsmMessage> {
   readonly #parts: OperatorParts;
   #io: ClientIo<RsmMessage> | undefined;
@@ -37,6 +44,7 @@ export class Operator implements ClientProgram<RsmMessage> {
   readonly #answeredAtMs = new Map<EndPoint, number>();
   #size: number = sizes[1];
   #resting = false;
+  #lastOrder: Message<'change'> | undefined;
 
   constructor(parts: OperatorParts) {
     this.#parts = parts;
@@ -48,16 +56,28 @@ export class Operator implements ClientProgram<RsmMessage> {
 
   start(io: ClientIo<RsmMessage>): void {
     this.#io = io;
+    // Few runs are long enough to get to five by chance.
+    if (io.random.chance(0.5)) this.#size = sizes[2];
     io.after(io.random.between(0, this.#parts.pauseMsMax), () => this.#look(io));
   }
 
-  /** Gives no more orders. */
+  /** Gives no new orders. */
   comeToRest(): void {
     this.#resting = true;
   }
 
   get rests(): boolean {
-    return this.#resting;
+    return this.#resting && this.#openOrder === undefined;
+  }
+
+  toString(): string {
+    return `the order for configuration ${this.#openOrder?.configuration} to be carried out, or another one`;
+  }
+
+  /** The last order that made sense, as long as its configuration is not known to be over. */
+  get #openOrder(): Message<'change'> | undefined {
+    const known = this.#latest === undefined ? 0 : configurationOf(this.#latest.view);
+    return this.#lastOrder?.configuration === known ? this.#lastOrder : undefined;
   }
 
   receive({ source, message: m }: Packet<RsmMessage>): void {
@@ -68,25 +88,31 @@ export class Operator implements ClientProgram<RsmMessage> {
   }
 
   #look(io: ClientIo<RsmMessage>): void {
-    if (this.#resting) return;
+    if (this.rests) return;
     for (const host of this.#parts.hosts) io.send(host, { tag: 'statusRequest', nonce: 0 });
     io.after(io.random.between(5, 30), () => this.#order(io));
   }
 
   #order(io: ClientIo<RsmMessage>): void {
     const latest = this.#latest;
-    if (this.#resting) return;
+    if (this.#resting) {
+      const order = this.#openOrder;
+      if (order !== undefined) for (const host of this.#parts.hosts) io.send(host, order);
+      io.after(againMs, () => this.#look(io));
+      return;
+    }
     if (latest !== undefined) {
       const count = io.random.chance(doubleShare) ? 2 : 1;
       for (let i = 0; i < count; i++) {
-        const change = io.random.chance(senselessShare)
-          ? this.#senseless(io.random, latest)
-          : this.#sensible(io, latest);
+        const isSenseless = io.random.chance(senselessShare);
+        const change = isSenseless ? this.#senseless(io.random, latest) : this.#sensible(io, latest);
         if (change === undefined) continue;
         const configuration = configurationOf(latest.view);
+        const order = { tag: 'change', configuration, limits: null, ...change } as const;
+        if (!isSenseless && !equalValues(order.limits, latest.limits)) this.#lastOrder = order;
         // Whom a message reaches first decides which of two changes is proposed.
         const hosts = i === 0 ? this.#parts.hosts : this.#parts.hosts.toReversed();
-        for (const host of hosts) io.send(host, { tag: 'change', configuration, limits: null, ...change });
+        for (const host of hosts) io.send(host, order);
       }
     }
     io.after(io.random.between(0, this.#parts.pauseMsMax), () => this.#look(io));

@@ -173,10 +173,7 @@ export const ironrsmSimulationOf = (scenario: Scenario): IronrsmSimulation => ({
       ...{ hosts, history, clients: [...clients, ...misusers, ...operators] },
       canSpare: (host, { running, stateOf }) =>
         !changes || isServed(hosts, { running: running.filter((other) => other !== host), stateOf }),
-      progress: (healed) => {
-        for (const operator of operators) operator.comeToRest();
-        return answersAndAgreement(constants, clients, history, healed);
-      },
+      progress: (healed) => answersAndAgreement(constants, [...clients, ...operators], history, healed),
     };
   },
   claims: { safeUnder: networks, liveUnder: networks },
