@@ -22,8 +22,8 @@ interface Heard {
   /** Whether it ever answered. */
   answered: boolean;
   isUnderstudy: boolean;
-  /** Whether it said last that it takes part in another birth. */
-  isApart: boolean;
+  /** The birth in which it said last that it takes part, if that is another than this node's. */
+  otherBirth: number | undefined;
 }
 
 /** After so many questions without an answer a member counts as lost. */
@@ -72,7 +72,7 @@ export class PeerWatch {
     this.#question++;
     const message = birthCodec.encode({ tag: 'inquire', question: this.#question });
     for (const peer of peers) {
-      const heard = this.#heard.get(peer) ?? { missed: 0, answered: false, isUnderstudy: false, isApart: false };
+      const heard = this.#heard.get(peer) ?? { missed: 0, answered: false, isUnderstudy: false, otherBirth: undefined };
       heard.missed++;
       this.#heard.set(peer, heard);
       this.transport.sendAside(peer, message);
@@ -82,8 +82,8 @@ export class PeerWatch {
   /** Those that were asked last. One that has not answered yet, and was asked a moment ago, is not among them. */
   get peers(): readonly Peer[] {
     const known: Peer[] = [];
-    for (const [address, { missed, answered, isUnderstudy, isApart }] of this.#heard) {
-      const isLost = missed > missedMax || isApart;
+    for (const [address, { missed, answered, isUnderstudy, otherBirth }] of this.#heard) {
+      const isLost = missed > missedMax || otherBirth !== undefined;
       if (answered || isLost) known.push({ address, answers: !isLost, isUnderstudy: !isLost && isUnderstudy });
     }
     return known;
@@ -99,13 +99,17 @@ export class PeerWatch {
     heard.answered = true;
     heard.isUnderstudy = message.right.understudy !== null;
     const { birth } = message.right;
-    heard.isApart = birth !== 0 && this.#birth !== undefined && birth !== this.#birth;
-    if (heard.isApart) this.#countApart();
+    const isOther = birth !== 0 && this.#birth !== undefined && birth !== this.#birth;
+    heard.otherBirth = isOther ? birth : undefined;
+    if (isOther) this.#countThoseOf(birth);
     return true;
   }
 
-  #countApart(): void {
-    const apart = [...this.#heard].filter(([, { isApart }]) => isApart).map(([address]) => address);
+  /** Of one birth, and at one time: two starts on wrong folders are no majority. */
+  #countThoseOf(birth: number): void {
+    const apart = [...this.#heard].flatMap(([address, { otherBirth, missed }]) =>
+      otherBirth === birth && missed <= missedMax ? [address] : [],
+    );
     if (apart.length <= (this.#heard.size + 1) / 2) return;
     this.#onOtherBirth?.(apart);
     this.#onOtherBirth = undefined;

@@ -22,8 +22,9 @@ export const makeNodeFolder = (
     disk.makeFolder(directory);
     if (disk.names(directory).length > 0)
       return E.left(`${directory} is not empty, and nothing in it is overwritten: name another folder`);
-    const head: StateHead = { nowMs: 0, version: stateVersion, life: identity.life };
-    writeSnapshot(disk, join(directory, stateFile(firstPlace)), head, state, true);
+    const name = stateFile(firstPlace);
+    const head: StateHead = { nowMs: 0, version: stateVersion, life: identity.life, name };
+    writeSnapshot(disk, join(directory, name), head, state, true);
     // Last: where it is missing the folder is refused, so that no node begins from a part of a state.
     writeIdentity(disk, directory, { format: 'ironkeel-node', version, ...identity, birth: null });
     return E.right(undefined);

@@ -2,7 +2,7 @@
  * What a node's folder says of its steps, and the state to which they lead. Nothing here changes anything, so that
  * whoever looks into the folder of a node that runs finds the state by the code by which the node comes back.
  */
-import { join } from 'node:path';
+import { basename, join } from 'node:path';
 import { type Disk, isSystemError } from '../host/disk.js';
 import {
   durableBlocks,
@@ -91,8 +91,9 @@ export interface StateHead {
   readonly nowMs: number;
   /** Of the state's form (`NodeDefinition.stateVersion`); absent: 1. */
   readonly version?: number | undefined;
-  /** Of the node that wrote it; absent in those of earlier builds. */
+  /** Of the node that wrote it, and the name that it gave the file; absent in those of earlier builds. */
   readonly life?: number;
+  readonly name?: string;
 }
 
 /** What is said of a file that a node wrote and cannot do without. */
@@ -103,11 +104,17 @@ const missing = (path: string): E.Either<string, never> =>
     `${path} ${isMissing}, and without it the node would forget what it promised: put it back, or treat the folder as lost`,
   );
 
-/** Lives are drawn, so that one tells cluster, birth and node as well. */
-const ofAnotherLife = (path: string, life: number | undefined, identity: Identity): string | undefined =>
-  life === identity.life || (life === undefined && identity.version === 1)
-    ? undefined
-    : `${path} was written by another node than its folder's, or in another life: put back what belongs there`;
+/** Why a file that says so of itself does not belong at `path`. Lives are drawn: one tells cluster, birth and node. */
+const misplaced = (
+  path: string,
+  { life, name }: Pick<StateHead, 'life' | 'name'>,
+  identity: Identity,
+): string | undefined => {
+  const mend = 'put back what belongs there, or treat the folder as lost';
+  if (life === undefined ? identity.version > 1 : life !== identity.life)
+    return `${path} was written by another node than its folder's, or in another life: ${mend}`;
+  return name === undefined || name === basename(path) ? undefined : `${path} was written as ${name}: ${mend}`;
+};
 
 /** Where the last whole state stands. */
 const lastState = ({ disk, directory }: RecordsParts): Place | undefined => {
@@ -137,7 +144,8 @@ const headerAt = (
   const header = headerOf(parts, journal);
   if (E.isLeft(header)) return header;
   if (header.right !== undefined) {
-    const foreign = ofAnotherLife(journal, header.right.life, identity);
+    const { node, incarnation, file } = header.right;
+    const foreign = misplaced(journal, { ...header.right, name: journalFileName(node, incarnation, file) }, identity);
     return foreign === undefined ? header : E.left(foreign);
   }
   // Records are begun before their state is written, and before the node takes part.
@@ -246,8 +254,9 @@ export const recoveredFrom = <T extends HostTypes>(
     }
     const read = readSnapshot(disk, path);
     if (E.isLeft(read)) return E.left(`${path}: ${read.left}`);
-    const { nowMs, version = 1, life } = read.right.head as StateHead;
-    const foreign = ofAnotherLife(path, life, identity);
+    const head = read.right.head as StateHead;
+    const { nowMs, version = 1 } = head;
+    const foreign = misplaced(path, head, identity);
     if (foreign !== undefined) return E.left(foreign);
     const { stateVersion = 1, varying } = definition;
     if (version !== stateVersion) return E.left(`${path} ${otherVersion(version, stateVersion)}`);

@@ -181,7 +181,7 @@ export class NodeStore<T extends HostTypes> {
 
   #writeNow(place: Place, state: T['state']): void {
     const path = join(this.#parts.directory, stateFile(place));
-    writeSnapshot(this.#disk, path, this.#stateHead(), this.#stripped(state));
+    writeSnapshot(this.#disk, path, this.#stateHead(place), this.#stripped(state));
     this.#forgetBefore(place);
   }
 
@@ -192,7 +192,7 @@ export class NodeStore<T extends HostTypes> {
     const goOn = (): void => {
       if (this.#isOver) return;
       try {
-        snapshot ??= new SnapshotWriter(this.#disk, path, this.#stateHead(), this.#stripped(state));
+        snapshot ??= new SnapshotWriter(this.#disk, path, this.#stateHead(place), this.#stripped(state));
         if (snapshot.write()) this.#parts.soon(goOn);
         else snapshot.finish((error) => this.#written(place, error, done));
         this.#recordBytes = recordBytesAfter(snapshot.bytes, this.#recordBytesMax);
@@ -224,8 +224,13 @@ export class NodeStore<T extends HostTypes> {
     }
   }
 
-  #stateHead(): StateHead {
-    return { nowMs: this.#lastMs, version: this.#parts.definition.stateVersion, life: this.life };
+  #stateHead(place: Place): StateHead {
+    return {
+      nowMs: this.#lastMs,
+      version: this.#parts.definition.stateVersion,
+      life: this.life,
+      name: stateFile(place),
+    };
   }
 
   #stripped(state: T['state']): unknown {

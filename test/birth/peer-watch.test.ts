@@ -63,6 +63,16 @@ test('who is of another birth does not count as there, and a majority of such is
   expect(apart).toEqual([[b, c]]);
 });
 
+test('members of two other births, or of one at different times, are no majority', () => {
+  const { watch, answer, apart } = watched();
+  watch.ask([b, c]);
+  answer(b, 101, false, 2);
+  answer(c, 101, false, 3);
+  for (let i = 0; i < 4; i++) watch.ask([b, c]);
+  answer(c, 105, false, 2);
+  expect(apart).toEqual([]);
+});
+
 test('what is no answer to it goes on to who finds out who takes part', () => {
   const { watch, passed, answer, hear } = watched();
   watch.ask([b]);

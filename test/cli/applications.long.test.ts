@@ -70,6 +70,7 @@ describe('an application with a faster way through many operations', () => {
     ['manyForgets', ['STATE_MISMATCH']],
     ['manyRepliesAlike', ['SENDS_MISMATCH']],
     ['manyLater', ['HOST_THREW']],
+    ['manySpoils', ['HOST_THREW']],
   ])('(%s) answers as apply does, and its bugs cost a log line', async (name, codes) => {
     const config = await bench.cluster(1, `system: ironrsm\napplication: ${broken}#${name}\n`);
     const node = bench.start('serve', '--config', config, '--node', 'a', '--in-memory', '--trace-dir', bench.folder);

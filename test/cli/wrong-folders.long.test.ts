@@ -1,5 +1,5 @@
 /** A folder that is not whole, or not this node's, is refused in one sentence: nobody goes on from a part of it. */
-import { cpSync, readdirSync, readFileSync, rmSync } from 'node:fs';
+import { cpSync, readdirSync, readFileSync, renameSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { Bench, logLines, type Running } from './command-line.js';
@@ -49,12 +49,17 @@ describe.each(['system: ironrsm\napplication: kv\n', 'system: ironkv\n'])('%j', 
       () =>
         names.map((name) => rmSync(at('tried', name)));
     const foreign = (name: string) => () => cpSync(at('other-a', name), at('tried', name));
+    const renamed = (a: string, toA: string, b: string, toB: string) => () => {
+      renameSync(at('tried', a), at('tried', toA));
+      renameSync(at('tried', b), at('tried', toB));
+    };
     for (const [spoil, why] of [
       [without(state), `${state} is missing`],
       [without(journal), `${journal} is missing`],
       [without(state, journal), 'journal is missing'],
       [foreign(state), `${state} was written by another node than its folder's, or in another life`],
       [foreign(journal), `${journal} was written by another node`],
+      [renamed(state, 'state.2.2', journal, 'a.2.000002.journal'), `was written as ${journal}`],
       [foreign('node.json'), 'was written by another node'],
     ] as const) {
       rmSync(at('tried'), { recursive: true, force: true });

@@ -197,6 +197,18 @@ describe('a cluster file that was changed between two starts', () => {
 });
 
 describe('a folder', () => {
+  it('with an older state in the place of the last one is refused', async () => {
+    await start();
+    await increment(1);
+    await end();
+    const older = readFileSync(join(dataDir, 'state.1.2'));
+    await start();
+    await increment(1);
+    await end();
+    writeFileSync(join(dataDir, 'state.2.2'), older);
+    expect(await start()).toEqual(E.left(expect.stringMatching(/state\.2\.2 was written as state\.1\.2/)));
+  });
+
   it('of another cluster or of something else is refused in one sentence, and keeps what it holds', async () => {
     await start();
     await end();

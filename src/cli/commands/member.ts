@@ -118,8 +118,7 @@ const change = async (office: Office, flags: MemberFlags, wanted: MemberChange):
   const ended = await office.office.order(office.config, office.told, wanted, flags.timeout);
   if (E.isLeft(ended)) throw new UsageError(`Nothing was changed: ${ended.left}.`);
   const { told, late, rest = 'it goes on by itself' } = ended.right;
-  if (late)
-    process.stderr.write(`ironkeel: the change is under way, and was not done within ${flags.timeout} ms: ${rest}.\n`);
+  if (late) process.stderr.write(`ironkeel: the change was not seen to be done within ${flags.timeout} ms: ${rest}.\n`);
   show({ ...office, told }, flags, late ? exitCodes.inconclusive : exitCodes.ok);
 };
 

@@ -68,7 +68,7 @@ const emptied = async (by: Administrator, leaver: EndPoint, deadlineMs: number):
   }
 };
 
-/** Orders a change again and again until the hosts know it; the last verdict, `undefined` without any answer. */
+/** Orders a change again and again until the hosts know it; the last verdict, `undefined` where none is known. */
 const ordered = async (
   by: Administrator,
   host: EndPoint,
@@ -76,12 +76,15 @@ const ordered = async (
   change: 'join' | 'leave',
   { until, deadlineMs }: { readonly until: readonly MemberVerdict[]; readonly deadlineMs: number },
 ): Promise<MemberVerdict | undefined> => {
+  let isTaken = false;
   for (;;) {
     const verdict = await by.member({ host, key, change });
+    isTaken ||= verdict === 'changing';
     // While the lowest key is on its way nobody keeps the list.
     const isOpen = verdict === undefined || verdict === 'changing' || verdict === 'NOT_KEEPER';
     if ((verdict !== undefined && until.includes(verdict)) || !isOpen) return verdict;
-    if (monotonicNowMs() >= deadlineMs) return verdict;
+    // Those who are not the keeper do not know what it did.
+    if (monotonicNowMs() >= deadlineMs) return isTaken ? 'changing' : undefined;
     await sleep(pollMs);
   }
 };
@@ -93,7 +96,7 @@ type End = E.Either<string, string | undefined>;
 
 /** How a change ends that is not known to be begun; `undefined` where it is under way or done. */
 const unbegun = (verdict: MemberVerdict | undefined): End | undefined => {
-  if (verdict === undefined) return E.right('no host said that it took the order, and one may have');
+  if (verdict === undefined) return E.right(`${words.NOT_KEEPER}; it may have taken the order`);
   return isRefusal(verdict) ? E.left(words[verdict]) : undefined;
 };
 

@@ -101,8 +101,10 @@ const isFollowed = (now: MembersTold, change: MemberChange): boolean => {
   return (add === null || known.includes(add.address)) && isOut && isSet(now, change);
 };
 
+const overtaken = 'others were made meanwhile, before it or after it, and it is not in force: order it again';
+
 const notTaken =
-  'no majority of the replicas has taken the order, and one may still; they hear orders only from the end points and keys that their own files name';
+  'no replica said that a majority has taken the order, and one may still; they hear orders only from the end points and keys that their own files name';
 
 const watched = async (
   transport: Transport<RsmMessage>,
@@ -124,10 +126,14 @@ const watched = async (
       transport.flush();
     }
     const isLast = monotonicNowMs() >= deadlineMs;
-    now = (await look(transport, isLast ? contacts : told.members, lookMs)) ?? now;
+    const seen = await look(transport, isLast ? contacts : told.members, lookMs);
+    // Who answers may lag.
+    if (seen !== undefined && seen.configuration >= now.configuration) now = seen;
     const isTaken = now.configuration > configuration;
     if (isTaken && !isFollowed(now, change))
-      return E.left('another change was made first: look at the members, and order it again');
+      return now.configuration === configuration + 1
+        ? E.left('another change was made first: look at the members, and order it again')
+        : E.right({ told: now, late: true, rest: overtaken });
     if (isTaken && (add === null || now.members.includes(add.address))) return E.right({ told: now, late: false });
     if (isLast) return E.right({ told: now, late: true, ...(!isTaken && { rest: notTaken }) });
     await sleep(pollMs);

@@ -56,20 +56,20 @@ interface Given {
   readonly ours: Uint8Array;
 }
 
-/**
- * `applyMany` on bytes of its own. What it gives is held against `apply` by the judge, and its mistakes are the host's:
- * nothing that it throws is a `BrokenContract`, which would stop the node.
- */
-const manyOf =
-  <A>(application: Application<A>, requests: BytePool, replies: BytePool) =>
-  (state: unknown, operations: readonly Uint8Array[], timeMs: number): AppliedMany<unknown> => {
-    const own = operations.map((operation) => requests.copy(operation));
-    const applied = application.applyMany?.(state as A, own, timeMs);
-    if (!Array.isArray(applied?.replies) || !applied.replies.every((reply) => reply instanceof Uint8Array))
-      throw new TypeError(`applyMany of ${application.name} did not give a state and replies, each a Uint8Array`);
-    settle(state, applied.state);
-    return { state: applied.state, replies: applied.replies.map((reply) => replies.copy(reply)) };
-  };
+/** What `applyMany` gave, in bytes of its own; whether it is right is for the judge to say. */
+const manyIn = (applied: AppliedMany<unknown> | undefined, pool: BytePool): AppliedMany<unknown> => {
+  if (!Array.isArray(applied?.replies) || !applied.replies.every((reply) => reply instanceof Uint8Array))
+    throw new TypeError('applyMany did not give a state and replies, each a Uint8Array');
+  return { state: applied.state, replies: applied.replies.map((reply) => pool.copy(reply)) };
+};
+
+/** What `apply` threw, as the breach of its contract that it is; else as it was. */
+const breachIn = (error: unknown): unknown => {
+  if (error instanceof UnsupportedValue) return new BrokenContract(`its state holds ${error.message}`);
+  return isWriteRefused(error)
+    ? new BrokenContract(`it changed its state in place (${(error as Error).message})`)
+    : error;
+};
 
 /** `application`, whose `apply` throws `BrokenContract` where it breaks its contract. */
 export const heldToContract = <A>(application: Application<A>): AnyApplication => {
@@ -88,17 +88,25 @@ export const heldToContract = <A>(application: Application<A>): AnyApplication =
     settle(state, applied.state);
     return { state: applied.state, reply: given.ours, timeless: applied.timeless ?? application.apply.length <= 2 };
   };
+  let hasAppliedMany = false;
+  const applyMany = (state: unknown, operations: readonly Uint8Array[], timeMs: number): AppliedMany<unknown> => {
+    hasAppliedMany = true;
+    const own = operations.map((operation) => requests.copy(operation));
+    const applied = manyIn(application.applyMany?.(state as A, own, timeMs), replies);
+    settle(state, applied.state);
+    return applied;
+  };
   return {
     ...(application as AnyApplication),
     takesTime: application.apply.length > 2,
-    ...(application.applyMany && { applyMany: manyOf(application, requests, replies) }),
+    ...(application.applyMany && { applyMany }),
     apply: (state, request, timeMs) => {
       try {
         return apply(state, request, timeMs);
       } catch (error) {
-        if (error instanceof UnsupportedValue) throw new BrokenContract(`its state holds ${error.message}`);
-        if (!isWriteRefused(error)) throw error;
-        throw new BrokenContract(`it changed its state in place (${(error as Error).message})`);
+        const breach = breachIn(error);
+        // It may be the doing of `applyMany`, which only hosts run. If not, the understudy meets it too, and stops.
+        throw hasAppliedMany && breach instanceof BrokenContract ? new Error(breach.message) : breach;
       }
     },
     join: (state, bytes) => {

@@ -108,3 +108,9 @@ export const manyLater = {
   name: 'many-later',
   applyMany: async (n, requests) => ({ state: n + requests.length, replies: counts(n, requests) }),
 };
+export const manySpoils = {
+  ...counting,
+  name: 'many-spoils',
+  apply: (n) => (n < 0 ? { state: n } : counting.apply(n)),
+  applyMany: (n) => ({ state: -1, replies: [number(n + 1)] }),
+};
