@@ -42,6 +42,7 @@ import { firstSeed, made, rsmCounterexamples, run, shrunkFully, unshrunk } from 
 const forgetful: AnyApplication = {
   ...kv,
   apply: (state, request, timeMs) => ({ ...kv.apply(state as typeof kv.initial, request, timeMs), state }),
+  applyMany: (state) => ({ state, replies: [] }),
 };
 
 const withApp = (constants: Configuration): Configuration =>
