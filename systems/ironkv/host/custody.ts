@@ -43,11 +43,17 @@ export class Custody {
     this.#scope.touchAt('held', place);
   }
 
-  /** Whether a host that follows README.md may say so: it gives me nothing that is mine already. */
+  /** Whether a host that follows README.md may say so: it gives me nothing that is mine already, nor twice. */
   isRight(sender: number, settlement: Settlement): boolean {
     const { map } = this.#holdings;
-    for (const { piece, isMine } of this.#settled(sender, settlement))
-      if (isMine && map.ownsAny(this.#cluster.myIndex, textOfKey(piece.lo), endOf(piece))) return false;
+    const pieces = [...this.#settled(sender, settlement)].flatMap(({ piece, isMine }) => (isMine ? [piece] : []));
+    let free: string | null = '';
+    for (const piece of pieces.sort((a, b) => Buffer.compare(a.lo, b.lo))) {
+      const lo = textOfKey(piece.lo);
+      if (free === null || lo < free) return false;
+      free = endOf(piece);
+      if (map.ownsAny(this.#cluster.myIndex, lo, free)) return false;
+    }
     return true;
   }
 
@@ -92,7 +98,7 @@ export class Custody {
     return this.#holdings.deliveries;
   }
 
-  /** The pieces of which a settlement speaks, in the order in which they were sent. */
+  /** The pieces of which a settlement speaks; after a restart in any order. */
   *#settled(sender: number, { upTo, takenBack }: Settlement) {
     for (const [place, piece] of this.held) {
       const [from, seqno] = place.split('/').map(Number) as [number, number];

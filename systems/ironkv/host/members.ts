@@ -110,10 +110,12 @@ export class Members {
   }
 
   /** Whether a host that follows README.md may send this list to this one. */
-  isRightList({ roster: { hosts }, bounds }: Introduction): boolean {
+  isRightList({ roster: { hosts, version }, bounds }: Introduction): boolean {
     if (bounds.length !== hosts.length || new Set(hosts.map(({ address }) => address)).size < hosts.length)
       return false;
     const mine = this.#cluster.hosts;
+    // Who has left keeps its place.
+    if (version > this.#cluster.roster.version && hosts.length < mine.length) return false;
     const common = Math.min(mine.length, hosts.length);
     for (let i = 0; i < common; i++) if (mine[i] !== hosts[i]?.address) return false;
     return hosts.some(({ address }) => address === this.#cluster.me);

@@ -9,7 +9,7 @@ import type { Parameters } from '../shared/configuration.js';
 import { type Delegate, digestOf } from '../shared/delegate.js';
 import type { Body, Pair, Ttl } from '../shared/messages.js';
 import { withoutKeys } from './contents.js';
-import { given, isAbove, type KeyRange, ownsSome } from './delegation-map.js';
+import { given, isAbove, type KeyRange, meet, ownsSome } from './delegation-map.js';
 import { type HostState, type Peer, placeOf, unackedKey } from './state.js';
 
 /** What a pair takes of a delegate besides its key and value. */
@@ -134,11 +134,13 @@ const settledBy = ({ held }: HostState, from: number, { upTo }: Settlement): rea
 
 const isTakenBack = ({ takenBack }: Settlement, key: string): boolean => takenBack.includes(placeOf(key).seqno);
 
-/** Whether it would give this host what it owns already. */
+/** Whether it would give this host what it owns already, or a key twice. */
 export const isWrongSettlement = (s: HostState, from: number, body: Settlement): boolean =>
-  settledBy(s, from, body).some(
-    (key) => !isTakenBack(body, key) && ownsSome(s.map, rangeOf(s.held.get(key) as Delegate), s.index),
-  );
+  settledBy(s, from, body)
+    .filter((key) => !isTakenBack(body, key))
+    .map((key) => rangeOf(s.held.get(key) as Delegate))
+    .sort((a, b) => (a.lo < b.lo ? -1 : 1))
+    .some((range, i, all) => ownsSome(s.map, range, s.index) || (i > 0 && meet(all[i - 1] as KeyRange, range)));
 
 /** The state that owns what it held for a peer, but for what that one took back. */
 export const settled = (s: HostState, from: number, body: Settlement, now: number): HostState => {

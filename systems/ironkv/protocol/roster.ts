@@ -114,8 +114,9 @@ type Introduction = Extract<Body, { tag: 'introduce' }>;
 /** Whether no host that follows the rules sends this list to this one. */
 export const isWrongIntroduction = (
   { roster, constants }: HostState,
-  { roster: { hosts }, bounds }: Introduction,
+  { roster: { hosts, version }, bounds }: Introduction,
 ): boolean =>
+  (version > roster.version && hosts.length < roster.hosts.length) ||
   bounds.length !== hosts.length ||
   hosts.some(({ address }, i) => hosts.findIndex((host) => host.address === address) < i) ||
   !hosts.some(({ address }) => address === constants.me) ||
