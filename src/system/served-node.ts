@@ -81,7 +81,7 @@ export interface ServeOptions {
    * the others would let it in with `join`.
    */
   readonly onExcluded: (refusal: Refusal, mayJoin: boolean) => void;
-  /** Most members, these, take part in another birth than the node's folder. Called once; it is for the caller to end it. */
+  /** Most members, these, take part in another birth than the node does. Called once; the caller ends the node. */
   readonly onOtherBirth?: (members: readonly EndPoint[]) => void;
   /** The node was removed from the cluster, which can do without it now. Called once. */
   readonly onLeft?: () => void;
