@@ -251,6 +251,8 @@ describe('a change on one side', () => {
     expect(equalChanges(aBefore, holding(2), bBefore, holding(3))).toBe(false);
     expect(equalChanges(aBefore, aBefore, bBefore, holding(2))).toBe(false);
     expect(equalChanges(aBefore, holding(2), bBefore, bBefore)).toBe(false);
+    const other = holding(2);
+    expect(equalChanges(aBefore, aBefore.set(1, 'new'), other, other.set(2, 'new'))).toBe(false);
   });
 
   test('costs what the change costs, not what the state does', () => {

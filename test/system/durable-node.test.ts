@@ -197,6 +197,19 @@ describe('a cluster file that was changed between two starts', () => {
 });
 
 describe('a folder', () => {
+  it('with records to which no state leads is refused, though older files would do', async () => {
+    await start();
+    await increment(1);
+    await crash();
+    const [path, older] = [journal(), readFileSync(journal())];
+    await start();
+    await increment(2);
+    await crash();
+    rmSync(join(dataDir, 'state.2.1'));
+    writeFileSync(path, older);
+    expect(await start()).toEqual(E.left(expect.stringMatching(/state\.2\.1 is missing/)));
+  });
+
   it('with an older state in the place of the last one is refused', async () => {
     await start();
     await increment(1);
