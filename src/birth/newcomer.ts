@@ -35,6 +35,9 @@ export interface NewcomerParts {
   readonly onRefused: (refusal: Refusal) => void;
 }
 
+/** So long one that remembers a birth waits to hear of it from another: all may be down, or have left. */
+const lookRoundMs = 1000;
+
 /** Asks, and answers who asks how it is. */
 export class Newcomer {
   /** It takes part without a part in anything: its system lets it in. */
@@ -67,11 +70,12 @@ export class Newcomer {
     return this.#birth !== undefined;
   }
 
-  /** Begins to ask, or goes on in the birth that it remembers. */
+  /** Begins to ask. One that remembers a birth goes on in it, but first leaves time to find out that it is another. */
   start(): void {
-    const { birth, time } = this.#parts;
-    if (birth === null) this.#ask();
-    else time.soon(() => this.#begin(birth));
+    const { contacts, transport, time } = this.#parts;
+    const isAlone = contacts.every((contact) => contact === transport.me);
+    const untilMs = time.nowMs() + (isAlone ? 0 : lookRoundMs);
+    time.soon(() => this.#ask(untilMs));
   }
 
   /** Asks and answers no more. */
@@ -80,12 +84,16 @@ export class Newcomer {
     this.#cancel();
   }
 
-  #ask(): void {
+  #ask(untilMs: number): void {
     if (this.#stopped || this.begun) return;
-    const { contacts, transport, time, askPeriodMs } = this.#parts;
+    const { birth, contacts, transport, time, askPeriodMs } = this.#parts;
+    if (birth !== null && time.nowMs() >= untilMs) {
+      this.#begin(birth);
+      return;
+    }
     for (const contact of contacts)
       if (contact !== transport.me) this.#send(contact, { tag: 'inquire', question: this.#question });
-    this.#cancel = time.at(time.nowMs() + askPeriodMs, () => this.#ask());
+    this.#cancel = time.at(time.nowMs() + askPeriodMs, () => this.#ask(untilMs));
   }
 
   #receive(): void {
@@ -99,14 +107,18 @@ export class Newcomer {
 
   #answer(source: EndPoint, question: number): void {
     const { understudy } = this;
-    const birth = this.#birth?.id ?? 0;
+    const birth = (this.#birth ?? this.#parts.birth)?.id ?? 0;
     this.#send(source, { tag: 'condition', question, birth, terms: this.#digest, missing: [], understudy });
   }
 
   #learn(source: EndPoint, { question, birth: id, terms }: Message<'condition'>): void {
-    const { contacts, wire, onTake, onRefused } = this.#parts;
+    const { birth: remembered, contacts, wire, onTake, onRefused } = this.#parts;
     const by = contacts.indexOf(source);
     if (question !== this.#question || by < 0 || id === 0 || this.begun) return;
+    if (remembered !== null) {
+      if (id === remembered.id) this.#begin(remembered);
+      return;
+    }
     if (!equalBytes(terms, this.#digest)) {
       this.stop();
       onRefused({ reason: 'DIFFERENT_TERMS', by });

@@ -16,20 +16,27 @@ interface Koffi {
   errno(): number;
 }
 
-/** Locks a file; whether somebody else has it. Not where koffi does not load or the system knows no such locks. */
-const isHeldByAnother = (fd: number): boolean => {
+/** Locks a file. `unknown` where koffi does not load or the system has no such locks. */
+const lock = (fd: number): 'taken' | 'held' | 'unknown' => {
   try {
     const koffi = createRequire(import.meta.url)('koffi') as Koffi;
     const flock = koffi.load(null).func('int flock(int, int)');
-    return flock(fd, exclusiveAtOnce) < 0 && koffi.errno() === constants.errno.EWOULDBLOCK;
+    if (flock(fd, exclusiveAtOnce) === 0) return 'taken';
+    return koffi.errno() === constants.errno.EWOULDBLOCK ? 'held' : 'unknown';
   } catch {
-    return false;
+    return 'unknown';
   }
 };
 
 /** The lock of one folder. */
 export class FolderLock {
+  readonly #onUnlocked: ((message: string) => void) | undefined;
   #fd: number | undefined;
+
+  /** `onUnlocked` is told, in one sentence, where a folder cannot be locked on this machine. */
+  constructor(onUnlocked?: (message: string) => void) {
+    this.#onUnlocked = onUnlocked;
+  }
 
   /** Makes the folder where there is none, and locks it; `false` where another process has it. */
   take(directory: string): boolean {
@@ -41,7 +48,12 @@ export class FolderLock {
       if (isSystemError(error)) return true;
       throw error;
     }
-    return !isHeldByAnother(this.#fd);
+    const outcome = lock(this.#fd);
+    if (outcome === 'unknown')
+      this.#onUnlocked?.(
+        `${directory} is not locked, which needs the package koffi and a file system with flock: see to it that no second process uses it`,
+      );
+    return outcome !== 'held';
   }
 
   /** May be called again, and without `take`. */

@@ -139,5 +139,7 @@ export const openIdentity = (
     return E.left(
       `it began with other values of ${changed.join(', ')}, which decide what is executed: put them back in the cluster's file, or begin anew in another folder with --data-dir`,
     );
+  // Its process may have been killed before the name was on the disk, and others are about to hear what it says.
+  disk.syncFolder(directory);
   return E.right(found);
 };

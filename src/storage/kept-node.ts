@@ -6,7 +6,7 @@ import { actionText } from '../refinement/host/action-text.js';
 import type { HostTypes } from '../refinement/system-types.js';
 import { E } from '../spec/prelude.js';
 import type { NodeStore, StoreParts } from './node-store.js';
-import { SyncGate } from './sync-gate.js';
+import { SyncGate, type Syncing } from './sync-gate.js';
 
 /** Who has the protocol's state while the node runs. */
 export interface StateKeeper<S> {
@@ -43,42 +43,61 @@ export class KeptNode<T extends HostTypes> {
   /** Whether it goes on from a state, and not from the protocol's first. */
   readonly cameBack: boolean;
   readonly #parts: KeptParts<T>;
-  readonly #writer: JournalWriter<T['action']>;
+  /** The state from which the records of this process go on, until they are begun. */
+  #first: T['state'] | undefined;
+  #records: JournalWriter<T['action']> | undefined;
   #lastStep = 0;
 
-  private constructor(parts: KeptParts<T>, store: NodeStore<T>, writer: JournalWriter<T['action']>, cameBack: boolean) {
+  private constructor(parts: KeptParts<T>, store: NodeStore<T>, recovered: T['state'] | undefined) {
     this.store = store;
-    this.cameBack = cameBack;
+    this.cameBack = recovered !== undefined;
     const { afterStep, wallMs: nowMs, waits, heldMax, onFailure } = parts;
-    this.gate = new SyncGate(writer, { afterStep, nowMs, waits, heldMax }, onFailure);
+    const syncing: Syncing = { sync: (done, waiting) => this.#writer.sync(done, waiting) };
+    this.gate = new SyncGate(syncing, { afterStep, nowMs, waits, heldMax }, onFailure);
     this.#parts = parts;
-    this.#writer = writer;
+    this.#first = recovered;
   }
 
   /**
-   * Lets the node resume what `store` holds, and begins the records of this process. `then`: as in `NodeStore.recover`.
-   * Nobody else may write there. `Left`: one sentence without its first words.
+   * Lets the node resume what `store` holds, and writes nothing. `then`: as in `NodeStore.recover`. Nobody else may
+   * write there. `Left`: one sentence without its first words.
    */
-  static begin<T extends HostTypes>(
+  static resume<T extends HostTypes>(
     store: NodeStore<T>,
     parts: KeptParts<T>,
     then: T['constants'],
   ): E.Either<string, KeptNode<T>> {
-    const { disk, directory, definition, constants, me, keeper, heldBytesMax, preallocatedBytes } = parts;
     const recovered = store.recover(then);
     if (E.isLeft(recovered)) return recovered;
-    if (recovered.right !== undefined) keeper.resume(recovered.right);
+    if (recovered.right !== undefined) parts.keeper.resume(recovered.right);
+    return E.right(new KeptNode(parts, store, recovered.right));
+  }
+
+  /**
+   * Begins the records of this process, unless they are begun, and forgets the earlier ones: before the node takes a
+   * birth or a step. `Left`: one sentence without its first words, and nothing is lost.
+   */
+  begin(): E.Either<string, KeptNode<T>> {
+    if (this.#records !== undefined) return E.right(this);
+    const { disk, directory, definition, constants, me, heldBytesMax, preallocatedBytes } = this.#parts;
     const fileBytesMax = Number.MAX_SAFE_INTEGER; // A new file begins whenever a state is written.
     try {
       const limits = { fileBytesMax, heldBytesMax, preallocatedBytes };
-      const identity = { ...parts.identity, life: store.life };
+      const identity = { ...this.#parts.identity, life: this.store.life };
       const writer = new JournalWriter({ disk, directory, identity, actionText, ...limits, durable: true });
-      store.begin(writer, recovered.right ?? definition.refinement.protocol.init(constants, me));
-      return E.right(new KeptNode(parts, store, writer, recovered.right !== undefined));
+      this.store.begin(writer, this.#first ?? definition.refinement.protocol.init(constants, me));
+      this.#records = writer;
+      this.#first = undefined;
+      return E.right(this);
     } catch (error) {
       if (error instanceof JournalWriteError) return E.left(error.message);
       throw error;
     }
+  }
+
+  get #writer(): JournalWriter<T['action']> {
+    if (this.#records === undefined) throw new Error('the records of this process are not begun');
+    return this.#records;
   }
 
   /** The node takes part in another life, and begins in `state`: on the disk when this returns. */
@@ -106,7 +125,7 @@ export class KeptNode<T extends HostTypes> {
   /** Lets nothing out any more, and ends the records; where that fails, a later reader misses the reason alone. */
   end(why: string): void {
     this.gate.close();
-    this.#writer.end(why);
+    this.#records?.end(why);
   }
 
   readonly #notWritten = (error: unknown): void => this.#parts.onStateNotWritten(refusalWords(error));

@@ -3,6 +3,7 @@ import { drawNumber } from '../birth/draw.js';
 import type { Term } from '../birth/messages.js';
 import { systemDisk } from '../host/disk.js';
 import type { Durations } from '../host/durations.js';
+import { folderProblem } from '../host/folder.js';
 import type { LoopTime } from '../host/main-loop.js';
 import { monotonicNowMs, realTime, realTimeFrom } from '../host/real-time.js';
 import { clusterIn, type SystemDefinition } from '../refinement/definition.js';
@@ -38,9 +39,15 @@ export interface Durable<T extends HostTypes> {
   readonly time: LoopTime;
 }
 
+const writable = <K>(kept: K, directory: string): E.Either<string, K> => {
+  const problem = folderProblem(directory);
+  return problem === undefined ? E.right(kept) : E.left(`its folder ${directory} cannot be written: ${problem}`);
+};
+
 /**
- * Opens the node's folder, and lets `keeper` resume the state that it holds. `Left`: one sentence without its first
- * words.
+ * Opens the node's folder, and lets `keeper` resume the state that it holds. A folder that remembers a birth stays as
+ * it is until `KeptNode.begin`: the others may yet say that it is of another one. `Left`: one sentence without its
+ * first words.
  */
 export const openDurable = async <T extends HostTypes>({
   config,
@@ -68,7 +75,9 @@ export const openDurable = async <T extends HostTypes>({
       ? E.right(given.constants)
       : await definition.constantsFor(clusterIn(header.right), 'judge');
   if (E.isLeft(then)) return E.left(`its records cannot be followed: ${then.left.join('; ')}`);
-  const kept = KeptNode.begin(store.right, parts, then.right);
+  const resumed = KeptNode.resume(store.right, parts, then.right);
+  if (E.isLeft(resumed)) return resumed;
+  const kept = store.right.birth === null ? resumed.right.begin() : writable(resumed.right, given.directory);
   if (E.isLeft(kept)) return kept;
   return E.right({ kept: kept.right, time: realTimeFrom(store.right.nowMs - monotonicNowMs()) });
 };

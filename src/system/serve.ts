@@ -10,10 +10,11 @@ import type { Check } from '../spec/check.js';
 import type { EndPoint } from '../spec/endpoint.js';
 import { E } from '../spec/prelude.js';
 import type { ClusterConfig, SystemShape } from './cluster-file/cluster-file.js';
-import { ServedHost, type ServeOptions } from './served-node.js';
+import type { ServeOptions } from './serve-options.js';
+import { ServedHost } from './served-node.js';
 
 export type { CheckLevel } from './node-judge.js';
-export { InitViolation, type RefusedStep, type ServeOptions, type TakenPart } from './served-node.js';
+export { InitViolation, type RefusedStep, type ServeOptions, type TakenPart } from './serve-options.js';
 
 /** What a node counted so far. */
 export interface NodeStats {

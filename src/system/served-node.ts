@@ -1,13 +1,7 @@
-/**
- * A node of `serve`, from its socket to its end: it asks who takes part, runs its system's host once it does, and has
- * each step judged.
- */
-import type * as dgram from 'node:dgram';
 import { drawNumber } from '../birth/draw.js';
-import type { Refusal } from '../birth/host.js';
 import { type Birth, type Term, violationMax } from '../birth/messages.js';
 import type { Newcomer } from '../birth/newcomer.js';
-import type { Participation, Waiting } from '../birth/participation.js';
+import type { Participation } from '../birth/participation.js';
 import { type Peer, PeerWatch } from '../birth/peer-watch.js';
 import type { Host } from '../host/host.js';
 import type { JournalWriter } from '../host/journal/index.js';
@@ -22,172 +16,18 @@ import type { NodeHealth } from '../refinement/health.js';
 import { traceBytesMax, traceStepsMax } from '../refinement/host/host-judge.js';
 import type { HostOf, HostTypes } from '../refinement/system-types.js';
 import { type Check, holds, type Violation } from '../spec/check.js';
-import type { EndPoint } from '../spec/endpoint.js';
 import { E } from '../spec/prelude.js';
 import { FolderLock } from '../storage/folder-lock.js';
 import type { ClusterConfig, SystemShape } from './cluster-file/cluster-file.js';
-import { type Durable, openDurable } from './durable-node.js';
-import { openNodeJournal } from './node-journal.js';
-import { type CheckLevel, constantsOf, NodeJudge } from './node-judge.js';
-import { type NodeTimes, timed, timedHost } from './node-times.js';
+import type { Durable } from './durable-node.js';
+import type { NodeJudge } from './node-judge.js';
+import { canReturn, type NodeParts, objectionToJoin, partsOf } from './node-parts.js';
+import { timed, timedHost } from './node-times.js';
 import { participationOf } from './participations.js';
+import type { ServeOptions } from './serve-options.js';
 import { termsOf } from './terms.js';
 
-/** A refused step, for the log, and its trace. */
-export interface RefusedStep {
-  /** Whether the node goes on, by its protocol alone. */
-  readonly goesOn: boolean;
-  readonly violation: Violation;
-  readonly step: number;
-  /** The text of a file that `replay` opens; `undefined` where no judge kept the protocol's state. */
-  readonly trace: () => string | undefined;
-}
-
-/** What a node takes part in. */
-export interface TakenPart {
-  readonly birth: number;
-  readonly life: number;
-}
-
-/** How a node is to be run, and what it tells. */
-export interface ServeOptions {
-  readonly me: EndPoint;
-  readonly check: CheckLevel;
-  /** Another dgram module, where datagrams travel otherwise. */
-  readonly dgram?: typeof dgram;
-  /** Whether the protocol goes on in the host's place once a step of it was refused; else the node stops. */
-  readonly understudy?: boolean;
-  /** The folder in which the node keeps what it must remember; none for a node in memory. */
-  readonly dataDir?: string | undefined;
-  /** Whether the node lost its folder, and asks the others to let it in again. */
-  readonly join?: boolean;
-  /** The folder into which the node writes its journal, if it does. */
-  readonly journal?: string | undefined;
-  readonly onRefused: (refused: RefusedStep) => void;
-  /**
-   * Asked once the node's address is its own: that it took part before and has forgotten, and why it then cannot start,
-   * in one sentence. It starts all the same where its system lets it in again.
-   */
-  readonly objection: () => string | undefined;
-  /**
-   * The node takes part, and the others count on it. Called once, before anything leaves that rests on it. Throwing
-   * stops the node.
-   */
-  readonly onBirth: (taken: TakenPart) => void;
-  /** The node has forgotten what it promised, and asks the others to let it in again; `onBirth` comes once they did. */
-  readonly onReturning: () => void;
-  /**
-   * The node cannot take part: it has forgotten, or differs. Called once, and then nothing else is. `mayJoin`: whether
-   * the others would let it in with `join`.
-   */
-  readonly onExcluded: (refusal: Refusal, mayJoin: boolean) => void;
-  /** Most members, these, take part in another birth than the node does. Called once; the caller ends the node. */
-  readonly onOtherBirth?: (members: readonly EndPoint[]) => void;
-  /** The node was removed from the cluster, which can do without it now. Called once. */
-  readonly onLeft?: () => void;
-  /** The parameters that the nodes agree on while they run: at first, and whenever one has changed. */
-  readonly onParameters?: (parameters: Readonly<Record<string, number>>) => void;
-  /** Something changed in what the node waits for, or in who differs from it. */
-  readonly onWaiting: (waiting: Waiting) => void;
-  /** Somebody runs a build that this one does not understand (`TransportOptions.onOtherBuild`). */
-  readonly onOtherBuild?: (source: EndPoint, version: number) => void;
-  /** Where the node counts how long its work takes, if it does. */
-  readonly times?: NodeTimes | undefined;
-  /** A durable node could not write its state, and why. It goes on, and its records grow until it can. */
-  readonly onStateNotWritten: (message: string) => void;
-}
-
-/** A first state that the protocol does not start in: the node must not start. */
-export class InitViolation extends Error {
-  override readonly name = 'InitViolation';
-  readonly violation: Violation;
-
-  constructor(violation: Violation) {
-    super(violation.rule);
-    this.violation = violation;
-  }
-}
-
-/** What a node has besides its socket. */
-interface NodeParts<T extends HostTypes> {
-  readonly constants: T['constants'];
-  readonly host: HostOf<T>;
-  readonly judge: NodeJudge<T>;
-  /** For audits. */
-  readonly journal: JournalWriter<T['action']> | undefined;
-  readonly durable: Durable<T> | undefined;
-  readonly lock: FolderLock;
-  /** Hands over who is told that the disk fails. */
-  readonly onDiskFailure: (callback: (error: Error) => void) => void;
-}
-
-const partsOf = async <T extends HostTypes>(
-  definition: SystemDefinition<T>,
-  config: ClusterConfig,
-  terms: readonly Term[],
-  { me, check, dataDir, join = false, journal: journalDir, times, onStateNotWritten }: ServeOptions,
-  constants: T['constants'],
-  lock: FolderLock,
-): Promise<E.Either<string, NodeParts<T>>> => {
-  const host = definition.createHost(constants, me);
-  const judges = await constantsOf(definition, config, 'judge');
-  const judge = await NodeJudge.of(definition, config, me, host, check, judges);
-  const init = judge.begin();
-  if (E.isLeft(init)) throw new InitViolation(init.left);
-  let fail: (error: Error) => void = () => undefined;
-  const isNew = isNewAmong(config.nodes, me);
-  const durable =
-    dataDir === undefined
-      ? E.right(undefined)
-      : await openDurable({
-          ...{ definition, config, me, constants: judges, keeper: judge, directory: dataDir, terms, joins: join },
-          lock,
-          syncTimes: times?.sync,
-          onFailure: (error) => fail(error),
-          onStateNotWritten,
-        });
-  if (E.isLeft(durable)) return durable;
-  if (isNew && !join && durable.right?.kept.store.birth === null)
-    return E.left('it is none of those with which the cluster began: start it with --join, and then add it');
-  const cameBack = durable.right?.kept.cameBack === true;
-  const journal =
-    journalDir === undefined ? E.right(undefined) : openNodeJournal<T['action']>(config, me, journalDir, cameBack);
-  if (E.isLeft(journal)) return journal;
-  const onDiskFailure = (callback: typeof fail): void => {
-    fail = callback;
-  };
-  return E.right({ constants, host, judge, journal: journal.right, durable: durable.right, lock, onDiskFailure });
-};
-
-/**
- * Whether a node that has forgotten takes part again: its system lets it in, the others are a majority without it, and
- * it is in memory, or its operator says so.
- */
-const canReturn = <T extends HostTypes>(
-  definition: SystemDefinition<T>,
-  { nodes }: Pick<ClusterConfig, 'nodes'>,
-  { me, dataDir, join = false }: ServeOptions,
-): boolean => {
-  // Where members come and go the others may be a majority without it, however many the file names.
-  const hasOthers = nodes.length > 2 || nodes.some(({ joined }) => joined === true);
-  const isLetIn = isNewAmong(nodes, me) ? definition.returning !== undefined : letsForgottenIn(definition) && hasOthers;
-  return isLetIn && (dataDir === undefined || join);
-};
-
-/** Whether the node at `me` came after the cluster had begun. */
-const isNewAmong = (nodes: ClusterConfig['nodes'], me: EndPoint): boolean =>
-  nodes.some(({ address, joined }) => address === me && joined === true);
-
-const objectionToJoin = <T extends HostTypes>(
-  definition: SystemDefinition<T>,
-  config: Pick<ClusterConfig, 'nodes'>,
-  options: ServeOptions,
-): string | undefined =>
-  options.join === true && !canReturn(definition, config, options)
-    ? '--join is for replicas of ironrsm, of which there must be three or more, and for nodes that the file calls "joined"'
-    : undefined;
-
-const askWhileWaitingMs = 1000;
+const askWhileWaitingMs = 200;
 
 /** One node. */
 export class ServedHost<T extends HostTypes> {
@@ -291,7 +131,7 @@ export class ServedHost<T extends HostTypes> {
     });
     if (E.isLeft(transport)) return transport;
     let served: ServedHost<T> | undefined;
-    const lock = new FolderLock();
+    const lock = new FolderLock(options.onUnlocked);
     try {
       const terms = termsOf(config, shape, definition.agreed(constants.right));
       const objection = options.objection() ?? objectionToJoin(definition, config, options);
@@ -400,6 +240,12 @@ export class ServedHost<T extends HostTypes> {
   #begin(birth: number): void {
     const { me } = this.#options;
     clearInterval(this.#asking);
+    const begun = this.#durable?.kept.begin();
+    if (begun !== undefined && E.isLeft(begun)) {
+      const { onFolderFault = (message) => this.#diskFailed({ message }) } = this.#options;
+      setImmediate(() => onFolderFault(begun.left));
+      return;
+    }
     this.#returningTo = birth;
     // Who takes part in the life that it always had is in.
     if (!this.#participation.returns) this.#enter(birth);
@@ -486,7 +332,7 @@ export class ServedHost<T extends HostTypes> {
     this.#durable?.kept.end(why);
   }
 
-  #diskFailed({ message }: Error): void {
+  #diskFailed({ message }: Pick<Error, 'message'>): void {
     this.#node?.halt();
     const rule = 'a step is on the disk before its packets leave';
     this.#refused({ code: 'JOURNAL_NOT_WRITTEN', rule, evidence: { message } }, this.#node?.steps ?? 0, []);

@@ -1,4 +1,6 @@
 /** A folder that is not whole, or not this node's, is refused in one sentence: nobody goes on from a part of it. */
+import { spawnSync } from 'node:child_process';
+import { createHash } from 'node:crypto';
 import { cpSync, readdirSync, readFileSync, renameSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
@@ -31,7 +33,16 @@ const client = async (config: string, ...words: readonly string[]): Promise<stri
   (await bench.run('client', '--config', config, ...words, '--timeout', '30000')).stdout;
 
 const contents = (folder: string) =>
-  readdirSync(at(folder)).map((name) => [name, readFileSync(at(folder, name), 'hex')]);
+  readdirSync(at(folder)).map((name) => [
+    name,
+    createHash('sha256')
+      .update(readFileSync(at(folder, name)))
+      .digest('hex'),
+  ]);
+
+/** Runs a command with mounts of its own. */
+const alone = ['unshare', '--map-root-user', '--mount'] as const;
+const mayMount = spawnSync(alone[0], [...alone.slice(1), 'mount', '-t', 'tmpfs', 'x', '/tmp']).status === 0;
 
 describe.each(['system: ironrsm\napplication: kv\n', 'system: ironkv\n'])('%j', (system) => {
   it('refuses a folder that lacks a file or has one of another life, and changes nothing', async () => {
@@ -74,6 +85,26 @@ describe.each(['system: ironrsm\napplication: kv\n', 'system: ironkv\n'])('%j', 
     expect(await client(config, 'get', 'in the records')).toContain('own-');
   });
 
+  it.skipIf(!mayMount).each([
+    ['read-only', 'mount -o remount,ro disk', 'the file system is read-only'],
+    ['full', 'cat /dev/zero > disk/filler 2> /dev/null', 'the disk is full'],
+  ])('ends on a disk that is %s, and overwrites nothing (unshare)', async (_, spoil, why) => {
+    const config = await bench.cluster(1, system);
+    const nodes = await begin(config, ['a'], '');
+    await client(config, 'set', 'k', 'kept');
+    await kill(nodes);
+    const script = `cd "$0"; mkdir disk; mount -t tmpfs -o size=2m x disk; cp -r a disk; ${spoil}
+      "$@"; code=$?; cp -r disk/a after-a; exit $code`;
+    const serve = ['serve', '--config', config, '--node', 'a', '--data-dir', at('disk', 'a')];
+    const { code, stderr } = await bench.startWith({ under: [...alone, 'sh', '-c', script, bench.folder] }, serve)
+      .ended;
+    const said = stderr.split('\n').filter((line) => line !== '' && !line.includes('"event":"stopped"'));
+    expect([code, said]).toEqual([2, [expect.stringContaining(why)]]);
+    expect(contents('after-a')).toEqual(expect.arrayContaining(contents('a')));
+    await begin(config, ['a'], 'after-');
+    expect(await client(config, 'get', 'k')).toContain('kept');
+  });
+
   it('keeps a second process out of a folder, also where that has the address to itself', async () => {
     const config = await bench.cluster(1, system);
     await begin(config, ['a'], '');
@@ -92,7 +123,9 @@ describe.each(['system: ironrsm\napplication: kv\n', 'system: ironkv\n'])('%j', 
     expect([mixedUp.code, mixedUp.stderr]).toEqual([2, expect.stringContaining('belongs to the node "a"')]);
     const nodes = await begin(config, ['a', 'b', 'c'], '');
     await kill(nodes.slice(2));
+    const before = contents('earlier-c');
     const { code, stderr } = await start(config, 'c', 'earlier-c').ended;
+    expect(contents('earlier-c')).toEqual(before);
     expect(logLines(stderr).filter(({ event }) => event === 'excluded')).toMatchObject([
       { message: expect.stringContaining('its folder is of another beginning of the cluster than that of a, b') },
     ]);

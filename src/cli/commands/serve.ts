@@ -167,6 +167,8 @@ class NodeLife {
         },
         onExcluded: (refusal, mayJoin) => this.#excluded(takingPart.excluded(refusal, mayJoin)),
         onOtherBirth: (members) => this.#excluded(takingPart.ofOtherBirth(members)),
+        onFolderFault: (why) => this.#excluded(`The node "${node.id}" cannot start: ${why}.`),
+        onUnlocked: (message) => this.#log('warn', 'unlocked', { message }),
         onLeft: () => this.#stop('removed from the cluster, which can do without this node now'),
         onParameters: (now) => this.#compareParameters(loaded, now),
         onWaiting: (waiting) => {

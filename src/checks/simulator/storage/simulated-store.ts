@@ -128,7 +128,8 @@ export class SimulatedStore<T extends HostTypes> {
     };
     const parts = this.#partsOn(this.#disk, { ...process, keeper });
     const store = opened(parts);
-    const kept = E.isLeft(store) ? store : KeptNode.begin(store.right, parts, parts.constants);
+    const found = E.isLeft(store) ? store : KeptNode.resume(store.right, parts, parts.constants);
+    const kept = E.isLeft(found) ? found : found.right.begin();
     if (E.isRight(kept)) {
       this.#kept = kept.right;
       this.life = kept.right.store.life;

@@ -1,0 +1,93 @@
+import type { Term } from '../birth/messages.js';
+import type { JournalWriter } from '../host/journal/index.js';
+import { letsForgottenIn, type SystemDefinition } from '../refinement/definition.js';
+import type { HostOf, HostTypes } from '../refinement/system-types.js';
+import type { EndPoint } from '../spec/endpoint.js';
+import { E } from '../spec/prelude.js';
+import type { FolderLock } from '../storage/folder-lock.js';
+import type { ClusterConfig } from './cluster-file/cluster-file.js';
+import { type Durable, openDurable } from './durable-node.js';
+import { openNodeJournal } from './node-journal.js';
+import { constantsOf, NodeJudge } from './node-judge.js';
+import { InitViolation, type ServeOptions } from './serve-options.js';
+
+/** What a node has besides its socket. */
+export interface NodeParts<T extends HostTypes> {
+  readonly constants: T['constants'];
+  readonly host: HostOf<T>;
+  readonly judge: NodeJudge<T>;
+  /** For audits. */
+  readonly journal: JournalWriter<T['action']> | undefined;
+  readonly durable: Durable<T> | undefined;
+  readonly lock: FolderLock;
+  /** Hands over who is told that the disk fails. */
+  readonly onDiskFailure: (callback: (error: Error) => void) => void;
+}
+
+/** Makes them. `Left`: one sentence without its first words. Throws an `InitViolation`. */
+export const partsOf = async <T extends HostTypes>(
+  definition: SystemDefinition<T>,
+  config: ClusterConfig,
+  terms: readonly Term[],
+  { me, check, dataDir, join = false, journal: journalDir, times, onStateNotWritten }: ServeOptions,
+  constants: T['constants'],
+  lock: FolderLock,
+): Promise<E.Either<string, NodeParts<T>>> => {
+  const host = definition.createHost(constants, me);
+  const judges = await constantsOf(definition, config, 'judge');
+  const judge = await NodeJudge.of(definition, config, me, host, check, judges);
+  const init = judge.begin();
+  if (E.isLeft(init)) throw new InitViolation(init.left);
+  let fail: (error: Error) => void = () => undefined;
+  const isNew = isNewAmong(config.nodes, me);
+  const durable =
+    dataDir === undefined
+      ? E.right(undefined)
+      : await openDurable({
+          ...{ definition, config, me, constants: judges, keeper: judge, directory: dataDir, terms, joins: join },
+          lock,
+          syncTimes: times?.sync,
+          onFailure: (error) => fail(error),
+          onStateNotWritten,
+        });
+  if (E.isLeft(durable)) return durable;
+  if (isNew && !join && durable.right?.kept.store.birth === null)
+    return E.left('it is none of those with which the cluster began: start it with --join, and then add it');
+  const cameBack = durable.right?.kept.cameBack === true;
+  const journal =
+    journalDir === undefined ? E.right(undefined) : openNodeJournal<T['action']>(config, me, journalDir, cameBack);
+  if (E.isLeft(journal)) return journal;
+  const onDiskFailure = (callback: typeof fail): void => {
+    fail = callback;
+  };
+  return E.right({ constants, host, judge, journal: journal.right, durable: durable.right, lock, onDiskFailure });
+};
+
+/**
+ * Whether a node that has forgotten takes part again: its system lets it in, the others are a majority without it, and
+ * it is in memory, or its operator says so.
+ */
+export const canReturn = <T extends HostTypes>(
+  definition: SystemDefinition<T>,
+  { nodes }: Pick<ClusterConfig, 'nodes'>,
+  { me, dataDir, join = false }: ServeOptions,
+): boolean => {
+  // Where members come and go the others may be a majority without it, however many the file names.
+  const hasOthers = nodes.length > 2 || nodes.some(({ joined }) => joined === true);
+  const isLetIn = isNewAmong(nodes, me) ? definition.returning !== undefined : letsForgottenIn(definition) && hasOthers;
+  return isLetIn && (dataDir === undefined || join);
+};
+
+/** Whether the node at `me` came after the cluster had begun. */
+const isNewAmong = (nodes: ClusterConfig['nodes'], me: EndPoint): boolean =>
+  nodes.some(({ address, joined }) => address === me && joined === true);
+
+/** Why `--join` makes no sense for this node, if it does not. */
+export const objectionToJoin = <T extends HostTypes>(
+  definition: SystemDefinition<T>,
+  config: Pick<ClusterConfig, 'nodes'>,
+  options: ServeOptions,
+): string | undefined =>
+  options.join === true && !canReturn(definition, config, options)
+    ? '--join is for replicas of ironrsm, of which there must be three or more, and for nodes that the file calls "joined"'
+    : undefined;
