@@ -4,10 +4,16 @@
  * must be linearizable; exit code 1 where it is not. `npm run campaign:restarts -- --restarts 100 --operations 100000`.
  * With `--in-memory` the replicas forget, and are let in again by the others: never all at once. With
  * `--system ironkv` the counter is a key, which waits for its host while that is down.
+ *
+ * That a replica votes is seen from outside: once it is ready the other follower is held still, until an increment is
+ * answered that was asked for after that.
  */
 import { parseArgs } from 'node:util';
+import type { NodeProcess } from '../src/cli/processes/node-process.js';
 import { ProcessCluster } from '../src/cli/processes/process-cluster.js';
-import { Load, mistakeIn } from './restarts/load.js';
+import { E } from '../src/spec/prelude.js';
+import { askStatus } from '../systems/ironrsm/client/status.js';
+import { Load, longestPauseMs, mistakeIn } from './restarts/load.js';
 
 const { values } = parseArgs({
   options: {
@@ -27,35 +33,65 @@ const load = new Load();
 if (isLog) await load.open(cluster.name, cluster.replicas);
 else await load.openKv(cluster.name, cluster.replicas);
 await load.answers(Number(values.operations));
-const backMs: number[] = [];
-const timed = async (restarting: Promise<unknown>): Promise<number> => {
+load.until = Number.POSITIVE_INFINITY;
+
+const timed = async (done: Promise<unknown>): Promise<number> => {
   const fromMs = performance.now();
-  await restarting;
+  await done;
   return Math.round(performance.now() - fromMs);
 };
+
+/** A replica besides `node` that does not lead. */
+const bystander = async (node: NodeProcess): Promise<NodeProcess | undefined> => {
+  const others = cluster.nodes.filter(({ id }) => id !== node.id);
+  const asked = await askStatus({ cluster: cluster.name, replicas: others.map(({ address }) => address) }, 1000);
+  if (E.isLeft(asked)) throw new Error(asked.left);
+  return others.find((_, i) => asked.right[i]?.status?.leading !== true);
+};
+
+/** Starts `node` again; milliseconds until it is ready, and until an answer came that needed it. */
+const comeBack = async (node: NodeProcess): Promise<{ readyMs: number; votingMs: number }> => {
+  const held = isLog ? await bystander(node) : undefined;
+  const fromMs = performance.now();
+  const readyMs = await timed(cluster.restart(node));
+  held?.pause();
+  await load.freshAnswer();
+  const votingMs = Math.round(performance.now() - fromMs);
+  held?.resume();
+  return { readyMs, votingMs };
+};
+
+const returns: Awaited<ReturnType<typeof comeBack>>[] = [];
 for (let i = 0; i < Number(values.restarts); i++) {
   const node = cluster.nodes[i % 3];
   if (node === undefined) break;
   const signal = i % 6 < 3 ? 'SIGTERM' : 'SIGKILL';
   await node.end(signal);
-  const served = timed(load.answers(100));
-  if (isLog) await served;
-  load.until += 10_000;
-  backMs.push(await timed(cluster.restart(node)));
-  const servedMs = await served;
-  process.stderr.write(`restart ${i + 1}, ${signal}: served after ${servedMs} ms, back in ${backMs.at(-1)} ms\n`);
+  if (isLog) await load.freshAnswer();
+  const back = await comeBack(node);
+  returns.push(back);
+  await load.answers(2_000);
+  process.stderr.write(`restart ${i + 1}, ${signal}: ready in ${back.readyMs} ms, voting in ${back.votingMs} ms\n`);
 }
+const pauseMs = longestPauseMs(load.answered);
 const all = durable ? cluster.nodes : [];
 await Promise.all(all.map((node) => node.end('SIGKILL')));
-const allBackMs = durable ? await timed(Promise.all(all.map((node) => cluster.restart(node)))) : null;
-await load.answers(1_000);
+const allBack = Promise.all(all.map((node) => cluster.restart(node)));
+const allReadyMs = await timed(allBack);
+const allServingMs = allReadyMs + (await timed(load.freshAnswer()));
 await load.close();
 const reports = await cluster.stop();
 const mistake = load.failures[0] ?? mistakeIn(load.answered);
 const violations = reports.reduce((sum, { stats }) => sum + (stats?.violations ?? 0), 0);
-const sorted = [...backMs].sort((a, b) => a - b);
-const medianMs = sorted[Math.floor(sorted.length / 2)];
-const longestMs = Math.round(load.answered.reduce((max, { askedMs, toldMs }) => Math.max(max, toldMs - askedMs), 0));
-const result = { restarts: backMs.length, answered: load.answered.length, violations, mistake: mistake ?? null };
-process.stdout.write(`${JSON.stringify({ ...result, medianMs, maxMs: sorted.at(-1), allBackMs, longestMs })}\n`);
+const spread = (ms: readonly number[]) => {
+  const sorted = ms.toSorted((a, b) => a - b);
+  return { median: sorted[Math.floor(sorted.length / 2)], max: sorted.at(-1) };
+};
+const result = {
+  ...{ restarts: returns.length, answered: load.answered.length, violations, mistake: mistake ?? null, pauseMs },
+  readyMs: spread(returns.map(({ readyMs }) => readyMs)),
+  votingMs: spread(returns.map(({ votingMs }) => votingMs)),
+  ...(durable && { allReadyMs, allServingMs }),
+};
+process.stdout.write(`${JSON.stringify(result)}\n`);
 process.exitCode = mistake === undefined && violations === 0 ? 0 : 1;

@@ -73,6 +73,12 @@ export class Load {
     while (this.answered.length < until) await sleep(5);
   }
 
+  /** Waits until an increment is answered that was asked for after this call. */
+  async freshAnswer(): Promise<void> {
+    const sinceMs = performance.now();
+    while ((this.answered.at(-1)?.askedMs ?? 0) <= sinceMs) await this.answers(1);
+  }
+
   async close(): Promise<void> {
     this.#isOver = true;
     await Promise.all(this.#running);
