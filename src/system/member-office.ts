@@ -26,6 +26,29 @@ export interface MemberChange {
   readonly parameters?: Readonly<Record<string, number>>;
 }
 
+/**
+ * Why a change is not ordered: who is to go is no member, who is to come is one, nobody would be left, an earlier
+ * change is under way, those that would be left and answer are no majority, or all is so already.
+ */
+export type Objection = 'unknown' | 'known' | 'last' | 'under way' | 'standstill' | 'no change';
+
+/** What speaks against `change` where the members are as `told`; `undefined` where nothing does. */
+export const objectionTo = (
+  told: MembersTold,
+  { add, remove, parameters = {} }: MemberChange,
+): Objection | undefined => {
+  const { members, awaited, answered } = told;
+  const rest = members.filter((member) => member !== remove);
+  const shrinks = rest.length < members.length;
+  if (remove !== null && !shrinks && !awaited.includes(remove)) return 'unknown';
+  if (add !== null && rest.includes(add.address)) return 'known';
+  if (rest.length === 0) return 'last';
+  if (awaited.length > 0 && (add !== null || shrinks)) return 'under way';
+  if (shrinks && 2 * rest.filter((member) => answered.includes(member)).length <= rest.length) return 'standstill';
+  const isSo = Object.entries(parameters).every(([name, value]) => told.parameters?.[name] === value);
+  return add === null && remove === null && isSo ? 'no change' : undefined;
+};
+
 /** How far a change came: it is done, or `late`: it was ordered, and may yet be carried out. */
 export interface ChangeEnd {
   readonly told: MembersTold;

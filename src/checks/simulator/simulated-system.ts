@@ -69,6 +69,14 @@ export interface ScheduledClients<M> {
   judge(): HistoryVerdict;
 }
 
+/** Counts what no single step shows. A campaign prints these beside its goals, and demands none of them. */
+export interface Tally<T extends HostTypes> {
+  /** Told each protocol step, and whether links between hosts are cut just then. */
+  readonly observe: (transition: Transition<T>, isPartitioned: boolean) => void;
+  /** By name, each above 0; asked once, at the end. */
+  readonly counts: () => Readonly<Record<string, number>>;
+}
+
 /** A cluster as a seed draws it. */
 export interface SimulatedCluster<T extends HostTypes> {
   readonly constants: T['constants'];
@@ -80,6 +88,7 @@ export interface SimulatedCluster<T extends HostTypes> {
   readonly canSpare?: (host: EndPoint, healed: Healed<T['state']>) => boolean;
   /** What `clients` record, to be judged for linearizability. */
   readonly history?: ClientHistory<T['message'], T['state']>;
+  readonly tally?: Tally<T> | undefined;
 }
 
 /** Options of a system's own, such as the number of nodes. */

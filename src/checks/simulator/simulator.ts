@@ -244,7 +244,7 @@ class Run<T extends SystemTypes> {
       livenessMs: Math.round(this.#liveness.ms),
       faultsFired: this.#faults.fired,
       crashPoints: [...this.#nodes.values()].reduce((sum, { store }) => sum + (store?.crashPoints ?? 0), 0),
-      reached: this.#reached,
+      reached: { ...this.#reached, ...this.#cluster.tally?.counts() },
       traceHash: this.#hash.digest(),
       found: this.#found && { ...this.#found, stoppedBeforeRelease: this.#stoppedBeforeRelease(this.#found) },
       understudies: [...this.#nodes.values()].filter((node) => node.protocolActs).length,
@@ -419,6 +419,7 @@ class Run<T extends SystemTypes> {
   #onTransition(transition: Transition<T>): Check {
     const goal = this.#system.reached(transition);
     if (goal !== undefined) this.#reached[goal] = (this.#reached[goal] ?? 0) + 1;
+    this.#cluster.tally?.observe(transition, this.#faults.isPartitioned);
     const consumed = this.#system.definition.refinement.protocol.consumes(transition.step);
     this.#cluster.history?.handled?.({ ...transition, consumed });
     // Where packets still wait, the stranger's may be among them.

@@ -3,7 +3,13 @@ import type { Command } from 'commander';
 import type { EndPoint } from '../../spec/endpoint.js';
 import { E } from '../../spec/prelude.js';
 import { askConditions } from '../../system/ask-conditions.js';
-import type { MemberChange, MemberOffice, MembersTold } from '../../system/member-office.js';
+import {
+  type MemberChange,
+  type MemberOffice,
+  type MembersTold,
+  type Objection,
+  objectionTo,
+} from '../../system/member-office.js';
 import type { LoadedCluster } from '../cluster-config.js';
 import { conclude, exitCodes, UsageError, wholeFlag } from '../output/outcome.js';
 import { table } from '../output/table.js';
@@ -50,51 +56,51 @@ const idOf = ({ config }: LoadedCluster, address: EndPoint): string =>
 const listed = (office: Office, addresses: readonly EndPoint[]): string =>
   addresses.map((address) => idOf(office, address)).join(', ');
 
-const assertNoneUnderWay = (office: Office): void => {
-  const { awaited } = office.told;
-  if (awaited.length === 0) return;
-  throw new UsageError(
-    `A change is under way: ${listed(office, awaited)} was added, and has not caught up yet; wait for it, or remove it.`,
-  );
+/** The sentence for an objection; `goes` and `comes` are the operator's words for who does. */
+const objectionWords = (
+  office: Office,
+  why: Objection,
+  remove: EndPoint | null,
+  goes?: string,
+  comes?: string,
+): string => {
+  const { members, awaited, answered } = office.told;
+  const silent = members.filter((member) => member !== remove && !answered.includes(member));
+  return {
+    unknown: `${goes} is no member of the cluster: its members are ${listed(office, members)}.`,
+    known: `${comes} is a member of the cluster already${goes === undefined ? '' : `: remove ${goes}, and nobody need come for it`}.`,
+    last: `${goes} is the last member of the cluster: add another one before it is removed.`,
+    'under way': `A change is under way: ${listed(office, awaited)} was added, and has not caught up yet; wait for it, or remove it.`,
+    standstill: `Without ${goes} the cluster would stand still, since ${listed(office, silent)} did not answer: start what has stopped first.`,
+    'no change': 'Nobody is to come or to go.',
+  }[why];
 };
 
-/** Why the node cannot be added; else what to order. */
-const adding = async (office: Office, file: string, word: string): Promise<NonNullable<MemberChange['add']>> => {
-  const { config } = office;
-  const node = config.nodes.find(({ id }) => id === word);
-  if (node === undefined)
-    throw new UsageError(`The node "${word}" is not in ${file}: name it under "nodes", with "joined: true".`);
-  const i = config.nodes.indexOf(node);
+/** Throws where the node that is to come does not run. */
+const assertAnswers = async ({ config }: Office, address: EndPoint, word: string): Promise<void> => {
   const conditions = await askConditions(config, answerTimeoutMs);
   if (E.isLeft(conditions)) throw new UsageError(`No socket can be opened to ask from: ${conditions.left}.`);
-  if (conditions.right[i] === undefined)
+  if (conditions.right[config.nodes.findIndex((node) => node.address === address)] === undefined)
     throw new UsageError(
-      `${word} does not answer at ${node.address}: start it first, with ironkeel serve --join or --in-memory, and nothing is changed until then.`,
+      `${word} does not answer at ${address}: start it first, with ironkeel serve --join or --in-memory, and nothing is changed until then.`,
     );
-  assertNoneUnderWay(office);
-  return { address: node.address, key: config.keys?.members.get(node.address) ?? '' };
 };
 
-const removing = (office: Office, word: string): EndPoint => {
-  const { told } = office;
-  const node = nodeNamed(office, word);
-  if (node === undefined || ![...told.members, ...told.awaited].includes(node.address))
-    throw new UsageError(`${word} is no member of the cluster: its members are ${listed(office, told.members)}.`);
-  return node.address;
-};
-
-/** Throws where those that would be left could decide nothing. */
-const assertGoesOn = (office: Office, word: string, remove: EndPoint): void => {
-  const { members, answered } = office.told;
-  const rest = members.filter((member) => member !== remove);
-  if (rest.length === 0)
-    throw new UsageError(`${word} is the last member of the cluster: add another one before it is removed.`);
-  const running = rest.filter((member) => answered.includes(member));
-  if (2 * running.length > rest.length) return;
-  const silent = rest.filter((member) => !answered.includes(member));
-  throw new UsageError(
-    `Without ${word} the cluster would stand still, since ${listed(office, silent)} did not answer: start what has stopped first.`,
-  );
+/** What to order so that `goes` goes and `comes` comes. Throws where something speaks against it. */
+const wantedOf = async (office: Office, file: string, goes?: string, comes?: string): Promise<MemberChange> => {
+  const { config, told } = office;
+  const remove = goes === undefined ? null : nodeNamed(office, goes)?.address;
+  if (remove === undefined) throw new UsageError(objectionWords(office, 'unknown', null, goes));
+  const address = comes === undefined ? null : nodeNamed(office, comes)?.address;
+  if (address === undefined)
+    throw new UsageError(`The node "${comes}" is not in ${file}: name it under "nodes", with "joined: true".`);
+  const add = address && { address, key: config.keys?.members.get(address) ?? '' };
+  // In its own place a node comes back by itself.
+  const isOwnPlace = remove !== null && remove === address && told.members.includes(remove);
+  const why = isOwnPlace ? 'known' : objectionTo(told, { add, remove });
+  if (why !== undefined) throw new UsageError(objectionWords(office, why, remove, goes, comes));
+  if (add !== null) await assertAnswers(office, add.address, idOf(office, add.address));
+  return { add, remove };
 };
 
 const memberRows = (office: Office): readonly (readonly string[])[] => {
@@ -114,40 +120,14 @@ const show = (office: Office, flags: MemberFlags, exitCode: 0 | 4 = exitCodes.ok
   conclude({ command: 'member', exitCode, json, fields: { configuration, members } });
 };
 
-const change = async (office: Office, flags: MemberFlags, wanted: MemberChange): Promise<void> => {
+const change = async (flags: MemberFlags, goes?: string, comes?: string): Promise<void> => {
+  const office = await openOffice(flags);
+  const wanted = await wantedOf(office, flags.config, goes, comes);
   const ended = await office.office.order(office.config, office.told, wanted, flags.timeout);
   if (E.isLeft(ended)) throw new UsageError(`Nothing was changed: ${ended.left}.`);
   const { told, late, rest = 'it goes on by itself' } = ended.right;
   if (late) process.stderr.write(`ironkeel: the change was not seen to be done within ${flags.timeout} ms: ${rest}.\n`);
   show({ ...office, told }, flags, late ? exitCodes.inconclusive : exitCodes.ok);
-};
-
-const add = async (word: string, flags: MemberFlags): Promise<void> => {
-  const office = await openOffice(flags);
-  const known = nodeNamed(office, word)?.address;
-  if (known !== undefined && office.told.members.includes(known))
-    throw new UsageError(`${word} is a member of the cluster already.`);
-  await change(office, flags, { add: await adding(office, flags.config, word), remove: null });
-};
-
-const remove = async (word: string, flags: MemberFlags): Promise<void> => {
-  const office = await openOffice(flags);
-  const address = removing(office, word);
-  if (office.told.members.includes(address)) {
-    assertNoneUnderWay(office);
-    assertGoesOn(office, word, address);
-  }
-  await change(office, flags, { add: null, remove: address });
-};
-
-const replace = async (word: string, by: string, flags: MemberFlags): Promise<void> => {
-  const office = await openOffice(flags);
-  const address = removing(office, word);
-  const comes = office.config.nodes.find(({ id }) => id === by);
-  if (comes !== undefined && office.told.members.includes(comes.address))
-    throw new UsageError(`${by} is a member of the cluster already: remove ${word}, and nobody need come for it.`);
-  assertGoesOn(office, word, address);
-  await change(office, flags, { add: await adding(office, flags.config, by), remove: address });
 };
 
 const withFlags = (command: Command): Command =>
@@ -165,9 +145,9 @@ export const registerMember = (program: Command): void => {
   );
   withFlags(
     member.command('add').description('add a node that runs, and wait until it counts').argument('<id>', 'its id'),
-  ).action(add);
+  ).action((comes: string, flags: MemberFlags) => change(flags, undefined, comes));
   withFlags(member.command('remove').description('remove a member').argument('<id>', 'its id, or its address')).action(
-    remove,
+    (goes: string, flags: MemberFlags) => change(flags, goes),
   );
   withFlags(
     member
@@ -175,5 +155,5 @@ export const registerMember = (program: Command): void => {
       .description('remove a member and add another one in one change: for a replica that is lost')
       .argument('<id>', 'who goes')
       .argument('<other>', 'who comes'),
-  ).action(replace);
+  ).action((goes: string, comes: string, flags: MemberFlags) => change(flags, goes, comes));
 };

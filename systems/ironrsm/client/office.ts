@@ -8,8 +8,8 @@ import type { EndPoint } from '../../../src/spec/endpoint.js';
 import { E } from '../../../src/spec/prelude.js';
 import { type ClusterConfig, clientSocketFor } from '../../../src/system/cluster-file/cluster-file.js';
 import type { ChangeEnd, MemberChange, MemberOffice, MembersTold } from '../../../src/system/member-office.js';
-import type { Limits } from '../shared/configuration.js';
-import { configurationOf, type Message, type RsmMessage, rsmCodec } from '../shared/messages.js';
+import { type Message, type RsmMessage, rsmCodec } from '../shared/messages.js';
+import { fateOf, orderFor, toldIn } from './orders.js';
 
 /** Between two looks at what became of an order. */
 const pollMs = 50;
@@ -21,15 +21,7 @@ type Status = Message<'status'>;
 /** The members by the replica that has come furthest. */
 const toldBy = (answers: ReadonlyMap<EndPoint, Status>): MembersTold | undefined => {
   const [latest] = [...answers.values()].sort((a, b) => b.view.seqno - a.view.seqno);
-  if (latest === undefined) return undefined;
-  const members = latest.members.map(({ address }) => address);
-  return {
-    configuration: configurationOf(latest.view),
-    members,
-    awaited: latest.awaited === null ? [] : [latest.awaited.address],
-    answered: members.filter((member) => answers.has(member)),
-    parameters: latest.limits,
-  };
+  return latest && toldIn(latest, (member) => answers.has(member));
 };
 
 /** Asks these, and those whom they name as members; `undefined` where nobody answers. */
@@ -86,21 +78,6 @@ const openAdministrator = async (config: ClusterConfig): Promise<E.Either<string
   );
 };
 
-/** The limits that are ordered; null where they stay. */
-const limitsIn = (told: MembersTold, { parameters }: MemberChange): Limits | null =>
-  parameters === undefined ? null : ({ ...told.parameters, ...parameters } as Limits);
-
-const isSet = ({ parameters: now }: MembersTold, { parameters = {} }: MemberChange): boolean =>
-  Object.entries(parameters).every(([name, value]) => now?.[name] === value);
-
-/** Whether all is as the order wants it, but that who is added may have to catch up. */
-const isFollowed = (now: MembersTold, change: MemberChange): boolean => {
-  const { add, remove } = change;
-  const known = [...now.members, ...now.awaited];
-  const isOut = remove === null || remove === add?.address || !known.includes(remove);
-  return (add === null || known.includes(add.address)) && isOut && isSet(now, change);
-};
-
 const overtaken = 'others were made meanwhile, before it or after it, and it is not in force: order it again';
 
 const notTaken =
@@ -115,8 +92,7 @@ const watched = async (
 ): Promise<E.Either<string, ChangeEnd>> => {
   const { configuration } = told;
   const contacts = [...new Set([...contactsOf(config), ...told.members])];
-  const { add, remove } = change;
-  const order = rsmCodec.encode({ tag: 'change', configuration, add, remove, limits: limitsIn(told, change) });
+  const order = rsmCodec.encode(orderFor(told, change));
   const deadlineMs = monotonicNowMs() + timeoutMs;
   let now = told;
   for (;;) {
@@ -129,13 +105,11 @@ const watched = async (
     const seen = await look(transport, isLast ? contacts : told.members, lookMs);
     // Who answers may lag.
     if (seen !== undefined && seen.configuration >= now.configuration) now = seen;
-    const isTaken = now.configuration > configuration;
-    if (isTaken && !isFollowed(now, change))
-      return now.configuration === configuration + 1
-        ? E.left('another change was made first: look at the members, and order it again')
-        : E.right({ told: now, late: true, rest: overtaken });
-    if (isTaken && (add === null || now.members.includes(add.address))) return E.right({ told: now, late: false });
-    if (isLast) return E.right({ told: now, late: true, ...(!isTaken && { rest: notTaken }) });
+    const fate = fateOf(configuration, change, now);
+    if (fate === 'lost') return E.left('another change was made first: look at the members, and order it again');
+    if (fate === 'overtaken') return E.right({ told: now, late: true, rest: overtaken });
+    if (fate === 'done') return E.right({ told: now, late: false });
+    if (isLast) return E.right({ told: now, late: true, ...(fate === 'open' && { rest: notTaken }) });
     await sleep(pollMs);
   }
 };

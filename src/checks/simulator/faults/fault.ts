@@ -59,6 +59,8 @@ export interface FaultWorld {
 export interface ActiveFault {
   /** Whether it takes a datagram out, for good or for a while. */
   readonly takes?: (datagram: SimulatedDatagram) => boolean;
+  /** Whether it has cut some link just now. */
+  readonly cuts?: () => boolean;
   /** Copies that it adds to a datagram. */
   readonly copies?: () => number;
   /** Changes one copy. */

@@ -139,6 +139,11 @@ export class Faults {
     return this.#healed;
   }
 
+  /** Whether some link between hosts is cut just now. */
+  get isPartitioned(): boolean {
+    return this.#active.some((fault) => fault.cuts?.() === true);
+  }
+
   /** Takes a datagram from its sender. */
   send(datagram: SimulatedDatagram): void {
     for (const takes of this.#takes) if (takes(datagram)) return;

@@ -43,6 +43,7 @@ const cutting = (world: FaultWorld, draw: () => readonly string[]): ActiveFault 
       counted = true;
       return true;
     },
+    cuts: () => cut.size > 0,
     heal,
   };
 };

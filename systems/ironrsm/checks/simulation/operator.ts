@@ -1,11 +1,13 @@
 /** An operator of IronRSM under simulation: adds, removes and replaces members as long as the run lasts. */
 import type { Random } from '../../../../src/checks/simulator/random.js';
 import type { ClientIo, ClientProgram } from '../../../../src/checks/simulator/simulated-system.js';
-import { equalValues } from '../../../../src/refinement/values/index.js';
 import type { EndPoint } from '../../../../src/spec/endpoint.js';
 import type { Packet } from '../../../../src/spec/packet.js';
+import { type MemberChange, type MembersTold, objectionTo } from '../../../../src/system/member-office.js';
+import { orderFor, toldIn } from '../../client/orders.js';
 import type { Limits } from '../../shared/configuration.js';
 import { configurationOf, type Message, type RsmMessage } from '../../shared/messages.js';
+import { OrderBook } from './order-book.js';
 
 /** Where it is, and whom it may make a member. */
 export interface OperatorParts {
@@ -31,20 +33,20 @@ const againMs = 100;
 
 const sizes = [1, 3, 5] as const;
 
-type Change = Pick<Message<'change'>, 'add' | 'remove'> & Partial<Pick<Message<'change'>, 'limits'>>;
-
 /**
- * It asks everybody who the members are, and then orders a change. Like `ironkeel member` it rests only once its last
- * order that made sense was carried out, or another change came first.
+ * It asks everybody who the members are, and then orders a change. It objects, and tells what became of an order, by
+ * the code of `ironkeel member`, and rests only once each of its orders has ended.
  */
 export class Operator implements ClientProgram<RsmMessage> {
+  readonly book = new OrderBook();
   readonly #parts: OperatorParts;
   #io: ClientIo<RsmMessage> | undefined;
   #latest: Message<'status'> | undefined;
   readonly #answeredAtMs = new Map<EndPoint, number>();
   #size: number = sizes[1];
   #resting = false;
-  #lastOrder: Message<'change'> | undefined;
+  /** Who runs, once the faults have healed. */
+  running: readonly EndPoint[] = [];
 
   constructor(parts: OperatorParts) {
     this.#parts = parts;
@@ -67,17 +69,13 @@ export class Operator implements ClientProgram<RsmMessage> {
   }
 
   get rests(): boolean {
-    return this.#resting && this.#openOrder === undefined;
+    return this.#resting && this.book.underWay.length === 0;
   }
 
   toString(): string {
-    return `the order for configuration ${this.#openOrder?.configuration} to be carried out, or another one`;
-  }
-
-  /** The last order that made sense, as long as its configuration is not known to be over. */
-  get #openOrder(): Message<'change'> | undefined {
-    const known = this.#latest === undefined ? 0 : configurationOf(this.#latest.view);
-    return this.#lastOrder?.configuration === known ? this.#lastOrder : undefined;
+    return this.book.underWay
+      .map(({ order }) => `the order for configuration ${order.configuration} to end`)
+      .join(', ');
   }
 
   receive({ source, message: m }: Packet<RsmMessage>): void {
@@ -85,6 +83,15 @@ export class Operator implements ClientProgram<RsmMessage> {
     this.#answeredAtMs.set(source, this.#io?.nowMs() ?? 0);
     const before = this.#latest === undefined ? 0 : configurationOf(this.#latest.view);
     if (configurationOf(m.view) >= before) this.#latest = m;
+    if (configurationOf(m.view) > before) this.book.told(this.#toldIn(m));
+  }
+
+  #runs(host: EndPoint): boolean {
+    return (this.#io?.nowMs() ?? 0) - (this.#answeredAtMs.get(host) ?? -Infinity) < lateMs;
+  }
+
+  #toldIn(status: Message<'status'>): MembersTold {
+    return toldIn(status, (member) => this.#runs(member));
   }
 
   #look(io: ClientIo<RsmMessage>): void {
@@ -95,58 +102,69 @@ export class Operator implements ClientProgram<RsmMessage> {
 
   #order(io: ClientIo<RsmMessage>): void {
     const latest = this.#latest;
-    if (this.#resting) {
-      const order = this.#openOrder;
-      if (order !== undefined) for (const host of this.#parts.hosts) io.send(host, order);
-      io.after(againMs, () => this.#look(io));
-      return;
-    }
-    if (latest !== undefined) {
+    if (latest !== undefined && this.#resting) this.#finish(io, latest);
+    else if (latest !== undefined) {
       const count = io.random.chance(doubleShare) ? 2 : 1;
       for (let i = 0; i < count; i++) {
         const isSenseless = io.random.chance(senselessShare);
-        const change = isSenseless ? this.#senseless(io.random, latest) : this.#sensible(io, latest);
-        if (change === undefined) continue;
-        const configuration = configurationOf(latest.view);
-        const order = { tag: 'change', configuration, limits: null, ...change } as const;
-        if (!isSenseless && !equalValues(order.limits, latest.limits)) this.#lastOrder = order;
+        const change = isSenseless ? this.#senseless(io.random, latest) : this.#sensible(io.random, latest);
         // Whom a message reaches first decides which of two changes is proposed.
-        const hosts = i === 0 ? this.#parts.hosts : this.#parts.hosts.toReversed();
-        for (const host of hosts) io.send(host, order);
+        if (change !== undefined)
+          this.#give(io, latest, change, i === 0 ? this.#parts.hosts : this.#parts.hosts.toReversed());
       }
     }
-    io.after(io.random.between(0, this.#parts.pauseMsMax), () => this.#look(io));
+    io.after(this.#resting ? againMs : io.random.between(0, this.#parts.pauseMsMax), () => this.#look(io));
   }
 
-  #sensible({ random, nowMs }: ClientIo<RsmMessage>, latest: Message<'status'>): Change | undefined {
-    if (random.chance(limitsShare)) return { add: null, remove: null, limits: this.#parts.drawLimits(random) };
-    const runs = (host: EndPoint): boolean => nowMs() - (this.#answeredAtMs.get(host) ?? -Infinity) < lateMs;
+  #give(io: ClientIo<RsmMessage>, latest: Message<'status'>, change: MemberChange, hosts: readonly EndPoint[]): void {
+    const told = this.#toldIn(latest);
+    const objection = objectionTo(told, change);
+    // Replicas cannot know who runs, and would follow this one. All other refused orders are sent, to be ignored.
+    if (objection === 'standstill') {
+      this.book.withheld(objection);
+      return;
+    }
+    const order = orderFor(told, change);
+    this.book.sent(change, order, objection);
+    for (const host of hosts) io.send(host, order);
+  }
+
+  /** Repeats an order that is open, or removes a replica that is waited for in vain. */
+  #finish(io: ClientIo<RsmMessage>, latest: Message<'status'>): void {
+    const { hosts } = this.#parts;
+    const open = this.book.underWay.findLast(({ end }) => end === 'open');
+    const awaited = latest.awaited?.address;
+    if (open !== undefined) for (const host of hosts) io.send(host, open.order);
+    else if (awaited !== undefined && !this.running.includes(awaited))
+      this.#give(io, latest, { add: null, remove: awaited }, hosts);
+  }
+
+  #sensible(random: Random, latest: Message<'status'>): MemberChange | undefined {
+    if (random.chance(limitsShare)) return { add: null, remove: null, parameters: this.#parts.drawLimits(random) };
     const members = latest.members.map(({ address }) => address);
     if (latest.awaited !== null) return random.chance(0.1) ? { add: null, remove: latest.awaited.address } : undefined;
-    const others = this.#parts.hosts.filter((host) => !members.includes(host) && runs(host));
+    const others = this.#parts.hosts.filter((host) => !members.includes(host) && this.#runs(host));
     const leader = members[latest.view.proposer];
     const leaves = leader !== undefined && random.chance(0.4) ? leader : random.pick(members);
-    const rest = members.filter((member) => member !== leaves);
-    // An operator does not take away the last that a majority needs.
-    const canLeave = 2 * rest.filter(runs).length > rest.length;
     const comes = others.length === 0 ? undefined : { address: random.pick(others), key: '' };
     if (members.length === this.#size) {
       if (random.chance(0.5)) this.#size = random.pick(sizes);
       // Now and then in its own place: as if its address had another machine.
       const instead = random.chance(0.1) ? { address: leaves, key: '' } : comes;
-      return instead === undefined || !canLeave ? undefined : { add: instead, remove: leaves };
+      return instead && { add: instead, remove: leaves };
     }
-    if (members.length > this.#size) return canLeave ? { add: null, remove: leaves } : undefined;
-    return comes === undefined ? undefined : { add: comes, remove: null };
+    if (members.length > this.#size) return { add: null, remove: leaves };
+    return comes && { add: comes, remove: null };
   }
 
-  /** Adds who is a member, removes who is none, or does nothing. */
-  #senseless(random: Random, { members }: Message<'status'>): Change {
+  /** Adds who is a member, removes who is none, does nothing, or adds one while another is awaited. */
+  #senseless(random: Random, { members, awaited }: Message<'status'>): MemberChange {
     const member = random.pick(members);
+    const { bind } = this.#parts;
     return random.pick([
       { add: member, remove: null },
-      { add: null, remove: this.#parts.bind },
-      { add: null, remove: null },
+      { add: null, remove: bind },
+      { add: awaited && { address: bind, key: '' }, remove: null },
     ]);
   }
 }

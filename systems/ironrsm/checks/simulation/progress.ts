@@ -6,12 +6,14 @@ import type { Healed, Progress } from '../../../../src/checks/simulator/progress
 import { answersTo, type Resting } from '../../../../src/checks/simulator/simulated-users.js';
 import { holds, violated } from '../../../../src/spec/check.js';
 import type { EndPoint } from '../../../../src/spec/endpoint.js';
+import { E } from '../../../../src/spec/prelude.js';
 import { isMember, type Replica } from '../../protocol/protocol.js';
 import { ballotOrder, configurationIn, sameBallot } from '../../refinement/history/history.js';
 import { counter } from '../../shared/applications/counter.js';
 import type { Configuration } from '../../shared/configuration.js';
 import { type Ballot, ballotSpan, type Membership } from '../../shared/messages.js';
 import type { RsmClientHistory } from './history.js';
+import type { OrderBook } from './order-book.js';
 
 /**
  * Five replicas may each have to be deposed once, and epochs double meanwhile; twice that is no storm. An epoch that
@@ -86,6 +88,7 @@ export const answersAndAgreement = (
   clients: readonly Resting[],
   history: RsmClientHistory,
   healed: Healed<Replica>,
+  orders?: OrderBook,
 ): Progress => {
   const { running, stateOf } = healed;
   const hosts = [...replicas, ...joined];
@@ -119,7 +122,8 @@ export const answersAndAgreement = (
       ...outside().map((host) => `${host} to be let in again`),
     ],
     check: () => {
-      if (isLost()) return holds;
+      const reported = orders?.check() ?? holds;
+      if (E.isLeft(reported) || isLost()) return reported;
       const viewChanges = viewsSinceHeal();
       const [one] = running;
       if (viewChanges <= viewChangesMax)

@@ -137,7 +137,9 @@ type IronrsmSimulation = SimulatedSystem<RsmTypes>;
 export const ironrsmSimulationOf = (scenario: Scenario): IronrsmSimulation => ({
   definition: ironrsmDefinition,
   draw: (random, options): Cluster => {
-    const size = options.nodes ?? random.pick([3, 3, 3, 4, 5]);
+    // Few runs are long enough to shrink to one member and grow again.
+    const least = options.changes === true && options.forgets !== true ? 1 : 3;
+    const size = options.nodes ?? random.pick([least, 3, 3, 4, 5]);
     const replicas = hostsFrom(0, size);
     const counts = random.chance(0.3) || scenario.counts === true;
     // No machine has more sessions at a time, but for those that it left behind.
@@ -167,13 +169,21 @@ export const ironrsmSimulationOf = (scenario: Scenario): IronrsmSimulation => ({
           }),
         ]
       : [];
+    const [operator] = operators;
     const constants = changes ? { ...founded, joined, administrators: [administrator] } : founded;
     return {
       constants: { ...constants, sizes: drawSizes(random) },
       ...{ hosts, history, clients: [...clients, ...misusers, ...operators] },
       canSpare: (host, { running, stateOf }) =>
         !changes || isServed(hosts, { running: running.filter((other) => other !== host), stateOf }),
-      progress: (healed) => answersAndAgreement(constants, [...clients, ...operators], history, healed),
+      progress: (healed) => {
+        if (operator !== undefined) operator.running = healed.running;
+        return answersAndAgreement(constants, [...clients, ...operators], history, healed, operator?.book);
+      },
+      tally: operator && {
+        observe: ({ after }, isPartitioned) => operator.book.observe(after.executor.machine.membership, isPartitioned),
+        counts: () => operator.book.counts,
+      },
     };
   },
   claims: { safeUnder: networks, liveUnder: networks },
