@@ -172,6 +172,12 @@ const comeDuring = async (flood: Promise<unknown>, { name, replicas, keys }: Pro
   return `new clients: ${waitsMs.length} of ${came} answered, the slowest after ${Math.round(Math.max(0, ...waitsMs))} ms`;
 };
 
+const goodputWords = ({ before, after, busy, flooded }: Record<'before' | 'after' | 'busy' | 'flooded', number>) => {
+  const part = (rate: number): string => `${Math.round(rate)} (${Math.round((200 * rate) / (before + after))} %)`;
+  const calm = `${Math.round(before)} in peace before and ${Math.round(after)} after`;
+  return `answers a second: ${calm}, ${part(busy)} beside a flood to elsewhere, ${part(flooded)} under the flood`;
+};
+
 const run = async ({ datagrams, ports, apart }: Manner, seconds: number): Promise<boolean> => {
   if (apart) execFileSync('taskset', ['-apc', `0-${cpus().length - 2}`, `${process.pid}`]);
   const cluster = await ProcessCluster.start({
@@ -201,7 +207,7 @@ const run = async ({ datagrams, ports, apart }: Manner, seconds: number): Promis
     Promise.all(
       known.map((one, i) => startAttack({ ...one, targets, datagrams: count / attackers, seed: 7 + i, ports, apart })),
     );
-  const calm = await rateOver(sleep(seconds * 1000));
+  const before = await rateOver(sleep(2 * seconds * 1000));
   // The machine has two things to do, and the cluster hears nothing of it.
   const aside = new Worker(deaf, { eval: true });
   const elsewhere = `127.0.0.1:${await once(aside, 'message')}` as EndPoint;
@@ -213,7 +219,9 @@ const run = async ({ datagrams, ports, apart }: Manner, seconds: number): Promis
   const [flooded, sums] = await Promise.all([rateOver(flood), flood]);
   const floodSeconds = (performance.now() - startMs) / 1000;
   console.log(await newcomers);
-  await sleep(500);
+  // The machine's speed changes: peace is measured on both sides, here once quiet ports are out of use.
+  await sleep(2 * seconds * 1000);
+  const after = await rateOver(sleep(2 * seconds * 1000));
   await load.close();
   const client = await rsm.RsmClient.open({ cluster: cluster.name, replicas: cluster.replicas, keys: cluster.keys });
   if (E.isLeft(client)) throw new Error(client.left);
@@ -234,9 +242,7 @@ const run = async ({ datagrams, ports, apart }: Manner, seconds: number): Promis
   );
   console.log(`nodes ended: ${ended}; exit codes ${reports.map(({ exit }) => exit.code)}`);
   console.log(`bytes sent ${outBytes}, bytes that came back ${inBytes}`);
-  console.log(
-    `answers a second: ${Math.round(calm)} in peace, ${Math.round(busy)} beside a flood to elsewhere, ${Math.round(flooded)} under the flood`,
-  );
+  console.log(goodputWords({ before, after, busy, flooded }));
   const isClean = reports.every(({ exit, stats }) => exit.code === 0 && stats?.violations === 0);
   return ended === 0 && isClean && more >= 0 && more <= clients + givenUp && inBytes <= outBytes;
 };

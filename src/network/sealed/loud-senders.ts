@@ -9,6 +9,8 @@ import { Alarm, type TransportTime } from '../transport-time.js';
 const listenMs = 20;
 /** Drawn, or a few bursts at the right moments would keep somebody else muted. */
 const muteMs = { least: 500, most: 1_500 } as const;
+/** What came while everybody was heard has been read by then. */
+const backlogMs = 100;
 /** Dropped datagrams of one sender in one such moment. */
 const loudMin = 8;
 /** The system compares each datagram with all who are muted. */
@@ -19,14 +21,16 @@ const countedMax = 4_096;
 export class LoudSenders {
   readonly #time: TransportTime;
   readonly #random: (bytes: number) => Buffer;
-  readonly #mute: (senders: readonly EndPoint[]) => void;
+  readonly #mute: (senders: readonly EndPoint[]) => number;
   readonly #alarm: Alarm;
   readonly #counts = new Map<EndPoint, number>();
   #loud: ReadonlySet<EndPoint> = new Set();
   #phase: 'idle' | 'listening' | 'muting' = 'idle';
+  #mutedCount = 0;
+  #mutedAtMs = 0;
 
-  /** `mute` is told all who are muted from then on. */
-  constructor(time: TransportTime, random: (bytes: number) => Buffer, mute: (senders: readonly EndPoint[]) => void) {
+  /** `mute` is told all who may be muted from then on, and says how many are. */
+  constructor(time: TransportTime, random: (bytes: number) => Buffer, mute: (senders: readonly EndPoint[]) => number) {
     this.#time = time;
     this.#random = random;
     this.#mute = mute;
@@ -36,6 +40,11 @@ export class LoudSenders {
   /** There is a flood: senders are counted, until nobody is loud. */
   begin(): void {
     if (this.#phase === 'idle') this.#listen();
+  }
+
+  /** Whether a flood just now may be that of the muted, who are heard for a moment. */
+  areHeard(nowMs: number): boolean {
+    return this.#mutedCount > 0 && (this.#phase === 'listening' || nowMs - this.#mutedAtMs < backlogMs);
   }
 
   /** A datagram was dropped that had no business here. */
@@ -64,8 +73,10 @@ export class LoudSenders {
     const [loud, before] = [loudestFirst.map(([source]) => source), this.#loud];
     this.#loud = new Set(loud);
     this.#phase = loud.length === 0 ? 'idle' : 'muting';
+    this.#mutedCount = 0;
     if (loud.length === 0) return;
-    this.#mute(loud.filter((source) => before.has(source)).slice(0, mutedMax));
+    this.#mutedCount = this.#mute(loud.filter((source) => before.has(source)).slice(0, mutedMax));
+    this.#mutedAtMs = this.#time.nowMs();
     const drawnMs = this.#random(2).readUInt16BE() % (muteMs.most - muteMs.least);
     this.#alarm.set(this.#time.nowMs() + muteMs.least + drawnMs);
   }

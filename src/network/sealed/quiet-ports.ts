@@ -17,7 +17,7 @@ export interface QuietPort {
 export type OpenQuietPort = (address: string, port: number) => QuietPort;
 
 /** So many dropped datagrams in one period are a flood, which lasts until none was seen for a while. */
-const flood = { datagrams: 100, periodMs: 100, lastsMs: 10_000 } as const;
+const flood = { datagrams: 100, periodMs: 100, lastsMs: 10_000, unmutedLastsMs: 2_000 } as const;
 
 /** How often a quiet port is shown, and how long a peer believes in it: some are lost in a flood of its own. */
 const showMs = 1_000;
@@ -36,21 +36,34 @@ export class QuietPorts {
   #periodAtMs = Number.NEGATIVE_INFINITY;
   #dropped = 0;
   #floodedUntilMs = Number.NEGATIVE_INFINITY;
+  /** The same of what muting does not stop. */
+  #unmuted = 0;
+  #unmutedUntilMs = Number.NEGATIVE_INFINITY;
 
   constructor(open: OpenQuietPort, time: TransportTime) {
     this.#open = open;
     this.#alarm = new Alarm(time, () => this.#closeUnused(time.nowMs()));
   }
 
-  /** A datagram was dropped that had no business here; whether they come in a flood just now. */
-  onDropped(nowMs: number): boolean {
+  /**
+   * A datagram was dropped that had no business here; whether they come in a flood just now. `isBrief`: such a flood is
+   * over in a moment, since its senders are muted otherwise.
+   */
+  onDropped(nowMs: number, isBrief = false): boolean {
     if (nowMs - this.#periodAtMs >= flood.periodMs) {
       this.#periodAtMs = nowMs;
       this.#dropped = 0;
+      this.#unmuted = 0;
     }
+    if (!isBrief && ++this.#unmuted >= flood.datagrams) this.#unmutedUntilMs = nowMs + flood.unmutedLastsMs;
     if (++this.#dropped < flood.datagrams) return false;
     this.#floodedUntilMs = nowMs + flood.lastsMs;
     return true;
+  }
+
+  /** Whether clients need them. Each costs a call of its own; the common port hands over all that waits in one. */
+  areForAll(nowMs: number): boolean {
+    return nowMs <= this.#unmutedUntilMs;
   }
 
   /** `peer` gets a quiet port if there is a flood, which `sign`, an empty datagram, shows it; whether it was shown. */

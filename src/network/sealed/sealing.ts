@@ -88,6 +88,8 @@ interface Peer {
   readonly endPoint: EndPoint;
   readonly address: string;
   readonly port: number;
+  /** Whether it was a member or an administrator when it was first heard of. */
+  readonly isNamed: boolean;
   /** The port at which it wants to be spoken to for now, because it is flooded at the other. */
   quietPort: number;
   quietUntilMs: number;
@@ -165,7 +167,7 @@ export class Sealing {
   /** A datagram had no business here. Whoever drops one without `open` says so, or such a flood would go unseen. */
   onDropped(source: EndPoint | undefined, nowMs: number): void {
     if (source !== undefined) this.#loudSenders?.onDropped(source);
-    if (!this.#quietPorts?.onDropped(nowMs)) return;
+    if (!this.#quietPorts?.onDropped(nowMs, this.#loudSenders?.areHeard(nowMs))) return;
     this.#parts.shield?.rest();
     this.#loudSenders?.begin();
   }
@@ -203,7 +205,8 @@ export class Sealing {
       peer.spokenAtMs = nowMs;
       this.#emit(peer, peer.channels[0] ?? channel, nothing, nowMs);
     }
-    this.#quietPorts?.offer(peer, nowMs, () => (peer.channels[0] ?? channel).seal(nothing));
+    if (peer.isNamed || this.#quietPorts?.areForAll(nowMs))
+      this.#quietPorts?.offer(peer, nowMs, () => (peer.channels[0] ?? channel).seal(nothing));
     return frame;
   }
 
@@ -212,7 +215,7 @@ export class Sealing {
   }
 
   /** Senders can be forged: a client is muted only while it is silent, and once it was shown a way round. */
-  #mute(loud: readonly EndPoint[], nowMs: number): void {
+  #mute(loud: readonly EndPoint[], nowMs: number): number {
     const muted = loud.filter((source) => {
       if (this.#isNamed(source)) return false;
       const peer = this.#peers.get(source);
@@ -222,6 +225,7 @@ export class Sealing {
       return this.#quietPorts?.offer(peer, nowMs, () => channel.seal(nothing));
     });
     this.#parts.shield?.mute(muted.map((source) => ({ address: addressOf(source), port: portOf(source) })));
+    return muted.length;
   }
 
   /** A peer shows another port of its machine, at which it hears this side alone. */
@@ -335,6 +339,7 @@ export class Sealing {
       endPoint,
       address: addressOf(endPoint),
       port: portOf(endPoint),
+      isNamed: this.#isNamed(endPoint),
       quietPort: 0,
       quietUntilMs: 0,
       channels: [],

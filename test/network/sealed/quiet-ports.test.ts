@@ -137,6 +137,20 @@ test('a silent client is heard though a flood in its name is muted, and is not m
   expect(mutedMsOf(a, 1_500)).toBe(0);
 });
 
+test('a client needs its quiet port only until the flood is muted; a member keeps its own', () => {
+  const whereDuring = (members: readonly EndPoint[], source: EndPoint) => {
+    const { mutedMsOf, say, went } = opened(members);
+    for (let i = 0; i < 40; i++) {
+      mutedMsOf(source, 500);
+      say('here');
+    }
+    return [went[3], went.at(-1)];
+  };
+  expect(whereDuring([b], stranger)).toEqual([`here at ${quiet}`, `here at ${b}`]);
+  expect(whereDuring([b], administrator)).toEqual([`here at ${quiet}`, `here at ${quiet}`]);
+  expect(whereDuring([a, b], stranger)).toEqual([`here at ${quiet}`, `here at ${quiet}`]);
+});
+
 test('what a peer says from another port is not taken for a quiet port unless it is sealed, and empty', () => {
   const { atA, say, went } = opened();
   say('one');
