@@ -1,0 +1,56 @@
+/** A replica that remembers its birth looks round before it goes on in it. */
+import { expect, test } from 'vitest';
+import { digestOfTerms } from '../../src/birth/constants.js';
+import { type BirthMessage, birthCodec } from '../../src/birth/messages.js';
+import { Newcomer } from '../../src/birth/newcomer.js';
+import { VirtualTime } from '../../src/checks/simulator/virtual-time.js';
+import { newCounters } from '../../src/network/counters.js';
+import { type EndPoint, endPoint } from '../../src/spec/endpoint.js';
+
+const [me, other] = [endPoint('127.0.0.1:1'), endPoint('127.0.0.1:2')];
+const [question, birth] = [5, 7];
+
+const started = (contacts: readonly EndPoint[]) => {
+  const time = new VirtualTime();
+  const sent: unknown[] = [];
+  const begunAtMs: number[] = [];
+  let hear: (source: EndPoint, bytes: Uint8Array) => void = () => undefined;
+  const never = (): never => expect.unreachable();
+  new Newcomer({
+    ...{ contacts, terms: [], wire: 3, askPeriodMs: 100, life: 1, birth: { id: birth, lives: [], wire: 3 } },
+    ...{ draw: () => question, onTake: never, onRefused: never, onBegin: () => begunAtMs.push(time.nowMs) },
+    time: { nowMs: () => time.nowMs, soon: (then) => time.after(0, then), at: (ms, then) => time.at(ms, then) },
+    transport: {
+      ...{ me, counters: newCounters(), enter: () => undefined },
+      onAside: (callback) => {
+        hear = callback;
+      },
+      sendAside: (_, bytes) => sent.push(birthCodec.decode(bytes)),
+    },
+  }).start();
+  const hears = (atMs: number, message: BirthMessage) => time.at(atMs, () => hear(other, birthCodec.encode(message)));
+  const run = (): readonly number[] => {
+    while (time.runNext());
+    return begunAtMs;
+  };
+  return { hears, run, sent };
+};
+
+const takesPartIn = (id: number): BirthMessage => ({
+  ...{ tag: 'condition', question, birth: id, terms: digestOfTerms([]), missing: [], understudy: null },
+});
+
+test('it goes on at once where it is alone, and else when another is of its birth', () => {
+  expect(started([me]).run()).toEqual([0]);
+  const { hears, run } = started([me, other]);
+  hears(20, takesPartIn(birth + 1));
+  hears(30, takesPartIn(birth));
+  expect(run()).toEqual([30]);
+});
+
+test('it goes on after a second where nobody is, and tells its birth meanwhile to others that wait', () => {
+  const { hears, run, sent } = started([me, other]);
+  hears(10, { tag: 'inquire', question: 9 });
+  expect(run()).toEqual([1000]);
+  expect(sent).toContainEqual(expect.objectContaining({ right: expect.objectContaining({ question: 9, birth }) }));
+});

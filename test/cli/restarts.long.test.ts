@@ -1,0 +1,11 @@
+/** Durable nodes end and come back under load, in turn and all at once; `npm run campaign:restarts` does more. */
+import { spawnSync } from 'node:child_process';
+import { expect, test } from 'vitest';
+import { lastJson } from './command-line.js';
+
+test.each(['ironrsm', 'ironkv'])('nodes of %s come back, and nothing is lost', { timeout: 240_000 }, (system) => {
+  const words = ['scripts/bench.mjs', 'restarts', '--system', system, '--restarts', '6', '--operations', '5000'];
+  const { status, stdout } = spawnSync(process.execPath, words, { encoding: 'utf8' });
+  expect(lastJson(stdout)).toMatchObject({ restarts: 6, violations: 0, mistake: null });
+  expect(status).toBe(0);
+});
