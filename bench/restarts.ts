@@ -42,11 +42,11 @@ const timed = async (done: Promise<unknown>): Promise<number> => {
 };
 
 /** A replica besides `node` that does not lead. */
-const bystander = async (node: NodeProcess): Promise<NodeProcess | undefined> => {
+const bystander = async (node: NodeProcess): Promise<NodeProcess> => {
   const others = cluster.nodes.filter(({ id }) => id !== node.id);
   const asked = await askStatus({ cluster: cluster.name, replicas: others.map(({ address }) => address) }, 1000);
   if (E.isLeft(asked)) throw new Error(asked.left);
-  return others.find((_, i) => asked.right[i]?.status?.leading !== true);
+  return others.find((_, i) => asked.right[i]?.status?.leading === false) ?? bystander(node);
 };
 
 /** Starts `node` again; milliseconds until it is ready, and until an answer came that needed it. */
@@ -55,10 +55,8 @@ const comeBack = async (node: NodeProcess): Promise<{ readyMs: number; votingMs:
   const fromMs = performance.now();
   const readyMs = await timed(cluster.restart(node));
   held?.pause();
-  await load.freshAnswer();
-  const votingMs = Math.round(performance.now() - fromMs);
-  held?.resume();
-  return { readyMs, votingMs };
+  await load.freshAnswer().finally(() => held?.resume());
+  return { readyMs, votingMs: Math.round(performance.now() - fromMs) };
 };
 
 const returns: Awaited<ReturnType<typeof comeBack>>[] = [];

@@ -73,10 +73,14 @@ export class Load {
     while (this.answered.length < until) await sleep(5);
   }
 
-  /** Waits until an increment is answered that was asked for after this call. */
+  /** Waits until an increment is answered that was asked for after this call. Throws once one has failed. */
   async freshAnswer(): Promise<void> {
     const sinceMs = performance.now();
-    while ((this.answered.at(-1)?.askedMs ?? 0) <= sinceMs) await this.answers(1);
+    while ((this.answered.at(-1)?.askedMs ?? 0) <= sinceMs) {
+      if (this.failures.length > 0) throw new Error(this.failures[0]);
+      this.until = Math.max(this.until, this.answered.length + 1);
+      await sleep(5);
+    }
   }
 
   async close(): Promise<void> {

@@ -61,6 +61,8 @@ export class PeerWatch {
       sendAside: (target, bytes) => transport.sendAside(target, bytes),
       enter: (standing) => {
         this.#birth = standing.birth;
+        // Who waited asked more often, and for others that were not up yet.
+        for (const heard of this.#heard.values()) if (heard.otherBirth === undefined) heard.missed = 0;
         transport.enter(standing);
       },
     };

@@ -176,7 +176,10 @@ export class ServedHost<T extends HostTypes> {
 
   /** What operators are told of the system; `undefined` where it tells nothing, or does not run yet. */
   get health(): NodeHealth | undefined {
-    if (this.#node === undefined) return undefined;
+    return this.#node === undefined ? undefined : this.#health;
+  }
+
+  get #health(): NodeHealth | undefined {
     const { host, state } = this.#definition.health ?? {};
     if (this.hostActs && host !== undefined) return host(this.host as T['host']);
     const known = this.#judge.state;
@@ -190,7 +193,7 @@ export class ServedHost<T extends HostTypes> {
 
   /** Asks the other members how they are. */
   askPeers(): void {
-    const members = this.health?.members ?? this.#nodes.map(({ address }) => address);
+    const members = this.#health?.members ?? this.#nodes.map(({ address }) => address);
     this.#peers.ask(members.filter((member) => member !== this.#options.me));
   }
 

@@ -64,7 +64,7 @@ describe('the book of orders', () => {
 
   it('counts ends that are true', () => {
     expect([bookOf(right, right).check(), bookOf(other, other).check()]).toEqual([holds, holds]);
-    expect(bookOf(right, right).counts).toEqual({ 'order done': 1 });
+    expect(bookOf(right, right).counts).toEqual({ 'run with an operator': 1, 'order done': 1 });
     expect(bookOf(first, first).underWay).toHaveLength(1);
   });
 
@@ -84,6 +84,10 @@ describe('the book of orders', () => {
     const two = made(letIn(replaced), change(null, a));
     for (const now of [first, replaced, replaced, letIn(replaced), two, made(two, change(null, b))])
       book.observe(now, true);
-    expect(book.counts).toEqual({ 'member replaced while partitioned': 1, 'from 3 members to 1': 1 });
+    expect(book.counts).toEqual({
+      'run with an operator': 1,
+      'member replaced while partitioned': 1,
+      'from 3 members to 1': 1,
+    });
   });
 });

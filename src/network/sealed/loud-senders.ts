@@ -17,20 +17,22 @@ const loudMin = 8;
 export const mutedMax = 128;
 const countedMax = 4_096;
 
+/** Is told all who may be muted from then on, and says who of them is. */
+type Mute = (senders: readonly EndPoint[]) => readonly EndPoint[];
+
 /** Counts the datagrams of a flood by their senders. */
 export class LoudSenders {
   readonly #time: TransportTime;
   readonly #random: (bytes: number) => Buffer;
-  readonly #mute: (senders: readonly EndPoint[]) => number;
+  readonly #mute: Mute;
   readonly #alarm: Alarm;
   readonly #counts = new Map<EndPoint, number>();
   #loud: ReadonlySet<EndPoint> = new Set();
   #phase: 'idle' | 'listening' | 'muting' = 'idle';
-  #mutedCount = 0;
+  #muted: ReadonlySet<EndPoint> = new Set();
   #mutedAtMs = 0;
 
-  /** `mute` is told all who may be muted from then on, and says how many are. */
-  constructor(time: TransportTime, random: (bytes: number) => Buffer, mute: (senders: readonly EndPoint[]) => number) {
+  constructor(time: TransportTime, random: (bytes: number) => Buffer, mute: Mute) {
     this.#time = time;
     this.#random = random;
     this.#mute = mute;
@@ -42,9 +44,9 @@ export class LoudSenders {
     if (this.#phase === 'idle') this.#listen();
   }
 
-  /** Whether a flood just now may be that of the muted, who are heard for a moment. */
-  areHeard(nowMs: number): boolean {
-    return this.#mutedCount > 0 && (this.#phase === 'listening' || nowMs - this.#mutedAtMs < backlogMs);
+  /** Whether `source` is one of the muted, who are heard for a moment just now. */
+  isHeardBriefly(source: EndPoint, nowMs: number): boolean {
+    return this.#muted.has(source) && (this.#phase === 'listening' || nowMs - this.#mutedAtMs < backlogMs);
   }
 
   /** A datagram was dropped that had no business here. */
@@ -73,9 +75,9 @@ export class LoudSenders {
     const [loud, before] = [loudestFirst.map(([source]) => source), this.#loud];
     this.#loud = new Set(loud);
     this.#phase = loud.length === 0 ? 'idle' : 'muting';
-    this.#mutedCount = 0;
+    this.#muted = new Set();
     if (loud.length === 0) return;
-    this.#mutedCount = this.#mute(loud.filter((source) => before.has(source)).slice(0, mutedMax));
+    this.#muted = new Set(this.#mute(loud.filter((source) => before.has(source)).slice(0, mutedMax)));
     this.#mutedAtMs = this.#time.nowMs();
     const drawnMs = this.#random(2).readUInt16BE() % (muteMs.most - muteMs.least);
     this.#alarm.set(this.#time.nowMs() + muteMs.least + drawnMs);

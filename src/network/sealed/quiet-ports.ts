@@ -61,6 +61,11 @@ export class QuietPorts {
     return true;
   }
 
+  /** Whether there is a flood, or was one a moment ago. */
+  areNeeded(nowMs: number): boolean {
+    return nowMs <= this.#floodedUntilMs;
+  }
+
   /** Whether clients need them. Each costs a call of its own; the common port hands over all that waits in one. */
   areForAll(nowMs: number): boolean {
     return nowMs <= this.#unmutedUntilMs;
@@ -72,7 +77,7 @@ export class QuietPorts {
     nowMs: number,
     sign: () => Buffer,
   ): boolean {
-    if (nowMs > this.#floodedUntilMs) return false;
+    if (!this.areNeeded(nowMs)) return false;
     let own = this.#quietPorts.get(endPoint);
     if (own === undefined) {
       if (this.#quietPorts.size >= quietPortsMax) return false;

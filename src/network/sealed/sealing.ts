@@ -88,8 +88,6 @@ interface Peer {
   readonly endPoint: EndPoint;
   readonly address: string;
   readonly port: number;
-  /** Whether it was a member or an administrator when it was first heard of. */
-  readonly isNamed: boolean;
   /** The port at which it wants to be spoken to for now, because it is flooded at the other. */
   quietPort: number;
   quietUntilMs: number;
@@ -167,7 +165,8 @@ export class Sealing {
   /** A datagram had no business here. Whoever drops one without `open` says so, or such a flood would go unseen. */
   onDropped(source: EndPoint | undefined, nowMs: number): void {
     if (source !== undefined) this.#loudSenders?.onDropped(source);
-    if (!this.#quietPorts?.onDropped(nowMs, this.#loudSenders?.areHeard(nowMs))) return;
+    const isBrief = source !== undefined && this.#loudSenders?.isHeardBriefly(source, nowMs);
+    if (!this.#quietPorts?.onDropped(nowMs, isBrief)) return;
     this.#parts.shield?.rest();
     this.#loudSenders?.begin();
   }
@@ -205,8 +204,9 @@ export class Sealing {
       peer.spokenAtMs = nowMs;
       this.#emit(peer, peer.channels[0] ?? channel, nothing, nowMs);
     }
-    if (peer.isNamed || this.#quietPorts?.areForAll(nowMs))
-      this.#quietPorts?.offer(peer, nowMs, () => (peer.channels[0] ?? channel).seal(nothing));
+    const ports = this.#quietPorts;
+    if (ports?.areNeeded(nowMs) && (ports.areForAll(nowMs) || this.#isNamed(source)))
+      ports.offer(peer, nowMs, () => (peer.channels[0] ?? channel).seal(nothing));
     return frame;
   }
 
@@ -215,7 +215,7 @@ export class Sealing {
   }
 
   /** Senders can be forged: a client is muted only while it is silent, and once it was shown a way round. */
-  #mute(loud: readonly EndPoint[], nowMs: number): number {
+  #mute(loud: readonly EndPoint[], nowMs: number): readonly EndPoint[] {
     const muted = loud.filter((source) => {
       if (this.#isNamed(source)) return false;
       const peer = this.#peers.get(source);
@@ -225,7 +225,7 @@ export class Sealing {
       return this.#quietPorts?.offer(peer, nowMs, () => channel.seal(nothing));
     });
     this.#parts.shield?.mute(muted.map((source) => ({ address: addressOf(source), port: portOf(source) })));
-    return muted.length;
+    return muted;
   }
 
   /** A peer shows another port of its machine, at which it hears this side alone. */
@@ -339,7 +339,6 @@ export class Sealing {
       endPoint,
       address: addressOf(endPoint),
       port: portOf(endPoint),
-      isNamed: this.#isNamed(endPoint),
       quietPort: 0,
       quietUntilMs: 0,
       channels: [],

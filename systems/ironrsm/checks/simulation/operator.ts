@@ -119,7 +119,7 @@ export class Operator implements ClientProgram<RsmMessage> {
   #give(io: ClientIo<RsmMessage>, latest: Message<'status'>, change: MemberChange, hosts: readonly EndPoint[]): void {
     const told = this.#toldIn(latest);
     const objection = objectionTo(told, change);
-    // Replicas cannot know who runs, and would follow this one. All other refused orders are sent, to be ignored.
+    // Replicas cannot know who runs, and would follow this one. The other refused ones drawn here they must ignore.
     if (objection === 'standstill') {
       this.book.withheld(objection);
       return;

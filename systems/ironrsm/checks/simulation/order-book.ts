@@ -29,16 +29,10 @@ const isCarriedOut = ({ add, remove, limits }: Message<'change'>, now: Membershi
   (remove === null || remove === add?.address || (!isIn(now, remove) && now.awaited?.address !== remove)) &&
   (limits === null || equalValues(limits, now.limits));
 
-const endWords: Readonly<Record<Fate, string>> = {
-  open: 'order open at the end',
-  awaited: 'order half done at the end',
-  done: 'order done',
-  lost: 'order refused: another came first',
-  overtaken: 'order refused: overtaken',
-};
-
 /** The orders of one run. */
 export class OrderBook {
+  /** Whether crashes and changes together left no majority in the end, so that no order could end any more. */
+  lacksMajority = false;
   readonly #entries: Entry[] = [];
   readonly #configurations = new Map<number, Membership>();
   readonly #counts: Record<string, number> = {};
@@ -85,9 +79,9 @@ export class OrderBook {
 
   /** What happened how often, by name. */
   get counts(): Readonly<Record<string, number>> {
-    const counts = { ...this.#counts };
-    for (const { end } of this.#entries) {
-      const name = end in endWords ? endWords[end as Fate] : `order refused: ${end}`;
+    const counts: Record<string, number> = { 'run with an operator': 1, ...this.#counts };
+    for (const entry of this.#entries) {
+      const name = this.#wordsFor(entry);
       counts[name] = (counts[name] ?? 0) + 1;
     }
     return counts;
@@ -101,14 +95,27 @@ export class OrderBook {
     return violated('ORDER_MISREPORTED', rule, { order: wrong.order, end: wrong.end, seenIn: wrong.seenIn });
   }
 
+  #wordsFor({ order, end }: Entry): string {
+    if (end === 'open' || end === 'awaited')
+      return this.lacksMajority ? 'order left open, with no majority running' : 'order left open';
+    if (end === 'done') return this.#wasExecuted(order) ? 'order done' : 'order made needless by another';
+    if (end === 'overtaken' && this.#wasExecuted(order)) return 'order executed, and undone by a later one';
+    return `order refused: ${end === 'lost' || end === 'overtaken' ? 'another came first' : end}`;
+  }
+
+  /** Whether the order, or one like it, ended its configuration. */
+  #wasExecuted(order: Message<'change'>): boolean {
+    const [was, next] = [order.configuration, order.configuration + 1].map((of) => this.#configurations.get(of));
+    return was !== undefined && next !== undefined && equalValues(changed(was, order, next.since - 1), next);
+  }
+
   /** A configuration that was told, and is on no disk yet, is not known here. */
   #isTrue({ order, end, seenIn }: Entry): boolean {
     const [was, seen] = [this.#configurations.get(order.configuration), this.#configurations.get(seenIn)];
     if (was === undefined || seen === undefined || end === 'open' || end === 'awaited') return true;
     if (end === 'done') return isCarriedOut(order, seen);
     if (end === 'overtaken') return !isCarriedOut(order, seen);
-    const ifExecuted = changed(was, order, seen.since - 1);
-    return end === 'lost' ? !equalValues(ifExecuted, seen) : ifExecuted === was;
+    return end === 'lost' ? !this.#wasExecuted(order) : changed(was, order, 0) === was;
   }
 
   #count(name: string): void {

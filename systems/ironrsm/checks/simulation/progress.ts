@@ -122,6 +122,7 @@ export const answersAndAgreement = (
       ...outside().map((host) => `${host} to be let in again`),
     ],
     check: () => {
+      if (orders !== undefined) orders.lacksMajority = isLost();
       const reported = orders?.check() ?? holds;
       if (E.isLeft(reported) || isLost()) return reported;
       const viewChanges = viewsSinceHeal();
