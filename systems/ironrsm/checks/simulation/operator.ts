@@ -73,9 +73,7 @@ export class Operator implements ClientProgram<RsmMessage> {
   }
 
   toString(): string {
-    return this.book.underWay
-      .map(({ order }) => `the order for configuration ${order.configuration} to end`)
-      .join(', ');
+    return `the order for configuration ${this.book.underWay[0]?.order.configuration} to be carried out, or another one`;
   }
 
   receive({ source, message: m }: Packet<RsmMessage>): void {
