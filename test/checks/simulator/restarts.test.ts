@@ -13,7 +13,7 @@ import { restoredIn } from './restoring.js';
 const cases = [
   ['the lock', async () => restoredIn(lockSimulation, [1, 2, 3])],
   ['primary and backup', async () => restoredIn(await primaryBackup.simulated(), [1, 2, 3])],
-  ['LockServ', async () => restoredIn(await lockServ.simulated(), [1, 2, 3], {})],
+  ['LockServ', async () => restoredIn(await lockServ.simulated(), [1, 2, 3, 4, 5], {})],
   [
     'LockServ with numbers on its packets',
     async () => restoredIn(await lockServSeqNum.simulated(), [1, 2, 3, 4, 5, 6, 7, 8], {}),
