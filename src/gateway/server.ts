@@ -1,17 +1,12 @@
 /** The gateway's listening socket and its connections. */
 import { createServer, type Server, type Socket } from 'node:net';
 import { E } from '../spec/prelude.js';
+import type { GatewayAddress } from './address.js';
 import { Backing } from './backing.js';
 import { type ConnectionLimits, connectionLimits, RespConnection } from './connection.js';
 import { HeldBytes } from './held-bytes.js';
 import type { RespStore } from './store.js';
 import type { Users } from './users.js';
-
-/** Where a gateway listens. */
-export interface GatewayAddress {
-  readonly host: string;
-  readonly port: number;
-}
 
 /** What a gateway says of itself, and whom it tells what. */
 export interface GatewayOptions {
@@ -164,14 +159,3 @@ export class RespGateway {
     await this.#store.close();
   }
 }
-
-/**
- * The address in the flag `--resp`: `PORT`, on the loopback interface alone, or `ADDRESS:PORT`; `undefined` where it is
- * neither.
- */
-export const gatewayAddressOf = (text: string): GatewayAddress | undefined => {
-  const match = /^(?:(\d{1,3}(?:\.\d{1,3}){3}):)?(\d{1,5})$/.exec(text);
-  if (match === null) return undefined;
-  const port = Number(match[2]);
-  return port > 65_535 ? undefined : { host: match[1] ?? '127.0.0.1', port };
-};

@@ -40,15 +40,11 @@ export interface StoreParts<T extends HostTypes> extends FollowedParts<T> {
   readonly recordBytesMax?: number;
 }
 
-/** What a node runs through in a third of a second, about: where it serves keys alone, they wait for it. */
-const recordBytesDefault = 2 * 1024 * 1024;
+/** What a node that starts runs through in a third of a second, about: where it serves keys alone, they wait for it. */
+const recordBytesDefault = 1024 * 1024;
 
-/**
- * When the next state is written: a large one less often, so that it costs at most half as much as the records, and an
- * eighth while these are few.
- */
-const recordBytesAfter = (stateBytes: number, least: number): number =>
-  Math.max(least, 2 * stateBytes, Math.min(8 * stateBytes, 4 * least));
+/** When the next state is written: a large one less often, so that it costs at most half as much as the records. */
+const recordBytesAfter = (stateBytes: number, least: number): number => Math.max(least, 2 * stateBytes);
 
 /** The folder of one node. Errors of the disk are thrown as `JournalWriteError`. */
 export class NodeStore<T extends HostTypes> {

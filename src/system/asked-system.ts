@@ -3,7 +3,6 @@
 import type { Result } from '../checks/linearizability/index.js';
 import type { AskingWords } from '../checks/simulator/asking-users.js';
 import type { ClientWords } from '../client/asking.js';
-import { AskingClient } from '../client/asking-client.js';
 import type { Codec } from '../network/codec/codec.js';
 import { E } from '../spec/prelude.js';
 import { type ClusterConfig, clientSocketFor } from './cluster-file/cluster-file.js';
@@ -33,6 +32,7 @@ export const askOnceOf =
     const asked = asks.find((name) => name === operation);
     if (asked === undefined)
       return E.left(`a cluster of ${system} is asked for ${asks.join(', ')}, and not for ${operation}`);
+    const { AskingClient } = await import('../client/asking-client.js');
     const opened = await AskingClient.open(system, codec, parts, clientSocketFor(config));
     if (E.isLeft(opened)) return opened;
     const told = await opened.right.ask(asked, timeoutMs);

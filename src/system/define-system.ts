@@ -33,7 +33,7 @@ import type { ExploredHosts, ExploredProtocol, Models } from './models.js';
 import { ModuleFault, whyOf } from './modules.js';
 import { type GatewayParts, type ServedNode, type ServeOptions, serveNode } from './serve.js';
 import { type ShortExploration, shortExploration } from './short-exploration.js';
-import { type ShortSimulation, shortSimulation } from './short-simulation.js';
+import type { ShortSimulation } from './short-simulation.js';
 import type { SnapshotParts } from './snapshots/snapshot-parts.js';
 import type { Snapshots } from './snapshots/snapshots.js';
 import { askStatus, type StatusFields, type StatusWords } from './status.js';
@@ -295,6 +295,7 @@ class DefinedSystem<T extends ActionTypes & SystemTypes> implements TypedSystem<
 
   async simulated(application?: string): Promise<SimulatedSystem<T> & Pick<SimulationParts<T>, 'plain'>> {
     const { arbitraryOf } = await import('../checks/simulator/arbitrary.js');
+    const { shortSimulation } = await import('./short-simulation.js');
     const { cluster: model, protocol, schema, simulation, asks = [], clients } = this.parts;
     return {
       ...{ definition: await this.definition(), model, strangers: arbitraryOf(schema) },

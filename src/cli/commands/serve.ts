@@ -2,13 +2,8 @@
 import { writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import type { Command } from 'commander';
-import {
-  type GatewayAddress,
-  type GatewayOptions,
-  gatewayAddressOf,
-  type RespGateway,
-  RespPort,
-} from '../../gateway/server.js';
+import { type GatewayAddress, gatewayAddressOf } from '../../gateway/address.js';
+import type { GatewayOptions, RespGateway, RespPort } from '../../gateway/server.js';
 import { folderProblem } from '../../host/folder.js';
 import { monotonicNowMs } from '../../host/real-time.js';
 import type { Violation } from '../../spec/check.js';
@@ -85,6 +80,7 @@ const gatewayPort = async (
   runner: Runner,
   options: GatewayOptions,
 ): Promise<RespPort> => {
+  const { RespPort } = await import('../../gateway/server.js');
   const problem = system.gatewayProblem(config, runner);
   const taken = problem === undefined ? await RespPort.take(respAddress(resp), undefined, options) : E.left(problem);
   if (E.isLeft(taken)) throw new UsageError(`The gateway cannot start: ${taken.left}.`);

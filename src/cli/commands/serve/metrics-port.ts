@@ -1,7 +1,7 @@
 /** The port at which operators see a node: `/livez`, `/readyz` and `/metrics`. It only tells, and takes no orders. */
 import { createServer, type Server } from 'node:http';
 import type { AddressInfo } from 'node:net';
-import type { GatewayAddress } from '../../../gateway/server.js';
+import type { GatewayAddress } from '../../../gateway/address.js';
 import { E } from '../../../spec/prelude.js';
 
 /** What there is to tell. */

@@ -1,5 +1,6 @@
 /** What the operator of a node sees of it: lines in its log, and, with `--metrics`, a port that programs ask. */
-import { type GatewayAddress, type GatewayCounts, gatewayAddressOf } from '../../../gateway/server.js';
+import { type GatewayAddress, gatewayAddressOf } from '../../../gateway/address.js';
+import type { GatewayCounts } from '../../../gateway/server.js';
 import { Durations } from '../../../host/durations.js';
 import { E } from '../../../spec/prelude.js';
 import { newNodeTimes } from '../../../system/node-times.js';
@@ -8,8 +9,8 @@ import type { LoadedCluster } from '../../cluster-config.js';
 import type { Log } from '../../output/log.js';
 import { UsageError } from '../../output/outcome.js';
 import { packageVersion } from '../../package-root.js';
-import { type Measured, metricsOf } from './metrics.js';
-import { MetricsPort } from './metrics-port.js';
+import type { Measured } from './metrics.js';
+import type { MetricsPort } from './metrics-port.js';
 import { NodeWatch } from './watch.js';
 
 /** The address of the flag `--metrics`. */
@@ -44,7 +45,9 @@ export class Operator {
   /** Opens the port of `--metrics`, if there is one: it is told why the node waits, too. */
   async listen(metrics: string | undefined): Promise<void> {
     if (metrics === undefined) return;
-    const told = { unready: () => this.unready(), metrics: () => this.#metrics() };
+    // Only now: these are a sixth of all that a node loads, which is most of the time that it takes to come back.
+    const [{ metricsOf }, { MetricsPort }] = await Promise.all([import('./metrics.js'), import('./metrics-port.js')]);
+    const told = { unready: () => this.unready(), metrics: async () => metricsOf(this.#measured()) };
     const taken = await MetricsPort.take(metricsAddress(metrics), told);
     if (E.isLeft(taken)) throw new UsageError(`The metrics cannot be served: ${taken.left}.`);
     this.#port = taken.right;
@@ -93,10 +96,10 @@ export class Operator {
     return this.#loaded.config.nodes.find((node) => node.address === address)?.id ?? address;
   }
 
-  async #metrics() {
+  #measured(): Measured {
     const { config, system } = this.#loaded;
     const about = { version: packageVersion(), cluster: config.cluster, system: system.name, node: this.#me.id };
-    return metricsOf({
+    return {
       ...{ about, me: this.#me.address },
       isReady: this.unready() === undefined,
       stats: this.#node?.stats(),
@@ -104,6 +107,6 @@ export class Operator {
       gateway: this.gateway,
       times: this.times as Measured['times'],
       nameOf: (address) => this.#nameOf(address),
-    });
+    };
   }
 }

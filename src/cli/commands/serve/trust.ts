@@ -1,5 +1,5 @@
 /** What a node without keys or users rests on, and that somebody said so. */
-import { gatewayAddressOf } from '../../../gateway/server.js';
+import { gatewayAddressOf } from '../../../gateway/address.js';
 import { addressOf } from '../../../spec/endpoint.js';
 import { type ClusterConfig, isLocal } from '../../../system/cluster-file/cluster-file.js';
 import { UsageError } from '../../output/outcome.js';
