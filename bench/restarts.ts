@@ -6,7 +6,7 @@
  * `--system ironkv` the counter is a key, which waits for its host while that is down.
  *
  * That a replica votes is seen from outside: once it is ready the other follower is held still, until an increment is
- * answered that was asked for after that.
+ * answered that was asked for after that. Clients ask as fast as they are answered, or `--rate` times a second.
  */
 import { parseArgs } from 'node:util';
 import type { NodeProcess } from '../src/cli/processes/node-process.js';
@@ -19,6 +19,7 @@ const { values } = parseArgs({
   options: {
     restarts: { type: 'string', default: '100' },
     operations: { type: 'string', default: '100000' },
+    rate: { type: 'string' },
     system: { type: 'string', default: 'ironrsm' },
     'in-memory': { type: 'boolean', default: false },
   },
@@ -33,7 +34,7 @@ const load = new Load();
 if (isLog) await load.open(cluster.name, cluster.replicas);
 else await load.openKv(cluster.name, cluster.replicas);
 await load.answers(Number(values.operations));
-load.until = Number.POSITIVE_INFINITY;
+load.goOn(Number(values.rate ?? Number.POSITIVE_INFINITY));
 
 const timed = async (done: Promise<unknown>): Promise<number> => {
   const fromMs = performance.now();

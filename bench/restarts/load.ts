@@ -23,6 +23,9 @@ export class Load {
   until = 0;
   readonly #patience: { readonly timeoutMs: number };
   #isOver = false;
+  /** Between two increments, and when the next may be asked for. */
+  #gapMs = 0;
+  #nextMs = 0;
   readonly #running: Promise<void>[] = [];
   readonly #opened: { close(): Promise<void> }[] = [];
 
@@ -58,12 +61,25 @@ export class Load {
     while (!this.#isOver) {
       if (this.answered.length >= this.until) await sleep(5);
       else {
+        if (this.#gapMs > 0) await this.#turn();
         const askedMs = performance.now();
         const count = await increment();
         if (E.isRight(count)) this.answered.push({ count: count.right, askedMs, toldMs: performance.now() });
         else this.failures.push(count.left.message);
       }
     }
+  }
+
+  #turn(): Promise<void> {
+    const nowMs = performance.now();
+    this.#nextMs = Math.max(this.#nextMs + this.#gapMs, nowMs);
+    return sleep(this.#nextMs - nowMs);
+  }
+
+  /** From now on clients never rest, and ask `rate` times a second at most. */
+  goOn(rate: number): void {
+    this.until = Number.POSITIVE_INFINITY;
+    this.#gapMs = 1000 / rate;
   }
 
   /** Waits until `more` further increments were answered. */

@@ -23,6 +23,7 @@ import {
   stateFile,
 } from './node-records.js';
 import { SnapshotWriter, writeSnapshot } from './snapshot.js';
+import { isStateDue, recordBytesDefault } from './state-due.js';
 
 /** What a store is made of. */
 export interface StoreParts<T extends HostTypes> extends FollowedParts<T> {
@@ -40,12 +41,6 @@ export interface StoreParts<T extends HostTypes> extends FollowedParts<T> {
   readonly recordBytesMax?: number;
 }
 
-/** What a node that starts runs through in a third of a second, about: where it serves keys alone, they wait for it. */
-const recordBytesDefault = 1024 * 1024;
-
-/** When the next state is written: a large one less often, so that it costs at most half as much as the records. */
-const recordBytesAfter = (stateBytes: number, least: number): number => Math.max(least, 2 * stateBytes);
-
 /** The folder of one node. Errors of the disk are thrown as `JournalWriteError`. */
 export class NodeStore<T extends HostTypes> {
   readonly #parts: StoreParts<T>;
@@ -58,14 +53,15 @@ export class NodeStore<T extends HostTypes> {
   /** The node takes no further step. */
   #isOver = false;
   readonly #recordBytesMax: number;
-  #recordBytes: number;
+  /** Of the last state that was written between steps: its size, and the node's clock then. */
+  #stateBytes = 0;
+  #stateAtMs = 0;
 
   private constructor(parts: StoreParts<T>, identity: Identity) {
     this.#parts = parts;
     this.#disk = parts.disk;
     this.#identity = identity;
     this.#recordBytesMax = parts.recordBytesMax ?? recordBytesDefault;
-    this.#recordBytes = this.#recordBytesMax;
   }
 
   /**
@@ -154,11 +150,17 @@ export class NodeStore<T extends HostTypes> {
     onNotWritten: (error: unknown) => void,
   ): void {
     for (const event of events) if (event.tag === 'clock') this.#lastMs = event.timeMs;
-    if (this.#isWriting || writer.fileBytes < this.#recordBytes) return;
+    const since = {
+      stateBytes: this.#stateBytes,
+      recordBytes: writer.fileBytes,
+      passedMs: this.#lastMs - this.#stateAtMs,
+    };
+    if (this.#isWriting || !isStateDue(since, this.#recordBytesMax)) return;
     const now = state();
     if (now === undefined) return;
     const place = { incarnation: writer.incarnation, file: writer.turnPage(step) };
     this.#isWriting = true;
+    this.#stateAtMs = this.#lastMs;
     this.#write(place, now, (error) => {
       // Where it failed, the records are all there: it is tried again later.
       this.#isWriting = false;
@@ -191,7 +193,7 @@ export class NodeStore<T extends HostTypes> {
         snapshot ??= new SnapshotWriter(this.#disk, path, this.#stateHead(place), this.#stripped(state));
         if (snapshot.write()) this.#parts.soon(goOn);
         else snapshot.finish((error) => this.#written(place, error, done));
-        this.#recordBytes = recordBytesAfter(snapshot.bytes, this.#recordBytesMax);
+        this.#stateBytes = snapshot.bytes;
       } catch (error) {
         snapshot?.abandon();
         done(error);

@@ -167,7 +167,7 @@ describe('a durable node that runs for long', () => {
     const long = new Uint8Array(60_000);
     let count = 0;
     while (!readdirSync(dataDir).includes('state.1.2') && count < 2000) {
-      const answers = await Promise.all(Array.from({ length: 20 }, () => opened.right.request(long)));
+      const answers = await Promise.all(Array.from({ length: 4 }, () => opened.right.request(long)));
       count += answers.filter(E.isRight).length;
     }
     await opened.right.close();

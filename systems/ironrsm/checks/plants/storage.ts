@@ -190,11 +190,11 @@ const recovery: readonly Plant[] = [
     patches: [
       {
         file: 'src/storage/kept-node.js',
-        find: 'keeper.resume(recovered.right);',
+        find: 'parts.keeper.resume(recovered.right);',
         replace: `{
-          const { proposer } = definition.refinement.protocol.init(constants, me);
+          const { proposer } = parts.definition.refinement.protocol.init(parts.constants, parts.me);
           recovered.right = { ...recovered.right, proposer };
-          keeper.resume(recovered.right);
+          parts.keeper.resume(recovered.right);
         }`,
       },
       notCompared,
