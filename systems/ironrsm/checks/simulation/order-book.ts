@@ -97,9 +97,9 @@ export class OrderBook {
 
   #wordsFor({ order, end }: Entry): string {
     if (end === 'open' || end === 'awaited')
-      return this.lacksMajority ? 'order left open, with no majority running' : 'order left open';
+      return this.lacksMajority ? 'order left open for want of a majority' : 'order left open';
     if (end === 'done') return this.#wasExecuted(order) ? 'order done' : 'order made needless by another';
-    if (end === 'overtaken' && this.#wasExecuted(order)) return 'order executed, and undone by a later one';
+    if (end === 'overtaken' && this.#wasExecuted(order)) return 'order executed and later undone';
     return `order refused: ${end === 'lost' || end === 'overtaken' ? 'another came first' : end}`;
   }
 
