@@ -4,6 +4,7 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { parseAst } from 'vitest/node';
 import { applyPatch, kindOf, PatchMismatch } from '../../src/checks/plants/plant.js';
 import { explorationPlants, patchesOf, plants } from '../../src/cli/plants/plants.js';
 import { changedPackage } from './changed-package.js';
@@ -34,6 +35,8 @@ describe('the corpus', () => {
       sources.set(patch.file, applyPatch(source, patch));
     }
     expect(sources.size).toBeGreaterThan(0);
+    // A text may still be found where the code around it has changed.
+    for (const source of sources.values()) parseAst(source);
   });
 
   it('has bugs, controls and faults of checks', () => {
