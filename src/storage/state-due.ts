@@ -1,12 +1,12 @@
 /**
- * When a node writes its state anew. Records are what it must run through when it starts, and a byte of them costs up
- * to fifteen times what a byte of a state does; but states that are written often take the node's time, and the disk's.
+ * When a node writes its state anew. Records are what it must run through when it starts, and a byte of them costs
+ * more than a byte of a state does; but states that are written often take the node's time, and the disk's.
  */
 
 /** What a node that starts runs through in a third of a second, about: where it serves keys alone, they wait for it. */
 export const recordBytesDefault = 1024 * 1024;
 
-/** At this rate states take some 3 % of a node's time. */
+/** A fortieth of the speed at which one state of 5 MB was written. */
 const stateBytesPerMs = 1_600;
 
 /** What happened since the last state was begun. */
