@@ -16,10 +16,12 @@ interface Koffi {
   errno(): number;
 }
 
+const loadKoffi = (): Koffi => createRequire(import.meta.url)('koffi') as Koffi;
+
 /** Locks a file. `unknown` where koffi does not load or the system has no such locks. */
-const lock = (fd: number): 'taken' | 'held' | 'unknown' => {
+const lock = (fd: number, load: () => Koffi): 'taken' | 'held' | 'unknown' => {
   try {
-    const koffi = createRequire(import.meta.url)('koffi') as Koffi;
+    const koffi = load();
     const flock = koffi.load(null).func('int flock(int, int)');
     if (flock(fd, exclusiveAtOnce) === 0) return 'taken';
     return koffi.errno() === constants.errno.EWOULDBLOCK ? 'held' : 'unknown';
@@ -31,10 +33,12 @@ const lock = (fd: number): 'taken' | 'held' | 'unknown' => {
 /** The lock of one folder. */
 export class FolderLock {
   readonly #onUnlocked: ((message: string) => void) | undefined;
+  readonly #load: () => Koffi;
   #fd: number | undefined;
 
   /** `onUnlocked` is told, in one sentence, where a folder cannot be locked on this machine. */
-  constructor(onUnlocked?: (message: string) => void) {
+  constructor(onUnlocked?: (message: string) => void, load = loadKoffi) {
+    this.#load = load;
     this.#onUnlocked = onUnlocked;
   }
 
@@ -48,7 +52,7 @@ export class FolderLock {
       if (isSystemError(error)) return true;
       throw error;
     }
-    const outcome = lock(this.#fd);
+    const outcome = lock(this.#fd, this.#load);
     if (outcome === 'unknown')
       this.#onUnlocked?.(
         `${directory} is not locked, which needs the package koffi and a file system with flock: see to it that no second process uses it`,

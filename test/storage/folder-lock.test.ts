@@ -1,19 +1,17 @@
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { expect, onTestFinished, test, vi } from 'vitest';
+import { expect, onTestFinished, test } from 'vitest';
 import { FolderLock } from '../../src/storage/folder-lock.js';
 
-vi.mock('node:module', () => ({
-  createRequire: () => () => {
-    throw new Error('koffi is not installed');
-  },
-}));
+const missing = (): never => {
+  throw new Error('koffi is not installed');
+};
 
 test('a folder that cannot be locked on this machine is used, and that is said', () => {
   const folder = mkdtempSync(join(tmpdir(), 'ironkeel-'));
   const said: string[] = [];
-  const lock = new FolderLock((message) => said.push(message));
+  const lock = new FolderLock((message) => said.push(message), missing);
   onTestFinished(() => {
     lock.release();
     rmSync(folder, { recursive: true });
