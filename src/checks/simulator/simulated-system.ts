@@ -14,6 +14,7 @@ import type { Packet } from '../../spec/packet.js';
 import type { HistoryVerdict } from '../linearizability/index.js';
 import type { Conduct } from './conduct.js';
 import type { Detours } from './detours.js';
+import type { FaultName } from './faults/faults.js';
 import type { Healed, Progress } from './progress.js';
 import type { Random } from './random.js';
 
@@ -77,6 +78,14 @@ export interface Tally<T extends HostTypes> {
   readonly counts: () => Readonly<Record<string, number>>;
 }
 
+/** Which hosts may be lost for good, by a crash or a damaged disk, within what the system claims to tolerate. */
+export interface Losses<S> {
+  /** Whether the cluster can do without `host` too. `stateOf`: what each host would come back with. */
+  canSpare(host: EndPoint, stateOf: (host: EndPoint) => S): boolean;
+  /** `host` is lost, or may be at any time from now on. */
+  lose(host: EndPoint): void;
+}
+
 /** A cluster as a seed draws it. */
 export interface SimulatedCluster<T extends HostTypes> {
   readonly constants: T['constants'];
@@ -84,8 +93,8 @@ export interface SimulatedCluster<T extends HostTypes> {
   readonly clients: readonly ClientProgram<T['message']>[];
   /** Called once the faults have healed: what is demanded from then on. Without it a run has no liveness phase. */
   readonly progress?: (healed: Healed<T['state']>) => Progress;
-  /** Whether the cluster can do without a host for good; without it, less than half of all hosts may crash. */
-  readonly canSpare?: (host: EndPoint, healed: Healed<T['state']>) => boolean;
+  /** For a cluster whose members change; without it, less than half of all hosts may be lost. */
+  readonly losses?: Losses<T['state']> | undefined;
   /** What `clients` record, to be judged for linearizability. */
   readonly history?: ClientHistory<T['message'], T['state']>;
   readonly tally?: Tally<T> | undefined;
@@ -135,6 +144,8 @@ export interface SimulatedSystem<T extends SystemTypes> {
   readonly strangers: fc.Arbitrary<T['message']>;
   /** Names of what a campaign must reach, or it was vacuous. */
   readonly goals: readonly string[];
-  /** The goal that a protocol step reaches, if any. */
-  readonly reached: (transition: Transition<T>) => string | undefined;
+  /** Goals that one fault alone leads to: a campaign without it does not owe them. */
+  readonly goalsOfFaults?: Readonly<Record<string, FaultName>>;
+  /** The goal or the goals that a protocol step reaches, if any. */
+  readonly reached: (transition: Transition<T>) => string | readonly string[] | undefined;
 }

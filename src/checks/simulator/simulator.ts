@@ -149,7 +149,10 @@ class Run<T extends SystemTypes> {
       },
       deliver: (datagram) => this.#deliver(datagram),
     });
-    for (const goal of system.goals) this.#reached[goal] = 0;
+    for (const goal of system.goals) {
+      const needed = system.goalsOfFaults?.[goal];
+      if (needed === undefined || options.faults.includes(needed)) this.#reached[goal] = 0;
+    }
   }
 
   async open(): Promise<void> {
@@ -334,9 +337,16 @@ class Run<T extends SystemTypes> {
   #crash(host: EndPoint): boolean {
     // A cluster that is not born yet would never be.
     const isBorn = this.#faults.strengths.forget === 0 || (this.#births.served && this.#births.canSpare(host));
-    if (!isBorn || this.#cluster.canSpare?.(host, this.#running) === false) return false;
+    if (!isBorn || !this.#canSpare(host)) return false;
     this.#nodes.get(host)?.gate.crash();
+    this.#cluster.losses?.lose(host);
     return true;
+  }
+
+  #canSpare(host: EndPoint): boolean {
+    // The cluster's judge is told a step once that is on its disk.
+    const stateOf = (other: EndPoint) => this.#judge.cluster.hosts.get(other) as T['state'];
+    return this.#cluster.losses?.canSpare(host, stateOf) ?? true;
   }
 
   #forget(host: EndPoint): (() => void) | undefined {
@@ -375,7 +385,9 @@ class Run<T extends SystemTypes> {
     const canSpare =
       this.#faults.strengths.crash === 0 && this.#cluster.hosts.length > 2 && this.#births.canSpare(host);
     const isOnly = [...this.#nodes.values()].every(({ store }) => store?.isSpoiled !== true);
-    return canSpare && isOnly && this.#endable(host)?.store?.damage() === true;
+    const isDamaged = canSpare && isOnly && this.#canSpare(host) && this.#endable(host)?.store?.damage() === true;
+    if (isDamaged) this.#cluster.losses?.lose(host);
+    return isDamaged;
   }
 
   /** The node of a host whose process may end: clients that are beside it would end with it. */
@@ -417,8 +429,9 @@ class Run<T extends SystemTypes> {
   }
 
   #onTransition(transition: Transition<T>): Check {
-    const goal = this.#system.reached(transition);
-    if (goal !== undefined) this.#reached[goal] = (this.#reached[goal] ?? 0) + 1;
+    const reached = this.#system.reached(transition) ?? [];
+    for (const goal of typeof reached === 'string' ? [reached] : reached)
+      this.#reached[goal] = (this.#reached[goal] ?? 0) + 1;
     this.#cluster.tally?.observe(transition, this.#faults.isPartitioned);
     const consumed = this.#system.definition.refinement.protocol.consumes(transition.step);
     this.#cluster.history?.handled?.({ ...transition, consumed });

@@ -79,7 +79,7 @@ const ofPacket = (t: RsmTransition, tag: RsmMessage['tag']): Goal | undefined =>
   }
 };
 
-const ofChange = ({ acceptor, election, executor }: RsmTransition['before'], is: Membership): Goal => {
+const ofChange = ({ election, executor }: RsmTransition['before'], is: Membership): Goal => {
   const was = executor.machine.membership;
   const sizes = `${was.members.length} to ${is.members.length}`;
   if (is.awaited !== null && is.awaited !== was.awaited)
@@ -88,15 +88,15 @@ const ofChange = ({ acceptor, election, executor }: RsmTransition['before'], is:
   if (sizes === '5 to 4') return 'one of five members removed';
   if (is.members.length > was.members.length) return 'new replica let in';
   if (is.former.length > was.former.length) return 'replica removed';
-  if (is.limits !== was.limits) return 'limits changed';
-  return [...acceptor.votes.keys()].some((opn) => opn > executor.opsComplete)
-    ? 'batch of an earlier configuration void'
-    : 'forgetful replica let in again';
+  return is.limits === was.limits ? 'forgetful replica let in again' : 'limits changed';
 };
 
-const ofExecution = ({ before, after, sends }: RsmTransition): Goal | undefined => {
+const ofExecution = ({ before, after, sends }: RsmTransition): Goal | readonly Goal[] | undefined => {
   const { membership } = after.executor.machine;
-  if (membership !== before.executor.machine.membership) return ofChange(before, membership);
+  if (membership !== before.executor.machine.membership) {
+    const voids = [...before.acceptor.votes.keys()].some((opn) => opn > before.executor.opsComplete);
+    return [ofChange(before, membership), ...(voids ? (['batch of an earlier configuration void'] as const) : [])];
+  }
   const [was, is] = [before.executor.machine.sessions, after.executor.machine.sessions];
   const { sessionsMax } = before.executor.machine.membership.limits;
   if (is.ended.next > was.ended.next)
@@ -106,8 +106,8 @@ const ofExecution = ({ before, after, sends }: RsmTransition): Goal | undefined 
   return before.executor.machine.app === after.executor.machine.app ? undefined : 'executed request';
 };
 
-/** The goal that a protocol step reaches, if any. */
-export const reached = (t: RsmTransition): Goal | undefined => {
+/** The goals that a protocol step reaches, if any. */
+export const reached = (t: RsmTransition): Goal | readonly Goal[] | undefined => {
   const { step, before, after } = t;
   switch (step.tag) {
     case 'execute':

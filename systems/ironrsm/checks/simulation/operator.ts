@@ -7,12 +7,15 @@ import { type MemberChange, type MembersTold, objectionTo } from '../../../../sr
 import { orderFor, toldIn } from '../../client/orders.js';
 import type { Limits } from '../../shared/configuration.js';
 import { configurationOf, type Message, type RsmMessage } from '../../shared/messages.js';
+import type { MemberLosses } from './losses.js';
 import { OrderBook } from './order-book.js';
 
 /** Where it is, and whom it may make a member. */
 export interface OperatorParts {
   readonly bind: EndPoint;
   readonly hosts: readonly EndPoint[];
+  /** It counts on nobody who is lost, and tells them on whom it counts. */
+  readonly losses: MemberLosses;
   /** The time between two orders, at most. */
   readonly pauseMsMax: number;
   /** What sessions may be bounded by. */
@@ -85,7 +88,8 @@ export class Operator implements ClientProgram<RsmMessage> {
   }
 
   #runs(host: EndPoint): boolean {
-    return (this.#io?.nowMs() ?? 0) - (this.#answeredAtMs.get(host) ?? -Infinity) < lateMs;
+    const silentMs = (this.#io?.nowMs() ?? 0) - (this.#answeredAtMs.get(host) ?? -Infinity);
+    return silentMs < lateMs && !this.#parts.losses.isLost(host);
   }
 
   #toldIn(status: Message<'status'>): MembersTold {
@@ -124,6 +128,7 @@ export class Operator implements ClientProgram<RsmMessage> {
     }
     const order = orderFor(told, change);
     this.book.sent(change, order, objection);
+    if (objection === undefined) this.#parts.losses.ordered(told, change);
     for (const host of hosts) io.send(host, order);
   }
 
@@ -148,7 +153,7 @@ export class Operator implements ClientProgram<RsmMessage> {
     if (members.length === this.#size) {
       if (random.chance(0.5)) this.#size = random.pick(sizes);
       // Now and then in its own place: as if its address had another machine.
-      const instead = random.chance(0.1) ? { address: leaves, key: '' } : comes;
+      const instead = random.chance(0.1) && this.#runs(leaves) ? { address: leaves, key: '' } : comes;
       return instead && { add: instead, remove: leaves };
     }
     if (members.length > this.#size) return { add: null, remove: leaves };

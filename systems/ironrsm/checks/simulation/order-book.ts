@@ -31,8 +31,6 @@ const isCarriedOut = ({ add, remove, limits }: Message<'change'>, now: Membershi
 
 /** The orders of one run. */
 export class OrderBook {
-  /** Whether crashes and changes together left no majority in the end, so that no order could end any more. */
-  lacksMajority = false;
   readonly #entries: Entry[] = [];
   readonly #configurations = new Map<number, Membership>();
   readonly #counts: Record<string, number> = {};
@@ -96,8 +94,7 @@ export class OrderBook {
   }
 
   #wordsFor({ order, end }: Entry): string {
-    if (end === 'open' || end === 'awaited')
-      return this.lacksMajority ? 'order left open for want of a majority' : 'order left open';
+    if (end === 'open' || end === 'awaited') return 'order left open';
     if (end === 'done') return this.#wasExecuted(order) ? 'order done' : 'order made needless by another';
     if (end === 'overtaken' && this.#wasExecuted(order)) return 'order executed and later undone';
     return `order refused: ${end === 'lost' || end === 'overtaken' ? 'another came first' : end}`;

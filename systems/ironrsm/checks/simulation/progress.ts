@@ -28,20 +28,6 @@ const latestMembership = (hosts: readonly EndPoint[], stateOf: (host: EndPoint) 
     .map((host) => stateOf(host).executor.machine.membership)
     .reduce((a, b) => (b.configuration > a.configuration ? b : a));
 
-/**
- * Whether a majority runs of each configuration from the last one on that somebody knows who runs: what was chosen last
- * may be known to those alone that do not.
- */
-export const isServed = (hosts: readonly EndPoint[], { running, stateOf }: Healed<Replica>): boolean => {
-  if (running.length === 0) return false;
-  const known = latestMembership(running, stateOf).configuration;
-  const isAlive = ({ members }: Membership): boolean =>
-    2 * members.filter(({ address }) => running.includes(address)).length > members.length;
-  return hosts
-    .map((host) => stateOf(host).executor.machine.membership)
-    .every((membership) => membership.configuration < known || isAlive(membership));
-};
-
 /** Views of one configuration in the order in which they follow each other. */
 const viewNumber = ({ seqno, proposer }: Ballot, replicas: number): number =>
   (seqno % ballotSpan) * replicas + proposer;
@@ -93,8 +79,6 @@ export const answersAndAgreement = (
   const { running, stateOf } = healed;
   const hosts = [...replicas, ...joined];
   const latest = (): Membership => latestMembership(hosts, stateOf);
-  // An order that was under way may have taken away the last that a majority needed beside those that crashed.
-  const isLost = (): boolean => !isServed(hosts, healed);
   const executed = (): readonly number[] => running.map((host) => stateOf(host).executor.opsComplete);
   const agree = (): boolean => new Set(executed()).size === 1;
   const outside = (): readonly EndPoint[] => {
@@ -122,9 +106,8 @@ export const answersAndAgreement = (
       ...outside().map((host) => `${host} to be let in again`),
     ],
     check: () => {
-      if (orders !== undefined) orders.lacksMajority = isLost();
       const reported = orders?.check() ?? holds;
-      if (E.isLeft(reported) || isLost()) return reported;
+      if (E.isLeft(reported)) return reported;
       const viewChanges = viewsSinceHeal();
       const [one] = running;
       if (viewChanges <= viewChangesMax)
@@ -141,8 +124,8 @@ export const answersAndAgreement = (
   const afterwards = (): Progress => ({
     withinSteps: demanded.withinSteps,
     withinMs: demanded.withinMs,
-    reached: () => isLost() || lasts(),
+    reached: lasts,
     waitingFor: () => [`a view that lasts ${epochsOfLastingView} epochs, while no client asks`],
   });
-  return { ...demanded, reached: () => isLost() || demanded.reached() || storms(), afterwards };
+  return { ...demanded, reached: () => demanded.reached() || storms(), afterwards };
 };

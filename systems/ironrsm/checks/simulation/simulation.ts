@@ -27,10 +27,11 @@ import { ironrsmDetours } from './detours.js';
 import { drawLimits, drawParameters, drawSizes, increment, kvCommands, requestsOf } from './draw.js';
 import { ironrsmGoals, reached } from './goals.js';
 import { RsmClientHistory } from './history.js';
+import { MemberLosses } from './losses.js';
 import { Misuser } from './misuser.js';
 import { simulatedApplication } from './module-application.js';
 import { Operator } from './operator.js';
-import { answersAndAgreement, isServed } from './progress.js';
+import { answersAndAgreement } from './progress.js';
 import { RsmScheduledClients } from './scheduled-clients.js';
 
 /** What a campaign fixes, where the seed would draw it otherwise. */
@@ -161,10 +162,11 @@ export const ironrsmSimulationOf = (scenario: Scenario): IronrsmSimulation => ({
     const changes = options.forgets !== true && (options.changes ?? random.chance(0.4));
     const joined = changes ? hostsFrom(size, Math.max(2, 6 - size)) : [];
     const hosts = [...replicas, ...joined];
+    const losses = new MemberLosses(hosts);
     const operators = changes
       ? [
           new Operator({
-            ...{ bind: administrator, hosts, pauseMsMax: random.int(20, 400) },
+            ...{ bind: administrator, hosts, losses, pauseMsMax: random.int(20, 400) },
             drawLimits: (drawing) => drawLimits(drawing, parameters),
           }),
         ]
@@ -174,8 +176,7 @@ export const ironrsmSimulationOf = (scenario: Scenario): IronrsmSimulation => ({
     return {
       constants: { ...constants, sizes: drawSizes(random) },
       ...{ hosts, history, clients: [...clients, ...misusers, ...operators] },
-      canSpare: (host, { running, stateOf }) =>
-        !changes || isServed(hosts, { running: running.filter((other) => other !== host), stateOf }),
+      losses: operator && losses,
       progress: (healed) => {
         if (operator !== undefined) operator.running = healed.running;
         return answersAndAgreement(constants, [...clients, ...operators], history, healed, operator?.book);
@@ -193,6 +194,7 @@ export const ironrsmSimulationOf = (scenario: Scenario): IronrsmSimulation => ({
   detours: ironrsmDetours,
   strangers,
   goals: ironrsmGoals,
+  goalsOfFaults: { 'forgetful replica let in again': 'forget' },
   reached,
 });
 
