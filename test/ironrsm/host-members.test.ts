@@ -7,6 +7,7 @@ import {
   batchCodec,
   digestOf,
   type ReplaceRequest,
+  type Request,
   type RsmMessage,
 } from '../../systems/ironrsm/shared/messages.js';
 import { ballot, batchOf, heartbeat, LoneReplica, messagesOf, open, supply } from './lone-replica.js';
@@ -162,6 +163,20 @@ describe('other members', () => {
     lone.learn(replace(3, 9, 2));
     expect(lone.host.members.current).toMatchObject({ configuration: 3, awaited: null });
     expect(membersOf(lone)).toEqual([0, 1, 2].map(replicaAt).concat(comer));
+  });
+
+  test('find the batches that all members have executed still there, which are dropped otherwise', () => {
+    const keptAfter = (positions: readonly number[], view: number, ...first: readonly Request[]): readonly number[] => {
+      const lone = new LoneReplica({ catchUpOpsMax: 2 });
+      lone.learn(...first);
+      for (let i = 0; i < 5; i++) lone.learn();
+      for (const [i, opsComplete] of positions.entries()) lone.take(i, heartbeat(ballot(view, 0), { opsComplete }));
+      lone.learn();
+      return [...lone.host.executor.log.keys()];
+    };
+    expect(keptAfter([6, 6, 6], 1)).toEqual([5, 6]);
+    expect(keptAfter([6, 6, 3], 1)).toEqual([3, 4, 5, 6]);
+    expect(keptAfter([6, 6, 6], next, change(awaited, null))).toEqual([0, 1, 2, 3, 4, 5, 6]);
   });
 
   test('are one more at a time', () => {

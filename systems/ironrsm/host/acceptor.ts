@@ -29,10 +29,11 @@ export class Acceptor {
   clock = { stamp: 0, atMs: 0 };
   /** The lengths of all batches in `votes` together. */
   voteBytes = 0;
-  /** The most operations that any replica is known to have executed. */
+  /** The fewest operations that any replica is known to have executed, and the most. */
+  lowestCheckpoint = 0;
   highestCheckpoint = 0;
   /**
-   * What a majority is known to have executed. As the one above it follows from `checkpoints`: asked for in every
+   * What a majority is known to have executed. As those above it follows from `checkpoints`: asked for in every
    * round, changed by heartbeats only.
    */
   quorumCheckpoint = 0;
@@ -117,6 +118,7 @@ export class Acceptor {
     if (opsComplete <= (this.checkpoints[sender] as number)) return;
     this.checkpoints[sender] = opsComplete;
     this.quorumCheckpoint = quorumCheckpointOf(this.checkpoints, this.#cluster.quorum);
+    this.lowestCheckpoint = Math.min(...this.checkpoints);
     if (opsComplete > this.highestCheckpoint) this.highestCheckpoint = opsComplete;
     this.#scope.touch('acceptor');
   }
@@ -153,6 +155,7 @@ export class Acceptor {
     this.maxBal = first;
     this.truncationPoint = since;
     this.checkpoints = this.#cluster.replicas.map(() => 0);
+    this.lowestCheckpoint = 0;
     this.quorumCheckpoint = 0;
     this.highestCheckpoint = 0;
     this.#scope.touch('acceptor');

@@ -158,9 +158,10 @@ export class Executor {
 
   /**
    * Action: apply the decided batch, and return its requests; `undefined` where none is decided. Only the proposer
-   * whose ballot it was answers, so that a client gets one reply. Throws `ApplicationFailure` and `StateDiffers`.
+   * whose ballot it was answers, so that a client gets one reply. No member asks for the first `executedByAll`
+   * operations any more. Throws `ApplicationFailure` and `StateDiffers`.
    */
-  execute(): readonly Request[] | undefined {
+  execute(executedByAll: number): readonly Request[] | undefined {
     const { decided } = this;
     if (decided === undefined) return undefined;
     this.#scope.record(actions.execute);
@@ -168,9 +169,10 @@ export class Executor {
     // Another replica voted for it, and so had heard of it: what this one had sent of it left once its own vote was on
     // the disk.
     this.#isSettled = isMine && this.#cluster.quorum > 1;
+    const needed = this.members.current.awaited === null ? Math.min(executedByAll, this.opsComplete) : 0;
     const requests = this.#applyBatch(decided.batch, isMine);
     this.#isSettled = false;
-    this.#keep(decided.batch);
+    this.#keep(decided.batch, needed);
     this.opsComplete = successor(this.opsComplete);
     this.decided = undefined;
     this.#scope.touch('executor');
@@ -284,12 +286,16 @@ export class Executor {
   }
 
   // A replica that lags further behind than the log reaches gets a state.
-  #keep(batch: Uint8Array): void {
+  #keep(batch: Uint8Array, needed: number): void {
     this.log.set(this.opsComplete, batch);
     this.logBytes += batch.length;
     this.#scope.touch('executor.log', this.opsComplete);
-    const { retainOpsMax, retainBytesMax } = this.#cluster.parameters;
-    while (this.log.size > retainOpsMax || this.logBytes > retainBytesMax) {
+    const { retainOpsMax, retainBytesMax, catchUpOpsMax, catchUpBytesMax } = this.#cluster.parameters;
+    while (
+      this.log.size > retainOpsMax ||
+      this.logBytes > retainBytesMax ||
+      (this.logStart < needed && (this.log.size > catchUpOpsMax || this.logBytes > catchUpBytesMax))
+    ) {
       const first = this.logStart++;
       this.logBytes -= (this.log.get(first) as Uint8Array).length;
       this.log.delete(first);

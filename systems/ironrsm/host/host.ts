@@ -406,7 +406,7 @@ export class ReplicaHost implements Host<RsmMessage, ReplicaAction> {
 
   #execute(): boolean {
     const before = this.members.current;
-    const requests = this.executor.execute();
+    const requests = this.executor.execute(this.acceptor.lowestCheckpoint);
     if (requests === undefined) return false;
     const { opsComplete } = this.executor;
     this.learner.drop(opsComplete - 1);

@@ -5,15 +5,25 @@ import { forgetting } from './election.js';
 import { batchIn, ran } from './machine.js';
 import { type Effect, type Executor, indexOf, packetTo, type Replica, type Transfer, withRoles } from './state.js';
 
-/** The log of executed batches with one more, and without those that are too old to be kept. */
+/** The first operation that a member, or who is awaited, may still ask for. */
+const firstNeeded = ({ acceptor, executor }: Replica): number =>
+  executor.machine.membership.awaited === null ? Math.min(...acceptor.checkpoints) : 0;
+
+/**
+ * The log of executed batches with one more, and without those that are too old to be kept. Of those that nobody needs
+ * it keeps what one supply holds, for a replica that has just been removed.
+ */
 const logged = (s: Replica, batch: Uint8Array): Pick<Executor, 'log' | 'logStart' | 'logBytes'> => {
   const e = s.executor;
-  const { retainOpsMax, retainBytesMax } = s.constants.configuration.parameters;
+  const { retainOpsMax, retainBytesMax, catchUpOpsMax, catchUpBytesMax } = s.constants.configuration.parameters;
+  const needed = firstNeeded(s);
   let { logStart } = e;
   let logBytes = e.logBytes + batch.length;
   const log = e.log.withMutations((draft) => {
     draft.set(e.opsComplete, batch);
-    while (draft.size > retainOpsMax || (logBytes > retainBytesMax && draft.size > 0)) {
+    const isSpare = (): boolean =>
+      logStart < Math.min(needed, e.opsComplete) && (draft.size > catchUpOpsMax || logBytes > catchUpBytesMax);
+    while (draft.size > retainOpsMax || (logBytes > retainBytesMax && draft.size > 0) || isSpare()) {
       logBytes -= (draft.get(logStart) as Uint8Array).length;
       draft.delete(logStart);
       logStart++;

@@ -51,7 +51,7 @@ export const parameterTable = {
   pipelineMax: [4, 1, 1024, 'operations proposed and not yet executed, above which batches fill', 'own'],
   receiveMax: [256, 1, 65_536, 'packets that a host takes in one step, beside one of each other replica', 'own'],
   resendOpsMax: [16, 1, 1024, "2a's sent again in one progress check", 'own'],
-  retainOpsMax: [8192, 1, 2 ** 24, 'executed batches kept for replicas that lag', 'own'],
+  retainOpsMax: [65_536, 1, 2 ** 24, 'executed batches kept for replicas that lag', 'own'],
   retainBytesMax: [1 << 24, 0, 2 ** 34, 'bytes of executed batches that are kept for replicas that lag', 'own'],
   catchUpOpsMax: [1024, 1, 65_536, 'batches in one supply to a replica that lags', 'own'],
   catchUpBytesMax: [1 << 18, 1024, messageBytes, 'bytes of batches in one supply to a replica that lags', 'own'],

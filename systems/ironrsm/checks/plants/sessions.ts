@@ -108,8 +108,9 @@ export const sessionPlants: readonly Plant[] = [
       },
       {
         file: hostFile,
-        find: 'const requests = this.executor.execute();',
-        replace: 'this.executor.sessions.clock = this.election.epochEndMs; const requests = this.executor.execute();',
+        find: 'const requests = this.executor.execute(this.acceptor.lowestCheckpoint);',
+        replace:
+          'this.executor.sessions.clock = this.election.epochEndMs; const requests = this.executor.execute(this.acceptor.lowestCheckpoint);',
       },
       {
         file: host('sessions'),
