@@ -1,7 +1,7 @@
 /**
  * Who floods a node is muted: the system drops what it sends to the common port (docs/adr/0016-keys.md). The node
  * listens to everybody for a moment, mutes the loud for about a second, and listens again. Muted is who was loud
- * twice in a row, so not for one burst under keys that a restart lost.
+ * twice, so not for one burst under keys that a restart lost.
  */
 import type { EndPoint } from '../../spec/endpoint.js';
 import { Alarm, type TransportTime } from '../transport-time.js';
@@ -13,12 +13,21 @@ const muteMs = { least: 500, most: 1_500 } as const;
 const backlogMs = 100;
 /** Dropped datagrams of one sender in one such moment. */
 const loudMin = 8;
+/** Such moments in a row after which a quiet sender is forgotten: a flood comes in bursts, and one may fall between. */
+const quietMax = 3;
 /** The system compares each datagram with all who are muted. */
 export const mutedMax = 128;
 const countedMax = 4_096;
 
 /** Is told all who may be muted from then on, and says who of them is. */
 type Mute = (senders: readonly EndPoint[]) => readonly EndPoint[];
+
+/** What is remembered of a sender that was loud. */
+interface Loudness {
+  readonly isRepeated: boolean;
+  /** Moments since it last was. */
+  readonly quiet: number;
+}
 
 /** Counts the datagrams of a flood by their senders. */
 export class LoudSenders {
@@ -27,7 +36,8 @@ export class LoudSenders {
   readonly #mute: Mute;
   readonly #alarm: Alarm;
   readonly #counts = new Map<EndPoint, number>();
-  #loud: ReadonlySet<EndPoint> = new Set();
+  /** The latest first, and of one moment the loudest. */
+  #loud: ReadonlyMap<EndPoint, Loudness> = new Map();
   #phase: 'idle' | 'listening' | 'muting' = 'idle';
   #muted: ReadonlySet<EndPoint> = new Set();
   #mutedAtMs = 0;
@@ -72,12 +82,16 @@ export class LoudSenders {
 
   #muteLoud(): void {
     const loudestFirst = [...this.#counts].filter(([, count]) => count >= loudMin).sort(([, a], [, b]) => b - a);
-    const [loud, before] = [loudestFirst.map(([source]) => source), this.#loud];
-    this.#loud = new Set(loud);
-    this.#phase = loud.length === 0 ? 'idle' : 'muting';
+    const loud = new Map(loudestFirst.map(([source]) => [source, { isRepeated: this.#loud.has(source), quiet: 0 }]));
+    for (const [source, { isRepeated, quiet }] of this.#loud)
+      if (!loud.has(source) && quiet + 1 < quietMax && loud.size < countedMax)
+        loud.set(source, { isRepeated, quiet: quiet + 1 });
+    this.#loud = loud;
+    this.#phase = loud.size === 0 ? 'idle' : 'muting';
     this.#muted = new Set();
-    if (loud.length === 0) return;
-    this.#muted = new Set(this.#mute(loud.filter((source) => before.has(source)).slice(0, mutedMax)));
+    if (loud.size === 0) return;
+    const repeated = [...loud].flatMap(([source, { isRepeated }]) => (isRepeated ? [source] : []));
+    this.#muted = new Set(this.#mute(repeated.slice(0, mutedMax)));
     this.#mutedAtMs = this.#time.nowMs();
     const drawnMs = this.#random(2).readUInt16BE() % (muteMs.most - muteMs.least);
     this.#alarm.set(this.#time.nowMs() + muteMs.least + drawnMs);

@@ -111,9 +111,19 @@ test('who floods is muted most of the time; not for a burst, and not afterwards'
   const { mutedMsOf, muted, pass } = opened();
   expect(mutedMsOf(stranger, 500)).toBe(0);
   expect(mutedMsOf(stranger, 10_000)).toBeGreaterThan(8_500);
-  pass(3_000);
+  pass(5_000);
   expect(muted()).toEqual([]);
   expect(mutedMsOf(stranger, 500)).toBe(0);
+});
+
+test('who floods stays muted though it is quiet just when the node listens', () => {
+  const { mutedMsOf, muted, pass } = opened();
+  mutedMsOf(stranger, 5_000);
+  while (muted().length === 0) mutedMsOf(stranger, 10);
+  for (let ms = 0; ms < 1_500 && muted().length > 0; ms++) pass(1);
+  expect(muted()).toEqual([]);
+  pass(100);
+  expect(muted()).toEqual([stranger]);
 });
 
 test('a flood in the name of a member, an administrator, or a client whose keys are too old does not mute it', () => {
