@@ -4,7 +4,13 @@
  */
 
 /** What a node that starts runs through in a third of a second, about: where it serves keys alone, they wait for it. */
-export const recordBytesDefault = 1024 * 1024;
+const recordBytesMin = 1024 * 1024;
+
+/** After so many a small state is written however soon that is. */
+export const recordBytesDefault = 4 * recordBytesMin;
+
+/** However small a state is, the node waits for its disk four times, and removes a file. */
+const pauseMsMin = 1_000;
 
 /** A fortieth of the speed at which one state of 5 MB was written. */
 const stateBytesPerMs = 1_600;
@@ -18,10 +24,10 @@ export interface SinceState {
 
 /**
  * Once there are `least` bytes of records, and twice as many as of the state. Where there is time, a quarter as many
- * will do, from `recordBytesDefault` on.
+ * will do, from a megabyte on.
  */
 export const isStateDue = ({ stateBytes, recordBytes, passedMs }: SinceState, least: number): boolean => {
-  if (recordBytes < least) return false;
-  const hasTime = passedMs * stateBytesPerMs >= stateBytes;
-  return recordBytes >= 2 * stateBytes || (hasTime && recordBytes >= Math.max(recordBytesDefault, stateBytes / 4));
+  if (recordBytes >= Math.max(least, 2 * stateBytes)) return true;
+  const hasTime = passedMs >= Math.max(pauseMsMin, stateBytes / stateBytesPerMs);
+  return hasTime && recordBytes >= Math.max(recordBytesMin, stateBytes / 4);
 };

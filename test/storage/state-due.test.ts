@@ -1,13 +1,17 @@
 import { expect, test } from 'vitest';
-import { isStateDue, recordBytesDefault as mib } from '../../src/storage/state-due.js';
+import { isStateDue, recordBytesDefault } from '../../src/storage/state-due.js';
+
+const mib = 1024 * 1024;
 
 test.each([
   ['few records, however long ago', 0, 0.9, 1e9, false],
-  ['a small state', 0.1, 1, 0, true],
+  ['a small state, too soon', 0.1, 3, 900, false],
+  ['a small state, in time', 0.1, 1, 1_000, true],
+  ['a small state and many records, at once', 0.1, 4, 0, true],
   ['twice the state, at once', 10, 20, 0, true],
   ['less than that, too soon', 10, 19, 6_000, false],
   ['a quarter of the state, in time', 10, 2.5, 7_000, true],
   ['a large state that hardly changes', 1_000, 200, 1e9, false],
 ])('whether a state is due: %s', (_, state, records, passedMs, isDue) => {
-  expect(isStateDue({ stateBytes: state * mib, recordBytes: records * mib, passedMs }, mib)).toBe(isDue);
+  expect(isStateDue({ stateBytes: state * mib, recordBytes: records * mib, passedMs }, recordBytesDefault)).toBe(isDue);
 });
