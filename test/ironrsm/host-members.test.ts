@@ -11,7 +11,7 @@ import {
   type RsmMessage,
 } from '../../systems/ironrsm/shared/messages.js';
 import { ballot, batchOf, heartbeat, LoneReplica, messagesOf, open, supply } from './lone-replica.js';
-import { clientAt, membershipOf, replicaAt } from './recorder.js';
+import { anyRecorder, clientAt, membershipOf, replicaAt } from './recorder.js';
 
 const join = (life: number, configuration = 1) => ({ tag: 'join', configuration, life }) as const;
 const replace = (member: number, life: number, configuration = 1): ReplaceRequest => ({
@@ -166,17 +166,21 @@ describe('other members', () => {
   });
 
   test('find the batches that all members have executed still there, which are dropped otherwise', () => {
-    const keptAfter = (positions: readonly number[], view: number, ...first: readonly Request[]): readonly number[] => {
-      const lone = new LoneReplica({ catchUpOpsMax: 2 });
+    const keptAfter = (positions: readonly number[], first: readonly Request[], joined: readonly EndPoint[] = []) => {
+      const lone = new LoneReplica({ catchUpOpsMax: 2 }, anyRecorder, [0, 1, 2], { joined });
       lone.learn(...first);
       for (let i = 0; i < 5; i++) lone.learn();
-      for (const [i, opsComplete] of positions.entries()) lone.take(i, heartbeat(ballot(view, 0), { opsComplete }));
+      const { view } = lone.host.election;
+      for (const [i, opsComplete] of positions.entries()) lone.take(i, heartbeat(view, { opsComplete }));
       lone.learn();
       return [...lone.host.executor.log.keys()];
     };
-    expect(keptAfter([6, 6, 6], 1)).toEqual([5, 6]);
-    expect(keptAfter([6, 6, 3], 1)).toEqual([3, 4, 5, 6]);
-    expect(keptAfter([6, 6, 6], next, change(awaited, null))).toEqual([0, 1, 2, 3, 4, 5, 6]);
+    const [all, addition] = [[0, 1, 2, 3, 4, 5, 6], change(awaited, null)];
+    expect(keptAfter([6, 6, 6], [])).toEqual([5, 6]);
+    expect(keptAfter([6, 6, 3], [])).toEqual([3, 4, 5, 6]);
+    expect(keptAfter([6, 6, 6], [addition])).toEqual(all);
+    expect(keptAfter([6, 6, 6], [], [comer])).toEqual(all);
+    expect(keptAfter([6, 6, 6], [addition, change(null, comer, 2)], [comer])).toEqual([5, 6]);
   });
 
   test('are one more at a time', () => {

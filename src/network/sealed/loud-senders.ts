@@ -1,7 +1,7 @@
 /**
  * Who floods a node is muted: the system drops what it sends to the common port (docs/adr/0016-keys.md). The node
  * listens to everybody for a moment, mutes the loud for about a second, and listens again. Muted is who was loud
- * twice, so not for one burst under keys that a restart lost.
+ * twice in a row, so not for one burst under keys that a restart lost.
  */
 import type { EndPoint } from '../../spec/endpoint.js';
 import { Alarm, type TransportTime } from '../transport-time.js';
@@ -13,21 +13,17 @@ const muteMs = { least: 500, most: 1_500 } as const;
 const backlogMs = 100;
 /** Dropped datagrams of one sender in one such moment. */
 const loudMin = 8;
-/** Such moments in a row after which a quiet sender is forgotten: a flood comes in bursts, and one may fall between. */
-const quietMax = 3;
+/**
+ * A sender gains a point in each moment in which it is loud, and loses one in each other. So a long flood stays muted
+ * through two moments that fall between its bursts.
+ */
+const points = { muted: 2, most: 4 } as const;
 /** The system compares each datagram with all who are muted. */
 export const mutedMax = 128;
 const countedMax = 4_096;
 
 /** Is told all who may be muted from then on, and says who of them is. */
 type Mute = (senders: readonly EndPoint[]) => readonly EndPoint[];
-
-/** What is remembered of a sender that was loud. */
-interface Loudness {
-  readonly isRepeated: boolean;
-  /** Moments since it last was. */
-  readonly quiet: number;
-}
 
 /** Counts the datagrams of a flood by their senders. */
 export class LoudSenders {
@@ -36,8 +32,8 @@ export class LoudSenders {
   readonly #mute: Mute;
   readonly #alarm: Alarm;
   readonly #counts = new Map<EndPoint, number>();
-  /** The latest first, and of one moment the loudest. */
-  #loud: ReadonlyMap<EndPoint, Loudness> = new Map();
+  /** Points by sender; the latest first, and of one moment the loudest. */
+  #loud: ReadonlyMap<EndPoint, number> = new Map();
   #phase: 'idle' | 'listening' | 'muting' = 'idle';
   #muted: ReadonlySet<EndPoint> = new Set();
   #mutedAtMs = 0;
@@ -82,15 +78,15 @@ export class LoudSenders {
 
   #muteLoud(): void {
     const loudestFirst = [...this.#counts].filter(([, count]) => count >= loudMin).sort(([, a], [, b]) => b - a);
-    const loud = new Map(loudestFirst.map(([source]) => [source, { isRepeated: this.#loud.has(source), quiet: 0 }]));
-    for (const [source, { isRepeated, quiet }] of this.#loud)
-      if (!loud.has(source) && quiet + 1 < quietMax && loud.size < countedMax)
-        loud.set(source, { isRepeated, quiet: quiet + 1 });
+    const loud = new Map<EndPoint, number>();
+    for (const [source] of loudestFirst) loud.set(source, Math.min(points.most, (this.#loud.get(source) ?? 0) + 1));
+    for (const [source, had] of this.#loud)
+      if (had > 1 && !loud.has(source) && loud.size < countedMax) loud.set(source, had - 1);
     this.#loud = loud;
     this.#phase = loud.size === 0 ? 'idle' : 'muting';
     this.#muted = new Set();
     if (loud.size === 0) return;
-    const repeated = [...loud].flatMap(([source, { isRepeated }]) => (isRepeated ? [source] : []));
+    const repeated = [...loud].flatMap(([source, has]) => (has >= points.muted ? [source] : []));
     this.#muted = new Set(this.#mute(repeated.slice(0, mutedMax)));
     this.#mutedAtMs = this.#time.nowMs();
     const drawnMs = this.#random(2).readUInt16BE() % (muteMs.most - muteMs.least);

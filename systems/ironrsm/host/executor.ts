@@ -169,7 +169,7 @@ export class Executor {
     // Another replica voted for it, and so had heard of it: what this one had sent of it left once its own vote was on
     // the disk.
     this.#isSettled = isMine && this.#cluster.quorum > 1;
-    const needed = this.members.current.awaited === null ? Math.min(executedByAll, this.opsComplete) : 0;
+    const needed = this.members.expectNewcomer ? 0 : Math.min(executedByAll, this.opsComplete);
     const requests = this.#applyBatch(decided.batch, isMine);
     this.#isSettled = false;
     this.#keep(decided.batch, needed);

@@ -27,6 +27,8 @@ export class Members {
   life = 0;
   /** Those that are no members, and are told what was decided, or tell it. */
   outsiders: ReadonlySet<EndPoint>;
+  /** Whether one of these is still to become a member. */
+  expectNewcomer: boolean;
   #current: Membership;
   readonly #cluster: Cluster;
   readonly #joined: readonly EndPoint[];
@@ -40,6 +42,7 @@ export class Members {
     const limits = firstLimits(parameters);
     this.#current = { configuration: 1, since: 0, members, awaited: null, former: [], limits };
     this.outsiders = new Set(joined);
+    this.expectNewcomer = joined.some((address) => !replicas.includes(address));
   }
 
   /** Replaced, and never written into. */
@@ -56,6 +59,8 @@ export class Members {
     if (awaited !== null) outsiders.add(awaited.address);
     for (const { address } of members) outsiders.delete(address);
     this.outsiders = outsiders;
+    const removed = new Set(former.map(({ address }) => address));
+    this.expectNewcomer = awaited !== null || this.#joined.some((other) => outsiders.has(other) && !removed.has(other));
   }
 
   /** Whether this replica was one, in the life that it has, and is none any more. */

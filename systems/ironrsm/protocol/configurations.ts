@@ -33,6 +33,13 @@ const outsiders = (s: Replica): readonly EndPoint[] => {
   return [...new Set(all)].filter((address) => indexIn(s, address) < 0);
 };
 
+/** Whether somebody is still to become a member: it is awaited, or in the cluster's file and was never removed. */
+export const expectsNewcomer = (s: Replica): boolean => {
+  const { awaited, former } = membershipOf(s);
+  const isNew = (address: EndPoint): boolean => indexIn(s, address) < 0 && former.every((f) => f.address !== address);
+  return awaited !== null || s.constants.configuration.joined?.some(isNew) === true;
+};
+
 /** Whether what was decided is told to `address`, and believed when it tells it. */
 export const isOutsider = (s: Replica, address: EndPoint): boolean => outsiders(s).includes(address);
 

@@ -1,13 +1,12 @@
 /** Execution (README.md, "execute"; IronFleet, SOSP 2015, section 5.1). */
 import { successor } from '../../../src/spec/nat.js';
-import { inConfiguration } from './configurations.js';
+import { expectsNewcomer, inConfiguration } from './configurations.js';
 import { forgetting } from './election.js';
 import { batchIn, ran } from './machine.js';
 import { type Effect, type Executor, indexOf, packetTo, type Replica, type Transfer, withRoles } from './state.js';
 
-/** The first operation that a member, or who is awaited, may still ask for. */
-const firstNeeded = ({ acceptor, executor }: Replica): number =>
-  executor.machine.membership.awaited === null ? Math.min(...acceptor.checkpoints) : 0;
+/** The first operation that somebody may still ask for. A newcomer reports no checkpoint. */
+const firstNeeded = (s: Replica): number => (expectsNewcomer(s) ? 0 : Math.min(...s.acceptor.checkpoints));
 
 /**
  * The log of executed batches with one more, and without those that are too old to be kept. Of those that nobody needs

@@ -111,14 +111,14 @@ test('who floods is muted most of the time; not for a burst, and not afterwards'
   const { mutedMsOf, muted, pass } = opened();
   expect(mutedMsOf(stranger, 500)).toBe(0);
   expect(mutedMsOf(stranger, 10_000)).toBeGreaterThan(8_500);
-  pass(5_000);
+  pass(7_000);
   expect(muted()).toEqual([]);
   expect(mutedMsOf(stranger, 500)).toBe(0);
 });
 
 test('who floods stays muted though it is quiet just when the node listens', () => {
   const { mutedMsOf, muted, pass } = opened();
-  mutedMsOf(stranger, 5_000);
+  mutedMsOf(stranger, 7_000);
   while (muted().length === 0) mutedMsOf(stranger, 10);
   for (let ms = 0; ms < 1_500 && muted().length > 0; ms++) pass(1);
   expect(muted()).toEqual([]);

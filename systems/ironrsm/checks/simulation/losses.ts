@@ -1,6 +1,6 @@
 /**
  * What IronRSM tolerates while its members change: a majority of every configuration survives, of the present one and
- * of those that may follow. Faults and the operator both keep to that, so that every run owes progress.
+ * of those that may follow. Faults and the operator both keep to that, so that such a run owes progress.
  */
 import type { Losses } from '../../../../src/checks/simulator/simulated-system.js';
 import type { EndPoint } from '../../../../src/spec/endpoint.js';
