@@ -25,11 +25,18 @@ class Driver {
   readonly #waiting = new Map<number, (body: Message['body']) => void>();
   readonly #random = new Random(7);
   #ids = 0;
+  #ended = false;
 
   constructor(system: string, names: readonly string[]) {
     for (const name of names) {
       const node = spawn(process.execPath, [bin, 'maelstrom', system]);
-      createInterface({ input: node.stdout }).on('line', (line) => this.#route(JSON.parse(line) as Message));
+      createInterface({ input: node.stdout }).on('line', (line) => {
+        if (!this.#ended) this.#route(JSON.parse(line) as Message);
+      });
+      // What was still on its way to a node that has been ended is lost.
+      node.stdin.on('error', (error) => {
+        if (!this.#ended) throw error;
+      });
       this.#nodes.set(name, node);
     }
   }
@@ -49,6 +56,7 @@ class Driver {
   }
 
   end(): void {
+    this.#ended = true;
     for (const node of this.#nodes.values()) node.kill('SIGKILL');
   }
 }
