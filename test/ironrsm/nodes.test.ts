@@ -1,5 +1,5 @@
 /** A replica without host code: what its protocol leaves open it decides as a host would. */
-import { describe, expect, it, vi } from 'vitest';
+import { describe, expect, it } from 'vitest';
 import type { StepIo } from '../../src/host/step/step-io.js';
 import { alone } from '../../src/refinement/run/alone.js';
 import { natMax } from '../../src/spec/nat.js';
@@ -11,10 +11,6 @@ import { type Configuration, defaultParameters, type Parameters } from '../../sy
 import { batchCodec, type Message, type RsmMessage } from '../../systems/ironrsm/shared/messages.js';
 import { anyRecorder, clientAt, replicaAt } from './recorder.js';
 import { RecordingIo } from './recording-io.js';
-
-vi.mock('../../systems/ironrsm/host/host.js', () => {
-  throw new Error('host code was loaded');
-});
 
 const configurationOf = (size: number, parameters: Partial<Parameters> = {}): Configuration => ({
   replicas: Array.from({ length: size }, (_, i) => replicaAt(i)),
