@@ -25,6 +25,8 @@ export class Pace {
   #expectedMs = 0;
   /** The longest wait in vain since the last answer. */
   #silentMs = 0;
+  /** When an answer came later than any is waited for; `Infinity` once what was asked after that has come sooner. */
+  #stalledAtMs = Infinity;
   #slowedAtMs = Number.NEGATIVE_INFINITY;
   /** Until when requests count that were given up: the service has them still. In order. */
   #givenUp: number[] = [];
@@ -75,7 +77,8 @@ export class Pace {
   /** An answer took `ms`. */
   answeredAfter(ms: number, nowMs: number): void {
     this.#quickestMs = Math.min(this.#quickestMs, ms);
-    this.#expectedMs += (ms - this.#expectedMs) * (ms > this.#expectedMs ? smoothing.up : smoothing.down);
+    const offMs = this.#telling(ms, nowMs) - this.#expectedMs;
+    this.#expectedMs += offMs * (offMs > 0 ? smoothing.up : smoothing.down);
     this.#silentMs = 0;
     if (ms > Math.max(this.#slowMs, this.#quickestMs + this.#slowMs / 2)) this.#slowDown(ms, nowMs);
     else if (this.#limit < 2 * (this.#tried + 1)) this.#limit += this.#limit < this.#soon ? 1 : 1 / this.#limit;
@@ -92,6 +95,17 @@ export class Pace {
   gaveUp(count: number, nowMs: number): void {
     const untilMs = Math.max(nowMs + this.waitMs, this.#givenUp.at(-1) ?? 0);
     for (let i = 0; i < count; i++) this.#givenUp.push(untilMs);
+  }
+
+  /**
+   * What an answer that took `ms` says of those to come. All that was under way through an election, a partition or the
+   * move of a range has waited that out, once. The service is that slow only if what is asked afterwards waits as well.
+   */
+  #telling(ms: number, nowMs: number): number {
+    const isAskedSince = nowMs - ms >= this.#stalledAtMs;
+    if (ms > this.#waitMsMax) this.#stalledAtMs = Math.min(this.#stalledAtMs, nowMs);
+    else if (isAskedSince) this.#stalledAtMs = Infinity;
+    return isAskedSince ? ms : Math.min(ms, this.#waitMsMax);
   }
 
   #slowDown(ms: number, nowMs: number): void {

@@ -1,6 +1,7 @@
 /** All bugs of host code, each in every node of a cluster; and clusters that do not survive theirs. */
 import { spawnSync } from 'node:child_process';
 import { afterEach, beforeEach, expect, it } from 'vitest';
+import type { EverywhereRow } from '../../src/cli/plants/everywhere/everywhere.js';
 import { changedPackage } from './changed-package.js';
 import { Bench, lastJson } from './command-line.js';
 
@@ -16,8 +17,9 @@ const soon = ['KF1', 'KF3', 'KF4'];
 it('stops no cluster of IronKV and tells no client anything wrong, whatever the bug', async () => {
   const flags = ['--everywhere', '--seconds', '3', '--patience', '0', '--json'];
   const { stdout } = await bench.run('plants', 'ironkv', ...flags);
-  const { broken, rows } = lastJson(stdout) as { broken: number; rows: { id: string; understudies: number }[] };
-  expect({ broken, rows }).toMatchObject({ broken: 0 });
+  const { broken, rows } = lastJson(stdout) as { broken: number; rows: EverywhereRow[] };
+  const suspects = rows.filter(({ history, lost }) => history !== 'linearizable' || lost > 0);
+  expect(broken, JSON.stringify([rows.flatMap(({ stopped }) => stopped ?? []), suspects])).toBe(0);
   const shown = rows.filter(({ understudies }) => understudies > 0).map(({ id }) => id);
   expect(shown).toEqual(expect.arrayContaining(soon));
 });

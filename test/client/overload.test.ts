@@ -23,8 +23,11 @@ type Client = (
   number: number,
   retries: RetryOptions,
   enqueue: (serve: (nowMs: number) => void) => boolean,
-  ended: (error?: { readonly known: string }) => void,
-) => { readonly core: Pick<ClientMachine<never, never>, 'wakeAtMs' | 'onTime'>; readonly ask: (nowMs: number) => void };
+  ended: (error?: { readonly known: string; readonly message: string }) => void,
+) => {
+  readonly core: Pick<ClientMachine<never, never>, 'wakeAtMs' | 'onTime'>;
+  readonly ask: (nowMs: number, timeoutMs: number) => void;
+};
 
 const ironkv: Client = (number, retries, enqueue, ended) => {
   const outcome = { tag: 'value', value: null } as const;
@@ -40,7 +43,7 @@ const ironkv: Client = (number, retries, enqueue, ended) => {
       settled: (_, end) => ended(end.tag === 'outcome' ? undefined : end.error),
     },
   );
-  return { core, ask: (nowMs) => core.request(nowMs, get('k'), timeoutMs) };
+  return { core, ask: (nowMs, ms) => core.request(nowMs, get('k'), ms) };
 };
 
 const ironrsm: Client = (session, retries, enqueue, ended) => {
@@ -57,7 +60,7 @@ const ironrsm: Client = (session, retries, enqueue, ended) => {
       settled: (_, end) => ended(end.tag === 'reply' ? undefined : end.error),
     },
   );
-  return { core, ask: (nowMs) => core.request(nowMs, new Uint8Array(8), timeoutMs) };
+  return { core, ask: (nowMs, ms) => core.request(nowMs, new Uint8Array(8), ms) };
 };
 
 /** A host that takes its time for each request, first come, first served, and is asked for `times` what it can do. */
@@ -78,7 +81,7 @@ const run = (client: Client, times: number, paced: boolean, seconds: number, cli
   let asked = 0;
   for (; nowMs < seconds * 1000; nowMs++) {
     if (nowMs % 1000 === 0) told.push({ answered: 0, refused: 0, unknown: 0 });
-    for (; asked < (nowMs * times) / requestMs; asked++) all[asked % clients]?.ask(nowMs);
+    for (; asked < (nowMs * times) / requestMs; asked++) all[asked % clients]?.ask(nowMs, timeoutMs);
     if (nowMs % requestMs === 0) queue.shift()?.(nowMs);
     for (const { core } of all) if (core.wakeAtMs <= nowMs) core.onTime(nowMs);
   }
@@ -112,5 +115,45 @@ describe.each(Object.entries({ ironkv, ironrsm }))('%s, asked for ten times what
   it('answers all again soon after it is asked for less', () => {
     const seconds = run(client, 0.8, true, 5);
     expect(seconds.at(-1)).toMatchObject({ refused: 0, unknown: 0 });
+  });
+});
+
+/** How 500 requests end that are made at once, where a message that is sent at a time takes `delayMs` of it. */
+const burst = (client: Client, waitsMs: number, delayMs: (nowMs: number) => number) => {
+  const ends: Record<string, number> = {};
+  const due = new Map<number, ((nowMs: number) => void)[]>();
+  let nowMs = 0;
+  const enqueue = (serve: (nowMs: number) => void): boolean => {
+    const atMs = nowMs + delayMs(nowMs);
+    due.set(atMs, [...(due.get(atMs) ?? []), serve]);
+    return true;
+  };
+  const { core, ask } = client(
+    1,
+    { retryMs: 100, retryMsMax: 1000, paced: true, random: () => 0.5 },
+    enqueue,
+    (error) => {
+      const how = error === undefined ? 'answered' : error.message.startsWith('OVERLOADED') ? 'refused' : 'late';
+      ends[how] = (ends[how] ?? 0) + 1;
+    },
+  );
+  for (let i = 0; i < 500; i++) ask(0, waitsMs);
+  for (; nowMs <= waitsMs; nowMs++) {
+    for (const serve of due.get(nowMs) ?? []) serve(nowMs);
+    if (core.wakeAtMs <= nowMs) core.onTime(nowMs);
+  }
+  return ends;
+};
+
+describe.each(Object.entries({ ironkv, ironrsm }))('%s, with more requests than may be under way', (_, client) => {
+  it.each([8000, 15_000])('gives up none of them for an outage of %i ms', (outageMs) => {
+    // The first answers afterwards are slow enough for the client to look at what waits.
+    const delayMs = (nowMs: number): number =>
+      nowMs < 100 || nowMs > outageMs + 2000 ? 30 : nowMs < outageMs ? Infinity : 400;
+    expect(burst(client, 30_000, delayMs)).toEqual({ answered: 500 });
+  });
+
+  it('sends none that would be answered too late, where every answer takes seconds', () => {
+    expect(Object.keys(burst(client, 60_000, () => 5000)).sort()).toEqual(['answered', 'refused']);
   });
 });

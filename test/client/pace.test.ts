@@ -64,6 +64,17 @@ describe('the pace of a client', () => {
     expect(pace.expectedMs).toBeLessThan(5);
   });
 
+  it('believes that answers take longer than any wait only when that happens twice in a row', () => {
+    const pace = new Pace(100, 1000);
+    for (let i = 0; i < 20; i++) pace.answeredAfter(8000, 8000 + i);
+    expect(pace.expectedMs).toBeLessThanOrEqual(1000);
+    pace.answeredAfter(5, 8030);
+    pace.answeredAfter(8000, 20_000);
+    expect(pace.expectedMs).toBeLessThanOrEqual(1000);
+    pace.answeredAfter(8000, 28_000);
+    expect(pace.expectedMs).toBeGreaterThan(4000);
+  });
+
   it('counts what was given up until the service has had time for it', () => {
     const pace = new Pace(100, 1000);
     pace.gaveUp(16, 50);

@@ -14,6 +14,8 @@ class World {
   /** By host, what a message takes it; `Infinity`: it is gone. */
   readonly messageMs = [0.5, 0.5];
   timeoutMs = 1000;
+  /** Whether the keys are on their way: each host sends to the other. */
+  isMoving = false;
   /** By client and id, the key of what has no outcome yet. */
   readonly open = new Map<string, string>();
   readonly cores = Array.from({ length: 10 }, (_, number) => this.#core(number));
@@ -62,7 +64,7 @@ class World {
     if (m.tag !== 'request') throw new Error(`a client sent ${m.tag}`);
     const { session, seqno } = m;
     const [byte = 0] = m.command.key;
-    const owner = this.owners[byte - 'a'.charCodeAt(0)] ?? 0;
+    const owner = this.isMoving ? 1 - host : (this.owners[byte - 'a'.charCodeAt(0)] ?? 0);
     if (owner === host) return { tag: 'reply', session, seqno, time, outcome: { tag: 'value', value: null } };
     const [lo, hi] = [Uint8Array.of(byte), Uint8Array.of(byte + 1)];
     return { tag: 'redirect', session, seqno, time, lo, hi, host: owner, address: hostAt(owner), key: '' };
@@ -108,6 +110,23 @@ describe('a client of several hosts', () => {
     world.messageMs[0] = Infinity;
     world.owners[1] = 1;
     expect(world.run(4)['b answered']).toBeGreaterThan(3900);
+  });
+
+  it('gives up nothing for the time that its keys are on their way, again and again', () => {
+    const world = new World();
+    world.timeoutMs = 30_000;
+    world.messageMs.fill(0.125);
+    const ends = [world.run(1)];
+    for (let moves = 0; moves < 2; moves++) {
+      world.isMoving = true;
+      ends.push(world.run(8));
+      world.isMoving = false;
+      // Until each client has one answer.
+      for (let left = 1000; left > 0 && Object.keys(ends.at(-1) ?? {}).length === 0; left--)
+        ends.push(world.run(0.002));
+    }
+    ends.push(world.run(5));
+    expect(new Set(ends.flatMap(Object.keys))).toEqual(new Set(['a answered', 'b answered']));
   });
 
   it('learns where the keys are of a host that handed them on and ended', () => {

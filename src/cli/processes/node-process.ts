@@ -192,7 +192,8 @@ export class NodeProcess {
 
   /** What the node logged, line by line; what it printed besides is left out. */
   log(): readonly LogLine[] {
-    const lines = readFileSync(this.#logFile, 'utf8').split('\n');
+    // The last line may be in the middle of being written.
+    const lines = readFileSync(this.#logFile, 'utf8').split('\n').slice(0, -1);
     return lines.filter((line) => line.startsWith('{')).map((line) => JSON.parse(line) as LogLine);
   }
 

@@ -155,9 +155,9 @@ export class ClientCore extends RequestCore<KvMessage, Command, Settlement> {
     if (!fits(pending.asked, outcome)) return;
     // Who had the key may have left for good, and redirects nobody any more.
     if (isAstray(pending) && host !== this.#ownerOf(pending.key)) this.#ranges.learnAround(pending.key, host);
-    const tookMs = nowMs - (pending.sentAtMs ?? nowMs);
-    this.clock.answeredAfter(tookMs, nowMs);
-    pending.backlog?.pace.answeredAfter(tookMs, nowMs);
+    const { sentAtMs = nowMs, redirectedAtMs = sentAtMs } = pending;
+    this.clock.answeredAfter(nowMs - sentAtMs, nowMs);
+    pending.backlog?.pace.answeredAfter(nowMs - redirectedAtMs, nowMs);
     this.#settle(window, pending, { tag: 'outcome', outcome }, nowMs);
     if (host !== this.#options.reliableHost) this.#repeats.answered(host, outcome, nowMs, this.clock.firstWaitMs);
   }
@@ -225,6 +225,7 @@ export class ClientCore extends RequestCore<KvMessage, Command, Settlement> {
     this.#ranges.learn(from, to, host);
     charge(pending, this.#backlogs?.of(host));
     pending.redirects++;
+    pending.redirectedAtMs = nowMs;
     pending.silences = 0;
     const atOnce = pending.redirects <= redirectsAtOnce;
     // Beyond that the range is probably on its way between two hosts.

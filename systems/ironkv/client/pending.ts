@@ -21,6 +21,8 @@ export interface Pending extends Retry, Request<Command> {
   until: number;
   /** When it was sent first; `undefined` before. */
   sentAtMs: number | undefined;
+  /** When a host last sent it elsewhere: what it waited until then, it waited for no host's turn. */
+  redirectedAtMs: number | undefined;
   /** Whether it was ever sent to a host from which a reply may be lost: it may have been executed there unheard. */
   maybeUnheard: boolean;
   /** Times that nobody answered. */
@@ -57,6 +59,7 @@ export const pendingOf = (request: Request<Command>, window: Window, waitMs: num
   target: undefined,
   until: 0,
   sentAtMs: undefined,
+  redirectedAtMs: undefined,
   maybeUnheard: false,
   retryAtMs: 0,
   waitMs,
