@@ -48,8 +48,11 @@ export interface LoopTime {
 export interface ReleaseGate {
   /** Whether so much waits that no further step should be taken. */
   readonly full: boolean;
-  /** Calls `leave` once the step that was kept last may leave, in the order of the calls; or never. */
-  hold(leave: () => void): void;
+  /**
+   * Calls `leave` once the step that was kept last may leave, in the order of the calls; or never. `bytes`: of the
+   * messages that wait until then; none by default.
+   */
+  hold(leave: () => void, bytes?: number): void;
   /** Calls back once it is no longer full. */
   onRoom(callback: () => void): void;
 }
@@ -206,7 +209,8 @@ export class MainLoop<M, W> {
     }
     const waiting = sends.filter(({ settled }) => settled !== true);
     if (waiting.length < sends.length) this.#send(sends.filter(({ settled }) => settled === true));
-    if (waiting.length > 0) gate.hold(() => this.#send(waiting));
+    const bytes = waiting.reduce((sum, send) => sum + send.bytes.length, 0);
+    if (waiting.length > 0) gate.hold(() => this.#send(waiting), bytes);
   }
 
   #send(sends: readonly StepSend[]): void {

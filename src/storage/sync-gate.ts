@@ -15,6 +15,9 @@ export interface Syncing {
 /** Steps whose packets may wait, unless told otherwise. */
 const heldMaxDefault = 1024;
 
+/** Bytes that may wait: the answers of one step can be megabytes. */
+const heldBytesMax = 1 << 26;
+
 /** A write that takes longer than so many milliseconds is slow. */
 const quickMsMax = 2;
 
@@ -26,9 +29,7 @@ export interface GateTime {
   readonly nowMs: () => number;
   /** Whether the process itself waits for a quick disk. */
   readonly waits: boolean;
-  /**
-   * Steps whose packets may wait, before no further one is taken: their memory is bounded by what they sent.
-   */
+  /** Steps whose packets may wait, before no further one is taken. */
   readonly heldMax?: number | undefined;
 }
 
@@ -37,7 +38,8 @@ export class SyncGate implements ReleaseGate {
   readonly #journal: Syncing;
   readonly #time: GateTime;
   readonly #onFailure: (error: Error) => void;
-  #held: (() => void)[] = [];
+  #held: (readonly [leave: () => void, bytes: number])[] = [];
+  #heldBytes = 0;
   #isSyncing = false;
   /** How long the last write took. */
   #lastMs = 0;
@@ -52,6 +54,7 @@ export class SyncGate implements ReleaseGate {
   }
 
   get full(): boolean {
+    if (this.#heldBytes >= heldBytesMax) return true;
     return this.#held.length >= (this.#time.heldMax ?? heldMaxDefault) || (this.#isSyncing && this.#isQuick);
   }
 
@@ -64,8 +67,9 @@ export class SyncGate implements ReleaseGate {
     return this.#lastMs <= quickMsMax;
   }
 
-  hold(leave: () => void): void {
-    this.#held.push(leave);
+  hold(leave: () => void, bytes = 0): void {
+    this.#held.push([leave, bytes]);
+    this.#heldBytes += bytes;
     if (this.#isSyncing) return;
     this.#isSyncing = true;
     this.#time.afterStep(() => this.#sync());
@@ -79,6 +83,7 @@ export class SyncGate implements ReleaseGate {
   close(): void {
     this.#isClosed = true;
     this.#held = [];
+    this.#heldBytes = 0;
   }
 
   #sync(): void {
@@ -98,7 +103,10 @@ export class SyncGate implements ReleaseGate {
 
   #release(count: number): void {
     if (this.#isClosed) return;
-    for (const leave of this.#held.splice(0, count)) leave();
+    for (const [leave, bytes] of this.#held.splice(0, count)) {
+      this.#heldBytes -= bytes;
+      leave();
+    }
     this.#isSyncing = this.#held.length > 0;
     if (this.#isSyncing) this.#sync();
     const onRoom = this.#onRoom;

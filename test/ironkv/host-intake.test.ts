@@ -60,6 +60,21 @@ describe('a step takes', () => {
       times(5, { tag: 'compareAndSet', key: bytes('k'), old: bytes(long(300)), value: bytes(long(300)) } as const),
       [2, 2, 1],
     ],
+    [
+      'long writes with a time to live',
+      times(5, { tag: 'setWithTtl', key: bytes('k'), value: bytes(long(600)), when: 'always', ttlMs: 9 } as const),
+      [2, 2, 1],
+    ],
+    [
+      'short writes far into a value',
+      times(5, { tag: 'overwrite', key: bytes('k'), at: 600, value: bytes('v') } as const),
+      [2, 2, 1],
+    ],
+    [
+      'long writes among others',
+      times(5, { tag: 'together', key: bytes('k'), expected: [], commands: [set('k', long(600))] } as Command),
+      [2, 2, 1],
+    ],
     ['a write, and one read of what it may have written', [set('k', long(900)), ...times(3, get('k'))], [2, 2]],
     [
       'short appends, and reads of what they may have made',

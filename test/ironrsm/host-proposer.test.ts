@@ -89,6 +89,16 @@ describe('a request that arrives', () => {
     expect(messagesOf('redirect', lone.take(clientAt(2), request(1, { session: 2 })).sent)).toHaveLength(1);
     expect(lone.host.election.fresh.size + lone.host.election.waiting.size).toBe(2);
   });
+
+  test('is not taken where it is long and too many bytes are held; a short one is', () => {
+    const lone = leadingWithSessions({ pipelineMax: 0, requestsHeldMax: 10, heldBytesMax: 100, viewTimeoutMs: 10 });
+    const of = (session: number, bytes: number) => request(1, { session, value: new Uint8Array(bytes) });
+    lone.take(clientAt(0), of(0, 99));
+    lone.at(lone.host.election.epochEndMs);
+    lone.take(clientAt(1), of(1, 99));
+    expect(lone.ignores(clientAt(2), of(2, 11))).toBe(true);
+    expect(lone.ignores(clientAt(2), of(2, 10))).toBe(false);
+  });
 });
 
 describe('the proposer', () => {

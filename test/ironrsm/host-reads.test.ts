@@ -132,6 +132,24 @@ describe('a leader', () => {
     expect(lone.ignores(clientAt(0), read(2, 'count'))).toBe(true);
   });
 
+  test('ignores long reads where too many bytes wait, and no short ones', () => {
+    const lone = leading({}, { requestsHeldMax: 10, heldBytesMax: 100 });
+    const long = Array.from({ length: 6 }, () => 'count');
+    lone.step([clientAt(0), read(1, ...long)], [clientAt(0), read(2, ...long)]);
+    expect(lone.ignores(clientAt(0), read(3, ...long))).toBe(true);
+    lone.take(clientAt(0), read(4, 'count'));
+    lone.take(2, confirmed(2));
+    expect(lone.ignores(clientAt(0), read(5, ...long))).toBe(false);
+  });
+
+  test('answers no more bytes at a time than a batch has', () => {
+    const lone = leading({}, { batchBytesMax: 10 });
+    lone.step(...[1, 2, 3, 4, 5].map((number) => [clientAt(0), read(number, 'count')] as const));
+    const io = lone.take(2, confirmed(1));
+    expect(answersIn(io)).toHaveLength(5);
+    expect(io.actions.filter(({ action }) => action === 'answerReads')).toHaveLength(3);
+  });
+
   test('sends those that wait to the next one, and takes no confirmation of its old ballot afterwards', () => {
     const lone = leading();
     lone.take(clientAt(0), read(1, 'count'));

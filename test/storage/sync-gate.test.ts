@@ -104,3 +104,18 @@ it('is full where too much waits, and says when there is room', async () => {
   disk.end();
   expect({ hasRoom, full: gate.full }).toEqual({ hasRoom: true, full: false });
 });
+
+it('is full where few steps wait with many bytes', async () => {
+  const disk = new Disk();
+  const { gate, hold } = gateOn(disk, 50);
+  hold(0);
+  await turn();
+  disk.end();
+  gate.hold(() => undefined, 2 ** 26 - 1);
+  expect(gate.full).toBe(false);
+  gate.hold(() => undefined, 1);
+  expect(gate.full).toBe(true);
+  await turn();
+  disk.end();
+  expect(gate.full).toBe(false);
+});

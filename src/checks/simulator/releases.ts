@@ -30,13 +30,13 @@ export class Releases {
       get full() {
         return inner.full;
       },
-      hold: (leave) => {
+      hold: (leave, bytes) => {
         this.count++;
         inner.hold(() => {
           this.#hadWaited = true;
           leave();
           this.#hadWaited = false;
-        });
+        }, bytes);
       },
       onRoom: (callback) => inner.onRoom(callback),
     };

@@ -4,7 +4,7 @@
  */
 import type { Packet } from '../../../src/spec/packet.js';
 import type { Command } from '../shared/commands.js';
-import { textOfKey } from '../shared/commands.js';
+import { partsOf, textOfKey } from '../shared/commands.js';
 import type { Parameters } from '../shared/configuration.js';
 import type { KvMessage } from '../shared/messages.js';
 import type { OrderedTable } from './ordered-table.js';
@@ -60,9 +60,14 @@ export class Intake {
         this.#appended += command.value.length;
         return this.#long(command.value.length);
       case 'set':
+      case 'setWithTtl':
         return this.#carry(command.value.length);
       case 'compareAndSet':
         return this.#carry(command.value.length) + this.#long(command.old?.length ?? 0);
+      case 'overwrite':
+        return this.#carry(command.at + command.value.length);
+      case 'together':
+        return partsOf(command).reduce((bytes, part) => bytes + this.#longBytesOfCommand(part), 0);
       default:
         return 0;
     }

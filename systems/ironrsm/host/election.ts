@@ -17,11 +17,9 @@ import { actions } from './action.js';
 import { type Cluster, insertAscending } from './cluster.js';
 import type { Executor } from './executor.js';
 import { keyOf } from './keys.js';
+import { bytesOfRequest, HeldRequests, hasRoom } from './room.js';
 import type { StepScope } from './step-scope.js';
 import type { Timers } from './timers.js';
-
-/** Requests by key. */
-type Held = Map<number | string, Request>;
 
 /** The election's native state and its reactions. */
 export class Election {
@@ -29,9 +27,9 @@ export class Election {
   epochEndMs = 0;
   epochLengthMs: number;
   /** Requests received in this epoch. */
-  readonly fresh: Held = new Map();
+  readonly fresh = new HeldRequests();
   /** Requests of earlier epochs, still not executed here. */
-  readonly waiting: Held = new Map();
+  readonly waiting = new HeldRequests();
   /** Indices of the replicas that suspect the view, ascending. */
   suspectors: number[] = [];
   readonly #cluster: Cluster;
@@ -47,9 +45,11 @@ export class Election {
     this.epochLengthMs = cluster.parameters.viewTimeoutMs;
   }
 
-  /** Holds a request until it is executed; says whether it did. Not where it is held already, or too many are. */
+  /** Holds a request until it is executed; says whether it did. Not where it is held already, or too much is. */
   hold(request: Request): boolean {
-    if (this.fresh.size + this.waiting.size >= this.#cluster.parameters.requestsHeldMax) return false;
+    const count = this.fresh.size + this.waiting.size;
+    const bytes = this.fresh.bytes + this.waiting.bytes;
+    if (!hasRoom(this.#cluster.parameters, count, bytes, bytesOfRequest(request))) return false;
     const key = this.#keyOf(request);
     if (isCovered(this.fresh.get(key), request) || isCovered(this.waiting.get(key), request)) return false;
     this.fresh.set(key, request);
@@ -139,7 +139,7 @@ export class Election {
     return keyOf(request, this.#cluster.parameters.sessionWindow);
   }
 
-  #keepOwed(held: Held, component: string): void {
+  #keepOwed(held: HeldRequests, component: string): void {
     for (const [key, request] of held) if (!this.#executor.owes(request)) this.#drop(held, component, key);
   }
 
@@ -151,7 +151,7 @@ export class Election {
       if (tag === 'open' && !sessions.hasRoomAt(time)) this.#drop(this.waiting, 'election.waiting', key);
   }
 
-  #drop(held: Held, component: string, key: number | string): void {
+  #drop(held: HeldRequests, component: string, key: number | string): void {
     held.delete(key);
     this.#scope.touch(component, key);
   }

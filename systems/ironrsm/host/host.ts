@@ -365,7 +365,7 @@ export class ReplicaHost implements Host<RsmMessage, ReplicaAction> {
       this.#scope.send(request.client, { tag: 'redirect', view });
     }
     // What others proposed is held no longer, and stays in the queue until its turn.
-    if (isMine && this.proposer.queue.length >= this.#cluster.parameters.requestsHeldMax) return;
+    if (isMine && !this.proposer.hasRoomFor(request)) return;
     if (this.election.hold(request) && isMine) this.proposer.enqueue(request);
   }
 

@@ -10,15 +10,20 @@ export class PositionQueue<A> {
   first: number;
   /** The position that the next item gets. */
   next: number;
+  /** Of all items together. */
+  bytes = 0;
   readonly #unusedMax: number;
-  #items: A[] = [];
+  readonly #bytesOf: (item: A) => number;
+  /** `undefined` before the head: what was taken may be a megabyte. */
+  #items: (A | undefined)[] = [];
   #head = 0;
 
   /**
    * An empty queue whose first item will be at `first`. `unusedMax`: places that may lie unused before the array is
    * made short again.
    */
-  constructor(unusedMax: number, first = 0) {
+  constructor(unusedMax: number, bytesOf: (item: A) => number = () => 0, first = 0) {
+    this.#bytesOf = bytesOf;
     this.#unusedMax = unusedMax;
     this.first = first;
     this.next = first;
@@ -26,7 +31,7 @@ export class PositionQueue<A> {
 
   /** Another queue of this kind, which is empty and begins at `first`. */
   emptyAt(first: number): PositionQueue<A> {
-    return new PositionQueue(this.#unusedMax, first);
+    return new PositionQueue(this.#unusedMax, this.#bytesOf, first);
   }
 
   get length(): number {
@@ -43,6 +48,7 @@ export class PositionQueue<A> {
     const position = this.next;
     this.next = successor(position);
     this.#items.push(item);
+    this.bytes += this.#bytesOf(item);
     return position;
   }
 
@@ -59,14 +65,17 @@ export class PositionQueue<A> {
    * caller's own.
    */
   take(count: number): A[] {
-    const taken = this.#items.slice(this.#head, this.#head + count);
+    const taken = this.#items.slice(this.#head, this.#head + count) as A[];
     this.#drop(taken.length);
     return taken;
   }
 
   #drop(count: number): void {
     this.first = add(this.first, count);
-    this.#head += count;
+    for (const end = this.#head + count; this.#head < end; this.#head++) {
+      this.bytes -= this.#bytesOf(this.#items[this.#head] as A);
+      this.#items[this.#head] = undefined;
+    }
     if (this.first === this.next) {
       this.#items = [];
       this.#head = 0;

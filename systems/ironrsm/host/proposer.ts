@@ -17,6 +17,7 @@ import type { Election } from './election.js';
 import type { Executor } from './executor.js';
 import { ownBytes } from './own-bytes.js';
 import { PositionQueue } from './position-queue.js';
+import { bytesOfRequest, hasRoom } from './room.js';
 import type { StepScope } from './step-scope.js';
 
 /** How far the proposer is in its ballot. */
@@ -58,7 +59,7 @@ export class Proposer {
 
   constructor(cluster: Cluster, scope: StepScope, acceptor: Acceptor, election: Election, executor: Executor) {
     this.ballot = { seqno: 0, proposer: Math.max(cluster.myIndex, 0) };
-    this.queue = new PositionQueue(cluster.sizes.queueUnusedMax);
+    this.queue = new PositionQueue(cluster.sizes.queueUnusedMax, bytesOfRequest);
     this.#cluster = cluster;
     this.#scope = scope;
     this.#acceptor = acceptor;
@@ -98,6 +99,11 @@ export class Proposer {
   /** All that was decided up to now, by this ballot or one before, lies below. */
   decidedBelow(): number {
     return Math.max(this.nextOpn, this.#acceptor.truncationPoint, this.#inheritedEnd + 1);
+  }
+
+  /** Whether the queue takes `request` too. */
+  hasRoomFor(request: Request): boolean {
+    return hasRoom(this.#cluster.parameters, this.queue.length, this.queue.bytes, bytesOfRequest(request));
   }
 
   /** Queues a request of a ballot of mine. */
@@ -201,7 +207,7 @@ export class Proposer {
     let bytes = listBytesMax;
     for (let count = 0; count < countMax; count++) {
       const request = this.queue.at(this.queue.first + count) as Request;
-      bytes += requestBytesMax + (request.tag === 'execute' ? request.value.length : 0);
+      bytes += requestBytesMax + bytesOfRequest(request);
       if (bytes > batchBytesMax && count > 0) return count;
     }
     return countMax;

@@ -13,6 +13,7 @@ import type { Election } from './election.js';
 import type { Executor } from './executor.js';
 import { PositionQueue } from './position-queue.js';
 import type { Proposer } from './proposer.js';
+import { hasRoom } from './room.js';
 import type { StepScope } from './step-scope.js';
 
 /** A question that waits. */
@@ -49,7 +50,7 @@ export class Reads {
 
   constructor(application: AnyApplication, cluster: Cluster, scope: StepScope, roles: Roles) {
     this.confirmed = cluster.replicas.map(() => 0);
-    this.queue = new PositionQueue(cluster.sizes.queueUnusedMax);
+    this.queue = new PositionQueue(cluster.sizes.queueUnusedMax, ({ value }) => value.length);
     this.#application = application;
     this.#cluster = cluster;
     this.#scope = scope;
@@ -64,8 +65,9 @@ export class Reads {
       if (view.proposer !== this.#cluster.myIndex) this.#scope.send(client, { tag: 'redirect', view });
       return;
     }
-    const { requestBytesMax, requestsHeldMax } = this.#cluster.parameters;
-    if (value.length > requestBytesMax || this.queue.length >= requestsHeldMax) return;
+    const { parameters } = this.#cluster;
+    if (value.length > parameters.requestBytesMax) return;
+    if (!hasRoom(parameters, this.queue.length, this.queue.bytes, value.length)) return;
     const waiting = { client, reader, number, value, round: this.round + 1, opn: proposer.decidedBelow() };
     this.#scope.touch('reads.queue', this.queue.push(waiting));
     this.#scope.touch('reads');
@@ -96,13 +98,23 @@ export class Reads {
     return true;
   }
 
-  /** Action: answer what was confirmed, and whose operations are executed. */
+  /**
+   * Action: answer what was confirmed, and whose operations are executed. A short question may have a long answer: so
+   * no more at a time than a batch has bytes.
+   */
   answer(): boolean {
-    const count = this.#readyCount();
-    if (count === 0 || !this.#roles.proposer.leading()) return false;
+    if (this.queue.length === 0 || !this.#roles.proposer.leading()) return false;
+    const confirmed = this.#confirmedRound();
+    if (!this.#isFirstReady(confirmed)) return false;
     this.#scope.record(actions.answerReads);
-    for (const { client, reader, number, value } of this.#take(count))
-      this.#scope.send(client, { tag: 'answer', reader, number, value: this.#read(client, value) });
+    this.#scope.touch('reads');
+    for (let bytes = 0; bytes < this.#cluster.parameters.batchBytesMax && this.#isFirstReady(confirmed); ) {
+      this.#scope.touch('reads.queue', this.queue.first);
+      const { client, reader, number, value: asked } = this.queue.shift() as WaitingRead;
+      const value = this.#read(client, asked);
+      this.#scope.send(client, { tag: 'answer', reader, number, value });
+      if (value !== null) bytes += value.length;
+    }
     return true;
   }
 
@@ -127,27 +139,15 @@ export class Reads {
     this.round = 0;
     this.confirmed.fill(0);
     this.#scope.touch('reads');
-    return this.#take(this.queue.length);
+    for (let at = this.queue.first; at < this.queue.next; at++) this.#scope.touch('reads.queue', at);
+    return this.queue.take(this.queue.length);
   }
 
-  #take(count: number): readonly WaitingRead[] {
-    const { first } = this.queue;
-    for (let i = 0; i < count; i++) this.#scope.touch('reads.queue', first + i);
-    this.#scope.touch('reads');
-    return this.queue.take(count);
-  }
-
-  // Of the oldest: rounds and operation numbers never fall from one read to the next.
-  #readyCount(): number {
-    if (this.queue.length === 0) return 0;
-    const confirmed = this.#confirmedRound();
+  // Rounds and operation numbers never fall from one read to the next.
+  #isFirstReady(confirmed: number): boolean {
     const { opsComplete } = this.#roles.executor;
-    let count = 0;
-    for (;;) {
-      const read = this.queue.at(this.queue.first + count);
-      if (read === undefined || read.round > confirmed || read.opn > opsComplete) return count;
-      count++;
-    }
+    const read = this.queue.at(this.queue.first);
+    return !(read === undefined || read.round > confirmed || read.opn > opsComplete);
   }
 
   // The highest one that a quorum reached.

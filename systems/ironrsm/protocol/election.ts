@@ -17,6 +17,7 @@ import {
   seqnoAfter,
 } from '../shared/messages.js';
 import { isCurrent } from './configurations.js';
+import { isElectionFull } from './room.js';
 import { doneOf, hasRoom, slotOf } from './sessions.js';
 import {
   addressOf,
@@ -63,11 +64,9 @@ export const merged = (into: Requests, from: Requests): Requests => {
 const covers = (held: Request | undefined, r: Request): boolean =>
   held !== undefined && (r.tag !== 'execute' || (held.tag === 'execute' && held.seqno >= r.seqno));
 
-/** Whether a replica holds the request, or will not: it holds as many as it may. */
-export const heldOrFull = ({ election: e, constants }: Replica, key: RequestKey, r: Request): boolean =>
-  covers(e.fresh.get(key), r) ||
-  covers(e.waiting.get(key), r) ||
-  e.fresh.size + e.waiting.size >= constants.configuration.parameters.requestsHeldMax;
+/** Whether a replica holds the request, or will not: it holds as much as it may. */
+export const heldOrFull = (s: Replica, key: RequestKey, r: Request): boolean =>
+  covers(s.election.fresh.get(key), r) || covers(s.election.waiting.get(key), r) || isElectionFull(s, r);
 
 /** `e` with these tables. Field by field, as `withRoles`. */
 export const withHeld = (e: Election, fresh: Requests, waiting: Requests): Election => {

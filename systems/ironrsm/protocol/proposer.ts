@@ -18,6 +18,7 @@ import { isMember } from './configurations.js';
 import { ballotBefore, heldOrFull, keyOf, merged, withHeld } from './election.js';
 import { answerAgain, endedAnswer, refusal } from './machine.js';
 import { appended, dropped } from './queue.js';
+import { isQueueFull } from './room.js';
 import { doneOf } from './sessions.js';
 import {
   type Effect,
@@ -64,8 +65,7 @@ const held = (s: Replica, r: Request): Effect => {
     elsewhere && !isOfMembers(r) ? [packetTo(s, r.client, { tag: 'redirect', view })] : [];
   const key = keyOf(r, s.constants.configuration.parameters.sessionWindow);
   // Requests that were executed meanwhile, as somebody else's proposals, lie in the queue until their turn.
-  const isQueueFull = s.proposer.queue.items.size >= s.constants.configuration.parameters.requestsHeldMax;
-  if (heldOrFull(s, key, r) || (mine && isQueueFull)) return { state: s, sends };
+  if (heldOrFull(s, key, r) || (mine && isQueueFull(s, r))) return { state: s, sends };
   const { queue } = s.proposer;
   return { state: holding(s, s.election.fresh.set(key, r), mine ? appended(queue, r) : queue), sends };
 };

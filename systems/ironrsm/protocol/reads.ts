@@ -4,9 +4,19 @@
  */
 import type { EndPoint } from '../../../src/spec/endpoint.js';
 import { successor } from '../../../src/spec/nat.js';
-import { ballotOrd, joined, type Message, parted, partHeaderBytes, wireMax } from '../shared/messages.js';
+import type { Packet } from '../../../src/spec/packet.js';
+import {
+  ballotOrd,
+  joined,
+  type Message,
+  parted,
+  partHeaderBytes,
+  type RsmMessage,
+  wireMax,
+} from '../shared/messages.js';
 import { isLeading, nextProposal, votedMax } from './proposer.js';
 import { appended, dropped } from './queue.js';
+import { areReadsFull } from './room.js';
 import {
   type Effect,
   indexOf,
@@ -27,12 +37,12 @@ const withReads = (s: Replica, queue: Queue<Read>, round = s.reads.round, confir
 
 export const processRead = (s: Replica, client: EndPoint, m: Message<'read'>): Effect => {
   const { view } = s.election;
-  const { requestBytesMax, requestsHeldMax } = s.constants.configuration.parameters;
+  const { requestBytesMax } = s.constants.configuration.parameters;
   if (!isLeading(s)) {
     return { state: s, sends: view.proposer === indexOf(s) ? [] : [packetTo(s, client, { tag: 'redirect', view })] };
   }
   const { round, queue: q } = s.reads;
-  if (m.value.length > requestBytesMax || q.items.size >= requestsHeldMax) return nothing(s);
+  if (m.value.length > requestBytesMax || areReadsFull(s, m.value)) return nothing(s);
   // A round that is under way may have been confirmed before the question was asked. All that anybody may have been
   // told of lies below `opn`: it was proposed in this ballot, or reported in its promises.
   const { reader, number, value } = m;
@@ -89,23 +99,22 @@ const readOf = (s: Replica, value: Uint8Array): Uint8Array | null => {
   return joined(replies);
 };
 
-/** `undefined` where no read may be answered: of the oldest, all that may be are. */
+/** `undefined` where no read may be answered: of the oldest, all that may be are, up to the bytes of a batch. */
 export const answered = (s: Replica): Effect | undefined => {
   const { queue: q } = s.reads;
   const { opsComplete } = s.executor;
   if (q.items.size === 0 || !isLeading(s)) return undefined;
   const confirmed = confirmedRound(s);
-  const ready: Read[] = [];
-  for (let at = q.first; at < q.next; at++) {
+  const sends: Packet<RsmMessage>[] = [];
+  let room = s.constants.configuration.parameters.batchBytesMax;
+  for (let at = q.first; at < q.next && room > 0; at++) {
     const read = q.items.get(at) as Read;
     if (read.round > confirmed || read.opn > opsComplete) break;
-    ready.push(read);
+    const value = readOf(s, read.value);
+    sends.push(packetTo(s, read.client, { tag: 'answer', reader: read.reader, number: read.number, value }));
+    room -= value?.length ?? 0;
   }
-  if (ready.length === 0) return undefined;
-  const sends = ready.map(({ client, reader, number, value }) =>
-    packetTo(s, client, { tag: 'answer', reader, number, value: readOf(s, value) }),
-  );
-  return { state: withReads(s, dropped(q, ready.length)), sends };
+  return sends.length === 0 ? undefined : { state: withReads(s, dropped(q, sends.length)), sends };
 };
 
 /** `undefined` unless reads wait at a replica that leads no more. */

@@ -18,6 +18,7 @@ export const parameterTable = {
   batchBytesMax: [1 << 18, 1024, messageBytes, 'bytes of one batch; a single request may exceed it', 'own'],
   requestBytesMax: [1_114_112, 16, messageBytes, "bytes of one request's value"],
   requestsHeldMax: [65_536, 1, 2 ** 24, 'requests held for execution; more are ignored, and asked again', 'own'],
+  heldBytesMax: [1 << 26, 1024, 2 ** 32, 'bytes of requests held, above which long ones are ignored', 'own'],
   sessionsMax: [
     10_000,
     1,

@@ -187,8 +187,8 @@ const ballots: readonly Plant[] = [
       },
       {
         file: host('proposer'),
-        find: 'this.queue = new PositionQueue(cluster.sizes.queueUnusedMax);',
-        replace: 'this.queue = new PositionQueue(cluster.sizes.queueUnusedMax, 2 ** 53 - 2);',
+        find: 'this.queue = new PositionQueue(cluster.sizes.queueUnusedMax, bytesOfRequest);',
+        replace: 'this.queue = new PositionQueue(cluster.sizes.queueUnusedMax, bytesOfRequest, 2 ** 53 - 2);',
       },
       {
         file: host('position-queue'),

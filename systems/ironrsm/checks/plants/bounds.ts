@@ -1,6 +1,6 @@
 /** Bugs of what is bounded or shared, which no comparison of host and protocol shows: both do the same. */
 import type { Plant } from '../../../../src/checks/plants/plant.js';
-import { host, hostFile, protocol, quick } from './places.js';
+import { drawing, host, hostFile, protocol, quick } from './places.js';
 
 /** In the order of their numbers. */
 export const boundPlants: readonly Plant[] = [
@@ -27,10 +27,10 @@ export const boundPlants: readonly Plant[] = [
     planted: 'protocol and host',
     checks: ['INV'],
     patches: [
-      { file: protocol('proposer'), find: '|| (mine && isQueueFull)', replace: '' },
+      { file: protocol('proposer'), find: '|| (mine && isQueueFull(s, r))', replace: '' },
       {
         file: hostFile,
-        find: 'if (isMine && this.proposer.queue.length >= this.#cluster.parameters.requestsHeldMax) return;',
+        find: 'if (isMine && !this.proposer.hasRoomFor(request)) return;',
         replace: '',
       },
     ],
@@ -104,6 +104,19 @@ export const boundPlants: readonly Plant[] = [
         find: 'Math.min(add(retransmitMs, retransmitMs), retransmitPeriodMsMax)',
         replace: 'add(retransmitMs, retransmitMs)',
       },
+    ],
+    hunt: quick,
+  },
+  {
+    id: 'R81',
+    title: 'requests that wait are bounded by their number, and not by their bytes',
+    seenIn: 'an earlier protocol of this library',
+    planted: 'protocol and host',
+    checks: ['INV'],
+    patches: [
+      { file: protocol('room'), find: 'bytesOf(s) >= heldBytesMax', replace: 'false' },
+      { file: host('room'), find: 'bytes < heldBytesMax ||', replace: 'true ||' },
+      drawing('requestsHeldMax: 64, heldBytesMax: 64, requestBytesMax: 64, pipelineMax: 1, batchRequestsMax: 1'),
     ],
     hunt: quick,
   },

@@ -11,11 +11,17 @@ import {
   everyStep,
 } from '../../../../src/refinement/cluster/cluster.js';
 import type { Replica } from '../../protocol/protocol.js';
-import { formerMax, type RsmMessage, wireMax } from '../../shared/messages.js';
+import { formerMax, type Request, type RsmMessage, wireMax } from '../../shared/messages.js';
 import type { RsmCluster, RsmHistory } from '../history/history.js';
 
 /** A table, how much it holds, and the most that it may hold. */
 type Bound = readonly [table: string, holds: number, most: number];
+
+/** A table of requests, or of reads. */
+interface Asked {
+  readonly size: number;
+  values(): Iterable<Request | { readonly value: Uint8Array }>;
+}
 
 const lengthsOf = (parts: Iterable<Uint8Array>): number => {
   let sum = 0;
@@ -46,6 +52,26 @@ const ofConsensus = ({
     ['election.suspectors', election.suspectors.length, members],
     ['reads.confirmed', reads.confirmed.length, members],
     ['reads.queue', reads.queue.items.size, requestsHeldMax],
+  ];
+};
+
+/** The bytes of long values, in each table of what clients asked. */
+const ofAsked = ({ constants, proposer, reads, election }: Replica): readonly Bound[] => {
+  const { requestsHeldMax, heldBytesMax, requestBytesMax } = constants.configuration.parameters;
+  const most = heldBytesMax + requestBytesMax;
+  const bound = (name: string, ...tables: readonly Asked[]): Bound => {
+    let bytes = 0;
+    // So few cannot be too much, and need not be read.
+    if (tables.reduce((count, { size }) => count + size, 0) * requestBytesMax <= most) return [name, bytes, most];
+    for (const table of tables)
+      for (const asked of table.values())
+        if ('value' in asked && asked.value.length * requestsHeldMax > heldBytesMax) bytes += asked.value.length;
+    return [name, bytes, most];
+  };
+  return [
+    bound('bytes of proposer.queue', proposer.queue.items),
+    bound('bytes of election.fresh and waiting', election.fresh, election.waiting),
+    bound('bytes of reads.queue', reads.queue.items),
   ];
 };
 
@@ -85,7 +111,8 @@ const excessIn = (bounds: readonly Bound[]): Evidence => {
 export const tablesAreBounded: ClusterInvariant<Replica, RsmMessage, RsmHistory> = everyHost(
   'each table of a replica holds no more than the parameters allow',
   'README.md, "A replica\'s state"',
-  (s, _host, cluster: RsmCluster) => excessIn(ofConsensus(s)) ?? excessIn(ofExecution(s, cluster)),
+  (s, _host, cluster: RsmCluster) =>
+    excessIn(ofConsensus(s)) ?? excessIn(ofAsked(s)) ?? excessIn(ofExecution(s, cluster)),
 );
 
 /** A pause that only doubles makes a short fault a long one. */
