@@ -158,10 +158,10 @@ const deaf = `const socket = require('node:dgram').createSocket('udp4').bind(0, 
 });`;
 
 /** A new client every second, which needs keys and a session before its write is answered; how they fared. */
-const comeDuring = async (flood: Promise<unknown>, { name, replicas, keys }: ProcessCluster): Promise<string> => {
+const comeDuring = async (time: Promise<unknown>, { name, replicas, keys }: ProcessCluster): Promise<string> => {
   const waitsMs: number[] = [];
   let came = 0;
-  for (; await Promise.race([sleep(1000, true), flood.then(() => false)]); came++) {
+  for (; await Promise.race([sleep(1000, true), time.then(() => false)]); came++) {
     const startMs = performance.now();
     const client = await rsm.RsmClient.open({ cluster: name, replicas, keys });
     if (E.isLeft(client)) throw new Error(client.left);
@@ -195,10 +195,14 @@ const run = async ({ datagrams, ports, apart }: Manner, seconds: number): Promis
   // Or peace would be measured while the runtime compiles, and the flood would seem to cost less.
   await sleep(4 * seconds * 1000);
   let givenUp = 0;
+  let newcomers = '';
   const rateOver = async (during: Promise<unknown>): Promise<number> => {
     load.measure();
+    // In peace too: they cost something, which is not the flood's doing.
+    const coming = comeDuring(during, cluster);
     await during;
     const told = load.result();
+    newcomers = await coming;
     givenUp += told.errors;
     return told.answered / told.seconds;
   };
@@ -215,10 +219,9 @@ const run = async ({ datagrams, ports, apart }: Manner, seconds: number): Promis
   await aside.terminate();
   const startMs = performance.now();
   const flood = floodTo(cluster.replicas, datagrams);
-  const newcomers = comeDuring(flood, cluster);
-  const [flooded, sums] = await Promise.all([rateOver(flood), flood]);
-  const floodSeconds = (performance.now() - startMs) / 1000;
-  console.log(await newcomers);
+  const ending = flood.then(() => (performance.now() - startMs) / 1000);
+  const [flooded, sums, floodSeconds] = await Promise.all([rateOver(flood), flood, ending]);
+  console.log(newcomers);
   // The machine's speed changes: peace is measured on both sides, here once quiet ports are out of use.
   await sleep(2 * seconds * 1000);
   const after = await rateOver(sleep(2 * seconds * 1000));
