@@ -3,7 +3,7 @@
  * "Judging by the change").
  */
 import type { Touch } from '../../host/step/step-io.js';
-import { MapValue } from '../../protocol/maps/map-value.js';
+import type { MapValue } from '../../protocol/maps/map-value.js';
 import { type Check, holds, violated } from '../../spec/check.js';
 import { E } from '../../spec/prelude.js';
 import {
@@ -14,6 +14,7 @@ import {
   firstDifference,
   showValue,
 } from '../values/index.js';
+import { differenceAtPlace, isSmall, type Place, placesIn } from '../values/places.js';
 import type { Component, TableComponent } from './host-refinement.js';
 
 /**
@@ -61,6 +62,14 @@ const compareWhole = <H, S>(c: Component<H, S>, host: H, state: S): Check => {
   const table = c.protocol(state);
   const sizes = compareSizes(c, host, table.size);
   return E.isLeft(sizes) ? sizes : compareTable(c, table.keys(), host, state);
+};
+
+const comparePlaces = (component: string, places: readonly Place[], ofHost: unknown, ofProtocol: unknown): Check => {
+  for (const place of places) {
+    const difference = differenceAtPlace(ofProtocol, ofHost, place);
+    if (difference !== undefined) return fromDifference(component, difference);
+  }
+  return holds;
 };
 
 /** Equal sizes, and every entry of the protocol's equal: together that is equality of tables. */
@@ -173,24 +182,18 @@ export class ComponentComparison<H, S> {
     const slice = this.#slice;
     if (slice === undefined) return this.#openSlice(host, after);
     const c = this.#components[slice.index] as Component<H, S>;
-    const keys: (string | number)[] = [];
+    const places: unknown[] = [];
     for (let n = 0; n < sliceEntries; n++) {
       const next = slice.entries.next();
       if (next.done) {
         this.#slice = undefined;
         break;
       }
-      keys.push(next.value as string | number);
+      places.push(next.value);
     }
-    if (c.kind === 'table') return compareTable(c, keys, host, after);
-    const hostMap = c.kind === 'persistent' ? c.host(host) : undefined;
-    const map = c.protocol(after);
-    if (!(map instanceof MapValue && hostMap instanceof MapValue)) return compareWhole(c, host, after);
-    for (const key of keys) {
-      if (!equalValues(map.get(key), hostMap.get(key)))
-        return mismatch(c.name, `[${String(key)}]`, hostMap.get(key), map.get(key));
-    }
-    return holds;
+    return c.kind === 'table'
+      ? compareTable(c, places as (string | number)[], host, after)
+      : comparePlaces(c.name, places as Place[], c.host(host), c.protocol(after));
   }
 
   #openSlice(host: H, after: S): Check {
@@ -203,11 +206,9 @@ export class ComponentComparison<H, S> {
       this.#slice = { index, entries: (value as MapValue<string | number, unknown>).keys()[Symbol.iterator]() };
       return compareSizes(c, host, (value as MapValue<string | number, unknown>).size);
     }
-    if (c.kind === 'persistent' && value instanceof MapValue) {
-      this.#slice = { index, entries: value.keys()[Symbol.iterator]() };
-      const hostValue = c.host(host);
-      const hostSize = hostValue instanceof MapValue ? hostValue.size : -1;
-      return hostSize === value.size ? holds : mismatch(c.name, 'size', hostSize, value.size);
+    if (c.kind === 'persistent' && !isSmall(value)) {
+      this.#slice = { index, entries: placesIn(value) };
+      return comparePlaces(c.name, [[]], c.host(host), value);
     }
     return compareWhole(c, host, after);
   }

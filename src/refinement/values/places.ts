@@ -1,0 +1,69 @@
+/** A large value as many small comparisons, however its maps, arrays and objects are nested. */
+import { MapValue } from '../../protocol/maps/map-value.js';
+import { isPlainObject, kindOf, type PlainObject } from '../../protocol/values/kind.js';
+import { type Difference, firstDifference } from './difference.js';
+
+/** The keys that lead to a part of a value. */
+export type Place = readonly (string | number)[];
+
+type Table = MapValue<string | number, unknown>;
+
+/** A value of at most so many parts, at any depth, is compared at once. */
+const smallPartsMax = 64;
+
+/** A map, an array or a plain object, by key. */
+interface Parts {
+  readonly size: number;
+  keys(): Iterable<string | number>;
+}
+
+const partsOf = (value: unknown): Parts | undefined => {
+  if (typeof value !== 'object' || value === null) return undefined;
+  if (value instanceof MapValue) return value as Table;
+  if (Array.isArray(value)) return { size: value.length, keys: () => value.keys() };
+  if (!isPlainObject(value)) return undefined;
+  const keys = Object.keys(value);
+  return { size: keys.length, keys: () => keys };
+};
+
+const partAt = (value: unknown, key: string | number): unknown => {
+  if (value instanceof MapValue) return (value as Table).get(key);
+  return typeof value === 'object' && value !== null && Object.hasOwn(value, key)
+    ? (value as PlainObject)[key]
+    : undefined;
+};
+
+/** What is left of `room` beside the parts of `value`; negative where they are more. */
+const roomBeside = (value: unknown, room: number): number => {
+  const parts = partsOf(value);
+  let left = room - (parts?.size ?? 0);
+  if (parts === undefined || left < 0) return left;
+  for (const key of parts.keys()) if (left >= 0) left = roomBeside(partAt(value, key), left);
+  return left;
+};
+
+/** Whether `value` has few parts; in time that does not grow with its maps and arrays. */
+export const isSmall = (value: unknown): boolean => roomBeside(value, smallPartsMax) >= 0;
+
+/** The places of the parts of `value`, and so on within each that is not small. Holds `value` until the last. */
+export function* placesIn(value: unknown, place: Place = []): Generator<Place> {
+  for (const key of partsOf(value)?.keys() ?? []) {
+    const [part, inner] = [partAt(value, key), [...place, key]];
+    yield inner;
+    if (!isSmall(part)) yield* placesIn(part, inner);
+  }
+}
+
+/**
+ * How `a` and `b` differ at `place`: in anything where the part of `a` is small, else in its kind or its size. Values
+ * are equal if they differ neither at the empty place nor at any of `placesIn(a)`.
+ */
+export const differenceAtPlace = (a: unknown, b: unknown, place: Place): Difference | undefined => {
+  const [left, right] = [place.reduce(partAt, a), place.reduce(partAt, b)];
+  if (!isSmall(left) && kindOf(left).kind === kindOf(right).kind) {
+    const sizes = { left: partsOf(left)?.size, right: partsOf(right)?.size };
+    return sizes.left === sizes.right ? undefined : { path: [...place, 'size'], ...sizes };
+  }
+  const found = firstDifference(left, right);
+  return found && { ...found, path: [...place, ...found.path] };
+};
