@@ -25,8 +25,9 @@ export class Pace {
   #expectedMs = 0;
   /** The longest wait in vain since the last answer. */
   #silentMs = 0;
-  /** When an answer came later than any is waited for; `Infinity` once what was asked after that has come sooner. */
+  /** When the first and the last of a row of answers came that took longer than any is waited for. */
   #stalledAtMs = Infinity;
+  #lateAtMs = Number.NEGATIVE_INFINITY;
   #slowedAtMs = Number.NEGATIVE_INFINITY;
   /** Until when requests count that were given up: the service has them still. In order. */
   #givenUp: number[] = [];
@@ -102,10 +103,14 @@ export class Pace {
    * move of a range has waited that out, once. The service is that slow only if what is asked afterwards waits as well.
    */
   #telling(ms: number, nowMs: number): number {
-    const isAskedSince = nowMs - ms >= this.#stalledAtMs;
-    if (ms > this.#waitMsMax) this.#stalledAtMs = Math.min(this.#stalledAtMs, nowMs);
-    else if (isAskedSince) this.#stalledAtMs = Infinity;
-    return isAskedSince ? ms : Math.min(ms, this.#waitMsMax);
+    const askedAtMs = nowMs - ms;
+    const isLate = ms > this.#waitMsMax;
+    const isOver = isLate ? askedAtMs > this.#lateAtMs + this.#waitMsMax : askedAtMs >= this.#stalledAtMs;
+    if (isOver) this.#stalledAtMs = Infinity;
+    if (!isLate) return ms;
+    this.#lateAtMs = nowMs;
+    this.#stalledAtMs = Math.min(this.#stalledAtMs, nowMs);
+    return askedAtMs >= this.#stalledAtMs ? ms : this.#waitMsMax;
   }
 
   #slowDown(ms: number, nowMs: number): void {

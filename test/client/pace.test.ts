@@ -71,7 +71,10 @@ describe('the pace of a client', () => {
     pace.answeredAfter(5, 8030);
     pace.answeredAfter(8000, 20_000);
     expect(pace.expectedMs).toBeLessThanOrEqual(1000);
-    pace.answeredAfter(8000, 28_000);
+    // After a long time without a request.
+    pace.answeredAfter(8000, 100_000);
+    expect(pace.expectedMs).toBeLessThanOrEqual(1000);
+    pace.answeredAfter(8000, 108_000);
     expect(pace.expectedMs).toBeGreaterThan(4000);
   });
 

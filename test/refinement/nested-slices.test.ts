@@ -4,7 +4,7 @@ import { describe, expect, it } from 'vitest';
 import { PersistentMap } from '../../src/protocol/maps/persistent-map.js';
 import { ComponentComparison } from '../../src/refinement/host/component-comparison.js';
 import { equalValues } from '../../src/refinement/values/index.js';
-import { differenceAtPlace, placesIn } from '../../src/refinement/values/places.js';
+import { differenceAtPlace, isSmall, placesIn } from '../../src/refinement/values/places.js';
 import { codeOf } from './tally.js';
 
 const size = 2000;
@@ -72,4 +72,13 @@ it('values that differ, differ at one of their places', () => {
     }),
     { numRuns: 500 },
   );
+});
+
+it.each<[string, unknown, unknown]>([
+  ['long byte strings', [new Uint8Array(100_000)], [new Uint8Array(100_000).fill(1, 99_999)]],
+  ['long texts', { a: 'a'.repeat(100_000) }, { a: 'b'.repeat(100_000) }],
+  ['fields without a value', { a: Array(100).fill(0), x: undefined }, { a: Array(100).fill(0), y: 5 }],
+])('values with %s are not small, and their differences are found', (_, a, b) => {
+  expect(isSmall(a)).toBe(false);
+  expect([[], ...placesIn(a)].some((place) => differenceAtPlace(a, b, place) !== undefined)).toBe(true);
 });

@@ -1,7 +1,7 @@
 /**
  * Digests of values, by which copies of one state are compared while it is in use. They tell apart what differs by
- * accident, and are not made to withstand an adversary. Of a large value a digest takes in one part, another each turn,
- * so that it costs the same however much there is.
+ * accident, and are not made to withstand an adversary. Of a large `PersistentMap` or byte string a digest takes in one
+ * part, another each turn, so that it costs the same however much there is. Arrays and ordered maps are taken whole.
  */
 import { MapValue } from './map-value.js';
 import { PersistentMap } from './persistent-map.js';

@@ -11,6 +11,9 @@ type Table = MapValue<string | number, unknown>;
 /** A value of at most so many parts, at any depth, is compared at once. */
 const smallPartsMax = 64;
 
+/** Of a byte string or a text, so many bytes or characters count as one part. */
+const lengthPerPart = 1024;
+
 /** A map, an array or a plain object, by key. */
 interface Parts {
   readonly size: number;
@@ -35,6 +38,7 @@ const partAt = (value: unknown, key: string | number): unknown => {
 
 /** What is left of `room` beside the parts of `value`; negative where they are more. */
 const roomBeside = (value: unknown, room: number): number => {
+  if (typeof value === 'string' || value instanceof Uint8Array) return room - Math.floor(value.length / lengthPerPart);
   const parts = partsOf(value);
   let left = room - (parts?.size ?? 0);
   if (parts === undefined || left < 0) return left;
@@ -55,14 +59,19 @@ export function* placesIn(value: unknown, place: Place = []): Generator<Place> {
 }
 
 /**
- * How `a` and `b` differ at `place`: in anything where the part of `a` is small, else in its kind or its size. Values
- * are equal if they differ neither at the empty place nor at any of `placesIn(a)`.
+ * How `a` and `b` differ at `place`: in anything where the part of `a` is small or has no parts, else in its kind, its
+ * size or the names of its fields. Values are equal if they differ neither at the empty place nor at any of
+ * `placesIn(a)`.
  */
 export const differenceAtPlace = (a: unknown, b: unknown, place: Place): Difference | undefined => {
   const [left, right] = [place.reduce(partAt, a), place.reduce(partAt, b)];
-  if (!isSmall(left) && kindOf(left).kind === kindOf(right).kind) {
-    const sizes = { left: partsOf(left)?.size, right: partsOf(right)?.size };
-    return sizes.left === sizes.right ? undefined : { path: [...place, 'size'], ...sizes };
+  const parts = isSmall(left) ? undefined : partsOf(left);
+  if (parts !== undefined && kindOf(left).kind === kindOf(right).kind) {
+    const size = partsOf(right)?.size;
+    if (size !== parts.size) return { path: [...place, 'size'], left: parts.size, right: size };
+    // A field that is `undefined` would be taken for one that is not there.
+    if (kindOf(left).kind !== 'object' || [...parts.keys()].every((key) => Object.hasOwn(right as object, key)))
+      return undefined;
   }
   const found = firstDifference(left, right);
   return found && { ...found, path: [...place, ...found.path] };

@@ -4,7 +4,7 @@
  */
 import type { Packet } from '../../../src/spec/packet.js';
 import type { Command } from '../shared/commands.js';
-import { partsOf, textOfKey } from '../shared/commands.js';
+import { textOfKey } from '../shared/commands.js';
 import type { Parameters } from '../shared/configuration.js';
 import type { KvMessage } from '../shared/messages.js';
 import type { OrderedTable } from './ordered-table.js';
@@ -66,8 +66,10 @@ export class Intake {
         return this.#carry(command.value.length) + this.#long(command.old?.length ?? 0);
       case 'overwrite':
         return this.#carry(command.at + command.value.length);
-      case 'together':
-        return partsOf(command).reduce((bytes, part) => bytes + this.#longBytesOfCommand(part), 0);
+      case 'together': {
+        const expected = command.expected.reduce((bytes, { value }) => bytes + this.#long(value?.length ?? 0), 0);
+        return command.commands.reduce((bytes, part) => bytes + this.#longBytesOfCommand(part), expected);
+      }
       default:
         return 0;
     }

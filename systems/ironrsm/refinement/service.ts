@@ -114,10 +114,12 @@ const applicationAtFault = (theirs: AnyApplication, ours: AnyApplication, execut
 };
 
 /** Judges what a replica answers without the log: each answer is the spec's, from the replica's state. */
-const readService = (c: Configuration, { before, sends }: Transition<RsmTypes>): Check => {
+const readService = (c: Configuration, { before, after, sends }: Transition<RsmTypes>): Check => {
   const service = rsmService(c);
   const { app, time } = before.executor.machine;
-  const waiting = [...before.reads.queue.items.values()];
+  // Those that left the queue: thousands more may wait in it.
+  const { first, items } = before.reads.queue;
+  const waiting = Array.from({ length: after.reads.queue.first - first }, (_, i) => items.get(first + i) ?? []).flat();
   const asked = new SentPackets<RsmMessage>((m) => rsmCodec.encode(m));
   for (const { client: source, reader, number, value } of waiting)
     asked.add({ source, target: before.constants.me, message: { tag: 'read', reader, number, value } });

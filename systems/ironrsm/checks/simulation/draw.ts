@@ -152,8 +152,8 @@ export const drawParameters = (random: Random): Parameters =>
     catchUpOpsMax: random.pick([1, 4, 64]),
     catchUpBytesMax: random.pick([200, 1 << 18]),
     pieceBytesMax: random.pick([24, 200, 1 << 17]),
-    // While a replica asks a supplier that crashed, nothing is executed where the log is full; epochs as short as here go
-    // by meanwhile.
+    // While a replica asks a supplier that crashed, nothing is executed where the log is full; epochs as short as here
+    // go by meanwhile.
     transferTriesMax: random.pick([1, 8]),
     heartbeatPeriodMs: random.int(20, 60),
     quietHeartbeatPeriodMs: random.pick([20, 100, 500]),
