@@ -193,7 +193,7 @@ const run = async ({ datagrams, ports, apart }: Manner, seconds: number): Promis
     onAnswered: () => answered++,
   });
   // Or peace would be measured while the runtime compiles, and the flood would seem to cost less.
-  await sleep(4 * seconds * 1000);
+  await comeDuring(sleep(4 * seconds * 1000), cluster);
   let givenUp = 0;
   let newcomers = '';
   const rateOver = async (during: Promise<unknown>): Promise<number> => {
