@@ -5,7 +5,8 @@
  *
  * Attackers on the same cores take half of them, wherever they send to. With `--apart` (Linux, `taskset`) they have the
  * last core to themselves, as if they were another machine, and the cluster and its clients the others, in peace too.
- * With `--ports 1000` each sends from so many ports, which are more than a node mutes.
+ * With `--ports 1000` each sends from so many ports and addresses, which are more than a node mutes. With `--hellos`
+ * they send only what begins a handshake, which a node cannot tell from a new client.
  */
 import { execFileSync } from 'node:child_process';
 import dgram from 'node:dgram';
@@ -21,6 +22,7 @@ import { ProcessCluster } from '../src/cli/processes/process-cluster.js';
 import * as rsm from '../src/cli/systems/rsm.js';
 import { monotonicNowMs } from '../src/host/real-time.js';
 import { clusterIdOf, frameHeadOf, writeBundle } from '../src/network/frame.js';
+import { kindOf } from '../src/network/sealed/datagrams.js';
 import { keysOfClient } from '../src/network/sealed/key-ring.js';
 import { openTransport } from '../src/network/transport.js';
 import { wireName } from '../src/network/wire-name.js';
@@ -37,6 +39,7 @@ interface Manner {
   readonly datagrams: number;
   readonly ports: number;
   readonly apart: boolean;
+  readonly hellos: boolean;
 }
 
 /** What an attacker knows, and what it does. */
@@ -64,7 +67,7 @@ const randomFrom = (seed: number) => {
   };
 };
 
-const attack = async ({ port, targets, samples, datagrams, seed, ports, apart }: Attack): Promise<Sums> => {
+const attack = async ({ port, targets, samples, datagrams, seed, ports, apart, hellos }: Attack): Promise<Sums> => {
   if (apart) execFileSync('taskset', ['-pc', `${cpus().length - 1}`, basename(readlinkSync('/proc/thread-self'))]);
   const random = randomFrom(seed);
   const lookup: dgram.SocketOptions['lookup'] = (address, _options, callback) => callback(null, address, 4);
@@ -76,10 +79,13 @@ const attack = async ({ port, targets, samples, datagrams, seed, ports, apart }:
       inBytes += length;
     });
     socket.on('error', () => undefined);
-    await new Promise<void>((resolve) => socket.bind(i === 0 ? port : 0, i === 0 ? '127.0.0.1' : '127.0.0.2', resolve));
+    const address = i === 0 ? '127.0.0.1' : `127.${seed}.${i >> 8}.${i & 255}`;
+    await new Promise<void>((resolve) => socket.bind(i === 0 ? port : 0, address, resolve));
   }
   const places = targets.map((target) => [portOf(target), addressOf(target)] as const);
+  const greetings = samples.filter((sample) => kindOf(sample) === 'hello');
   const one = (): Buffer => {
+    if (hellos) return Buffer.from(greetings[random(greetings.length)] as Uint8Array);
     const kind = random(8);
     if (kind === 0) return Buffer.from(Array.from({ length: random(64) }, () => random(256)));
     const datagram = Buffer.from(samples[random(samples.length)] as Uint8Array);
@@ -178,7 +184,8 @@ const goodputWords = ({ before, after, busy, flooded }: Record<'before' | 'after
   return `answers a second: ${calm}, ${part(busy)} beside a flood to elsewhere, ${part(flooded)} under the flood`;
 };
 
-const run = async ({ datagrams, ports, apart }: Manner, seconds: number): Promise<boolean> => {
+const run = async (manner: Manner, seconds: number): Promise<boolean> => {
+  const { datagrams, apart } = manner;
   if (apart) execFileSync('taskset', ['-apc', `0-${cpus().length - 2}`, `${process.pid}`]);
   const cluster = await ProcessCluster.start({
     ...{ name: 'flood', nodes: 3, application: 'kv', check: 'inline', keys: true },
@@ -209,7 +216,7 @@ const run = async ({ datagrams, ports, apart }: Manner, seconds: number): Promis
   const known = await Promise.all(Array.from({ length: attackers }, () => record(cluster)));
   const floodTo = (targets: readonly EndPoint[], count: number): Promise<Sums[]> =>
     Promise.all(
-      known.map((one, i) => startAttack({ ...one, targets, datagrams: count / attackers, seed: 7 + i, ports, apart })),
+      known.map((one, i) => startAttack({ ...manner, ...one, targets, datagrams: count / attackers, seed: 7 + i })),
     );
   const before = await rateOver(sleep(2 * seconds * 1000));
   // The machine has two things to do, and the cluster hears nothing of it.
@@ -257,8 +264,9 @@ if (isMainThread) {
       seconds: { type: 'string', default: '5' },
       ports: { type: 'string', default: '1' },
       apart: { type: 'boolean', default: false },
+      hellos: { type: 'boolean', default: false },
     },
   });
-  const manner = { datagrams: Number(values.datagrams), ports: Number(values.ports), apart: values.apart };
+  const manner = { ...values, datagrams: Number(values.datagrams), ports: Number(values.ports) };
   process.exit((await run(manner, Number(values.seconds))) ? 0 : 1);
 } else parentPort?.postMessage(await attack(workerData as Attack));

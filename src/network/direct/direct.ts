@@ -9,7 +9,7 @@ import { isIPv4 } from 'node:net';
 import { constants } from 'node:os';
 import { getSystemErrorName } from 'node:util';
 import { ReceiveArea, slots } from './receive-area.js';
-import { filterOut } from './sender-filter.js';
+import { filterOut, type Sieve } from './sender-filter.js';
 import { ipv4, type Place, placeAt, socketAddressBytes, writePlace } from './socket-address.js';
 import { loadSystemCalls, type Poll, type SystemCalls } from './system-calls.js';
 
@@ -87,8 +87,8 @@ class DirectSocket extends EventEmitter implements Shield {
     this.#wantsRest = true;
   }
 
-  mute(senders: readonly Place[]): void {
-    filterOut(this.#calls, this.#fd, senders);
+  mute(senders: readonly Place[], sieve?: Sieve): void {
+    filterOut(this.#calls, this.#fd, senders, sieve);
   }
 
   address(): Place {
@@ -202,8 +202,8 @@ export interface Shield {
    * it does (Mogul and Ramakrishnan, "Eliminating receive livelock", 1997).
    */
   rest(): void;
-  /** The system drops what these send, and no longer what those before them do. */
-  mute(senders: readonly Place[]): void;
+  /** The system drops what these send and what `sieve` holds back, in place of what it dropped before. */
+  mute(senders: readonly Place[], sieve?: Sieve): void;
 }
 
 /** `undefined` for any other socket than a direct one. */

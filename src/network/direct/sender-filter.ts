@@ -5,27 +5,78 @@
 import type { Place } from './socket-address.js';
 import type { SystemCalls } from './system-calls.js';
 
+/** Three odd words of 32 bits, which the owner of a socket keeps to itself. */
+export type MarkKey = readonly [number, number, number];
+
+/** Lets through only what bears its sender's mark, with the exceptions below. Offsets and lengths are in bytes. */
+export interface Sieve {
+  readonly key: MarkKey;
+  readonly markAt: number;
+  /**
+   * Datagrams of this length and first word (big-endian), whose senders may not know their marks yet. Of those without
+   * one, a `share` (0 to 1) is drawn.
+   */
+  readonly greeting: { readonly head: number; readonly bytes: number; readonly markAt: number; readonly share: number };
+  /** Need no mark, nor does a datagram of `anyPortBytes` from another port of their addresses. */
+  readonly spared: readonly Place[];
+  readonly anyPortBytes: number;
+}
+
 /** `SOL_SOCKET` with `SO_ATTACH_FILTER`, and with `SO_DETACH_FILTER`. */
 const attach = [1, 26] as const;
 const detach = [1, 27] as const;
 
-/** The codes of instructions. */
-const codes = { loadWord: 0x20, loadHalf: 0x28, loadStored: 0x60, store: 0x02, ifEqual: 0x15, keep: 0x06 } as const;
+/** The codes of instructions. They work on one register; `hold` copies it to the other. */
+const codes = {
+  ...{ loadWord: 0x20, loadHalf: 0x28, loadByte: 0x30, loadStored: 0x60, loadLength: 0x80, store: 0x02, hold: 0x07 },
+  ...{ times: 0x24, shiftRight: 0x74, plusHeld: 0x0c, xorHeld: 0xac },
+  ...{ ifEqual: 0x15, ifHeld: 0x1d, ifAtLeast: 0x35, keep: 0x06 },
+} as const;
 
-/** Offsets count from the UDP header; from `SKF_NET_OFF` on lies that of IP. */
-const offsets = { port: 0, address: -0x10_0000 + 12 } as const;
+/** Offsets count from the UDP header; from `SKF_NET_OFF` on lies that of IP, and past `SKF_AD_OFF` a random word. */
+const offsets = { port: 0, payload: 8, address: -0x10_0000 + 12, random: -0x1000 + 56 } as const;
 const stored = { port: 0, address: 1 } as const;
 
 /** `sock_filter`, as two words. A comparison that fails skips `skipped` instructions. */
-const op = (code: keyof typeof codes, operand: number, skipped = 0): number[] => [
-  codes[code] | (skipped << 24),
-  operand,
-];
+const op = (code: keyof typeof codes, operand = 0, skipped = 0): number[] => [codes[code] | (skipped << 24), operand];
+
+/** The result of a program is how many bytes of a datagram are kept: none, or all. A load past the end drops it too. */
+const [drop, keep] = [op('keep', 0), op('keep', -1)];
 
 const numberOf = (address: string): number => address.split('.').reduce((sum, octet) => 256 * sum + Number(octet), 0);
 
-/** Its result is how many bytes of a datagram are kept: none, or all. */
-const programOf = (senders: readonly Place[]): number[][] => [
+/** A byte. The hash is one that a filter can compute, and no match for who has seen the marks of many addresses. */
+export const markOf = ([a, b, c]: MarkKey, { address, port }: Place): number => {
+  const sum = Math.imul(numberOf(address), a) + Math.imul(port, b);
+  return Math.imul(sum ^ (sum >>> 16), c) >>> 24;
+};
+
+/** Holds `markOf` the sender. */
+const holdMark = ([a, b, c]: MarkKey): number[][] => [
+  ...[op('loadStored', stored.address), op('times', a), op('hold')],
+  ...[op('loadStored', stored.port), op('times', b), op('plusHeld'), op('hold')],
+  ...[op('shiftRight', 16), op('xorHeld'), op('times', c), op('shiftRight', 24), op('hold')],
+];
+
+const sieving = ({ key, markAt, greeting, spared, anyPortBytes }: Sieve): number[][] => {
+  const keepIfMarked = (at: number) => [op('loadByte', offsets.payload + at), op('ifHeld', 0, 1), keep];
+  const drawing = [op('loadWord', offsets.random), op('ifAtLeast', greeting.share * 2 ** 32, 1), drop, keep];
+  const greeted = greeting.share >= 1 ? [keep] : [...keepIfMarked(greeting.markAt), ...drawing];
+  return [
+    ...spared.flatMap(({ address, port }) => [
+      ...[op('loadStored', stored.address), op('ifEqual', numberOf(address), 6)],
+      ...[op('loadStored', stored.port), op('ifEqual', port, 1), keep],
+      ...[op('loadLength'), op('ifEqual', offsets.payload + anyPortBytes, 1), keep],
+    ]),
+    ...holdMark(key),
+    ...[op('loadLength'), op('ifEqual', offsets.payload + greeting.bytes, 2 + greeted.length)],
+    ...[op('loadWord', offsets.payload), op('ifEqual', greeting.head, greeted.length), ...greeted],
+    ...keepIfMarked(markAt),
+    drop,
+  ];
+};
+
+const programOf = (senders: readonly Place[], sieve: Sieve | undefined): number[][] => [
   op('loadWord', offsets.address),
   op('store', stored.address),
   op('loadHalf', offsets.port),
@@ -34,20 +85,20 @@ const programOf = (senders: readonly Place[]): number[][] => [
     op('ifEqual', port, 4),
     op('loadStored', stored.address),
     op('ifEqual', numberOf(address), 1),
-    op('keep', 0),
+    drop,
     op('loadStored', stored.port),
   ]),
-  op('keep', -1),
+  ...(sieve === undefined ? [keep] : sieving(sieve)),
 ];
 
 /** `sock_fprog`: how many instructions there are, and where. Here they follow it. */
 const headBytes = 16;
 
 /** In place of those before. Where the kernel refuses the program, everybody is heard. */
-export const filterOut = (calls: SystemCalls, fd: number, senders: readonly Place[]): void => {
+export const filterOut = (calls: SystemCalls, fd: number, senders: readonly Place[], sieve?: Sieve): void => {
   calls.setsockopt(fd, ...detach, Int32Array.of(0), Int32Array.BYTES_PER_ELEMENT);
-  if (senders.length === 0) return;
-  const program = programOf(senders);
+  if (senders.length === 0 && sieve === undefined) return;
+  const program = programOf(senders, sieve);
   const memory = new ArrayBuffer(headBytes + 8 * program.length);
   const programAt = calls.addressOf(new Uint8Array(memory)) + BigInt(headBytes);
   new BigUint64Array(memory).set([BigInt(program.length), programAt]);

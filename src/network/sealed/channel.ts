@@ -3,7 +3,7 @@
  */
 import type { EndPoint } from '../../spec/endpoint.js';
 import { BytePool } from '../codec/byte-pool.js';
-import { datagramOf, sealedOverheadBytes, uint32 } from './datagrams.js';
+import { datagramOf, indexAt, sealedOverheadBytes, uint32 } from './datagrams.js';
 import { type DirectedKeys, open, seal, tagBytes } from './noise.js';
 import { ReplayWindow } from './replay-window.js';
 
@@ -70,5 +70,5 @@ export class Channel {
   }
 }
 
-/** The index that a sealed datagram names. */
-export const indexIn = (datagram: Uint8Array): number => uint32(datagram, 4);
+/** The index that a datagram names. */
+export const indexIn = (datagram: Uint8Array): number => uint32(datagram, indexAt);

@@ -19,7 +19,8 @@ export const kinds = { hello: 16, answer: 17, cookie: 18, lost: 19, sealed: 20 }
 /** The name of a kind. */
 export type SealedKind = keyof typeof kinds;
 
-/** Where the body of a datagram starts. */
+/** Where the index and the body of a datagram start. */
+export const indexAt = 4;
 export const bodyAt = 8;
 
 export const cookieBytes = 16;
@@ -47,11 +48,14 @@ const sealedAt = 16;
 /** What a sealed frame costs besides its own bytes. */
 export const sealedOverheadBytes = sealedAt + tagBytes;
 
+/** The first four bytes of a kind, as a number. */
+export const headOf = (kind: SealedKind): number => magic * 65_536 + wireVersion * 256 + kinds[kind];
+
 /** A datagram of `length` bytes, its body unwritten. */
 export const datagramOf = (kind: SealedKind, index: number, length: number): Buffer => {
   const datagram = Buffer.allocUnsafe(length);
-  datagram.writeUInt32BE(magic * 65_536 + wireVersion * 256 + kinds[kind], 0);
-  datagram.writeUInt32BE(index, 4);
+  datagram.writeUInt32BE(headOf(kind), 0);
+  datagram.writeUInt32BE(index, indexAt);
   return datagram;
 };
 

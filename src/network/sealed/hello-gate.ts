@@ -5,6 +5,7 @@
  */
 import { timingSafeEqual } from 'node:crypto';
 import type { EndPoint } from '../../spec/endpoint.js';
+import type { Marks } from './marks.js';
 import { macOf } from './noise.js';
 
 /** What is done in one period, at most. */
@@ -17,6 +18,9 @@ const provedMax = 48;
 const wordsMax = { first: 512, further: 32 } as const;
 /** Cookies besides for those who are known, in whose name others may ask. */
 const knownCookiesMax = 512;
+
+/** So many strangers get a cookie in a second: to read more of their hellos helps nobody. */
+export const cookiesASecond = (wordsMax.first * 1000) / periodMs;
 
 /** Once more have asked than are free, none is for so long: a flood would get them all. */
 const loadMs = 1_000;
@@ -43,6 +47,7 @@ class Words {
 /** Decides by counts, and by the time that it is told. */
 export class HelloGate {
   readonly #random: (bytes: number) => Buffer;
+  readonly #marks: Marks;
   /** The second is the one before. */
   #secrets: readonly [Buffer, Buffer];
   #secretAtMs: number;
@@ -55,8 +60,9 @@ export class HelloGate {
   #strangers = 0;
   readonly #proved = new Set<EndPoint>();
 
-  constructor(random: (bytes: number) => Buffer, nowMs: number) {
+  constructor(random: (bytes: number) => Buffer, marks: Marks, nowMs: number) {
     this.#random = random;
+    this.#marks = marks;
     this.#secrets = [random(32), random(32)];
     this.#secretAtMs = nowMs;
   }
@@ -78,7 +84,7 @@ export class HelloGate {
 
   /** Proves to this node that its bearer receives what is sent to `source`. */
   cookieFor(source: EndPoint): Buffer {
-    return macOf(Buffer.from(source), this.#secrets[0]);
+    return this.#cookieOf(source, this.#secrets[0]);
   }
 
   /** Whether there is time to tell `source` that its keys are lost, which is counted. */
@@ -87,9 +93,13 @@ export class HelloGate {
     return this.#losts.take(source);
   }
 
+  #cookieOf(source: EndPoint, secret: Buffer): Buffer {
+    return this.#marks.put(macOf(Buffer.from(source), secret), source);
+  }
+
   #isCookieOf(source: EndPoint, cookie: Uint8Array): boolean {
     if (cookie.every((byte) => byte === 0)) return false;
-    return this.#secrets.some((secret) => timingSafeEqual(macOf(Buffer.from(source), secret), cookie));
+    return this.#secrets.some((secret) => timingSafeEqual(this.#cookieOf(source, secret), cookie));
   }
 
   #turn(nowMs: number): void {

@@ -4,7 +4,7 @@
  */
 import type { EndPoint } from '../../spec/endpoint.js';
 import { Alarm, type TransportTime } from '../transport-time.js';
-import { Channel } from './channel.js';
+import { Channel, indexIn } from './channel.js';
 import { bodyAt, cookieBytes, datagramOf, lengthOf, prologueOf, statuses, uint32 } from './datagrams.js';
 import { type Initiation, initiate, type KeyPair } from './noise.js';
 
@@ -20,8 +20,8 @@ export interface InitiatorParts {
   readonly own: KeyPair;
   readonly random: (bytes: number) => Buffer;
   readonly time: TransportTime;
-  /** An index that is not in use. */
-  readonly newIndex: () => number;
+  /** An index that is not in use, for keys with `peer`. */
+  readonly newIndex: (peer: EndPoint) => number;
   readonly emit: (target: EndPoint, datagram: Buffer) => void;
   readonly onGivenUp: (target: EndPoint) => void;
 }
@@ -62,7 +62,7 @@ export class Initiator {
   begin(target: EndPoint, remote: Uint8Array, nowMs: number): void {
     if (this.#indices.has(target)) return;
     const { clusterName, own, random, newIndex } = this.#parts;
-    const index = newIndex();
+    const index = newIndex(target);
     const initiation = initiate(own, remote, prologueOf(clusterName, index), random(32));
     if (initiation === undefined) {
       this.#parts.onGivenUp(target);
@@ -85,7 +85,7 @@ export class Initiator {
 
   /** Takes an answer; the keys, which the other side has shown to have. */
   onAnswer(source: EndPoint, datagram: Uint8Array, nowMs: number): Answered {
-    const attempt = this.#attempts.get(uint32(datagram, 4));
+    const attempt = this.#attempts.get(indexIn(datagram));
     if (attempt === undefined || attempt.target !== source || attempt.forged >= forgedMax) return 'forged';
     const finished = attempt.initiation.finish(datagram.subarray(bodyAt));
     if (finished === undefined) {
@@ -109,7 +109,7 @@ export class Initiator {
 
   /** Takes a cookie, and comes again with it; whether it was asked for. */
   onCookie(source: EndPoint, datagram: Uint8Array, nowMs: number): boolean {
-    const attempt = this.#attempts.get(uint32(datagram, 4));
+    const attempt = this.#attempts.get(indexIn(datagram));
     // One for each hello, so that forged ones do not make this side send more than it would.
     if (attempt === undefined || attempt.target !== source || attempt.cookie.some((byte) => byte !== 0)) return false;
     attempt.cookie = Uint8Array.from(datagram.subarray(bodyAt));

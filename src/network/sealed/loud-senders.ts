@@ -1,10 +1,12 @@
 /**
  * Who floods a node is muted: the system drops what it sends to the common port (docs/adr/0016-keys.md). The node
  * listens to everybody for a moment, mutes the loud for about a second, and listens again. Muted is who was loud
- * twice in a row, so not for one burst under keys that a restart lost.
+ * twice in a row, so not for one burst under keys that a restart lost. All others count as one, the crowd; where that
+ * is loud, the system lets only through what is marked (./marks.ts), and as many hellos as can be answered.
  */
 import type { EndPoint } from '../../spec/endpoint.js';
 import { Alarm, type TransportTime } from '../transport-time.js';
+import { cookiesASecond } from './hello-gate.js';
 
 const listenMs = 20;
 /** Drawn, or a few bursts at the right moments would keep somebody else muted. */
@@ -13,6 +15,8 @@ const muteMs = { least: 500, most: 1_500 } as const;
 const backlogMs = 100;
 /** Dropped datagrams of one sender in one such moment. */
 const loudMin = 8;
+/** The same of the crowd: a thousand a second. */
+const crowdLoudMin = 20;
 /**
  * A sender gains a point in each moment in which it is loud, and loses one in each other. So a long flood stays muted
  * through two moments that fall between its bursts.
@@ -22,8 +26,11 @@ const points = { muted: 2, most: 4 } as const;
 export const mutedMax = 128;
 const countedMax = 4_096;
 
-/** Is told all who may be muted from then on, and says who of them is. */
-type Mute = (senders: readonly EndPoint[]) => readonly EndPoint[];
+/**
+ * Is told all who may be muted from then on, and says who of them is. With `helloShare` the crowd is to be sieved, and
+ * that share of its hellos heard.
+ */
+type Mute = (senders: readonly EndPoint[], helloShare?: number) => readonly EndPoint[];
 
 /** Counts the datagrams of a flood by their senders. */
 export class LoudSenders {
@@ -32,6 +39,9 @@ export class LoudSenders {
   readonly #mute: Mute;
   readonly #alarm: Alarm;
   readonly #counts = new Map<EndPoint, number>();
+  /** Of all senders, in this moment. */
+  #moment = { beganAtMs: 0, dropped: 0, hellos: 0 };
+  #crowdPoints = 0;
   /** Points by sender; the latest first, and of one moment the loudest. */
   #loud: ReadonlyMap<EndPoint, number> = new Map();
   #phase: 'idle' | 'listening' | 'muting' = 'idle';
@@ -50,14 +60,17 @@ export class LoudSenders {
     if (this.#phase === 'idle') this.#listen();
   }
 
-  /** Whether `source` is one of the muted, who are heard for a moment just now. */
+  /** Whether `source` is one of the muted, or of a crowd that is sieved, who are heard for a moment just now. */
   isHeardBriefly(source: EndPoint, nowMs: number): boolean {
-    return this.#muted.has(source) && (this.#phase === 'listening' || nowMs - this.#mutedAtMs < backlogMs);
+    const isHeldBack = this.#crowdPoints >= points.muted || this.#muted.has(source);
+    return isHeldBack && (this.#phase === 'listening' || nowMs - this.#mutedAtMs < backlogMs);
   }
 
   /** A datagram was dropped that had no business here. */
-  onDropped(source: EndPoint): void {
+  onDropped(source: EndPoint, isHello: boolean): void {
     if (this.#phase !== 'listening') return;
+    this.#moment.dropped++;
+    if (isHello) this.#moment.hellos++;
     const count = this.#counts.get(source) ?? 0;
     if (count > 0 || this.#counts.size < countedMax) this.#counts.set(source, count + 1);
   }
@@ -73,7 +86,8 @@ export class LoudSenders {
     this.clear();
     this.#phase = 'listening';
     this.#counts.clear();
-    this.#alarm.set(this.#time.nowMs() + listenMs);
+    this.#moment = { beganAtMs: this.#time.nowMs(), dropped: 0, hellos: 0 };
+    this.#alarm.set(this.#moment.beganAtMs + listenMs);
   }
 
   #muteLoud(): void {
@@ -83,12 +97,16 @@ export class LoudSenders {
     for (const [source, had] of this.#loud)
       if (had > 1 && !loud.has(source) && loud.size < countedMax) loud.set(source, had - 1);
     this.#loud = loud;
-    this.#phase = loud.size === 0 ? 'idle' : 'muting';
+    const ofCrowd = loudestFirst.slice(0, mutedMax).reduce((rest, [, count]) => rest - count, this.#moment.dropped);
+    this.#crowdPoints = Math.max(0, Math.min(points.most, this.#crowdPoints + (ofCrowd >= crowdLoudMin ? 1 : -1)));
+    this.#phase = loud.size === 0 && this.#crowdPoints === 0 ? 'idle' : 'muting';
     this.#muted = new Set();
-    if (loud.size === 0) return;
-    const repeated = [...loud].flatMap(([source, has]) => (has >= points.muted ? [source] : []));
-    this.#muted = new Set(this.#mute(repeated.slice(0, mutedMax)));
+    if (this.#phase === 'idle') return;
     this.#mutedAtMs = this.#time.nowMs();
+    const answerable = (cookiesASecond * (this.#mutedAtMs - this.#moment.beganAtMs)) / 1000;
+    const helloShare = this.#crowdPoints >= points.muted ? Math.min(1, answerable / this.#moment.hellos) : undefined;
+    const repeated = [...loud].flatMap(([source, has]) => (has >= points.muted ? [source] : []));
+    this.#muted = new Set(this.#mute(repeated.slice(0, mutedMax), helloShare));
     const drawnMs = this.#random(2).readUInt16BE() % (muteMs.most - muteMs.least);
     this.#alarm.set(this.#time.nowMs() + muteMs.least + drawnMs);
   }

@@ -1,8 +1,9 @@
 /** The side of handshakes that answers them: as many as there is time for, and never more bytes than it was sent. */
 import type { EndPoint } from '../../spec/endpoint.js';
-import { Channel } from './channel.js';
-import { bodyAt, cookieBytes, datagramOf, lengthOf, prologueOf, statuses, uint32 } from './datagrams.js';
+import { Channel, indexIn } from './channel.js';
+import { bodyAt, cookieBytes, datagramOf, lengthOf, prologueOf, statuses } from './datagrams.js';
 import { HelloGate } from './hello-gate.js';
+import type { Marks } from './marks.js';
 import { type KeyPair, respond } from './noise.js';
 
 /** What a `Responder` works on. */
@@ -12,7 +13,8 @@ export interface ResponderParts {
   readonly random: (bytes: number) => Buffer;
   /** Why who has `key` is not heard from `source`; `undefined` where it is. */
   readonly objectionTo: (source: EndPoint, key: Buffer) => string | undefined;
-  readonly newIndex: () => number;
+  readonly newIndex: (peer: EndPoint) => number;
+  readonly marks: Marks;
   readonly emit: (target: EndPoint, datagram: Buffer) => void;
 }
 
@@ -26,13 +28,13 @@ export class Responder {
 
   constructor(parts: ResponderParts, nowMs: number) {
     this.#parts = parts;
-    this.#gate = new HelloGate(parts.random, nowMs);
+    this.#gate = new HelloGate(parts.random, parts.marks, nowMs);
   }
 
   /** Takes a hello. `isKnown`: its source has keys already, or is a member's. */
   onHello(source: EndPoint, datagram: Uint8Array, isKnown: boolean, nowMs: number): Heard {
     const { clusterName, own, random, objectionTo, newIndex, emit } = this.#parts;
-    const remoteIndex = uint32(datagram, 4);
+    const remoteIndex = indexIn(datagram);
     const noiseAt = bodyAt + cookieBytes;
     const verdict = this.#gate.judge(source, datagram.subarray(bodyAt, noiseAt), isKnown, nowMs);
     if (verdict === 'askForCookie') {
@@ -44,7 +46,7 @@ export class Responder {
     const begun = respond(own, prologueOf(clusterName, remoteIndex), datagram.subarray(noiseAt));
     if (begun === undefined) return 'droppedForged';
     const objection = objectionTo(source, begun.remote);
-    const index = newIndex();
+    const index = newIndex(source);
     const told = Buffer.alloc(5);
     told[0] = objection === undefined ? statuses.taken : statuses.refused;
     told.writeUInt32BE(index, 1);

@@ -11,6 +11,7 @@ import { type Channel, indexIn } from './channel.js';
 import { isPlain, kindOf, type SealedKind, sealedOverheadBytes, uint32 } from './datagrams.js';
 import { Initiator } from './initiator.js';
 import { LoudSenders } from './loud-senders.js';
+import { Marks, placeOf } from './marks.js';
 import type { KeyPair } from './noise.js';
 import { type OpenQuietPort, QuietPorts, quietMsMax } from './quiet-ports.js';
 import { Responder } from './responder.js';
@@ -109,6 +110,7 @@ export class Sealing {
   /** By this side's index; the oldest first. */
   readonly #channels = new Map<number, Channel>();
   readonly #halfOpen = new Map<number, Channel>();
+  readonly #marks: Marks;
   readonly #initiator: Initiator;
   readonly #responder: Responder | undefined;
   readonly #quietPorts: QuietPorts | undefined;
@@ -118,16 +120,18 @@ export class Sealing {
   constructor(parts: SealingParts) {
     const { objectionTo, openQuietPort, time } = parts;
     this.#parts = parts;
+    this.#marks = new Marks(parts.random);
     const common = {
       ...parts,
-      newIndex: () => this.#newIndex(),
+      marks: this.#marks,
+      newIndex: (peer: EndPoint) => this.#newIndex(peer),
       emit: (target: EndPoint, datagram: Buffer) => parts.emit(datagram, portOf(target), addressOf(target)),
     };
     this.#initiator = new Initiator({ ...common, onGivenUp: (target) => this.#giveUp(target) });
     this.#responder = objectionTo && new Responder({ ...common, objectionTo }, time.nowMs());
     this.#quietPorts = objectionTo && openQuietPort && new QuietPorts(openQuietPort, time);
     this.#loudSenders =
-      parts.shield && new LoudSenders(time, parts.random, (senders) => this.#mute(senders, time.nowMs()));
+      parts.shield && new LoudSenders(time, parts.random, (loud, share) => this.#mute(loud, share, time.nowMs()));
   }
 
   /** Sends `frame`, to which nobody writes any more: at once, or when there are keys for it. */
@@ -158,13 +162,13 @@ export class Sealing {
     const frame = kind === 'sealed' ? this.#open(source, datagram, nowMs) : this.#onWord(kind, source, datagram, nowMs);
     if (typeof frame !== 'string') return frame;
     this.#parts.counters[frame]++;
-    if (frame !== 'handshakesReceived') this.onDropped(source, nowMs);
+    if (frame !== 'handshakesReceived') this.onDropped(source, nowMs, kind === 'hello');
     return undefined;
   }
 
   /** A datagram had no business here. Whoever drops one without `open` says so, or such a flood would go unseen. */
-  onDropped(source: EndPoint | undefined, nowMs: number): void {
-    if (source !== undefined) this.#loudSenders?.onDropped(source);
+  onDropped(source: EndPoint | undefined, nowMs: number, isHello = false): void {
+    if (source !== undefined) this.#loudSenders?.onDropped(source, isHello);
     const isBrief = source !== undefined && this.#loudSenders?.isHeardBriefly(source, nowMs);
     if (!this.#quietPorts?.onDropped(nowMs, isBrief)) return;
     this.#parts.shield?.rest();
@@ -214,8 +218,14 @@ export class Sealing {
     return this.#parts.keyOf(source) !== undefined || this.#parts.administrators?.has(source) === true;
   }
 
+  /** Administrators, and the members that were spoken to or heard. */
+  #knownByName(): readonly EndPoint[] {
+    const { administrators = [], keyOf } = this.#parts;
+    return [...[...this.#peers.keys()].filter((peer) => keyOf(peer) !== undefined), ...administrators];
+  }
+
   /** Senders can be forged: a client is muted only while it is silent, and once it was shown a way round. */
-  #mute(loud: readonly EndPoint[], nowMs: number): readonly EndPoint[] {
+  #mute(loud: readonly EndPoint[], helloShare: number | undefined, nowMs: number): readonly EndPoint[] {
     const muted = loud.filter((source) => {
       if (this.#isNamed(source)) return false;
       const peer = this.#peers.get(source);
@@ -224,7 +234,8 @@ export class Sealing {
       if (nowMs - peer.heardAtMs <= silenceMs || nowMs - channel.parts.madeAtMs > channelMsMax) return false;
       return this.#quietPorts?.offer(peer, nowMs, () => channel.seal(nothing));
     });
-    this.#parts.shield?.mute(muted.map((source) => ({ address: addressOf(source), port: portOf(source) })));
+    const sieve = helloShare === undefined ? undefined : this.#marks.sieve(this.#knownByName(), helloShare);
+    this.#parts.shield?.mute(muted.map(placeOf), sieve);
     return muted;
   }
 
@@ -380,9 +391,9 @@ export class Sealing {
     peer.mayTryAtMs = mayTryAtMs;
   }
 
-  #newIndex(): number {
+  #newIndex(peer: EndPoint): number {
     for (;;) {
-      const index = uint32(this.#parts.random(4), 0);
+      const index = uint32(this.#marks.put(this.#parts.random(4), peer), 0);
       if (!this.#channels.has(index) && !this.#halfOpen.has(index) && !this.#initiator.has(index)) return index;
     }
   }

@@ -1,6 +1,7 @@
 /** Who gets a handshake, and who a short answer, while others ask all the time. */
 import { expect, test } from 'vitest';
 import { HelloGate } from '../../../src/network/sealed/hello-gate.js';
+import { Marks } from '../../../src/network/sealed/marks.js';
 import { endPoint } from '../../../src/spec/endpoint.js';
 
 const [loud, newcomer] = [endPoint('10.0.0.9:9'), endPoint('10.0.0.1:1')] as const;
@@ -8,7 +9,8 @@ const noCookie = Buffer.alloc(16);
 
 /** A gate after two seconds in which one sender asked for all there is, and the handshakes which that cost. */
 const flooded = () => {
-  const gate = new HelloGate((bytes) => Buffer.alloc(bytes, 7), 0);
+  const random = (bytes: number) => Buffer.alloc(bytes, 7);
+  const gate = new HelloGate(random, new Marks(random), 0);
   let taken = 0;
   for (let nowMs = 0; nowMs < 1_999; nowMs += 0.125) {
     gate.maySayLost(loud, nowMs);

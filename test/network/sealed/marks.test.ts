@@ -1,0 +1,161 @@
+/** What the kernel lets through of a crowd, and that whoever is honest gets through. */
+import * as dgram from 'node:dgram';
+import { once } from 'node:events';
+import { describe, expect, onTestFinished, test, vi } from 'vitest';
+import { VirtualTime } from '../../../src/checks/simulator/virtual-time.js';
+import { newCounters } from '../../../src/network/counters.js';
+import { directDgram, shieldOf } from '../../../src/network/direct/direct.js';
+import { loadSystemCalls, type SystemCalls } from '../../../src/network/direct/system-calls.js';
+import { bodyAt, datagramOf, indexAt, kindOf, lengthOf } from '../../../src/network/sealed/datagrams.js';
+import { LoudSenders, mutedMax } from '../../../src/network/sealed/loud-senders.js';
+import { Marks, placeOf, sparedMax } from '../../../src/network/sealed/marks.js';
+import { Sealing } from '../../../src/network/sealed/sealing.js';
+import { type EndPoint, endPoint } from '../../../src/spec/endpoint.js';
+import { keysOf, randomOf } from './keys.js';
+
+const calls = loadSystemCalls();
+
+const endPointOf = ({ address, port }: { address: string; port: number }): EndPoint => endPoint(`${address}:${port}`);
+const others = (count: number): EndPoint[] => Array.from({ length: count }, (_, i) => endPoint(`192.0.2.1:${i + 1}`));
+const eventually = (check: () => void) => vi.waitFor(check, { timeout: 10_000, interval: 2 });
+
+const timeOf = (time: VirtualTime) => ({
+  nowMs: () => time.nowMs,
+  after: (ms: number, callback: () => void) => time.after(ms, callback),
+});
+
+const bound = async (address = '127.0.0.1', module = dgram) => {
+  const socket = module.createSocket({ type: 'udp4', recvBufferSize: 1 << 20 });
+  onTestFinished(() => void socket.close());
+  await once(socket.bind({ address, port: 0 }), 'listening');
+  const emit = (datagram: Uint8Array, port: number, to: string) =>
+    new Promise((resolve) => socket.send(datagram, port, to, resolve));
+  return { socket, me: endPointOf(socket.address()), emit };
+};
+type Bound = Awaited<ReturnType<typeof bound>>;
+
+/** A socket behind the longest filter there is. `passed`: how many of some datagrams it hears. */
+const sieved = async (helloShare: number) => {
+  const [node, member] = [await bound('127.0.0.1', directDgram(calls as SystemCalls)), await bound('127.0.0.3')];
+  const marks = new Marks(randomOf('marks'));
+  const sieve = marks.sieve([...others(sparedMax - 1), member.me], helloShare);
+  shieldOf(node.socket)?.mute(others(mutedMax).map(placeOf), sieve);
+  const { port, address } = placeOf(node.me);
+  const lengths: number[] = [];
+  node.socket.on('message', ({ length }) => lengths.push(length));
+  const passed = async (from: Bound, datagrams: readonly Uint8Array[]): Promise<number> => {
+    for (const datagram of datagrams) await from.emit(datagram, port, address);
+    await member.emit(new Uint8Array(1), port, address);
+    await eventually(() => expect(lengths.at(-1)).toBe(1));
+    return lengths.splice(0).length - 1;
+  };
+  const markFor = ({ me }: Bound): number => marks.put(Buffer.alloc(1), me).readUInt8();
+  return { passed, markFor, member };
+};
+
+const sealed = (mark: number, bytes = 60): Uint8Array => datagramOf('sealed', 0, bytes).with(indexAt, mark);
+const hello = (mark: number): Uint8Array => datagramOf('hello', 0, lengthOf.hello).with(bodyAt, mark);
+
+describe.skipIf(calls === undefined)('a sieve (64-bit Linux)', () => {
+  test("lets through what bears its sender's mark, and nothing else of a stranger", async () => {
+    const { passed, markFor } = await sieved(0);
+    for (let i = 1; i < 20; i++) {
+      const from = await bound(`127.${13 * i}.${i}.1`);
+      const [mark, wrong] = [markFor(from), markFor(from) ^ (1 << (i % 8))];
+      expect(await passed(from, [sealed(mark), sealed(mark, lengthOf.hello), hello(mark)])).toBe(3);
+      expect(await passed(from, [sealed(wrong), sealed(wrong, 32), hello(wrong), new Uint8Array(3)])).toBe(0);
+    }
+  });
+
+  test('lets through all of a member, and from its other ports what may show a quiet one', async () => {
+    const { passed, markFor, member } = await sieved(0);
+    const beside = await bound('127.0.0.3');
+    expect(await passed(member, [sealed(markFor(member) ^ 1), hello(markFor(member) ^ 1)])).toBe(2);
+    expect(await passed(beside, [sealed(markFor(beside) ^ 1, 32)])).toBe(1);
+    expect(await passed(beside, [sealed(markFor(beside) ^ 1, 33)])).toBe(0);
+  });
+
+  // The kernel draws. The bounds lie seven standard deviations off.
+  test.each([
+    [0.25, 7, 93],
+    [0.75, 107, 193],
+    [1, 200, 200],
+  ])('lets through %d of the hellos without a mark', async (share, least, most) => {
+    const [{ passed, markFor }, from] = [await sieved(share), await bound()];
+    const heard = await passed(from, Array(200).fill(hello(markFor(from) ^ 1)));
+    expect([heard >= least, heard <= most], `${heard}`).toEqual([true, true]);
+  });
+
+  test('holds back a crowd, and not a new client, though it needs a cookie', async () => {
+    const [node, client] = [await bound('127.0.0.1', directDgram(calls as SystemCalls)), await bound('127.0.0.2')];
+    const [time, shield] = [new VirtualTime(), shieldOf(node.socket)];
+    const said: string[] = [];
+    const came: unknown[] = [];
+    const [atNode, atClient] = [node, client].map(({ socket, me, emit }) => {
+      const sealing = new Sealing({
+        ...{ ...keysOf([node.me], me), clusterName: 'test', time: timeOf(time), counters: newCounters(), emit },
+        openQuietPort: () => ({ send: () => false, close: () => undefined }),
+        shield: {
+          rest: () => undefined,
+          mute: (senders, sieve) => {
+            shield?.mute(senders, sieve);
+            if (sieve === undefined) return;
+            // Only the first hello has luck.
+            socket.once('message', () =>
+              shield?.mute(senders, { ...sieve, greeting: { ...sieve.greeting, share: 0 } }),
+            );
+          },
+        },
+      });
+      socket.on('message', (datagram, source) => {
+        if (me === node.me) came.push(kindOf(datagram));
+        const frame = sealing.open(endPointOf(source), datagram);
+        if (frame !== undefined) said.push(`${Buffer.from(frame)}`);
+      });
+      return sealing;
+    }) as [Sealing, Sealing];
+    for (const _ of [1, 2, 3]) {
+      for (const source of others(200)) atNode.open(source, Buffer.alloc(40));
+      time.runNext();
+    }
+    for (let i = 1; i <= 20; i++) atNode.open(endPoint(`127.0.0.9:${i}`), hello(0));
+    const { port, address } = placeOf(node.me);
+    await client.emit(new Uint8Array(3), port, address);
+    atClient.send(node.me, Buffer.from('here'));
+    await eventually(() => expect(said).toEqual(['here']));
+    expect(came).toEqual(['hello', 'hello', 'sealed']);
+  });
+});
+
+/** The share of hellos after each of some moments, in which so many senders send so much; `undefined`: no sieve. */
+const sharesOf = (moments: readonly (readonly [senders: number, each: number])[], isHello = false) => {
+  const time = new VirtualTime();
+  let share: number | undefined;
+  const loud = new LoudSenders(timeOf(time), randomOf('loud'), (senders, helloShare) => {
+    share = helloShare;
+    return senders;
+  });
+  return moments.map(([senders, each]) => {
+    loud.begin();
+    for (const source of others(senders)) for (let i = 0; i < each; i++) loud.onDropped(source, isHello);
+    time.runNext();
+    const decided = share;
+    time.runNext();
+    return decided;
+  });
+};
+
+test('a crowd is sieved from its second moment on, and not for long after its last', () => {
+  const [crowd, calm] = [[200, 1] as const, [0, 0] as const];
+  expect(sharesOf([crowd, crowd, crowd, calm, calm])).toEqual([undefined, 1, 1, 1, undefined]);
+  expect(sharesOf([crowd, calm, crowd, calm])).toEqual(Array(4).fill(undefined));
+});
+
+test('senders are no crowd while all can be muted', () => {
+  expect(sharesOf(Array(2).fill([mutedMax, 10]))).toEqual([undefined, undefined]);
+  expect(sharesOf(Array(2).fill([mutedMax + 2, 10]))).toEqual([undefined, 1]);
+});
+
+test('as many hellos of a crowd are heard as get a cookie', () => {
+  expect(sharesOf(Array(2).fill([1024, 1]), true)).toEqual([undefined, expect.closeTo(0.1)]);
+});
