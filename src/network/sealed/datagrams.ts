@@ -3,8 +3,8 @@
  *
  *     0  magic 'IK'    2  version    3  kind    4  an index: that of the keys at who receives this datagram
  *
- *     a hello:    at 4 the sender's index for the keys to come    8  cookie, or zeros    24  Noise, first message
- *     an answer:  8  Noise, second message, which carries a status and the answerer's index
+ *     a hello:    at 4 the sender's index for the keys to come    8  cookie, or a mark and zeros    24  Noise, first
+ *     an answer:  8  Noise, second, which carries a status and the answerer's index
  *     a cookie:   8  cookie
  *     a lost:     nothing more: who sends this has no keys of that index
  *     a sealed:   8  counter (u64, little-endian)    16  a frame (../frame.ts), sealed; empty: proves the keys

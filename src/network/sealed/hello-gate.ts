@@ -19,7 +19,7 @@ const wordsMax = { first: 512, further: 32 } as const;
 /** Cookies besides for those who are known, in whose name others may ask. */
 const knownCookiesMax = 512;
 
-/** So many strangers get a cookie in a second: to read more of their hellos helps nobody. */
+/** So many strangers get a cookie in a second, at most. */
 export const cookiesASecond = (wordsMax.first * 1000) / periodMs;
 
 /** Once more have asked than are free, none is for so long: a flood would get them all. */

@@ -31,7 +31,10 @@ interface Attempt {
   readonly target: EndPoint;
   readonly key: string;
   readonly initiation: Initiation;
-  cookie: Uint8Array;
+  /** `undefined` until one has come for the last hello. */
+  cookie: Uint8Array | undefined;
+  /** This side's mark there, as far as it is known, which stands in for a cookie before a sieve (./marks.ts). */
+  mark: number;
   forged: number;
   readonly beganAtMs: number;
   waitMs: number;
@@ -58,8 +61,8 @@ export class Initiator {
     return this.#attempts.has(index);
   }
 
-  /** Asks who has the key `remote` at `target`, unless it is being asked. */
-  begin(target: EndPoint, remote: Uint8Array, nowMs: number): void {
+  /** Asks who has the key `remote` at `target`, unless it is being asked. `mark`: 0 where none is known. */
+  begin(target: EndPoint, remote: Uint8Array, mark: number, nowMs: number): void {
     if (this.#indices.has(target)) return;
     const { clusterName, own, random, newIndex } = this.#parts;
     const index = newIndex(target);
@@ -70,7 +73,7 @@ export class Initiator {
     }
     const times = { beganAtMs: nowMs, waitMs: answerMs.first, nextAtMs: nowMs };
     const key = Buffer.from(remote).toString('base64');
-    const attempt = { index, target, key, initiation, cookie: Buffer.alloc(cookieBytes), forged: 0, ...times };
+    const attempt = { index, target, key, initiation, cookie: undefined, mark, forged: 0, ...times };
     this.#attempts.set(index, attempt);
     this.#indices.set(target, index);
     this.#ask(attempt, nowMs);
@@ -111,8 +114,9 @@ export class Initiator {
   onCookie(source: EndPoint, datagram: Uint8Array, nowMs: number): boolean {
     const attempt = this.#attempts.get(indexIn(datagram));
     // One for each hello, so that forged ones do not make this side send more than it would.
-    if (attempt === undefined || attempt.target !== source || attempt.cookie.some((byte) => byte !== 0)) return false;
+    if (attempt === undefined || attempt.target !== source || attempt.cookie !== undefined) return false;
     attempt.cookie = Uint8Array.from(datagram.subarray(bodyAt));
+    attempt.mark = datagram[bodyAt] as number;
     this.#ask(attempt, nowMs);
     return true;
   }
@@ -126,7 +130,7 @@ export class Initiator {
 
   #ask(attempt: Attempt, nowMs: number): void {
     const hello = datagramOf('hello', attempt.index, lengthOf.hello);
-    hello.set(attempt.cookie, bodyAt);
+    hello.set(attempt.cookie ?? new Uint8Array(cookieBytes).fill(attempt.mark, 0, 1), bodyAt);
     hello.set(attempt.initiation.hello, bodyAt + cookieBytes);
     attempt.nextAtMs = nowMs + attempt.waitMs;
     attempt.waitMs = Math.min(2 * attempt.waitMs, answerMs.most);
@@ -145,7 +149,7 @@ export class Initiator {
       if (nowMs < attempt.nextAtMs) continue;
       if (nowMs - attempt.beganAtMs < answerMs.giveUp) {
         // An old cookie is no longer taken: the next answer brings another.
-        attempt.cookie = Buffer.alloc(cookieBytes);
+        attempt.cookie = undefined;
         this.#ask(attempt, nowMs);
       } else {
         this.end(attempt.target);

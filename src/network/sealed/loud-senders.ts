@@ -32,15 +32,33 @@ const countedMax = 4_096;
  */
 type Mute = (senders: readonly EndPoint[], helloShare?: number) => readonly EndPoint[];
 
+/** Datagrams, in all and of the first senders. */
+class Tally {
+  readonly bySender = new Map<EndPoint, number>();
+  #all = 0;
+
+  add(source: EndPoint): void {
+    this.#all++;
+    const count = this.bySender.get(source) ?? 0;
+    if (count > 0 || this.bySender.size < countedMax) this.bySender.set(source, count + 1);
+  }
+
+  /** How many came from others than these. */
+  without(senders: readonly EndPoint[]): number {
+    return senders.reduce((rest, source) => rest - (this.bySender.get(source) ?? 0), this.#all);
+  }
+}
+
 /** Counts the datagrams of a flood by their senders. */
 export class LoudSenders {
   readonly #time: TransportTime;
   readonly #random: (bytes: number) => Buffer;
   readonly #mute: Mute;
   readonly #alarm: Alarm;
-  readonly #counts = new Map<EndPoint, number>();
-  /** Of all senders, in this moment. */
-  #moment = { beganAtMs: 0, dropped: 0, hellos: 0 };
+  /** Of the last moment: what was dropped, and the hellos among it. */
+  #dropped = new Tally();
+  #hellos = new Tally();
+  #listenedAtMs = 0;
   #crowdPoints = 0;
   /** Points by sender; the latest first, and of one moment the loudest. */
   #loud: ReadonlyMap<EndPoint, number> = new Map();
@@ -69,10 +87,8 @@ export class LoudSenders {
   /** A datagram was dropped that had no business here. */
   onDropped(source: EndPoint, isHello: boolean): void {
     if (this.#phase !== 'listening') return;
-    this.#moment.dropped++;
-    if (isHello) this.#moment.hellos++;
-    const count = this.#counts.get(source) ?? 0;
-    if (count > 0 || this.#counts.size < countedMax) this.#counts.set(source, count + 1);
+    this.#dropped.add(source);
+    if (isHello) this.#hellos.add(source);
   }
 
   /** Cancels its timer; everybody is heard. */
@@ -85,29 +101,38 @@ export class LoudSenders {
   #listen(): void {
     this.clear();
     this.#phase = 'listening';
-    this.#counts.clear();
-    this.#moment = { beganAtMs: this.#time.nowMs(), dropped: 0, hellos: 0 };
-    this.#alarm.set(this.#moment.beganAtMs + listenMs);
+    this.#dropped = new Tally();
+    this.#hellos = new Tally();
+    this.#listenedAtMs = this.#time.nowMs();
+    this.#alarm.set(this.#listenedAtMs + listenMs);
   }
 
-  #muteLoud(): void {
-    const loudestFirst = [...this.#counts].filter(([, count]) => count >= loudMin).sort(([, a], [, b]) => b - a);
+  #givePoints(): void {
+    const counts = [...this.#dropped.bySender].filter(([, count]) => count >= loudMin);
+    const loudestFirst = counts.sort(([, a], [, b]) => b - a).map(([source]) => source);
     const loud = new Map<EndPoint, number>();
-    for (const [source] of loudestFirst) loud.set(source, Math.min(points.most, (this.#loud.get(source) ?? 0) + 1));
+    for (const source of loudestFirst) loud.set(source, Math.min(points.most, (this.#loud.get(source) ?? 0) + 1));
     for (const [source, had] of this.#loud)
       if (had > 1 && !loud.has(source) && loud.size < countedMax) loud.set(source, had - 1);
     this.#loud = loud;
-    const ofCrowd = loudestFirst.slice(0, mutedMax).reduce((rest, [, count]) => rest - count, this.#moment.dropped);
-    this.#crowdPoints = Math.max(0, Math.min(points.most, this.#crowdPoints + (ofCrowd >= crowdLoudMin ? 1 : -1)));
-    this.#phase = loud.size === 0 && this.#crowdPoints === 0 ? 'idle' : 'muting';
+    const isCrowdLoud = this.#dropped.without(loudestFirst.slice(0, mutedMax)) >= crowdLoudMin;
+    this.#crowdPoints = isCrowdLoud ? Math.min(points.most, this.#crowdPoints + 1) : Math.max(0, this.#crowdPoints - 1);
+  }
+
+  #muteLoud(): void {
+    this.#givePoints();
+    this.#phase = this.#loud.size === 0 && this.#crowdPoints === 0 ? 'idle' : 'muting';
     this.#muted = new Set();
     if (this.#phase === 'idle') return;
     this.#mutedAtMs = this.#time.nowMs();
-    const answerable = (cookiesASecond * (this.#mutedAtMs - this.#moment.beganAtMs)) / 1000;
-    const helloShare = this.#crowdPoints >= points.muted ? Math.min(1, answerable / this.#moment.hellos) : undefined;
-    const repeated = [...loud].flatMap(([source, has]) => (has >= points.muted ? [source] : []));
-    this.#muted = new Set(this.#mute(repeated.slice(0, mutedMax), helloShare));
+    const repeated = [...this.#loud]
+      .flatMap(([source, has]) => (has >= points.muted ? [source] : []))
+      .slice(0, mutedMax);
+    const answerable = (cookiesASecond * (this.#mutedAtMs - this.#listenedAtMs)) / 1000;
+    const hellos = this.#hellos.without(repeated);
+    const helloShare = hellos > answerable ? answerable / hellos : 1;
+    this.#muted = new Set(this.#mute(repeated, this.#crowdPoints >= points.muted ? helloShare : undefined));
     const drawnMs = this.#random(2).readUInt16BE() % (muteMs.most - muteMs.least);
-    this.#alarm.set(this.#time.nowMs() + muteMs.least + drawnMs);
+    this.#alarm.set(this.#mutedAtMs + muteMs.least + drawnMs);
   }
 }

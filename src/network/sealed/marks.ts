@@ -13,6 +13,9 @@ export const sparedMax = 64;
 
 export const placeOf = (endPoint: EndPoint): Place => ({ address: addressOf(endPoint), port: portOf(endPoint) });
 
+/** The mark with which an index begins. */
+export const markIn = (index: number): number => index >>> 24;
+
 /** The marks of one transport. */
 export class Marks {
   readonly #key: MarkKey;

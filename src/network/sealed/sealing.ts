@@ -11,7 +11,7 @@ import { type Channel, indexIn } from './channel.js';
 import { isPlain, kindOf, type SealedKind, sealedOverheadBytes, uint32 } from './datagrams.js';
 import { Initiator } from './initiator.js';
 import { LoudSenders } from './loud-senders.js';
-import { Marks, placeOf } from './marks.js';
+import { Marks, markIn, placeOf } from './marks.js';
 import type { KeyPair } from './noise.js';
 import { type OpenQuietPort, QuietPorts, quietMsMax } from './quiet-ports.js';
 import { Responder } from './responder.js';
@@ -379,7 +379,7 @@ export class Sealing {
     const remote = this.#parts.keyOf(peer.endPoint);
     if (remote === undefined || nowMs < peer.mayTryAtMs) return;
     peer.mayTryAtMs = nowMs + pauseMs.again;
-    this.#initiator.begin(peer.endPoint, remote, nowMs);
+    this.#initiator.begin(peer.endPoint, remote, markIn(peer.channels[0]?.parts.remoteIndex ?? 0), nowMs);
   }
 
   /** There will be no keys for now: what waits for them is dropped. */

@@ -86,14 +86,17 @@ describe.skipIf(calls === undefined)('a sieve (64-bit Linux)', () => {
     expect([heard >= least, heard <= most], `${heard}`).toEqual([true, true]);
   });
 
-  test('holds back a crowd, and not a new client, though it needs a cookie', async () => {
+  test('holds back a crowd, and not a new client, though it needs a cookie, nor one that comes back', async () => {
     const [node, client] = [await bound('127.0.0.1', directDgram(calls as SystemCalls)), await bound('127.0.0.2')];
     const [time, shield] = [new VirtualTime(), shieldOf(node.socket)];
     const said: string[] = [];
     const came: unknown[] = [];
+    // Keys grow old while no timer runs.
+    let laterMs = 0;
+    const clock = { ...timeOf(time), nowMs: () => time.nowMs + laterMs };
     const [atNode, atClient] = [node, client].map(({ socket, me, emit }) => {
       const sealing = new Sealing({
-        ...{ ...keysOf([node.me], me), clusterName: 'test', time: timeOf(time), counters: newCounters(), emit },
+        ...{ ...keysOf([node.me], me), clusterName: 'test', time: clock, counters: newCounters(), emit },
         openQuietPort: () => ({ send: () => false, close: () => undefined }),
         shield: {
           rest: () => undefined,
@@ -124,6 +127,9 @@ describe.skipIf(calls === undefined)('a sieve (64-bit Linux)', () => {
     atClient.send(node.me, Buffer.from('here'));
     await eventually(() => expect(said).toEqual(['here']));
     expect(came).toEqual(['hello', 'hello', 'sealed']);
+    laterMs = 400_000;
+    atClient.send(node.me, Buffer.from('again'));
+    await eventually(() => expect(said).toEqual(['here', 'again']));
   });
 });
 
@@ -158,4 +164,16 @@ test('senders are no crowd while all can be muted', () => {
 
 test('as many hellos of a crowd are heard as get a cookie', () => {
   expect(sharesOf(Array(2).fill([1024, 1]), true)).toEqual([undefined, expect.closeTo(0.1)]);
+});
+
+test('the hellos of who is muted take nothing from the share of the others', () => {
+  const time = new VirtualTime();
+  const mute = vi.fn((senders: readonly EndPoint[]) => senders);
+  const [loud, one] = [new LoudSenders(timeOf(time), randomOf('loud'), mute), endPoint('10.0.0.9:9')];
+  loud.begin();
+  for (const _ of [1, 2, 3]) {
+    for (const source of others(1000)) for (const from of [source, one]) loud.onDropped(from, from === one);
+    time.runNext();
+  }
+  expect(mute).toHaveBeenLastCalledWith([one], 1);
 });
