@@ -55,9 +55,11 @@ export class LoudSenders {
   readonly #random: (bytes: number) => Buffer;
   readonly #mute: Mute;
   readonly #alarm: Alarm;
-  /** Of the last moment: what was dropped, and the hellos among it. */
+  /** In the last moment. */
   #dropped = new Tally();
+  /** Since the moment before it, as one may fall between bursts; and the share of them that was heard meanwhile. */
   #hellos = new Tally();
+  #helloShare = 1;
   #listenedAtMs = 0;
   #crowdPoints = 0;
   /** Points by sender; the latest first, and of one moment the loudest. */
@@ -75,7 +77,9 @@ export class LoudSenders {
 
   /** There is a flood: senders are counted, until nobody is loud. */
   begin(): void {
-    if (this.#phase === 'idle') this.#listen();
+    if (this.#phase !== 'idle') return;
+    this.#mutedAtMs = this.#time.nowMs();
+    this.#listen();
   }
 
   /** Whether `source` is one of the muted, or of a crowd that is sieved, who are heard for a moment just now. */
@@ -84,11 +88,10 @@ export class LoudSenders {
     return isHeldBack && (this.#phase === 'listening' || nowMs - this.#mutedAtMs < backlogMs);
   }
 
-  /** A datagram was dropped that had no business here. */
-  onDropped(source: EndPoint, isHello: boolean): void {
-    if (this.#phase !== 'listening') return;
-    this.#dropped.add(source);
-    if (isHello) this.#hellos.add(source);
+  /** A datagram was dropped that had no business here. `isDrawn`: it is a hello that needs luck to pass a sieve. */
+  onDropped(source: EndPoint, isDrawn: boolean): void {
+    if (this.#phase === 'listening') this.#dropped.add(source);
+    if (this.#phase !== 'idle' && isDrawn) this.#hellos.add(source);
   }
 
   /** Cancels its timer; everybody is heard. */
@@ -102,7 +105,6 @@ export class LoudSenders {
     this.clear();
     this.#phase = 'listening';
     this.#dropped = new Tally();
-    this.#hellos = new Tally();
     this.#listenedAtMs = this.#time.nowMs();
     this.#alarm.set(this.#listenedAtMs + listenMs);
   }
@@ -119,20 +121,28 @@ export class LoudSenders {
     this.#crowdPoints = isCrowdLoud ? Math.min(points.most, this.#crowdPoints + 1) : Math.max(0, this.#crowdPoints - 1);
   }
 
+  /** The share that lets as many hellos through as get a cookie, if they go on as they came. */
+  #nextHelloShare(muted: readonly EndPoint[], nowMs: number): number {
+    const heardMs = (this.#listenedAtMs - this.#mutedAtMs) * this.#helloShare + nowMs - this.#listenedAtMs;
+    const [came, wanted] = [this.#hellos.without(muted), (cookiesASecond * heardMs) / 1000];
+    return came > wanted ? wanted / came : 1;
+  }
+
   #muteLoud(): void {
     this.#givePoints();
-    this.#phase = this.#loud.size === 0 && this.#crowdPoints === 0 ? 'idle' : 'muting';
-    this.#muted = new Set();
-    if (this.#phase === 'idle') return;
-    this.#mutedAtMs = this.#time.nowMs();
+    const nowMs = this.#time.nowMs();
+    const isSieved = this.#crowdPoints >= points.muted;
     const repeated = [...this.#loud]
       .flatMap(([source, has]) => (has >= points.muted ? [source] : []))
       .slice(0, mutedMax);
-    const answerable = (cookiesASecond * (this.#mutedAtMs - this.#listenedAtMs)) / 1000;
-    const hellos = this.#hellos.without(repeated);
-    const helloShare = hellos > answerable ? answerable / hellos : 1;
-    this.#muted = new Set(this.#mute(repeated, this.#crowdPoints >= points.muted ? helloShare : undefined));
+    this.#helloShare = isSieved ? this.#nextHelloShare(repeated, nowMs) : 1;
+    this.#hellos = new Tally();
+    this.#phase = this.#loud.size === 0 && this.#crowdPoints === 0 ? 'idle' : 'muting';
+    this.#muted = new Set();
+    if (this.#phase === 'idle') return;
+    this.#muted = new Set(this.#mute(repeated, isSieved ? this.#helloShare : undefined));
+    this.#mutedAtMs = nowMs;
     const drawnMs = this.#random(2).readUInt16BE() % (muteMs.most - muteMs.least);
-    this.#alarm.set(this.#mutedAtMs + muteMs.least + drawnMs);
+    this.#alarm.set(nowMs + muteMs.least + drawnMs);
   }
 }

@@ -31,6 +31,11 @@ export class Marks {
     return bytes;
   }
 
+  /** Whether a hello bears the mark of `source`. */
+  isOn(hello: Uint8Array, source: EndPoint): boolean {
+    return hello[bodyAt] === markOf(this.#key, placeOf(source));
+  }
+
   /**
    * Lets through what is marked, `helloShare` of the hellos that are not, and all of those `spared`, whose word of lost
    * keys has no mark of this side, and who show quiet ports from other ports than their own.

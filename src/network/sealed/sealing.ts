@@ -162,13 +162,14 @@ export class Sealing {
     const frame = kind === 'sealed' ? this.#open(source, datagram, nowMs) : this.#onWord(kind, source, datagram, nowMs);
     if (typeof frame !== 'string') return frame;
     this.#parts.counters[frame]++;
-    if (frame !== 'handshakesReceived') this.onDropped(source, nowMs, kind === 'hello');
+    if (frame === 'handshakesReceived') return undefined;
+    this.onDropped(source, nowMs, kind === 'hello' && !this.#marks.isOn(datagram, source) && !this.#isNamed(source));
     return undefined;
   }
 
   /** A datagram had no business here. Whoever drops one without `open` says so, or such a flood would go unseen. */
-  onDropped(source: EndPoint | undefined, nowMs: number, isHello = false): void {
-    if (source !== undefined) this.#loudSenders?.onDropped(source, isHello);
+  onDropped(source: EndPoint | undefined, nowMs: number, isDrawn = false): void {
+    if (source !== undefined) this.#loudSenders?.onDropped(source, isDrawn);
     const isBrief = source !== undefined && this.#loudSenders?.isHeardBriefly(source, nowMs);
     if (!this.#quietPorts?.onDropped(nowMs, isBrief)) return;
     this.#parts.shield?.rest();

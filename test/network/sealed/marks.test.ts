@@ -5,6 +5,7 @@ import { describe, expect, onTestFinished, test, vi } from 'vitest';
 import { VirtualTime } from '../../../src/checks/simulator/virtual-time.js';
 import { newCounters } from '../../../src/network/counters.js';
 import { directDgram, shieldOf } from '../../../src/network/direct/direct.js';
+import { markOf, type Sieve } from '../../../src/network/direct/sender-filter.js';
 import { loadSystemCalls, type SystemCalls } from '../../../src/network/direct/system-calls.js';
 import { bodyAt, datagramOf, indexAt, kindOf, lengthOf } from '../../../src/network/sealed/datagrams.js';
 import { LoudSenders, mutedMax } from '../../../src/network/sealed/loud-senders.js';
@@ -54,7 +55,7 @@ const sieved = async (helloShare: number) => {
 };
 
 const sealed = (mark: number, bytes = 60): Uint8Array => datagramOf('sealed', 0, bytes).with(indexAt, mark);
-const hello = (mark: number): Uint8Array => datagramOf('hello', 0, lengthOf.hello).with(bodyAt, mark);
+const hello = (mark: number): Uint8Array => datagramOf('hello', 0, lengthOf.hello).fill(0, bodyAt).with(bodyAt, mark);
 
 describe.skipIf(calls === undefined)('a sieve (64-bit Linux)', () => {
   test("lets through what bears its sender's mark, and nothing else of a stranger", async () => {
@@ -134,7 +135,7 @@ describe.skipIf(calls === undefined)('a sieve (64-bit Linux)', () => {
 });
 
 /** The share of hellos after each of some moments, in which so many senders send so much; `undefined`: no sieve. */
-const sharesOf = (moments: readonly (readonly [senders: number, each: number])[], isHello = false) => {
+const sharesOf = (moments: readonly (readonly [senders: number, each: number])[]) => {
   const time = new VirtualTime();
   let share: number | undefined;
   const loud = new LoudSenders(timeOf(time), randomOf('loud'), (senders, helloShare) => {
@@ -143,7 +144,7 @@ const sharesOf = (moments: readonly (readonly [senders: number, each: number])[]
   });
   return moments.map(([senders, each]) => {
     loud.begin();
-    for (const source of others(senders)) for (let i = 0; i < each; i++) loud.onDropped(source, isHello);
+    for (const source of others(senders)) for (let i = 0; i < each; i++) loud.onDropped(source, false);
     time.runNext();
     const decided = share;
     time.runNext();
@@ -162,8 +163,41 @@ test('senders are no crowd while all can be muted', () => {
   expect(sharesOf(Array(2).fill([mutedMax + 2, 10]))).toEqual([undefined, 1]);
 });
 
-test('as many hellos of a crowd are heard as get a cookie', () => {
-  expect(sharesOf(Array(2).fill([1024, 1]), true)).toEqual([undefined, expect.closeTo(0.1)]);
+/** The share that a node comes to under 20,000 hellos a second, which bear their marks or do not. */
+const shareUnder = (hasMark: boolean): number | undefined => {
+  const [time, node] = [new VirtualTime(), endPoint('10.0.0.1:1')];
+  let sieve: Sieve | undefined;
+  let last: Sieve | undefined;
+  const sealing = new Sealing({
+    ...{ ...keysOf([node], node), clusterName: 'test', time: timeOf(time), counters: newCounters() },
+    emit: () => undefined,
+    openQuietPort: vi.fn(),
+    shield: {
+      rest: () => undefined,
+      mute: (_, asked) => {
+        sieve = asked;
+        last = asked ?? last;
+      },
+    },
+  });
+  const senders = others(2_000);
+  let luck = 0;
+  for (let ms = 0; ms < 4_000; ms++) {
+    for (const source of senders.slice(20 * (ms % 100), 20 * (ms % 100) + 20)) {
+      luck += sieve?.greeting.share ?? 1;
+      if (luck < 1) continue;
+      luck--;
+      const mark = last === undefined ? 0 : markOf(last.key, placeOf(source)) ^ (hasMark ? 0 : 1);
+      sealing.open(source, hello(mark));
+    }
+    time.at(ms + 1, () => undefined);
+    while (time.nextMs <= ms + 1) time.runNext();
+  }
+  return last?.greeting.share;
+};
+
+test('as many hellos of a crowd are drawn as get a cookie; those with a mark take nothing from them', () => {
+  expect([shareUnder(false), shareUnder(true)]).toEqual([expect.closeTo(0.256), 1]);
 });
 
 test('the hellos of who is muted take nothing from the share of the others', () => {
