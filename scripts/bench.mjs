@@ -1,6 +1,6 @@
-/** Compiles the checkout to .ironkeel/bench and runs one benchmark: `npm run bench:NAME -- ARGS`. */
+/** Compiles the checkout to a folder in .ironkeel and runs one benchmark: `npm run bench:NAME -- ARGS`. */
 import { spawnSync } from 'node:child_process';
-import { existsSync, readdirSync } from 'node:fs';
+import { existsSync, mkdirSync, mkdtempSync, readdirSync, rmSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 
 const root = fileURLToPath(new URL('..', import.meta.url));
@@ -15,5 +15,11 @@ if (!existsSync(`${root}bench/${name}.ts`)) {
 /** Runs a script of Node in the root of the checkout; its exit code. */
 const node = (...argv) => spawnSync(process.execPath, argv, { cwd: root, stdio: 'inherit' }).status ?? 1;
 
-const compiled = node('node_modules/typescript-7/bin/tsc', '-p', 'tsconfig.bench.json');
-process.exit(compiled === 0 ? node(`.ironkeel/bench/bench/${name}.js`, ...args) : compiled);
+// A folder of its own: in a shared one, a benchmark would load files that the compiler of another is just writing.
+mkdirSync(`${root}.ironkeel`, { recursive: true });
+const built = mkdtempSync(`${root}.ironkeel/bench-`);
+// Ctrl-C ends the benchmark, which has the same terminal; this process stays to clean up.
+process.on('SIGINT', () => undefined);
+const compiled = node('node_modules/typescript-7/bin/tsc', '-p', 'tsconfig.bench.json', '--outDir', built);
+process.exitCode = compiled === 0 ? node(`${built}/bench/${name}.js`, ...args) : compiled;
+rmSync(built, { recursive: true, force: true });

@@ -4,7 +4,8 @@ import { expect, test } from 'vitest';
 import { lastJson } from './command-line.js';
 
 test('from three replicas to five and back nothing that was answered is lost', { timeout: 240_000 }, () => {
-  const { status, stdout } = spawnSync(process.execPath, ['scripts/bench.mjs', 'members'], { encoding: 'utf8' });
+  const words = ['scripts/bench.mjs', 'members'];
+  const { status, stdout, stderr } = spawnSync(process.execPath, words, { encoding: 'utf8' });
+  expect(status, stderr.slice(-2000)).toBe(0);
   expect(lastJson(stdout)).toMatchObject({ changes: 5, violations: 0, mistake: null });
-  expect(status).toBe(0);
 });

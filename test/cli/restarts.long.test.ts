@@ -5,7 +5,7 @@ import { lastJson } from './command-line.js';
 
 test.each(['ironrsm', 'ironkv'])('nodes of %s come back, and nothing is lost', { timeout: 240_000 }, (system) => {
   const words = ['scripts/bench.mjs', 'restarts', '--system', system, '--restarts', '6', '--operations', '5000'];
-  const { status, stdout } = spawnSync(process.execPath, words, { encoding: 'utf8' });
+  const { status, stdout, stderr } = spawnSync(process.execPath, words, { encoding: 'utf8' });
+  expect(status, stderr.slice(-2000)).toBe(0);
   expect(lastJson(stdout)).toMatchObject({ restarts: 6, violations: 0, mistake: null });
-  expect(status).toBe(0);
 });
