@@ -3,11 +3,14 @@
  * more than a byte of a state does; but states that are written often take the node's time, and the disk's.
  */
 
-/** What a node that starts runs through in a third of a second, about: where it serves keys alone, they wait for it. */
-const recordBytesMin = 1024 * 1024;
+/**
+ * Below so many bytes no state is worth its writes. Few, since a node that starts runs through them with code that is not
+ * compiled yet: a megabyte of small requests took it longer than all the rest of its start.
+ */
+const recordBytesMin = 128 * 1024;
 
 /** After so many a small state is written however soon that is. */
-export const recordBytesDefault = 4 * recordBytesMin;
+export const recordBytesDefault = 4 * 1024 * 1024;
 
 /** However small a state is, the node waits for its disk four times, and removes a file. */
 const pauseMsMin = 1_000;
@@ -24,7 +27,7 @@ export interface SinceState {
 
 /**
  * Once there are `least` bytes of records, and twice as many as of the state. Where there is time, a quarter as many
- * will do, from a megabyte on.
+ * will do, from 128 KiB on.
  */
 export const isStateDue = ({ stateBytes, recordBytes, passedMs }: SinceState, least: number): boolean => {
   if (recordBytes >= Math.max(least, 2 * stateBytes)) return true;

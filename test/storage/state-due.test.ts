@@ -4,9 +4,9 @@ import { isStateDue, recordBytesDefault } from '../../src/storage/state-due.js';
 const mib = 1024 * 1024;
 
 test.each([
-  ['few records, however long ago', 0, 0.9, 1e9, false],
+  ['few records, however long ago', 0, 0.12, 1e9, false],
   ['a small state, too soon', 0.1, 3, 900, false],
-  ['a small state, in time', 0.1, 1, 1_000, true],
+  ['a small state, in time', 0.1, 0.125, 1_000, true],
   ['a small state and many records, at once', 0.1, 4, 0, true],
   ['twice the state, at once', 10, 20, 0, true],
   ['less than that, too soon', 10, 19, 6_000, false],
