@@ -4,8 +4,8 @@
  */
 
 /**
- * Below so many bytes no state is worth its writes. Few, since a node that starts runs through them with code that is not
- * compiled yet: a megabyte of small requests took it longer than all the rest of its start.
+ * Below so many bytes no state is worth its writes. Few, since a node that starts runs through them with code that is
+ * not compiled yet: a megabyte of small requests took two fifths of its start.
  */
 const recordBytesMin = 128 * 1024;
 

@@ -5,6 +5,7 @@ import type { CheckLevel } from '../../system/serve.js';
 import { diskOf } from '../commands/bench/disk.js';
 import type { Operation } from '../commands/bench/load-clients.js';
 import { measured } from '../commands/bench/measure.js';
+import { preloadRecords } from '../commands/bench/preload.js';
 import { givingWay, inTurns, loadFields, type StoreLoad, startLoad } from '../commands/bench/store-load.js';
 import { operationsOf, type StoreRequests } from '../commands/bench/workload.js';
 import { ProcessCluster } from '../processes/process-cluster.js';
@@ -26,20 +27,10 @@ export interface KvBench extends StoreLoad {
 /** In the order of their numbers. */
 const keyOf = (n: number): Uint8Array => Buffer.from(`key-${String(n).padStart(9, '0')}`);
 
-/** Writes that are under way at a time, before anything is measured. */
-const preloadedTogether = 10_000;
-
 const preload = async (options: kv.ClientOptions, value: Uint8Array, records: number): Promise<void> => {
   const client = await kv.KvStoreClient.open(options);
   if (E.isLeft(client)) throw new Error(client.left);
-  for (let from = 0; from < records; from += preloadedTogether) {
-    const count = Math.min(preloadedTogether, records - from);
-    const answers = await Promise.all(
-      Array.from({ length: count }, (_, i) => client.right.set(keyOf(from + i), value)),
-    );
-    const wrong = answers.find(E.isLeft);
-    if (wrong !== undefined) throw new Error(`the keys could not be written: ${wrong.left.message}`);
-  }
+  await preloadRecords(records, (record) => client.right.set(keyOf(record), value));
   await client.right.close();
 };
 

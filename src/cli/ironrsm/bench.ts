@@ -6,6 +6,7 @@ import type { LoadOptions } from '../commands/bench/closed-loop.js';
 import { diskOf } from '../commands/bench/disk.js';
 import type { Operation } from '../commands/bench/load-clients.js';
 import { measured } from '../commands/bench/measure.js';
+import { preloadRecords } from '../commands/bench/preload.js';
 import { givingWay, inTurns, loadFields, type StoreLoad, startLoad } from '../commands/bench/store-load.js';
 import { operationsOf, type StoreRequests } from '../commands/bench/workload.js';
 import { ProcessCluster } from '../processes/process-cluster.js';
@@ -36,21 +37,13 @@ const targetOf = ({ name, replicas, keys }: ProcessCluster) => ({
 
 const keyOf = (n: number): Uint8Array => Buffer.from(`key-${String(n).padStart(6, '0')}`);
 
-/** Writes that are under way at a time, before anything is measured. */
-const preloadedTogether = 10_000;
-
 /** Stores what will be read. Throws where that fails. */
 export const preload = async (options: rsm.ClientOptions, valueBytes: number, keys: number): Promise<void> => {
   const client = await rsm.RsmClient.open(options);
   if (E.isLeft(client)) throw new Error(client.left);
   const store = new rsm.KvClient(client.right);
   const value = new Uint8Array(valueBytes).fill(0x78);
-  for (let from = 0; from < keys; from += preloadedTogether) {
-    const count = Math.min(preloadedTogether, keys - from);
-    const answers = await Promise.all(Array.from({ length: count }, (_, i) => store.set(keyOf(from + i), value)));
-    const wrong = answers.find(E.isLeft);
-    if (wrong !== undefined) throw new Error(`the keys could not be written: ${wrong.left.message}`);
-  }
+  await preloadRecords(keys, (record) => store.set(keyOf(record), value));
   await client.right.close();
 };
 

@@ -1,0 +1,20 @@
+import { expect, test } from 'vitest';
+import { preloadRecords } from '../../src/cli/commands/bench/preload.js';
+import { E } from '../../src/spec/prelude.js';
+
+const overloaded = E.left({ message: 'OVERLOADED' });
+
+test('a store that stands still for a while gets every record, and each once', async () => {
+  const written: number[] = [];
+  let calls = 0;
+  await preloadRecords(25_000, async (record) => {
+    calls++;
+    return calls > 12_000 && calls < 30_000 ? overloaded : E.right(written.push(record));
+  });
+  expect(written.sort((a, b) => a - b)).toEqual(Array.from({ length: 25_000 }, (_, i) => i));
+});
+
+test('a record that is never taken ends it, with the reason', async () => {
+  const preloaded = preloadRecords(10, async (record) => (record === 7 ? overloaded : E.right(undefined)));
+  await expect(preloaded).rejects.toThrow('key 7 could not be written: OVERLOADED');
+});
