@@ -1,6 +1,9 @@
 /** How the tests run: `quick` ones on every change, `long` ones, in files of their own, as well before a release. */
 import { defineConfig } from 'vitest/config';
 
+// No test speaks TLS, and with this variable each process of Node that they start spends a tenth of a second on it.
+delete process.env.NODE_EXTRA_CA_CERTS;
+
 const longTests = 'test/**/*.long.test.ts';
 
 export default defineConfig({
