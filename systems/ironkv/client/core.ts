@@ -59,6 +59,7 @@ export class ClientCore extends RequestCore<KvMessage, Command, Settlement> {
     this.#retries = new Retries(options, this.clock, this.#sessions, this.#repeats, {
       targetOf: (pending) => this.#targetOf(pending),
       send: (window, pending, host, nowMs) => this.#send(window, pending, host, nowMs),
+      ownerOf: ({ key }) => this.#ownerOf(key),
       hold: (pending) => this.#hold(pending, 0),
       pump: (nowMs) => this.advance(nowMs),
     });
@@ -233,6 +234,7 @@ export class ClientCore extends RequestCore<KvMessage, Command, Settlement> {
     const { ordered } = this.#options;
     if (atOnce && !ordered) this.#send(window, pending, host, nowMs);
     if (ordered || this.#backlogs !== undefined) this.advance(nowMs);
+    this.#repeats.answered(source, undefined, nowMs, this.clock.firstWaitMs);
   }
 
   /** Takes a request back, to be sent again not before `fromMs`. */

@@ -36,9 +36,9 @@ class HostRepeats {
   /** What waited long enough and was not repeated. */
   readonly #postponed = new Map<Pending, Repeater>();
 
-  answered(outcome: Outcome): void {
+  answered(outcome: Outcome | undefined): void {
     this.#silentRounds = 0;
-    if (outcome.tag !== 'value') return;
+    if (outcome?.tag !== 'value') return;
     const bytes = outcome.value?.length ?? 0;
     this.#answerBytes = Math.max(bytes, this.#answerBytes + (bytes - this.#answerBytes) * smoothing);
   }
@@ -97,8 +97,8 @@ export class Repeats {
   /** Where a request is postponed. */
   readonly #postponedAt = new Map<Pending, HostRepeats>();
 
-  /** The host answered one of `repeater`'s requests, after which further ones may be repeated there. */
-  answered(host: number, outcome: Outcome, nowMs: number, waitMs: number): void {
+  /** The host answered a request, without an `outcome` by a redirect; further ones may be repeated there. */
+  answered(host: number, outcome: Outcome | undefined, nowMs: number, waitMs: number): void {
     const repeats = this.#at(host);
     repeats.answered(outcome);
     for (const [pending, repeater] of repeats.next(nowMs, waitMs)) {

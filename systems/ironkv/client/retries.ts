@@ -5,12 +5,14 @@
 import type { RetryClock } from '../../../src/client/retry-clock.js';
 import type { LaneEffects } from './lane.js';
 import type { ClientCoreOptions } from './options.js';
-import type { Pending } from './pending.js';
+import { isAstray, type Pending } from './pending.js';
 import type { Repeater, Repeats } from './repeats.js';
 import type { Sessions } from './sessions.js';
 
 /** What retries do to the client. */
 export interface RetryEffects extends LaneEffects {
+  /** The index of the believed owner of its key. */
+  ownerOf(pending: Pending): number;
   /** Takes a request back, to be sent again in its turn. */
   hold(pending: Pending): void;
   /** Sends what there is room for. */
@@ -65,6 +67,8 @@ export class Retries implements Repeater {
   /** Sends a request again that was postponed; of an ordered session all that goes with it. */
   repeat(pending: Pending, nowMs: number): void {
     const { window } = pending;
+    // The owner has just answered: the turn of another host is over.
+    if (isAstray(pending)) pending.silences++;
     if (!this.#options.ordered) this.#effects.send(window, pending, this.#effects.targetOf(pending), nowMs);
     else {
       for (const other of this.#mayBeLost(window.all())) this.#effects.hold(other);
@@ -77,7 +81,7 @@ export class Retries implements Repeater {
     const again: Pending[] = [];
     for (const pending of due) {
       const wasSent = pending.target !== undefined;
-      if (wasSent && !this.#repeats.admits(targetOf(pending), [pending], this, nowMs, this.#clock.firstWaitMs)) {
+      if (wasSent && !this.#admits([pending], nowMs)) {
         this.#waitOnce(pending, nowMs);
         continue;
       }
@@ -90,14 +94,23 @@ export class Retries implements Repeater {
   /** All there is of the session: one lost request holds up the rest. */
   #askAgainInOrder(due: readonly Pending[], outstanding: readonly Pending[], nowMs: number): void {
     const together = this.#mayBeLost(outstanding);
-    const first = together[0];
-    if (first?.target === undefined) return;
-    if (!this.#repeats.admits(first.target, together, this, nowMs, this.#clock.firstWaitMs)) {
+    if (together.length === 0) return;
+    if (!this.#admits(together, nowMs)) {
       for (const pending of due) this.#waitOnce(pending, nowMs);
       return;
     }
     for (const pending of due) this.#countSilence(pending, nowMs);
     for (const pending of together) this.#effects.hold(pending);
+  }
+
+  /**
+   * Whether these may be repeated now. They count at the owner, whoever's turn it is to be asked: answers of the owner
+   * alone make room, and another host may never give one.
+   */
+  #admits(together: readonly Pending[], nowMs: number): boolean {
+    const owner = this.#effects.ownerOf(together[0] as Pending);
+    if (owner === this.#options.reliableHost) return true;
+    return this.#repeats.admits(owner, together, this, nowMs, this.#clock.firstWaitMs);
   }
 
   /** What is on its way to a host from which a reply may be lost. */
