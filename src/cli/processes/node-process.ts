@@ -65,6 +65,9 @@ export interface PlantedNode {
   readonly traceDir: string;
 }
 
+/** How long a node may take to stop, unless told otherwise. */
+export const graceMsDefault = 20_000;
+
 /** A node that runs in a process of its own. */
 export class NodeProcess {
   readonly id: string;
@@ -177,7 +180,7 @@ export class NodeProcess {
    * Ends the process with `signal`, by its id, and waits for that; SIGKILL after `graceMs`, since a node that is
    * stopped compares all that it holds once more.
    */
-  async end(signal: 'SIGTERM' | 'SIGKILL', graceMs = 20_000): Promise<NodeExit> {
+  async end(signal: 'SIGTERM' | 'SIGKILL', graceMs = graceMsDefault): Promise<NodeExit> {
     this.#child.kill(signal);
     const timer = setTimeout(() => this.#child.kill('SIGKILL'), graceMs);
     const exit = await this.exited;

@@ -264,11 +264,11 @@ export class ProcessCluster {
     return totalsOf(await Promise.all(this.nodes.map((n) => n.stats())));
   }
 
-  /** Stops every node that runs, cleanly, and removes the folder; how each ended. */
-  async stop(): Promise<readonly NodeReport[]> {
+  /** Stops every node that runs, cleanly or after `graceMs` by SIGKILL, and removes the folder; how each ended. */
+  async stop(graceMs?: number): Promise<readonly NodeReport[]> {
     const reports = await Promise.all(
       [...this.#before, ...this.nodes].map(async (node) => {
-        const exit = node.gone ? await node.exited : await node.end('SIGTERM');
+        const exit = node.gone ? await node.exited : await node.end('SIGTERM', graceMs);
         return { id: node.id, exit, stats: node.lastStats, lastWords: node.logTail() };
       }),
     );

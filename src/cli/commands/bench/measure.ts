@@ -1,6 +1,7 @@
 /** One measurement of a cluster of processes under load: warm-up, what was counted, and the end of all. */
 import { readFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { graceMsDefault } from '../../processes/node-process.js';
 import { type ProcessCluster, totalsOf } from '../../processes/process-cluster.js';
 import type { LoadResult } from './tally.js';
 
@@ -17,6 +18,9 @@ export interface MeasuredTime {
   /** Before that, and not counted. */
   readonly warmUpSeconds: number;
 }
+
+/** A node that is stopped compares all that it holds once more: so long it may take for each MB, besides. */
+const graceMsPerMb = 50;
 
 /** The most memory that the process ever had, in MB of 10^6 bytes; 0 where the system does not tell. */
 const memoryMaxMb = (pid: number | undefined): number => {
@@ -45,10 +49,16 @@ export const measured = async (
   const after = await cluster.totals();
   const memories = cluster.nodes.map(({ pid }) => memoryMaxMb(pid));
   await load.close();
-  const reports = await cluster.stop();
+  const running = cluster.nodes.filter(({ gone }) => !gone).map(({ id }) => id);
+  const graceMs = graceMsDefault + graceMsPerMb * Math.max(...memories);
+  const reports = await cluster.stop(graceMs);
   // A replica that stopped itself is a result, with its violation; any other end is none.
   const lost = reports.find((r) => r.exit.code !== 0 && r.exit.code !== 1);
-  if (lost !== undefined) throw new Error(`the node ${lost.id} ended by itself:\n${lost.lastWords}`);
+  if (lost !== undefined) {
+    const isLate = running.includes(lost.id) && lost.exit.signal === 'SIGKILL';
+    const what = isLate ? `did not stop cleanly within ${graceMs} ms` : 'ended by itself';
+    throw new Error(`the node ${lost.id} ${what}:\n${lost.lastWords}`);
+  }
   return {
     requestsPerSecond: Math.round(result.answered / result.seconds),
     p50Ms: round(result.p50Ms),
