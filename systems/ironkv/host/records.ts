@@ -33,6 +33,7 @@ export const addRecord = (records: WriteRecord[], record: WriteRecord): boolean 
 export const dropBelow = (records: WriteRecord[], floor: number): void => {
   const count = positionOf(records, floor);
   if (count === 0) return;
-  records.copyWithin(0, count);
+  // V8 has no fast path for `copyWithin` of an array.
+  for (let at = count; at < records.length; at++) records[at - count] = records[at] as WriteRecord;
   records.length -= count;
 };
