@@ -1,5 +1,6 @@
 /** Once the network is good again, clients are soon done, whatever they did while it was not. */
 import { describe, expect, test } from 'vitest';
+import { RangeCache } from '../../systems/ironkv/client/range-cache.js';
 import { Repeats } from '../../systems/ironkv/client/repeats.js';
 import { good, World } from './client-world.js';
 import { get, hostAt } from './host-cluster.js';
@@ -48,4 +49,33 @@ describe.for([false, true])('ordered: %s', (ordered) => {
     });
     expect(world.nowMs - firstAnswerMs).toBeLessThan(6 * retryMsMax);
   });
+});
+
+test('a read that has asked another host in vain goes to its owner next, also where it was postponed', () => {
+  const ways = Array.from({ length: 20 }, (_, i) => 100 * (i + 1)).flatMap((outageMs) => {
+    const world = new World(1, good);
+    const client = world.client({ window: 256, retryMsMax, random: () => 0 });
+    const endMs = world.nowMs + outageMs;
+    world.isLost = ({ target, message }) => message.tag === 'request' && (world.nowMs < endMs || target !== hostAt(0));
+    const asked = Array.from({ length: 20 }, () => '');
+    for (const n of asked.keys()) client.ask(get(keyOf(n)));
+    world.run();
+    for (const { host, message } of client.sent) if (message.tag === 'request') asked[message.seqno] += String(host);
+    return asked;
+  });
+  expect(ways.filter((way) => way.includes('1')).length).toBeGreaterThan(0);
+  expect(ways.filter((way) => /[12]{2}/.test(way))).toEqual([]);
+});
+
+test('reads whose keys turn out to be with the host beside their gateway are all repeated at once', () => {
+  const world = new World(1, good);
+  const ranges = new RangeCache();
+  ranges.learn('', null, 1);
+  const options = { ordered: true, retryMsMax, reliableHost: 0, ranges, repeats: new Repeats() };
+  world.isLost = ({ target }) => target === hostAt(1);
+  for (let n = 0; n < reads; n++) world.client(options).ask(get(keyOf(n)));
+  world.pass(5);
+  ranges.learn('', null, 0);
+  world.pass(retryMsMax);
+  expect(world.clients.filter(({ core }) => core.busy).length).toBe(0);
 });
