@@ -6,19 +6,22 @@ export type EndPoint = string & { readonly EndPoint: unique symbol };
 
 const pattern = /^(\d{1,3})\.(\d{1,3})\.(\d{1,3})\.(\d{1,3}):(\d{1,5})$/;
 
+const part = '(?:25[0-5]|2[0-4]\\d|1\\d\\d|[1-9]?\\d)';
+const canonicalPattern = new RegExp(`^(?:${part}\\.){3}${part}:[1-9]\\d{0,4}$`);
+
 /**
  * Reads an end point; `Left` says in one sentence what is wrong. Leading zeros are refused: they would make two names
  * for one host.
  */
 export const parseEndPoint = (text: string): E.Either<string, EndPoint> => {
+  if (canonicalPattern.test(text) && portOf(text as EndPoint) <= 65_535) return E.right(text as EndPoint);
   const m = pattern.exec(text);
   if (m === null) return E.left(`"${text}" is not an IPv4 address and port such as 127.0.0.1:7001`);
   const numbers = m.slice(1).map(Number);
   const port = numbers[4] as number;
   if (numbers.slice(0, 4).some((n) => n > 255)) return E.left(`"${text}" has a part of the address above 255`);
   if (port < 1 || port > 65_535) return E.left(`"${text}" has a port outside 1 to 65535`);
-  const canonical = `${numbers.slice(0, 4).join('.')}:${port}`;
-  return canonical === text ? E.right(canonical as EndPoint) : E.left(`"${text}" must be written ${canonical}`);
+  return E.left(`"${text}" must be written ${numbers.slice(0, 4).join('.')}:${port}`);
 };
 
 /** Every address of a machine (0.0.0.0 and ::), or those of many machines at once. */

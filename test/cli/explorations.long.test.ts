@@ -130,11 +130,12 @@ describe('ironkeel explore', () => {
   });
 
   it.each([
-    ['lock-crashes', 'U1', '2', 'at most one node holds the lock'],
-    ['lock-crashes', 'U2', '2', 'at most one node holds the lock'],
-    ['acceptor-crashes', 'U1', '1', 'at most one value is chosen'],
-  ])('finds in %s %s, by which something leaves before it is on a disk', async (model, plant, bound, rule) => {
-    const { code, json } = await explored(bench, model, '--plant', plant, '--bound', bound);
+    ['lock-crashes', 'U1', ['--bound', '2'], 'at most one node holds the lock'],
+    ['lock-crashes', 'U2', ['--bound', '2'], 'at most one node holds the lock'],
+    // It lies so deep that a search by breadth takes minutes.
+    ['acceptor-crashes', 'U1', ['--bound', '1', '--random', '100'], 'at most one value is chosen'],
+  ])('finds in %s %s, by which something leaves before it is on a disk', async (model, plant, flags, rule) => {
+    const { code, json } = await explored(bench, model, '--plant', plant, ...flags);
     expect(code).toBe(1);
     expect(json.found).toMatchObject([{ code: 'INVARIANT', rule }]);
   });

@@ -1,5 +1,6 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
+import { codePoints } from '../../src/checks/simulator/arbitrary.js';
 import { MapValue } from '../../src/protocol/maps/map-value.js';
 import { OrderedMap } from '../../src/protocol/maps/ordered-map.js';
 import { PersistentMap } from '../../src/protocol/maps/persistent-map.js';
@@ -34,7 +35,7 @@ const { value: values } = fc.letrec<{ value: unknown }>((tie) => ({
       ),
       fc.integer(),
       fc.double(),
-      fc.string({ unit: 'binary' }),
+      fc.string({ unit: codePoints }),
       fc.uint8Array({ maxLength: 80 }),
     ),
     fc.array(tie('value'), { maxLength: 4 }),

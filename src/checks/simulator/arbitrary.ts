@@ -28,6 +28,22 @@ const endPoints: fc.Arbitrary<EndPoint> = fc
   .tuple(fc.ipV4(), fc.integer({ min: 1, max: 65_535 }))
   .map(([address, port]) => endPoint(`${address}:${port}`));
 
+const surrogates = { first: 0xd800, count: 0x800 };
+
+/**
+ * Any code point but a surrogate. fast-check's own unit 'binary' draws the same, after it has spent seconds of each
+ * process on a table of them all.
+ */
+export const codePoints: fc.Arbitrary<string> = fc.nat({ max: 0x10_ffff - surrogates.count }).map(
+  (index) => String.fromCodePoint(index < surrogates.first ? index : index + surrogates.count),
+  // The way back lets fast-check mix in its strings that are known to do harm, such as __proto__.
+  (text) => {
+    if (typeof text !== 'string' || !/^\P{Surrogate}$/u.test(text)) throw new Error('not one code point');
+    const point = text.codePointAt(0) as number;
+    return point < surrogates.first ? point : point - surrogates.count;
+  },
+);
+
 const arbitraryWords: IronSchemable1<'IronArbitrary'> = {
   URI: 'IronArbitrary',
   literal: (...values) => fc.constantFrom(...values),
@@ -42,7 +58,7 @@ const arbitraryWords: IronSchemable1<'IronArbitrary'> = {
   nat: int(0, natMax),
   bytes: (lengthMax) => fc.uint8Array({ maxLength: Math.min(lengthMax, generatedMax) }),
   text: (lengthMax) =>
-    fc.string({ unit: 'binary', maxLength: Math.min(lengthMax, generatedMax) }).filter((s) => isText(s, lengthMax)),
+    fc.string({ unit: codePoints, maxLength: Math.min(lengthMax, generatedMax) }).filter((s) => isText(s, lengthMax)),
   endPoint: endPoints,
   list: (item, lengthMax) => fc.array(item, { maxLength: Math.min(lengthMax, generatedMax) }),
 };
