@@ -1,6 +1,6 @@
 /** Redis and both gateways under `redis-benchmark`. */
 import { spawnSync } from 'node:child_process';
-import { readFileSync } from 'node:fs';
+import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { redisPrograms } from '../../src/cli/commands/bench/redis-programs.js';
@@ -18,7 +18,7 @@ describe.skipIf(!isInstalled)('ironkeel bench compare', () => {
   it.each(['set', 'get'])('measures %s of all three, and draws them', async (op) => {
     const svg = join(bench.folder, 'plot.svg');
     const short = ['--connections', '1,4', '--rounds', '2', '--seconds', '1', '--warm-up', '1'] as const;
-    const flags = ['--op', op, ...short, '--svg', svg, '--json'] as const;
+    const flags = ['--op', op, ...short, '--svg', svg, '--profile', bench.folder, '--json'] as const;
     const { code, stdout } = await bench.start('bench', 'compare', ...flags).ended;
     expect(code).toBe(0);
     const { results, violations } = lastJson(stdout) as {
@@ -44,5 +44,6 @@ describe.skipIf(!isInstalled)('ironkeel bench compare', () => {
       expect(rounds).toHaveLength(2);
     }
     expect(readFileSync(svg, 'utf8')).toContain('IronKV, 1 host');
+    expect(['ironrsm', 'ironkv'].map((system) => readdirSync(join(bench.folder, system)).length)).toEqual([3, 1]);
   });
 });

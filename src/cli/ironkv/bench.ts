@@ -65,7 +65,7 @@ export const benchKv = async (bench: KvBench): Promise<Readonly<Record<string, u
     journal,
     ...disk.cluster,
     ...givingWay(bench),
-    ...(profileDir !== undefined && { execArgv: ['--cpu-prof', '--cpu-prof-dir', profileDir] }),
+    profileDir,
   });
   const options = { cluster: cluster.name, hosts: cluster.replicas, datagramBytesMax: 8192 };
   const value = new Uint8Array(valueBytes).fill(0x78);

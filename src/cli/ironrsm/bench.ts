@@ -129,7 +129,7 @@ export const benchRsm = async (bench: RsmBench): Promise<Readonly<Record<string,
     ...{ name: 'bench', nodes, application: app, check, run, journal, keys },
     ...disk.cluster,
     ...givingWay(bench),
-    ...(profileDir !== undefined && { execArgv: ['--cpu-prof', '--cpu-prof-dir', profileDir] }),
+    profileDir,
   });
   const target = targetOf(cluster);
   if (app === 'kv' && (op === 'get' || workload !== undefined)) await preload(target, valueBytes, records);

@@ -35,6 +35,8 @@ export interface ProcessClusterOptions {
   readonly bin?: string;
   /** Further options of `node` itself for each process. */
   readonly execArgv?: readonly string[];
+  /** The folder into which each node writes a CPU profile when it ends, if any. */
+  readonly profileDir?: string | undefined;
   /** Whether its nodes remember what they did when they are started again. */
   readonly durable?: boolean | undefined;
   /** Where the cluster's folder is made, which is removed in the end; by default among temporary files. */
@@ -81,6 +83,9 @@ const newKey = (configFile: string, id: string): PublicKey => {
   if (E.isLeft(made)) throw new Error(made.left);
   return made.right;
 };
+
+const execArgvOf = ({ execArgv = [], profileDir }: ProcessClusterOptions): readonly string[] =>
+  profileDir === undefined ? execArgv : [...execArgv, '--cpu-prof', '--cpu-prof-dir', profileDir];
 
 /** Rejects once a node has ended that was ready: others that are not would wait for it for ever. */
 const endAfterReady = async (node: NodeProcess): Promise<never> => {
@@ -141,7 +146,6 @@ export class ProcessCluster {
       parameters,
       check,
       run,
-      execArgv,
       journal,
       traceDir,
       plant,
@@ -171,7 +175,7 @@ export class ProcessCluster {
         resp,
         logFile: join(folder, `${node.id}.log`),
         ...(durable && { dataDir: join(folder, node.id) }),
-        ...(execArgv && { execArgv }),
+        execArgv: execArgvOf(options),
         ...(options.bin !== undefined && { bin: options.bin }),
         ...(plant && { planted: { plant, traceDir: folder } }),
       }),

@@ -3,6 +3,7 @@
  * the other, again and again, so that what disturbs the machine disturbs all of them.
  */
 import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
 import type { Command } from 'commander';
 import type { CheckLevel } from '../../../system/serve.js';
 import { findLeader } from '../../ironrsm/leader.js';
@@ -25,6 +26,7 @@ interface CompareFlags {
   readonly seconds: number;
   readonly warmUp: number;
   readonly svg?: string;
+  readonly profile?: string;
   readonly json?: boolean;
 }
 
@@ -41,11 +43,16 @@ const redis = async (): Promise<Contestant> => {
   return { name: 'Redis', port, stop: () => stop().then(() => 0) };
 };
 
-const gateway = async (system: 'ironrsm' | 'ironkv', check: CheckLevel): Promise<Contestant> => {
+const gateway = async (
+  system: 'ironrsm' | 'ironkv',
+  check: CheckLevel,
+  profile: string | undefined,
+): Promise<Contestant> => {
   const isLog = system === 'ironrsm';
   const cluster = await ProcessCluster.start({
     ...{ name: 'compare', system, check, resp: true, nodes: isLog ? 3 : 1 },
     ...(isLog && { application: 'kv' }),
+    profileDir: profile && join(profile, system),
   });
   const asked = isLog ? await findLeader(cluster) : cluster.nodes[0];
   return {
@@ -146,7 +153,7 @@ const runCompare = async (flags: CompareFlags): Promise<void> => {
   let violations = 0;
   try {
     contestants.push(await redis());
-    contestants.push(await gateway('ironrsm', check), await gateway('ironkv', check));
+    for (const system of ['ironrsm', 'ironkv'] as const) contestants.push(await gateway(system, check, flags.profile));
     results = await measure(contestants, flags, op);
   } finally {
     for (const contestant of contestants) violations += await contestant.stop();
@@ -184,6 +191,7 @@ export const registerCompare = (bench: Command): void => {
     .option('--seconds <n>', 'how long each time', wholeFlag('--seconds', 1, 3600), 5)
     .option('--warm-up <n>', 'seconds of load on each before', wholeFlag('--warm-up', 0, 3600), 10)
     .option('--svg <file>', 'draw throughput against latency into this file')
+    .option('--profile <dir>', 'write a CPU profile of each node into a folder of its system there')
     .option('--json', 'print one JSON object as the last line')
     .action((flags: CompareFlags) => runCompare(flags));
 };

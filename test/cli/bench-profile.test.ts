@@ -1,0 +1,51 @@
+/** Whose time a sample of a CPU profile is. */
+import { existsSync } from 'node:fs';
+import type { Profiler } from 'node:inspector';
+import { describe, expect, it } from 'vitest';
+import { type Profile, sharesOf } from '../../bench/profile/shares.js';
+
+/** A millisecond in each stack; the outermost call first. A call is a file of the checkout, or a name of the runtime. */
+const profileOf = (...stacks: readonly (readonly string[])[]): Profile => {
+  const nodes: Profiler.ProfileNode[] = [];
+  const call = (name: string, caller?: Profiler.ProfileNode): Profiler.ProfileNode => {
+    const isFile = name.includes('/');
+    // A file that moves takes its time to another part.
+    if (isFile) expect(existsSync(new URL(`../../${name}.ts`, import.meta.url)), name).toBe(true);
+    const [functionName, url] = isFile ? ['f', `file:///ironkeel/dist/${name}.js`] : [name, ''];
+    const id = nodes.length + 1;
+    const node = { id, children: [], callFrame: { functionName, url, scriptId: '', lineNumber: 0, columnNumber: 0 } };
+    nodes.push(node);
+    caller?.children?.push(id);
+    return node;
+  };
+  const root = call('(root)');
+  const samples = stacks.map((stack) => stack.reduce((caller, name) => call(name, caller), root).id);
+  return { nodes, samples, timeDeltas: samples.map(() => 1000) };
+};
+
+const [loop, judge, host] = ['src/host/main-loop', 'src/refinement/host/host-judge', 'systems/ironrsm/host/host'];
+const codec = 'src/network/codec/message-codec';
+
+const partsOf = (profiles: readonly Profile[], fromMs = 0) => Object.fromEntries(sharesOf(profiles, fromMs).byPart);
+
+describe('the time of a sample', () => {
+  it.each([
+    ['host code', [loop, host, codec]],
+    ['protocol', [loop, judge, codec]],
+    ['comparison', [loop, judge, 'src/refinement/host/component-comparison', 'src/refinement/values/equality']],
+    ['records', [loop, 'src/storage/kept-node', 'src/host/journal/writer', 'hash']],
+    ['network', ['src/storage/sync-gate', loop, 'src/network/sender']],
+    ['gateway', [loop, 'src/gateway/connection', codec]],
+    ['collector', [loop, host, '(garbage collector)']],
+    ['rest', [loop]],
+    ['clients', ['src/network/sender']],
+  ])('is that of %s by the innermost call that tells', (part, stack) => {
+    expect(partsOf([profileOf(stack)])).toEqual({ [part]: 1 });
+  });
+
+  it('does not count while a process waits, or warms up', () => {
+    const node = profileOf([loop, judge], [loop, host], ['(idle)'], [loop, 'src/host/journal/writer', 'fdatasync']);
+    expect(partsOf([node, profileOf([codec], [codec])], 1.5)).toEqual({ 'host code': 0.5, clients: 0.5 });
+    expect(partsOf([node], 5)).toEqual({});
+  });
+});
