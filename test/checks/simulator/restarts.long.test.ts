@@ -1,8 +1,31 @@
-/** Hosts go on from the states of their protocol: systems whose states are large, under faults that make them so. */
+/** Hosts go on from the states of their protocol: of every system, and under faults that make states large. */
 import { describe, expect, it } from 'vitest';
 import { ironkv } from '../../../systems/ironkv/system.js';
 import { ironrsm } from '../../../systems/ironrsm/system.js';
+import { lockServ, lockServSeqNum } from '../../../systems/lockserv/system.js';
+import { primaryBackup } from '../../../systems/primary-backup/system.js';
+import { lockSimulation } from '../../lock/lock.js';
 import { restoredIn } from './restoring.js';
+
+const systems = [
+  ['the lock', async () => restoredIn(lockSimulation, [1, 2, 3])],
+  ['primary and backup', async () => restoredIn(await primaryBackup.simulated(), [1, 2, 3])],
+  ['LockServ', async () => restoredIn(await lockServ.simulated(), [1, 2, 3, 4, 5], {})],
+  [
+    'LockServ with numbers on its packets',
+    async () => restoredIn(await lockServSeqNum.simulated(), [1, 2, 3, 4, 5, 6, 7, 8], {}),
+  ],
+  ['IronRSM', async () => restoredIn(await ironrsm.simulated(), [1, 2])],
+  ['IronKV', async () => restoredIn(await ironkv.simulated(), [1, 2, 3])],
+] as const;
+
+describe('a host goes on from a state of its protocol', () => {
+  it.each(systems)('%s', async (_, runs) => {
+    const { restored, restarts } = await runs();
+    expect(restored).toBeGreaterThan(100);
+    expect(restarts).toBeGreaterThan(1);
+  });
+});
 
 const seeds = Array.from({ length: 20 }, (_, i) => i + 1);
 const strengths = { loss: 0.5, delay: 0.5, reorder: 0.5, partition: 0.7, pause: 0.5, jump: 0.3 };

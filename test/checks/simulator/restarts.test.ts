@@ -1,34 +1,9 @@
-/** Hosts go on from the states of their protocol, in the place of one whose process ended. */
+/** Hosts that cannot go on from the states of their protocol, in the place of one whose process ended. */
 import { describe, expect, it } from 'vitest';
 import { noFaults } from '../../../src/checks/simulator/faults/faults.js';
 import { simulate } from '../../../src/checks/simulator/simulator.js';
 import type { SystemDefinition } from '../../../src/refinement/definition.js';
-import { ironkv } from '../../../systems/ironkv/system.js';
-import { ironrsm } from '../../../systems/ironrsm/system.js';
-import { lockServ, lockServSeqNum } from '../../../systems/lockserv/system.js';
-import { primaryBackup } from '../../../systems/primary-backup/system.js';
 import { type LockTypes, lockSimulation, lockSystem } from '../../lock/lock.js';
-import { restoredIn } from './restoring.js';
-
-const cases = [
-  ['the lock', async () => restoredIn(lockSimulation, [1, 2, 3])],
-  ['primary and backup', async () => restoredIn(await primaryBackup.simulated(), [1, 2, 3])],
-  ['LockServ', async () => restoredIn(await lockServ.simulated(), [1, 2, 3, 4, 5], {})],
-  [
-    'LockServ with numbers on its packets',
-    async () => restoredIn(await lockServSeqNum.simulated(), [1, 2, 3, 4, 5, 6, 7, 8], {}),
-  ],
-  ['IronRSM', async () => restoredIn(await ironrsm.simulated(), [1, 2])],
-  ['IronKV', async () => restoredIn(await ironkv.simulated(), [1, 2, 3])],
-] as const;
-
-describe('a host goes on from a state of its protocol', () => {
-  it.each(cases)('%s', async (_, runs) => {
-    const { restored, restarts } = await runs();
-    expect(restored).toBeGreaterThan(100);
-    expect(restarts).toBeGreaterThan(1);
-  });
-});
 
 describe('a node that comes back', () => {
   const run = { seed: 1, steps: 300, nodes: 3, faults: [], strengths: { ...noFaults(), restart: 1 } };

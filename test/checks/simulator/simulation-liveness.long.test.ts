@@ -27,4 +27,17 @@ describe('once the faults have healed', () => {
     }
     expect(crashed).toBeGreaterThan(0);
   });
+
+  it('an order to change the members must be carried out', async () => {
+    const deaf: typeof ironrsmSimulation = {
+      ...ironrsmSimulation,
+      draw: (random, draw) => {
+        const cluster = ironrsmSimulation.draw(random, { ...draw, changes: true });
+        return { ...cluster, constants: { ...cluster.constants, administrators: [] } };
+      },
+    };
+    const { found } = await simulate(deaf, options(5, { steps: 400, faults: [], nodes: 3, clients: 1, requests: 1 }));
+    const waitingFor = ['the order for configuration 1 to be carried out, or another one'];
+    expect(found).toMatchObject({ code: 'NO_PROGRESS', evidence: { waitingFor } });
+  });
 });

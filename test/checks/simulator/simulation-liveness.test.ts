@@ -40,19 +40,6 @@ const withoutRetransmission: typeof lockSimulation = {
 };
 
 describe('once the faults have healed', () => {
-  it('an order to change the members must be carried out', async () => {
-    const deaf: typeof ironrsmSimulation = {
-      ...ironrsmSimulation,
-      draw: (random, draw) => {
-        const cluster = ironrsmSimulation.draw(random, { ...draw, changes: true });
-        return { ...cluster, constants: { ...cluster.constants, administrators: [] } };
-      },
-    };
-    const { found } = await simulate(deaf, options(5, { steps: 400, faults: [], nodes: 3, clients: 1, requests: 1 }));
-    const waitingFor = ['the order for configuration 1 to be carried out, or another one'];
-    expect(found).toMatchObject({ code: 'NO_PROGRESS', evidence: { waitingFor } });
-  });
-
   it('each user asks once more, also one that was allowed no request before', async () => {
     /** Users, their sessions, and the operations that these had answered, once or often, in whatever requests. */
     const answered = async (seed: number, requests: number, steps: number) => {

@@ -1,4 +1,4 @@
-/** The simulator: equal seeds give equal runs, IronRSM holds under every fault, and a broken host is reported. */
+/** The simulator: equal seeds give equal runs, and a broken host is reported. */
 import { describe, expect, it } from 'vitest';
 import { faultNames } from '../../../src/checks/simulator/faults/faults.js';
 import { type RunOptions, type RunResult, simulate } from '../../../src/checks/simulator/simulator.js';
@@ -82,24 +82,6 @@ describe('a simulated run', () => {
     expect(found).toBeUndefined();
     expect(stepsChecked).toBe(steps);
     expect(steps - livenessSteps).toBe(600);
-  });
-});
-
-describe('IronRSM under all faults', () => {
-  const reached = new Map<string, number>();
-  const fired = new Map<string, number>();
-
-  it.each(seeds)('holds in 600 steps of seed %i', async (seed) => {
-    const result = await simulate(ironrsmSimulation, options(seed));
-    expect(result.found).toBeUndefined();
-    for (const [goal, count] of Object.entries(result.reached)) reached.set(goal, (reached.get(goal) ?? 0) + count);
-    for (const [fault, count] of Object.entries(result.faultsFired)) fired.set(fault, (fired.get(fault) ?? 0) + count);
-  });
-
-  it('met every fault, and executed requests across view changes and truncations', () => {
-    for (const fault of faultNames) expect(fired.get(fault), fault).toBeGreaterThan(0);
-    for (const goal of ['executed request', 'view change', 'truncation'])
-      expect(reached.get(goal), goal).toBeGreaterThan(0);
   });
 });
 

@@ -27,7 +27,7 @@ const packed = (): readonly Packed[] =>
   ) as readonly Packed[];
 
 describe('the built package', () => {
-  it('is there (`npm test` builds it)', () => {
+  it('is there (the scripts that run tests build it)', () => {
     expect(existsSync(`${root}dist/src/index.js`)).toBe(true);
   });
 
