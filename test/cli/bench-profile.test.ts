@@ -4,7 +4,7 @@ import type { Profiler } from 'node:inspector';
 import { describe, expect, it } from 'vitest';
 import { type Profile, sharesOf } from '../../bench/profile/shares.js';
 
-/** A millisecond in each stack; the outermost call first. A call is a file of the checkout, or a name of the runtime. */
+/** A millisecond in each stack, outermost call first: a file of the checkout, or a name of the runtime. */
 const profileOf = (...stacks: readonly (readonly string[])[]): Profile => {
   const nodes: Profiler.ProfileNode[] = [];
   const call = (name: string, caller?: Profiler.ProfileNode): Profiler.ProfileNode => {
