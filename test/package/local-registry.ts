@@ -10,6 +10,7 @@ import type { AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import { basename, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import { gzipSync } from 'node:zlib';
 
 const root = fileURLToPath(new URL('../..', import.meta.url));
 
@@ -32,8 +33,9 @@ const packed = (folder: string): Buffer => {
   const scratch = mkdtempSync(join(tmpdir(), 'ironkeel-packed-'));
   try {
     symlinkSync(folder, join(scratch, 'package'));
-    const words = ['-C', scratch, '-czhf', '-', '--exclude', 'package/node_modules', 'package'];
-    return execFileSync('tar', words, { maxBuffer: 1 << 28 });
+    const words = ['-C', scratch, '-chf', '-', '--exclude', 'package/node_modules', 'package'];
+    // Stored, and not compressed: it stays on this machine, and a compiler takes seconds to shrink.
+    return gzipSync(execFileSync('tar', words, { maxBuffer: 1 << 28 }), { level: 0 });
   } finally {
     rmSync(scratch, { recursive: true });
   }
