@@ -34,4 +34,4 @@ describe('the first node', () => {
 });
 
 // Clusters of the host code under faults, each step judged; schedules of single steps; the codec; the first states.
-await refinementSuite(tickets, { runs: 10, steps: 500, scheduleRuns: 3 });
+await refinementSuite(tickets, { runs: 30, steps: 500 });

@@ -89,7 +89,7 @@ it('an application of 30 lines: on three replicas, and simulated with every faul
     },
   );
   const simulated = await outside.run(
-    'npx ironkeel simulate ironrsm --application ./bank.ts --runs 10 --seed 1',
+    'npx ironkeel simulate ironrsm --application ./bank.ts --runs 30 --seed 1',
     'mine',
   );
   expect(simulated).toMatchObject({ code: 0, said: expect.stringContaining('\n0 violations') });

@@ -44,7 +44,7 @@ it('leads from an empty folder to a system whose protocol runs, and then its hos
   const [first, explored, simulated] = await follow('It runs');
   expect(first).toEqual({ code: 0, said: '1\n' });
   expect(explored).toMatchObject({ code: 0, said: expect.stringContaining('0 violations; complete') });
-  expect(simulated).toMatchObject({ code: 0, said: expect.stringContaining('20 runs') });
+  expect(simulated).toMatchObject({ code: 0, said: expect.stringContaining('100 runs') });
   const [again] = await follow('The host');
   expect(again).toMatchObject(fine);
   for (const ended of await follow('Tests')) expect(ended).toMatchObject(fine);
