@@ -1,4 +1,5 @@
-/** More of what `ironkeel status` of IronKV shows where hosts have ended or were started again. */
+/** `ironkeel status` of IronKV where hosts have ended or were started again: real processes. */
+import { readFileSync } from 'node:fs';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { Bench, lastJson, type Running } from './command-line.js';
 
@@ -28,6 +29,67 @@ const status = async (config: string) => {
 };
 
 describe('the status of a cluster of IronKV', () => {
+  it('names the keys that nobody serves since their host has ended, though a majority answers', async () => {
+    const config = await cluster(3);
+    const [, b] = await start(config, 'a', 'b', 'c');
+    expect((await client(config, 'shard', 'd', 'm', 'b')).code).toBe(0);
+    expect(await status(config)).toMatchObject({
+      code: 0,
+      stderr: '',
+      told: { ok: true, unserved: [], contested: [] },
+    });
+    await kill(b);
+    const { code, stderr, told } = await status(config);
+    expect(code).toBe(4);
+    expect(told).toMatchObject({
+      ...{ ok: false, command: 'status', answered: 2, nodes: 3, silent: ['b'], contested: [] },
+      unserved: [{ lo: 'd', hi: 'm' }],
+      ranges: [
+        { lo: '', hi: 'd', host: 'a' },
+        { lo: 'm', hi: null, host: 'a' },
+      ],
+    });
+    expect(stderr).toMatch(/^ironkeel: no host that answers has the keys from d to m; silent, [^\n]*: b; [^\n]*\.\n$/);
+    const shown = await bench.run('status', '--config', config);
+    expect(shown.code).toBe(4);
+    expect(shown.stdout).toMatch(/served by nobody from +to\s+d +m\n/);
+  });
+
+  it('is in order where the silent host has no keys, and an order to it is refused by name', async () => {
+    const config = await cluster(2);
+    const [, b] = await start(config, 'a', 'b');
+    await kill(b);
+    expect(await status(config)).toMatchObject({
+      code: 0,
+      told: { ok: true, answered: 1, silent: ['b'], unserved: [] },
+    });
+    const refused = await client(config, 'shard', 'd', 'm', 'b', '--timeout', '300', '--json');
+    expect(refused.code).toBe(4);
+    expect(refused.stderr).toMatch(
+      /^ironkeel: RECIPIENT_SILENT: b \([\d.:]+\) did not answer [^\n]* nothing was moved: /,
+    );
+    expect(lastJson(refused.stdout)).toMatchObject({ ok: false, command: 'client', error: 'RECIPIENT_SILENT' });
+    expect(await status(config)).toMatchObject({
+      code: 0,
+      told: { moves: [], ranges: [{ lo: '', hi: null, host: 'a' }] },
+    });
+  });
+
+  it('names keys that two hosts claim since they began apart from each other', async () => {
+    const config = await cluster(2);
+    const [a, b] = readFileSync(config, 'utf8').match(/^ {2}- .*$/gm) as [string, string];
+    for (const [id, node] of Object.entries({ a, b })) {
+      const alone = bench.file(`${id}.yaml`, `cluster: test\nsystem: ironkv\nnodes:\n${node}\n`);
+      await start(alone, id);
+    }
+    const { code, stderr, told } = await status(config);
+    expect(code).toBe(1);
+    expect(told).toMatchObject({ ok: false, contested: [{ lo: '', hi: null, hosts: ['a', 'b'] }], unserved: [] });
+    expect(stderr).toMatch(/^ironkeel: the keys from [^\n]* are claimed by two hosts, of a, b: stop them, [^\n]*\.\n$/);
+    const shown = await bench.run('status', '--config', config);
+    expect(shown.stdout).toMatch(/claimed twice from +to +by\s+[^\n]* a, b\n/);
+  });
+
   it('names keys that are lost since their host has ended, and whoever starts it again is refused', async () => {
     const config = await cluster(2);
     const [, b] = await start(config, 'a', 'b');
