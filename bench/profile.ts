@@ -1,7 +1,7 @@
 /**
  * Where the time went, by the parts of Ironkeel: `npm run bench:profile -- FOLDER… --from 12` sums the CPU profiles in
- * each folder, without their first 12 seconds. `ironkeel bench … --profile FOLDER` writes those of nodes; for that of
- * the clients, run it by `node --cpu-prof --cpu-prof-dir FOLDER bin/ironkeel.js`.
+ * each folder, without their first 12 seconds, or whole. `ironkeel bench … --profile FOLDER` writes those of nodes;
+ * for that of the clients, run it by `node --cpu-prof --cpu-prof-dir FOLDER bin/ironkeel.js`.
  */
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -11,7 +11,7 @@ import { type Profile, parts, sharesOf } from './profile/shares.js';
 
 const { values, positionals: folders } = parseArgs({
   allowPositionals: true,
-  options: { from: { type: 'string', default: '12' } },
+  options: { from: { type: 'string', default: '0' } },
 });
 
 const refuse = (sentence: string): never => {

@@ -6,6 +6,7 @@ export type EndPoint = string & { readonly EndPoint: unique symbol };
 
 const pattern = /^(\d{1,3})\.(\d{1,3})\.(\d{1,3})\.(\d{1,3}):(\d{1,5})$/;
 
+// `canonicalPattern` alone accepts, at little cost for each simulated datagram; `pattern` says what is wrong.
 const part = '(?:25[0-5]|2[0-4]\\d|1\\d\\d|[1-9]?\\d)';
 const canonicalPattern = new RegExp(`^(?:${part}\\.){3}${part}:[1-9]\\d{0,4}$`);
 
