@@ -9,6 +9,7 @@ import { bundleMessagesDefault, openTransport, type Transport } from '../network
 import { wireName } from '../network/wire-name.js';
 import type { EndPoint } from '../spec/endpoint.js';
 import { E } from '../spec/prelude.js';
+import { lookMsDefault } from './lookout.js';
 
 /** The socket of a client. */
 export interface ClientSocketOptions {
@@ -33,6 +34,8 @@ export interface SessionClientOptions extends ClientSocketOptions {
   /** The first wait for an answer before the client asks again, and the longest. */
   readonly retryMs?: number;
   readonly retryMsMax?: number;
+  /** How often the client asks who the servers are, also while it is idle. Default 10,000. */
+  readonly lookMs?: number;
 }
 
 /** Tells people, by the way that Node has for it, why they wait in vain; once for each socket. */
@@ -91,6 +94,8 @@ export interface ClientMachine<M, A> {
   onBirth?(source: EndPoint, birth: number, nowMs: number): boolean;
   /** Sends what it asked to `defer`. */
   flush?(nowMs: number): void;
+  /** Asks who the servers are by now. */
+  look?(): void;
   /** Settles what waits. */
   close(): unknown;
 }
@@ -117,13 +122,19 @@ export class SessionPort<M, A, O, C extends ClientMachine<M, A>> {
   readonly #transport: Transport<M>;
   readonly #codec: Codec<M>;
   protected readonly core: C;
+  readonly #looking: NodeJS.Timeout;
   #onSettled: (id: number, outcome: O) => void = () => undefined;
   #onWake: () => void = () => undefined;
   /** Whether a flush is on its way, so that what is sent until then leaves with it. */
   #flushing = false;
 
   /** Takes over `transport`. `coreOf` makes the core, which must not send yet. */
-  constructor(transport: Transport<M>, codec: Codec<M>, coreOf: (effects: ClientEffects<M, O>) => C) {
+  constructor(
+    transport: Transport<M>,
+    codec: Codec<M>,
+    coreOf: (effects: ClientEffects<M, O>) => C,
+    lookMs = lookMsDefault,
+  ) {
     this.#transport = transport;
     this.#codec = codec;
     this.core = coreOf({
@@ -134,6 +145,7 @@ export class SessionPort<M, A, O, C extends ClientMachine<M, A>> {
     });
     transport.onMessages(this.#receive);
     transport.onBirth((source, birth) => this.core.onBirth?.(source, birth, monotonicNowMs()) ?? false);
+    this.#looking = setInterval(() => this.core.look?.(), lookMs).unref();
   }
 
   /** Calls back once for each request, when its outcome is known; new requests may be made from there. */
@@ -176,6 +188,7 @@ export class SessionPort<M, A, O, C extends ClientMachine<M, A>> {
 
   /** Closes the socket; what waits for its outcome settles as `Closed`. */
   async close(): Promise<void> {
+    clearInterval(this.#looking);
     this.core.close();
     // With the last word of the core.
     this.#transport.flush();

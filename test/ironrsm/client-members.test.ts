@@ -56,4 +56,24 @@ describe('a client of IronRSM', () => {
     client.onTime(5000);
     expect(sent.map(([targets, tag]) => [targets.length, tag])).toContainEqual([3, 'statusRequest']);
   });
+
+  it('asks all of its file where none of the members that it heard of last answers', () => {
+    const { client, sent } = clientOf(1000);
+    client.onPacket(replicaAt(0), status([replicaAt(0)]), 1);
+    client.onTime(5000);
+    expect(sent).toContainEqual([[0, 1, 2].map(replicaAt), 'statusRequest']);
+    expect(sent.at(-1)).toEqual([[replicaAt(0)], 'open']);
+  });
+
+  it('looks by one member after the other, and by all that it knows after a look without an answer', () => {
+    const { client, sent } = clientOf();
+    const look = () => {
+      client.look();
+      return sent.at(-1);
+    };
+    expect(look()).toEqual([[replicaAt(0)], 'statusRequest']);
+    client.onPacket(replicaAt(0), status([replicaAt(0), comer]), 1);
+    expect(look()).toEqual([[comer], 'statusRequest']);
+    expect(look()).toEqual([[...[0, 1, 2].map(replicaAt), comer], 'statusRequest']);
+  });
 });

@@ -11,6 +11,7 @@ import type { KvMessage, Message } from '../shared/messages.js';
 import { Backlogs, charge } from './backlogs.js';
 import { HostDirectory } from './directory.js';
 import { HostTimes } from './host-times.js';
+import { HostsWatch } from './hosts-watch.js';
 import { Lane } from './lane.js';
 import type { ClientCoreOptions, ClientEffects } from './options.js';
 import { type ClientError, failed, orderLost, outOfWindow, type Settlement, sessionGone } from './outcome.js';
@@ -30,6 +31,7 @@ const fullWaitMs = 5;
 export class ClientCore extends RequestCore<KvMessage, Command, Settlement> {
   readonly #options: ClientCoreOptions;
   readonly #directory: HostDirectory;
+  readonly #hosts: HostsWatch;
   readonly #ranges: RangeCache;
   readonly #times: HostTimes;
   readonly #sessions: Sessions;
@@ -47,6 +49,7 @@ export class ClientCore extends RequestCore<KvMessage, Command, Settlement> {
     const { hosts, random, reliableHost } = options;
     this.#options = options;
     this.#directory = options.directory ?? new HostDirectory(hosts);
+    this.#hosts = new HostsWatch(this.#directory, effects);
     this.#ranges = options.ranges ?? new RangeCache();
     this.#times = options.times ?? new HostTimes();
     this.#repeats = options.repeats ?? new Repeats();
@@ -84,7 +87,8 @@ export class ClientCore extends RequestCore<KvMessage, Command, Settlement> {
     const host = this.#directory.numberOf(source);
     if (host === undefined) return;
     this.#backlogs?.heard(host, nowMs);
-    if (message.tag === 'opened') {
+    if (message.tag === 'status') this.#hosts.onStatus(message);
+    else if (message.tag === 'opened') {
       if (!this.#sessions.onOpened(message.session, nowMs)) return;
       this.#times.heard(host, message.time, nowMs);
       this.advance(nowMs);
@@ -97,6 +101,11 @@ export class ClientCore extends RequestCore<KvMessage, Command, Settlement> {
       else if (message.tag === 'refused') this.#onRefused(window, host, pending, message, nowMs);
       else if (pending.target === host) this.#onRedirect(window, host, pending, message, nowMs);
     }
+  }
+
+  /** Asks who the hosts are by now. */
+  look(): void {
+    this.#hosts.look();
   }
 
   protected isServer(source: EndPoint): boolean {

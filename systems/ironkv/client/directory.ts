@@ -1,5 +1,5 @@
 /**
- * Which hosts a client knows: those that it was made with, and those to which it was sent on. It numbers them itself;
+ * Which hosts a client knows: those that it was made with, and those of which it heard. It numbers them itself;
  * their indices in the cluster's list are of no use to it.
  */
 import type { EndPoint } from '../../../src/spec/endpoint.js';
@@ -13,6 +13,11 @@ export class HostDirectory {
   constructor(hosts: readonly EndPoint[]) {
     this.#addresses = [...hosts];
     this.#numberOf = new Map(hosts.map((host, number) => [host, number]));
+  }
+
+  /** All, by number. Must not be changed. */
+  get addresses(): readonly EndPoint[] {
+    return this.#addresses;
   }
 
   /** The address of a host that has a number. */

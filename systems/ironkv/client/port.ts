@@ -46,7 +46,12 @@ export class ClientPort extends SessionPort<KvMessage, Command, Settlement, Clie
       random: Math.random,
       nonce: drawToken,
     };
-    super(transport, kvCodec, (effects) => new ClientCore({ hosts, ordered, window, ...retries }, effects));
+    super(
+      transport,
+      kvCodec,
+      (effects) => new ClientCore({ hosts, ordered, window, ...retries }, effects),
+      options.lookMs,
+    );
   }
 
   /** Opens a client. `Left` says in one sentence why that is not possible. */

@@ -12,7 +12,8 @@ const countKeysTimeoutMs = 1000;
 /** IronKV: each command goes to the owner of its key. */
 export const kvRespStore = async (of: RespStoreParts<KvTypes>): Promise<E.Either<string, RespStore>> => {
   const { config, constants, host, me, openDoor, timeoutMs } = of;
-  const cluster = { ...clientSocketFor(config), hosts: constants.hosts };
+  // Those with which the cluster began may all have left; this one names the others.
+  const cluster = { ...clientSocketFor(config), hosts: [...new Set([...constants.hosts, me])] };
   const opened = await openKvGateway({ cluster, configuration: constants, me, openDoor, timeoutMs });
   if (E.isLeft(opened)) return opened;
   const gateway = opened.right;

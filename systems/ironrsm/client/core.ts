@@ -118,6 +118,11 @@ export class ClientCore extends RequestCore<RsmMessage, Asked, Outcome> {
     }
   }
 
+  /** Asks who the members are by now. */
+  look(): void {
+    this.#members.look();
+  }
+
   protected isServer(source: EndPoint): boolean {
     return this.#leader.isReplica(source);
   }

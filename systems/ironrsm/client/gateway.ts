@@ -45,8 +45,8 @@ export const openRsmGateway = async (
 ): Promise<E.Either<string, GatewaySessions<RsmMessage, Asked, Outcome>>> => {
   const transport = await openClientTransport(parts.cluster);
   if (E.isLeft(transport)) return transport;
-  const { replicas, parameters } = parts.configuration;
-  const { requestBytesMax, sessionWindow: window } = parameters;
+  const { replicas } = parts.cluster;
+  const { requestBytesMax, sessionWindow: window } = parts.configuration.parameters;
   const { opener } = transport.right;
   const options = { replicas, ordered: true, requestBytesMax, window, ...retries, token: drawToken, opener };
   return E.right(

@@ -34,6 +34,11 @@ export class Leader {
     return this.#replicas;
   }
 
+  /** All that it was made with or heard of, members or not, the caller's own. */
+  get known(): readonly EndPoint[] {
+    return [...this.#single.keys()];
+  }
+
   /** Whether `view` names its proposer by its place among members that this client does not know. */
   isBehind(view: Ballot): boolean {
     return configurationOf(view) > this.#configuration;

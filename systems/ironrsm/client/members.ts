@@ -1,4 +1,5 @@
 /** How a client hears of other members: it asks a replica now and then (README.md, "What clients add"). */
+import { Lookout } from '../../../src/client/lookout.js';
 import type { EndPoint } from '../../../src/spec/endpoint.js';
 import type { Message } from '../shared/messages.js';
 import type { Leader } from './leader.js';
@@ -9,6 +10,7 @@ export class MembersWatch {
   readonly #leader: Leader;
   readonly #effects: ClientEffects;
   readonly #periodMs: number;
+  readonly #lookout = new Lookout();
   #heardAtMs: number | undefined;
 
   /** `periodMs`: how old the news may be while the client is served. */
@@ -26,9 +28,14 @@ export class MembersWatch {
     this.ask([by]);
   }
 
-  /** Nobody answers: those who lead may be others by now. */
+  /** Nobody answers: those who lead may be others by now, and none of the last members that it heard of. */
   isNotServed(): void {
-    if (this.#periodMs < Infinity) this.ask(this.#leader.replicas);
+    if (this.#periodMs < Infinity) this.ask(this.#leader.known);
+  }
+
+  /** Asks whether or not the client is served. */
+  look(): void {
+    this.ask(this.#lookout.next(this.#leader.replicas, this.#leader.known));
   }
 
   ask(replicas: readonly EndPoint[]): void {
@@ -38,6 +45,7 @@ export class MembersWatch {
   /** A replica says how it is. */
   onStatus({ view, members }: Message<'status'>, nowMs: number): void {
     this.#heardAtMs = nowMs;
+    this.#lookout.answered();
     for (const { address, key } of members) if (key !== '') this.#effects.know?.(address, key);
     this.#leader.learn(
       view,

@@ -15,6 +15,7 @@ import type { Asked } from './pending.js';
 
 /** How a client reaches a cluster. */
 export interface ClientOptions extends SessionClientOptions {
+  /** The nodes of the cluster's file: those with which it began, in their order, and behind them those that joined. */
   readonly replicas: readonly EndPoint[];
   /**
    * The cluster's `requestBytesMax`: a larger operation fails at once, and requests of several stay within it. Without
@@ -46,7 +47,7 @@ export class ClientPort extends SessionPort<RsmMessage, Asked, Outcome, ClientCo
       membersMs,
     };
     const core = { replicas, ordered, requestBytesMax, window, ...retries };
-    super(transport, rsmCodec, (effects) => new ClientCore(core, effects));
+    super(transport, rsmCodec, (effects) => new ClientCore(core, effects), options.lookMs);
   }
 
   /** Opens a client. `Left` says in one sentence why that is not possible. */

@@ -118,7 +118,8 @@ export const rsmLoading = ({ firstQuorum, executor }: ReplicaHost): string | und
 /** IronRSM's key-value application: each command is one operation, however many keys it has. */
 export const rsmRespStore = async (parts: RespStoreParts<RsmTypes>): Promise<E.Either<string, RespStore>> => {
   const { config, constants, host, hostActs, me, openDoor, timeoutMs } = parts;
-  const cluster = { ...clientSocketFor(config), replicas: constants.replicas };
+  // Those with which the cluster began may all have left.
+  const cluster = { ...clientSocketFor(config), replicas: [...constants.replicas, ...(constants.joined ?? [])] };
   const opened = await openRsmGateway({ cluster, configuration: constants, me, openDoor, timeoutMs });
   if (E.isLeft(opened)) return opened;
   const gateway = opened.right;

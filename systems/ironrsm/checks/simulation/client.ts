@@ -24,6 +24,8 @@ export interface SessionHabits extends UserHabits {
 /** What all machines of a run share. */
 export interface MachineParts {
   readonly replicas: readonly EndPoint[];
+  /** The nodes that the cluster's file names behind these, asked for when a client begins. */
+  readonly joined?: () => readonly EndPoint[];
   readonly app: AnyApplication;
   readonly nextValue: (random: Random) => Uint8Array;
   /** The cluster's. */
@@ -44,7 +46,7 @@ const readShareOf = (app: AnyApplication, operation: Uint8Array): number => {
 
 /** A machine with a session for each of `habits`, and a key, if `opener` names one. */
 export const clientMachine = (parts: MachineParts, habits: readonly SessionHabits[], opener = '') => {
-  const { replicas, requestBytesMax, app, nextValue, history, membersMs = Infinity } = parts;
+  const { requestBytesMax, app, nextValue, history, membersMs = Infinity } = parts;
   return new SimulatedUsers<RsmMessage, Asked, Outcome, ClientCore>(
     habits.map((one) => ({
       habits: one,
@@ -56,6 +58,7 @@ export const clientMachine = (parts: MachineParts, habits: readonly SessionHabit
           // Even, which the tokens of a stranger's requests are not.
           token: () => 2 * random.int(0, Math.floor(natMax / 2)),
         };
+        const replicas = [...parts.replicas, ...(parts.joined?.() ?? [])];
         return new ClientCore({ ...one, replicas, requestBytesMax, opener, membersMs, ...drawn }, effects);
       },
       next: (random) => {

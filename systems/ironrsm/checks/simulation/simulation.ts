@@ -155,12 +155,13 @@ export const ironrsmSimulationOf = (scenario: Scenario): IronrsmSimulation => ({
         ? increment
         : kvCommands(parameters.requestBytesMax);
     const { requestBytesMax } = parameters;
-    const parts: MachineParts = { replicas, app: application, nextValue, requestBytesMax, history, membersMs: 100 };
+    const file = { replicas, joined: () => joined, app: application, requestBytesMax };
+    const parts: MachineParts = { ...file, nextValue, history, membersMs: 100 };
     const { clients, misusers } = clientsOf(scenario, founded, random, parts, options);
     // Drawn last, so that the rest of a run is the same with and without them. Whoever forgot is let in by itself, in
     // other runs.
     const changes = options.forgets !== true && (options.changes ?? random.chance(0.4));
-    const joined = changes ? hostsFrom(size, Math.max(2, 6 - size)) : [];
+    const joined: readonly EndPoint[] = changes ? hostsFrom(size, Math.max(2, 6 - size)) : [];
     const hosts = [...replicas, ...joined];
     const losses = new MemberLosses(hosts);
     const operators = changes

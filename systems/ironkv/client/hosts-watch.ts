@@ -1,0 +1,39 @@
+/** How a client hears of hosts to which nobody sent it: it asks now and then (README.md, "What clients add"). */
+import { Lookout } from '../../../src/client/lookout.js';
+import type { EndPoint } from '../../../src/spec/endpoint.js';
+import type { Message } from '../shared/messages.js';
+import type { HostDirectory } from './directory.js';
+import type { ClientEffects } from './options.js';
+
+/** Nearly the last key: a host then tells of few ranges, which are of no use here. */
+const from = Uint8Array.of(0xff);
+
+/** Asks who the hosts are. */
+export class HostsWatch {
+  readonly #directory: HostDirectory;
+  readonly #effects: ClientEffects;
+  readonly #lookout = new Lookout();
+  readonly #left = new Set<EndPoint>();
+
+  constructor(directory: HostDirectory, effects: ClientEffects) {
+    this.#directory = directory;
+    this.#effects = effects;
+  }
+
+  look(): void {
+    const known = this.#directory.addresses.filter((host) => !this.#left.has(host));
+    this.#effects.send(this.#lookout.next(known, known), { tag: 'statusRequest', nonce: 0, from });
+  }
+
+  /** A host says how it is. */
+  onStatus({ hosts }: Message<'status'>): void {
+    this.#lookout.answered();
+    for (const { address, key, standing } of hosts) {
+      if (standing === 'left') this.#left.add(address);
+      else {
+        if (key !== '') this.#effects.know?.(address, key);
+        this.#directory.learn(address);
+      }
+    }
+  }
+}
