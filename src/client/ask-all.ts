@@ -11,6 +11,8 @@ export interface Question<M, A> {
   readonly message: M;
   /** The answer in a message; `undefined` for a message that is none. */
   readonly answerIn: (message: M) => A | undefined;
+  /** Those of whom an answer says that they are gone: they are not waited for. */
+  readonly goneBy?: (answer: A) => readonly EndPoint[];
   readonly timeoutMs: number;
 }
 
@@ -27,12 +29,13 @@ export type AskingTransport<M> = Pick<Transport<M>, 'inbox' | 'send' | 'flush' |
 export const askAll = async <M, A>(
   transport: AskingTransport<M>,
   codec: Codec<M>,
-  { targets, message, answerIn, timeoutMs }: Question<M, A>,
+  { targets, message, answerIn, goneBy, timeoutMs }: Question<M, A>,
 ): Promise<ReadonlyMap<EndPoint, A>> => {
   const answers = new Map<EndPoint, A>();
+  const awaited = new Set(targets);
   const bytes = codec.encode(message);
   const ask = (): void => {
-    for (const target of targets) if (!answers.has(target)) transport.send(target, bytes);
+    for (const target of awaited) transport.send(target, bytes);
     transport.flush();
   };
   await new Promise<void>((resolve) => {
@@ -46,9 +49,12 @@ export const askAll = async <M, A>(
     transport.onMessages(() => {
       for (let d = transport.inbox.shift(); d !== undefined; d = transport.inbox.shift()) {
         const answer = answerIn(d.packet.message);
-        if (answer !== undefined && targets.includes(d.packet.source)) answers.set(d.packet.source, answer);
+        const { source } = d.packet;
+        if (answer === undefined || !targets.includes(source)) continue;
+        answers.set(source, answer);
+        for (const done of [source, ...(goneBy?.(answer) ?? [])]) awaited.delete(done);
       }
-      if (answers.size === targets.length) finish();
+      if (awaited.size === 0) finish();
     });
     ask();
   });

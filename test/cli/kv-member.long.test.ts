@@ -31,6 +31,8 @@ describe('the hosts of a cluster of IronKV', () => {
     expect([left.code, left.stderr]).toEqual([0, expect.stringContaining('removed from the cluster')]);
     expect((await client('get', 'k')).stdout).toContain('v');
     expect(lastJson((await member('list')).stdout)).toMatchObject({ members: [{ id: 'b', is: 'member' }] });
+    const plan = await bench.run('rebalance', '--config', config, '--periods', '1', '--json');
+    expect([plan.stderr, lastJson(plan.stdout)]).toMatchObject(['', { silent: [], hosts: [{ id: 'b' }] }]);
     const last = await member('remove', 'b');
     expect([last.code, last.stderr]).toEqual([2, expect.stringContaining('b is the last member of the cluster')]);
   });

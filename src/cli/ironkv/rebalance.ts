@@ -28,6 +28,8 @@ interface Watched {
   readonly config: ClusterConfig;
   readonly ranges: readonly kv.RangeLoad[];
   readonly answering: readonly number[];
+  /** Members that did not. */
+  readonly silent: readonly number[];
 }
 
 /** Watches for some periods. `Left`: why nothing can be said. */
@@ -62,7 +64,7 @@ const watch = async (file: ClusterConfig, periods: number): Promise<E.Either<str
   }
   if (observations.length === 0) return E.left(moving);
   const ranges = kv.averagedRanges(observations).filter(({ host }) => !silent.has(host));
-  return E.right({ config, ranges, answering });
+  return E.right({ config, ranges, answering, silent: members.filter((host) => silent.has(host)) });
 };
 
 interface ShownProposal {
@@ -125,10 +127,10 @@ const planAndMove = async (
     return;
   }
   const { config, ranges, answering } = watched.right;
-  const silent = config.nodes.filter((_, host) => !answering.includes(host)).map(({ id }) => id);
+  const silent = watched.right.silent.map((host) => hostId(config, host));
   // What others have to do can be shared among them all the same: whoever is silent neither gives nor gets anything.
   if (silent.length > 0) process.stderr.write(`ironkeel: planned without ${silent.join(', ')}: no answer.\n`);
-  const hosts = loadsOf(config, ranges).filter(({ id }) => !silent.includes(id));
+  const hosts = loadsOf(config, ranges).filter((_, host) => answering.includes(host));
   const plan = kv.planMoves(ranges, answering);
   const proposals = plan.map(
     ({ lo, hi, from, to, requests, isPart }): ShownProposal => ({

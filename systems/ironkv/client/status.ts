@@ -51,6 +51,7 @@ const askPage = (
     targets,
     message: { tag: 'statusRequest', nonce, from },
     answerIn: (message) => (message.tag === 'status' && message.nonce === nonce ? message : undefined),
+    goneBy: ({ hosts }) => hosts.flatMap(({ address, standing }) => (standing === 'left' ? [address] : [])),
     timeoutMs,
   });
 };
