@@ -31,6 +31,14 @@ export const writtenNode = ({ id, address, joined }: ClusterNode<string>): Clust
 export const foundersOf = <A>(nodes: readonly ClusterNode<A>[]): readonly ClusterNode<A>[] =>
   nodes.filter(({ joined }) => joined !== true);
 
+/**
+ * The nodes that any of `files` names, each address once. Files of one cluster begin alike, and differ in which of those
+ * that joined they name.
+ */
+export const nodesOfAll = (files: readonly Pick<WrittenCluster, 'nodes'>[]): readonly ClusterNode<string>[] => [
+  ...new Map(files.flatMap(({ nodes }) => nodes.map((node) => [node.address, node] as const))).values(),
+];
+
 /** A cluster as its configuration file describes it, before a system has looked at its application and parameters. */
 export interface ClusterDescription {
   readonly nodes: readonly ClusterNode[];

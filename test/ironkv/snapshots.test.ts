@@ -1,12 +1,13 @@
 /** What a new cluster begins with, from snapshots of hosts that were not taken at one moment. */
 import { describe, expect, it } from 'vitest';
 import { OrderedMap } from '../../src/protocol/maps/ordered-map.js';
-import { endPoint } from '../../src/spec/endpoint.js';
+import { type EndPoint, endPoint } from '../../src/spec/endpoint.js';
 import { E } from '../../src/spec/prelude.js';
-import type { NodeThen } from '../../src/system/snapshots/snapshot-parts.js';
+import type { Beginning, NodeThen } from '../../src/system/snapshots/snapshot-parts.js';
 import { given, type HostState, initHost } from '../../systems/ironkv/protocol/protocol.js';
 import { ironkvSnapshots } from '../../systems/ironkv/refinement/snapshots.js';
 import { type Configuration, kvConfiguration } from '../../systems/ironkv/shared/configuration.js';
+import type { Roster } from '../../systems/ironkv/shared/messages.js';
 
 const hosts = [1, 2, 3].map((port) => endPoint(`127.0.0.1:${port}`));
 const was = {
@@ -94,6 +95,29 @@ describe('snapshots of hosts', () => {
     );
     // And here the third gave it to the one that is lost.
     expect(refusalWithout(['b'], given, hostWith(2, '', ['m', null, 1]))).toBe('nothing is refused');
+  });
+
+  it('go by the order in which hosts joined, whatever the files say, and do without those that left', () => {
+    const [a, b, c] = hosts as [EndPoint, EndPoint, EndPoint];
+    const roster: Roster = {
+      version: 4,
+      hosts: [a, c, b].map((address) => ({ address, key: '', standing: address === a ? 'left' : 'member' })),
+    };
+    const saved = (inFile: number, index: number, keys: string): NodeThen<HostState> => {
+      const { state } = hostWith(index, keys, ['', 'm', 1], ['m', null, 2]);
+      return { index: inFile, state: { ...state, roster } };
+    };
+    const [ofB, ofC] = [saved(1, 2, 'xy'), saved(2, 1, 'd')];
+    const keysAndLack = (then: readonly NodeThen<HostState>[], lost: readonly string[], nodes = was.nodes) =>
+      E.map(({ state, lacks }: Beginning<HostState>) => [[...state.table.keys()].join(''), lacks])(
+        ironkvSnapshots.restored(hostAt(0), then, { ...was, nodes }, lost),
+      );
+    expect(keysAndLack([ofB, ofC], [])).toEqual(E.right(['dxy', undefined]));
+    expect(refusal(ofB)).toMatch(/name the snapshots of c as well/);
+    expect(keysAndLack([ofB], ['c'])).toEqual(E.right(['xy', 'every key from "" up to "m", which only c had']));
+    // No file names it.
+    expect(keysAndLack([ofB], [], was.nodes.slice(0, 2))).toEqual(E.left(expect.stringContaining(`of ${c} as well`)));
+    expect(keysAndLack([ofB], [c], was.nodes.slice(0, 2))).toEqual(E.right(['xy', expect.stringContaining(c)]));
   });
 
   it('are refused where the new cluster could not move a key', () => {

@@ -2,7 +2,7 @@
 import { createHash } from 'node:crypto';
 import { drawNumber } from '../../birth/draw.js';
 import { systemDisk } from '../../host/disk.js';
-import type { SystemDefinition } from '../../refinement/definition.js';
+import { nodesOfAll, type SystemDefinition, type WrittenCluster } from '../../refinement/definition.js';
 import type { HostTypes } from '../../refinement/system-types.js';
 import { E } from '../../spec/prelude.js';
 import { makeNodeFolder } from '../../storage/new-folder.js';
@@ -18,16 +18,23 @@ export interface NewNode {
   readonly directory: string;
   /** At least one. */
   readonly snapshots: readonly SnapshotFile[];
-  /** The ids of old nodes that are gone for good, with what they alone had. */
+  /** The ids, or addresses, of old nodes that are gone for good, with what they alone had. */
   readonly lost: readonly string[];
 }
 
 type Agreed = Readonly<Record<string, string>>;
 
+/** The old cluster, with the nodes that any of the snapshots names. */
+const clusterOf = (snapshots: readonly SnapshotFile[]): SnapshotFile['facts'] => {
+  const [{ facts }] = snapshots as readonly [SnapshotFile];
+  return { ...facts, nodes: nodesOfAll(snapshots.map((snapshot) => snapshot.facts)) };
+};
+
 /** Why these nodes cannot be lost; `undefined` where they can. */
 const notLost = (lost: readonly string[], snapshots: readonly SnapshotFile[]): string | undefined => {
-  const [{ facts }] = snapshots as readonly [SnapshotFile];
-  const stranger = lost.find((id) => facts.nodes.every((node) => node.id !== id));
+  const facts = clusterOf(snapshots);
+  // One that joined may stand in no file of the others, who know it by its address.
+  const stranger = lost.find((id) => !id.includes(':') && facts.nodes.every((node) => node.id !== id));
   if (stranger !== undefined)
     return `"${stranger}" was no node of "${facts.cluster}": its nodes were ${facts.nodes.map(({ id }) => id).join(', ')}`;
   const saved = lost.find((id) => snapshots.some((snapshot) => snapshot.facts.node === id));
@@ -59,9 +66,16 @@ const misfit = (
   return `${first.path} is of the ${differs} ${then}, and "${cluster}" runs ${agreed[differs]}`;
 };
 
-const thenOf = <S>(snapshots: readonly SnapshotFile[], stateIn: (stripped: unknown) => S): readonly NodeThen<S>[] =>
+const thenOf = <S>(
+  snapshots: readonly SnapshotFile[],
+  was: WrittenCluster,
+  stateIn: (stripped: unknown) => S,
+): readonly NodeThen<S>[] =>
   snapshots
-    .map(({ facts, state }) => ({ index: facts.nodes.findIndex(({ id }) => id === facts.node), state: stateIn(state) }))
+    .map(({ facts, state }) => {
+      const own = facts.nodes.find(({ id }) => id === facts.node);
+      return { index: was.nodes.findIndex(({ address }) => address === own?.address), state: stateIn(state) };
+    })
     .sort((a, b) => a.index - b.index);
 
 /** One digest for all, in whatever order they are given. */
@@ -88,12 +102,12 @@ export const makeNode = async <T extends HostTypes>(
   if (wrong !== undefined) return E.left(wrong);
   const { protocol, trace } = definition.refinement;
   const initial = protocol.init(constants.right, address);
-  const [{ facts: was }] = snapshots as readonly [SnapshotFile];
+  const was = clusterOf(snapshots);
   const made = E.tryCatch(
     () =>
       restored(
         initial,
-        thenOf(snapshots, (stripped) => trace.restore(initial, stripped)),
+        thenOf(snapshots, was, (stripped) => trace.restore(initial, stripped)),
         was,
         lost,
       ),

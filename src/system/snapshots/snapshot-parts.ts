@@ -23,9 +23,9 @@ export interface SnapshotParts<S> {
   readonly holds: (state: S) => string;
   /**
    * How a node of a new cluster begins whose first state is `initial`, from the nodes of which there are snapshots: all
-   * of the cluster `was`, each once, ascending by index. `lost`: the ids of others of them that are gone for good, so
-   * that what they alone had may be missing. Pure. `Left`: one sentence, which says what does not add up and how to
-   * mend it.
+   * of the cluster `was`, each once, ascending by index. `lost`: the ids or addresses of others that are gone for
+   * good, so that what they alone had may be missing. Pure. `Left`: one sentence, which says what does not add up and
+   * how to mend it.
    */
   readonly restored: (
     initial: S,

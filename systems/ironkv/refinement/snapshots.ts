@@ -3,13 +3,23 @@
  * its own, and may have handed some over between two snapshots. Whoever claims a range in its snapshot had it then,
  * with all that was written before: the snapshots add up where each key is claimed once.
  */
+import type { WrittenCluster } from '../../../src/refinement/definition.js';
 import { E } from '../../../src/spec/prelude.js';
-import type { NodeThen, SnapshotParts } from '../../../src/system/snapshots/snapshot-parts.js';
+import type { SnapshotParts } from '../../../src/system/snapshots/snapshot-parts.js';
 import { type HostState, type KeyRange, ownerOf, rangeAt } from '../protocol/protocol.js';
 
-type Then = readonly NodeThen<HostState>[];
+/** Hosts go by their own indices: these follow the order in which they joined, and not that of any file. */
+type Then = readonly HostState[];
 
-const claimedBy = ({ index, state: { map } }: Then[number]): readonly KeyRange[] =>
+/** Those that had not left, by the newest list; under their ids where a file names them. */
+const hostsOf = (then: Then, { nodes }: WrittenCluster) => {
+  const { roster } = then.reduce((a, b) => (b.roster.version > a.roster.version ? b : a));
+  return roster.hosts.flatMap(({ address, standing }, index) =>
+    standing === 'left' ? [] : [{ index, address, id: nodes.find((node) => node.address === address)?.id ?? address }],
+  );
+};
+
+const claimedBy = ({ index, map }: HostState): readonly KeyRange[] =>
   map.flatMap(({ host }, position) => (host === index ? [rangeAt(map, position)] : []));
 
 const saveAgain = 'ranges moved while the hosts were saved: save all of them again';
@@ -41,14 +51,14 @@ const wentToLost = (then: Then, lost: ReadonlySet<number>, key: string): boolean
       // Nobody knows where it went, or it went round: it was on its way between two that were saved.
       if (node === undefined || seen.has(at)) return false;
       seen.add(at);
-      at = ownerOf(node.state.map, key);
+      at = ownerOf(node.map, key);
     }
     return true;
   });
 
 /** The first keys of the parts of `range` that some host tells apart. */
 const partsOf = (then: Then, { lo, hi }: KeyRange): readonly string[] => {
-  const cuts = then.flatMap(({ state: { map } }) => map.map((entry) => entry.lo));
+  const cuts = then.flatMap(({ map }) => map.map((entry) => entry.lo));
   return [lo, ...cuts.filter((cut) => cut > lo && (hi === null || cut < hi))];
 };
 
@@ -58,7 +68,7 @@ const shownRange = ({ lo, hi }: KeyRange): string =>
 /** What the new cluster's limits do not allow, so that it could never be moved; `undefined` where all is allowed. */
 const oversize = (then: Then, { constants }: HostState): string | undefined => {
   const { keyBytesMax, valueBytesMax } = constants.configuration.parameters;
-  for (const { state } of then)
+  for (const state of then)
     for (const [key, { length }] of state.table) {
       const shown = JSON.stringify(key.slice(0, 40));
       if (key.length > keyBytesMax)
@@ -72,31 +82,31 @@ const oversize = (then: Then, { constants }: HostState): string | undefined => {
 /** Sessions, streams and moves were the old cluster's; the keys go to whoever owns them at any beginning. */
 export const ironkvSnapshots: SnapshotParts<HostState> = {
   holds: ({ table: { size } }) => `${size} ${size === 1 ? 'key' : 'keys'}`,
-  restored: (initial, then, { nodes }, lost) => {
-    const missing = nodes.flatMap(({ id }, index) =>
-      then.some((node) => node.index === index) || lost.includes(id) ? [] : [id],
-    );
+  restored: (initial, saved, was, lost) => {
+    const then = saved.flatMap(({ state }) => (state.index < 0 ? [] : [state]));
+    if (then.length === 0) return E.left('none of these nodes had joined its cluster: name the snapshots of its hosts');
+    const unsaved = hostsOf(then, was).filter(({ index }) => then.every((host) => host.index !== index));
+    const gone = new Set(unsaved.flatMap((h) => (lost.includes(h.id) || lost.includes(h.address) ? [h.index] : [])));
+    const missing = unsaved.flatMap(({ id, index }) => (gone.has(index) ? [] : [id]));
     if (missing.length > 0)
       return E.left(
         `each host has keys of its own: name the snapshots of ${missing.join(', ')} as well, or, of those that are gone for good, --lose`,
       );
     const gaps = unclaimed(then);
     if (E.isLeft(gaps)) return gaps;
-    const gone = new Set(nodes.flatMap(({ id }, index) => (lost.includes(id) ? [index] : [])));
     const moved = gaps.right.flatMap((gap) => partsOf(then, gap)).find((key) => !wentToLost(then, gone, key));
     if (moved !== undefined) return E.left(`no snapshot has the key ${JSON.stringify(moved)}: ${saveAgain}`);
     const wrong = oversize(then, initial);
     if (wrong !== undefined) return E.left(wrong);
     const { map, index } = initial;
     const table = initial.table.withMutations((draft) => {
-      for (const { state } of then)
+      for (const state of then)
         for (const [key, value] of state.table) if (ownerOf(map, key) === index) draft.set(key, value);
     });
     // The times were those of the old hosts, which nobody knows any more: a key lives longer by as much as its host had
     // run, and not for ever.
     const ends = initial.ends.withMutations((draft) => {
-      for (const { state } of then)
-        for (const [key, endsAtMs] of state.ends) if (table.has(key)) draft.set(key, endsAtMs);
+      for (const state of then) for (const [key, endsAtMs] of state.ends) if (table.has(key)) draft.set(key, endsAtMs);
     });
     const lacks = `every key ${gaps.right.map(shownRange).join(', and ')}, which only ${lost.join(', ')} had`;
     return E.right({ state: { ...initial, table, ends }, ...(gaps.right.length > 0 && { lacks }) });
