@@ -14,6 +14,7 @@ import { ignoring } from '../protocol/actions.js';
 import type { Tagged } from '../refinement/cluster/cluster.js';
 import {
   type ActionTypes,
+  type ClusterDescription,
   clusterIn,
   type Hosted,
   hostedBy,
@@ -128,8 +129,8 @@ export interface System extends SystemShape {
   counterexamples(application?: string): Promise<Counterexamples>;
   /** The text of a scenario with what its commands lead to. Throws a `ScenarioFault`. */
   scenario(text: string): Promise<string>;
-  /** The audits of a cluster as its journals name it. */
-  audits(cluster: WrittenCluster): Promise<Audits>;
+  /** The audits of a cluster as its journals name it: all together, and `each` by itself, with fewer nodes perhaps. */
+  audits(cluster: WrittenCluster, each?: readonly WrittenCluster[]): Promise<Audits>;
   readonly explorations: Readonly<Record<string, ExplorationEntry>>;
 }
 
@@ -257,7 +258,7 @@ class DefinedSystem<T extends ActionTypes & SystemTypes> implements TypedSystem<
     );
   }
 
-  async audits(cluster: WrittenCluster): Promise<Audits> {
+  async audits(cluster: WrittenCluster, each: readonly WrittenCluster[] = []): Promise<Audits> {
     const { auditsOf } = await import('../checks/audit/index.js');
     const { cluster: model, audit, asks = [], clients } = this.parts;
     const definition = await this.definition();
@@ -265,7 +266,12 @@ class DefinedSystem<T extends ActionTypes & SystemTypes> implements TypedSystem<
     const asked = clients === undefined || E.isLeft(constants) ? [] : asks.map(clients(constants.right).request);
     const clientMessages = asked.map(({ tag }) => tag);
     const parts = (await audit?.()) ?? { clientMessages, requestsIn: () => 0 };
-    return auditsOf({ ...parts, definition: { ...definition, constants: () => constants }, model });
+    // An audit does not wait, and constants may have to be loaded.
+    const loaded = new Map<string, typeof constants>();
+    for (const one of each.map(clusterIn))
+      loaded.set(JSON.stringify(one.nodes), await definition.constantsFor(one, 'judge'));
+    const constantsOf = ({ nodes }: ClusterDescription) => loaded.get(JSON.stringify(nodes)) ?? constants;
+    return auditsOf({ ...parts, definition: { ...definition, constants: constantsOf }, model });
   }
 
   async definition(): Promise<SystemDefinition<T>> {

@@ -1,4 +1,5 @@
 /** Journals of nodes that joined a cluster while it ran, and of what its members agreed on meanwhile. */
+import { appendFileSync } from 'node:fs';
 import { afterEach, beforeEach, expect, it } from 'vitest';
 import { Bench, lastJson, type Running } from './command-line.js';
 
@@ -9,8 +10,8 @@ beforeEach(() => {
 afterEach(() => bench.clean());
 
 const clusterOf = async (system: string): Promise<string> => {
-  const [administrator, a, b] = await bench.ports(3);
-  const nodes = `nodes:\n  - { id: a, address: "127.0.0.1:${a}" }\n  - { id: b, address: "127.0.0.1:${b}", joined: true }\n`;
+  const [administrator, a] = await bench.ports(2);
+  const nodes = `nodes:\n  - { id: a, address: "127.0.0.1:${a}" }\n`;
   return bench.file('cluster.yaml', `cluster: test\n${system}administrators: ["127.0.0.1:${administrator}"]\n${nodes}`);
 };
 
@@ -33,6 +34,8 @@ for (const [name, system] of [
     };
     await begin('a', '"event":"ready"');
     await run('client', 'set', 'x', '1');
+    // As an operator does it: the node that runs has never read of the new one.
+    appendFileSync(config, `  - { id: b, address: "127.0.0.1:${(await bench.ports(1))[0]}", joined: true }\n`);
     await begin('b', '"event":"returning"');
     await run('member', 'add', 'b');
     if (name === 'IronRSM') await run('parameter', 'set', 'sessionsMax', '7');

@@ -2,7 +2,7 @@
  * An audit: the journals of a cluster's nodes, merged into one behavior of atomic steps without trusting any clock, and
  * judged step by step (docs/audit.md; docs/reduction.md, "Merging journals").
  */
-import { JournalReader } from '../../host/journal/index.js';
+import { type JournalHeader, JournalReader } from '../../host/journal/index.js';
 import type { StepRecord } from '../../host/step/step-io.js';
 import { clusterIn } from '../../refinement/definition.js';
 import { actionIn } from '../../refinement/host/action-text.js';
@@ -16,7 +16,7 @@ import type { AuditedSystem } from './audited-system.js';
 import type { ClusterJournals } from './journals.js';
 import { type Head, Lane, type LaneEnd } from './lane.js';
 import { DigestedPackets } from './packet-digests.js';
-import { StepJudge } from './step-judge.js';
+import { StepJudge, type StepJudgeParts } from './step-judge.js';
 import { explainStuck, type LaneViolation } from './stuck.js';
 
 /** A violation, and where it is. */
@@ -92,6 +92,11 @@ interface LaneCount {
   events: number;
 }
 
+type AllConstants<T extends SystemTypes> = Pick<StepJudgeParts<T>, 'constants' | 'constantsOf'>;
+
+const writerOf = ({ nodes, node }: JournalHeader): EndPoint =>
+  endPoint((nodes.find(({ id }) => id === node) as { address: string }).address);
+
 class Audit<T extends SystemTypes> implements RunningAudit {
   readonly #system: AuditedSystem<T>;
   readonly #journals: ClusterJournals;
@@ -107,7 +112,7 @@ class Audit<T extends SystemTypes> implements RunningAudit {
   /** Events when something was last forgotten. */
   #eventsForgotten = 0;
 
-  constructor(system: AuditedSystem<T>, constants: T['constants'], journals: ClusterJournals, options: AuditOptions) {
+  constructor(system: AuditedSystem<T>, constants: AllConstants<T>, journals: ClusterJournals, options: AuditOptions) {
     this.#system = system;
     this.#journals = journals;
     this.#options = options;
@@ -115,10 +120,9 @@ class Audit<T extends SystemTypes> implements RunningAudit {
     const hosts = journals.cluster.nodes.map((node) => endPoint(node.address));
     const members = new Set(hosts);
     this.#sent = new DigestedPackets(codec.encode, members);
-    this.#judge = new StepJudge({ system, constants, hosts, sent: this.#sent });
+    this.#judge = new StepJudge({ system, ...constants, hosts, sent: this.#sent });
     this.#lanes = journals.nodes.map(({ header, files }) => {
-      const { address } = header.nodes.find(({ id }) => id === header.node) as { address: string };
-      const me = endPoint(address);
+      const me = writerOf(header);
       const returned = (life: number): void => this.#judge.returned(me, life);
       return new Lane(new JournalReader<T['action']>(files, actionIn), me, members, this.#sent, returned);
     });
@@ -283,6 +287,14 @@ export const auditsOf = <T extends SystemTypes>(system: AuditedSystem<T>): Audit
   system: system.definition.name,
   open: (journals, options) => {
     const constants = system.definition.constants(clusterIn(journals.cluster));
-    return E.isLeft(constants) ? constants : E.right(new Audit(system, constants.right, journals, options));
+    if (E.isLeft(constants)) return constants;
+    const own = new Map<EndPoint, T['constants']>();
+    for (const { header } of journals.nodes) {
+      const named = system.definition.constants(clusterIn(header));
+      if (E.isLeft(named)) return named;
+      own.set(writerOf(header), named.right);
+    }
+    const constantsOf = (host: EndPoint): T['constants'] => own.get(host) ?? constants.right;
+    return E.right(new Audit(system, { constants: constants.right, constantsOf }, journals, options));
   },
 });

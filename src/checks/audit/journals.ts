@@ -1,8 +1,9 @@
 /** Finds the journals of a cluster among files and directories, before anything of them is judged. */
 import { readdirSync, statSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
-import { type JournalHeader, readJournalHeader } from '../../host/journal/index.js';
+import { commonDigest, type JournalHeader, readJournalHeader } from '../../host/journal/index.js';
 import { firstConfiguration } from '../../network/membership.js';
+import { foundersOf, nodesOfAll } from '../../refinement/definition.js';
 import type { Violation } from '../../spec/check.js';
 import { E } from '../../spec/prelude.js';
 
@@ -14,6 +15,7 @@ export interface NodeJournal {
 
 /** The journals of one cluster, and the recorded histories of clients that lie beside them. */
 export interface ClusterJournals {
+  /** With the nodes that any of them names. */
   readonly cluster: JournalHeader;
   readonly nodes: readonly NodeJournal[];
   readonly histories: readonly string[];
@@ -63,6 +65,9 @@ const readFiles = (paths: readonly string[]): E.Either<Unauditable, readonly Fou
   return alone === undefined ? E.right(found) : mistake(`${alone} cannot be audited: its header is cut off.`);
 };
 
+/** A node that began before another joined does not name it. */
+const digestAtBirth = (header: JournalHeader): string => commonDigest({ ...header, nodes: foundersOf(header.nodes) });
+
 const ofOneCluster = ([first, ...others]: readonly FoundFile[]): string | undefined => {
   if (first === undefined) return undefined;
   for (const { path, header } of others) {
@@ -70,7 +75,7 @@ const ofOneCluster = ([first, ...others]: readonly FoundFile[]): string | undefi
       if (header[name] !== first.header[name])
         return `${path} is of the ${name} "${header[name]}", and ${first.path} of "${first.header[name]}": audit one cluster at a time.`;
     }
-    if (header.common !== first.header.common)
+    if (digestAtBirth(header) !== digestAtBirth(first.header))
       return `${path} and ${first.path} were written under different configurations: audit one cluster at a time.`;
   }
   return undefined;
@@ -125,5 +130,6 @@ export const findJournals = (paths: readonly string[]): E.Either<Unauditable, Cl
     if (E.isLeft(journal)) return journal;
     nodes.push(journal.right);
   }
-  return E.right({ cluster: first.header, nodes, histories });
+  const cluster = { ...first.header, nodes: nodesOfAll(nodes.map(({ header }) => header)) };
+  return E.right({ cluster, nodes, histories });
 };

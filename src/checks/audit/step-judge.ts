@@ -22,6 +22,8 @@ import { SharedMessages, sharedBytesMin } from './shared-messages.js';
 export interface StepJudgeParts<T extends SystemTypes> {
   readonly system: AuditedSystem<T>;
   readonly constants: T['constants'];
+  /** Those under which a host took its steps: it may have known of fewer others. */
+  readonly constantsOf: (host: EndPoint) => T['constants'];
   readonly hosts: readonly EndPoint[];
   readonly sent: DigestedPackets<T['message']>;
 }
@@ -41,7 +43,7 @@ export class StepJudge<T extends SystemTypes> {
 
   constructor(parts: StepJudgeParts<T>) {
     this.#parts = parts;
-    const { system, constants, hosts, sent } = parts;
+    const { system, constants, constantsOf, hosts, sent } = parts;
     const { protocol, codec } = system.definition.refinement;
     const model = system.model(constants);
     const { steps } = model.refinement;
@@ -69,7 +71,7 @@ export class StepJudge<T extends SystemTypes> {
     };
     this.#refinement = { ...system.definition.refinement, codec: { ...codec, decode } };
     this.#onSame = (protocol, host) => sent.same(protocol.message, host.message);
-    this.#states = new Map(hosts.map((host): [EndPoint, T['state']] => [host, protocol.init(constants, host)]));
+    this.#states = new Map(hosts.map((host): [EndPoint, T['state']] => [host, protocol.init(constantsOf(host), host)]));
   }
 
   /** Steps that refine the protocol. */

@@ -133,9 +133,10 @@ const alone = (violation: Violation, json: boolean): void => {
 
 const open = async (paths: readonly string[], flags: AuditFlags, found: ReturnType<typeof findJournals>) => {
   if (E.isLeft(found)) return undefined;
-  const { cluster } = found.right;
+  const { cluster, nodes } = found.right;
   const system = await systemOf(cluster.system, flags.system, `The journals in ${paths.join(', ')} are`);
-  const opened = (await system.audits(cluster)).open(found.right, {
+  const each = nodes.map(({ header }) => header);
+  const opened = (await system.audits(cluster, each)).open(found.right, {
     every: flags.every,
     follow: flags.follow === true,
   });

@@ -405,6 +405,7 @@ describe('what cannot be audited', () => {
     expect(mixed({ cluster: 'other' })).toContain('is of the cluster "other"');
     expect(mixed({ system: 'ironrsm' })).toContain('is of the system "ironrsm"');
     expect(mixed({ parameters: { holdMs: 21 } })).toContain('different configurations');
+    expect(mixed({ nodes: identityIn('c').nodes.slice(1) })).toContain('different configurations');
   });
 
   it('is a journal of steps in a later configuration', () => {

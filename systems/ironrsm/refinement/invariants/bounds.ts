@@ -29,24 +29,18 @@ const lengthsOf = (parts: Iterable<Uint8Array>): number => {
   return sum;
 };
 
-const ofConsensus = ({
-  constants,
-  executor,
-  acceptor,
-  learner,
-  proposer,
-  reads,
-  election,
-}: Replica): readonly Bound[] => {
-  const { replicas, joined = [], parameters } = constants.configuration;
-  const { logLengthMax, requestsHeldMax } = parameters;
+const ofConsensus = (
+  { constants, executor, acceptor, learner, proposer, reads, election }: Replica,
+  { hosts }: RsmCluster,
+): readonly Bound[] => {
+  const { logLengthMax, requestsHeldMax } = constants.configuration.parameters;
   const members = executor.machine.membership.members.length;
   return [
     ['acceptor.votes', acceptor.votes.size, logLengthMax],
     ['acceptor.checkpoints', acceptor.checkpoints.length, members],
     ['learner.slots', learner.slots.size, logLengthMax],
     // A ballot of an earlier configuration, which had more members, may still stand there.
-    ['proposer.promises', proposer.promises.size, replicas.length + joined.length],
+    ['proposer.promises', proposer.promises.size, hosts.size],
     ['proposer.queue', proposer.queue.items.size, requestsHeldMax],
     ['election.fresh and waiting', election.fresh.size + election.waiting.size, requestsHeldMax],
     ['election.suspectors', election.suspectors.length, members],
@@ -77,10 +71,9 @@ const ofAsked = ({ constants, proposer, reads, election }: Replica): readonly Bo
 
 const ofExecution = (
   { constants, executor, transfer }: Replica,
-  { history: { memberships } }: RsmCluster,
+  { hosts, history: { memberships } }: RsmCluster,
 ): readonly Bound[] => {
-  const { replicas, joined = [], parameters } = constants.configuration;
-  const { logLengthMax, retainOpsMax, retainBytesMax, sessionWindow } = parameters;
+  const { logLengthMax, retainOpsMax, retainBytesMax, sessionWindow } = constants.configuration.parameters;
   // Where the limit was lowered, those above it live on until they end.
   const sessionsMax = Math.max(...memberships.map(({ limits }) => limits.sessionsMax));
   const { sessions, membership } = executor.machine;
@@ -89,7 +82,7 @@ const ofExecution = (
     ['executor.log', executor.log.size, retainOpsMax],
     ['executor.logBytes', executor.logBytes, retainBytesMax],
     ['transfer.supplied', transfer.supplied.size, logLengthMax],
-    ['transfer.outbound', transfer.outbound.size, replicas.length + joined.length],
+    ['transfer.outbound', transfer.outbound.size, hosts.size],
     ['transfer.outboundApps', transfer.outboundApps.size, transfer.outbound.size],
     ['transfer.inbound.sessions', lengthsOf(transfer.inbound?.sessions.values() ?? []), wireMax.sessionsBytes],
     ['sessions.live', live, sessionsMax],
@@ -112,7 +105,7 @@ export const tablesAreBounded: ClusterInvariant<Replica, RsmMessage, RsmHistory>
   'each table of a replica holds no more than the parameters allow',
   'README.md, "A replica\'s state"',
   (s, _host, cluster: RsmCluster) =>
-    excessIn(ofConsensus(s)) ?? excessIn(ofAsked(s)) ?? excessIn(ofExecution(s, cluster)),
+    excessIn(ofConsensus(s, cluster)) ?? excessIn(ofAsked(s)) ?? excessIn(ofExecution(s, cluster)),
 );
 
 /** A pause that only doubles makes a short fault a long one. */
