@@ -60,6 +60,11 @@ it('a simulated run in which the only first replica is replaced and lost makes p
   expect(ended).toMatchObject({ code: 0, stdout: expect.stringContaining('from 1 members to 3 1') });
 });
 
+it('so does one in which a host of IronKV joins after all first ones have left', async () => {
+  const ended = await bench.run('simulate', 'ironkv', '--nodes', '2', '--seed', '1030', '--runs', '1');
+  expect(ended).toMatchObject({ code: 0, stdout: expect.stringContaining('host joined 2') });
+});
+
 describe.each(systems)('a cluster of $system whose first node has left', ({ system, counter }) => {
   it('serves a client that knew no other and was idle meanwhile, and by the gateway of the new node', async () => {
     const [administrator, port] = await bench.ports(2);

@@ -6,7 +6,12 @@ import { defaultSizes } from '../shared/sizes.js';
 /** For shrinking and for files. */
 export const plainIronkv = plainConstants<Parameters, Configuration>(
   defaultParameters,
-  ({ hosts, administrators }) => ({ nodes: hosts, administrators }),
-  ({ nodes, administrators = [] }, parameters) => ({ hosts: nodes, administrators, parameters }),
+  ({ hosts, joined, administrators }) => ({ nodes: hosts, administrators, ...(joined && { joined }) }),
+  ({ nodes, joined, administrators = [] }, parameters) => ({
+    hosts: nodes,
+    administrators,
+    parameters,
+    ...(joined && { joined }),
+  }),
   defaultSizes,
 );

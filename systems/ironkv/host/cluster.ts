@@ -7,6 +7,8 @@ import { defaultSizes, type Sizes } from '../shared/sizes.js';
 /** The cluster as one host sees it, prepared for quick use. */
 export class Cluster {
   readonly me: EndPoint;
+  /** Those that came later, as far as the cluster's file names them. */
+  readonly joined: ReadonlySet<EndPoint>;
   readonly administrators: ReadonlySet<EndPoint>;
   readonly parameters: Parameters;
   readonly sizes: Sizes;
@@ -18,8 +20,9 @@ export class Cluster {
   #roster: Roster = { version: 0, hosts: [] };
 
   /** The cluster as it was founded, seen from `me`; throws where the configuration names one end point twice. */
-  constructor({ hosts, administrators, parameters, sizes }: Configuration, me: EndPoint) {
+  constructor({ hosts, joined, administrators, parameters, sizes }: Configuration, me: EndPoint) {
     this.me = me;
+    this.joined = new Set(joined);
     this.administrators = new Set(administrators);
     this.parameters = parameters;
     this.sizes = { ...defaultSizes, ...sizes };

@@ -235,6 +235,7 @@ export class KvHost implements Host<KvMessage, KvAction> {
   }
 
   #processOfHost(source: EndPoint, message: KvMessage): void {
+    if (this.#cluster.myIndex < 0 && message.tag === 'deliver') this.#members.meet(source, message);
     const sender = this.#cluster.indexOf.get(source);
     if (sender === undefined) {
       this.#counters.strangers++;

@@ -141,8 +141,7 @@ export class Members {
   }
 
   #hearList(sender: number, roster: Roster): void {
-    const { deliveries, map } = this.#holdings;
-    const peer = deliveries.peer(sender);
+    const peer = this.#holdings.deliveries.peer(sender);
     if (roster.version > peer.knows) {
       peer.knows = roster.version;
       this.#scope.touchAt('peers', sender);
@@ -153,10 +152,23 @@ export class Members {
     const isEarly = roster.hosts.some(
       ({ standing }, index) => standing === 'left' && (this.#cluster.standingOf(index) ?? 'left') !== 'left',
     );
-    if (isEarly && !isNew) return;
+    if (isNew) this.#enter(sender, roster);
+    else if (!isEarly) this.#goBy(roster);
+  }
+
+  /** This host has no place yet: one that is no founder may be the first to tell it of the others. */
+  meet(source: EndPoint, { seqno, body }: Message<'deliver'>): void {
+    const { joined, me } = this.#cluster;
+    if (seqno !== 1 || body.tag !== 'introduce' || source === me || !joined.has(source)) return;
+    const { hosts, version } = body.roster;
+    const sender = hosts.findIndex(({ address }) => address === source);
+    const isIn = sender >= 0 && hosts[sender]?.standing !== 'left';
+    if (isIn && version > this.#cluster.roster.version && this.isRightList(body)) this.#enter(sender, body.roster);
+  }
+
+  #enter(sender: number, roster: Roster): void {
     this.#goBy(roster);
-    if (!isNew) return;
-    map.assign('', null, sender);
+    this.#holdings.map.assign('', null, sender);
     this.#scope.touch('map');
   }
 

@@ -7,6 +7,7 @@ import type { Body, HostEntry, KvMessage, Message } from '../shared/messages.js'
 import { announcementTo, heard } from './announcements.js';
 import { isWrongPiece, isWrongSettlement, pairBytes, settled } from './pieces.js';
 import {
+  broughtIn,
   farewellTo,
   indexOfHost,
   introducedTo,
@@ -87,10 +88,12 @@ const peerAt = (s: HostState, source: EndPoint): { readonly index: number; reado
 
 /** A message of a peer's stream; from anybody else it is consumed without effect. */
 export const processDeliver = (
-  s: HostState,
-  { source, message: { seqno, body } }: Packet<Message<'deliver'>>,
+  before: HostState,
+  { source, message }: Packet<Message<'deliver'>>,
   now: number,
 ): Effect => {
+  const { seqno, body } = message;
+  const s = broughtIn(before, source, message);
   const ack = (state: HostState, upTo: number): Effect => ({
     state,
     sends: [packetTo(s, source, { tag: 'ack', seqno: upTo })],
@@ -156,6 +159,8 @@ export const hasRoom = (s: HostState, { sent, acked }: Peer): boolean =>
 export const announced = (s: HostState, now: number, to: number): Effect | undefined => {
   const peer = s.peers.get(to);
   if (peer === undefined || !hasRoom(s, peer)) return undefined;
+  // A new host may not know me before it has my list.
+  if (peer.introduced === 0 && s.roster.version > 0) return undefined;
   const body = announcementTo(s, to, peer);
   return body && send(s, to, { ...peer, announced: body.bound, warned: body.horizon }, body, now);
 };

@@ -122,6 +122,18 @@ export const isWrongIntroduction = (
   !hosts.some(({ address }) => address === constants.me) ||
   roster.hosts.some(({ address }, i) => i < hosts.length && hosts[i]?.address !== address);
 
+/**
+ * The state of a host without a place that goes by the list in `message`, the first word of one who is no founder;
+ * `s` itself where that is anything else.
+ */
+export const broughtIn = (s: HostState, source: EndPoint, { seqno, body }: Message<'deliver'>): HostState => {
+  const { configuration, me } = s.constants;
+  if (s.index >= 0 || source === me || configuration.joined?.includes(source) !== true) return s;
+  if (seqno !== 1 || body.tag !== 'introduce' || isWrongIntroduction(s, body)) return s;
+  const from = body.roster.hosts.findIndex(({ address, standing }) => address === source && standing !== 'left');
+  return from < 0 ? s : goingBy(s, from, body.roster);
+};
+
 /** The state that has heard from the host with index `from` which hosts there are. */
 export const introducedTo = (s: HostState, from: number, { roster, bounds }: Introduction): HostState => {
   const peer = s.peers.get(from) as Peer;

@@ -2,7 +2,7 @@
 import { type ClusterDescription, foundersOf, type NodeDefinition } from '../../../src/refinement/definition.js';
 import type { StepInvariant } from '../../../src/refinement/host/host-refinement.js';
 import { holds, violated } from '../../../src/spec/check.js';
-import type { E } from '../../../src/spec/prelude.js';
+import { E } from '../../../src/spec/prelude.js';
 import { type HostState, hasLeft, ironkvProtocol } from '../protocol/protocol.js';
 import { type Configuration, kvConfiguration } from '../shared/configuration.js';
 import { type HostEntry, kvCodec, type Roster } from '../shared/messages.js';
@@ -47,12 +47,12 @@ const stepInvariants: readonly StepInvariant<HostState>[] = [
 ];
 
 /** The constants of a cluster: defaults, and what its configuration says. `Left`: one sentence for each mistake. */
-export const ironkvConstants = (cluster: ClusterDescription): E.Either<readonly string[], Configuration> =>
-  kvConfiguration(
-    foundersOf(cluster.nodes).map((n) => n.address),
-    cluster.administrators ?? [],
-    cluster.parameters,
-  );
+export const ironkvConstants = (cluster: ClusterDescription): E.Either<readonly string[], Configuration> => {
+  const hosts = foundersOf(cluster.nodes).map((n) => n.address);
+  const joined = cluster.nodes.filter((n) => n.joined === true).map((n) => n.address);
+  const founded = kvConfiguration(hosts, cluster.administrators ?? [], cluster.parameters);
+  return E.isLeft(founded) || joined.length === 0 ? founded : E.right({ ...founded.right, joined });
+};
 
 const known = new WeakMap<readonly HostEntry[], readonly HostEntry[]>();
 

@@ -28,7 +28,7 @@ const counterOfRequest = (s: HostState, { session }: Message<'request'>, answer?
 };
 
 /** The counter that a step raises, if any. */
-const counterOf = ({ before: s, step, sends }: Transition<KvTypes>): Counter | undefined => {
+const counterOf = ({ before: s, after, step, sends }: Transition<KvTypes>): Counter | undefined => {
   const packet = ironkvProtocol.consumes(step);
   if (packet === undefined) return undefined;
   const { source, message: m } = packet;
@@ -39,7 +39,8 @@ const counterOf = ({ before: s, step, sends }: Transition<KvTypes>): Counter | u
     return isRefused && s.shards.get(source)?.seqno !== m.seqno ? 'shardsRefused' : undefined;
   }
   if (['open', 'takeBack', 'member', 'statusRequest'].includes(m.tag)) return undefined;
-  const sender = s.roster.hosts.findIndex(({ address }) => address === source);
+  // Who brings a new host in is no stranger to it.
+  const sender = after.roster.hosts.findIndex(({ address }) => address === source);
   if (sender < 0) return 'strangers';
   if (m.tag !== 'deliver' || answer !== undefined) return undefined;
   return sender === s.index || s.peers.get(sender)?.received === m.seqno - 1 ? 'delegatesRefused' : undefined;

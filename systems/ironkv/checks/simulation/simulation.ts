@@ -171,13 +171,16 @@ const draw = (random: Random, options: DrawOptions): SimulatedCluster<KvTypes> =
   const registrar = endPoint('10.9.9.7:9001');
   const constants: Configuration = {
     hosts,
+    ...(spares.length > 0 && { joined: spares }),
     administrators: changes ? [...administrators, registrar] : administrators,
     parameters: drawParameters(random),
   };
   const { keys, bounds } = drawKeys(random);
   const { parameters } = constants;
   const history = new KvClientHistory(parameters.valueBytesMax);
-  const parts: MachineParts = { hosts, nextCommand: commandsOn(keys, parameters), history };
+  // Where there are as many others, all founders may leave, and one join after that: clients know one that stays.
+  const heirs = spares.length >= size ? spares.slice(0, 1) : [];
+  const parts: MachineParts = { hosts: [...hosts, ...heirs], nextCommand: commandsOn(keys, parameters), history };
   const clients = Array.from({ length: random.int(1, 3) }, () => random.int(1, parameters.sessionsMax < 8 ? 1 : 2)).map(
     (sessions, _, machines) => {
       const beside = random.chance(gatewayShare) ? random.pick(hosts) : undefined;
@@ -205,7 +208,8 @@ const draw = (random: Random, options: DrawOptions): SimulatedCluster<KvTypes> =
     : [];
   const all = [...hosts, ...spares];
   // A client that rests while all hosts that it knows leave finds nobody: it is told of others where it asks.
-  const staying = [random.pick(hosts), ...clients.flatMap(({ beside }) => beside ?? [])];
+  const founder = random.pick(hosts);
+  const staying = [heirs[0] ?? founder, ...clients.flatMap(({ beside }) => beside ?? [])];
   const registrars = changes
     ? [new SimulatedRegistrar({ bind: registrar, hosts: all, staying, pauseMsMax: random.pick([20, 100, 400]) })]
     : [];
