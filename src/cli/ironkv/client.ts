@@ -1,5 +1,5 @@
 /** `ironkeel client` for IronKV. */
-import type { EndPoint } from '../../spec/endpoint.js';
+import { type EndPoint, parseEndPoint } from '../../spec/endpoint.js';
 import { E } from '../../spec/prelude.js';
 import type { ClusterConfig } from '../../system/cluster-file/cluster-file.js';
 import type { LoadedCluster } from '../cluster-config.js';
@@ -96,10 +96,12 @@ const operations: Readonly<Record<string, Operation>> = {
   },
 };
 
-/** The host that a word names: by its id in the file, or by its address. */
+/** The host that a word names: by its id in the file, or by its address, which the file need not have. */
 const hostNamed = ({ nodes }: ClusterConfig, word: string): EndPoint => {
   const node = nodes.find(({ id, address }) => id === word || address === word);
   if (node !== undefined) return node.address;
+  const address = parseEndPoint(word);
+  if (E.isRight(address)) return address.right;
   throw new UsageError(`There is no host "${word}": use one of ${nodes.map(({ id }) => id).join(', ')}.`);
 };
 
@@ -144,7 +146,7 @@ const takeBack = async (config: ClusterConfig, [host, ...rest]: Words): Promise<
   const hosts = await administrator.right.takeBack(recipient);
   await administrator.right.close();
   if (hosts > 0) return fine({ text: 'done', fields: { hosts } });
-  const message = 'no host answered, and nothing was taken back';
+  const message = `nothing was taken back: no host answered, or ${host} is none of theirs, or this end point none of their administrators`;
   return { exitCode: exitCodes.inconclusive, text: message, fields: { error: 'TIMEOUT', message } };
 };
 

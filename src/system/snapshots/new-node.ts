@@ -36,7 +36,7 @@ const notLost = (lost: readonly string[], snapshots: readonly SnapshotFile[]): s
   // One that joined may stand in no file of the others, who know it by its address.
   const stranger = lost.find((id) => !id.includes(':') && facts.nodes.every((node) => node.id !== id));
   if (stranger !== undefined)
-    return `"${stranger}" was no node of "${facts.cluster}": its nodes were ${facts.nodes.map(({ id }) => id).join(', ')}`;
+    return `"${stranger}" was no node of "${facts.cluster}": its nodes were ${facts.nodes.map(({ id }) => id).join(', ')}, as far as the snapshots name them; name one that joined later by its address`;
   const saved = lost.find((id) => snapshots.some((snapshot) => snapshot.facts.node === id));
   return saved && `${saved} is not lost, since one of the snapshots is its own: leave one of both out`;
 };

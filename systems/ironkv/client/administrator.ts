@@ -147,7 +147,9 @@ export class Administrator {
     const progress: Progress = { given: 0, done: 0, takenOn: false, waiting: false, last: 'no host answered' };
     for (let waitMs = pollMsMin; ; waitMs = Math.min(2 * waitMs, pollMsMax)) {
       const statuses = await this.status();
-      if (!statuses.some(({ address }) => address === recipient)) return E.left(refused('UNKNOWN_HOST'));
+      const taker = statuses.find(({ address }) => address === recipient);
+      if (taker === undefined) return E.left(refused('UNKNOWN_HOST'));
+      if (taker.standing === 'left') return E.left(refused('HAS_LEFT'));
       const parts = ownedParts(statuses, lo, hi);
       const foreign = parts.filter(({ owner }) => statuses[owner]?.address !== recipient);
       if (foreign.length === 0 && covers(parts, lo, hi)) return E.right({ orders: progress.done });

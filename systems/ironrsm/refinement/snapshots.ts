@@ -65,7 +65,7 @@ export const ironrsmSnapshots: SnapshotParts<Replica> = {
     const quorum = quorumSize(members.length);
     const isQuorum = voters.length >= quorum;
     const machine = isQuorum ? chosen(voters, was, ahead.state) : E.right(ahead.state.executor.machine);
-    const lacks = `what replica ${nodes[ahead.index]?.id} had not executed yet when it was saved; snapshots of ${quorum} of the ${members.length} replicas have all that was answered before`;
+    const lacks = `what replica ${nodes[ahead.index]?.id} had not executed yet when it was saved; snapshots of ${quorum} of the ${members.length} replicas have all that was answered before${voters.length < then.length ? ', but none counts that was no member any more, or not yet' : ''}`;
     return E.map((from: Machine) => ({ state: begunFrom(initial, from), ...(!isQuorum && { lacks }) }))(machine);
   },
 };
