@@ -14,7 +14,7 @@ import { type Birth, type BirthMessage, birthCodec, type Message, type Term, typ
 
 /** What a `Newcomer` is made of. */
 export interface NewcomerParts {
-  /** Who may know the cluster; itself is none of them for it. */
+  /** Who may know the cluster, the members of its birth first; itself is none of them for it. */
   readonly contacts: readonly EndPoint[];
   readonly terms: readonly Term[];
   /** The version of the wire that it speaks. */
@@ -23,6 +23,8 @@ export interface NewcomerParts {
   readonly life: number;
   /** What this life took part in before its process ended; null where it did not. */
   readonly birth: Birth | null;
+  /** Whether it hears the others in any life; else those of the birth in the lives that they have there. */
+  readonly hearsAllLives: boolean;
   readonly transport: AsideTransport;
   readonly time: LoopTime;
   /** A random number from 1 to 2^53 - 1, never the same twice. */
@@ -101,6 +103,7 @@ export class Newcomer {
       const { source, message } = datum.packet;
       if (this.#stopped) continue;
       if (message.tag === 'inquire') this.#answer(source, message.question);
+      if (message.tag === 'ask') this.#tellBirth(source, message);
       if (message.tag === 'condition') this.#learn(source, message);
     }
   }
@@ -109,6 +112,13 @@ export class Newcomer {
     const { understudy } = this;
     const birth = (this.#birth ?? this.#parts.birth)?.id ?? 0;
     this.#send(source, { tag: 'condition', question, birth, terms: this.#digest, missing: [], understudy });
+  }
+
+  /** A member of the birth that it remembers finds out by that whether it has forgotten. */
+  #tellBirth(source: EndPoint, { question, terms }: Message<'ask'>): void {
+    const { birth, contacts, life, wire } = this.#parts;
+    if (birth?.lives[contacts.indexOf(source)] === undefined || !equalBytes(terms, this.#digest)) return;
+    this.#send(source, { tag: 'answer', question, life, oldest: wire, newest: wire, birth });
   }
 
   #learn(source: EndPoint, { question, birth: id, terms }: Message<'condition'>): void {
@@ -131,13 +141,13 @@ export class Newcomer {
 
   #begin(birth: Birth): void {
     if (this.#stopped) return;
-    const { transport, life, onBegin } = this.#parts;
+    const { contacts, transport, life, hearsAllLives, onBegin } = this.#parts;
     this.#birth = birth;
     this.#cancel();
     onBegin(birth);
-    // Whom it may believe its system knows.
-    const lives = new Map([[transport.me, life]]);
-    transport.enter({ configuration: firstConfiguration, birth: birth.id, lives, hearsAllLives: true });
+    const born = hearsAllLives ? [] : birth.lives.map((of, i) => [contacts[i] as EndPoint, of] as const);
+    const lives = new Map([...born, [transport.me, life]]);
+    transport.enter({ configuration: firstConfiguration, birth: birth.id, lives, hearsAllLives });
   }
 
   #send(target: EndPoint, message: BirthMessage): void {

@@ -31,6 +31,9 @@ export interface Identity extends StoreOwner {
 
 const fileName = 'node.json';
 
+/** Whether `directory` is the folder of some life of a node. */
+export const hasIdentity = (disk: Disk, directory: string): boolean => disk.exists(join(directory, fileName));
+
 /** The version of the form. A folder of version 1 is read too, and stays so: its files need not name its life. */
 export const version = 2;
 

@@ -18,6 +18,7 @@ import {
   clusterIn,
   type Hosted,
   hostedBy,
+  letsForgottenIn,
   type NodeDefinition,
   type SystemDefinition,
   type WrittenCluster,
@@ -119,6 +120,8 @@ export interface System extends SystemShape {
   readonly ask?: (config: ClusterConfig, operation: string, timeoutMs: number) => Promise<E.Either<string, Told>>;
   /** Absent where it has none. */
   readonly snapshots?: () => Promise<Snapshots>;
+  /** Whether a node that has forgotten may be let in again. */
+  readonly letsForgottenIn: boolean;
   /** Absent where its members never change. */
   readonly members?: () => Promise<MemberOffice>;
   /**
@@ -173,6 +176,7 @@ class DefinedSystem<T extends ActionTypes & SystemTypes> implements TypedSystem<
   readonly administrators: NonNullable<SystemShape['administrators']>;
   readonly joins: boolean;
   readonly hosted: boolean;
+  readonly letsForgottenIn: boolean;
   readonly explorations: System['explorations'];
   readonly status?: NonNullable<System['status']>;
   readonly ask?: NonNullable<System['ask']>;
@@ -189,6 +193,7 @@ class DefinedSystem<T extends ActionTypes & SystemTypes> implements TypedSystem<
     this.parameters = parts.parameters;
     this.administrators = parts.administrators ?? false;
     this.joins = parts.joins ?? false;
+    this.letsForgottenIn = letsForgottenIn(parts);
     this.hosted = parts.host !== undefined;
     this.explorations = this.explorationsOf(this);
     if (parts.status !== undefined) this.status = askStatus(this.name, this.#nodes.codec, parts.status);

@@ -67,7 +67,9 @@ export const openDurable = async <T extends HostTypes>({
   const store = NodeStore.open(parts);
   if (E.isLeft(store)) return store;
   if (joins && store.right.birth !== null)
-    return E.left(`its folder ${given.directory} remembers what it promised: start it without --join`);
+    return E.left(
+      `its folder ${given.directory} remembers what it promised: start it without --join, or, if it was removed, on a new folder`,
+    );
   const header = store.right.recordsHeader();
   if (E.isLeft(header)) return header;
   const then =

@@ -52,7 +52,9 @@ export const partsOf = async <T extends HostTypes>(
         });
   if (E.isLeft(durable)) return durable;
   if (isNew && !join && durable.right?.kept.store.birth === null)
-    return E.left('it is none of those with which the cluster began: start it with --join, and then add it');
+    return E.left(
+      'it is none of those with which the cluster began: start it with --join, and then add it, unless it is a member',
+    );
   const cameBack = durable.right?.kept.cameBack === true;
   const journal =
     journalDir === undefined ? E.right(undefined) : openNodeJournal<T['action']>(config, me, journalDir, cameBack);
@@ -89,5 +91,5 @@ export const objectionToJoin = <T extends HostTypes>(
   options: ServeOptions,
 ): string | undefined =>
   options.join === true && !canReturn(definition, config, options)
-    ? '--join is for replicas of ironrsm, of which there must be three or more, and for nodes that the file calls "joined"'
+    ? '--join is for replicas of ironrsm, of which there must be three or more, and for nodes that the file calls "joined"; where the cluster has grown, name its members in this file'
     : undefined;

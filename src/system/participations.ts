@@ -9,6 +9,7 @@ import { realTime } from '../host/real-time.js';
 import { wireVersion } from '../network/frame.js';
 import { type ClusterNode, foundersOf } from '../refinement/definition.js';
 import type { Violation } from '../spec/check.js';
+import type { EndPoint } from '../spec/endpoint.js';
 
 /** How often a node asks what the others take part in. */
 const askPeriodMs = 100;
@@ -25,6 +26,8 @@ export interface ParticipationParts {
   /** Whether the node takes part without what it promised in a life before. */
   readonly returns: boolean;
   readonly forgotten: boolean;
+  /** The members, as the node's system knew them when it ended; `undefined` where they never change. */
+  readonly members: readonly EndPoint[] | undefined;
   readonly onTake: (birth: Birth) => void;
   readonly onBegin: (birth: Birth) => void;
   readonly onRefused: (refusal: Refusal) => void;
@@ -34,20 +37,23 @@ export interface ParticipationParts {
 
 /** The way of the node of `transport` into its cluster. Nothing is asked before `start`. */
 export const participationOf = (parts: ParticipationParts): Participation | Newcomer => {
-  const { nodes, transport, terms, life, birth, letsIn, returns, forgotten, ...told } = parts;
+  const { nodes, transport, terms, life, birth, letsIn, returns, forgotten, members, ...told } = parts;
   const common = { transport, time: realTime, draw: drawNumber, ...told };
   const isNew = nodes.some(({ address, joined }) => address === transport.me && joined === true);
+  const founders = foundersOf(nodes).map(({ address }) => address);
+  const someLeft = members !== undefined && founders.some((founder) => !members.includes(founder));
   // The cluster was born before, and those with which it began may all have left since.
-  if (isNew || (letsIn && (forgotten || birth !== null)))
+  if (isNew || (letsIn && forgotten) || (birth !== null && (letsIn || someLeft)))
     return new Newcomer({
       ...{ ...common, terms, life, birth, askPeriodMs },
       contacts: nodes.map(({ address }) => address),
       wire: wireVersion,
+      hearsAllLives: isNew || letsIn,
     });
   return new Participation({
     ...common,
     constants: {
-      members: foundersOf(nodes).map(({ address }) => address),
+      members: founders,
       ...{ terms, life, birth, returns, forgotten, askPeriodMs },
       oldest: wireVersion,
       newest: wireVersion,

@@ -42,7 +42,7 @@ export interface ServeOptions {
    * Asked once the node's address is its own: that it took part before and has forgotten, and why it then cannot start,
    * in one sentence. It starts all the same where its system lets it in again.
    */
-  readonly objection: () => string | undefined;
+  readonly objection: () => string | undefined | Promise<string | undefined>;
   /**
    * The node takes part, and the others count on it. Called once, before anything leaves that rests on it. Throwing
    * stops the node.

@@ -85,6 +85,7 @@ export class ServedHost<T extends HostTypes> {
       letsIn: letsForgottenIn(definition),
       returns: canReturn(definition, config, options) || (birth !== null && isOther(birth)),
       forgotten: parts.forgotten,
+      members: this.#health?.members,
       onTake: (taken) => {
         // In this order: who remembers the birth begins in the state that knows of its life.
         if (isOther(taken)) this.#return(life);
@@ -134,7 +135,7 @@ export class ServedHost<T extends HostTypes> {
     const lock = new FolderLock(options.onUnlocked);
     try {
       const terms = termsOf(config, shape, definition.agreed(constants.right));
-      const objection = options.objection() ?? objectionToJoin(definition, config, options);
+      const objection = (await options.objection()) ?? objectionToJoin(definition, config, options);
       // Who joins a cluster that runs has something to remember, too.
       const forgotten = objection !== undefined || options.join === true;
       const made =

@@ -18,6 +18,7 @@ const started = (contacts: readonly EndPoint[]) => {
   const never = (): never => expect.unreachable();
   new Newcomer({
     ...{ contacts, terms: [], wire: 3, askPeriodMs: 100, life: 1, birth: { id: birth, lives: [], wire: 3 } },
+    hearsAllLives: true,
     ...{ draw: () => question, onTake: never, onRefused: never, onBegin: () => begunAtMs.push(time.nowMs) },
     time: { nowMs: () => time.nowMs, soon: (then) => time.after(0, then), at: (ms, then) => time.at(ms, then) },
     transport: {

@@ -29,6 +29,7 @@ import { Parent } from '../processes/parent.js';
 import { runHelp, runnerOf } from './run-flag.js';
 import { drained } from './serve/drain.js';
 import { metricsAddress, Operator } from './serve/operator.js';
+import { rememberedByOthers } from './serve/remembered.js';
 import { TakingPart } from './serve/taking-part.js';
 import { trustedNetwork } from './serve/trust.js';
 
@@ -126,6 +127,7 @@ class NodeLife {
     });
     const { journal, resp, forget, join, config: file } = this.#flags;
     const inMemory = this.#flags.inMemory === true;
+    const dataDir = inMemory ? undefined : dataDirOf(this.#flags, config.cluster);
     const takingPart = new TakingPart({ config, file, id: node.id, inMemory }, this.#log);
     this.#takingPart = takingPart;
     // First: a node that has taken part cannot come back, not even where it only lacked this port.
@@ -148,10 +150,11 @@ class NodeLife {
         journal,
         join: join === true,
         times,
-        dataDir: inMemory ? undefined : dataDirOf(this.#flags, config.cluster),
+        dataDir,
         understudy: this.#flags.onViolation === 'understudy',
         onRefused: (refused) => this.#refused(refused),
-        objection: () => takingPart.objection(forget === true),
+        objection: () =>
+          takingPart.objection(forget === true) ?? rememberedByOthers(loaded, node, dataDir, join === true),
         onBirth: (taken) => {
           takingPart.enter(taken);
           // The host is there once this call has ended.

@@ -199,6 +199,6 @@ export class TakingPart {
 
   #forgotten({ since }: LifeRecord): string {
     const when = since === '' ? '' : ` (since ${since})`;
-    return `it took part in cluster "${this.#name.config.cluster}" before${when}, with its state in memory only, and has forgotten what it promised (${this.#path} says so); nodes that still run go on without it; ${beginAnew}`;
+    return `it took part in cluster "${this.#name.config.cluster}" before${when}, with its state in memory only, and has forgotten what it promised (${this.#path} says so); nodes that still run go on without it, and where some of them have joined since, its file must name them; ${beginAnew}`;
   }
 }
