@@ -32,8 +32,8 @@ export const foundersOf = <A>(nodes: readonly ClusterNode<A>[]): readonly Cluste
   nodes.filter(({ joined }) => joined !== true);
 
 /**
- * The nodes that any of `files` names, each address once. Files of one cluster begin alike, and differ in which of those
- * that joined they name.
+ * The nodes that any of `files` names, each address once. Files of one cluster begin alike, and differ in which of
+ * those that joined they name.
  */
 export const nodesOfAll = (files: readonly Pick<WrittenCluster, 'nodes'>[]): readonly ClusterNode<string>[] => [
   ...new Map(files.flatMap(({ nodes }) => nodes.map((node) => [node.address, node] as const))).values(),

@@ -63,7 +63,7 @@ export const defaultParameters: Parameters = defaultsIn(parameterTable);
 export interface Configuration {
   /** A host's index is its place here. The first owns every key at the start. */
   readonly hosts: readonly EndPoint[];
-  /** Others that the cluster's file names. A host that waits to join believes them too: all of `hosts` may have left. */
+  /** Others in the cluster's file. A host that waits to join believes them too: all of `hosts` may have left. */
   readonly joined?: readonly EndPoint[];
   /** Who may move ranges, apart from hosts. */
   readonly administrators: readonly EndPoint[];
