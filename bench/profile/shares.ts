@@ -33,9 +33,12 @@ export interface Shares {
   readonly byFunction: ReadonlyMap<string, number>;
 }
 
+/** Clients load the main loop too, and a sample may fall into that: a call without a name. */
+const runsLoop = ({ callFrame }: Profiler.ProfileNode): boolean =>
+  callFrame.url.includes('/src/host/main-loop.') && callFrame.functionName !== '';
+
 const partsByCall = ({ nodes }: Profile): ReadonlyMap<number, string> => {
-  if (!nodes.some(({ callFrame }) => callFrame.url.includes('/src/host/main-loop.')))
-    return new Map(nodes.map(({ id }) => [id, clients]));
+  if (!nodes.some(runsLoop)) return new Map(nodes.map(({ id }) => [id, clients]));
   const calls = new Map(nodes.map((call) => [call.id, call]));
   const found = new Map<number, string>();
   const visit = (call: Profiler.ProfileNode | undefined, ofCaller: string): void => {

@@ -43,6 +43,13 @@ describe('the time of a sample', () => {
     expect(partsOf([profileOf(stack)])).toEqual({ [part]: 1 });
   });
 
+  it('is that of clients where a process only loaded the main loop', () => {
+    const client = profileOf([loop], ['src/network/sender']);
+    // What a module does as it is loaded has no name.
+    for (const { callFrame } of client.nodes) if (callFrame.url.includes(loop)) callFrame.functionName = '';
+    expect(partsOf([client])).toEqual({ clients: 1 });
+  });
+
   it('does not count while a process waits, or warms up', () => {
     const node = profileOf([loop, judge], [loop, host], ['(idle)'], [loop, 'src/host/journal/writer', 'fdatasync']);
     expect(partsOf([node, profileOf([codec], [codec])], 1.5)).toEqual({ 'host code': 0.5, clients: 0.5 });
