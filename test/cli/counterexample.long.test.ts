@@ -1,16 +1,19 @@
 /** Counterexamples whose runs are long: of histories and of whole runs. */
+import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { Bench } from './command-line.js';
+import { Bench, lastJson } from './command-line.js';
 import { describeSaved } from './saved-counterexample.js';
 
-describeSaved({
+const ofHistory = {
   kind: 'of a history',
   system: 'ironrsm',
   plant: 'R38',
   seed: '166',
   check: 'LIN',
   args: ['--runs', '5', '--steps', '400', '--nodes', '3', '--faults', 'partition'],
-});
+};
+
+describeSaved(ofHistory);
 describeSaved({
   kind: 'of a replica that came back',
   system: 'ironrsm',
@@ -25,6 +28,23 @@ describeSaved({
   plant: 'L3',
   check: 'LIVE',
   args: ['--runs', '60', '--steps', '300'],
+});
+
+describe('a search for a small counterexample that runs out of time', () => {
+  let bench: Bench;
+  beforeAll(() => {
+    bench = new Bench();
+  });
+  afterAll(() => bench.clean());
+
+  it('saves what it has, and says so', async () => {
+    const { system, plant, seed, args } = ofHistory;
+    const path = join(bench.folder, 'cut.json');
+    const flags = ['--plant', plant, '--seed', seed, ...args, '--jobs', '1', '--out', path, '--json'];
+    const { stdout } = await bench.run('simulate', system, ...flags, '--shrink-limit', '1');
+    expect(stdout).toContain('there may be a smaller one: the search ended at its limit of 1 s (--shrink-limit)');
+    expect(lastJson(stdout)).toMatchObject({ ok: false, saved: { path, deterministic: true, minimal: false } });
+  });
 });
 
 describe('a check of linearizability that always says yes', () => {

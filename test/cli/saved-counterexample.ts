@@ -25,9 +25,11 @@ export const describeSaved = ({ kind, system, plant, check, seed = '1', args }: 
       bench = new Bench();
       saved = join(bench.folder, `${plant}.json`);
       const flags = ['--plant', plant, '--seed', seed, ...args, '--jobs', '1', '--out', saved, '--json'];
-      const simulated = await bench.run('simulate', system, ...flags);
+      // Where the search ends must not depend on the speed of the machine.
+      const simulated = await bench.run('simulate', system, ...flags, '--shrink-limit', '600');
       expect(simulated.stderr).toBe('');
       expect(simulated.code).toBe(1);
+      expect(simulated.stdout).not.toContain('there may be a smaller one');
       expect(lastJson(simulated.stdout)).toMatchObject({
         ok: false,
         saved: { path: saved, deterministic: true, minimal: true },

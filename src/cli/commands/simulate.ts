@@ -9,12 +9,12 @@ import {
 import type { FaultName } from '../../checks/simulator/faults/faults.js';
 import type { Claims } from '../../checks/simulator/simulated-system.js';
 import type { RunOptions } from '../../checks/simulator/simulator.js';
-import { conclude, type ExitCode, exitCodes, UsageError } from '../output/outcome.js';
+import { conclude, type ExitCode, exitCodes, UsageError, wholeFlag } from '../output/outcome.js';
 import { violationWords } from '../output/violation-words.js';
 import { PlantNeeded } from '../plants/planted-process.js';
 import { plantNamed } from '../plants/plants.js';
 import { simulationNamed } from '../systems/systems.js';
-import { type Saved, saveCounterexample } from './counterexamples/save-counterexample.js';
+import { type Saved, saveCounterexample, shrinkSecondsDefault } from './counterexamples/save-counterexample.js';
 import { runHelp, runnerOf } from './run-flag.js';
 import { type CampaignFlags, faultsFor, sameRun, stepsFor, withCampaignFlags } from './simulate/flags.js';
 import { runCampaign } from './simulate/run-campaign.js';
@@ -28,6 +28,8 @@ export interface SimulateFlags extends CampaignFlags {
   readonly out: string | undefined;
   /** Whether the counterexample in `out` is made small; it is unless told otherwise. */
   readonly shrink?: boolean | undefined;
+  /** Seconds of processor time for that. */
+  readonly shrinkLimit?: number | undefined;
   readonly json: boolean | undefined;
 }
 
@@ -102,10 +104,10 @@ const tell = (system: string, result: CampaignResult, seed: number, replay: stri
 
 /** The counterexample of the first violation, where a file for it was asked for. */
 const save = async (system: string, flags: SimulateFlags, run: RunOptions | undefined): Promise<Saved | undefined> => {
-  const { out: path, plant, application, shrink = true } = flags;
+  const { out: path, plant, application, shrink = true, shrinkLimit = shrinkSecondsDefault } = flags;
   return path === undefined || run === undefined
     ? undefined
-    : saveCounterexample({ system, application, run, plant, path, shrink });
+    : saveCounterexample({ system, application, run, plant, path, shrinkSeconds: shrink ? shrinkLimit : undefined });
 };
 
 const campaignOf = (flags: SimulateFlags, seed: number, faults: readonly FaultName[]): CampaignOptions => {
@@ -187,6 +189,11 @@ export const registerSimulate = (program: Command): void => {
     .option('--plant <bug>', 'plant a known bug, by its id')
     .option('--out <file>', 'save the counterexample of a violation, shrunk, in a file for `replay` and `trace export`')
     .option('--no-shrink', 'save it as it was found')
+    .option(
+      '--shrink-limit <s>',
+      `seconds of processor time in which to shrink it; ${shrinkSecondsDefault} if not given`,
+      wholeFlag('--shrink-limit', 1),
+    )
     .option('--json', 'print one JSON object as the last line')
     .action(async (system: string, flags: SimulateFlags) => {
       await simulationNamed(system, runnerOf(flags.run), flags.application);

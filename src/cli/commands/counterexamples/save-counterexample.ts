@@ -7,14 +7,17 @@ import { placeFrom } from '../../../system/modules.js';
 import { moduleOf, systemNamed } from '../../systems/systems.js';
 import { writeText } from './counterexample-file.js';
 
-/** Processor time, so that what else the machine does cuts no search short. */
+/** Processor time, so that a search does not pay for the turns of other programs. */
 const cpuMs = (): number => {
   const { user, system } = process.cpuUsage();
   return (user + system) / 1000;
 };
 
-/** A search ends after this many executed steps, or so much processor time: most end within a few seconds. */
-const searchLimits = { stepsMax: 1_000_000, msMax: 30_000, nowMs: cpuMs } as const;
+/** A search ends after this many executed steps, whatever time it has left. */
+const stepsMax = 1_000_000;
+
+/** Seconds of processor time that a search has unless told otherwise: most end within a few. */
+export const shrinkSecondsDefault = 30;
 
 /** What is to be saved, and where. */
 export interface SaveOptions {
@@ -23,7 +26,8 @@ export interface SaveOptions {
   readonly run: RunOptions;
   readonly plant: string | undefined;
   readonly path: string;
-  readonly shrink: boolean;
+  /** Seconds of processor time in which to make it small; `undefined`: it is saved as it was found. */
+  readonly shrinkSeconds: number | undefined;
 }
 
 /** What the JSON of the command says about the file. */
@@ -42,17 +46,18 @@ export interface Saved {
 
 /** Saves a counterexample; tells people about it on stdout. `undefined`: there is none, which is told too. */
 export const saveCounterexample = async (options: SaveOptions): Promise<Saved | undefined> => {
-  const { system, application, run, plant, path, shrink } = options;
+  const { system, application, run, plant, path, shrinkSeconds } = options;
+  const shrink = shrinkSeconds === undefined ? undefined : { stepsMax, msMax: 1000 * shrinkSeconds, nowMs: cpuMs };
   const counterexamples = await (await systemNamed(system)).counterexamples(
     application && placeFrom(process.cwd(), application),
   );
-  const made = await counterexamples.make(run, { plant, shrink: shrink ? searchLimits : undefined });
+  const made = await counterexamples.make(run, { plant, shrink });
   if (E.isLeft(made)) {
     say(`no counterexample saved: ${made.left}; the system is not deterministic`);
     return undefined;
   }
   writeText(path, writeCounterexample(made.right.counterexample));
-  for (const line of words(made.right, path, system)) say(line);
+  for (const line of words(made.right, options)) say(line);
   const { recorded, kept, attempts, minimal, healedAfter, deterministic, counterexample } = made.right;
   const { traceHash } = counterexample;
   return {
@@ -72,9 +77,8 @@ const say = (line: string): void => {
 };
 
 const words = (
-  { recorded, kept, attempts, healedAfter, deterministic, counterexample }: Made,
-  path: string,
-  system: string,
+  { recorded, kept, attempts, minimal, healedAfter, deterministic, counterexample }: Made,
+  { path, system, shrinkSeconds }: SaveOptions,
 ): readonly string[] => {
   const module = moduleOf(system) === undefined ? '' : ` --system ${system}`;
   const { cluster, schedule } = counterexample;
@@ -84,8 +88,11 @@ const words = (
     schedule === null
       ? `, as a whole run whose faults heal after step ${healedAfter}, found in ${attempts} attempts`
       : ` that receive ${kept.receives} packets, found in ${attempts} attempts`;
+  const isCutShort = shrinkSeconds !== undefined && deterministic && !minimal;
+  const limits = `${shrinkSeconds} s (--shrink-limit) or ${stepsMax} steps`;
   return [
     `saved in ${path}: ${kept.steps} steps${hosts}${how}; ${recorded.steps} steps were recorded`,
+    ...(isCutShort ? [`there may be a smaller one: the search ended at its limit of ${limits}`] : []),
     ...(deterministic
       ? []
       : ['the same steps did not lead to the same things twice: a step of a host is not deterministic']),
