@@ -13,7 +13,7 @@ const cpuMs = (): number => {
   return (user + system) / 1000;
 };
 
-/** A search ends after this many executed steps, whatever time it has left. */
+/** The search for a schedule ends after this many executed steps, whatever time it has left. */
 const stepsMax = 1_000_000;
 
 /** Seconds of processor time that a search has unless told otherwise: most end within a few. */
@@ -89,7 +89,7 @@ const words = (
       ? `, as a whole run whose faults heal after step ${healedAfter}, found in ${attempts} attempts`
       : ` that receive ${kept.receives} packets, found in ${attempts} attempts`;
   const isCutShort = shrinkSeconds !== undefined && deterministic && !minimal;
-  const limits = `${shrinkSeconds} s (--shrink-limit) or ${stepsMax} steps`;
+  const limits = `${shrinkSeconds} s (--shrink-limit)${schedule === null ? '' : ` or ${stepsMax} steps`}`;
   return [
     `saved in ${path}: ${kept.steps} steps${hosts}${how}; ${recorded.steps} steps were recorded`,
     ...(isCutShort ? [`there may be a smaller one: the search ended at its limit of ${limits}`] : []),
