@@ -28,6 +28,7 @@ import { packageVersion } from '../package-root.js';
 import { Parent } from '../processes/parent.js';
 import { runHelp, runnerOf } from './run-flag.js';
 import { drained } from './serve/drain.js';
+import { tuneEngine } from './serve/engine.js';
 import { metricsAddress, Operator } from './serve/operator.js';
 import { rememberedByOthers } from './serve/remembered.js';
 import { TakingPart } from './serve/taking-part.js';
@@ -210,6 +211,8 @@ class NodeLife {
       pid: process.pid,
     });
     this.#parent.ready(id, address);
+    // Not before: what only starts a node is not worth compiling.
+    tuneEngine();
   }
 
   /** The cluster's file says how it began; the nodes may have agreed on something else since. */

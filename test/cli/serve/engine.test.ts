@@ -1,0 +1,53 @@
+/** The settings of V8 in a node, each in a process of its own. */
+import { spawnSync } from 'node:child_process';
+import { describe, expect, it } from 'vitest';
+import { growthPercentOf } from '../../../src/cli/commands/serve/engine.js';
+
+const megabyte = 1024 * 1024;
+
+const engine = new URL('../../../dist/src/cli/commands/serve/engine.js', import.meta.url).href;
+
+// The tag of cached code is a digest of all options of V8 that differ from their defaults.
+const script = `
+import { setTimeout } from 'node:timers/promises';
+import { cachedDataVersionTag as tag, setFlagsFromString } from 'node:v8';
+import { tuneEngine } from '${engine}';
+const has = (option) => { const was = tag(); setFlagsFromString(option); return tag() === was; };
+const collected = async () => { gc(); await setTimeout(20); };
+const first = tag();
+tuneEngine();
+const told = { changed: tag() !== first };
+if (told.changed) {
+  told.small = has('--heap-growing-percent=300') && has('--interrupt-budget=12000');
+  globalThis.kept = Array.from({ length: 25 }, () => new Array(1 << 20).fill(0));
+  await collected();
+  told.large = has('--heap-growing-percent=0');
+  globalThis.kept = undefined;
+  await collected();
+  told.smallAgain = has('--heap-growing-percent=300');
+}
+console.log(JSON.stringify(told));`;
+
+const toldWith = (...options: readonly string[]): unknown => {
+  const run = spawnSync(process.execPath, [...options, '--expose-gc', '--input-type=module'], { input: script });
+  // V8 complains there of an option that it does not have.
+  expect(String(run.stderr)).toBe('');
+  return JSON.parse(String(run.stdout));
+};
+
+describe('the engine of a node', () => {
+  it('lets a heap grow by 48 MB at most, until it is so large that V8 decides', () => {
+    expect([4, 16, 48, 96, 160, 161, 4000].map((mb) => growthPercentOf(mb * megabyte))).toEqual([
+      300, 300, 100, 50, 30, 0, 0,
+    ]);
+  });
+
+  it('follows the heap from one full collection to the next in Node 20, and leaves other engines alone', () => {
+    const followed = { changed: true, small: true, large: true, smallAgain: true };
+    expect(toldWith()).toEqual(process.versions.node.startsWith('20.') ? followed : { changed: false });
+  });
+
+  it.runIf(process.versions.node.startsWith('20.'))('keeps the options with which Node was started', () => {
+    expect(toldWith('--heap_growing_percent=20', '--interrupt-budget=50000')).toEqual({ changed: false });
+  });
+});
