@@ -1,7 +1,10 @@
 /** The settings of V8 in a node, each in a process of its own. */
 import { spawnSync } from 'node:child_process';
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, onTestFinished } from 'vitest';
 import { growthPercentOf } from '../../../src/cli/commands/serve/engine.js';
+import { Bench, lastJson } from '../command-line.js';
+
+const isNode20 = process.versions.node.startsWith('20.');
 
 const megabyte = 1024 * 1024;
 
@@ -44,10 +47,24 @@ describe('the engine of a node', () => {
 
   it('follows the heap from one full collection to the next in Node 20, and leaves other engines alone', () => {
     const followed = { changed: true, small: true, large: true, smallAgain: true };
-    expect(toldWith()).toEqual(process.versions.node.startsWith('20.') ? followed : { changed: false });
+    expect(toldWith()).toEqual(isNode20 ? followed : { changed: false });
   });
 
-  it.runIf(process.versions.node.startsWith('20.'))('keeps the options with which Node was started', () => {
+  it.runIf(isNode20)('keeps the options with which Node was started', () => {
     expect(toldWith('--heap_growing_percent=20', '--interrupt-budget=50000')).toEqual({ changed: false });
+  });
+
+  it('is set by serve', async () => {
+    const bench = new Bench();
+    onTestFinished(() => bench.clean());
+    const watcher = `const tag = require('node:v8').cachedDataVersionTag;
+      const first = tag();
+      process.on('exit', () => console.log(JSON.stringify({ changed: tag() !== first })));`;
+    const execArgv = ['--require', bench.file('watcher.cjs', watcher)];
+    const flags = ['--config', await bench.cluster(1), '--node', 'a', '--in-memory', '--trace-dir', bench.folder];
+    const node = bench.startWith({ execArgv }, ['serve', ...flags]);
+    await node.printed('"event":"ready"');
+    node.child.kill('SIGTERM');
+    expect(lastJson((await node.ended).stdout)).toEqual({ changed: isNode20 });
   });
 });
