@@ -9,11 +9,11 @@ const engineVersion = '11.3.';
 
 /**
  * Bytes of bytecode that a function runs before V8 asks whether to compile it; 67,584 by default. Much of a node runs
- * once a step, and a busy durable one takes few steps: it would go on compiling for twenty seconds.
+ * once a step, and a busy durable one takes few steps: that part would stay uncompiled for many seconds.
  */
 const interruptBudget = 12_000;
 
-/** By so much a small heap may grow between two full collections; V8 grants some 8 MB, and collects all the time. */
+/** By so much a small heap may grow between two full collections; V8 grants less, and collects more often. */
 const roomBytes = 48 * 1024 * 1024;
 
 /** The most that V8 would grant by itself, and the least. */
