@@ -38,6 +38,8 @@ declare module 'fp-ts/HKT.js' {
 // A read runs without interruption, so one cursor serves all.
 let source: Uint8Array = new Uint8Array();
 let at = 0;
+/** The memory of `source`, once it was asked for: that is a call into the engine, as dear as making a view. */
+let memory: ArrayBufferLike | undefined;
 
 const double = new DataView(new ArrayBuffer(8));
 
@@ -132,7 +134,8 @@ const readBytes = (lengthMax: number): Uint8Array | undefined => {
   const length = readBytesLength();
   // Not below: past the end it is NaN, or undefined.
   if (!(length >= 0 && length <= lengthMax && at + length <= source.length)) return undefined;
-  const view = new Uint8Array(source.buffer as ArrayBuffer, source.byteOffset + at, length);
+  memory ??= source.buffer;
+  const view = new Uint8Array(memory, source.byteOffset + at, length);
   at += length;
   return view;
 };
@@ -282,6 +285,7 @@ export const readerOf = interpret(readerWords);
 /** The value that all of `encoded` is, or `FAIL`. Byte strings in it are views of `encoded`. */
 export const readWhole = <A>(reader: WireReader<A>, encoded: Uint8Array): A | typeof FAIL => {
   source = encoded;
+  memory = undefined;
   at = 0;
   const value = reader.read();
   return at === encoded.length ? value : FAIL;

@@ -6,6 +6,7 @@
 import type { EndPoint } from '../../spec/endpoint.js';
 import { natMax } from '../../spec/nat.js';
 import type { Literal } from '../../spec/prelude.js';
+import { Bin } from './bin.js';
 import { packEndPoint } from './packed-endpoint.js';
 import { type IronSchemable1, interpret, isInt, isText } from './schema.js';
 
@@ -48,14 +49,14 @@ const int = (min: number, max: number): Wire<number> => {
 const bytes = (lengthMax: number): Wire<Uint8Array> => {
   const allowed = (u: unknown): u is Uint8Array => u instanceof Uint8Array && u.length <= lengthMax;
   return {
-    toWire: (value) => (allowed(value) ? value : refuse(`at most ${lengthMax} bytes`)),
+    toWire: (value) => (allowed(value) ? new Bin(value) : refuse(`at most ${lengthMax} bytes`)),
   };
 };
 
 const text = (lengthMax: number): Wire<string> => ({
   toWire: (value) =>
     isText(value, lengthMax)
-      ? new TextEncoder().encode(value)
+      ? new Bin(new TextEncoder().encode(value))
       : refuse(`well-formed text of at most ${lengthMax} UTF-16 units`),
 });
 
