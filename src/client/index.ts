@@ -10,5 +10,6 @@ export * from './retry-clock.js';
 export * from './session-opener.js';
 export * from './session-port.js';
 export * from './session-window.js';
+export * from './shared-socket.js';
 export * from './timed-client.js';
 export * from './waiting-queue.js';

@@ -1,4 +1,4 @@
-/** A client's core on its own socket. The light way in: outcomes come by callback, and the caller tells the time. */
+/** A client's core on a socket. The light way in: outcomes come by callback, and the caller tells the time. */
 import type * as dgram from 'node:dgram';
 import { monotonicNowMs } from '../host/real-time.js';
 import type { Codec } from '../network/codec/codec.js';
@@ -10,6 +10,7 @@ import { wireName } from '../network/wire-name.js';
 import type { EndPoint } from '../spec/endpoint.js';
 import { E } from '../spec/prelude.js';
 import { lookMsDefault } from './lookout.js';
+import { type Seat, SharedSocket } from './shared-socket.js';
 
 /** The socket of a client. */
 export interface ClientSocketOptions {
@@ -37,6 +38,9 @@ export interface SessionClientOptions extends ClientSocketOptions {
   /** How often the client asks who the servers are, also while it is idle. Default 10,000. */
   readonly lookMs?: number;
 }
+
+/** In what clients on one socket may differ. */
+export type SessionChoices = Pick<SessionClientOptions, 'ordered' | 'window' | 'retryMs' | 'retryMsMax'>;
 
 /** Tells people, by the way that Node has for it, why they wait in vain; once for each socket. */
 const warnOfOtherBuild = (): ((source: EndPoint, version: number) => void) => {
@@ -117,34 +121,45 @@ export interface ClientEffects<M, O> {
   defer?(): void;
 }
 
-/** One client and its socket. `O` is how a request ends. */
+/** One client and its socket, which others may share. `O` is how a request ends. */
 export class SessionPort<M, A, O, C extends ClientMachine<M, A>> {
-  readonly #transport: Transport<M>;
-  readonly #codec: Codec<M>;
+  protected readonly socket: SharedSocket<M>;
   protected readonly core: C;
+  readonly #codec: Codec<M>;
+  readonly #seat: Seat<M>;
   readonly #looking: NodeJS.Timeout;
   #onSettled: (id: number, outcome: O) => void = () => undefined;
   #onWake: () => void = () => undefined;
-  /** Whether a flush is on its way, so that what is sent until then leaves with it. */
-  #flushing = false;
 
-  /** Takes over `transport`. `coreOf` makes the core, which must not send yet. */
+  /**
+   * Takes over a transport, or a place on a socket; throws where that is closed. `coreOf` makes the core, which must
+   * not send yet.
+   */
   constructor(
-    transport: Transport<M>,
+    on: Transport<M> | SharedSocket<M>,
     codec: Codec<M>,
     coreOf: (effects: ClientEffects<M, O>) => C,
     lookMs = lookMsDefault,
   ) {
-    this.#transport = transport;
+    this.socket = on instanceof SharedSocket ? on : new SharedSocket(on);
     this.#codec = codec;
     this.core = coreOf({
       send: this.#send,
-      defer: this.#defer,
-      know: (server, key) => transport.know(server, key),
+      defer: () => this.#seat.defer(),
+      know: (server, key) => this.socket.transport.know(server, key),
       settled: (id, outcome) => this.#onSettled(id, outcome),
     });
-    transport.onMessages(this.#receive);
-    transport.onBirth((source, birth) => this.core.onBirth?.(source, birth, monotonicNowMs()) ?? false);
+    this.#seat = this.socket.seat({
+      onPacket: (source, message, nowMs) => {
+        this.core.onPacket(source, message, nowMs);
+        this.#onWake();
+      },
+      flush: (nowMs) => {
+        this.core.flush?.(nowMs);
+        this.#onWake();
+      },
+      onBirth: (source, birth, nowMs) => this.core.onBirth?.(source, birth, nowMs) ?? false,
+    });
     this.#looking = setInterval(() => this.core.look?.(), lookMs).unref();
   }
 
@@ -160,7 +175,7 @@ export class SessionPort<M, A, O, C extends ClientMachine<M, A>> {
 
   /** This client, as servers know it. */
   get me(): EndPoint {
-    return this.#transport.me;
+    return this.socket.transport.me;
   }
 
   /** Whether some request waits for its outcome. */
@@ -186,42 +201,21 @@ export class SessionPort<M, A, O, C extends ClientMachine<M, A>> {
     this.core.onTime(monotonicNowMs());
   }
 
-  /** Closes the socket; what waits for its outcome settles as `Closed`. */
+  /** What waits for its outcome settles as `Closed`. The last client of a socket closes it. */
   async close(): Promise<void> {
     clearInterval(this.#looking);
     this.core.close();
+    this.#seat.leave();
     // With the last word of the core.
-    this.#transport.flush();
-    await this.#transport.close();
+    if (this.socket.size > 0) this.socket.transport.flush();
+    else await this.socket.close();
   }
 
   readonly #send = (targets: readonly EndPoint[], message: M): boolean => {
     const bytes = this.#codec.encode(message);
-    for (const target of targets) this.#transport.send(target, bytes);
-    this.#defer();
+    this.#seat.claim(message);
+    for (const target of targets) this.socket.transport.send(target, bytes);
+    this.#seat.defer();
     return true;
-  };
-
-  readonly #defer = (): void => {
-    if (this.#flushing) return;
-    this.#flushing = true;
-    // After all promises that one datagram's replies fulfilled, with the requests that are made from there.
-    process.nextTick(this.#flush);
-  };
-
-  readonly #flush = (): void => {
-    this.core.flush?.(monotonicNowMs());
-    this.#flushing = false;
-    this.#transport.flush();
-    this.#onWake();
-  };
-
-  readonly #receive = (): void => {
-    const { inbox } = this.#transport;
-    const nowMs = monotonicNowMs();
-    for (let datum = inbox.shift(); datum !== undefined; datum = inbox.shift()) {
-      this.core.onPacket(datum.packet.source, datum.packet.message, nowMs);
-    }
-    this.#onWake();
   };
 }

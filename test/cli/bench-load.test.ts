@@ -136,6 +136,8 @@ describe('the workloads of YCSB', () => {
 /** A client that the test answers. */
 class ByHand implements LoopPort<string, Ending> {
   readonly asked: { readonly id: number; readonly what: string }[] = [];
+  /** All clients on its socket. */
+  socket: ByHand[] = [this];
   #settled: (id: number, outcome: Ending) => void = () => undefined;
   #id = 0;
 
@@ -155,6 +157,13 @@ class ByHand implements LoopPort<string, Ending> {
   }
 
   onTime(): void {}
+
+  another(): ByHand {
+    const port = new ByHand();
+    port.socket = this.socket;
+    this.socket.push(port);
+    return port;
+  }
 
   async close(): Promise<void> {
     while (this.asked.length > 0) this.answer({ tag: 'failed', error: { tag: 'Closed', known: 'unknown' } });
@@ -187,6 +196,17 @@ describe('a load', () => {
     expect(loop.result()).toMatchObject({ answered: 1, errors: 1, failures });
     await loop.close();
     expect(port.asked).toEqual([]);
+  });
+
+  it('has its clients share so many sockets, in turn', async () => {
+    const opened: ByHand[] = [];
+    const loop = await ClosedLoop.over<string, Ending>({
+      ...{ clients: 5, sockets: 2, bundle: 1 },
+      openPort: async () => E.right(opened[opened.push(new ByHand()) - 1] as ByHand),
+      operation: (client) => ({ asked: String(client), accept }),
+    });
+    expect(opened.map(({ socket }) => socket.map(({ asked }) => asked[0]?.what).join())).toEqual(['0,2,4', '1,3']);
+    await loop.close();
   });
 
   it('that is open asks when it is time, and counts from the moment at which it should have asked', async () => {
@@ -243,6 +263,7 @@ describe('ironkeel bench', () => {
     [['rsm', '--workload', 'a', '--op', 'get'], '--op says what is asked, and so does --workload: leave it out.'],
     [['rsm', '--workload', 'a', '--app', 'counter'], '--workload goes with --app kv'],
     [['kv', '--rate', '0'], '--rate takes a whole number from 1 to 10000000, and not "0".'],
+    [['rsm', '--clients', '2', '--sockets', '3'], '--sockets 3 is more than the 2 clients'],
     [['kv', '--rate', '9', '--bundle', '2'], '--bundle says how many wait for answers, and with --rate nobody does'],
     [['kv', '--nodes', '5'], '--nodes is of bench rsm: leave it out.'],
     [['judge', '--rate', '5'], '--rate is of rsm and kv'],

@@ -162,7 +162,21 @@ describe('a cluster of IronKV', () => {
 describe('ironkeel bench kv', () => {
   it('judges every step, and loses nothing', async () => {
     const { code, stdout } = await bench.run(
-      ...['bench', 'kv', '--clients', '4', '--bundle', '8', '--op', 'set', '--seconds', '2', '--json'],
+      ...[
+        'bench',
+        'kv',
+        '--clients',
+        '4',
+        '--sockets',
+        '2',
+        '--bundle',
+        '8',
+        '--op',
+        'set',
+        '--seconds',
+        '2',
+        '--json',
+      ],
     );
     expect(code).toBe(0);
     const result = lastJson(stdout);

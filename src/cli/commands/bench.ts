@@ -29,6 +29,7 @@ interface BenchFlags {
   readonly app: string;
   readonly op?: string;
   readonly bundle: number;
+  readonly sockets?: number;
   readonly durable?: boolean;
   readonly profile?: string;
   readonly journal?: string;
@@ -47,7 +48,7 @@ const refuseFlags = (flags: readonly string[], given: (flag: string) => boolean,
 
 const loadFlags: readonly string[] = [
   ...'--nodes --clients --check --run --seconds --warm-up --value-bytes --app --op --workload --records'.split(' '),
-  ...'--bundle --rate --timeout --profile --journal --durable --keys'.split(' '),
+  ...'--bundle --sockets --rate --timeout --profile --journal --durable --keys'.split(' '),
 ];
 
 /** Whether the caller gave a flag. */
@@ -55,13 +56,15 @@ type Given = (flag: string) => boolean;
 
 /** The load of both stores. `opDefault`: what is asked where nothing is said. */
 const storeLoad = (flags: BenchFlags, given: Given, opDefault: 'get' | 'set'): StoreLoad => {
-  const { clients, bundle, seconds, warmUp, records, rate, timeout } = flags;
+  const { clients, sockets, bundle, seconds, warmUp, records, rate, timeout } = flags;
+  if (sockets !== undefined && sockets > clients)
+    throw new UsageError(`--sockets ${sockets} is more than the ${clients} clients: name at most as many.`);
   if (rate !== undefined)
     refuseFlags(['--bundle'], given, 'says how many wait for answers, and with --rate nobody does');
   const workload = flags.workload === undefined ? undefined : workloadOf(flags.workload);
   if (workload !== undefined) refuseFlags(['--op'], given, 'says what is asked, and so does --workload');
   return {
-    ...{ clients, bundle, seconds, warmUpSeconds: warmUp, workload, records, rate, timeoutMs: timeout },
+    ...{ clients, sockets, bundle, seconds, warmUpSeconds: warmUp, workload, records, rate, timeoutMs: timeout },
     op: oneOfWords('--op', flags.op ?? opDefault, ['set', 'get']),
     valueBytes: workload !== undefined && !given('--value-bytes') ? recordBytes : flags.valueBytes,
   };
@@ -190,6 +193,11 @@ export const registerBench = (program: Command): void => {
     .option('--app <app>', 'kv, or of rsm counter', 'kv')
     .option('--op <op>', 'set or get, of the application kv: of bench rsm set, of bench kv get unless told')
     .option('--bundle <n>', 'requests that each client keeps outstanding', wholeFlag('--bundle', 1, bundleMax), 1)
+    .option(
+      '--sockets <n>',
+      'so many sockets are shared by the clients; unless told each has its own',
+      wholeFlag('--sockets', 1, 65_535),
+    )
     .option('--durable', 'what nodes answer is on the disk, in a fresh folder of the working directory')
     .option('--keys', 'of bench rsm: replicas and clients have keys, and seal what they send')
     .option('--profile <dir>', 'write a CPU profile of each replica into this folder')

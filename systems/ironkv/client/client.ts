@@ -10,6 +10,7 @@ import {
   timeoutProblem,
   valueTooLarge,
 } from '../../../src/client/failure.js';
+import type { SessionChoices } from '../../../src/client/session-port.js';
 import { TimedClient } from '../../../src/client/timed-client.js';
 import { E } from '../../../src/spec/prelude.js';
 import {
@@ -82,11 +83,13 @@ type Answer<A> = Promise<E.Either<RequestError, A>>;
  */
 export class KvStoreClient {
   readonly #client: TimedClient<Command, Settlement>;
+  readonly #port: ClientPort;
   readonly #keyBytesMax: number;
   readonly #valueBytesMax: number;
 
   /** Takes over `port`. */
   constructor(port: ClientPort, limits: Pick<ClientOptions, 'keyBytesMax' | 'valueBytesMax'> = {}) {
+    this.#port = port;
     this.#client = new TimedClient(port);
     this.#keyBytesMax = Math.min(limits.keyBytesMax ?? defaultParameters.keyBytesMax, wireMax.keyBytes);
     this.#valueBytesMax = Math.min(limits.valueBytesMax ?? defaultParameters.valueBytesMax, wireMax.valueBytes);
@@ -96,6 +99,15 @@ export class KvStoreClient {
   static async open(options: ClientOptions): Promise<E.Either<string, KvStoreClient>> {
     const port = await ClientPort.open(options);
     return E.isLeft(port) ? port : E.right(new KvStoreClient(port.right, options));
+  }
+
+  /**
+   * One more client, with a session of its own on this one's socket: what they ask in one turn travels together. It has
+   * this one's options but for `choices`. Each is closed by itself, and the last closes the socket; then this throws.
+   */
+  another(choices?: SessionChoices): KvStoreClient {
+    const limits = { keyBytesMax: this.#keyBytesMax, valueBytesMax: this.#valueBytesMax };
+    return new KvStoreClient(this.#port.another(choices), limits);
   }
 
   /** The value; null where the key is absent. */
@@ -148,7 +160,7 @@ export class KvStoreClient {
     return this.#ask({ tag: 'together', key, expected: options?.expected ?? [], commands: writes }, options, doneOf);
   }
 
-  /** Closes the socket; what is unanswered fails as `Closed`. May be called again. */
+  /** Closes the socket, unless others share it; what is unanswered fails as `Closed`. May be called again. */
   close(): Promise<void> {
     return this.#client.close();
   }

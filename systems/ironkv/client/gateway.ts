@@ -13,7 +13,7 @@ import { ClientCore } from './core.js';
 import { HostDirectory } from './directory.js';
 import { HostTimes } from './host-times.js';
 import type { Settlement } from './outcome.js';
-import { type ClientOptions, openClientTransport, renewMsDefault } from './port.js';
+import { type ClientOptions, naming, openClientTransport, renewMsDefault } from './port.js';
 import { RangeCache } from './range-cache.js';
 import { Repeats } from './repeats.js';
 import { askStatus } from './status.js';
@@ -38,6 +38,10 @@ export const valueBytesAt = (
   return table.get(text)?.length ?? (map.hostAt(map.positionOf(text)) === index ? 0 : undefined);
 };
 
+/** Whether `host` owns `key`. One that owns everything, or nothing, makes no text of it. */
+export const isOwnedBy = ({ map, index }: Pick<KvHost, 'map' | 'index'>, key: Uint8Array): boolean =>
+  map.hostAt(map.entries().length === 1 ? 0 : map.positionOf(textOfKey(key))) === index;
+
 /** The sessions of a gateway, which share what they know of ranges and clocks. `Left`: one sentence. */
 export const openKvGateway = async (
   parts: GatewayParts,
@@ -58,7 +62,7 @@ export const openKvGateway = async (
     new GatewaySessions(transport.right, parts, {
       codec: kvCodec,
       core: (effects) => new ClientCore(options, effects),
-      nameOf: (m) => ('session' in m ? m.session.nonce : m.tag === 'open' ? m.nonce : undefined),
+      ...naming,
     }),
   );
 };

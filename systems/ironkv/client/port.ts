@@ -1,8 +1,14 @@
 /**
- * A client of IronKV on its own socket. The light way in: settlements come by callback, and the caller tells the time.
+ * A client of IronKV on a socket. The light way in: settlements come by callback, and the caller tells the time.
  */
 import { drawToken } from '../../../src/client/draw-token.js';
-import { openClientSocket, type SessionClientOptions, SessionPort } from '../../../src/client/session-port.js';
+import {
+  openClientSocket,
+  type SessionChoices,
+  type SessionClientOptions,
+  SessionPort,
+} from '../../../src/client/session-port.js';
+import { type Naming, SharedSocket } from '../../../src/client/shared-socket.js';
 import type { Transport } from '../../../src/network/transport.js';
 import type { EndPoint } from '../../../src/spec/endpoint.js';
 import { E } from '../../../src/spec/prelude.js';
@@ -32,10 +38,17 @@ export const openClientTransport = (
   me?: EndPoint,
 ): Promise<E.Either<string, Transport<KvMessage>>> => openClientSocket('ironkv', kvCodec, options, me);
 
+/** How clients on one socket are told apart. */
+export const naming: Naming<KvMessage> = {
+  nameOf: (m) => ('session' in m ? m.session.nonce : m.tag === 'open' ? m.nonce : undefined),
+  newsOf: (m) => (m.tag === 'status' ? m.tag : undefined),
+};
+
 /** One client and its socket. */
 export class ClientPort extends SessionPort<KvMessage, Command, Settlement, ClientCore> {
-  /** Takes over `transport`. */
-  constructor(transport: Transport<KvMessage>, options: ClientOptions) {
+  readonly #options: ClientOptions;
+
+  private constructor(socket: SharedSocket<KvMessage>, options: ClientOptions) {
     const { hosts, ordered = false, window = defaultParameters.sessionWindowMax } = options;
     const { retryMs = 100, retryMsMax = 1000 } = options;
     const retries = {
@@ -47,16 +60,24 @@ export class ClientPort extends SessionPort<KvMessage, Command, Settlement, Clie
       nonce: drawToken,
     };
     super(
-      transport,
+      socket,
       kvCodec,
       (effects) => new ClientCore({ hosts, ordered, window, ...retries }, effects),
       options.lookMs,
     );
+    this.#options = options;
   }
 
-  /** Opens a client. `Left` says in one sentence why that is not possible. */
+  /** Opens a client on a socket of its own. `Left` says in one sentence why that is not possible. */
   static async open(options: ClientOptions): Promise<E.Either<string, ClientPort>> {
     const transport = await openClientTransport(options);
-    return E.isLeft(transport) ? transport : E.right(new ClientPort(transport.right, options));
+    return E.isLeft(transport)
+      ? transport
+      : E.right(new ClientPort(new SharedSocket(transport.right, naming), options));
+  }
+
+  /** One more client on this one's socket, with its options but for `choices`. Throws where the socket is closed. */
+  another(choices: SessionChoices = {}): ClientPort {
+    return new ClientPort(this.socket, { ...this.#options, ...choices });
   }
 }

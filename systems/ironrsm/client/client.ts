@@ -3,6 +3,7 @@
  * is known.
  */
 import { badArgument, closedError, timeoutProblem } from '../../../src/client/failure.js';
+import type { SessionChoices } from '../../../src/client/session-port.js';
 import { TimedClient } from '../../../src/client/timed-client.js';
 import { E } from '../../../src/spec/prelude.js';
 import { wireMax } from '../shared/messages.js';
@@ -39,10 +40,12 @@ export type RsmClientOptions = ClientOptions;
  */
 export class RsmClient implements Requester {
   readonly #client: TimedClient<Asked, Outcome>;
+  readonly #port: ClientPort;
   readonly #requestBytesMax: number;
 
   /** Takes over `port`. */
   constructor(port: ClientPort, requestBytesMax = wireMax.valueBytes) {
+    this.#port = port;
     this.#client = new TimedClient(port);
     this.#requestBytesMax = requestBytesMax;
   }
@@ -51,6 +54,14 @@ export class RsmClient implements Requester {
   static async open(options: RsmClientOptions): Promise<E.Either<string, RsmClient>> {
     const port = await ClientPort.open(options);
     return E.isLeft(port) ? port : E.right(new RsmClient(port.right, options.requestBytesMax));
+  }
+
+  /**
+   * One more client, with a session of its own on this one's socket: what they ask in one turn travels together. It has
+   * this one's options but for `choices`. Each is closed by itself, and the last closes the socket; then this throws.
+   */
+  another(choices?: SessionChoices): RsmClient {
+    return new RsmClient(this.#port.another(choices), this.#requestBytesMax);
   }
 
   /**
@@ -72,7 +83,7 @@ export class RsmClient implements Requester {
     });
   }
 
-  /** Closes the socket; what is unanswered fails as `Closed`. May be called again. */
+  /** Closes the socket, unless others share it; what is unanswered fails as `Closed`. May be called again. */
   close(): Promise<void> {
     return this.#client.close();
   }

@@ -10,7 +10,7 @@ import { type RsmMessage, rsmCodec } from '../shared/messages.js';
 import { ClientCore } from './core.js';
 import type { Outcome } from './outcome.js';
 import type { Asked } from './pending.js';
-import { type ClientOptions, membersMs, openClientTransport } from './port.js';
+import { type ClientOptions, membersMs, naming, openClientTransport } from './port.js';
 
 /** What a gateway works on. */
 export interface GatewayParts extends GatewayPlace<RsmMessage> {
@@ -19,25 +19,6 @@ export interface GatewayParts extends GatewayPlace<RsmMessage> {
 }
 
 const retries = { retryMs: 150, retryMsMax: 1000, paced: true, random: Math.random, membersMs };
-
-const nameOf = (message: RsmMessage): number | undefined => {
-  switch (message.tag) {
-    case 'open':
-    case 'opened':
-    case 'noRoom':
-      return message.token;
-    case 'request':
-    case 'reply':
-    case 'refused':
-    case 'ended':
-      return message.session;
-    case 'read':
-    case 'answer':
-      return message.reader;
-    default:
-      return undefined;
-  }
-};
 
 /** The sessions of a gateway; what they are asked is an operation each. `Left`: one sentence. */
 export const openRsmGateway = async (
@@ -53,9 +34,7 @@ export const openRsmGateway = async (
     new GatewaySessions(transport.right, parts, {
       codec: rsmCodec,
       core: (effects) => new ClientCore(options, effects),
-      nameOf,
-      newsOf: (m) =>
-        m.tag === 'redirect' || m.tag === 'status' ? `${m.tag} ${m.view.seqno} ${m.view.proposer}` : undefined,
+      ...naming,
     }),
   );
 };

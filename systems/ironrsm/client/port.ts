@@ -1,8 +1,14 @@
 /**
- * A client of IronRSM on its own socket. The light way in: outcomes come by callback, and the caller tells the time.
+ * A client of IronRSM on a socket. The light way in: outcomes come by callback, and the caller tells the time.
  */
 import { drawToken } from '../../../src/client/draw-token.js';
-import { openClientSocket, type SessionClientOptions, SessionPort } from '../../../src/client/session-port.js';
+import {
+  openClientSocket,
+  type SessionChoices,
+  type SessionClientOptions,
+  SessionPort,
+} from '../../../src/client/session-port.js';
+import { type Naming, SharedSocket } from '../../../src/client/shared-socket.js';
 import type { Transport } from '../../../src/network/transport.js';
 import type { EndPoint } from '../../../src/spec/endpoint.js';
 import { E } from '../../../src/spec/prelude.js';
@@ -31,10 +37,37 @@ export const membersMs = 2000;
 export const openClientTransport = (options: ClientOptions): Promise<E.Either<string, Transport<RsmMessage>>> =>
   openClientSocket('ironrsm', rsmCodec, options);
 
+const nameOf = (message: RsmMessage): number | undefined => {
+  switch (message.tag) {
+    case 'open':
+    case 'opened':
+    case 'noRoom':
+      return message.token;
+    case 'request':
+    case 'reply':
+    case 'refused':
+    case 'ended':
+      return message.session;
+    case 'read':
+    case 'answer':
+      return message.reader;
+    default:
+      return undefined;
+  }
+};
+
+/** How clients on one socket are told apart. */
+export const naming: Naming<RsmMessage> = {
+  nameOf,
+  newsOf: (m) =>
+    m.tag === 'redirect' || m.tag === 'status' ? `${m.tag} ${m.view.seqno} ${m.view.proposer}` : undefined,
+};
+
 /** One client and its socket. */
 export class ClientPort extends SessionPort<RsmMessage, Asked, Outcome, ClientCore> {
-  /** Takes over `transport`. */
-  constructor(transport: Transport<RsmMessage>, options: ClientOptions) {
+  readonly #options: ClientOptions;
+
+  private constructor(socket: SharedSocket<RsmMessage>, options: ClientOptions) {
     const { replicas, ordered = false, requestBytesMax, retryMs = 150, retryMsMax = 1000 } = options;
     const { window = defaultParameters.sessionWindow } = options;
     const retries = {
@@ -43,17 +76,25 @@ export class ClientPort extends SessionPort<RsmMessage, Asked, Outcome, ClientCo
       paced: true,
       random: Math.random,
       token: drawToken,
-      opener: transport.opener,
+      opener: socket.transport.opener,
       membersMs,
     };
     const core = { replicas, ordered, requestBytesMax, window, ...retries };
-    super(transport, rsmCodec, (effects) => new ClientCore(core, effects), options.lookMs);
+    super(socket, rsmCodec, (effects) => new ClientCore(core, effects), options.lookMs);
+    this.#options = options;
   }
 
-  /** Opens a client. `Left` says in one sentence why that is not possible. */
+  /** Opens a client on a socket of its own. `Left` says in one sentence why that is not possible. */
   static async open(options: ClientOptions): Promise<E.Either<string, ClientPort>> {
     const transport = await openClientTransport(options);
-    return E.isLeft(transport) ? transport : E.right(new ClientPort(transport.right, options));
+    return E.isLeft(transport)
+      ? transport
+      : E.right(new ClientPort(new SharedSocket(transport.right, naming), options));
+  }
+
+  /** One more client on this one's socket, with its options but for `choices`. Throws where the socket is closed. */
+  another(choices: SessionChoices = {}): ClientPort {
+    return new ClientPort(this.socket, { ...this.#options, ...choices });
   }
 
   /** The session, `undefined` while none is open. */

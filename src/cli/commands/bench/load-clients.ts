@@ -1,5 +1,5 @@
 /**
- * Clients that do what a load tells them, each in its own session on its own socket. Made light, so that what is
+ * Clients that do what a load tells them, each in its own session. Made light, so that what is
  * measured is the service.
  */
 import { UnderWay } from '../../../client/under-way.js';
@@ -12,6 +12,8 @@ export interface LoopPort<R, O> {
   request(asked: R, timeoutMs: number): number;
   onSettled(callback: (id: number, outcome: O) => void): void;
   onTime(): void;
+  /** One more on its socket. */
+  another(): LoopPort<R, O>;
   close(): Promise<void>;
 }
 
@@ -27,6 +29,8 @@ export interface Operation<R, O> {
 /** How clients are opened, and what is done when they have done something. */
 export interface LoadClientsOptions<R, O> {
   readonly clients: number;
+  /** So many sockets are shared by the clients, in turn; absent: each has its own. */
+  readonly sockets?: number | undefined;
   /** Opens a client on a socket of its own. `Left`: one sentence. */
   readonly openPort: () => Promise<E.Either<string, LoopPort<R, O>>>;
   /** After which a request without an answer is given up. */
@@ -83,7 +87,9 @@ export class LoadClients<R, O extends Ending> {
   }
 
   async #opened(client: number): Promise<LoopPort<R, O>> {
-    const opened = await this.#options.openPort();
+    const { clients, sockets = clients, openPort } = this.#options;
+    const beside = this.#ports[client - sockets];
+    const opened = beside === undefined ? await openPort() : E.right(beside.another());
     if (E.isLeft(opened)) throw new Error(opened.left);
     const underWay = new UnderWay<Doing<R, O>>();
     this.#underWay.push(underWay);

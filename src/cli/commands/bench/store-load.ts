@@ -9,6 +9,8 @@ import type { Workload } from './workload.js';
 /** A load, as the command line describes it. */
 export interface StoreLoad extends MeasuredTime {
   readonly clients: number;
+  /** That the clients share; absent: each has its own. */
+  readonly sockets?: number | undefined;
   /** Requests that each client keeps outstanding; not used where there is a rate. */
   readonly bundle: number;
   /** Operations a second, whether or not earlier ones are answered; absent: whoever is answered asks again. */
@@ -39,21 +41,22 @@ export const inTurns = <R, O>(
 
 /** Starts it. Throws where a socket cannot be opened. */
 export const startLoad = <R, O extends Ending>(
-  { clients, bundle, rate, timeoutMs = requestTimeoutMs }: StoreLoad,
+  { clients, sockets, bundle, rate, timeoutMs = requestTimeoutMs }: StoreLoad,
   asking: Pick<LoadClientsOptions<R, O>, 'openPort'> & {
     readonly operation: (client: number, sequence: number) => Operation<R, O>;
   },
 ): Promise<MeasuredLoad> =>
   rate === undefined
-    ? ClosedLoop.over<R, O>({ ...asking, clients, bundle, timeoutMs })
-    : OpenLoop.over<R, O>({ ...asking, clients, rate, timeoutMs });
+    ? ClosedLoop.over<R, O>({ ...asking, clients, sockets, bundle, timeoutMs })
+    : OpenLoop.over<R, O>({ ...asking, clients, sockets, rate, timeoutMs });
 
 /** How the nodes are started that are to stand such a load. */
 export const givingWay = ({ rate }: StoreLoad) => (rate === undefined ? {} : { niceness: nodesGiveWay });
 
 /** The load, for the result. */
-export const loadFields = ({ clients, bundle, rate, op, workload, records, valueBytes }: StoreLoad) => ({
+export const loadFields = ({ clients, sockets, bundle, rate, op, workload, records, valueBytes }: StoreLoad) => ({
   clients,
+  ...(sockets !== undefined && { sockets }),
   ...(rate === undefined ? { bundle } : { rate }),
   ...(workload === undefined ? { op } : { workload }),
   ...{ valueBytes, records },
