@@ -7,9 +7,9 @@ import type { Command } from '../key-value/commands.js';
 import { type Backing, StoreAccess, type StoreAt } from './backing.js';
 import type { ConnectionState, GatewayFigures } from './connection-state.js';
 import { courseOf } from './dispatch.js';
-import { type ExecutionIo, execute, executeTogether } from './execution.js';
+import { type ExecutionIo, execute, executeOne, executeTogether, isOfOne } from './execution.js';
 import type { HeldBytes } from './held-bytes.js';
-import { argumentBytes, type Parsed, RespParser } from './resp-parser.js';
+import { argumentBytes, type Parsed, type RespLimits, RespParser } from './resp-parser.js';
 import { errorReply, type Reply, ReplyWriter } from './resp-reply.js';
 import { partBytes, replyBytes, type Slot, Slots } from './slots.js';
 import { Transaction } from './transaction.js';
@@ -67,11 +67,28 @@ const tooMuchReply = errorReply(
   'ERR REPLY_TOO_LARGE: the command was executed, but values grew, and there is no room for all replies of the connection',
 );
 
-/** The longest argument that Redis takes (`proto-max-bulk-len`): up to here the store's own limits are named. */
-const skippedBytesMax = 512 * 1024 * 1024;
-
 /** A client that does not read its last replies is not waited for longer. */
 const endGraceMs = 10_000;
+
+/** A class, since an object with a getter of its own has a shape of its own, and each is read for every argument. */
+class ParserLimits implements RespLimits {
+  /** The longest argument that Redis takes (`proto-max-bulk-len`): up to here the store's own limits are named. */
+  readonly skippedBytesMax = 512 * 1024 * 1024;
+  readonly argumentsMax: number;
+  readonly commandBytesMax: number;
+  readonly #backing: Backing;
+
+  constructor({ argumentsMax, commandBytesMax }: ConnectionLimits, backing: Backing) {
+    this.argumentsMax = argumentsMax;
+    this.commandBytesMax = commandBytesMax;
+    this.#backing = backing;
+  }
+
+  /** The store may come after the connection. */
+  get argumentBytesMax(): number {
+    return Math.min(this.commandBytesMax, this.#backing.valueBytesMax + 65_536);
+  }
+}
 
 /** Serves one client until it, or the gateway, ends the connection. */
 export class RespConnection {
@@ -97,15 +114,7 @@ export class RespConnection {
     const { socket, backing, limits, id, figures, users } = parts;
     this.#parts = parts;
     this.#store = new StoreAccess(backing);
-    this.#parser = new RespParser({
-      // The store may come after the connection.
-      get argumentBytesMax() {
-        return Math.min(limits.commandBytesMax, backing.valueBytesMax + 65_536);
-      },
-      skippedBytesMax,
-      argumentsMax: limits.argumentsMax,
-      commandBytesMax: limits.commandBytesMax,
-    });
+    this.#parser = new RespParser(new ParserLimits(limits, backing));
     this.#state = {
       id,
       version: 2,
@@ -253,7 +262,9 @@ export class RespConnection {
         break;
       case 'plan':
         this.#slots.expect(slot, this.#roomFor(course.plan.commands, course.at), course.writes ? bytes : 0);
-        execute(course.plan, this.#ioOf(slot, course.at), done);
+        // Nearly all, for which nothing is gathered.
+        if (isOfOne(course.plan)) executeOne(course.plan, course.at, done);
+        else execute(course.plan, this.#ioOf(slot, course.at), done);
         break;
       case 'together': {
         const { plans, expected } = course.gathered;

@@ -136,7 +136,7 @@ const own = (name: string, args: Args, connection: ConnectionState): Course => {
 };
 
 /** A command between MULTI and EXEC. What could not be executed with the others is refused, and EXEC with it. */
-const queued = (name: string, course: () => Course, connection: ConnectionState): Reply => {
+const queued = (name: string, args: Args, connection: ConnectionState): Reply => {
   const { transaction } = connection;
   const isAlone = ownCommands[name]?.alone === true;
   if (isAlone) {
@@ -146,12 +146,12 @@ const queued = (name: string, course: () => Course, connection: ConnectionState)
   }
   if (!keyCommands.has(name)) {
     const run = (): Reply => {
-      const made = course();
+      const made = directly(name, args, connection);
       return made.tag === 'reply' ? made.reply : errorReply(`ERR ${name.toUpperCase()} was not executed`);
     };
     return transaction.add({ commands: [], reply: run });
   }
-  const made = course();
+  const made = directly(name, args, connection);
   if (made.tag !== 'plan') {
     const reply = made.tag === 'reply' ? made.reply : errorReply('ERR it was not executed');
     const isLater = reply.tag === 'error' && !reply.message.startsWith('ERR ');
@@ -164,23 +164,29 @@ const queued = (name: string, course: () => Course, connection: ConnectionState)
   return refused ?? errorReply(`ERR ${name.toUpperCase()} inside MULTI is not served: WATCH its keys instead`);
 };
 
+const refused = (connection: ConnectionState, reply: Reply): Course => {
+  connection.transaction.spoil();
+  return replied(reply);
+};
+
+const directly = (name: string, args: Args, connection: ConnectionState): Course => {
+  const key = keyCommands.get(name);
+  return key === undefined ? own(name, args, connection) : onKeys(key, args, connection);
+};
+
 /** Decides what becomes of a command. `skipped`: the place of an argument that was read over, or -1. */
 export const courseOf = (words: Args, skipped: number, connection: ConnectionState): Course => {
   const first = words[0] as Uint8Array;
   const args = words.slice(1);
   const name = names.find(first);
-  const refused = (reply: Reply): Course => {
-    connection.transaction.spoil();
-    return replied(reply);
-  };
   if (connection.user === undefined && !openToAll.has(name))
-    return refused(errorReply('NOAUTH Authentication required.'));
-  if (name === undefined) return refused(unknownCommand(first, args));
+    return refused(connection, errorReply('NOAUTH Authentication required.'));
+  if (name === undefined) return refused(connection, unknownCommand(first, args));
   const key = keyCommands.get(name);
   const { arity } = key ?? (ownCommands[name] as ConnectionCommand);
-  if (arity >= 0 ? words.length !== arity : words.length < -arity) return refused(wrongNumber(name));
-  if (skipped >= 0) return refused(tooLong(connection, key !== undefined && isKeyAt(key, words.length, skipped)));
-  const course = (): Course => (key === undefined ? own(name, args, connection) : onKeys(key, args, connection));
-  if (!connection.transaction.isOpen || never.has(name)) return course();
-  return replied(queued(name, course, connection));
+  if (arity >= 0 ? words.length !== arity : words.length < -arity) return refused(connection, wrongNumber(name));
+  if (skipped >= 0)
+    return refused(connection, tooLong(connection, key !== undefined && isKeyAt(key, words.length, skipped)));
+  if (!connection.transaction.isOpen || never.has(name)) return directly(name, args, connection);
+  return replied(queued(name, args, connection));
 };

@@ -87,6 +87,23 @@ const asksTooMuch = (commands: readonly Command[], { store, replyBytesMax }: Exe
   return commands.length > 1 && bytes > replyBytesMax;
 };
 
+/** Whether a plan is one command, and expects nothing. */
+export const isOfOne = ({ commands, expected }: Plan): boolean => commands.length === 1 && expected === undefined;
+
+/** As `execute`, for a plan that `isOfOne`. */
+export const executeOne = (
+  { commands, reply }: Plan,
+  { session, store }: Pick<ExecutionIo, 'session' | 'store'>,
+  done: (reply: Reply) => void,
+): void => {
+  const refused = refusalOf(commands, store);
+  if (refused !== undefined) done(refused);
+  else
+    session.request(commands[0] as Command, (ended) =>
+      done(ended.tag === 'failed' ? errorReply(`ERR ${ended.error.message}`) : reply([ended.outcome])),
+    );
+};
+
 /** Executes one command's plan; calls `done` once, now or later. All requests are made during the call. */
 export const execute = (plan: Plan, io: ExecutionIo, done: (reply: Reply) => void): void => {
   const { commands, expected } = plan;

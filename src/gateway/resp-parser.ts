@@ -53,12 +53,14 @@ const shortDigits = 9;
 
 const [star, dollar, carriageReturn, newline, zero] = [0x2a, 0x24, 0x0d, 0x0a, 0x30];
 
-const empty = Buffer.alloc(0);
+const nothing = new Uint8Array();
 
 /** One connection's input. */
 export class RespParser {
   readonly #limits: RespLimits;
-  #input: Buffer = empty;
+  /** No Buffer, whose `length` and `buffer` the engine looks up anew each time. */
+  #input: Uint8Array = nothing;
+  #memory = nothing.buffer as ArrayBufferLike;
   #at = 0;
   /** Arguments that the array under way still lacks; -1 outside of an array. */
   #missing = -1;
@@ -70,7 +72,7 @@ export class RespParser {
    * What came of an argument that did not come whole, and how much. Copied together, so that many small pieces cost no
    * more than few.
    */
-  #part: Buffer = empty;
+  #part: Uint8Array = nothing;
   #partBytes = 0;
   /** The first argument of the command that was read over; -1 where there is none. */
   #skipped = -1;
@@ -90,7 +92,8 @@ export class RespParser {
 
   /** Lets go of everything. */
   clear(): void {
-    this.#input = empty;
+    this.#input = nothing;
+    this.#memory = nothing.buffer;
     this.#at = 0;
     this.#startOver();
   }
@@ -102,7 +105,9 @@ export class RespParser {
 
   /** Adds input, which must not change afterwards. */
   push(chunk: Buffer): void {
-    this.#input = this.unread ? Buffer.concat([this.#input.subarray(this.#at), chunk]) : chunk;
+    const input = this.unread ? Buffer.concat([this.#input.subarray(this.#at), chunk]) : chunk;
+    this.#memory = input.buffer;
+    this.#input = new Uint8Array(this.#memory, input.byteOffset, input.length);
     this.#at = 0;
   }
 
@@ -149,7 +154,7 @@ export class RespParser {
     this.#argsBytes = 0;
     this.#skipped = -1;
     this.#length = -1;
-    this.#part = empty;
+    this.#part = nothing;
     this.#partBytes = 0;
   }
 
@@ -184,7 +189,7 @@ export class RespParser {
     const isWhole = this.#at + wanted <= this.#input.length;
     if (isWhole && this.#partBytes === 0) {
       // Not `subarray`, which costs a third more.
-      this.#args.push(new Uint8Array(this.#input.buffer, this.#input.byteOffset + this.#at, this.#length));
+      this.#args.push(new Uint8Array(this.#memory, this.#input.byteOffset + this.#at, this.#length));
       this.#at += wanted;
     } else {
       const piece = this.#input.subarray(this.#at, this.#at + wanted);
@@ -201,7 +206,7 @@ export class RespParser {
   #nextArgument(): void {
     this.#missing--;
     this.#length = -1;
-    this.#part = empty;
+    this.#part = nothing;
     this.#partBytes = 0;
   }
 
@@ -212,22 +217,22 @@ export class RespParser {
     this.#partBytes += came;
     if (came < wanted) return more;
     if (this.#skipped < 0) this.#skipped = this.#args.length;
-    this.#args.push(empty);
+    this.#args.push(nothing);
     this.#nextArgument();
     return undefined;
   }
 
   /** Adds a piece of the argument under way. */
-  #keep(piece: Buffer): void {
+  #keep(piece: Uint8Array): void {
     const needed = this.#partBytes + piece.length;
     if (needed > this.#part.length) {
       const grown = Buffer.allocUnsafe(
         Math.min(this.#length + 2, Math.max(2 * this.#part.length, needed, partBytesMin)),
       );
-      this.#part.copy(grown, 0, 0, this.#partBytes);
+      grown.set(this.#part.subarray(0, this.#partBytes));
       this.#part = grown;
     }
-    piece.copy(this.#part, this.#partBytes);
+    this.#part.set(piece, this.#partBytes);
     this.#partBytes = needed;
   }
 
@@ -251,8 +256,8 @@ export class RespParser {
 const protocolError = (message: string): Parsed => ({ tag: 'error', message: `ERR Protocol error: ${message}` });
 
 /** An inline command; `undefined` for an empty line. */
-const inlineIn = (line: Buffer): Parsed | undefined => {
-  const inline = inlineCommand(line);
+const inlineIn = (line: Uint8Array): Parsed | undefined => {
+  const inline = inlineCommand(Buffer.from(line.buffer, line.byteOffset, line.length));
   if (inline.tag === 'http') return inline;
   if (inline.tag === 'unbalanced quotes') return protocolError('unbalanced quotes in request');
   const { words } = inline;
@@ -262,7 +267,7 @@ const inlineIn = (line: Buffer): Parsed | undefined => {
 const printable = (byte: number): string => (byte >= 0x20 && byte < 0x7f ? String.fromCharCode(byte) : '?');
 
 /** The number that `bytes` from `start` up to `end` write. */
-const integerIn = (bytes: Buffer, start: number, end: number): number | undefined => {
+const integerIn = (bytes: Uint8Array, start: number, end: number): number | undefined => {
   // Few digits are what nearly every line has.
   let value = end - start <= shortDigits && (bytes[start] !== zero || end - start === 1) ? 0 : Number.NaN;
   for (let i = start; i < end && value >= 0; i++) {
@@ -270,6 +275,6 @@ const integerIn = (bytes: Buffer, start: number, end: number): number | undefine
     value = digit >= 0 && digit <= 9 ? value * 10 + digit : Number.NaN;
   }
   if (end > start && value >= 0) return value;
-  const text = bytes.toString('latin1', start, end);
+  const text = Buffer.from(bytes.subarray(start, end)).toString('latin1');
   return /^(0|-?[1-9]\d{0,15})$/.test(text) ? Number(text) : undefined;
 };

@@ -64,8 +64,9 @@ export class RespPort {
       const [backing, all, id] = [this.#backing, held, ++figures.connections];
       // A socket that was ended has no address.
       const address = socket.remoteAddress ?? '';
-      const parts = { socket, backing, limits, all, id, figures, users, onAnswered };
-      open.set(socket, new RespConnection({ ...parts, onHttp: () => onHttp?.(address) }));
+      // No spread, which would give the parts of each connection a shape of their own.
+      const parts = { socket, backing, limits, all, id, figures, users, onAnswered, onHttp: () => onHttp?.(address) };
+      open.set(socket, new RespConnection(parts));
     });
   }
 

@@ -75,6 +75,11 @@ describe('a step takes', () => {
       times(5, { tag: 'together', key: bytes('k'), expected: [], commands: [set('k', long(600))] } as Command),
       [2, 2, 1],
     ],
+    [
+      'several commands at one moment, each of which counts as a packet',
+      times(5, { tag: 'together', key: bytes('k'), expected: [], commands: times(4, set('k', 'v')) } as Command),
+      [3, 2],
+    ],
     ['a write, and one read of what it may have written', [set('k', long(900)), ...times(3, get('k'))], [2, 2]],
     [
       'short appends, and reads of what they may have made',

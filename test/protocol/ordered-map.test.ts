@@ -51,7 +51,7 @@ const applied = (map: OrderedMap<number>, model: Map<string, number>, c: Change)
         draft.set(key, 1);
         model.set(key, 1);
         // Twice, so that values are replaced in place too.
-        draft.set(key, c.from);
+        draft.update(key, (one = 0) => one * c.from);
         model.set(key, c.from);
       } else {
         draft.delete(key);

@@ -12,6 +12,8 @@ import { diffTrees, equalTrees, leavesFrom } from './ordered-map/walk.js';
 export interface OrderedDraft<V> {
   set(key: string, value: V): void;
   delete(key: string): void;
+  /** As the map's own; `change` must not use the draft. */
+  update(key: string, change: (value: V | undefined) => V | undefined): void;
 }
 
 /** An immutable ordered map; values are never `undefined`. Iteration is ascending; an iterator holds its snapshot. */
@@ -146,6 +148,10 @@ class Draft<V> implements OrderedDraft<V> {
 
   delete(key: string): void {
     this.root = remove(this.live(), key, this.edit);
+  }
+
+  update(key: string, change: (value: V | undefined) => V | undefined): void {
+    this.root = update(this.live(), key, change, this.edit);
   }
 
   /** Ends the draft; from now on nothing changes its nodes. */

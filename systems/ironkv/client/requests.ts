@@ -1,6 +1,6 @@
 /** What a client knows of commands and their outcomes. */
 import { isInt } from '../../../src/network/codec/schema.js';
-import { type Command, longestIn, type Outcome, partsOf, ttlMsMax, wireMax } from '../shared/commands.js';
+import { type Command, longestIn, type Outcome, ttlMsMax, valueBytesIn, wireMax } from '../shared/commands.js';
 import type { Session } from '../shared/messages.js';
 
 const outcomeTags: Readonly<Record<Command['tag'], Outcome['tag']>> = {
@@ -74,20 +74,16 @@ export const problemOf = (command: Command): string | undefined => {
   }
 };
 
-/** Bytes of all that `command` carries. */
-const bytesIn = (command: Command): number => {
-  const expected = command.tag === 'together' ? command.expected : [];
-  const found = expected.reduce((sum, { key, value }) => sum + key.length + (value?.length ?? 0), 0);
-  const commands = command.tag === 'together' ? command.commands : [command];
-  return commands.reduce((sum, one) => sum + one.key.length + longestIn(one).valueBytes, found);
-};
-
 /** Whether a message has room for `command`; a cluster takes less. */
 export const fitsMessages = (command: Command): boolean => {
   const { keyBytes, valueBytes } = longestIn(command);
   if (keyBytes > wireMax.keyBytes || valueBytes > wireMax.valueBytes) return false;
+  if (command.tag !== 'together') return true;
+  const { expected, commands } = command;
+  const found = expected.reduce((sum, { key, value }) => sum + key.length + (value?.length ?? 0), 0);
+  const bytes = commands.reduce((sum, one) => sum + one.key.length + valueBytesIn(one), found);
   // There is room for two of the largest values.
-  return partsOf(command).length <= wireMax.together && bytesIn(command) <= 2 * wireMax.valueBytes;
+  return expected.length + commands.length <= wireMax.together && bytes <= 2 * wireMax.valueBytes;
 };
 
 /** Whether two sessions are one. */

@@ -3,7 +3,7 @@
  * one moment are read, worked out here, and executed by the host of their keys if nothing came between.
  */
 import type { GatewaySession } from '../../../src/client/gateway-sessions.js';
-import type { StoreFailure, StoreSession, StoreSettlements } from '../../../src/gateway/store.js';
+import type { StoreFailure, StoreSession, StoreSettlement, StoreSettlements } from '../../../src/gateway/store.js';
 import { applied, type Held } from '../../../src/key-value/applied.js';
 import * as kv from '../../../src/key-value/commands.js';
 import { equalBytes } from '../../../src/spec/bytes.js';
@@ -46,6 +46,9 @@ const failed = (message: string): StoreFailure => ({ tag: 'failed', error: { mes
 
 const strange = failed('the host answered something else');
 
+const isOfKey = (ended: Settlement): ended is Settlement & StoreSettlement =>
+  ended.tag === 'failed' || ended.outcome.tag !== 'keys';
+
 /** How often commands are worked out anew because somebody else changed their keys. */
 const triesMax = 1000;
 
@@ -62,6 +65,9 @@ export class KvRespSession implements StoreSession {
   readonly #parts: SessionParts;
   /** What came while several commands are under way, in order; `undefined` while none are. */
   #waiting: (() => void)[] | undefined;
+  /** Single commands that were asked for and have not settled, and who waits until there are none. */
+  #unsettled = 0;
+  #onQuiet: (() => void) | undefined;
 
   constructor(session: GatewaySession<Command, Settlement>, parts: SessionParts) {
     this.#session = session;
@@ -73,9 +79,10 @@ export class KvRespSession implements StoreSession {
       this.#waiting.push(() => this.request(command, settled));
       return;
     }
+    this.#unsettled++;
     this.#session.request(command, (ended) => {
-      if (ended.tag === 'failed') settled(ended);
-      else settled(ended.outcome.tag === 'keys' ? strange : { tag: 'outcome', outcome: ended.outcome });
+      settled(isOfKey(ended) ? ended : strange);
+      if (--this.#unsettled === 0) this.#onQuiet?.();
     });
   };
 
@@ -124,7 +131,15 @@ export class KvRespSession implements StoreSession {
     return why ?? problem;
   };
 
-  readonly countKeys = (): Promise<number | undefined> => this.#parts.countKeys();
+  /** Hosts are asked outside the session, so what came before must have ended. One call at a time. */
+  readonly countKeys: StoreSession['countKeys'] = async () => {
+    await this.#turn();
+    if (this.#unsettled > 0)
+      await new Promise<void>((resolve) => {
+        this.#onQuiet = resolve;
+      });
+    return this.#parts.countKeys();
+  };
 
   readonly close = (): void => this.#session.close();
 

@@ -4,8 +4,9 @@ import { E } from '../../../src/spec/prelude.js';
 import { clientSocketFor } from '../../../src/system/cluster-file/cluster-file.js';
 import type { RespStoreParts } from '../../../src/system/serve.js';
 import type { KvTypes } from '../refinement/types.js';
-import { countKeys, openKvGateway, valueBytesAt } from './gateway.js';
+import { countKeys, isOwnedBy, openKvGateway, valueBytesAt } from './gateway.js';
 import { Cursors, KvRespSession } from './resp-session.js';
+import { SetRuns } from './set-runs.js';
 
 const countKeysTimeoutMs = 1000;
 
@@ -20,11 +21,12 @@ export const kvRespStore = async (of: RespStoreParts<KvTypes>): Promise<E.Either
   const { keyBytesMax, valueBytesMax } = constants.parameters;
   const counted = (): Promise<number | undefined> => countKeys(cluster, countKeysTimeoutMs);
   const parts = { cursors: new Cursors(), valueBytesMax, countKeys: counted };
+  const isHere = (key: Uint8Array): boolean => isOwnedBy(host, key);
   return E.right({
     keyBytesMax,
     valueBytesMax,
     apart: true,
-    session: () => new KvRespSession(gateway.session(), parts),
+    session: () => new KvRespSession(new SetRuns(gateway.session(), isHere), parts),
     sizeOf: (key) => valueBytesAt(host, key),
     close: () => gateway.close(),
   });

@@ -119,9 +119,9 @@ export class KvHost implements Host<KvMessage, KvAction> {
     this.#members = new Members(cluster, scope, holdings, this.#mover, this.#custody);
     const { valueBytesMax } = cluster.parameters;
     const executor = new Executor(this.#table, this.#ttls, this.#values, valueBytesMax, scope);
-    this.#requests = new OwnedKeys(cluster, parts, executor);
-    this.#intake = new Intake(cluster.parameters, this.#table);
     this.#loads = new LoadSample(cluster.parameters.loadPeriodMs, cluster.sizes);
+    this.#requests = new OwnedKeys(cluster, { ...parts, loads: this.#loads }, executor);
+    this.#intake = new Intake(cluster.parameters, this.#table);
     this.table = this.#table;
     this.ends = this.#ttls.ends;
     this.map = this.#map;

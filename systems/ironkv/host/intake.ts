@@ -10,6 +10,10 @@ import type { KvMessage } from '../shared/messages.js';
 import type { OrderedTable } from './ordered-table.js';
 import type { KvIo } from './step-scope.js';
 
+/** As how many packets a message counts: each command of a `together` is about as much work as one. */
+const countOf = (message: KvMessage): number =>
+  message.tag === 'request' && message.command.tag === 'together' ? Math.max(message.command.commands.length, 1) : 1;
+
 /** Takes the packets of one step after the other. */
 export class Intake {
   readonly #receiveMax: number;
@@ -34,10 +38,11 @@ export class Intake {
     this.#carried = 0;
     this.#appended = 0;
     const packets: Packet<KvMessage>[] = [];
-    for (let bytes = 0; packets.length < this.#receiveMax && bytes <= this.#stepBytesMax; ) {
+    for (let count = 0, bytes = 0; count < this.#receiveMax && bytes <= this.#stepBytesMax; ) {
       const packet = io.receiveAll(1)[0];
       if (packet === undefined) break;
       packets.push(packet);
+      count += countOf(packet.message);
       bytes += this.#longBytesOf(packet.message);
     }
     return packets;

@@ -1,6 +1,7 @@
 /** Commands on the keys that a host owns: of one, of several at one moment, and of a range. */
 import {
   bytesOfKey,
+  type KeyWrite,
   type Read,
   type ReadOutcome,
   textOfKey,
@@ -10,14 +11,16 @@ import {
 import type { Cluster } from './cluster.js';
 import type { DelegationMap } from './delegation-map.js';
 import type { Executor } from './executor.js';
+import type { LoadSample } from './load-sample.js';
 import type { OrderedTable } from './ordered-table.js';
 import type { Ttls } from './ttls.js';
 
-/** Where keys are, and who has them. */
+/** Where keys are, who has them, and how much they are asked for. */
 export interface Keys {
   readonly table: OrderedTable;
   readonly ttls: Ttls;
   readonly map: DelegationMap;
+  readonly loads: LoadSample;
 }
 
 /** The keys of this host. */
@@ -64,13 +67,17 @@ export class OwnedKeys {
 
   /** All or nothing: nothing where a key is not the host's, or does not hold what is expected. */
   #together({ expected, commands }: Extract<Write, { tag: 'together' }>): WriteOutcome {
-    const { ttls, map } = this.#keys;
-    const keys = [...expected, ...commands].map(({ key }) => textOfKey(key));
+    const { ttls, map, loads } = this.#keys;
+    const keys = [...commands, ...expected].map(({ key }) => textOfKey(key));
     if (keys.some((key) => map.hostAt(map.positionOf(key)) !== this.#cluster.myIndex))
       return { tag: 'failed', error: 'KEYS_APART' };
     for (const key of keys) ttls.settle(key);
     const done = this.#executor.isSo(expected);
-    if (done) for (const command of commands) this.#executor.write(command, textOfKey(command.key));
+    for (let i = 0; done && i < commands.length; i++) {
+      this.#executor.write(commands[i] as KeyWrite, keys[i] as string);
+      // The request itself stands for the first.
+      if (i > 0) loads.count(keys[i] as string);
+    }
     return { tag: 'done', done };
   }
 }

@@ -1,7 +1,15 @@
 /** What a host holds of its keys, and what commands do to it (README.md, "Commands"). */
-import { applied, type Held, isOver } from '../../../src/key-value/applied.js';
-import { bytesOfKey, type Command, type Outcome, partsOf, textOfKey } from '../shared/commands.js';
-import { executedOn } from '../spec.js';
+import { applied, type Bounds, isOver } from '../../../src/key-value/applied.js';
+import type { OrderedDraft } from '../../../src/protocol/maps/ordered-map.js';
+import { equalBytes } from '../../../src/spec/bytes.js';
+import {
+  bytesOfKey,
+  type Command,
+  type Expected,
+  type KeyCommand,
+  type Outcome,
+  textOfKey,
+} from '../shared/commands.js';
 import { isAbove, type KeyRange, ownerOf } from './delegation-map.js';
 import type { HostState } from './state.js';
 import { ownCopy } from './values.js';
@@ -16,10 +24,10 @@ export interface Result {
 }
 
 /** When a key ends; never, as a rule. */
-export const endOf = ({ ends }: Contents, key: string): number =>
+export const endOf = ({ ends }: Pick<Contents, 'ends'>, key: string): number =>
   ends.size === 0 ? Infinity : (ends.get(key) ?? Infinity);
 
-const withEnd = ({ ends }: Contents, key: string, endsAtMs: number): Contents['ends'] =>
+const withEnd = ({ ends }: Pick<Contents, 'ends'>, key: string, endsAtMs: number): Contents['ends'] =>
   endsAtMs === Infinity ? ends.delete(key) : ends.set(key, endsAtMs);
 
 /** Without these keys. */
@@ -37,37 +45,70 @@ const kept = (made: Uint8Array | undefined, before: Uint8Array | undefined): Uin
   // A copy: what came with a message is a view of it, of which one value would keep all.
   made === undefined || Object.is(made, before) ? made : ownCopy(made);
 
-/** A command on one key: found and replaced in one walk. */
-const onKey = (s: HostState, command: Exclude<Command, { tag: 'keys' | 'together' }>, timeMs: number): Result => {
-  const { valueBytesMax } = s.constants.configuration.parameters;
-  const key = textOfKey(command.key);
-  const endsBefore = endOf(s, key);
-  let outcome: Outcome | undefined;
-  let endsAtMs = endsBefore;
-  const table = s.table.update(key, (value) => {
-    const made = applied({ value, endsAtMs: endsBefore }, command, { timeMs, valueBytesMax });
-    ({ outcome, endsAtMs } = made);
-    return kept(made.value, value);
-  });
-  const ends = endsAtMs === endsBefore ? s.ends : withEnd(s, key, endsAtMs);
-  return { contents: { table, ends }, outcome: outcome as Outcome };
+/** A table under change: a draft, or what stands for one. */
+type Table = Pick<OrderedDraft<Uint8Array>, 'update'>;
+
+/** Commands on single keys, one after the other at one moment. */
+class Moment {
+  ends: Contents['ends'];
+  readonly #table: Table;
+  readonly #bounds: Bounds;
+
+  constructor({ ends, constants }: HostState, table: Table, timeMs: number) {
+    this.ends = ends;
+    this.#table = table;
+    this.#bounds = { timeMs, valueBytesMax: constants.configuration.parameters.valueBytesMax };
+  }
+
+  /** Finds and replaces in one walk. `key` is the text of the command's. */
+  execute(command: KeyCommand, key: string): Outcome {
+    const endsBefore = endOf(this, key);
+    let outcome: Outcome | undefined;
+    this.#table.update(key, (value) => {
+      const made = applied({ value, endsAtMs: endsBefore }, command, this.#bounds);
+      outcome = made.outcome;
+      if (made.endsAtMs !== endsBefore) this.ends = withEnd(this, key, made.endsAtMs);
+      return kept(made.value, value);
+    });
+    return outcome as Outcome;
+  }
+
+  /** Whether `key` holds this; null: nothing. It is removed if it has ended. */
+  holds({ key, value }: Expected): boolean {
+    const found = this.execute({ tag: 'get', key }, textOfKey(key));
+    const held = found.tag === 'value' ? found.value : null;
+    return held === null || value === null ? held === value : equalBytes(held, value);
+  }
+}
+
+const onKey = (s: HostState, command: KeyCommand, timeMs: number): Result => {
+  let { table } = s;
+  // A draft of one change costs more than the change.
+  const update: Table['update'] = (key, change) => {
+    table = table.update(key, change);
+  };
+  const moment = new Moment(s, { update }, timeMs);
+  const outcome = moment.execute(command, textOfKey(command.key));
+  return { contents: { table, ends: moment.ends }, outcome };
 };
 
-/** Commands whose keys are all mine, or none of them. */
+/** Commands whose keys are all mine, on one draft; or none of them. Their keys that ended are removed either way. */
 const together = (s: HostState, command: Extract<Command, { tag: 'together' }>, timeMs: number): Result => {
-  const isMine = (key: Uint8Array): boolean => ownerOf(s.map, textOfKey(key)) === s.index;
-  if (!partsOf(command).every(({ key }) => isMine(key)))
+  const { expected, commands } = command;
+  const keys = commands.map(({ key }) => textOfKey(key));
+  const isMine = (key: string): boolean => ownerOf(s.map, key) === s.index;
+  if (!keys.every(isMine) || !expected.every(({ key }) => isMine(textOfKey(key))))
     return { contents: s, outcome: { tag: 'failed', error: 'KEYS_APART' } };
-  const heldAt = (key: string): Held => ({ value: s.table.get(key), endsAtMs: endOf(s, key) });
-  const { valueBytesMax } = s.constants.configuration.parameters;
-  const { held, outcome } = executedOn(heldAt, command, { timeMs, valueBytesMax });
-  let contents: Contents = s;
-  for (const [key, { value, endsAtMs }] of held)
-    contents = {
-      table: contents.table.update(key, (before) => kept(value, before)),
-      ends: withEnd(contents, key, endsAtMs),
-    };
-  return { contents, outcome };
+  let { ends } = s;
+  let done = false;
+  const table = s.table.withMutations((draft) => {
+    const moment = new Moment(s, draft, timeMs);
+    done = expected.filter((one) => !moment.holds(one)).length === 0;
+    for (const [i, write] of commands.entries())
+      moment.execute(done ? write : { tag: 'get', key: write.key }, keys[i] as string);
+    ({ ends } = moment);
+  });
+  return { contents: { table, ends }, outcome: { tag: 'done', done } };
 };
 
 /** The first keys of a range, from one on; those that ended are removed on the way. */

@@ -76,20 +76,24 @@ export const partsOf = (command: Command): readonly KeyCommand[] => {
   return [...command.expected.map(({ key }) => ({ tag: 'get', key }) as const), ...command.commands];
 };
 
+/** Bytes of the longest value that a command on one key carries. */
+export const valueBytesIn = (command: KeyCommand | Read): number => {
+  if (command.tag === 'compareAndSet') return Math.max(command.value.length, command.old?.length ?? 0);
+  return 'value' in command ? command.value.length : 0;
+};
+
 /** Bytes of the longest key and of the longest value that a command carries. */
 export const longestIn = (command: Command): { readonly keyBytes: number; readonly valueBytes: number } => {
   let keyBytes = command.key.length;
-  let valueBytes = 'value' in command ? command.value.length : 0;
-  if (command.tag === 'compareAndSet' && command.old !== null) valueBytes = Math.max(valueBytes, command.old.length);
-  if (command.tag !== 'together') return { keyBytes, valueBytes };
-  for (const { value } of command.expected) valueBytes = Math.max(valueBytes, value?.length ?? 0);
-  for (const part of partsOf(command)) {
-    if (part.tag === 'get') keyBytes = Math.max(keyBytes, part.key.length);
-    else {
-      const longest = longestIn(part);
-      keyBytes = Math.max(keyBytes, longest.keyBytes);
-      valueBytes = Math.max(valueBytes, longest.valueBytes);
-    }
+  if (command.tag !== 'together') return { keyBytes, valueBytes: valueBytesIn(command) };
+  let valueBytes = 0;
+  for (const { key, value } of command.expected) {
+    keyBytes = Math.max(keyBytes, key.length);
+    valueBytes = Math.max(valueBytes, value?.length ?? 0);
+  }
+  for (const part of command.commands) {
+    keyBytes = Math.max(keyBytes, part.key.length);
+    valueBytes = Math.max(valueBytes, valueBytesIn(part));
   }
   return { keyBytes, valueBytes };
 };

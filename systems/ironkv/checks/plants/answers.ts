@@ -38,8 +38,8 @@ export const answerPlants: readonly Plant[] = [
     patches: [
       {
         file: 'systems/ironkv/shared/commands.js',
-        find: "if (command.tag !== 'together') return { keyBytes, valueBytes };",
-        replace: 'return { keyBytes, valueBytes };',
+        find: 'valueBytes = Math.max(valueBytes, valueBytesIn(part));',
+        replace: '',
       },
     ],
     hunt,

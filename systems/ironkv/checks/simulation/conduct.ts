@@ -54,6 +54,13 @@ const isLoad = (s: HostState, { session, seqno, command }: Message<'request'>, a
   return answer.tag === 'reply' && !(isWrite(command) && known?.records.some((r) => r.seqno === seqno) === true);
 };
 
+/** The keys that a request which is load counts for: its own, and those of further commands that were executed. */
+const loadedKeys = ({ command }: Message<'request'>, answer?: KvMessage): readonly string[] => {
+  const isDone = answer?.tag === 'reply' && answer.outcome.tag === 'done' && answer.outcome.done;
+  const further = command.tag === 'together' && isDone ? command.commands.slice(1) : [];
+  return [command, ...further].map(({ key }) => textOfKey(key));
+};
+
 /** What is wrong with the load of a range. `asked`: the keys of the host's last period; `isExact`: it kept all. */
 const loadDefect = ({ lo, hi, load }: RangeStatus, asked: readonly string[], isExact: boolean): string | undefined => {
   if (load === null) return undefined;
@@ -109,7 +116,7 @@ class Books {
     if (counter !== undefined) this.#counts.set(counter, (this.#counts.get(counter) ?? 0) + 1);
     if (step.tag === 'request' && isLoad(before, step.packet.message, answer)) {
       const asked = this.#asked.get(period) ?? [];
-      asked.push(textOfKey(step.packet.message.command.key));
+      asked.push(...loadedKeys(step.packet.message, answer));
       this.#asked.set(period, asked);
     }
     if (step.tag === 'delegate' || step.tag === 'inform') this.#restEndMs = nowMs + delegateRestMs;

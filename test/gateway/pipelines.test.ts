@@ -1,0 +1,62 @@
+/** Pipelines of Sets at the gateway of real, judged hosts of IronKV. */
+import { describe, expect, it, onTestFinished } from 'vitest';
+import type { EndPoint } from '../../src/spec/endpoint.js';
+import { E } from '../../src/spec/prelude.js';
+import { LoopbackCluster } from '../ironkv/loopback-cluster.js';
+import { openGateway } from './kv-gateway.js';
+import { command, RawClient } from './raw-client.js';
+
+const start = async (hosts: number, parameters: Readonly<Record<string, number>> = {}) => {
+  const cluster = await LoopbackCluster.start(hosts, parameters);
+  const gateway = await openGateway(cluster, 0);
+  const raw = new RawClient(gateway.port);
+  onTestFinished(async () => {
+    raw.socket.destroy();
+    await gateway.close();
+    await cluster.stop();
+    expect(cluster.violations).toEqual([]);
+  });
+  return { cluster, raw, hosts: cluster.configuration.hosts as readonly [EndPoint, EndPoint] };
+};
+
+const keysOf = (count: number): string[] => Array.from({ length: count }, (_, n) => `k${n}`);
+const setting = (keys: readonly string[], value: string): string => keys.map((k) => command('SET', k, value)).join('');
+const oks = (count: number): string => '+OK\r\n'.repeat(count);
+
+describe('a pipeline of Sets', () => {
+  it('is one request, of which each Set is load, ends a TTL, and is seen by what follows', async () => {
+    const { cluster, raw } = await start(1);
+    await raw.says(command('SET', 'k3', 'old', 'EX', '600'), oks(1));
+    const host = cluster.hostAt(0);
+    const [stamp, load] = [host.stamp, host.asked.requests];
+    await raw.says(setting(keysOf(16), 'a') + setting(['k3'], 'b'), oks(17));
+    expect([host.stamp - stamp, host.asked.requests - load]).toEqual([1, 17]);
+    await raw.says(command('GET', 'k3') + command('TTL', 'k3'), '$1\r\nb\r\n:-1\r\n');
+    await raw.says(setting(keysOf(16), '1') + command('INCR', 'k15'), `${oks(16)}:2\r\n`);
+  });
+
+  it('is counted by a DBSIZE behind it, whichever host has the keys', async () => {
+    const { cluster, raw, hosts } = await start(2);
+    const order = { lo: Buffer.from('k5'), hi: null, recipient: hosts[1] };
+    expect(E.isRight(await (await cluster.administrator()).shard(order, 10_000))).toBe(true);
+    await raw.says(setting(keysOf(200), 'v') + command('DBSIZE'), `${oks(200)}:200\r\n`);
+  });
+
+  it('keeps its place among other commands while ranges move', async () => {
+    const { cluster, raw, hosts } = await start(2, { delegateKeysMax: 1 });
+    const administrator = await cluster.administrator();
+    const keys = keysOf(10);
+    let moves = 0;
+    const moving = (async () => {
+      for (; moves < 16; moves++) {
+        const recipient = hosts[(moves + 1) % 2] as EndPoint;
+        await administrator.shard({ lo: Buffer.from('k6'), hi: null, recipient }, 10_000);
+      }
+    })();
+    for (let round = 0; moves < 16; round++) {
+      const increments = keys.map((key) => command('INCR', key)).join('');
+      await raw.says(setting(keys, String(2 * round)) + increments, oks(10) + `:${2 * round + 1}\r\n`.repeat(10));
+    }
+    await moving;
+  });
+});
