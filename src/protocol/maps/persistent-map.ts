@@ -69,7 +69,7 @@ export class PersistentMap<K extends MapKey, V> extends MapValue<K, V> {
     return lookup(this.root, 0, hashOf(key), key) !== undefined;
   }
 
-  /** The map with `value` at `key`; this very map if that is its value (`===`) already. Throws on `undefined`. */
+  /** The map with `value` at `key`; this very map if that is its value already. Throws on `undefined`. */
   set(key: K, value: V): PersistentMap<K, V> {
     if (value === undefined) throw new TypeError(`the value at ${key} is undefined`);
     single.growth = 0;

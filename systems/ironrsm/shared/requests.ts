@@ -355,9 +355,10 @@ export const digestOf = (bytes: Uint8Array): Uint8Array => {
  * client with a bug does. 53 bits mixed as in MurmurHash3; not made to withstand an adversary.
  */
 export const requestDigest = (value: Uint8Array): number => {
-  let a = 0x9747b28c ^ value.length;
+  const { length } = value;
+  let a = 0x9747b28c ^ length;
   let b = 0x41c6ce57;
-  for (let i = 0; i < value.length; i++) {
+  for (let i = 0; i < length; i++) {
     const byte = value[i] as number;
     a = Math.imul(a ^ byte, 0x85ebca6b);
     b = Math.imul(b ^ byte, 0xc2b2ae35);
@@ -398,12 +399,14 @@ export const joined = (parts: readonly Uint8Array[]): Uint8Array => {
 /** What `joined` joined, as views of `bytes`; none where `bytes` are nothing that it made. */
 export const parted = (bytes: Uint8Array): readonly Uint8Array[] => {
   const parts: Uint8Array[] = [];
+  // Asked for once: `subarray` for each part costs twice as much.
+  const { buffer, byteOffset } = bytes;
   let at = 0;
   while (at + partHeaderBytes <= bytes.length) {
     const high = (bytes[at] as number) * 0x100_0000 + ((bytes[at + 1] as number) << 16);
     const end = at + partHeaderBytes + high + ((bytes[at + 2] as number) << 8) + (bytes[at + 3] as number);
     if (end > bytes.length) return [];
-    const part = bytes.subarray(at + partHeaderBytes, end);
+    const part = new Uint8Array(buffer, byteOffset + at + partHeaderBytes, end - at - partHeaderBytes);
     // Nearly always so. An array that grows from nothing takes room for seventeen.
     if (at === 0 && end === bytes.length) return [part];
     parts.push(part);

@@ -8,7 +8,8 @@ import { type Edit, indexOf, Node } from './node.js';
 
 /** `node` with the value of entry `i` replaced. */
 export const withValue = <K extends MapKey, V>(node: Node<K, V>, i: number, value: V, edit: Edit): Node<K, V> => {
-  if (node.values[i] === value) return node;
+  // In this order `Object.is` does not look into what is replaced, which lies cold in memory; `===` would.
+  if (Object.is(value, node.values[i])) return node;
   if (isOwn(node, edit)) {
     node.values[i] = value;
     return node;

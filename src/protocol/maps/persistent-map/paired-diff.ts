@@ -12,7 +12,7 @@ const isShapedLike = <K extends MapKey, V>(a: Node<K, V>, b: Node<K, V>): boolea
 
 /** Whether entry `i` is what it was. By `Object.is`: `===` of two objects reads both, which may lie cold in memory. */
 const isKept = <K extends MapKey, V>(before: Node<K, V>, after: Node<K, V>, i: number): boolean =>
-  Object.is(before.values[i], after.values[i]) && hasKeyOf(before, after, i);
+  Object.is(after.values[i], before.values[i]) && hasKeyOf(before, after, i);
 
 const hasKeyOf = <K extends MapKey, V>(a: Node<K, V>, b: Node<K, V>, i: number): boolean =>
   a.keys === b.keys || a.keys[i] === b.keys[i];
@@ -39,7 +39,7 @@ export class PairedDiff<K extends MapKey, V> {
       a.values === aBefore.values && a.keys === aBefore.keys && b.values === bBefore.values && b.keys === bBefore.keys;
     if (!sharesEntries && !this.#entries(aBefore, a, bBefore, b)) return false;
     for (let i = 0; i < a.children.length; i++) {
-      if (Object.is(aBefore.children[i], a.children[i]) && Object.is(bBefore.children[i], b.children[i])) continue;
+      if (Object.is(a.children[i], aBefore.children[i]) && Object.is(b.children[i], bBefore.children[i])) continue;
       if (!this.walk(aBefore.children[i]!, a.children[i]!, bBefore.children[i]!, b.children[i]!, level + 1))
         return false;
     }

@@ -43,8 +43,12 @@ export const stateKey = textOfKey;
 /** Values that the state keeps. */
 const pool = new BytePool();
 
-/** `value` for the state: a copy where it is a view of a much larger buffer, which the state would keep alive. */
-const kept = (value: Uint8Array): Uint8Array => (value.buffer.byteLength > 2 * value.length ? pool.copy(value) : value);
+/** Bytes of a value that costs less to copy than to ask for its buffer. */
+const shortBytesMax = 256;
+
+/** `value` for the state: a copy where it may be a view of a much larger buffer, which the state would keep alive. */
+const kept = (value: Uint8Array): Uint8Array =>
+  value.length <= shortBytesMax || value.buffer.byteLength > 2 * value.length ? pool.copy(value) : value;
 
 /** The reply to every `set` that took place, encoded once. */
 const stored = replyCodec.encode({ tag: 'done', done: true });
@@ -73,7 +77,8 @@ const applyToKey = (state: KvState, command: KvKeyCommand, timeMs: number): Told
   const value = state.values.get(key);
   const endsAtMs = state.ends.size === 0 ? Infinity : (state.ends.get(key) ?? Infinity);
   const made = applied({ value, endsAtMs }, command, { timeMs, valueBytesMax });
-  const isSame = isReading(command) || (made.value === value && made.endsAtMs === endsAtMs);
+  // `===` would look into the value of before, which lies cold in memory.
+  const isSame = isReading(command) || (Object.is(made.value, value) && made.endsAtMs === endsAtMs);
   return {
     state: isSame ? state : storedAt(state, key, endsAtMs, made),
     reply: made.outcome,
@@ -167,7 +172,7 @@ const applyMany = (state: KvState, requests: readonly Uint8Array[], timeMs: numb
       const made = applied({ value, endsAtMs: Infinity }, command.right, bounds);
       if (made.endsAtMs !== Infinity) return;
       if (made.value === undefined) draft.delete(key);
-      else if (made.value !== value) draft.set(key, kept(made.value));
+      else if (!Object.is(made.value, value)) draft.set(key, kept(made.value));
       const reply = bytesOf(made.outcome);
       replies.push(reply);
       bytes += reply.length;
