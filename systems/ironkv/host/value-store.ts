@@ -10,12 +10,12 @@ import type { Sizes } from '../shared/sizes.js';
 /** Copies values; one for each host. */
 export class ValueStore {
   readonly #sizes: Sizes;
-  #slab: Uint8Array<ArrayBuffer>;
+  #slab: ArrayBuffer;
   #used = 0;
 
   constructor(sizes: Sizes) {
     this.#sizes = sizes;
-    this.#slab = new Uint8Array(sizes.slabBytes);
+    this.#slab = new ArrayBuffer(sizes.slabBytes);
   }
 
   /** A copy, which nobody changes. */
@@ -24,12 +24,12 @@ export class ValueStore {
     const { slabBytes, slabValueBytesMax } = this.#sizes;
     if (length > slabValueBytesMax) return new Uint8Array(value);
     if (this.#used + length > slabBytes) {
-      this.#slab = new Uint8Array(slabBytes);
+      this.#slab = new ArrayBuffer(slabBytes);
       this.#used = 0;
     }
-    const start = this.#used;
+    const own = new Uint8Array(this.#slab, this.#used, length);
     this.#used += length;
-    this.#slab.set(value, start);
-    return this.#slab.subarray(start, this.#used);
+    own.set(value);
+    return own;
   }
 }

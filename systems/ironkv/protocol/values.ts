@@ -11,7 +11,7 @@ const slabBytes = 4096;
 /** Bytes of the longest value that lies in a slab: little of one is lost at its end. */
 const slabValueBytesMax = 512;
 
-let slab = new Uint8Array(slabBytes);
+let slab = new ArrayBuffer(slabBytes);
 let used = 0;
 
 /** A copy of `value`, which nobody changes. */
@@ -19,11 +19,11 @@ export const ownCopy = (value: Uint8Array): Uint8Array => {
   const { length } = value;
   if (length > slabValueBytesMax) return new Uint8Array(value);
   if (used + length > slabBytes) {
-    slab = new Uint8Array(slabBytes);
+    slab = new ArrayBuffer(slabBytes);
     used = 0;
   }
-  const start = used;
+  const own = new Uint8Array(slab, used, length);
   used += length;
-  slab.set(value, start);
-  return slab.subarray(start, used);
+  own.set(value);
+  return own;
 };
