@@ -144,10 +144,10 @@ export class SharedSocket<M> {
     if (this.#isClosed) return;
     const nowMs = monotonicNowMs();
     if (this.#news.size > 0) this.#tellNews(nowMs);
-    // With those that are added meanwhile.
+    // With those that defer meanwhile, also anew.
     for (const tenancy of this.#deferred) {
-      if (this.#all.has(tenancy)) tenancy.tenant.flush(nowMs);
       tenancy.isDeferred = false;
+      if (this.#all.has(tenancy)) tenancy.tenant.flush(nowMs);
     }
     this.#deferred = [];
     this.#isFlushing = false;

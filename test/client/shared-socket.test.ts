@@ -37,7 +37,7 @@ const world = () => {
     for (const message of messages) socket.receive(server, message, 0);
   };
   const speaks = transport.onBirth.mock.calls[0]?.[0] as (source: EndPoint, birth: number) => boolean;
-  return { transport, client, come, speaks };
+  return { socket, transport, client, come, speaks };
 };
 
 describe('a shared socket', () => {
@@ -72,6 +72,15 @@ describe('a shared socket', () => {
     await endOfTurn();
     expect(all.map(({ heard }) => heard)).toEqual([['flush'], ['flush'], []]);
     expect(transport.flush).toHaveBeenCalledOnce();
+  });
+
+  it('calls a client again that defers while it is called', async () => {
+    const { socket } = world();
+    const flush = vi.fn().mockImplementationOnce(() => seat.defer());
+    const seat = socket.seat({ onPacket: vi.fn(), flush });
+    seat.defer();
+    await endOfTurn();
+    expect(flush).toHaveBeenCalledTimes(2);
   });
 
   it('tells every client of each birth in which it speaks: one that came later, or does not know who told', () => {

@@ -13,6 +13,7 @@ export const openStore = async (
   { configuration, options, started }: LoopbackCluster,
   index: number,
   timeoutMs = 60_000,
+  hostActs = true,
 ): Promise<RespStore> => {
   const { host, node } = started[index] as (typeof started)[number];
   const config: ClusterConfig = {
@@ -24,7 +25,7 @@ export const openStore = async (
     network: { datagramBytesMax: 8192, inboxMessagesMax: 4096 },
   };
   const store = await kvRespStore({
-    ...{ config, constants: configuration, host, hostActs: () => true, me: node.me, timeoutMs },
+    ...{ config, constants: configuration, host, hostActs: () => hostActs, me: node.me, timeoutMs },
     openDoor: (client, listener) => node.openDoor(client, listener),
   });
   if (E.isLeft(store)) throw new Error(store.left);

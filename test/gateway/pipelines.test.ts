@@ -3,12 +3,12 @@ import { describe, expect, it, onTestFinished } from 'vitest';
 import type { EndPoint } from '../../src/spec/endpoint.js';
 import { E } from '../../src/spec/prelude.js';
 import { LoopbackCluster } from '../ironkv/loopback-cluster.js';
-import { openGateway } from './kv-gateway.js';
+import { listen, openStore } from './kv-gateway.js';
 import { command, RawClient } from './raw-client.js';
 
-const start = async (hosts: number, parameters: Readonly<Record<string, number>> = {}) => {
+const start = async (hosts: number, parameters: Readonly<Record<string, number>> = {}, hostActs = true) => {
   const cluster = await LoopbackCluster.start(hosts, parameters);
-  const gateway = await openGateway(cluster, 0);
+  const gateway = await listen(await openStore(cluster, 0, undefined, hostActs));
   const raw = new RawClient(gateway.port);
   onTestFinished(async () => {
     raw.socket.destroy();
@@ -35,6 +35,12 @@ describe('a pipeline of Sets', () => {
     await raw.says(setting(keysOf(16), '1') + command('INCR', 'k15'), `${oks(16)}:2\r\n`);
   });
 
+  it('is a request for each Set where the protocol acts in the place of the host', async () => {
+    const { cluster, raw } = await start(1, {}, false);
+    await raw.says(setting(keysOf(16), 'a'), oks(16));
+    expect(cluster.hostAt(0).stamp).toBe(16);
+  });
+
   it('is counted by a DBSIZE behind it, whichever host has the keys', async () => {
     const { cluster, raw, hosts } = await start(2);
     const order = { lo: Buffer.from('k5'), hi: null, recipient: hosts[1] };
@@ -58,5 +64,18 @@ describe('a pipeline of Sets', () => {
       await raw.says(setting(keys, String(2 * round)) + increments, oks(10) + `:${2 * round + 1}\r\n`.repeat(10));
     }
     await moving;
+  });
+});
+
+describe('what concerns all keys', () => {
+  const before = command('GETSET', 'a', '1') + command('GETSET', 'b', '1') + command('SET', 'c', '1');
+
+  it.each([
+    ['DBSIZE', command('DBSIZE'), ':3\r\n'],
+    ['KEYS', command('KEYS', '*'), '*3\r\n$1\r\na\r\n$1\r\nb\r\n$1\r\nc\r\n'],
+    ['FLUSHALL', command('FLUSHALL') + command('EXISTS', 'a', 'b', 'c'), '+OK\r\n:0\r\n'],
+  ])('comes behind all that was asked before, also behind several transactions: %s', async (_, asked, told) => {
+    const { raw } = await start(1);
+    await raw.says(before + asked, `$-1\r\n$-1\r\n+OK\r\n${told}`);
   });
 });

@@ -145,10 +145,8 @@ export class KvRespSession implements StoreSession {
 
   /** When all that was asked before was sent. */
   async #turn(): Promise<void> {
-    await new Promise<void>((resolve) => {
-      if (this.#waiting === undefined) resolve();
-      else this.#waiting.push(resolve);
-    });
+    // What waited before may be several commands again, behind which the rest waits anew.
+    while (this.#waiting !== undefined) await new Promise<void>((resolve) => this.#waiting?.push(resolve));
   }
 
   #settlement(command: Command): Promise<Settlement> {

@@ -12,7 +12,7 @@ const countKeysTimeoutMs = 1000;
 
 /** IronKV: each command goes to the owner of its key. */
 export const kvRespStore = async (of: RespStoreParts<KvTypes>): Promise<E.Either<string, RespStore>> => {
-  const { config, constants, host, me, openDoor, timeoutMs } = of;
+  const { config, constants, host, hostActs, me, openDoor, timeoutMs } = of;
   // Those with which the cluster began may all have left; this one names the others.
   const cluster = { ...clientSocketFor(config), hosts: [...new Set([...constants.hosts, me])] };
   const opened = await openKvGateway({ cluster, configuration: constants, me, openDoor, timeoutMs });
@@ -21,7 +21,8 @@ export const kvRespStore = async (of: RespStoreParts<KvTypes>): Promise<E.Either
   const { keyBytesMax, valueBytesMax } = constants.parameters;
   const counted = (): Promise<number | undefined> => countKeys(cluster, countKeysTimeoutMs);
   const parts = { cursors: new Cursors(), valueBytesMax, countKeys: counted };
-  const isHere = (key: Uint8Array): boolean => isOwnedBy(host, key);
+  // What a host knows in whose place the protocol acts is out of date.
+  const isHere = (key: Uint8Array): boolean => hostActs() && isOwnedBy(host, key);
   return E.right({
     keyBytesMax,
     valueBytesMax,
