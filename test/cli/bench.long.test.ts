@@ -10,11 +10,12 @@ describe('ironkeel bench rsm', () => {
   afterEach(() => bench.clean());
 
   it('measures clients that keep several requests outstanding', async () => {
-    const flags = ['--clients', '2', '--bundle', '64', '--seconds', '3', '--json'] as const;
+    const flags = ['--clients', '2', '--bundle', '64', '--datagram-bytes', '1200', '--seconds', '3', '--json'] as const;
     const { code, stdout } = await bench.run('bench', 'rsm', ...flags, '--app', 'counter');
     expect(code).toBe(0);
     const result = lastJson(stdout);
     expect(result).toMatchObject({ ok: true, errors: 0, clients: 2, bundle: 64, app: 'counter', violations: 0 });
+    expect(result.datagramBytesMax).toBe(1200);
     expect(Number(result.requests)).toBeGreaterThan(0);
   });
 

@@ -55,6 +55,8 @@ describe('the command line', () => {
       '--app kv',
       '--op get',
       '--bundle 2',
+      '--sockets 2',
+      '--datagram-bytes 1200',
     ];
     await Promise.all([
       refuses('bench kv has the application kv alone, and not "counter": leave --app out', 'kv', '--app', 'counter'),

@@ -30,6 +30,7 @@ interface BenchFlags {
   readonly op?: string;
   readonly bundle: number;
   readonly sockets?: number;
+  readonly datagramBytes?: number;
   readonly durable?: boolean;
   readonly profile?: string;
   readonly journal?: string;
@@ -48,7 +49,7 @@ const refuseFlags = (flags: readonly string[], given: (flag: string) => boolean,
 
 const loadFlags: readonly string[] = [
   ...'--nodes --clients --check --run --seconds --warm-up --value-bytes --app --op --workload --records'.split(' '),
-  ...'--bundle --sockets --rate --timeout --profile --journal --durable --keys'.split(' '),
+  ...'--bundle --sockets --datagram-bytes --rate --timeout --profile --journal --durable --keys'.split(' '),
 ];
 
 /** Whether the caller gave a flag. */
@@ -65,6 +66,7 @@ const storeLoad = (flags: BenchFlags, given: Given, opDefault: 'get' | 'set'): S
   if (workload !== undefined) refuseFlags(['--op'], given, 'says what is asked, and so does --workload');
   return {
     ...{ clients, sockets, bundle, seconds, warmUpSeconds: warmUp, workload, records, rate, timeoutMs: timeout },
+    datagramBytesMax: flags.datagramBytes,
     op: oneOfWords('--op', flags.op ?? opDefault, ['set', 'get']),
     valueBytes: workload !== undefined && !given('--value-bytes') ? recordBytes : flags.valueBytes,
   };
@@ -197,6 +199,11 @@ export const registerBench = (program: Command): void => {
       '--sockets <n>',
       'so many sockets are shared by the clients; unless told each has its own',
       wholeFlag('--sockets', 1, 65_535),
+    )
+    .option(
+      '--datagram-bytes <n>',
+      'the largest datagram of clients and nodes: 8192 unless told, 1200 as across networks',
+      wholeFlag('--datagram-bytes', 512, 65_507),
     )
     .option('--durable', 'what nodes answer is on the disk, in a fresh folder of the working directory')
     .option('--keys', 'of bench rsm: replicas and clients have keys, and seal what they send')

@@ -6,7 +6,7 @@ import { diskOf } from '../commands/bench/disk.js';
 import type { Operation } from '../commands/bench/load-clients.js';
 import { measured } from '../commands/bench/measure.js';
 import { preloadRecords } from '../commands/bench/preload.js';
-import { givingWay, inTurns, loadFields, type StoreLoad, startLoad } from '../commands/bench/store-load.js';
+import { inTurns, loadFields, nodesFor, type StoreLoad, startLoad } from '../commands/bench/store-load.js';
 import { operationsOf, type StoreRequests } from '../commands/bench/workload.js';
 import { ProcessCluster } from '../processes/process-cluster.js';
 import * as kv from '../systems/kv.js';
@@ -64,10 +64,10 @@ export const benchKv = async (bench: KvBench): Promise<Readonly<Record<string, u
     run,
     journal,
     ...disk.cluster,
-    ...givingWay(bench),
+    ...nodesFor(bench),
     profileDir,
   });
-  const options = { cluster: cluster.name, hosts: cluster.replicas, datagramBytesMax: 8192 };
+  const options = { cluster: cluster.name, hosts: cluster.replicas, datagramBytesMax: bench.datagramBytesMax ?? 8192 };
   const value = new Uint8Array(valueBytes).fill(0x78);
   await preload(options, value, records);
   const requests = requestsOf(value);

@@ -7,7 +7,7 @@ import { diskOf } from '../commands/bench/disk.js';
 import type { Operation } from '../commands/bench/load-clients.js';
 import { measured } from '../commands/bench/measure.js';
 import { preloadRecords } from '../commands/bench/preload.js';
-import { givingWay, inTurns, loadFields, type StoreLoad, startLoad } from '../commands/bench/store-load.js';
+import { inTurns, loadFields, nodesFor, type StoreLoad, startLoad } from '../commands/bench/store-load.js';
 import { operationsOf, type StoreRequests } from '../commands/bench/workload.js';
 import { ProcessCluster } from '../processes/process-cluster.js';
 import * as rsm from '../systems/rsm.js';
@@ -30,9 +30,9 @@ export interface RsmBench extends StoreLoad {
   readonly keys: boolean | undefined;
 }
 
-const targetOf = ({ name, replicas, keys }: ProcessCluster) => ({
+const targetOf = ({ name, replicas, keys }: ProcessCluster, bench: RsmBench) => ({
   ...{ cluster: name, replicas, keys },
-  datagramBytesMax: 8192,
+  datagramBytesMax: bench.datagramBytesMax ?? 8192,
 });
 
 const keyOf = (n: number): Uint8Array => Buffer.from(`key-${String(n).padStart(6, '0')}`);
@@ -128,10 +128,10 @@ export const benchRsm = async (bench: RsmBench): Promise<Readonly<Record<string,
   const cluster = await ProcessCluster.start({
     ...{ name: 'bench', nodes, application: app, check, run, journal, keys },
     ...disk.cluster,
-    ...givingWay(bench),
+    ...nodesFor(bench),
     profileDir,
   });
-  const target = targetOf(cluster);
+  const target = targetOf(cluster, bench);
   if (app === 'kv' && (op === 'get' || workload !== undefined)) await preload(target, valueBytes, records);
   const load = await startLoad<rsm.Asked, rsm.Outcome>(bench, {
     openPort: () => rsm.ClientPort.open(target),

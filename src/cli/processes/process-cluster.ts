@@ -29,6 +29,8 @@ export interface ProcessClusterOptions {
   /** Whose steps the nodes take; by default their host code's. */
   readonly run?: Runner | undefined;
   readonly parameters?: Readonly<Record<string, number>>;
+  /** The largest datagram that nodes send; by default that of every cluster on one machine. */
+  readonly datagramBytesMax?: number | undefined;
   /** The folder of the nodes' journals, if they write any. */
   readonly journal?: string | undefined;
   /** The executable file of another build. */
@@ -162,6 +164,7 @@ export class ProcessCluster {
           keys: { administrators: { [administratorId]: newKey(configFile, administratorId) } },
         }),
       ...(parameters && { parameters }),
+      ...(options.datagramBytesMax !== undefined && { network: { datagramBytesMax: options.datagramBytesMax } }),
     };
     writeFileSync(configFile, stringify(file));
     const made = described.map(

@@ -11,6 +11,8 @@ export interface StoreLoad extends MeasuredTime {
   readonly clients: number;
   /** That the clients share; absent: each has its own. */
   readonly sockets?: number | undefined;
+  /** The largest datagram of clients and nodes; absent: as on one machine. */
+  readonly datagramBytesMax?: number | undefined;
   /** Requests that each client keeps outstanding; not used where there is a rate. */
   readonly bundle: number;
   /** Operations a second, whether or not earlier ones are answered; absent: whoever is answered asks again. */
@@ -51,12 +53,26 @@ export const startLoad = <R, O extends Ending>(
     : OpenLoop.over<R, O>({ ...asking, clients, sockets, rate, timeoutMs });
 
 /** How the nodes are started that are to stand such a load. */
-export const givingWay = ({ rate }: StoreLoad) => (rate === undefined ? {} : { niceness: nodesGiveWay });
+export const nodesFor = ({ rate, datagramBytesMax }: StoreLoad) => ({
+  datagramBytesMax,
+  niceness: rate === undefined ? undefined : nodesGiveWay,
+});
 
 /** The load, for the result. */
-export const loadFields = ({ clients, sockets, bundle, rate, op, workload, records, valueBytes }: StoreLoad) => ({
+export const loadFields = ({
+  clients,
+  sockets,
+  datagramBytesMax,
+  bundle,
+  rate,
+  op,
+  workload,
+  records,
+  valueBytes,
+}: StoreLoad) => ({
   clients,
   ...(sockets !== undefined && { sockets }),
+  ...(datagramBytesMax !== undefined && { datagramBytesMax }),
   ...(rate === undefined ? { bundle } : { rate }),
   ...(workload === undefined ? { op } : { workload }),
   ...{ valueBytes, records },
