@@ -54,7 +54,7 @@ const hostFaults: readonly Plant[] = [
     planted: 'host',
     checks: ['RED'],
     patches: [
-      { file: host('intake'), find: 'packets.length < this.#receiveMax', replace: 'packets.length < 1' },
+      { file: host('intake'), find: 'count < this.#receiveMax', replace: 'count < 1' },
       {
         file: hostFile,
         find: 'while (this.#sessions.expire())',

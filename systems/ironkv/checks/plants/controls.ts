@@ -10,7 +10,7 @@ export const controlPlants: readonly Plant[] = [
     seenIn: '',
     planted: 'host',
     checks: [],
-    patches: [{ file: host('intake'), find: 'packets.length < this.#receiveMax', replace: 'packets.length < 1' }],
+    patches: [{ file: host('intake'), find: 'count < this.#receiveMax', replace: 'count < 1' }],
     hunt: control,
   },
   {

@@ -46,8 +46,8 @@ export const sizePlants: readonly Plant[] = [
     patches: [
       {
         file: host('value-store'),
-        find: 'this.#slab = new Uint8Array(slabBytes); this.#used = 0; } const start',
-        replace: 'this.#used = 0; } const start',
+        find: 'this.#slab = new ArrayBuffer(slabBytes); this.#used = 0; } const own',
+        replace: 'this.#used = 0; } const own',
       },
     ],
     hunt,

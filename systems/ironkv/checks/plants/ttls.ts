@@ -40,8 +40,8 @@ export const ttlPlants: readonly Plant[] = [
     patches: [
       {
         file: host('owned-keys'),
-        find: 'for (const command of commands)',
-        replace: 'for (const command of commands.slice(1))',
+        find: 'for (let i = 0; done &&',
+        replace: 'for (let i = 1; done &&',
       },
     ],
     hunt,
@@ -50,11 +50,17 @@ export const ttlPlants: readonly Plant[] = [
     id: 'KV4',
     title: 'several commands are executed though what they expect is not so, and said not to be',
     seenIn: 'folklore',
-    planted: 'spec, which the protocol goes by, and host',
+    planted: 'spec, protocol and host',
     checks: ['LIN'],
     patches: [
       { file: specFile, find: 'if (isSo)', replace: '' },
-      { file: host('owned-keys'), find: 'if (done)', replace: '' },
+      { file: protocol('contents'), find: "done ? write : { tag: 'get', key: write.key }", replace: 'write' },
+      {
+        file: host('owned-keys'),
+        find: "return { tag: 'done', done };",
+        replace: `if (!done) for (const [i, command] of commands.entries()) this.#executor.write(command, keys[i]);
+          return { tag: 'done', done };`,
+      },
     ],
     hunt,
   },
