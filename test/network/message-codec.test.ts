@@ -34,6 +34,13 @@ const mutated = fc
   });
 
 describe('the codec', () => {
+  test.each([0, 1, 255, 256, 257, 65_535, 65_536, 65_537])('writes %i bytes as msgpackr does by itself', (length) => {
+    const bytes = Uint8Array.from({ length }, (_, i) => i % 251);
+    const encoded = largeCodec.encode(bytes);
+    expect(Buffer.compare(encoded, new Packr().pack(bytes))).toBe(0);
+    expect(E.isRight(largeCodec.decode(encoded))).toBe(true);
+  });
+
   test('gives back the message that it encoded', () => {
     fc.assert(
       fc.property(messages, (message) => {
