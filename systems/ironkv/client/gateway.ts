@@ -26,21 +26,13 @@ export interface GatewayParts extends GatewayPlace<KvMessage> {
 
 const retries = { retryMs: 100, retryMsMax: 1000, renewMs: renewMsDefault, random: Math.random };
 
-/**
- * Bytes of the value at `key`: 0 where `host` owns the key and has none, `undefined` where
- * another host owns it.
- */
-export const valueBytesAt = (
-  { table, map, index }: Pick<KvHost, 'table' | 'map' | 'index'>,
-  key: Uint8Array,
-): number | undefined => {
-  const text = textOfKey(key);
-  return table.get(text)?.length ?? (map.hostAt(map.positionOf(text)) === index ? 0 : undefined);
-};
-
 /** Whether `host` owns `key`. One that owns everything, or nothing, makes no text of it. */
 export const isOwnedBy = ({ map, index }: Pick<KvHost, 'map' | 'index'>, key: Uint8Array): boolean =>
   map.hostAt(map.entries().length === 1 ? 0 : map.positionOf(textOfKey(key))) === index;
+
+/** Bytes of the value at `key`: 0 where `host` owns the key and has none, `undefined` where another host owns it. */
+export const valueBytesAt = (host: Pick<KvHost, 'table' | 'map' | 'index'>, key: Uint8Array): number | undefined =>
+  host.table.get(textOfKey(key))?.length ?? (isOwnedBy(host, key) ? 0 : undefined);
 
 /** The sessions of a gateway, which share what they know of ranges and clocks. `Left`: one sentence. */
 export const openKvGateway = async (

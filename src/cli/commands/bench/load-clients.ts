@@ -1,7 +1,4 @@
-/**
- * Clients that do what a load tells them, each in its own session. Made light, so that what is
- * measured is the service.
- */
+/** Clients that do what a load tells them, each in its own session. Light, so that what is measured is the service. */
 import { UnderWay } from '../../../client/under-way.js';
 import { E } from '../../../spec/prelude.js';
 import type { Ending } from './tally.js';

@@ -43,7 +43,7 @@ export const stateKey = textOfKey;
 /** Values that the state keeps. */
 const pool = new BytePool();
 
-/** Bytes of a value that costs less to copy than to ask for its buffer. */
+/** Bytes of a value that is nearly always a view of its batch, and so is copied without asking for its buffer. */
 const shortBytesMax = 256;
 
 /** `value` for the state: a copy where it may be a view of a much larger buffer, which the state would keep alive. */
