@@ -72,9 +72,12 @@ const storedAt = (state: KvState, key: string, endsBefore: number, made: Applied
   return { ...state, values, ends: endsAtMs === Infinity ? state.ends.delete(key) : state.ends.set(key, endsAtMs) };
 };
 
+/** Whether a command does and tells the same whatever its key holds, which then need not be looked up. */
+const isBlind = (command: KvKeyCommand): boolean => command.tag === 'set' && command.when === 'always';
+
 const applyToKey = (state: KvState, command: KvKeyCommand, timeMs: number): Told & { readonly reply: KvKeyReply } => {
   const key = stateKey(command.key);
-  const value = state.values.get(key);
+  const value = isBlind(command) ? undefined : state.values.get(key);
   const endsAtMs = state.ends.size === 0 ? Infinity : (state.ends.get(key) ?? Infinity);
   const made = applied({ value, endsAtMs }, command, { timeMs, valueBytesMax });
   // `===` would look into the value of before, which lies cold in memory.
@@ -168,7 +171,7 @@ const applyMany = (state: KvState, requests: readonly Uint8Array[], timeMs: numb
       const command = commandCodec.decode(requests[replies.length] as Uint8Array);
       if (E.isLeft(command) || !('key' in command.right)) return;
       const key = stateKey(command.right.key);
-      const value = draft.get(key);
+      const value = isBlind(command.right) ? undefined : draft.get(key);
       const made = applied({ value, endsAtMs: Infinity }, command.right, bounds);
       if (made.endsAtMs !== Infinity) return;
       if (made.value === undefined) draft.delete(key);
