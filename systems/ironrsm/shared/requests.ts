@@ -358,10 +358,17 @@ export const requestDigest = (value: Uint8Array): number => {
   const { length } = value;
   let a = 0x9747b28c ^ length;
   let b = 0x41c6ce57;
-  for (let i = 0; i < length; i++) {
-    const byte = value[i] as number;
-    a = Math.imul(a ^ byte, 0x85ebca6b);
-    b = Math.imul(b ^ byte, 0xc2b2ae35);
+  let i = length % 2;
+  if (i === 1) {
+    a = Math.imul(a ^ (value[0] as number), 0x85ebca6b);
+    b = Math.imul(b ^ (value[0] as number), 0xc2b2ae35);
+  }
+  // Two bytes in a round: the loop's own checks cost as much as a byte does.
+  for (; i < length; i += 2) {
+    const first = value[i] as number;
+    const second = value[i + 1] as number;
+    a = Math.imul(Math.imul(a ^ first, 0x85ebca6b) ^ second, 0x85ebca6b);
+    b = Math.imul(Math.imul(b ^ first, 0xc2b2ae35) ^ second, 0xc2b2ae35);
   }
   a = Math.imul(a ^ (a >>> 16), 0x85ebca6b) ^ Math.imul(b ^ (b >>> 13), 0xc2b2ae35);
   b = Math.imul(b ^ (b >>> 16), 0x85ebca6b) ^ Math.imul(a ^ (a >>> 13), 0xc2b2ae35);
