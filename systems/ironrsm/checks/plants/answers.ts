@@ -14,8 +14,8 @@ export const answerPlants: readonly Plant[] = [
     patches: [
       {
         file: 'systems/ironrsm/shared/requests.js',
-        find: 'for (let i = 0; i < length; i++) { const byte = value[i];',
-        replace: 'for (let i = 0; i < Math.min(4, length); i++) { const byte = value[i];',
+        find: 'for (; i < length; i += 2) {',
+        replace: 'for (; i < Math.min(4, length); i += 2) {',
       },
       counterOnly,
       {
