@@ -15,7 +15,7 @@ export const answerPlants: readonly Plant[] = [
       {
         file: 'systems/ironrsm/shared/requests.js',
         find: 'for (; i < length; i += 2) {',
-        replace: 'for (; i < Math.min(4, length); i += 2) {',
+        replace: 'for (; i + 2 <= Math.min(4, length); i += 2) {',
       },
       counterOnly,
       {
