@@ -363,7 +363,7 @@ export const requestDigest = (value: Uint8Array): number => {
     a = Math.imul(a ^ (value[0] as number), 0x85ebca6b);
     b = Math.imul(b ^ (value[0] as number), 0xc2b2ae35);
   }
-  // Two bytes in a round: the loop's own checks cost as much as a byte does.
+  // Two bytes in a round, for half as many of the loop's own checks. States hold the values: they must not change.
   for (; i < length; i += 2) {
     const first = value[i] as number;
     const second = value[i + 1] as number;
