@@ -11,7 +11,7 @@ import { compareKeys, type MapKey } from './hash.js';
 
 /**
  * One change, or the changes of one draft. Nodes made by a draft are its own: it changes them in place. Nodes made by a
- * single change share what they can with those they replace, and are never changed again.
+ * single change are never changed again.
  */
 export class Edit {
   /** How many entries the changes have added, less those removed. */
@@ -23,39 +23,20 @@ export class Edit {
 }
 
 /**
- * One node; `keys[i]` has the value `values[i]`, in the order of the bits of `dataMap`, `children` in that of
- * `nodeMap`. A class: V8 makes objects of a literal among the old ones once many of them survived.
+ * One node is one array, so that a step down reads one place in memory and a copy is one allocation: who made it, the
+ * bits of its entries and of its children, each entry as key and value, and from the end backwards the children, both
+ * in the order of their bits.
  */
-export class Node<K extends MapKey, V> {
-  readonly owner: Edit | undefined;
-  dataMap: number;
-  nodeMap: number;
-  keys: K[];
-  values: V[];
-  children: Node<K, V>[];
+export type Node<K extends MapKey, V> = [owner: Edit, dataMap: number, nodeMap: number, ...(K | V | Node<K, V>)[]];
 
-  constructor(
-    owner: Edit | undefined,
-    dataMap: number,
-    nodeMap: number,
-    keys: K[],
-    values: V[],
-    children: Node<K, V>[],
-  ) {
-    this.owner = owner;
-    this.dataMap = dataMap;
-    this.nodeMap = nodeMap;
-    this.keys = keys;
-    this.values = values;
-    this.children = children;
-  }
-}
+/** The place of a node's first key. */
+export const firstEntry = 3;
 
 /** The level at which the 32 bits of a hash are used up. */
 export const bucketLevel = 7;
 
 /** The root of every empty map. */
-export const emptyNode = new Node<never, never>(undefined, 0, 0, [], [], []);
+export const emptyNode: Node<never, never> = [new Edit(false), 0, 0];
 
 /** What is left of `hash` at `level`; nothing at the bucket level. */
 export const restOf = (hash: number, level: number): number => (level >= bucketLevel ? 0 : hash << (5 * level));
@@ -63,13 +44,40 @@ export const restOf = (hash: number, level: number): number => (level >= bucketL
 /** The bit of a node's maps that stands for the top five bits of `hash`. */
 export const bitOf = (hash: number): number => 1 << (hash >>> 27);
 
-/** How many bits of `map` stand below `bit`: the index of its entry or child. */
-export const indexOf = (map: number, bit: number): number => {
-  let n = map & (bit - 1);
-  n -= (n >>> 1) & 0x55555555;
+const bitCount = (map: number): number => {
+  let n = map - ((map >>> 1) & 0x55555555);
   n = (n & 0x33333333) + ((n >>> 2) & 0x33333333);
   return Math.imul((n + (n >>> 4)) & 0x0f0f0f0f, 0x01010101) >>> 24;
 };
+
+type AnyNode = Node<MapKey, unknown>;
+
+/** The bits at which `node` has an entry; none in a bucket. */
+export const dataMap = (node: AnyNode): number => node[1];
+
+/** The bits at which it has a child. */
+export const nodeMap = (node: AnyNode): number => node[2];
+
+/** Whether both have entries, and children, at the same bits. */
+export const isShapedLike = (a: AnyNode, b: AnyNode): boolean => dataMap(a) === dataMap(b) && nodeMap(a) === nodeMap(b);
+
+/** The place of the key that `node` has, or would have, at `bit`; its value stands behind it. */
+export const entryPlace = (node: AnyNode, bit: number): number => firstEntry + 2 * bitCount(dataMap(node) & (bit - 1));
+
+/** The place of the child at `bit`. */
+export const childPlace = (node: AnyNode, bit: number): number => node.length - 1 - bitCount(nodeMap(node) & (bit - 1));
+
+/** The place behind the last entry, from which on children stand. */
+export const entriesEnd = (node: AnyNode): number => node.length - bitCount(nodeMap(node));
+
+/** The key of the entry at a place. */
+export const keyAt = <K extends MapKey, V>(node: Node<K, V>, at: number): K => node[at] as K;
+
+/** The value of the entry at a place. */
+export const valueAt = <K extends MapKey, V>(node: Node<K, V>, at: number): V => node[at + 1] as V;
+
+/** The child at a place. */
+export const childAt = <K extends MapKey, V>(node: Node<K, V>, at: number): Node<K, V> => node[at] as Node<K, V>;
 
 /**
  * The value at `key` in the subtree `from` at `level`, `undefined` where there is none; `hash` is what is left of its
@@ -80,28 +88,26 @@ export const lookup = <K extends MapKey, V>(from: Node<K, V>, level: number, has
   let rest = hash;
   for (let l = level; l < bucketLevel; l++) {
     const bit = bitOf(rest);
-    if ((node.dataMap & bit) !== 0) {
-      const i = indexOf(node.dataMap, bit);
-      return node.keys[i] === key ? node.values[i] : undefined;
+    if ((dataMap(node) & bit) !== 0) {
+      const at = entryPlace(node, bit);
+      return keyAt(node, at) === key ? valueAt(node, at) : undefined;
     }
-    if ((node.nodeMap & bit) === 0) return undefined;
-    node = node.children[indexOf(node.nodeMap, bit)]!;
+    if ((nodeMap(node) & bit) === 0) return undefined;
+    node = childAt(node, childPlace(node, bit));
     rest <<= 5;
   }
-  const i = indexInBucket(node.keys, key);
-  return node.keys[i] === key ? node.values[i] : undefined;
+  const at = placeInBucket(node, key);
+  return node[at] === key ? valueAt(node, at) : undefined;
 };
 
-/**
- * Where `key` is, or belongs, in the sorted keys of a bucket. By halving: colliding keys can be chosen by a stranger.
- */
-export const indexInBucket = (keys: readonly MapKey[], key: MapKey): number => {
+/** Where `key` is, or belongs, in a bucket. By halving: colliding keys can be chosen by a stranger. */
+export const placeInBucket = (bucket: AnyNode, key: MapKey): number => {
   let low = 0;
-  let high = keys.length;
+  let high = (bucket.length - firstEntry) / 2;
   while (low < high) {
     const middle = (low + high) >>> 1;
-    if (compareKeys(keys[middle]!, key) < 0) low = middle + 1;
+    if (compareKeys(keyAt(bucket, firstEntry + 2 * middle), key) < 0) low = middle + 1;
     else high = middle;
   }
-  return low;
+  return firstEntry + 2 * low;
 };

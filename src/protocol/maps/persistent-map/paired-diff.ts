@@ -4,18 +4,11 @@
  */
 import type { OnReplaced } from '../map-value.js';
 import type { MapKey } from './hash.js';
-import { bucketLevel, type Node } from './node.js';
+import { bucketLevel, childAt, entriesEnd, firstEntry, isShapedLike, keyAt, type Node, valueAt } from './node.js';
 import { diffTries } from './walk.js';
 
-const isShapedLike = <K extends MapKey, V>(a: Node<K, V>, b: Node<K, V>): boolean =>
-  a.dataMap === b.dataMap && a.nodeMap === b.nodeMap;
-
-/** Whether entry `i` is what it was. By `Object.is`: `===` of two objects reads both, which may lie cold in memory. */
-const isKept = <K extends MapKey, V>(before: Node<K, V>, after: Node<K, V>, i: number): boolean =>
-  Object.is(after.values[i], before.values[i]) && hasKeyOf(before, after, i);
-
-const hasKeyOf = <K extends MapKey, V>(a: Node<K, V>, b: Node<K, V>, i: number): boolean =>
-  a.keys === b.keys || a.keys[i] === b.keys[i];
+/** Whether both have the same at a place. By `Object.is`: `===` of two objects reads both, which may lie cold. */
+const share = <K extends MapKey, V>(a: Node<K, V>, b: Node<K, V>, at: number): boolean => Object.is(a[at], b[at]);
 
 /** One walk; see `MapValue.diffBeside`. */
 export class PairedDiff<K extends MapKey, V> {
@@ -35,34 +28,29 @@ export class PairedDiff<K extends MapKey, V> {
       diffTries(b, bBefore, level, this.bKeys);
       return true;
     }
-    const sharesEntries =
-      a.values === aBefore.values && a.keys === aBefore.keys && b.values === bBefore.values && b.keys === bBefore.keys;
-    if (!sharesEntries && !this.#entries(aBefore, a, bBefore, b)) return false;
-    for (let i = 0; i < a.children.length; i++) {
-      if (Object.is(a.children[i], aBefore.children[i]) && Object.is(b.children[i], bBefore.children[i])) continue;
-      if (!this.walk(aBefore.children[i]!, a.children[i]!, bBefore.children[i]!, b.children[i]!, level + 1))
+    const end = entriesEnd(a);
+    for (let at = firstEntry; at < end; at += 2) if (!this.#entry(aBefore, a, bBefore, b, at)) return false;
+    for (let at = a.length - 1; at >= end; at--) {
+      if (share(a, aBefore, at) && share(b, bBefore, at)) continue;
+      if (!this.walk(childAt(aBefore, at), childAt(a, at), childAt(bBefore, at), childAt(b, at), level + 1))
         return false;
     }
     return true;
   }
 
-  #entries(aBefore: Node<K, V>, a: Node<K, V>, bBefore: Node<K, V>, b: Node<K, V>): boolean {
-    for (let i = 0; i < a.keys.length; i++) {
-      const isKeptInA = isKept(aBefore, a, i);
-      const isKeptInB = isKept(bBefore, b, i);
-      if (isKeptInA && isKeptInB) continue;
-      if (hasKeyOf(aBefore, a, i) && hasKeyOf(bBefore, b, i) && hasKeyOf(a, b, i)) {
-        if (!this.#onReplaced(aBefore.values[i]!, a.values[i]!, bBefore.values[i]!, b.values[i]!)) return false;
-        continue;
-      }
-      if (!isKeptInA) addKeysAt(aBefore, a, i, this.aKeys);
-      if (!isKeptInB) addKeysAt(bBefore, b, i, this.bKeys);
+  #entry(aBefore: Node<K, V>, a: Node<K, V>, bBefore: Node<K, V>, b: Node<K, V>, at: number): boolean {
+    if (share(a, aBefore, at) && share(b, bBefore, at)) {
+      if (share(a, aBefore, at + 1) && share(b, bBefore, at + 1)) return true;
+      if (share(a, b, at))
+        return this.#onReplaced(valueAt(aBefore, at), valueAt(a, at), valueAt(bBefore, at), valueAt(b, at));
     }
+    addChanged(aBefore, a, at, this.aKeys);
+    addChanged(bBefore, b, at, this.bKeys);
     return true;
   }
 }
 
-const addKeysAt = <K extends MapKey, V>(before: Node<K, V>, after: Node<K, V>, i: number, out: K[]): void => {
-  out.push(after.keys[i]!);
-  if (!hasKeyOf(before, after, i)) out.push(before.keys[i]!);
+const addChanged = <K extends MapKey, V>(before: Node<K, V>, after: Node<K, V>, at: number, out: K[]): void => {
+  if (!share(after, before, at)) out.push(keyAt(after, at), keyAt(before, at));
+  else if (!share(after, before, at + 1)) out.push(keyAt(after, at));
 };

@@ -1,74 +1,80 @@
 /** Walks over tries: iteration, equality, and the keys at which two tries differ. */
+
+import { ofEntry } from './edit.js';
 import { compareKeys, hashOf, type MapKey } from './hash.js';
-import { bitOf, bucketLevel, emptyNode, indexInBucket, indexOf, lookup, Node, restOf } from './node.js';
+import {
+  bitOf,
+  bucketLevel,
+  childAt,
+  childPlace,
+  dataMap,
+  Edit,
+  emptyNode,
+  entriesEnd,
+  entryPlace,
+  firstEntry,
+  isShapedLike,
+  keyAt,
+  lookup,
+  type Node,
+  nodeMap,
+  placeInBucket,
+  restOf,
+  valueAt,
+} from './node.js';
 
 /** Every entry below `root`, as `pick` shows it: the entries of a node before those of its children, both by hash. */
 export class Walk<K extends MapKey, V, T> implements IterableIterator<T> {
-  private readonly nodes: Node<K, V>[] = [];
-  /** For each node of the path, the child that comes next. */
-  private readonly nextChild: number[] = [];
+  /** The nodes that are still to come, the next one last. */
+  private readonly later: Node<K, V>[] = [];
   private readonly pick: (key: K, value: V) => T;
   private node: Node<K, V>;
-  private i = 0;
+  private at = firstEntry;
 
   constructor(root: Node<K, V>, pick: (key: K, value: V) => T) {
     this.node = root;
     this.pick = pick;
-    this.nodes.push(root);
-    this.nextChild.push(0);
   }
 
   next(): IteratorResult<T, undefined> {
-    while (this.i === this.node.keys.length) {
-      if (!this.descend()) return { done: true, value: undefined };
+    while (this.at === entriesEnd(this.node)) {
+      this.putOff(this.node.length);
+      const node = this.later.pop();
+      if (node === undefined) return { done: true, value: undefined };
+      this.node = node;
+      this.at = firstEntry;
     }
-    const i = this.i++;
-    return { done: false, value: this.pick(this.node.keys[i]!, this.node.values[i]!) };
+    const { node, at } = this;
+    this.at += 2;
+    return { done: false, value: this.pick(keyAt(node, at), valueAt(node, at)) };
   }
 
   [Symbol.iterator](): this {
     return this;
   }
 
-  /** Goes on behind `key`, on a walk that has not begun; whether the key is there. Costs what a look-up costs. */
+  /** Goes on behind `key`, on a walk that has not begun; whether the key is there. Costs what a change costs. */
   skipTo(key: K): boolean {
     let rest = hashOf(key);
     for (let level = 0; level < bucketLevel; level++, rest <<= 5) {
       const bit = bitOf(rest);
-      if ((this.node.dataMap & bit) !== 0) return this.skipEntry(indexOf(this.node.dataMap, bit), key);
-      if ((this.node.nodeMap & bit) === 0) return false;
-      this.enter(indexOf(this.node.nodeMap, bit));
+      if ((dataMap(this.node) & bit) !== 0) return this.skipEntry(entryPlace(this.node, bit), key);
+      if ((nodeMap(this.node) & bit) === 0) return false;
+      const at = childPlace(this.node, bit);
+      this.putOff(at);
+      this.node = childAt(this.node, at);
     }
-    return this.skipEntry(indexInBucket(this.node.keys, key), key);
+    return this.skipEntry(placeInBucket(this.node, key), key);
   }
 
-  private skipEntry(i: number, key: K): boolean {
-    this.i = i + 1;
-    return this.node.keys[i] === key;
+  private skipEntry(at: number, key: K): boolean {
+    this.at = at + 2;
+    return this.node[at] === key;
   }
 
-  /** Goes down into child `at` of the node on top of the path. */
-  private enter(at: number): void {
-    const top = this.nodes.length - 1;
-    this.nextChild[top] = at + 1;
-    this.node = this.nodes[top]!.children[at]!;
-    this.i = 0;
-    this.nodes.push(this.node);
-    this.nextChild.push(0);
-  }
-
-  private descend(): boolean {
-    while (this.nodes.length > 0) {
-      const top = this.nodes.length - 1;
-      const at = this.nextChild[top]!;
-      if (at < this.nodes[top]!.children.length) {
-        this.enter(at);
-        return true;
-      }
-      this.nodes.pop();
-      this.nextChild.pop();
-    }
-    return false;
+  /** The node's children before this place come later. */
+  private putOff(end: number): void {
+    for (let at = entriesEnd(this.node); at < end; at++) this.later.push(childAt(this.node, at));
   }
 }
 
@@ -81,14 +87,15 @@ export const equalTries = <K extends MapKey, V>(
   equal: (a: V, b: V) => boolean,
 ): boolean => {
   if (a === b) return true;
-  if (a.dataMap !== b.dataMap || a.nodeMap !== b.nodeMap || a.keys.length !== b.keys.length) return false;
-  for (let i = 0; i < a.keys.length; i++) if (a.keys[i] !== b.keys[i]) return false;
-  for (let i = 0; i < a.values.length; i++) {
-    const x = a.values[i]!;
-    const y = b.values[i]!;
+  if (!isShapedLike(a, b) || a.length !== b.length) return false;
+  const end = entriesEnd(a);
+  for (let at = firstEntry; at < end; at += 2) if (keyAt(a, at) !== keyAt(b, at)) return false;
+  for (let at = firstEntry; at < end; at += 2) {
+    const x = valueAt(a, at);
+    const y = valueAt(b, at);
     if (x !== y && !equal(x, y)) return false;
   }
-  for (let i = 0; i < a.children.length; i++) if (!equalTries(a.children[i]!, b.children[i]!, equal)) return false;
+  for (let at = a.length - 1; at >= end; at--) if (!equalTries(childAt(a, at), childAt(b, at), equal)) return false;
   return true;
 };
 
@@ -98,47 +105,35 @@ export const equalTries = <K extends MapKey, V>(
 export const diffTries = <K extends MapKey, V>(a: Node<K, V>, b: Node<K, V>, level: number, out: K[]): void => {
   if (a === b) return;
   if (level === bucketLevel) diffBuckets(a, b, out);
-  else if (a.dataMap === b.dataMap && a.nodeMap === b.nodeMap) {
-    diffEntries(a, b, out);
-    for (let i = 0; i < a.children.length; i++) {
-      const child = a.children[i]!;
-      const other = b.children[i]!;
-      // `===` of two objects reads both, which may lie cold in memory.
-      if (!Object.is(child, other)) diffTries(child, other, level + 1, out);
-    }
+  else if (isShapedLike(a, b)) {
+    const end = entriesEnd(a);
+    for (let at = firstEntry; at < end; at += 2) diffEntries(a, at, b, at, out);
+    for (let at = a.length - 1; at >= end; at--) diffChildren(childAt(a, at), childAt(b, at), level, out);
   } else diffBits(a, b, level, out);
 };
 
-/** Most values are shared, and `!==` alone would read each of them. */
-const differ = (a: unknown, b: unknown): boolean => !Object.is(a, b) && a !== b;
+// Most parts are shared, and `===` alone would read each of them, which may lie cold in memory.
+const diffChildren = <K extends MapKey, V>(a: Node<K, V>, b: Node<K, V>, level: number, out: K[]): void => {
+  if (!Object.is(a, b)) diffTries(a, b, level + 1, out);
+};
 
-/** The entries of two nodes that have them at the same places. */
-const diffEntries = <K extends MapKey, V>(a: Node<K, V>, b: Node<K, V>, out: K[]): void => {
-  // A change of a value, or below a child, leaves the keys as they are.
-  const sameKeys = a.keys === b.keys;
-  if (sameKeys && a.values === b.values) return;
-  for (let i = 0; i < a.keys.length; i++) {
-    if (!sameKeys && a.keys[i] !== b.keys[i]) out.push(a.keys[i]!, b.keys[i]!);
-    else if (differ(a.values[i], b.values[i])) out.push(a.keys[i]!);
-  }
+/** Two entries of one bit. */
+const diffEntries = <K extends MapKey, V>(a: Node<K, V>, i: number, b: Node<K, V>, j: number, out: K[]): void => {
+  if (!Object.is(keyAt(a, i), keyAt(b, j))) out.push(keyAt(a, i), keyAt(b, j));
+  else if (!Object.is(valueAt(a, i), valueAt(b, j)) && valueAt(a, i) !== valueAt(b, j)) out.push(keyAt(a, i));
 };
 
 const diffBits = <K extends MapKey, V>(a: Node<K, V>, b: Node<K, V>, level: number, out: K[]): void => {
-  for (let rest = a.dataMap | a.nodeMap | b.dataMap | b.nodeMap; rest !== 0; rest &= rest - 1) {
+  for (let rest = dataMap(a) | nodeMap(a) | dataMap(b) | nodeMap(b); rest !== 0; rest &= rest - 1) {
     const bit = rest & -rest;
-    const childA = (a.nodeMap & bit) === 0 ? undefined : a.children[indexOf(a.nodeMap, bit)]!;
-    const childB = (b.nodeMap & bit) === 0 ? undefined : b.children[indexOf(b.nodeMap, bit)]!;
-    if (childA !== undefined && childB !== undefined) diffTries(childA, childB, level + 1, out);
+    const childA = (nodeMap(a) & bit) === 0 ? undefined : childAt(a, childPlace(a, bit));
+    const childB = (nodeMap(b) & bit) === 0 ? undefined : childAt(b, childPlace(b, bit));
+    if (childA !== undefined && childB !== undefined) diffChildren(childA, childB, level, out);
     else if (childA !== undefined) diffSlot(childA, b, bit, level, out);
     else if (childB !== undefined) diffSlot(childB, a, bit, level, out);
-    else {
-      const i = (a.dataMap & bit) === 0 ? -1 : indexOf(a.dataMap, bit);
-      const j = (b.dataMap & bit) === 0 ? -1 : indexOf(b.dataMap, bit);
-      const same = i >= 0 && j >= 0 && a.keys[i] === b.keys[j];
-      if (same && a.values[i] === b.values[j]) continue;
-      if (i >= 0) out.push(a.keys[i]!);
-      if (j >= 0 && !same) out.push(b.keys[j]!);
-    }
+    else if ((dataMap(a) & bit) === 0) out.push(keyAt(b, entryPlace(b, bit)));
+    else if ((dataMap(b) & bit) === 0) out.push(keyAt(a, entryPlace(a, bit)));
+    else diffEntries(a, entryPlace(a, bit), b, entryPlace(b, bit), out);
   }
 };
 
@@ -150,38 +145,36 @@ const diffSlot = <K extends MapKey, V>(
   level: number,
   out: K[],
 ): void => {
-  if ((other.dataMap & bit) === 0) {
+  if ((dataMap(other) & bit) === 0) {
     addKeys(child, out);
     return;
   }
-  const i = indexOf(other.dataMap, bit);
-  const key = other.keys[i]!;
+  const at = entryPlace(other, bit);
+  const key = keyAt(other, at);
   const from = out.length;
   addKeys(child, out);
   const value = lookup(child, level + 1, restOf(hashOf(key), level + 1), key);
   if (value === undefined) out.push(key);
-  else if (value === other.values[i]) out.splice(out.indexOf(key, from), 1);
+  else if (value === valueAt(other, at)) out.splice(out.indexOf(key, from), 1);
 };
 
 /** Adds every key below `node`. */
 const addKeys = <K extends MapKey, V>(node: Node<K, V>, out: K[]): void => {
-  for (const key of node.keys) out.push(key);
-  for (const child of node.children) addKeys(child, out);
+  const end = entriesEnd(node);
+  for (let at = firstEntry; at < end; at += 2) out.push(keyAt(node, at));
+  for (let at = node.length - 1; at >= end; at--) addKeys(childAt(node, at), out);
 };
 
 /** Both buckets are sorted, so one merge finds what is in one only. */
 const diffBuckets = <K extends MapKey, V>(a: Node<K, V>, b: Node<K, V>, out: K[]): void => {
-  let i = 0;
-  let j = 0;
-  while (i < a.keys.length || j < b.keys.length) {
-    const order = i === a.keys.length ? 1 : j === b.keys.length ? -1 : compareKeys(a.keys[i]!, b.keys[j]!);
-    if (order < 0) out.push(a.keys[i++]!);
-    else if (order > 0) out.push(b.keys[j++]!);
-    else {
-      if (a.values[i] !== b.values[j]) out.push(a.keys[i]!);
-      i++;
-      j++;
-    }
+  let i = firstEntry;
+  let j = firstEntry;
+  while (i < a.length || j < b.length) {
+    const order = i === a.length ? 1 : j === b.length ? -1 : compareKeys(keyAt(a, i), keyAt(b, j));
+    if (order === 0) diffEntries(a, i, b, j, out);
+    else out.push(order < 0 ? keyAt(a, i) : keyAt(b, j));
+    if (order <= 0) i += 2;
+    if (order >= 0) j += 2;
   }
 };
 
@@ -195,16 +188,16 @@ export const partAt = <K extends MapKey, V>(root: Node<K, V>, turn: number, leve
   for (let left = levels; left > 0; left--) {
     const bit = 1 << Math.floor(rest / 32 ** (left - 1));
     rest %= 32 ** (left - 1);
-    if ((node.nodeMap & bit) !== 0) {
-      node = node.children[indexOf(node.nodeMap, bit)]!;
+    if ((nodeMap(node) & bit) !== 0) {
+      node = childAt(node, childPlace(node, bit));
       continue;
     }
-    if ((node.dataMap & bit) === 0) return emptyNode;
+    if ((dataMap(node) & bit) === 0) return emptyNode;
     // The only one here, which has its turn by its own hash: wherever others let it stand, it is passed over by none.
-    const i = indexOf(node.dataMap, bit);
-    const own = Math.floor((hashOf(node.keys[i]!) >>> 0) / 2 ** (32 - 5 * levels));
+    const at = entryPlace(node, bit);
+    const own = Math.floor((hashOf(keyAt(node, at)) >>> 0) / 2 ** (32 - 5 * levels));
     if (own !== turn % 32 ** levels) return emptyNode;
-    return new Node(undefined, bit, 0, [node.keys[i]!], [node.values[i]!], []);
+    return ofEntry(bit, keyAt(node, at), valueAt(node, at), new Edit(false));
   }
   return node;
 };
