@@ -15,6 +15,7 @@
  */
 import { crc32 } from 'node:zlib';
 import { E } from '../spec/prelude.js';
+import { checksumOf } from './checksum.js';
 import type { DatagramDrop } from './counters.js';
 
 /** The first two bytes of every datagram. */
@@ -167,7 +168,7 @@ export const speakerIn = (datagram: Uint8Array): Speaker => {
 
 // The kind is covered by starting the checksum from it; magic, version and cluster are compared exactly.
 const checksum = (datagram: Uint8Array, clusterId: number, kind: number): number =>
-  crc32(datagram.subarray(checkedFrom), (clusterId ^ kind) >>> 0);
+  checksumOf(datagram, checkedFrom, datagram.length, (clusterId ^ kind) >>> 0);
 
 const drops: Readonly<Record<DatagramDrop, E.Either<DatagramDrop, never>>> = {
   droppedSource: E.left('droppedSource'),

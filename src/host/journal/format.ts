@@ -6,7 +6,7 @@
  * in the file right before a block, so that the two are hashed as they lie there.
  */
 import { hash } from 'node:crypto';
-import { crc32 } from 'node:zlib';
+import { checksumOf } from '../../network/checksum.js';
 import { E } from '../../spec/prelude.js';
 
 /** The first bytes of each file. */
@@ -144,9 +144,15 @@ export const journalFileName = (node: string, incarnation: number, file: number)
 /** The digest of bytes that begin with the digest before them. */
 export const digestOf = (bytes: Uint8Array): Buffer => hash('sha256', bytes, 'buffer');
 
+/** Writes `digestOf` a part of `bytes` behind that part. By way of a text, which costs less than a Buffer. */
+export const writeDigest = (bytes: Buffer, from: number, to: number): void => {
+  const text = hash('sha256', bytes.subarray(from, to), 'binary');
+  for (let i = 0; i < digestBytes; i++) bytes[to + i] = text.charCodeAt(i);
+};
+
 /** The checksum of a record, which lies between `from` and `to`; it is bound to its step. */
 export const recordChecksum = (bytes: Buffer, from: number, to: number, step: number): number =>
-  crc32(bytes.subarray(from, to), step >>> 0);
+  checksumOf(bytes, from, to, step >>> 0);
 
 /** A header's bytes: preamble, JSON, the digest before the file, and the digest of all that. */
 export const encodeHeader = (header: JournalHeader, before: Uint8Array): Buffer => {

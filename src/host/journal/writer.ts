@@ -5,7 +5,7 @@
  */
 import { randomBytes } from 'node:crypto';
 import { join } from 'node:path';
-import { crc32 } from 'node:zlib';
+import { checksumOf } from '../../network/checksum.js';
 import { packEndPoint } from '../../network/codec/packed-endpoint.js';
 import { type Disk, systemDisk, writeAll } from '../disk.js';
 import { refusalWords } from '../folder.js';
@@ -17,7 +17,6 @@ import {
   checksumBytes,
   commonDigest,
   digestBytes,
-  digestOf,
   encodeHeader,
   endPointBytes,
   type JournalIdentity,
@@ -27,6 +26,7 @@ import {
   recordChecksum,
   recordHeaderBytes,
   recordKinds,
+  writeDigest,
 } from './format.js';
 
 /** What could not be written, and why: the journal's file and the system's word for it. */
@@ -399,8 +399,8 @@ export class JournalWriter<W> {
     buffer[from + 4] = kind;
     buffer.writeUIntBE(++this.#block, from + 5, 6);
     buffer.writeUIntBE(step, from + 11, 6);
-    buffer.writeUInt32BE(crc32(buffer.subarray(from, from + blockHeaderBytes - 4)), from + blockHeaderBytes - 4);
-    digestOf(buffer.subarray(from - digestBytes, this.#end)).copy(buffer, this.#end);
+    buffer.writeUInt32BE(checksumOf(buffer, from, from + blockHeaderBytes - 4, 0), from + blockHeaderBytes - 4);
+    writeDigest(buffer, from - digestBytes, this.#end);
     this.#end += digestBytes;
   }
 
