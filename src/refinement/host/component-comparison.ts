@@ -41,7 +41,7 @@ const equalityOf = <H, S>({ copiedFrom }: TableComponent<H, S>, host: H, state: 
   return (value, hostValue) => equalChanges(ofProtocol, value, ofHost, hostValue);
 };
 
-const compareTable = <H, S>(c: TableComponent<H, S>, keys: Iterable<string | number>, host: H, after: S): Check => {
+const compareTable = <H, S>(c: TableComponent<H, S>, keys: readonly (string | number)[], host: H, after: S): Check => {
   const table = c.protocol(after);
   const equal = equalityOf(c, host, after);
   for (const key of keys) {
@@ -61,7 +61,7 @@ const compareWhole = <H, S>(c: Component<H, S>, host: H, state: S): Check => {
   }
   const table = c.protocol(state);
   const sizes = compareSizes(c, host, table.size);
-  return E.isLeft(sizes) ? sizes : compareTable(c, table.keys(), host, state);
+  return E.isLeft(sizes) ? sizes : compareTable(c, [...table.keys()], host, state);
 };
 
 const comparePlaces = (component: string, places: readonly Place[], ofHost: unknown, ofProtocol: unknown): Check => {
@@ -80,13 +80,15 @@ const compareSizes = <H, S>(c: TableComponent<H, S>, host: H, size: number): Che
 };
 
 /**
- * Compares one host with the protocol's state; remembers only the place of its rolling slice and the host's persistent
- * values.
+ * Compares one host with the protocol's state; remembers only the place of its rolling slice, and the persistent
+ * values of both after the last step.
  */
 export class ComponentComparison<H, S> {
   readonly #components: readonly Component<H, S>[];
   readonly #indexOf: ReadonlyMap<string, number>;
   readonly #hostLast: unknown[] = [];
+  /** The protocol's state after the last step, and its components. */
+  #last: { readonly state: S; readonly parts: readonly unknown[] } | undefined;
   readonly #touched: boolean[];
   /**
    * Of the step that is judged; made anew for each. A set that is cleared again and again keeps a chain of all it was,
@@ -117,12 +119,20 @@ export class ComponentComparison<H, S> {
   changed(host: H, touches: readonly Touch[], before: S, after: S): Check {
     const declared = this.#declare(touches);
     if (E.isLeft(declared)) return declared;
+    const were = this.#partsOf(before);
+    const are = this.#components.map((c) => c.protocol(after));
+    this.#last = { state: after, parts: are };
     for (let i = 0; i < this.#components.length; i++) {
-      const check = this.#changedComponent(i, this.#components[i] as Component<H, S>, host, before, after);
+      const check = this.#changedComponent(i, host, were[i], are[i], after);
       this.#touched[i] = false;
       if (E.isLeft(check)) return check;
     }
     return this.#compareSlice(host, after);
+  }
+
+  #partsOf(state: S): readonly unknown[] {
+    const last = this.#last;
+    return last !== undefined && last.state === state ? last.parts : this.#components.map((c) => c.protocol(state));
   }
 
   #declare(touches: readonly Touch[]): Check {
@@ -145,13 +155,13 @@ export class ComponentComparison<H, S> {
     return keys;
   }
 
-  #changedComponent(i: number, c: Component<H, S>, host: H, before: S, after: S): Check {
-    if (this.#touched[i] && c.kind === 'whole') return compareWhole(c, host, after);
-    const was = c.protocol(before);
-    const is = c.protocol(after);
+  #changedComponent(i: number, host: H, was: unknown, is: unknown, after: S): Check {
+    const c = this.#components[i] as Component<H, S>;
     switch (c.kind) {
       case 'whole':
-        return was === is || equalValues(is, c.host(host)) ? holds : compareWhole(c, host, after);
+        return (was === is && !this.#touched[i]) || equalValues(is, c.host(host))
+          ? holds
+          : compareWhole(c, host, after);
       case 'table': {
         if (was !== is && !this.#touched[i])
           for (const key of (is as MapValue<string | number, unknown>).diff(was as MapValue<string | number, unknown>))
@@ -159,7 +169,7 @@ export class ComponentComparison<H, S> {
         const keys = this.#touchedKeys[i];
         this.#touchedKeys[i] = undefined;
         if (this.#touched[i]) return compareWhole(c, host, after);
-        return keys === undefined ? holds : compareTable(c, keys, host, after);
+        return keys === undefined ? holds : compareTable(c, [...keys], host, after);
       }
       case 'persistent': {
         const hostWas = this.#hostLast[i];

@@ -13,8 +13,8 @@ export const equalValues = (a: unknown, b: unknown): boolean => {
   if (typeof a !== 'object' || typeof b !== 'object' || a === null || b === null) return equalPrimitives(a, b);
   if (Array.isArray(a)) return Array.isArray(b) ? equalArrays(a, b) : checked(b);
   if (Array.isArray(b)) return checked(a);
-  if (isPlainObject(a)) return isPlainObject(b) ? equalObjects(a, b) : checked(b);
   if (a instanceof Uint8Array) return b instanceof Uint8Array ? equalBytes(a, b) : checked(b);
+  if (isPlainObject(a)) return isPlainObject(b) ? equalObjects(a, b) : checked(b);
   if (a instanceof MapValue) return b instanceof MapValue ? a.equals(b, equalValues) : checked(b);
   throw unsupported(a);
 };
@@ -38,17 +38,18 @@ const equalArrays = (a: readonly unknown[], b: readonly unknown[]): boolean => {
   return true;
 };
 
+/** What a plain object may give for a key that is not its own: `toString`, `__proto__`, or nothing. */
+const mayBeInherited = (value: unknown): boolean =>
+  value === undefined || typeof value === 'function' || value === Object.prototype;
+
 const equalObjects = (a: PlainObject, b: PlainObject): boolean => {
-  // By own keys: what `b` inherits (`toString`, `__proto__`) is no part of its value.
-  const keys = Object.keys(b);
-  const values = Object.values(b);
   let count = 0;
   for (const key in a) {
-    // Mostly both have their keys in one order, and nothing is looked up.
-    const isEqual =
-      key === keys[count] ? equalValues(a[key], values[count]) : Object.hasOwn(b, key) && equalValues(a[key], b[key]);
-    if (!isEqual) return false;
+    const value = b[key];
+    if (mayBeInherited(value) && !Object.hasOwn(b, key)) return false;
+    if (a[key] !== value && !equalValues(a[key], value)) return false;
     count++;
   }
-  return count === keys.length;
+  for (const _ in b) count--;
+  return count === 0;
 };

@@ -1,4 +1,5 @@
 /** The learner: who voted for what in the highest ballot that it has seen (IronFleet, SOSP 2015, section 5.1.2). */
+import { TurnoverMap } from '../../../src/host/turnover-map.js';
 import { equalBytes } from '../../../src/spec/bytes.js';
 import { type Ballot, ballotOrd, digestOf, type Message } from '../shared/messages.js';
 import type { Vote } from './acceptor.js';
@@ -18,7 +19,7 @@ export interface Slot {
 export class Learner {
   maxBal: Ballot = { seqno: 0, proposer: 0 };
   /** By operation number. */
-  readonly slots = new Map<number, Slot>();
+  readonly slots = new TurnoverMap<number, Slot>();
   readonly #cluster: Cluster;
   readonly #scope: StepScope;
   readonly #votes: ReadonlyMap<number, Vote>;

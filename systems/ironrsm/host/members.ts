@@ -2,6 +2,7 @@
  * Who belongs to the cluster, as far as this replica has executed the log (README.md, "Configurations").
  */
 import type { EndPoint } from '../../../src/spec/endpoint.js';
+import { frozen } from '../../../src/spec/frozen.js';
 import { type Configuration, firstLimits, type Limits, limitNames } from '../shared/configuration.js';
 import {
   type Awaited,
@@ -40,19 +41,19 @@ export class Members {
     this.#administrators = administrators;
     const members = replicas.map((address) => ({ address, key: '', life: 0 }));
     const limits = firstLimits(parameters);
-    this.#current = { configuration: 1, since: 0, members, awaited: null, former: [], limits };
+    this.#current = frozen({ configuration: 1, since: 0, members, awaited: null, former: [], limits });
     this.outsiders = new Set(joined);
     this.expectNewcomer = joined.some((address) => !replicas.includes(address));
   }
 
-  /** Replaced, and never written into. */
+  /** Frozen: the judge compares it when it is replaced. */
   get current(): Membership {
     return this.#current;
   }
 
   /** Follows the log, or a state, to another configuration. */
   set current(membership: Membership) {
-    this.#current = membership;
+    this.#current = frozen(membership);
     const { members, awaited, former } = membership;
     this.#cluster.consistOf(members.map(({ address }) => address));
     const outsiders = new Set([...this.#joined, ...former.map(({ address }) => address)]);

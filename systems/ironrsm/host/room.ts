@@ -1,4 +1,5 @@
 /** What clients asked takes room, by number and by bytes (README.md, "Hold" and "read"). */
+import { TurnoverMap } from '../../../src/host/turnover-map.js';
 import type { Parameters } from '../shared/configuration.js';
 import type { Request } from '../shared/messages.js';
 
@@ -13,16 +14,16 @@ export const hasRoom = (parameters: Parameters, count: number, bytes: number, le
 };
 
 /** Requests by key, and the bytes of their values. */
-export class HeldRequests extends Map<number | string, Request> {
+export class HeldRequests extends TurnoverMap<number | string, Request> {
   #bytes = 0;
 
   get bytes(): number {
     return this.#bytes;
   }
 
-  override set(key: number | string, request: Request): this {
+  override set(key: number | string, request: Request): void {
     this.#bytes += bytesOfRequest(request) - this.#bytesAt(key);
-    return super.set(key, request);
+    super.set(key, request);
   }
 
   override delete(key: number | string): boolean {

@@ -2,6 +2,7 @@
  * The sessions of the replicated state: what they executed, and which of them gives room (README.md, "Executing a
  * batch").
  */
+import { TurnoverMap } from '../../../src/host/turnover-map.js';
 import { successor } from '../../../src/spec/nat.js';
 import type { Limits } from '../shared/configuration.js';
 import {
@@ -54,7 +55,7 @@ export class Sessions {
   /** How many live sessions who opened them has; of those who have a key. */
   readonly openers = new Map<string, number>();
   /** The executed requests at or above their session's floor, by key. */
-  readonly done = new Map<number, DoneRecord>();
+  readonly done = new TurnoverMap<number, DoneRecord>();
   /** The last sessions that gave room to others. */
   ended: PositionQueue<EndedRecord>;
   /** Follows from `ended`: the highs by session. */

@@ -18,8 +18,8 @@ export class StepScope {
   readonly #cluster: Cluster;
   #io: RsmIo | undefined;
   // Two arrays with one cursor, so that a packet to oneself costs no object.
-  readonly #selfMessages: RsmMessage[] = [];
-  readonly #selfIndices: number[] = [];
+  #selfMessages: RsmMessage[] = [];
+  #selfIndices: number[] = [];
   #selfTaken = 0;
 
   constructor(cluster: Cluster) {
@@ -76,8 +76,9 @@ export class StepScope {
       const i = this.#selfTaken++;
       consume(this.#selfMessages[i] as RsmMessage, this.#selfIndices[i] as number);
     }
-    this.#selfMessages.length = 0;
-    this.#selfIndices.length = 0;
+    // New lists: emptying one is a call into the engine.
+    this.#selfMessages = [];
+    this.#selfIndices = [];
     this.#selfTaken = 0;
   }
 

@@ -26,9 +26,16 @@ const promisesOf = (host: ReplicaHost): PersistentMap<number, Promised> =>
 
 type Table = PersistentMap<string | number, unknown>;
 
+/** What is asked of a map of the host. */
+interface Native {
+  readonly size: number;
+  get(key: string | number): unknown;
+  keys(): Iterable<string | number>;
+}
+
 const table = (
   name: string,
-  native: (host: ReplicaHost) => ReadonlyMap<string | number, unknown>,
+  native: (host: ReplicaHost) => Native,
   protocol: (state: Replica) => unknown,
 ): TableComponent<ReplicaHost, Replica> => ({
   kind: 'table',
@@ -39,9 +46,7 @@ const table = (
   protocol: (state) => protocol(state) as Table,
 });
 
-const none: ReadonlyMap<string | number, unknown> = new Map();
-
-const keyed = (map: unknown): ReadonlyMap<string | number, unknown> => map as ReadonlyMap<string | number, unknown>;
+const none = PersistentMap.empty();
 
 /** A queue by absolute positions, on the host an array behind `at`. */
 const positions = (
@@ -112,7 +117,6 @@ const wholes: readonly Component<ReplicaHost, Replica>[] = [
       ended: [e.sessions.ended.first, e.sessions.ended.next],
       logStart: e.logStart,
       logBytes: e.logBytes,
-      membership: e.members.current,
     }),
     protocol: ({ executor: e }) => ({
       opsComplete: e.opsComplete,
@@ -124,7 +128,6 @@ const wholes: readonly Component<ReplicaHost, Replica>[] = [
       ended: [e.machine.sessions.ended.first, e.machine.sessions.ended.next],
       logStart: e.logStart,
       logBytes: e.logBytes,
-      membership: e.machine.membership,
     }),
   },
   {
@@ -154,8 +157,14 @@ const wholes: readonly Component<ReplicaHost, Replica>[] = [
     protocol: ({ reads: r }) => [r.round, r.confirmed, r.queue.first, r.queue.next],
   },
   { kind: 'whole', name: 'life', host: (h) => h.members.life, protocol: (s) => s.life },
-  { kind: 'whole', name: 'timers', host: (h) => ({ ...h.timers }), protocol: (s) => s.timers },
+  { kind: 'whole', name: 'timers', host: (h) => h.timers, protocol: (s) => s.timers },
   app,
+  {
+    kind: 'persistent',
+    name: 'executor.membership',
+    host: (h) => h.executor.members.current,
+    protocol: (s) => s.executor.machine.membership,
+  },
   {
     kind: 'persistent',
     name: 'transfer.inboundApp',
@@ -182,53 +191,53 @@ const tables: readonly Component<ReplicaHost, Replica>[] = [
   ),
   table(
     'acceptor.votes',
-    (h) => keyed(h.acceptor.votes),
+    (h) => h.acceptor.votes,
     (s) => s.acceptor.votes,
   ),
   table(
     'learner.slots',
-    (h) => keyed(h.learner.slots),
+    (h) => h.learner.slots,
     (s) => s.learner.slots,
   ),
   table(
     'executor.sessions',
-    (h) => keyed(h.executor.sessions.live),
+    (h) => h.executor.sessions.live,
     (s) => s.executor.machine.sessions.live,
   ),
   table(
     'executor.tokens',
-    (h) => keyed(h.executor.sessions.tokens),
+    (h) => h.executor.sessions.tokens,
     (s) => s.executor.machine.sessions.tokens,
   ),
   table(
     'executor.openers',
-    (h) => keyed(h.executor.sessions.openers),
+    (h) => h.executor.sessions.openers,
     (s) => s.executor.machine.sessions.openers,
   ),
   table(
     'executor.highs',
-    (h) => keyed(h.executor.sessions.highs),
+    (h) => h.executor.sessions.highs,
     (s) => s.executor.machine.sessions.highs,
   ),
   table(
     'executor.done',
-    (h) => keyed(h.executor.sessions.done),
+    (h) => h.executor.sessions.done,
     (s) => s.executor.machine.sessions.done,
   ),
   table(
     'executor.log',
-    (h) => keyed(h.executor.log),
+    (h) => h.executor.log,
     (s) => s.executor.log,
   ),
   table(
     'transfer.supplied',
-    (h) => keyed(h.transfer.supplied),
+    (h) => h.transfer.supplied,
     (s) => s.transfer.supplied,
   ),
   table(
     'transfer.inboundSessions',
     (h) => h.transfer.inbound?.sessions ?? none,
-    (s) => s.transfer.inbound?.sessions ?? PersistentMap.empty(),
+    (s) => s.transfer.inbound?.sessions ?? none,
   ),
   {
     kind: 'table',
@@ -252,12 +261,12 @@ const tables: readonly Component<ReplicaHost, Replica>[] = [
   },
   table(
     'election.fresh',
-    (h) => keyed(h.election.fresh),
+    (h) => h.election.fresh,
     (s) => s.election.fresh,
   ),
   table(
     'election.waiting',
-    (h) => keyed(h.election.waiting),
+    (h) => h.election.waiting,
     (s) => s.election.waiting,
   ),
 ];

@@ -14,7 +14,7 @@ const inOrder = <T>({ first, next, items }: Queue<T>): T[] =>
 const ascending = <V>(entries: Iterable<readonly [number, V]>): (readonly [number, V])[] =>
   [...entries].sort(([a], [b]) => a - b);
 
-const fill = <K, V>(native: Map<K, V>, entries: Iterable<readonly [K, V]>): void => {
+const fill = <K, V>(native: { set(key: K, value: V): void }, entries: Iterable<readonly [K, V]>): void => {
   for (const [key, value] of entries) native.set(key, value);
 };
 
