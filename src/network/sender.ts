@@ -83,6 +83,11 @@ export class Sender {
     this.#outgoing = new Outgoing({ ...parts, limits: pacing, emit: this.#emitChunk });
   }
 
+  /** Bytes of the longest message that leaves in one datagram. */
+  get unchunkedBytesMax(): number {
+    return this.#bodyBytesMax - bundledMessageHeaderBytes;
+  }
+
   /** Bytes of large messages held until they have arrived, bookkeeping included. */
   get heldBytes(): number {
     return this.#outgoing.heldBytes;

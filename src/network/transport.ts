@@ -188,6 +188,11 @@ export class Transport<M> {
     return this.#options.keys?.own.publicKey.toString('base64') ?? '';
   }
 
+  /** Bytes of the longest message that leaves in one datagram. */
+  get unchunkedBytesMax(): number {
+    return this.#sender.unchunkedBytesMax;
+  }
+
   /** Packets that wait in the inbox. */
   get pending(): number {
     return this.inbox.size;

@@ -1,8 +1,9 @@
 /** A client that puts operations into requests (README.md, "What clients add"). */
 import { describe, expect, it } from 'vitest';
+import { natMax } from '../../src/spec/nat.js';
 import { E } from '../../src/spec/prelude.js';
 import { RsmClient } from '../../systems/ironrsm/client/client.js';
-import { joined, type Message, parted } from '../../systems/ironrsm/shared/messages.js';
+import { joined, type Message, parted, rsmCodec } from '../../systems/ironrsm/shared/messages.js';
 import { alone, clientWith, ended, opened, refused, replicas, reply, second, value } from './lone-client.js';
 
 const bytes = (text: string): Uint8Array => new Uint8Array(Buffer.from(text));
@@ -93,6 +94,22 @@ describe('operations that wait at the same moment', () => {
     );
     expect(groupsOf(sent).map((group) => group.length)).toEqual([2, 1, 2, 1]);
     expect(Math.max(...requestsIn(sent).map((m) => m.value.length))).toBe(bytesMax);
+  });
+
+  it.each([
+    ['end where the datagram does, if they are 16 at least', 52 + 16 * 100, [16, 16, 8]],
+    ['go on into chunks, if fewer fit', 51 + 16 * 100, [40]],
+  ])('%s', (_, unchunkedBytesMax, counts) => {
+    const { sent } = grouped(new Array(40).fill(['x'.repeat(96), 5000]), { unchunkedBytesMax });
+    expect(groupsOf(sent).map((group) => group.length)).toEqual(counts);
+  });
+
+  it('fit their datagram however large the numbers of their request are', () => {
+    const { sent } = grouped(new Array(40).fill(['x'.repeat(96), 5000]), { unchunkedBytesMax: 52 + 20 * 100 });
+    const largest = { session: natMax, token: natMax, seqno: natMax, floor: natMax, until: natMax };
+    const message = { ...(requestsIn(sent)[0] as Message<'request'>), ...largest };
+    expect(parted(message.value)).toHaveLength(20);
+    expect(rsmCodec.encode(message).length).toBeLessThanOrEqual(52 + 20 * 100);
   });
 
   it('go alone where one is larger than what may be shared', () => {

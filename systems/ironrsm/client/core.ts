@@ -29,6 +29,7 @@ import {
   readsOnly,
   repliesTo,
   requestOf,
+  type Sharing,
   takeOverdue,
   takeTogether,
   type Window,
@@ -55,8 +56,8 @@ export class ClientCore extends RequestCore<RsmMessage, Asked, Outcome> {
   /** The replicas had no room for it when it last asked. */
   #hasNoRoom = false;
   #log = new LogTime();
-  /** Bytes that may share a request. Falls where the cluster takes less than was believed. */
-  #sharedBytesMax: number;
+  /** Its `bytesMax` falls where the cluster takes less than was believed. */
+  #sharing: Sharing;
   #deferred = false;
   protected readonly failed = failed;
 
@@ -66,7 +67,8 @@ export class ClientCore extends RequestCore<RsmMessage, Asked, Outcome> {
     this.#options = options;
     this.#leader = new Leader(options.replicas);
     this.#members = new MembersWatch(this.#leader, effects, options.membersMs ?? Infinity);
-    this.#sharedBytesMax = Math.min(options.requestBytesMax ?? sharedBytesMax, sharedBytesMax);
+    const { requestBytesMax = Infinity, unchunkedBytesMax = Infinity } = options;
+    this.#sharing = { bytesMax: Math.min(requestBytesMax, sharedBytesMax), unchunkedBytesMax };
     this.#opener = new SessionOpener(options, this.clock);
     this.#reads = new Reads(options, this.clock, effects, this.#leader);
   }
@@ -181,7 +183,7 @@ export class ClientCore extends RequestCore<RsmMessage, Asked, Outcome> {
     const { ordered } = this.#options;
     // What is read without the log may find later requests executed, and earlier ones not.
     const mayRead = !ordered || ((window?.size ?? 0) === 0 && this.waiting.every(readsOnly));
-    if (mayRead) this.#reads.ask(this.waiting, this.#sharedBytesMax, nowMs);
+    if (mayRead) this.#reads.ask(this.waiting, this.#sharing, nowMs);
     if (this.waiting.empty || (ordered && this.#reads.underWay)) return;
     if (window === undefined) {
       this.#open(nowMs);
@@ -191,7 +193,7 @@ export class ClientCore extends RequestCore<RsmMessage, Asked, Outcome> {
     const target = this.#leader.believed;
     const waitMs = this.clock.firstWaitMs;
     while (!window.full && this.clock.allows(window.size, nowMs)) {
-      const operations = takeTogether(this.waiting, this.#sharedBytesMax);
+      const operations = takeTogether(this.waiting, this.#sharing);
       if (operations.length === 0) break;
       const pending = pendingOf(operations);
       window.add(pending);
@@ -280,7 +282,8 @@ export class ClientCore extends RequestCore<RsmMessage, Asked, Outcome> {
 
   /** Has the operations of a request that no replica takes asked for in smaller ones. */
   #split(window: Window, pending: Pending): void {
-    this.#sharedBytesMax = Math.min(this.#sharedBytesMax, Math.floor(pending.value.length / 2));
+    const bytesMax = Math.min(this.#sharing.bytesMax, Math.floor(pending.value.length / 2));
+    this.#sharing = { ...this.#sharing, bytesMax };
     this.#askAnew(window, pending);
   }
 

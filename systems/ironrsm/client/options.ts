@@ -18,6 +18,8 @@ export interface ClientCoreOptions extends RetryOptions {
    * where it is not told.
    */
   readonly requestBytesMax?: number | undefined;
+  /** Bytes of the longest message that leaves in one datagram; where it is not told, all do. */
+  readonly unchunkedBytesMax?: number;
   /** Requests that may be outstanding, at most the cluster's `sessionWindow`; more wait for their turn. */
   readonly window: number;
   /** A natural that nobody guesses, another one each time: the token of the next session. */

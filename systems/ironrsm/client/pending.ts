@@ -118,25 +118,37 @@ export const asRequested = (reads: readonly Pending[]): readonly Operation[] =>
 /** Operations that share a request: more gain little, and are executed, or lost, together. */
 const operationsMax = 64;
 
+/** So many are worth a request of their own, where one more would make it too large for a datagram. */
+const operationsEnough = 16;
+
+/** Bytes of a request or a read beside its value, at most. */
+const requestHeaderBytes = 52;
+
+/** Bounds on the operations that share a request. */
+export interface Sharing {
+  readonly bytesMax: number;
+  /** Of a message that needs no chunks, which cost acks and copies. */
+  readonly unchunkedBytesMax: number;
+}
+
 /** For `takeTogether`: those that read. */
 export const readsOnly = ({ asked }: Operation): boolean => !(asked instanceof Uint8Array);
 
-/**
- * Takes as many of the first as fit into one request of `bytesMax` bytes and are `wanted`, at least one; none where the
- * first is not.
- */
+/** Takes as many of the first as fit into one request and are `wanted`, at least one; none where the first is not. */
 export const takeTogether = (
   waiting: WaitingQueue<Operation>,
-  bytesMax: number,
+  { bytesMax, unchunkedBytesMax }: Sharing,
   wanted: (operation: Operation) => boolean = () => true,
 ): readonly Operation[] => {
   const taken: Operation[] = [];
+  const room = unchunkedBytesMax - requestHeaderBytes;
   let bytes = 0;
   while (taken.length < operationsMax) {
     const next = waiting.first;
     if (next === undefined || !wanted(next)) break;
+    const isEnough = taken.length >= operationsEnough && bytes <= room;
     bytes += operationIn(next.asked).length + partHeaderBytes;
-    if (taken.length > 0 && bytes > bytesMax) break;
+    if (taken.length > 0 && (bytes > bytesMax || (isEnough && bytes > room))) break;
     taken.push(next);
     waiting.shift();
   }

@@ -79,7 +79,8 @@ export class ClientPort extends SessionPort<RsmMessage, Asked, Outcome, ClientCo
       opener: socket.transport.opener,
       membersMs,
     };
-    const core = { replicas, ordered, requestBytesMax, window, ...retries };
+    const { unchunkedBytesMax } = socket.transport;
+    const core = { replicas, ordered, requestBytesMax, unchunkedBytesMax, window, ...retries };
     super(socket, rsmCodec, (effects) => new ClientCore(core, effects), options.lookMs);
     this.#options = options;
   }

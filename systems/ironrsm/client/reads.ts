@@ -14,6 +14,7 @@ import {
   pendingOf,
   readsOnly,
   repliesTo,
+  type Sharing,
   takeOverdueOf,
   takeTogether,
 } from './pending.js';
@@ -43,11 +44,11 @@ export class Reads {
   }
 
   /** Asks the first of those that wait, as far as they read. */
-  ask(waiting: WaitingQueue<Operation>, bytesMax: number, nowMs: number): void {
+  ask(waiting: WaitingQueue<Operation>, sharing: Sharing, nowMs: number): void {
     const { window, ordered } = this.#options;
     // Two questions may be answered in either order.
     while (this.#asked.size < (ordered ? 1 : window) && this.#clock.allows(this.#asked.size, nowMs)) {
-      const operations = takeTogether(waiting, bytesMax, readsOnly);
+      const operations = takeTogether(waiting, sharing, readsOnly);
       if (operations.length === 0) return;
       const pending = pendingOf(operations);
       pending.seqno = this.#next++;
