@@ -83,6 +83,34 @@ describe('a persistent map', () => {
     );
   });
 
+  test('with writes that are put off is what it would be without, whichever versions are looked into first', () => {
+    const steps = fc.array(fc.record({ from: fc.nat(), puts: ops, isRead: fc.boolean() }), { maxLength: 12 });
+    fc.assert(
+      fc.property(steps, (list) => {
+        const versions = [{ eager: empty, lazy: empty }];
+        for (const { from, puts, isRead } of list) {
+          const before = versions[from % versions.length]!;
+          const lazy = puts.reduce((m, op) => (op.tag === 'set' ? m.put(op.key, op.value) : apply(m, op)), before.lazy);
+          const eager = puts.reduce(apply, before.eager);
+          if (isRead) expect(new Set(lazy.diff(before.lazy))).toEqual(new Set(eager.diff(before.eager)));
+          versions.push({ eager, lazy });
+        }
+        for (const { eager, lazy } of versions.reverse()) expect([lazy.size, ...lazy]).toEqual([eager.size, ...eager]);
+      }),
+    );
+  });
+
+  test('takes more writes than it puts off, the last at a key wins, and each version stays as it was', () => {
+    const versions = [empty];
+    for (let i = 0; i < 700; i++) versions.push(versions[i]!.put(i % 300, i));
+    for (const count of [700, 257, 256, 255, 513, 0, 301]) {
+      const expected = new Map(Array.from({ length: count }, (_, i) => [i % 300, i]));
+      expect([versions[count]!.size, contents(versions[count]!)]).toEqual([expected.size, expected]);
+    }
+    expect(() => empty.put(-1, 0)).toThrow();
+    expect(() => empty.put(1, undefined as never)).toThrow(TypeError);
+  });
+
   test('is iterated in an order that depends on the contents only', () => {
     fc.assert(
       fc.property(ops, (sequence) => {

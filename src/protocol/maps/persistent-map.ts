@@ -32,6 +32,27 @@ export interface MapPart<K extends MapKey, V> {
   readonly next: number | null;
 }
 
+/** Writes that a map puts off, at most. */
+const deferredMax = 256;
+
+/** A write that is not in the trie yet, behind the earlier ones. */
+class Deferred<K extends MapKey, V> {
+  readonly hash: number;
+  readonly key: K;
+  readonly value: V;
+  readonly earlier: Deferred<K, V> | undefined;
+  /** How many they are, with this one. */
+  readonly length: number;
+
+  constructor(key: K, value: V, earlier: Deferred<K, V> | undefined) {
+    this.hash = hashOf(key);
+    this.key = key;
+    this.value = value;
+    this.earlier = earlier;
+    this.length = (earlier?.length ?? 0) + 1;
+  }
+}
+
 /**
  * An immutable map. Keys are strings or natural numbers up to 2^53 - 1 (1 and '1' differ); other numbers throw. Values
  * are never `undefined`. Each change returns a new map that shares all but a few nodes with this one, in
@@ -39,13 +60,39 @@ export interface MapPart<K extends MapKey, V> {
  * an iterator holds its snapshot, so a big map can be walked in pieces.
  */
 export class PersistentMap<K extends MapKey, V> extends MapValue<K, V> {
-  readonly size: number;
-  private readonly root: Node<K, V>;
+  /** With `count` its entries, once nothing is `deferred` any more. */
+  private trie: Node<K, V>;
+  private count: number;
+  private deferred: Deferred<K, V> | undefined;
 
-  private constructor(root: Node<K, V>, size: number) {
+  private constructor(trie: Node<K, V>, count: number, deferred?: Deferred<K, V>) {
     super();
-    this.root = root;
-    this.size = size;
+    this.trie = trie;
+    this.count = count;
+    this.deferred = deferred;
+  }
+
+  /** How many entries it has. */
+  get size(): number {
+    if (this.deferred !== undefined) this.writeDeferred(this.deferred);
+    return this.count;
+  }
+
+  private get root(): Node<K, V> {
+    if (this.deferred !== undefined) this.writeDeferred(this.deferred);
+    return this.trie;
+  }
+
+  private writeDeferred(last: Deferred<K, V>): void {
+    const edit = new Edit(true);
+    const writes = new Array<Deferred<K, V>>(last.length);
+    for (let write: typeof last | undefined = last; write !== undefined; write = write.earlier)
+      writes[write.length - 1] = write;
+    let { trie } = this;
+    for (const { hash, key, value } of writes) trie = insert(trie, 0, hash, key, value, edit);
+    this.trie = trie;
+    this.count += edit.growth;
+    this.deferred = undefined;
   }
 
   /** The map without entries. */
@@ -75,6 +122,17 @@ export class PersistentMap<K extends MapKey, V> extends MapValue<K, V> {
     single.growth = 0;
     const root = insert(this.root, 0, hashOf(key), key, value, single);
     return root === this.root ? this : new PersistentMap(root, this.size + single.growth);
+  }
+
+  /**
+   * As `set`, for writes between which nobody reads: they are done together, on one draft, when the map is first looked
+   * into. Always gives another map. Until then up to 256 values that were replaced stay in memory, and the map must not
+   * be given to `Object.freeze`.
+   */
+  put(key: K, value: V): PersistentMap<K, V> {
+    if (value === undefined) throw new TypeError(`the value at ${key} is undefined`);
+    if (this.deferred?.length === deferredMax) this.writeDeferred(this.deferred);
+    return new PersistentMap(this.trie, this.count, new Deferred(key, value, this.deferred));
   }
 
   /** The map without `key`; this very map if it has no such key. */

@@ -7,7 +7,7 @@ import type { Queue } from './state.js';
 export const appended = <T>(q: Queue<T>, item: T): Queue<T> => ({
   first: q.first,
   next: successor(q.next),
-  items: q.items.set(q.next, item),
+  items: q.items.put(q.next, item),
 });
 
 /** `q` without its first `count` items. */

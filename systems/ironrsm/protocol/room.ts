@@ -28,8 +28,8 @@ export const isElectionFull = (s: Replica, r: Request): boolean =>
 
 /** Whether the proposer's queue has no room for `r`. */
 export const isQueueFull = (s: Replica, r: Request): boolean =>
-  isFull(s, s.proposer.queue.items.size, lengthOf(r), queueBytes);
+  isFull(s, s.proposer.queue.next - s.proposer.queue.first, lengthOf(r), queueBytes);
 
 /** Whether the queue of reads has no room for one with this value. */
 export const areReadsFull = (s: Replica, value: Uint8Array): boolean =>
-  isFull(s, s.reads.queue.items.size, value.length, readBytes);
+  isFull(s, s.reads.queue.next - s.reads.queue.first, value.length, readBytes);

@@ -121,8 +121,8 @@ const execution: readonly Plant[] = [
       },
       {
         file: 'systems/ironrsm/shared/applications/kv.js',
-        find: 'state.values.set(key, kept(value))',
-        replace: 'state.values.set(key, Buffer.from(String(Date.now())))',
+        find: 'const kept = (value) =>',
+        replace: 'const kept = () => Buffer.from(String(Date.now())); (value) =>',
       },
     ],
     hunt: quick,

@@ -73,7 +73,14 @@ const storedAt = (state: KvState, key: string, endsBefore: number, made: Applied
 };
 
 /** Whether a command does and tells the same whatever its key holds, which then need not be looked up. */
-const isBlind = (command: KvKeyCommand): boolean => command.tag === 'set' && command.when === 'always';
+const isBlind = (command: KvCommand): command is Extract<KvCommand, { tag: 'set' }> & { when: 'always' } =>
+  command.tag === 'set' && command.when === 'always';
+
+/** The most common request, the short way: where no key has a TTL, such Sets share one draft of the map. */
+const afterShortSet = (state: KvState, command: KvCommand): KvState | undefined => {
+  if (!isBlind(command) || command.value.length > shortBytesMax || state.ends.size > 0) return undefined;
+  return { values: state.values.put(stateKey(command.key), kept(command.value)), ends: state.ends, swept: state.swept };
+};
 
 const applyToKey = (state: KvState, command: KvKeyCommand, timeMs: number): Told & { readonly reply: KvKeyReply } => {
   const key = stateKey(command.key);
@@ -263,6 +270,8 @@ export const kv = {
     const command = commandCodec.decode(request);
     if (E.isLeft(command)) return answer({ state, reply: { tag: 'refused', error: 'MALFORMED' }, timeless: true });
     const { right } = command;
+    const after = afterShortSet(state, right);
+    if (after !== undefined) return { state: after, reply: stored, timeless: true };
     return answer(applyCommand(isReading(right) ? state : swept(state, timeMs), right, timeMs));
   },
   applyMany,
