@@ -9,6 +9,7 @@ import { type Ballot, ballotOrd, digestOf, type Message, type ReportedVote, stam
 import { isCurrent, isMember } from './configurations.js';
 import {
   type Acceptor,
+  acceptorWith,
   addressOf,
   type Effect,
   indexOf,
@@ -39,7 +40,7 @@ export const truncatedTo = (a: Acceptor, point: number): Acceptor => {
     if (point - a.truncationPoint <= a.votes.size) for (let opn = a.truncationPoint; opn < point; opn++) drop(opn);
     else for (const opn of a.votes.keys()) if (opn < point) drop(opn);
   });
-  return { ...a, votes, voteBytes, truncationPoint: point };
+  return acceptorWith(a, { votes, voteBytes, truncationPoint: point });
 };
 
 /** A clock that counts a little less, so that the leader's is the one that all follow. */
@@ -76,8 +77,8 @@ export const process1a = (s: Replica, sender: number, source: EndPoint, m: Messa
     for (const vote of a.votes.values()) if (equals(vote.ballot, a.maxBal)) return nothing(s);
     return { state: s, sends: promise(s, a, source, m, now) };
   }
-  const promised: Acceptor = { ...a, maxBal: m.ballot };
-  return { state: { ...s, acceptor: promised }, sends: promise(s, promised, source, m, now) };
+  const promised: Acceptor = acceptorWith(a, { maxBal: m.ballot });
+  return { state: withRoles(s, { acceptor: promised }), sends: promise(s, promised, source, m, now) };
 };
 
 /** Of three replicas a follower needs no other follower's vote: the proposer's and its own are a quorum. */
@@ -110,11 +111,18 @@ export const processBatchRequest = (s: Replica, source: EndPoint, { ballot, opn 
   return { state: s, sends: [packetTo(s, source, { tag: 'batchSupply', ballot, opn, batch: vote.batch })] };
 };
 
+/** The highest of the checkpoints that so many have reached. Asked in every round of a step: it sorts nothing. */
+const reachedBy = (count: number, checkpoints: readonly number[]): number =>
+  checkpoints.reduce(
+    (highest, one) =>
+      one > highest && checkpoints.reduce((n, other) => n + Number(other >= one), 0) >= count ? one : highest,
+    0,
+  );
+
 /** `undefined` unless a quorum, and this replica itself, executed past the truncation point. */
 export const truncated = (s: Replica): Effect | undefined => {
-  const descending = [...s.acceptor.checkpoints].sort((x, y) => y - x);
-  const quorumCheckpoint = descending[quorumOf(s) - 1] ?? 0;
+  const quorumCheckpoint = reachedBy(quorumOf(s), s.acceptor.checkpoints);
   const point = Math.min(quorumCheckpoint, s.executor.opsComplete);
   if (point <= s.acceptor.truncationPoint) return undefined;
-  return nothing({ ...s, acceptor: truncatedTo(s.acceptor, point) });
+  return nothing(withRoles(s, { acceptor: truncatedTo(s.acceptor, point) }));
 };

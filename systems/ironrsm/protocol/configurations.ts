@@ -15,7 +15,7 @@ import {
   type RsmMessage,
 } from '../shared/messages.js';
 import { changed } from './membership.js';
-import { indexIn, membershipOf, packetTo, quorumOf, type Replica } from './state.js';
+import { acceptorWith, indexIn, membershipOf, packetTo, quorumOf, type Replica, withRoles } from './state.js';
 
 /** Whether this replica, in the life that it has, belongs to the configuration that it has come to. */
 export const isMember = (s: Replica): boolean =>
@@ -59,18 +59,16 @@ export const inConfiguration = (before: Replica, s: Replica): Replica => {
   if (is.configuration === was.configuration) return s;
   const maxBal = firstBallotOf(is.configuration);
   const none = is.members.map(() => 0);
-  return {
-    ...s,
+  return withRoles(s, {
     proposer: { ...s.proposer, phase: 'idle' },
     // Nothing of an earlier configuration counts: what it chose from `since` on is void.
-    acceptor: {
-      ...s.acceptor,
+    acceptor: acceptorWith(s.acceptor, {
       maxBal,
       votes: PersistentMap.empty(),
       voteBytes: 0,
       truncationPoint: is.since,
       checkpoints: none,
-    },
+    }),
     learner: { maxBal, slots: PersistentMap.empty() },
     election: {
       ...s.election,
@@ -78,7 +76,7 @@ export const inConfiguration = (before: Replica, s: Replica): Replica => {
       suspectors: [],
     },
     reads: { ...s.reads, round: 0, confirmed: none },
-  };
+  });
 };
 
 /** The request of a replica that asks to be let in; `undefined` where it asks in vain, or for nothing. */

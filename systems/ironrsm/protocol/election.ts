@@ -20,6 +20,7 @@ import { isCurrent } from './configurations.js';
 import { isElectionFull } from './room.js';
 import { doneOf, hasRoom, slotOf } from './sessions.js';
 import {
+  acceptorWith,
   addressOf,
   type Constants,
   type Effect,
@@ -32,6 +33,8 @@ import {
   type Replica,
   type RequestKey,
   type Transfer,
+  timersWith,
+  withRoles,
 } from './state.js';
 
 type Requests = PersistentMap<RequestKey, Request>;
@@ -154,11 +157,11 @@ const suspecting = (e: Election, index: number, suspicious: boolean): Election =
   return { ...e, suspectors: suspicious ? [...others, index].sort((a, b) => a - b) : others };
 };
 
-const soonHeartbeat = (s: Replica, election: Election, now: number): Replica => ({
-  ...s,
-  election,
-  timers: { ...s.timers, nextHeartbeatMs: now },
-});
+const soonHeartbeat = (s: Replica, election: Election, now: number): Replica =>
+  withRoles(s, {
+    election,
+    timers: timersWith(s.timers, { nextHeartbeatMs: now }),
+  });
 
 const withoutOutbound = (t: Transfer, target: EndPoint): Transfer => ({
   ...t,
@@ -174,11 +177,10 @@ const positionSeen = (s: Replica, sender: number, opsComplete: number): Replica 
   const outbound = s.transfer.outbound.get(target);
   const arrived = outbound !== undefined && outbound.opn <= opsComplete;
   if (!behind && !arrived) return s;
-  return {
-    ...s,
-    acceptor: behind ? { ...s.acceptor, checkpoints: checkpoints.with(sender, opsComplete) } : s.acceptor,
+  return withRoles(s, {
+    acceptor: behind ? acceptorWith(s.acceptor, { checkpoints: checkpoints.with(sender, opsComplete) }) : s.acceptor,
     transfer: arrived ? withoutOutbound(s.transfer, target) : s.transfer,
-  };
+  });
 };
 
 export const processHeartbeat = (s: Replica, sender: number, m: Message<'heartbeat'>, now: number): Replica => {
@@ -188,7 +190,7 @@ export const processHeartbeat = (s: Replica, sender: number, m: Message<'heartbe
   const e = s.election;
   const order = ballotOrd.compare(m.view, e.view);
   if (order < 0 || !isCurrent(s, m.view)) return seen;
-  if (order === 0) return { ...seen, election: suspecting(e, sender, m.suspicious) };
+  if (order === 0) return withRoles(seen, { election: suspecting(e, sender, m.suspicious) });
   return soonHeartbeat(seen, inView(s.constants, e, m.view, m.suspicious ? [sender] : [], now), now);
 };
 
@@ -206,7 +208,7 @@ const outboundAged = (s: Replica): Replica => {
       ? { ...transfer, outbound: transfer.outbound.set(target, { ...o, fresh: false }) }
       : withoutOutbound(transfer, target);
   }
-  return transfer === s.transfer ? s : { ...s, transfer };
+  return transfer === s.transfer ? s : withRoles(s, { transfer });
 };
 
 /** An epoch ended. */
@@ -216,7 +218,7 @@ export const viewTimeoutChecked = (before: Replica, now: number): Effect => {
   const e: Election = { ...s.election, waiting: withRoom(s, owed(s, s.election.waiting)) };
   if (e.waiting.size === 0) {
     const epochLengthMs = s.constants.configuration.parameters.viewTimeoutMs;
-    return nothing({ ...s, election: epochStarted({ ...suspecting(e, me, false), epochLengthMs }, now) });
+    return nothing(withRoles(s, { election: epochStarted({ ...suspecting(e, me, false), epochLengthMs }, now) }));
   }
   return nothing(soonHeartbeat(s, epochStarted(suspecting(e, me, true), now), now));
 };

@@ -22,12 +22,12 @@ export const process2b = (s: Replica, sender: number, m: Message<'2b'>): Replica
   const alone: Slot = { digest: m.digest, senders: [sender], batch: null };
   if (!ballotOrd.equals(m.ballot, l.maxBal)) {
     // Votes of different ballots never add up to a quorum.
-    return { ...s, learner: { maxBal: m.ballot, slots: PersistentMap.of([[m.opn, alone]]) } };
+    return withRoles(s, { learner: { maxBal: m.ballot, slots: PersistentMap.of([[m.opn, alone]]) } });
   }
   const slot = l.slots.get(m.opn);
   if (slot === undefined) return withSlot(s, m.opn, alone);
   if (slot.senders.includes(sender) || !equalBytes(slot.digest, m.digest)) return s;
-  const senders = [...slot.senders, sender].sort((a, b) => a - b);
+  const senders = slot.senders.toSpliced(slot.senders.findLastIndex((other) => other < sender) + 1, 0, sender);
   return withSlot(s, m.opn, { digest: slot.digest, senders, batch: slot.batch });
 };
 

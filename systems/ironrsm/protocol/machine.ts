@@ -7,7 +7,7 @@ import type { EndPoint } from '../../../src/spec/endpoint.js';
 import { successor } from '../../../src/spec/nat.js';
 import { E } from '../../../src/spec/prelude.js';
 import type { AnyApplication } from '../shared/application.js';
-import type { Configuration, Limits, Parameters } from '../shared/configuration.js';
+import type { Configuration, Limits } from '../shared/configuration.js';
 import {
   type Batch,
   batchCodec,
@@ -93,7 +93,8 @@ class BatchRun {
   readonly answers: Answer[] = [];
   readonly #time: number;
   readonly #application: AnyApplication;
-  readonly #parameters: Limits & Pick<Parameters, 'sessionWindow'>;
+  readonly #parameters: Limits;
+  readonly #window: number;
   readonly #live: MapDraft<number, Session>;
   readonly #done: MapDraft<number, DoneRecord>;
 
@@ -118,7 +119,8 @@ class BatchRun {
     this.oldestReplies = oldestReplies;
     this.#application = app;
     // Those of the configuration that chose the batch, to its end.
-    this.#parameters = { sessionWindow: parameters.sessionWindow, ...membership.limits };
+    this.#parameters = membership.limits;
+    this.#window = parameters.sessionWindow;
     this.#live = live;
     this.#done = done;
   }
@@ -161,7 +163,7 @@ class BatchRun {
       s = sessionWith(s, r.floor, s.high, s.use, s.usedAt);
       this.#live.set(session, s);
     }
-    const window = this.#parameters.sessionWindow;
+    const window = this.#window;
     if (seqno < s.floor || seqno - s.floor >= window) return;
     const key = slotOf(session, seqno, window);
     const digest = requestDigest(r.value);
@@ -250,7 +252,7 @@ class BatchRun {
   }
 
   #dropDone(session: number, seqno: number): void {
-    const key = slotOf(session, seqno, this.#parameters.sessionWindow);
+    const key = slotOf(session, seqno, this.#window);
     const entry = this.#done.get(key);
     if (entry?.seqno !== seqno) return;
     this.replyBytes -= entry.reply?.length ?? 0;
@@ -259,13 +261,13 @@ class BatchRun {
 
   /** `given`: the key of the reply that stays. */
   #makeRoom(given: number, givenBytes: number): void {
-    const { replyBytesMax, sessionWindow } = this.#parameters;
+    const { replyBytesMax } = this.#parameters;
     while (this.replyBytes > Math.max(replyBytesMax, givenBytes)) {
       const { id, order } = leastUsed(this.oldestReplies, this.#live);
       this.oldestReplies = { ...order, at: order.at + 1 };
       const { floor, high } = this.#live.get(id) as Session;
       for (let seqno = floor; seqno <= high; seqno++) {
-        const key = slotOf(id, seqno, sessionWindow);
+        const key = slotOf(id, seqno, this.#window);
         const entry = this.#done.get(key);
         if (entry?.seqno !== seqno || entry.reply === null || key === given) continue;
         this.replyBytes -= entry.reply.length;

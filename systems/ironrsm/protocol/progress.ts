@@ -5,7 +5,18 @@ import { ballotOrd, type RsmMessage } from '../shared/messages.js';
 import { askingToJoin, isMember } from './configurations.js';
 import { holdersOfMissing } from './learner.js';
 import { isLeading, isMine } from './proposer.js';
-import { addressOf, type Effect, indexIn, indexOf, packetTo, type Replica, toAll, toOthers } from './state.js';
+import {
+  addressOf,
+  type Effect,
+  indexIn,
+  indexOf,
+  packetTo,
+  type Replica,
+  timersWith,
+  toAll,
+  toOthers,
+  withRoles,
+} from './state.js';
 import { askedAhead, inboundChecked } from './transfer.js';
 
 /** Whom a progress check asks, by their indices: for a batch, and for what was decided; null for nobody. */
@@ -24,7 +35,7 @@ export const heartbeatOf = (s: Replica): RsmMessage => {
 export const heartbeat = (s: Replica, now: number): Effect => {
   const nextHeartbeatMs = add(now, s.constants.configuration.parameters.heartbeatPeriodMs);
   return {
-    state: { ...s, timers: { ...s.timers, nextHeartbeatMs } },
+    state: withRoles(s, { timers: timersWith(s.timers, { nextHeartbeatMs }) }),
     sends: isMember(s) ? toAll(s, heartbeatOf(s)) : askingToJoin(s),
   };
 };
@@ -88,10 +99,9 @@ export const checkProgress = (s: Replica, now: number, asked: Asked): Effect | u
   const retransmitMs = backsOff ? Math.min(2 * s.timers.retransmitMs, retransmitPeriodMsMax) : retransmitPeriodMs;
   const nextProgressCheckMs = add(now, retransmitMs);
   return {
-    state: {
-      ...acted.state,
-      timers: { ...s.timers, retransmitMs, nextProgressCheckMs, opsAtLastCheck: opsComplete },
-    },
+    state: withRoles(acted.state, {
+      timers: timersWith(s.timers, { retransmitMs, nextProgressCheckMs, opsAtLastCheck: opsComplete }),
+    }),
     sends: acted.sends,
   };
 };

@@ -118,7 +118,7 @@ export const process1b = (s: Replica, sender: number, m: Message<'1b'>): Effect 
     votedMax: m.votes.reduce((max, v) => Math.max(max, v.opn), -1),
   });
   const acceptor = truncatedTo(s.acceptor, m.truncationPoint);
-  return nothing({ ...s, acceptor, proposer: { ...p, promises } });
+  return nothing(withRoles(s, { acceptor, proposer: { ...p, promises } }));
 };
 
 type Held = readonly [key: RequestKey, request: Request];
@@ -154,7 +154,7 @@ export const newViewEntered = (s: Replica, now: number): Effect | undefined => {
   };
   // Nothing that was confirmed for another ballot says anything about this one.
   const reads = noReads(membershipOf(s), s.reads.queue.next);
-  return { state: { ...s, proposer, reads }, sends: toAll(s, { tag: '1a', ballot: view, sentMs: now }) };
+  return { state: withRoles(s, { proposer, reads }), sends: toAll(s, { tag: '1a', ballot: view, sentMs: now }) };
 };
 
 /** `undefined` without promises of a quorum. */
@@ -162,7 +162,7 @@ export const phase2Entered = (s: Replica): Effect | undefined => {
   const p = s.proposer;
   if (p.phase !== 'phase1' || p.promises.size < quorumOf(s)) return undefined;
   const ahead = Math.max(...[...p.promises.values()].map((promise) => promise.ahead));
-  return nothing({ ...s, proposer: { ...p, phase: 'phase2', nextOpn: s.acceptor.truncationPoint, ahead } });
+  return nothing(withRoles(s, { proposer: { ...p, phase: 'phase2', nextOpn: s.acceptor.truncationPoint, ahead } }));
 };
 
 /** The highest operation number for which a promise has a vote; -1 for none. */

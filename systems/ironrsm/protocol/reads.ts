@@ -125,5 +125,5 @@ export const turnedAway = (s: Replica): Effect | undefined => {
   const sends = Array.from({ length: q.next - q.first }, (_, i) =>
     packetTo(s, (q.items.get(q.first + i) as Read).client, { tag: 'redirect', view }),
   );
-  return { state: { ...s, reads: noReads(membershipOf(s), q.next) }, sends };
+  return { state: withRoles(s, { reads: noReads(membershipOf(s), q.next) }), sends };
 };

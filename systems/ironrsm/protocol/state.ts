@@ -189,10 +189,10 @@ export interface Replica {
 export type Effect = Successor<Replica, RsmMessage>;
 
 /**
- * `{ ...s, ...roles }`, for the steps that every request takes. Field by field: a spread of what a spread made costs
- * twenty times as much.
+ * `{ ...s, ...roles }`, field by field, and for rare steps too: each spread gives its object another shape, and where
+ * V8 has met five shapes it looks every field up in a table from then on.
  */
-export const withRoles = (s: Replica, roles: Partial<Omit<Replica, 'constants' | 'life' | 'timers'>>): Replica => ({
+export const withRoles = (s: Replica, roles: Partial<Omit<Replica, 'constants' | 'life'>>): Replica => ({
   constants: s.constants,
   life: s.life,
   proposer: roles.proposer ?? s.proposer,
@@ -201,8 +201,26 @@ export const withRoles = (s: Replica, roles: Partial<Omit<Replica, 'constants' |
   executor: roles.executor ?? s.executor,
   transfer: roles.transfer ?? s.transfer,
   election: roles.election ?? s.election,
-  timers: s.timers,
+  timers: roles.timers ?? s.timers,
   reads: roles.reads ?? s.reads,
+});
+
+/** `{ ...a, ...change }`, as `withRoles`. */
+export const acceptorWith = (a: Acceptor, change: Partial<Acceptor>): Acceptor => ({
+  maxBal: change.maxBal ?? a.maxBal,
+  votes: change.votes ?? a.votes,
+  voteBytes: change.voteBytes ?? a.voteBytes,
+  truncationPoint: change.truncationPoint ?? a.truncationPoint,
+  checkpoints: change.checkpoints ?? a.checkpoints,
+  clock: change.clock ?? a.clock,
+});
+
+/** `{ ...t, ...change }`, as `withRoles`. */
+export const timersWith = (t: Timers, change: Partial<Timers>): Timers => ({
+  nextHeartbeatMs: change.nextHeartbeatMs ?? t.nextHeartbeatMs,
+  nextProgressCheckMs: change.nextProgressCheckMs ?? t.nextProgressCheckMs,
+  retransmitMs: change.retransmitMs ?? t.retransmitMs,
+  opsAtLastCheck: change.opsAtLastCheck ?? t.opsAtLastCheck,
 });
 
 /** No change, nothing sent. */

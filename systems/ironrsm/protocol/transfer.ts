@@ -19,6 +19,7 @@ import {
   packetTo,
   type Replica,
   type Transfer,
+  withRoles,
 } from './state.js';
 
 const start: Cursor = { tag: 'sessions', offset: 0 };
@@ -43,10 +44,10 @@ const follows = (at: Cursor, bytes: Uint8Array, next: Cursor | null): boolean =>
   return bytes.length > 0 && end <= wireMax.sessionsBytes && next.offset === end;
 };
 
-const withTransfer = (s: Replica, change: Partial<Transfer>): Replica => ({
-  ...s,
-  transfer: { ...s.transfer, ...change },
-});
+const withTransfer = (s: Replica, change: Partial<Transfer>): Replica =>
+  withRoles(s, {
+    transfer: { ...s.transfer, ...change },
+  });
 
 /** The piece of an outbound state at a cursor; `undefined` where there is none. */
 const pieceAt = (s: Replica, o: Outbound, state: unknown, at: Cursor): Message<'statePiece'> | undefined => {
@@ -144,8 +145,7 @@ const below = <V>(table: PersistentMap<number, V>, opn: number): PersistentMap<n
 
 const installed = (s: Replica, i: Inbound, machine: Machine): Replica => {
   const { opn } = i;
-  const state: Replica = {
-    ...s,
+  const state: Replica = withRoles(s, {
     executor: { opsComplete: opn, machine, decided: null, log: PersistentMap.empty(), logStart: opn, logBytes: 0 },
     learner: { ...s.learner, slots: below(s.learner.slots, opn) },
     transfer: {
@@ -154,8 +154,8 @@ const installed = (s: Replica, i: Inbound, machine: Machine): Replica => {
       inbound: null,
       source: i.supplier,
     },
-  };
-  return inConfiguration(s, { ...state, election: owedOnly(state) });
+  });
+  return inConfiguration(s, withRoles(state, { election: owedOnly(state) }));
 };
 
 /** The sessions bytes from their pieces, which came in order. */

@@ -46,7 +46,7 @@ export const churnPlants: readonly Plant[] = [
     planted: 'protocol and host',
     checks: ['INV'],
     patches: [
-      { file: protocol('transfer'), find: '{ ...state, election: owedOnly(state) }', replace: 'state' },
+      { file: protocol('transfer'), find: 'withRoles(state, { election: owedOnly(state) })', replace: 'state' },
       { file: hostFile, find: 'this.election.keepOwed();', replace: '' },
     ],
     hunt: quick,

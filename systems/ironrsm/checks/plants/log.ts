@@ -43,7 +43,7 @@ const truncation: readonly Plant[] = [
     planted: 'protocol and host',
     checks: ['INV'],
     patches: [
-      { file: protocol('acceptor'), find: 'descending[quorumOf(s) - 1] ?? 0', replace: 'descending[0]' },
+      { file: protocol('acceptor'), find: 'reachedBy(quorumOf(s),', replace: 'reachedBy(1,' },
       {
         file: host('acceptor'),
         find: 'quorumCheckpointOf(this.checkpoints, this.#cluster.quorum)',
