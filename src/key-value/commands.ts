@@ -178,8 +178,15 @@ const { latin1Slice } = Buffer.prototype as unknown as {
   latin1Slice(this: Uint8Array, start: number, end: number): string;
 };
 
+/** By its length, the text of a short key: with its arguments spelt out `fromCharCode` is no call into the engine. */
+const shortTexts = Array.from({ length: 33 }, (_, length) => {
+  const units = Array.from({ length }, (_, i) => `key[${i}]`);
+  return new Function('key', `return String.fromCharCode(${units.join()});`) as (key: Uint8Array) => string;
+});
+
 /** A key as text, by which states know it: its bytes are the code units (latin1), so that text order is byte order. */
-export const textOfKey = (key: Uint8Array): string => latin1Slice.call(key, 0, key.length);
+export const textOfKey = (key: Uint8Array): string =>
+  shortTexts[key.length]?.(key) ?? latin1Slice.call(key, 0, key.length);
 
 /** The inverse of `textOfKey`; the caller owns the bytes. */
 export const bytesOfKey = (text: string): Uint8Array => Buffer.from(text, 'latin1');

@@ -175,11 +175,7 @@ export class Receiver<M> {
     let gained = false;
     // The host gets its messages from bytes of its own: the journal's, which the judge reads, must not change with
     // them.
-    const own = this.#pool.copy(datagram);
-    for (const bytes of frame.messages) {
-      const start = bytes.byteOffset - datagram.byteOffset;
-      gained = this.#arrive(source, bytes, own.subarray(start, start + bytes.length)) || gained;
-    }
+    for (const bytes of frame.messages) gained = this.#arrive(source, bytes, this.#pool.copy(bytes)) || gained;
     return gained;
   }
 

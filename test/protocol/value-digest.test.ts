@@ -23,6 +23,14 @@ describe('the digest of a value', () => {
       }),
     ));
 
+  it('of bytes is what earlier builds give, with which replicas compare it', () => {
+    const of = (length: number) => Uint8Array.from({ length }, (_, i) => 255 - 37 * i);
+    expect([0, 3, 4, 7, 601].map((length) => valueDigest(of(length), everyTurn))).toEqual([
+      2146914945922121, 1373935623747758, 2252661707289911, 1150452424268605, 1920984194752009,
+    ]);
+    expect(valueDigest(of(601), 2)).toBe(1071509649411534);
+  });
+
   it('does not depend on how a map was filled', () => {
     const list = Array.from({ length: 5000 }, (_, i): [string, number] => [`key ${i}`, i]);
     const detour = map([...list].reverse())

@@ -1,4 +1,5 @@
 /** `ironkeel bench rsm`: three replica processes under a closed loop of clients. */
+import { equalBytes } from '../../spec/bytes.js';
 import { E } from '../../spec/prelude.js';
 import type { Runner } from '../../system/define-system.js';
 import type { CheckLevel } from '../../system/serve.js';
@@ -51,7 +52,7 @@ export const preload = async (options: rsm.ClientOptions, valueBytes: number, ke
 const remembering = (judge: (reply: Uint8Array) => boolean): LoadOptions['accept'] => {
   let accepted: Uint8Array | undefined;
   return (reply) => {
-    if (accepted !== undefined && Buffer.compare(accepted, reply) === 0) return true;
+    if (accepted !== undefined && equalBytes(accepted, reply)) return true;
     if (!judge(reply)) return false;
     accepted = new Uint8Array(reply);
     return true;

@@ -57,7 +57,10 @@ export class Outgoing {
    */
   send(target: EndPoint, message: Uint8Array): void {
     const { counters, datagramBytesMax, time, limits } = this.#parts;
-    const flight = new Flight(this.#nextId, target, cut(message, datagramBytesMax), time.nowMs());
+    // A broadcast is cut once.
+    const last = this.#flights.get(this.#nextId - 1)?.cut;
+    const cutUp = last?.message === message ? last : cut(message, datagramBytesMax);
+    const flight = new Flight(this.#nextId, target, cutUp, time.nowMs());
     // A protocol that repeats itself gets its answer sooner if the first copy may go on.
     const equal = this.#byContent.get(contentOf(flight));
     if (equal !== undefined && Buffer.compare(equal.cut.message, message) === 0) {

@@ -32,6 +32,21 @@ class Lanes {
     this.#b ^= this.#b >>> 13;
   }
 
+  /** As `feed` for each four bytes from `from` up to `to`, the first one lowest; the lanes stay in registers. */
+  feedWords(bytes: Uint8Array, from: number, to: number): void {
+    let a = this.#a;
+    let b = this.#b;
+    for (let i = from; i < to; i += 4) {
+      const word = bytes[i]! | (bytes[i + 1]! << 8) | (bytes[i + 2]! << 16) | (bytes[i + 3]! << 24);
+      a = Math.imul(a ^ word, 0x85ebca6b);
+      a ^= a >>> 15;
+      b = Math.imul(b ^ word, 0xc2b2ae35);
+      b ^= b >>> 13;
+    }
+    this.#a = a;
+    this.#b = b;
+  }
+
   /** Of the path to an entry. */
   get salt(): number {
     return Math.imul(this.#a ^ (this.#a >>> 16), 0xc2b2ae35) ^ this.#b;
@@ -69,10 +84,9 @@ const feedBytes = (bytes: Uint8Array, turn: number): void => {
   const isWhole = turn === everyTurn || bytes.length <= windowBytes;
   const from = isWhole ? 0 : (turn % Math.ceil(bytes.length / windowBytes)) * windowBytes;
   const to = isWhole ? bytes.length : Math.min(from + windowBytes, bytes.length);
-  const at = (i: number): number => bytes[i] as number;
-  let i = from;
-  for (; i + 4 <= to; i += 4) lanes.feed(at(i) | (at(i + 1) << 8) | (at(i + 2) << 16) | (at(i + 3) << 24));
-  for (; i < to; i++) lanes.feed(at(i));
+  const wordsEnd = to - ((to - from) % 4);
+  lanes.feedWords(bytes, from, wordsEnd);
+  for (let i = wordsEnd; i < to; i++) lanes.feed(bytes[i] as number);
 };
 
 const saltOf = (salt: number, key: string | number): number => {

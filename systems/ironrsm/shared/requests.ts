@@ -218,8 +218,9 @@ const batchPool = new BytePool();
 /** The stamp of a batch; 0 in bytes that are none. */
 export const stampOf = (batch: Uint8Array): number => {
   if (batch.length < stampBytes) return 0;
-  const view = new DataView(batch.buffer, batch.byteOffset, stampBytes);
-  const stamp = view.getUint32(0) * 2 ** 32 + view.getUint32(4);
+  // What is rounded on the way lies beyond `natMax`, and stays there.
+  let stamp = 0;
+  for (let i = 0; i < stampBytes; i++) stamp = stamp * 256 + (batch[i] as number);
   return stamp <= natMax ? stamp : 0;
 };
 
@@ -228,9 +229,7 @@ export const batchCodec: Codec<Batch> = {
   encode: ({ stamp, requests }) => {
     const list = requestsCodec.encode(requests);
     const bytes = batchPool.take(stampBytes + list.length);
-    const view = new DataView(bytes.buffer, bytes.byteOffset, stampBytes);
-    view.setUint32(0, Math.floor(stamp / 2 ** 32));
-    view.setUint32(4, stamp % 2 ** 32);
+    for (let i = stampBytes - 1, rest = stamp; i >= 0; i--, rest = Math.floor(rest / 256)) bytes[i] = rest;
     bytes.set(list, stampBytes);
     return bytes;
   },
@@ -238,9 +237,8 @@ export const batchCodec: Codec<Batch> = {
     const stamp = stampOf(bytes);
     const isNone = stamp === 0 && bytes.subarray(0, stampBytes).some((byte) => byte !== 0);
     if (isNone || bytes.length < stampBytes) return E.left('no stamp');
-    return E.map((requests: readonly Request[]) => ({ stamp, requests }))(
-      requestsCodec.decode(bytes.subarray(stampBytes)),
-    );
+    const requests = requestsCodec.decode(bytes.subarray(stampBytes));
+    return E.isLeft(requests) ? requests : E.right({ stamp, requests: requests.right });
   },
 };
 
