@@ -1,4 +1,4 @@
-/** Pipelines of Sets at the gateway of real, judged hosts of IronKV. */
+/** Pipelines of Gets and Sets at the gateway of real, judged hosts of IronKV. */
 import { describe, expect, it, onTestFinished } from 'vitest';
 import type { EndPoint } from '../../src/spec/endpoint.js';
 import { E } from '../../src/spec/prelude.js';
@@ -64,6 +64,39 @@ describe('a pipeline of Sets', () => {
       await raw.says(setting(keys, String(2 * round)) + increments, oks(10) + `:${2 * round + 1}\r\n`.repeat(10));
     }
     await moving;
+  });
+});
+
+describe('a pipeline of Gets', () => {
+  const getting = (keys: readonly string[]): string => keys.map((key) => command('GET', key)).join('');
+
+  it('is one request, also with Sets in it, of which each key is load', async () => {
+    const { cluster, raw } = await start(1);
+    await raw.says(setting(keysOf(3), 'a'), oks(3));
+    const host = cluster.hostAt(0);
+    const [stamp, load] = [host.stamp, host.asked.requests];
+    await raw.says(getting(keysOf(4)), `${'$1\r\na\r\n'.repeat(3)}$-1\r\n`);
+    expect([host.stamp - stamp, host.asked.requests - load]).toEqual([1, 4]);
+    await raw.says(getting(['k0']) + setting(['k0'], '') + getting(['k0']), '$1\r\na\r\n+OK\r\n$0\r\n\r\n');
+    await raw.says(command('MGET', 'k0', 'k1', 'k9'), '*3\r\n$0\r\n\r\n$1\r\na\r\n$-1\r\n');
+    expect(host.stamp - stamp).toBe(3);
+  });
+
+  it('tells nothing that the host only seemed to have', async () => {
+    const { cluster, raw } = await start(1);
+    await raw.says(setting(keysOf(2), 'a'), oks(2));
+    const table = { get: () => Buffer.from('wrong') };
+    const { host, node } = cluster.started[0]!;
+    const started = [{ node, host: { table, map: host.map, index: host.index } }];
+    const gateway = await listen(await openStore({ ...cluster, options: cluster.options, started } as never, 0));
+    const misled = new RawClient(gateway.port);
+    onTestFinished(async () => {
+      misled.socket.destroy();
+      await gateway.close();
+    });
+    const { stamp } = host;
+    await misled.says(getting(keysOf(3)), `${'$1\r\na\r\n'.repeat(2)}$-1\r\n`);
+    expect(host.stamp - stamp).toBe(1 + 3);
   });
 });
 

@@ -80,6 +80,16 @@ describe('a step takes', () => {
       times(5, { tag: 'together', key: bytes('k'), expected: [], commands: times(4, set('k', 'v')) } as Command),
       [3, 2],
     ],
+    [
+      'several expectations, each of which counts as a packet',
+      times(5, {
+        tag: 'together',
+        key: bytes('k'),
+        expected: new Array(4).fill({ key: bytes('k'), value: null }),
+        commands: [],
+      }),
+      [3, 2],
+    ],
     ['a write, and one read of what it may have written', [set('k', long(900)), ...times(3, get('k'))], [2, 2]],
     [
       'short appends, and reads of what they may have made',

@@ -6,7 +6,7 @@ import type { RespStoreParts } from '../../../src/system/serve.js';
 import type { KvTypes } from '../refinement/types.js';
 import { countKeys, isOwnedBy, openKvGateway, valueBytesAt } from './gateway.js';
 import { Cursors, KvRespSession } from './resp-session.js';
-import { SetRuns } from './set-runs.js';
+import { type Nearby, Runs } from './runs.js';
 
 const countKeysTimeoutMs = 1000;
 
@@ -22,12 +22,12 @@ export const kvRespStore = async (of: RespStoreParts<KvTypes>): Promise<E.Either
   const counted = (): Promise<number | undefined> => countKeys(cluster, countKeysTimeoutMs);
   const parts = { cursors: new Cursors(), valueBytesMax, countKeys: counted };
   // What a host knows in whose place the protocol acts is out of date.
-  const isHere = (key: Uint8Array): boolean => hostActs() && isOwnedBy(host, key);
+  const nearby: Nearby = { owns: (key) => hostActs() && isOwnedBy(host, key), valueAt: (key) => host.table.get(key) };
   return E.right({
     keyBytesMax,
     valueBytesMax,
     apart: true,
-    session: () => new KvRespSession(new SetRuns(gateway.session(), isHere), parts),
+    session: () => new KvRespSession(new Runs(gateway.session(), nearby), parts),
     sizeOf: (key) => valueBytesAt(host, key),
     close: () => gateway.close(),
   });

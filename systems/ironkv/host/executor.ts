@@ -5,7 +5,6 @@ import { natMax } from '../../../src/spec/nat.js';
 import { unreachable } from '../../../src/spec/prelude.js';
 import {
   type CommandError,
-  type Expected,
   type KeyCommand,
   type ReadOutcome,
   type TtlWhen,
@@ -99,15 +98,10 @@ export class Executor {
     return outcome;
   }
 
-  /** Whether each key holds what is expected. */
-  isSo(expected: readonly Expected[]): boolean {
-    let isSo = true;
-    for (const { key, value } of expected) {
-      const read = this.read({ tag: 'get', key }, textOfKey(key));
-      const found = read.tag === 'value' ? read.value : null;
-      if (value === null || found === null ? value !== found : !equalBytes(value, found)) isSo = false;
-    }
-    return isSo;
+  /** Whether a key that has not ended holds this; null: nothing. */
+  holds(key: string, value: Uint8Array | null): boolean {
+    const current = this.#table.get(key);
+    return value === null ? current === undefined : current !== undefined && equalBytes(current, value);
   }
 
   #written(command: KeyWrite, key: string): WriteOutcome {

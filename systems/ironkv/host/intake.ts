@@ -10,9 +10,11 @@ import type { KvMessage } from '../shared/messages.js';
 import type { OrderedTable } from './ordered-table.js';
 import type { KvIo } from './step-scope.js';
 
-/** As how many packets a message counts: each command of a `together` is about as much work as one. */
-const countOf = (message: KvMessage): number =>
-  message.tag === 'request' && message.command.tag === 'together' ? Math.max(message.command.commands.length, 1) : 1;
+/** As how many packets a message counts: each part of a `together` is about as much work as one. */
+const countOf = (message: KvMessage): number => {
+  if (message.tag !== 'request' || message.command.tag !== 'together') return 1;
+  return Math.max(message.command.expected.length + message.command.commands.length, 1);
+};
 
 /** Takes the packets of one step after the other. */
 export class Intake {

@@ -72,9 +72,9 @@ export class OwnedKeys {
     if (keys.some((key) => map.hostAt(map.positionOf(key)) !== this.#cluster.myIndex))
       return { tag: 'failed', error: 'KEYS_APART' };
     for (const key of keys) ttls.settle(key);
-    const done = this.#executor.isSo(expected);
-    for (let i = 0; done && i < commands.length; i++) {
-      this.#executor.write(commands[i] as KeyWrite, keys[i] as string);
+    const done = expected.every(({ value }, i) => this.#executor.holds(keys[commands.length + i] as string, value));
+    for (let i = 0; done && i < keys.length; i++) {
+      if (i < commands.length) this.#executor.write(commands[i] as KeyWrite, keys[i] as string);
       // The request itself stands for the first.
       if (i > 0) loads.count(keys[i] as string);
     }

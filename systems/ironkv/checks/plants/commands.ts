@@ -44,9 +44,9 @@ export const commandPlants: readonly Plant[] = [
     checks: ['RC'],
     patches: [
       {
-        file: host('executor'),
-        find: 'for (const { key, value } of expected) {',
-        replace: 'for (const { key, value } of expected) { isSo = true;',
+        file: host('owned-keys'),
+        find: 'expected.every(({ value }, i) =>',
+        replace: 'expected.every(({ value }, i) => i < expected.length - 1 ||',
       },
     ],
     simulatedOnly: true,

@@ -1,0 +1,178 @@
+/**
+ * Gets and plain Sets that a connection asks for one behind the other are one request (README.md, "The gateway of the
+ * Redis protocol"): what a request costs in client, host and judge is several times what such a command does.
+ *
+ * A `together` tells only whether it took place. So what the Gets will find is guessed, and expected: nobody is told a
+ * guess before a judged step has confirmed it (Kung and Robinson, "On optimistic methods for concurrency control",
+ * 1981).
+ */
+import type { GatewaySession } from '../../../src/client/gateway-sessions.js';
+import { BytePool } from '../../../src/network/codec/byte-pool.js';
+import { type Command, type Expected, textOfKey, wireMax } from '../shared/commands.js';
+import type { Settlement } from './outcome.js';
+
+/** Bytes of the keys and values of a run. */
+export const runBytesMax = 64 * 1024;
+
+/** Bytes of a value that is guessed: a longer one costs more than its request does. */
+export const guessBytesMax = 1024;
+
+/** What follows a run waits for it, and a step more costs about as much as so many requests. */
+export const followedRunMin = 8;
+
+/** For each command of a run that was in vain so many Gets go by themselves, which bounds the work that is lost. */
+export const singlesPerMiss = 16;
+
+/** What the host of this process seems to have just now; a wrong answer costs time only. */
+export interface Nearby {
+  owns(key: Uint8Array): boolean;
+  /** The bytes stay the host's. */
+  valueAt(key: string): Uint8Array | undefined;
+}
+
+type Get = Extract<Command, { tag: 'get' }>;
+
+/** Without a condition, so that its outcome is known beforehand: that of a `together` can stand for it. */
+type PlainSet = Extract<Command, { tag: 'set' }>;
+
+interface Asked<C extends Command = Command> {
+  readonly command: C;
+  readonly settled: (settlement: Settlement) => void;
+}
+
+type Run = readonly Asked<Get | PlainSet>[];
+
+/** A run as a request, and what its Gets find, in their order, if that takes place. */
+interface Plan {
+  readonly expected: readonly Expected[];
+  readonly commands: readonly PlainSet[];
+  readonly found: readonly (Uint8Array | null)[];
+}
+
+const guesses = new BytePool();
+
+/** `undefined` where a value is too long to be guessed. */
+const planOf = (run: Run, nearby: Nearby): Plan | undefined => {
+  const expected: Expected[] = [];
+  const commands: PlainSet[] = [];
+  const found: (Uint8Array | null)[] = [];
+  const written = run.some(({ command }) => command.tag === 'get') ? new Map<string, Uint8Array>() : undefined;
+  for (const { command } of run) {
+    if (command.tag === 'set') {
+      commands.push(command);
+      written?.set(textOfKey(command.key), command.value);
+      continue;
+    }
+    const key = textOfKey(command.key);
+    let value = (commands.length === 0 ? undefined : written?.get(key)) ?? null;
+    if (value === null) {
+      const held = nearby.valueAt(key);
+      if (held !== undefined && held.length > guessBytesMax) return undefined;
+      // A copy: what is told must be what was confirmed, whatever host code does to its bytes meanwhile.
+      value = held === undefined ? null : guesses.copy(held);
+      expected.push({ key: command.key, value });
+    }
+    found.push(value);
+  }
+  return { expected, commands, found };
+};
+
+/** A session that makes runs of what it is asked, and asks another one for them. The order stays. */
+export class Runs implements GatewaySession<Command, Settlement> {
+  readonly #session: GatewaySession<Command, Settlement>;
+  readonly #nearby: Nearby;
+  /** What is gathered until the end of this turn. */
+  #run: Run[number][] = [];
+  #runBytes = 0;
+  /**
+   * What came while a run is under way, `undefined` while none is. It must not leave: where the run does not take
+   * place, its commands are asked anew, and come before it.
+   */
+  #behind: Asked[] | undefined;
+  /** Requests of one command each that have not settled. No run begins behind them, where it might wait long. */
+  #singles = 0;
+  /** So many Gets still go by themselves before the next guess. */
+  #unguessed = 0;
+  #closed = false;
+
+  constructor(session: GatewaySession<Command, Settlement>, nearby: Nearby) {
+    this.#session = session;
+    this.#nearby = nearby;
+  }
+
+  request(command: Command, settled: Asked['settled']): void {
+    if ((command.tag === 'get' || command.tag === 'set') && this.#takesRoom(command)) {
+      if (this.#run.push({ command, settled }) === 1) process.nextTick(this.#endOfTurn);
+      return;
+    }
+    this.#sendRun(followedRunMin);
+    if (this.#behind === undefined) this.#sendSingle({ command, settled });
+    else this.#behind.push({ command, settled });
+  }
+
+  close(): void {
+    this.#closed = true;
+    this.#run = [];
+    this.#behind = undefined;
+    this.#session.close();
+  }
+
+  /** Whether the command fits the run that is gathered; then its bytes are counted. */
+  #takesRoom(command: Get | PlainSet): boolean {
+    if (this.#singles > 0 || this.#behind !== undefined || this.#run.length === wireMax.together) return false;
+    if (command.tag === 'get' ? this.#unguessed > 0 : command.when !== 'always') return false;
+    const bytes = this.#runBytes + command.key.length + (command.tag === 'get' ? guessBytesMax : command.value.length);
+    if (bytes > runBytesMax || !this.#nearby.owns(command.key)) return false;
+    this.#runBytes = bytes;
+    return true;
+  }
+
+  readonly #endOfTurn = (): void => this.#sendRun(2);
+
+  /** Sends what was gathered: as one request where it is at least so many. */
+  #sendRun(least: number): void {
+    const run = this.#run;
+    const first = run[0];
+    if (first === undefined) return;
+    this.#run = [];
+    this.#runBytes = 0;
+    const plan = run.length < least ? undefined : planOf(run, this.#nearby);
+    if (plan === undefined) {
+      for (const asked of run) this.#sendSingle(asked);
+      if (run.length >= least) this.#unguessed = singlesPerMiss * run.length;
+      return;
+    }
+    this.#behind = [];
+    const { expected, commands, found } = plan;
+    this.#session.request({ tag: 'together', key: first.command.key, expected, commands }, (settlement) =>
+      this.#onRunSettled(run, found, settlement),
+    );
+  }
+
+  #onRunSettled(run: Run, found: Plan['found'], settlement: Settlement): void {
+    const outcome = settlement.tag === 'outcome' ? settlement.outcome : undefined;
+    // A range has moved meanwhile, or a guess was wrong, and nothing was executed.
+    const isInVain = outcome !== undefined && !(outcome.tag === 'done' && outcome.done);
+    let gets = 0;
+    for (const asked of run) {
+      if (this.#closed) return;
+      if (isInVain) this.#sendSingle(asked);
+      else if (outcome === undefined || asked.command.tag === 'set') asked.settled(settlement);
+      else asked.settled({ tag: 'outcome', outcome: { tag: 'value', value: found[gets++] ?? null } });
+    }
+    if (isInVain) this.#unguessed = singlesPerMiss * run.length;
+    // Only now: what those ask who were told comes behind what waits.
+    const behind = this.#behind ?? [];
+    this.#behind = undefined;
+    for (const { command, settled } of behind) this.request(command, settled);
+  }
+
+  #sendSingle({ command, settled }: Asked): void {
+    if (command.tag === 'get' && this.#unguessed > 0) this.#unguessed--;
+    this.#session.request(command, (settlement) => {
+      this.#singles--;
+      settled(settlement);
+    });
+    this.#singles++;
+  }
+}
