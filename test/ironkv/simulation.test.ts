@@ -150,14 +150,16 @@ test('a host that takes orders from strangers is caught before it answers', asyn
     ...ironkvDefinition,
     createHost: (constants, me) => new Obedient(constants, me),
   };
+  // Several, so that orders of both kinds are among them.
+  let caught = 0;
   for (let seed = 1; seed < 60; seed++) {
     const options = { seed, steps: 400, faults: ['stranger'] as const, nodes: undefined };
     const { found } = await simulate({ ...ironkvSimulation, definition }, options);
     if (found === undefined) continue;
     expect(found).toMatchObject({ check: 'SEC', code: 'STRANGER_CHANGED_HOST', stoppedBeforeRelease: true });
-    return;
+    if (++caught === 4) return;
   }
-  throw new Error('no stranger ordered a move');
+  throw new Error('too few strangers gave orders');
 });
 
 test('a state that was written to a trace and read again goes on like the one before', () => {

@@ -230,7 +230,7 @@ export const ironkvSimulation: SimulatedSystem<KvTypes> = {
   claims: { safeUnder: networks, liveUnder: networks.filter((network) => network !== crash) },
   withoutRight: ({ source, message: { tag } }, { hosts, administrators }) =>
     !hosts.includes(source) &&
-    (tag === 'shard' || tag === 'member' ? !administrators.includes(source) : !clientKinds.includes(tag)),
+    (['shard', 'takeBack', 'member'].includes(tag) ? !administrators.includes(source) : !clientKinds.includes(tag)),
   model: ironkvCluster,
   conduct: ironkvConduct,
   detours: ironkvDetours,
