@@ -54,10 +54,10 @@ const isLoad = (s: HostState, { session, seqno, command }: Message<'request'>, a
   return answer.tag === 'reply' && !(isWrite(command) && known?.records.some((r) => r.seqno === seqno) === true);
 };
 
-/** The keys that a request which is load counts for: its own, and those of further commands that were executed. */
+/** The keys that a request which is load counts for: its own, and the further ones of a `together` that took place. */
 const loadedKeys = ({ command }: Message<'request'>, answer?: KvMessage): readonly string[] => {
   const isDone = answer?.tag === 'reply' && answer.outcome.tag === 'done' && answer.outcome.done;
-  const further = command.tag === 'together' && isDone ? command.commands.slice(1) : [];
+  const further = command.tag === 'together' && isDone ? [...command.commands, ...command.expected].slice(1) : [];
   return [command, ...further].map(({ key }) => textOfKey(key));
 };
 
