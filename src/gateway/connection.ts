@@ -15,6 +15,9 @@ import { partBytes, replyBytes, type Slot, Slots } from './slots.js';
 import { Transaction } from './transaction.js';
 import type { Users } from './users.js';
 
+/** By so much the room that is kept for a value may be too large: no more than its command holds anyway. */
+const roomSlackBytes = 2 * argumentBytes;
+
 /** Bounds on what one connection holds. */
 export interface ConnectionLimits {
   /** Arguments of one command. */
@@ -291,7 +294,7 @@ export class RespConnection {
     let bytes = 0;
     for (const command of commands) {
       if (command.tag !== 'get') continue;
-      const size = store.sizeOf(command.key);
+      const size = store.sizeOf(command.key, roomSlackBytes);
       bytes += size === undefined ? store.valueBytesMax : Math.min(size + growth, store.valueBytesMax);
     }
     return Math.min(bytes, this.#parts.limits.replyBytesMax);

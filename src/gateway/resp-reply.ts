@@ -1,4 +1,5 @@
 /** Replies of the Redis protocol, in RESP2 and RESP3. */
+import { textOfKey } from '../key-value/commands.js';
 
 /** What a command answers. */
 export type Reply =
@@ -89,12 +90,11 @@ export class ReplyWriter {
       this.#text += version === 3 ? '_\r\n' : '$-1\r\n';
       return;
     }
-    const bytes =
-      typeof value === 'string' ? Buffer.from(value) : Buffer.from(value.buffer, value.byteOffset, value.length);
+    const bytes = typeof value === 'string' ? Buffer.from(value) : value;
     this.#text += `$${bytes.length}\r\n`;
-    if (bytes.length < wholeBytesMin) this.#text += `${bytes.toString('latin1')}\r\n`;
+    if (bytes.length < wholeBytesMin) this.#text += `${textOfKey(bytes)}\r\n`;
     else {
-      this.#pieces.push(this.#text, bytes);
+      this.#pieces.push(this.#text, Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length));
       this.#bytes += this.#text.length + bytes.length;
       this.#text = '\r\n';
     }

@@ -62,8 +62,8 @@ export interface RespStore {
   readonly loading?: () => string | undefined;
   /**
    * Bytes of the value at `key` as far as this process knows, or `undefined`: how much room an answer will probably
-   * need.
+   * need. It may be too high by `slackBytes`, where that spares a look-up.
    */
-  sizeOf(key: Uint8Array): number | undefined;
+  sizeOf(key: Uint8Array, slackBytes?: number): number | undefined;
   close(): Promise<void>;
 }

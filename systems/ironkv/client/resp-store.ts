@@ -28,7 +28,10 @@ export const kvRespStore = async (of: RespStoreParts<KvTypes>): Promise<E.Either
     valueBytesMax,
     apart: true,
     session: () => new KvRespSession(new Runs(gateway.session(), nearby), parts),
-    sizeOf: (key) => valueBytesAt(host, key),
+    sizeOf: (key, slackBytes = 0) => {
+      const { longest } = host.table;
+      return longest <= slackBytes && isOwnedBy(host, key) ? longest : valueBytesAt(host, key);
+    },
     close: () => gateway.close(),
   });
 };

@@ -56,7 +56,8 @@ const planOf = (run: Run, nearby: Nearby): Plan | undefined => {
   const expected: Expected[] = [];
   const commands: PlainSet[] = [];
   const found: (Uint8Array | null)[] = [];
-  const written = run.some(({ command }) => command.tag === 'get') ? new Map<string, Uint8Array>() : undefined;
+  const isMixed = run.some(({ command }) => command.tag !== run[0]?.command.tag);
+  const written = isMixed ? new Map<string, Uint8Array>() : undefined;
   for (const { command } of run) {
     if (command.tag === 'set') {
       commands.push(command);
@@ -64,7 +65,7 @@ const planOf = (run: Run, nearby: Nearby): Plan | undefined => {
       continue;
     }
     const key = textOfKey(command.key);
-    let value = (commands.length === 0 ? undefined : written?.get(key)) ?? null;
+    let value = written?.get(key) ?? null;
     if (value === null) {
       const held = nearby.valueAt(key);
       if (held !== undefined && held.length > guessBytesMax) return undefined;

@@ -63,7 +63,7 @@ export interface PastState extends KnownSessions {
 /** The host of some keys. Others may look at its state, and must not change it. */
 export class KvHost implements Host<KvMessage, KvAction> {
   /** The value of each key that this host owns and that is present, by key text. */
-  readonly table: ReadonlyMap<string, Uint8Array>;
+  readonly table: ReadonlyMap<string, Uint8Array> & Pick<OrderedTable, 'longest'>;
   /** When keys end that do not live for ever, by key text. */
   readonly ends: ReadonlyMap<string, number>;
   readonly map: Pick<DelegationMap, 'entries' | 'positionOf' | 'hostAt'>;

@@ -2,14 +2,7 @@
 import { applied, type Bounds, isOver } from '../../../src/key-value/applied.js';
 import type { OrderedDraft } from '../../../src/protocol/maps/ordered-map.js';
 import { equalBytes } from '../../../src/spec/bytes.js';
-import {
-  bytesOfKey,
-  type Command,
-  type Expected,
-  type KeyCommand,
-  type Outcome,
-  textOfKey,
-} from '../shared/commands.js';
+import { bytesOfKey, type Command, type KeyCommand, type Outcome, textOfKey } from '../shared/commands.js';
 import { isAbove, type KeyRange, ownerOf } from './delegation-map.js';
 import type { HostState } from './state.js';
 import { ownCopy } from './values.js';
@@ -72,13 +65,6 @@ class Moment {
     });
     return outcome as Outcome;
   }
-
-  /** Whether `key` holds this; null: nothing. It is removed if it has ended. */
-  holds({ key, value }: Expected): boolean {
-    const found = this.execute({ tag: 'get', key }, textOfKey(key));
-    const held = found.tag === 'value' ? found.value : null;
-    return held === null || value === null ? held === value : equalBytes(held, value);
-  }
 }
 
 const onKey = (s: HostState, command: KeyCommand, timeMs: number): Result => {
@@ -96,14 +82,20 @@ const onKey = (s: HostState, command: KeyCommand, timeMs: number): Result => {
 const together = (s: HostState, command: Extract<Command, { tag: 'together' }>, timeMs: number): Result => {
   const { expected, commands } = command;
   const keys = commands.map(({ key }) => textOfKey(key));
+  const read = expected.map(({ key }) => textOfKey(key));
   const isMine = (key: string): boolean => ownerOf(s.map, key) === s.index;
-  if (!keys.every(isMine) || !expected.every(({ key }) => isMine(textOfKey(key))))
+  if (!keys.every(isMine) || !read.every(isMine))
     return { contents: s, outcome: { tag: 'failed', error: 'KEYS_APART' } };
+  const hasEnded = (key: string): boolean => isOver({ endsAtMs: endOf(s, key) }, timeMs);
+  const holds = (key: string, value: Uint8Array | null): boolean => {
+    const held = hasEnded(key) ? undefined : s.table.get(key);
+    return held === undefined ? value === null : value !== null && equalBytes(held, value);
+  };
+  const done = expected.every(({ value }, i) => holds(read[i] as string, value));
   let { ends } = s;
-  let done = false;
   const table = s.table.withMutations((draft) => {
     const moment = new Moment(s, draft, timeMs);
-    done = expected.filter((one) => !moment.holds(one)).length === 0;
+    for (const key of read.filter(hasEnded)) moment.execute({ tag: 'get', key: bytesOfKey(key) }, key);
     for (const [i, write] of commands.entries())
       moment.execute(done ? write : { tag: 'get', key: write.key }, keys[i] as string);
     ({ ends } = moment);
