@@ -80,6 +80,24 @@ describe('the Gets and Sets of a connection', () => {
     expect(told).toEqual(gets(2).map((command) => [command, lost]));
   });
 
+  it('wait for one run at most where nothing is answered', async () => {
+    const { ask, sent, told } = world();
+    ask(...gets(1000));
+    for (const _ of ['the run', 'all that waited']) for (const { settled } of sent.splice(0)) settled(lost);
+    await endOfTurn();
+    expect([told.length, sent.length]).toEqual([1000, 0]);
+  });
+
+  it('are each looked at a few times, however many wait', async () => {
+    const { ask, sent, told } = world();
+    let looks = 0;
+    const watched = new Proxy(get('k'), { get: (command, name) => ++looks && Reflect.get(command, name) });
+    ask(...new Array<Command>(10_000).fill(watched));
+    for (; sent.length > 0; await endOfTurn()) sent.shift()?.settled(done);
+    expect(told).toHaveLength(10_000);
+    expect(looks).toBeLessThan(20 * 10_000);
+  });
+
   it('tell what was confirmed, whatever the host has written into its bytes since', async () => {
     const held = bytes('old');
     const { ask, sent, told } = world(() => held);

@@ -85,11 +85,13 @@ export class Runs implements GatewaySession<Command, Settlement> {
   /** What is gathered until the end of this turn. */
   #run: Run[number][] = [];
   #runBytes = 0;
+  #isUnderWay = false;
   /**
-   * What came while a run is under way, `undefined` while none is. It must not leave: where the run does not take
-   * place, its commands are asked anew, and come before it.
+   * From `#behindFrom` on, what came while a run is under way. It must not leave: where the run does not take place,
+   * its commands are asked anew, and come before it.
    */
-  #behind: Asked[] | undefined;
+  #behind: Asked[] = [];
+  #behindFrom = 0;
   /** Requests of one command each that have not settled. No run begins behind them, where it might wait long. */
   #singles = 0;
   /** So many Gets still go by themselves before the next guess. */
@@ -102,25 +104,32 @@ export class Runs implements GatewaySession<Command, Settlement> {
   }
 
   request(command: Command, settled: Asked['settled']): void {
-    if ((command.tag === 'get' || command.tag === 'set') && this.#takesRoom(command)) {
-      if (this.#run.push({ command, settled }) === 1) process.nextTick(this.#endOfTurn);
-      return;
-    }
-    this.#sendRun(followedRunMin);
-    if (this.#behind === undefined) this.#sendSingle({ command, settled });
-    else this.#behind.push({ command, settled });
+    const asked = { command, settled };
+    if (this.#isUnderWay || !this.#takes(asked)) this.#behind.push(asked);
   }
 
   close(): void {
     this.#closed = true;
     this.#run = [];
-    this.#behind = undefined;
+    this.#behind = [];
     this.#session.close();
+  }
+
+  /** Gathers or sends; `false` where it has to wait for the run that it ended. */
+  #takes(asked: Asked): boolean {
+    const { command, settled } = asked;
+    if ((command.tag === 'get' || command.tag === 'set') && this.#takesRoom(command)) {
+      if (this.#run.push({ command, settled }) === 1) process.nextTick(this.#endOfTurn);
+      return true;
+    }
+    this.#sendRun(followedRunMin);
+    if (!this.#isUnderWay) this.#sendSingle(asked);
+    return !this.#isUnderWay;
   }
 
   /** Whether the command fits the run that is gathered; then its bytes are counted. */
   #takesRoom(command: Get | PlainSet): boolean {
-    if (this.#singles > 0 || this.#behind !== undefined || this.#run.length === wireMax.together) return false;
+    if (this.#singles > 0 || this.#run.length === wireMax.together) return false;
     if (command.tag === 'get' ? this.#unguessed > 0 : command.when !== 'always') return false;
     const bytes = this.#runBytes + command.key.length + (command.tag === 'get' ? guessBytesMax : command.value.length);
     if (bytes > runBytesMax || !this.#nearby.owns(command.key)) return false;
@@ -143,7 +152,7 @@ export class Runs implements GatewaySession<Command, Settlement> {
       if (run.length >= least) this.#unguessed = singlesPerMiss * run.length;
       return;
     }
-    this.#behind = [];
+    this.#isUnderWay = true;
     const { expected, commands, found } = plan;
     this.#session.request({ tag: 'together', key: first.command.key, expected, commands }, (settlement) =>
       this.#onRunSettled(run, found, settlement),
@@ -163,9 +172,22 @@ export class Runs implements GatewaySession<Command, Settlement> {
     }
     if (isInVain) this.#unguessed = singlesPerMiss * run.length;
     // Only now: what those ask who were told comes behind what waits.
-    const behind = this.#behind ?? [];
-    this.#behind = undefined;
-    for (const { command, settled } of behind) this.request(command, settled);
+    this.#isUnderWay = false;
+    this.#goOn(outcome === undefined);
+  }
+
+  /** Takes what waited, up to the next run; after one that was lost all at once, or each would wait its time in turn. */
+  #goOn(isLost: boolean): void {
+    const behind = this.#behind;
+    for (; this.#behindFrom < behind.length; this.#behindFrom++) {
+      const asked = behind[this.#behindFrom] as Asked;
+      if (isLost) this.#sendSingle(asked);
+      else if (!this.#takes(asked)) break;
+    }
+    // Each is moved once on average, and no more has left than still waits.
+    if (2 * this.#behindFrom < behind.length) return;
+    this.#behind = behind.slice(this.#behindFrom);
+    this.#behindFrom = 0;
   }
 
   #sendSingle({ command, settled }: Asked): void {
