@@ -39,7 +39,7 @@ class GreedyHost extends KvHost {
     const before = new Map(this.table);
     super.next(io);
     for (const [key, value] of before)
-      if (!this.table.has(key)) (this.table as Map<string, Uint8Array>).set(key, value);
+      if (!this.table.has(key)) (this.table as unknown as Map<string, Uint8Array>).set(key, value);
   }
 }
 

@@ -2,7 +2,7 @@
 
 import { describe, expect, test } from 'vitest';
 import { natMax } from '../../src/spec/nat.js';
-import type { Command } from '../../systems/ironkv/shared/commands.js';
+import type { Command, Expected } from '../../systems/ironkv/shared/commands.js';
 import { delegateOf } from '../../systems/ironkv/shared/delegate.js';
 import type { KvMessage } from '../../systems/ironkv/shared/messages.js';
 import { bytes, clientAt, get, HostCluster, hostAt, session, set } from './host-cluster.js';
@@ -85,9 +85,9 @@ describe('a step takes', () => {
       times(5, {
         tag: 'together',
         key: bytes('k'),
-        expected: new Array(4).fill({ key: bytes('k'), value: null }),
+        expected: new Array<Expected>(4).fill({ key: bytes('k'), value: null }),
         commands: [],
-      }),
+      } as Command),
       [3, 2],
     ],
     ['a write, and one read of what it may have written', [set('k', long(900)), ...times(3, get('k'))], [2, 2]],

@@ -176,7 +176,7 @@ export class Runs implements GatewaySession<Command, Settlement> {
     this.#goOn(outcome === undefined);
   }
 
-  /** Takes what waited, up to the next run; after one that was lost all at once, or each would wait its time in turn. */
+  /** Takes what waited, up to the next run; after a lost one all at once, or each would wait its time in turn. */
   #goOn(isLost: boolean): void {
     const behind = this.#behind;
     for (; this.#behindFrom < behind.length; this.#behindFrom++) {

@@ -57,7 +57,7 @@ describe('a bug that every host has', () => {
   it('costs IronKV, whose hosts lose a key, nothing but their host code', async () => {
     const system = withBug(ironkvSimulation, 40, ({ table }) => {
       for (const key of table.keys()) {
-        (table as Map<string, unknown>).delete(key);
+        (table as unknown as Map<string, unknown>).delete(key);
         return;
       }
       thrown();
