@@ -4,8 +4,10 @@ import { describe, expect, test } from 'vitest';
 import { arbitraryOf } from '../../src/checks/simulator/arbitrary.js';
 import { applied, type Held } from '../../src/key-value/applied.js';
 import { commandSchemaOf, isRead } from '../../src/key-value/commands.js';
+import { resultOf } from '../../systems/ironkv/protocol/contents.js';
+import { initHost } from '../../systems/ironkv/protocol/state.js';
 import type { Command, KeyCommand } from '../../systems/ironkv/shared/commands.js';
-import { bytes, get, HostCluster, set, short } from './host-cluster.js';
+import { bytes, get, HostCluster, hostAt, set, short } from './host-cluster.js';
 
 const lend = (key: string, ttlMs: number | null, value = 'v'): Command => ({
   ...{ tag: 'setWithTtl', key: bytes(key), value: bytes(value), when: 'always', ttlMs },
@@ -74,6 +76,24 @@ describe('several commands at one moment', () => {
       value: value === null ? null : bytes(value),
     })),
     commands: commands.filter((one) => !isRead(one)),
+  });
+
+  test.each([
+    [99, 'v', true, 1],
+    [99, null, false, 1],
+    [100, 'v', false, 0],
+    [100, null, true, 0],
+  ])('that expect of a key of 100 ms, after %i, %s: %s, in host and protocol', (afterMs, value, done, keysLeft) => {
+    const cluster = new HostCluster();
+    const ask = asker(cluster);
+    ask(lend('a', 100));
+    cluster.nowMs += afterMs;
+    expect([ask(together({ a: value })), cluster.host().table.size]).toEqual([`done ${done}`, keysLeft]);
+
+    const [first, all] = [initHost(cluster.configuration, hostAt(0)), { lo: '', hi: null }];
+    const lent = { ...first, ...resultOf(first, lend('a', 100), all, 0).contents };
+    const { outcome, contents } = resultOf(lent, together({ a: value }), all, afterMs);
+    expect([outcome, contents.table.size, contents.ends.size]).toEqual([{ tag: 'done', done }, keysLeft, keysLeft]);
   });
 
   test('take place if all that is expected is so, and else none of them', () => {

@@ -192,6 +192,15 @@ describe('a host', () => {
     expect(() => new ReplicaHost(wide, replicaAt(0))).toThrow('window');
   });
 
+  test('cannot write into its membership, at which the judge looks when it is replaced', () => {
+    const configuration = { replicas: [replicaAt(0)], app: anyRecorder, parameters: defaultParameters };
+    const { members } = new ReplicaHost(configuration, replicaAt(0));
+    const write = () => Object.assign(members.current.members[0] as object, { life: 1 });
+    expect(write).toThrow(TypeError);
+    members.current = structuredClone(members.current);
+    expect(write).toThrow(TypeError);
+  });
+
   test('ends a step that would go on for ever, and asks to be called again at once', () => {
     const cluster = ready(1, { batchRequestsMax: 1, receiveMax: 500 }, 200);
     for (let c = 0; c < 200; c++) cluster.request(c, 1, `c${c}`);
