@@ -184,7 +184,7 @@ export class Runs implements GatewaySession<Command, Settlement> {
       if (isLost) this.#sendSingle(asked);
       else if (!this.#takes(asked)) break;
     }
-    // Each is moved once on average, and no more has left than still waits.
+    // Cut only once half of it has left: a copy after each run would cost the square of its length.
     if (2 * this.#behindFrom < behind.length) return;
     this.#behind = behind.slice(this.#behindFrom);
     this.#behindFrom = 0;
