@@ -195,3 +195,19 @@ describe('declarations', () => {
     expect(codeOf(comparison.changed(host, touches, state, state))).toBeUndefined();
   });
 });
+
+describe('a step that changes many entries', () => {
+  it.each([3, 16, 17, 18, 60])('has each of %i compared once, whoever names it and however often', (count) => {
+    const keys = Array.from({ length: count }, (_, i) => i);
+    const touches = [...keys, ...keys].flatMap((key) => (key % 3 === 0 ? [] : [{ component: 'table', key }]));
+    for (const wrong of [undefined, ...keys]) {
+      const { host, state } = pair(100);
+      const comparison = new ComponentComparison([components[1] as Component<CountedHost, State>]);
+      const table = keys.reduce((t, key) => (key % 3 === 1 ? t : t.set(key, -1)), state.table);
+      for (const key of keys) host.table.set(key, key === wrong ? -2 : (table.get(key) as number));
+      const code = codeOf(comparison.changed(host, touches, state, { ...state, table }));
+      expect(code).toBe(wrong === undefined ? undefined : 'STATE_MISMATCH');
+      if (wrong === undefined) expect(host.asked.entries).toBe(count);
+    }
+  });
+});

@@ -23,6 +23,25 @@ import type { Component, TableComponent } from './host-refinement.js';
  */
 const sliceEntries = 4;
 
+/** Up to so many keys a search among them costs less than making a set. */
+const fewKeys = 16;
+
+type Key = string | number;
+type Table = MapValue<Key, unknown>;
+
+const noKeys: readonly Key[] = [];
+
+/** Adds `key` to `keys`; while they are few, only where it is not among them. */
+const add = (keys: Key[], key: Key): void => {
+  if (keys.length > fewKeys || !keys.includes(key)) keys.push(key);
+};
+
+/** Each key of both once, in their order. Takes over `declared`, which `add` filled. */
+const union = (declared: Key[], changed: readonly Key[]): readonly Key[] => {
+  for (let i = 0; i < changed.length; i++) add(declared, changed[i] as Key);
+  return declared.length > fewKeys ? [...new Set(declared)] : declared;
+};
+
 const rule = "the host's state abstracts to the state that the protocol reaches";
 
 const mismatch = (component: string, where: string, host: unknown, protocol: unknown, code = 'STATE_MISMATCH'): Check =>
@@ -41,10 +60,11 @@ const equalityOf = <H, S>({ copiedFrom }: TableComponent<H, S>, host: H, state: 
   return (value, hostValue) => equalChanges(ofProtocol, value, ofHost, hostValue);
 };
 
-const compareTable = <H, S>(c: TableComponent<H, S>, keys: readonly (string | number)[], host: H, after: S): Check => {
+const compareTable = <H, S>(c: TableComponent<H, S>, keys: readonly Key[], host: H, after: S): Check => {
   const table = c.protocol(after);
   const equal = equalityOf(c, host, after);
-  for (const key of keys) {
+  for (let i = 0; i < keys.length; i++) {
+    const key = keys[i] as Key;
     const hostValue = c.hostAt(host, key);
     const value = table.get(key);
     if (!equal(value, hostValue)) return mismatch(c.name, `[${String(key)}]`, hostValue, value);
@@ -90,11 +110,8 @@ export class ComponentComparison<H, S> {
   /** The protocol's state after the last step, and its components. */
   #last: { readonly state: S; readonly parts: readonly unknown[] } | undefined;
   readonly #touched: boolean[];
-  /**
-   * Of the step that is judged; made anew for each. A set that is cleared again and again keeps a chain of all it was,
-   * from one full collection to the next.
-   */
-  readonly #touchedKeys: (Set<string | number> | undefined)[];
+  /** Of the step that is judged. */
+  readonly #touchedKeys: (Key[] | undefined)[];
   #slice: { readonly index: number; readonly entries: Iterator<unknown> } | undefined;
   #nextSlice = 0;
 
@@ -141,18 +158,12 @@ export class ComponentComparison<H, S> {
       if (i === undefined)
         return violated('UNKNOWN_COMPONENT', 'a host declares changes of known components', { ...touch });
       // Without a key all of a table may have changed; with one only that entry. Other components have no entries.
-      if (touch.key !== undefined && this.#components[i]?.kind === 'table') this.#keysOf(i).add(touch.key);
-      else this.#touched[i] = true;
+      const keys = this.#touchedKeys[i];
+      if (touch.key === undefined || this.#components[i]?.kind !== 'table') this.#touched[i] = true;
+      else if (keys === undefined) this.#touchedKeys[i] = [touch.key];
+      else add(keys, touch.key);
     }
     return holds;
-  }
-
-  #keysOf(i: number): Set<string | number> {
-    const known = this.#touchedKeys[i];
-    if (known !== undefined) return known;
-    const keys = new Set<string | number>();
-    this.#touchedKeys[i] = keys;
-    return keys;
   }
 
   #changedComponent(i: number, host: H, was: unknown, is: unknown, after: S): Check {
@@ -163,13 +174,12 @@ export class ComponentComparison<H, S> {
           ? holds
           : compareWhole(c, host, after);
       case 'table': {
-        if (was !== is && !this.#touched[i])
-          for (const key of (is as MapValue<string | number, unknown>).diff(was as MapValue<string | number, unknown>))
-            this.#keysOf(i).add(key);
-        const keys = this.#touchedKeys[i];
+        const declared = this.#touchedKeys[i];
         this.#touchedKeys[i] = undefined;
         if (this.#touched[i]) return compareWhole(c, host, after);
-        return keys === undefined ? holds : compareTable(c, [...keys], host, after);
+        if (was === is && declared === undefined) return holds;
+        const changed = was === is ? noKeys : (is as Table).diff(was as Table);
+        return compareTable(c, declared === undefined ? changed : union(declared, changed), host, after);
       }
       case 'persistent': {
         const hostWas = this.#hostLast[i];
@@ -202,7 +212,7 @@ export class ComponentComparison<H, S> {
       places.push(next.value);
     }
     return c.kind === 'table'
-      ? compareTable(c, places as (string | number)[], host, after)
+      ? compareTable(c, places as Key[], host, after)
       : comparePlaces(c.name, places as Place[], c.host(host), c.protocol(after));
   }
 
@@ -213,8 +223,8 @@ export class ComponentComparison<H, S> {
     if (c === undefined) return holds;
     const value = c.protocol(after);
     if (c.kind === 'table') {
-      this.#slice = { index, entries: (value as MapValue<string | number, unknown>).keys()[Symbol.iterator]() };
-      return compareSizes(c, host, (value as MapValue<string | number, unknown>).size);
+      this.#slice = { index, entries: (value as Table).keys()[Symbol.iterator]() };
+      return compareSizes(c, host, (value as Table).size);
     }
     if (c.kind === 'persistent' && !isSmall(value)) {
       this.#slice = { index, entries: placesIn(value) };

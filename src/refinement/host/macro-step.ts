@@ -176,7 +176,9 @@ class MacroStep<T extends HostTypes> {
       const check = invariant.check(before, after);
       if (E.isLeft(check)) return ofKind('INV', check);
     }
-    for (const packet of sends) {
+    // By index: lists of many kinds come here, and V8 would make an object for each turn of an iterator.
+    for (let i = 0; i < sends.length; i++) {
+      const packet = sends[i] as (typeof sends)[number];
       if (packet.source !== this.#context.me)
         return violated('FOREIGN_SOURCE', 'a host sends in its own name', { packet: showValue(packet) });
       (packet.target === packet.source ? this.#sentToSelf : this.#sent).push(packet);
@@ -229,7 +231,8 @@ class MacroStep<T extends HostTypes> {
       });
     }
     // What the protocol sent to itself and the host step did not deliver must have been released like any other packet.
-    const difference = sendsDiffer([...this.#sent, ...this.#sentToSelf], this.#decoded.released, this.#onSame);
+    const sent = this.#sentToSelf.length === 0 ? this.#sent : this.#sent.concat(this.#sentToSelf);
+    const difference = sendsDiffer(sent, this.#decoded.released, this.#onSame);
     if (difference === undefined) return holds;
     return violated('SENDS_MISMATCH', 'the host releases exactly the packets that the protocol sends', difference);
   }

@@ -52,7 +52,8 @@ export const isSmall = (value: unknown): boolean => roomBeside(value, smallParts
 /** The places of the parts of `value`, and so on within each that is not small. Holds `value` until the last. */
 export function* placesIn(value: unknown, place: Place = []): Generator<Place> {
   for (const key of partsOf(value)?.keys() ?? []) {
-    const [part, inner] = [partAt(value, key), [...place, key]];
+    const part = partAt(value, key);
+    const inner = place.concat(key);
     yield inner;
     if (!isSmall(part)) yield* placesIn(part, inner);
   }
@@ -64,7 +65,8 @@ export function* placesIn(value: unknown, place: Place = []): Generator<Place> {
  * `placesIn(a)`.
  */
 export const differenceAtPlace = (a: unknown, b: unknown, place: Place): Difference | undefined => {
-  const [left, right] = [place.reduce(partAt, a), place.reduce(partAt, b)];
+  const left = place.reduce(partAt, a);
+  const right = place.reduce(partAt, b);
   const parts = isSmall(left) ? undefined : partsOf(left);
   if (parts !== undefined && kindOf(left).kind === kindOf(right).kind) {
     const size = partsOf(right)?.size;
