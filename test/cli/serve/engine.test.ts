@@ -22,6 +22,7 @@ tuneEngine();
 const told = { changed: tag() !== first };
 if (told.changed) {
   told.small = has('--heap-growing-percent=300') && has('--interrupt-budget=12000');
+  told.young = has('--minor-gc-task-trigger=97');
   globalThis.kept = Array.from({ length: 25 }, () => new Array(1 << 20).fill(0));
   await collected();
   told.large = has('--heap-growing-percent=0');
@@ -46,12 +47,13 @@ describe('the engine of a node', () => {
   });
 
   it('follows the heap from one full collection to the next in Node 20, and leaves other engines alone', () => {
-    const followed = { changed: true, small: true, large: true, smallAgain: true };
+    const followed = { changed: true, small: true, young: true, large: true, smallAgain: true };
     expect(toldWith()).toEqual(isNode20 ? followed : { changed: false });
   });
 
   it.runIf(isNode20)('keeps the options with which Node was started', () => {
-    expect(toldWith('--heap_growing_percent=20', '--interrupt-budget=50000')).toEqual({ changed: false });
+    const options = ['--heap_growing_percent=20', '--interrupt-budget=50000', '--minor-gc-task-trigger=50'];
+    expect(toldWith(...options)).toEqual({ changed: false });
   });
 
   it('is set by serve', async () => {

@@ -1,6 +1,6 @@
 /**
- * Two settings of V8 for a process that is a node and nothing else (docs/adr/0025-what-a-durable-request-costs.md).
- * Both are numbers that its heuristics read anew each time; options that switch threads off end a running process.
+ * Three settings of V8 for a process that is a node and nothing else (docs/adr/0025-what-a-durable-request-costs.md).
+ * All are numbers that its heuristics read anew each time; options that switch threads off end a running process.
  */
 import { getHeapStatistics, setFlagsFromString } from 'node:v8';
 
@@ -12,6 +12,12 @@ const engineVersion = '11.3.';
  * once a step, and a busy durable one takes few steps: that part would stay uncompiled for many seconds.
  */
 const interruptBudget = 12_000;
+
+/**
+ * Per cent of the young generation that may fill before it is collected between two steps; 80 by default. A collection
+ * takes as long as three lone requests, and hardly longer for more garbage.
+ */
+const youngFullPercent = 97;
 
 /** By so much a small heap may grow between two full collections; V8 grants less, and collects more often. */
 const roomBytes = 48 * 1024 * 1024;
@@ -39,5 +45,6 @@ export const tuneEngine = (): void => {
   if (!process.versions.v8.startsWith(engineVersion)) return;
   const isGiven = (name: string): boolean => process.execArgv.some((arg) => arg.replaceAll('_', '-').includes(name));
   if (!isGiven('--interrupt-budget=')) setFlagsFromString(`--interrupt-budget=${interruptBudget}`);
+  if (!isGiven('--minor-gc-task-trigger=')) setFlagsFromString(`--minor-gc-task-trigger=${youngFullPercent}`);
   if (!isGiven('--heap-growing-percent=')) setGrowth();
 };
