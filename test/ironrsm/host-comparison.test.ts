@@ -15,6 +15,12 @@ const drawing = (drawn: number, shows: boolean): AnyApplication => ({
   },
 });
 
+/** The recorder with a state of more entries than one batch pays for; the last of them is `drawn`. */
+const holding = (drawn: number): AnyApplication => ({
+  ...anyRecorder,
+  initial: [...Array.from({ length: 5000 }, () => ''), `${drawn}`],
+});
+
 /** Has requests executed until a replica stops; which one, with its error. */
 const firstToStop = (cluster: TestCluster): { readonly index: number; readonly error: unknown } | undefined => {
   for (let seqno = 1; seqno <= 40; seqno++) {
@@ -46,6 +52,28 @@ describe('replicas that compare themselves', () => {
     expect(stopped?.index).toBe(1);
     expect(stopped?.error).toBeInstanceOf(StateDiffers);
     expect(String(stopped?.error)).toMatch(/STATE_DIFFERS: after \d+ batches/);
+  });
+
+  test('find a difference in a large state, though no more batches come', () => {
+    const cluster = new TestCluster(3, {}, (i) => holding(i === 1 ? 7 : 1));
+    // One batch, which begins the digest.
+    expect(() => {
+      cluster.openSessions(1);
+      cluster.advance(1000);
+    }).toThrow(StateDiffers);
+    expect(cluster.hosts.map(({ executor }) => executor.opsComplete)).toEqual([1, 1, 1]);
+  });
+
+  test('answer before the digest of a large state is complete', () => {
+    const cluster = new TestCluster(3, {}, () => holding(1));
+    cluster.openSessions(1);
+    cluster.advance(1000);
+    cluster.taken.clear();
+    cluster.request(0, 1, 'r1');
+    cluster.settle();
+    expect([cluster.replies(0, 1).length > 0, cluster.taken.has('tellDigest')]).toEqual([true, false]);
+    cluster.advance(1000);
+    expect(cluster.taken.has('tellDigest')).toBe(true);
   });
 
   test('stop where no majority is alike', () => {

@@ -2,7 +2,7 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { PersistentMap } from '../../src/protocol/maps/persistent-map.js';
-import { everyTurn, valueDigest } from '../../src/protocol/maps/value-digest.js';
+import { Digestion, everyTurn, valueDigest } from '../../src/protocol/maps/value-digest.js';
 
 const bytes = fc.uint8Array({ maxLength: 9 });
 const leaf = fc.oneof(bytes, fc.string(), fc.integer(), fc.double(), fc.boolean(), fc.constant(null));
@@ -29,6 +29,33 @@ describe('the digest of a value', () => {
       2146914945922121, 1373935623747758, 2252661707289911, 1150452424268605, 1920984194752009,
     ]);
     expect(valueDigest(of(601), 2)).toBe(1071509649411534);
+  });
+
+  it('of nested values is what earlier builds give', () => {
+    const table = map(Array.from({ length: 5000 }, (_, i) => [`key ${i}`, { i, list: [i, null], none: undefined }]));
+    expect([0, 7, everyTurn].map((turn) => valueDigest([3, { table, small: map([[1, 2]]) }], turn))).toEqual([
+      3779605135228657, 2881711204181608, 303185666459406,
+    ]);
+  });
+
+  it('is the same in instalments of any size', () =>
+    fc.assert(
+      fc.property(entries, fc.jsonValue(), fc.nat(), fc.integer({ min: 1, max: 9 }), (list, json, turn, size) => {
+        const value = { table: map(list), json };
+        const digestion = new Digestion(value, turn);
+        let digest: number | undefined;
+        while (digest === undefined) digest = digestion.advance(size);
+        expect(digest).toBe(valueDigest(value, turn));
+      }),
+    ));
+
+  it('reads no more entries in one instalment than it may', () => {
+    const read = new Set<number>();
+    const watched = (i: number) => Object.defineProperty({}, 'i', { enumerable: true, get: () => read.add(i).size });
+    const digestion = new Digestion(map(Array.from({ length: 1000 }, (_, i) => [i, watched(i)])), 0);
+    expect(digestion.advance(30)).toBe(undefined);
+    // Each object is an entry, has one, and ends.
+    expect(read.size).toBe(10);
   });
 
   it('does not depend on how a map was filled', () => {

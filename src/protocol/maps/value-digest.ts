@@ -120,22 +120,58 @@ const entriesPerTurn = 1024;
 const entriesAt = (map: MapValue<string | number, unknown>, turn: number) =>
   map instanceof PersistentMap && turn !== everyTurn ? map.part(turn, entriesPerTurn) : map;
 
+const isLeaf = (value: unknown): boolean => typeof value !== 'object' || value === null || value instanceof Uint8Array;
+
+/** A map, an array or an object of which some entries are still to be taken in. */
+interface Begun {
+  readonly entries: Iterator<readonly [string | number, unknown]>;
+  readonly salt: number;
+  readonly isMap: boolean;
+}
+
+/** `valueDigest` in instalments, for who must not pause for all of it. The value must not change meanwhile. */
+export class Digestion {
+  readonly #turn: number;
+  /** The innermost last. */
+  readonly #begun: Begun[] = [];
+  #sum = 0;
+
+  constructor(value: unknown, turn: number) {
+    this.#turn = turn;
+    this.#takeIn(value, 0);
+  }
+
+  /** Takes in `entriesMax` more entries at most, of whatever depth; the digest once none is left. */
+  advance(entriesMax: number): number | undefined {
+    for (let left = entriesMax; ; left--) {
+      const begun = this.#begun.at(-1);
+      if (begun === undefined) return this.#sum;
+      if (left <= 0) return undefined;
+      const { done, value: entry } = begun.entries.next();
+      if (done === true) this.#begun.pop();
+      // A field without a value is none, as in most forms in which a state travels.
+      else if (begun.isMap || entry[1] !== undefined) this.#takeIn(entry[1], saltOf(begun.salt, entry[0]));
+    }
+  }
+
+  #takeIn(value: unknown, salt: number): void {
+    this.#sum = bothDigests(this.#sum, leafDigest(isLeaf(value) ? value : this.#begin(value, salt), salt, this.#turn));
+  }
+
+  /** What stands for `value` itself, beside its entries. */
+  #begin(value: unknown, salt: number): string {
+    if (value instanceof MapValue) {
+      this.#begun.push({ entries: entriesAt(value, this.#turn)[Symbol.iterator](), salt, isMap: true });
+      return `map of ${value.size}`;
+    }
+    this.#begun.push({ entries: Object.entries(value as object).values(), salt, isMap: false });
+    return Array.isArray(value) ? 'list' : 'fields';
+  }
+}
+
 /**
  * The digest, a natural below 2^52, of that part of `value` whose turn it is: of primitives, byte strings, plain
  * objects, arrays and maps of such values. Maps and byte strings that are small are always taken in as a whole.
  */
-export const valueDigest = (value: unknown, turn: number, salt = 0): number => {
-  if (typeof value !== 'object' || value === null || value instanceof Uint8Array) return leafDigest(value, salt, turn);
-  if (value instanceof MapValue) {
-    let sum = leafDigest(`map of ${value.size}`, salt, turn);
-    for (const [key, item] of entriesAt(value, turn))
-      sum = bothDigests(sum, valueDigest(item, turn, saltOf(salt, key)));
-    return sum;
-  }
-  let sum = leafDigest(Array.isArray(value) ? 'list' : 'fields', salt, turn);
-  for (const [name, item] of Object.entries(value)) {
-    // A field without a value is none, as in most forms in which a state travels.
-    if (item !== undefined) sum = bothDigests(sum, valueDigest(item, turn, saltOf(salt, name)));
-  }
-  return sum;
-};
+export const valueDigest = (value: unknown, turn: number): number =>
+  isLeaf(value) ? leafDigest(value, 0, turn) : (new Digestion(value, turn).advance(Infinity) as number);

@@ -2,7 +2,7 @@
  * How replicas find out that one of them has another state than the others (README.md, "Replicas compare themselves").
  */
 import { StopNode } from '../../../src/host/host.js';
-import { bothDigests, valueDigest } from '../../../src/protocol/maps/value-digest.js';
+import { bothDigests, Digestion, valueDigest } from '../../../src/protocol/maps/value-digest.js';
 import type { EndPoint } from '../../../src/spec/endpoint.js';
 import type { Cluster } from './cluster.js';
 
@@ -38,10 +38,17 @@ interface ComparedState {
   readonly sessions: { readonly uses: number; readonly nextId: number };
 }
 
+/** A comparison of which this replica's own digest is not complete yet. */
+interface UnderWay {
+  readonly opn: number;
+  readonly replies: number;
+  readonly state: Digestion;
+}
+
 /** What one replica knows of the states of all. Nothing of the protocol rests on it. */
 export class Comparison {
-  /** What is to be told to the others. */
-  untold: StateDigest | undefined;
+  /** What is to be told to the others, the oldest first. */
+  readonly untold: StateDigest[] = [];
   readonly #cluster: Cluster;
   /** By the number of batches, the digests by replica. */
   readonly #digests = new Map<number, Map<EndPoint, number>>();
@@ -50,6 +57,9 @@ export class Comparison {
   #replies = 0;
   /** Whether this replica gave all replies since the last comparison itself, and not in a state that it took over. */
   #isComplete = true;
+  #underWay: UnderWay | undefined;
+  /** Whether no batch was executed since the last heartbeat. */
+  #isIdle = true;
 
   constructor(cluster: Cluster) {
     this.#cluster = cluster;
@@ -60,18 +70,21 @@ export class Comparison {
     this.#replies = bothDigests(this.#replies, valueDigest(reply, this.#turn));
   }
 
-  /** A batch was executed. Throws `StateDiffers`. */
-  executed({ opsComplete: opn, time, app, sessions }: ComparedState): void {
-    const turn = Math.floor(time / periodMs);
-    if (turn <= this.#turn) return;
-    if (this.#isComplete) {
-      const digest = bothDigests(this.#replies, valueDigest([sessions.uses, sessions.nextId, app], turn));
-      this.untold = { opn, digest };
-      this.told(this.#cluster.me, this.untold);
-    }
-    this.#turn = turn;
-    this.#replies = 0;
-    this.#isComplete = true;
+  /**
+   * A batch was executed. Each pays for a share of the digest: all replicas begin it after the same one, whose client
+   * would wait for the whole. Throws `StateDiffers`.
+   */
+  executed(state: ComparedState): void {
+    const turn = Math.floor(state.time / periodMs);
+    if (turn > this.#turn) this.#begin(state, turn);
+    this.#isIdle = false;
+    this.#advance(this.#cluster.sizes.digestEntriesMax);
+  }
+
+  /** A heartbeat is sent. Where no batch came since the last, the digest waits for no more. Throws `StateDiffers`. */
+  heartbeat(): void {
+    if (this.#isIdle) this.#advance(Infinity);
+    this.#isIdle = true;
   }
 
   /** The state was taken over from another replica, at `time` of the log. */
@@ -91,6 +104,29 @@ export class Comparison {
     }
     digests.set(replica, digest);
     this.#judge(opn, digests);
+  }
+
+  #begin({ opsComplete: opn, app, sessions }: ComparedState, turn: number): void {
+    this.#advance(Infinity);
+    if (this.#isComplete)
+      this.#underWay = {
+        opn,
+        replies: this.#replies,
+        state: new Digestion([sessions.uses, sessions.nextId, app], turn),
+      };
+    this.#turn = turn;
+    this.#replies = 0;
+    this.#isComplete = true;
+  }
+
+  #advance(entriesMax: number): void {
+    const underWay = this.#underWay;
+    const ofState = underWay?.state.advance(entriesMax);
+    if (underWay === undefined || ofState === undefined) return;
+    this.#underWay = undefined;
+    const own = { opn: underWay.opn, digest: bothDigests(underWay.replies, ofState) };
+    this.untold.push(own);
+    this.told(this.#cluster.me, own);
   }
 
   #judge(opn: number, digests: ReadonlyMap<EndPoint, number>): void {

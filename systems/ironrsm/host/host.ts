@@ -21,6 +21,7 @@ import {
 import { Acceptor } from './acceptor.js';
 import { actions, processActions, type ReplicaAction } from './action.js';
 import { Cluster } from './cluster.js';
+import type { StateDigest } from './comparison.js';
 import { Election } from './election.js';
 import { type ExecutedState, Executor } from './executor.js';
 import { FirstQuorum } from './first-quorum.js';
@@ -449,11 +450,9 @@ export class ReplicaHost implements Host<RsmMessage, ReplicaAction> {
   }
 
   #tellDigest(): boolean {
-    const { comparison } = this.executor;
-    const { untold } = comparison;
-    if (untold === undefined) return false;
-    comparison.untold = undefined;
-    const { opn, digest } = untold;
+    const { untold } = this.executor.comparison;
+    if (untold.length === 0) return false;
+    const { opn, digest } = untold.shift() as StateDigest;
     this.#scope.record({ action: 'tellDigest', witness: { opn, digest } });
     for (const other of this.#cluster.others) this.#scope.send(other, { tag: 'stateDigest', opn, digest });
     return true;
@@ -483,6 +482,7 @@ export class ReplicaHost implements Host<RsmMessage, ReplicaAction> {
     this.#scope.record(actions.heartbeat);
     this.timers.nextHeartbeatMs = add(now, this.#cluster.parameters.heartbeatPeriodMs);
     this.#scope.touch('timers');
+    this.executor.comparison.heartbeat();
     if (!this.members.includeMe) {
       this.#askToJoin();
       return true;

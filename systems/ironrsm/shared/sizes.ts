@@ -11,6 +11,8 @@ export const defaultSizes = {
   queueUnusedMax: 1024,
   /** Comparisons with other replicas that are remembered: they are not at the same operation at the same time. */
   comparisonsMax: 64,
+  /** Entries of the state that a digest takes in with one batch. */
+  digestEntriesMax: 64,
   /** Rounds of actions in one step, before packets are looked at again. */
   roundsMax: 64,
 } as const;

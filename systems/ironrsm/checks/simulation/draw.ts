@@ -168,7 +168,8 @@ export const drawParameters = (random: Random): Parameters =>
 export const drawSizes = (random: Random): Sizes => ({
   wasteBytesMax: random.pick([0, 100, 16_384]),
   queueUnusedMax: random.pick([0, 2, 1024]),
-  comparisonsMax: random.pick([1, 4, 64]),
+  // As few entries at a time as comparisons are remembered, by one draw: known seeds depend on how many there are.
+  ...random.pick([1, 4, 64].map((size) => ({ comparisonsMax: size, digestEntriesMax: size }))),
   // Seldom: a replica that is cut short takes many small steps, and large ones are to be judged too.
   roundsMax: random.pick([1, 4, 64, 64, 64]),
 });
