@@ -74,6 +74,8 @@ export interface ServeOptions {
   readonly onOtherBuild?: (source: EndPoint, version: number) => void;
   /** Where the node counts how long its work takes, if it does. */
   readonly times?: NodeTimes | undefined;
+  /** Host code threw when it was asked something between two steps; the node goes on. Once for each question. */
+  readonly onHostThrew?: (message: string) => void;
   /** A durable node could not write its state, and why. It goes on, and its records grow until it can. */
   readonly onStateNotWritten: (message: string) => void;
 }

@@ -10,6 +10,7 @@ import type { Check } from '../spec/check.js';
 import type { EndPoint } from '../spec/endpoint.js';
 import { E } from '../spec/prelude.js';
 import type { ClusterConfig, SystemShape } from './cluster-file/cluster-file.js';
+import { type HostGuard, hostGuard } from './host-guard.js';
 import type { ServeOptions } from './serve-options.js';
 import { ServedHost } from './served-node.js';
 
@@ -73,6 +74,8 @@ export interface RespStoreParts<T extends HostTypes> {
   readonly host: T['host'];
   /** Whether `host` still acts: once an understudy does in its place, `host` changes no longer. */
   readonly hostActs: () => boolean;
+  /** For whatever asks `host`. */
+  readonly guard: HostGuard;
   readonly me: EndPoint;
   readonly openDoor: OpenDoor<T['message']>;
   /** After which a command without an answer is given up. */
@@ -101,12 +104,14 @@ export const serveNode = async <T extends HostTypes>(
   const { constants, host } = served;
   const { me } = options;
   const openDoor: OpenDoor<T['message']> = (client, listener) => served.node.openDoor(client, listener);
+  const guard = hostGuard(options.onHostThrew);
+  const counters = guard(() => definition.counters?.(host) ?? {}, {});
   return E.right({
     ...(gateway && {
       openRespStore: (timeoutMs) =>
-        gateway.open({ config, constants, host, hostActs: () => served.hostActs, me, openDoor, timeoutMs }),
+        gateway.open({ config, constants, host, hostActs: () => served.hostActs, guard, me, openDoor, timeoutMs }),
     }),
-    stats: () => ({ ...served.counts, cpuMs: cpuMs(), host: definition.counters?.(host) ?? {} }),
+    stats: () => ({ ...served.counts, cpuMs: cpuMs(), host: counters() }),
     observed: () => ({ health: served.health, peers: served.peers, isUnderstudy: served.isUnderstudy }),
     askPeers: () => served.askPeers(),
     handOver: () => served.handOver(),

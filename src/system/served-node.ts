@@ -20,6 +20,7 @@ import { E } from '../spec/prelude.js';
 import { FolderLock } from '../storage/folder-lock.js';
 import type { ClusterConfig, SystemShape } from './cluster-file/cluster-file.js';
 import type { Durable } from './durable-node.js';
+import { hostGuard } from './host-guard.js';
 import type { NodeJudge } from './node-judge.js';
 import { canReturn, type NodeParts, objectionToJoin, partsOf } from './node-parts.js';
 import { timed, timedHost } from './node-times.js';
@@ -43,6 +44,8 @@ export class ServedHost<T extends HostTypes> {
   readonly #transport: Transport<T['message']>;
   readonly #participation: Participation | Newcomer;
   readonly #peers: PeerWatch;
+  readonly #healthOfHost: () => NodeHealth | undefined;
+  readonly #handsOver: () => boolean;
   #node: RunningNode<T['message'], T['action']> | undefined;
   #asking: NodeJS.Timeout | undefined;
   #violations = 0;
@@ -67,6 +70,9 @@ export class ServedHost<T extends HostTypes> {
     this.#options = options;
     this.constants = parts.constants;
     this.host = parts.host;
+    const guard = hostGuard(options.onHostThrew);
+    this.#healthOfHost = guard(() => definition.health?.host?.(parts.host as T['host']), undefined);
+    this.#handsOver = guard(() => definition.handOver?.(parts.host as T['host']) === true, false);
     this.#judge = parts.judge;
     this.#journal = parts.journal;
     this.#durable = parts.durable;
@@ -181,10 +187,10 @@ export class ServedHost<T extends HostTypes> {
   }
 
   get #health(): NodeHealth | undefined {
-    const { host, state } = this.#definition.health ?? {};
-    if (this.hostActs && host !== undefined) return host(this.host as T['host']);
+    const told = this.hostActs ? this.#healthOfHost() : undefined;
+    if (told !== undefined) return told;
     const known = this.#judge.state;
-    return known === undefined ? undefined : state?.(known);
+    return known === undefined ? undefined : this.#definition.health?.state?.(known);
   }
 
   /** The other members, as far as they were asked. */
@@ -206,7 +212,7 @@ export class ServedHost<T extends HostTypes> {
   /** Gives up, in its next step, what others would have to notice first: whether there is something. */
   handOver(): boolean {
     if (this.#node === undefined || !this.hostActs) return false;
-    const gives = this.#definition.handOver?.(this.host as T['host']) === true;
+    const gives = this.#handsOver();
     if (gives) this.#node.wake();
     return gives;
   }

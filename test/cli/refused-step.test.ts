@@ -90,6 +90,37 @@ describe('a node whose application throws', () => {
   });
 });
 
+describe('host code that throws between its steps', () => {
+  it('costs one line for each question, and the node goes on', async () => {
+    const [port = 0] = await bench.ports(1);
+    const address = endPoint(`127.0.0.1:${port}`);
+    const throwing = (what: string) => (): never => {
+      throw new Error(`a bug in ${what}`);
+    };
+    const definition = {
+      ...ironrsmDefinition,
+      health: { ...ironrsmDefinition.health, host: throwing('health') },
+      counters: throwing('counters'),
+      handOver: throwing('handOver'),
+    };
+    const lines: string[] = [];
+    const onHostThrew = (message: string): void => void lines.push(message.split('\n')[0] as string);
+    const options = { me: address, check: 'inline', onRefused: () => undefined, onHostThrew, ...quiet } as const;
+    const served = await serve(definition, configAt(port), options);
+    if (E.isLeft(served)) throw new Error(served.left);
+    node = served.right;
+    const client = await RsmClient.open({ cluster: 'test', replicas: [address] });
+    if (E.isLeft(client)) throw new Error(client.left);
+    for (let i = 0; i < 2; i++) {
+      expect(E.isRight(await client.right.request(new Uint8Array(3), { timeoutMs: 30_000 }))).toBe(true);
+      // The judge's state tells what the host cannot.
+      expect([node.observed().health?.members, node.stats().host, node.handOver()]).toEqual([[address], {}, false]);
+    }
+    await client.right.close();
+    expect(lines).toEqual(['health', 'counters', 'handOver'].map((what) => `Error: a bug in ${what}`));
+  });
+});
+
 describe('a request above the limit of the cluster', () => {
   it('is refused by the replicas by name, and does not disturb the next one', async () => {
     const [port = 0] = await bench.ports(1);

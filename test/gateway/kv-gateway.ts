@@ -5,6 +5,7 @@ import { type GatewayOptions, type RespGateway, RespPort } from '../../src/gatew
 import type { RespStore } from '../../src/gateway/store.js';
 import { E } from '../../src/spec/prelude.js';
 import type { ClusterConfig } from '../../src/system/cluster-file/cluster-file.js';
+import { hostGuard } from '../../src/system/host-guard.js';
 import { kvRespStore } from '../../systems/ironkv/client/resp-store.js';
 import type { LoopbackCluster } from '../ironkv/loopback-cluster.js';
 
@@ -26,6 +27,7 @@ export const openStore = async (
   };
   const store = await kvRespStore({
     ...{ config, constants: configuration, host, hostActs: () => hostActs, me: node.me, timeoutMs },
+    guard: hostGuard(undefined),
     openDoor: (client, listener) => node.openDoor(client, listener),
   });
   if (E.isLeft(store)) throw new Error(store.left);

@@ -82,10 +82,17 @@ describe('a pipeline of Gets', () => {
     expect(host.stamp - stamp).toBe(3);
   });
 
-  it('tells nothing that the host only seemed to have', async () => {
+  const throwing = (): never => {
+    throw new Error('a bug');
+  };
+
+  it.each([
+    ['tells nothing that the host only seemed to have', () => Buffer.from('wrong'), 1 + 3],
+    ['is answered where host code throws when it is asked for a guess', throwing, 3],
+  ])('%s', async (_, get, requests) => {
     const { cluster, raw } = await start(1);
     await raw.says(setting(keysOf(2), 'a'), oks(2));
-    const table = { get: () => Buffer.from('wrong') };
+    const table = { get };
     const { host, node } = cluster.started[0]!;
     const started = [{ node, host: { table, map: host.map, index: host.index } }];
     const gateway = await listen(await openStore({ ...cluster, options: cluster.options, started } as never, 0));
@@ -96,7 +103,7 @@ describe('a pipeline of Gets', () => {
     });
     const { stamp } = host;
     await misled.says(getting(keysOf(3)), `${'$1\r\na\r\n'.repeat(2)}$-1\r\n`);
-    expect(host.stamp - stamp).toBe(1 + 3);
+    expect(host.stamp - stamp).toBe(requests);
   });
 });
 

@@ -7,6 +7,7 @@ import { type RespGateway, RespPort } from '../../src/gateway/server.js';
 import type { RespStore } from '../../src/gateway/store.js';
 import { E } from '../../src/spec/prelude.js';
 import type { ClusterConfig } from '../../src/system/cluster-file/cluster-file.js';
+import { hostGuard } from '../../src/system/host-guard.js';
 import { rsmRespStore } from '../../systems/ironrsm/client/resp-store.js';
 import { clusterName, LoopbackReplicas, type StartedReplica } from '../ironrsm/loopback-replicas.js';
 import { RawClient } from './raw-client.js';
@@ -42,6 +43,7 @@ export const openGateway = async (
   };
   const store = await rsmRespStore({
     ...{ config, constants: configuration, host, hostActs: () => true, me: node.me, timeoutMs },
+    guard: hostGuard(undefined),
     openDoor: (client, listener) => node.openDoor(client, listener),
   });
   if (E.isLeft(store)) throw new Error(store.left);

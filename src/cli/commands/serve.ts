@@ -176,6 +176,7 @@ class NodeLife {
           port?.loading(takingPart.waitingWords);
         },
         onOtherBuild: (source, version) => takingPart.otherBuild(source, version),
+        onHostThrew: (message) => this.#log('error', 'hostThrew', { message }),
         onStateNotWritten: (message) => this.#log('warn', 'stateNotWritten', { message }),
       };
       const started = await system.serve(config, serving, this.#runner);

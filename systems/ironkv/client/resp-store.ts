@@ -12,7 +12,7 @@ const countKeysTimeoutMs = 1000;
 
 /** IronKV: each command goes to the owner of its key. */
 export const kvRespStore = async (of: RespStoreParts<KvTypes>): Promise<E.Either<string, RespStore>> => {
-  const { config, constants, host, hostActs, me, openDoor, timeoutMs } = of;
+  const { config, constants, host, hostActs, guard, me, openDoor, timeoutMs } = of;
   // Those with which the cluster began may all have left; this one names the others.
   const cluster = { ...clientSocketFor(config), hosts: [...new Set([...constants.hosts, me])] };
   const opened = await openKvGateway({ cluster, configuration: constants, me, openDoor, timeoutMs });
@@ -22,16 +22,19 @@ export const kvRespStore = async (of: RespStoreParts<KvTypes>): Promise<E.Either
   const counted = (): Promise<number | undefined> => countKeys(cluster, countKeysTimeoutMs);
   const parts = { cursors: new Cursors(), valueBytesMax, countKeys: counted };
   // What a host knows in whose place the protocol acts is out of date.
-  const nearby: Nearby = { owns: (key) => hostActs() && isOwnedBy(host, key), valueAt: (key) => host.table.get(key) };
+  const nearby: Nearby = {
+    owns: guard((key) => hostActs() && isOwnedBy(host, key), false),
+    valueAt: guard((key) => host.table.get(key), undefined),
+  };
   return E.right({
     keyBytesMax,
     valueBytesMax,
     apart: true,
     session: () => new KvRespSession(new Runs(gateway.session(), nearby), parts),
-    sizeOf: (key, slackBytes = 0) => {
+    sizeOf: guard((key: Uint8Array, slackBytes = 0) => {
       const { longest } = host.table;
       return longest <= slackBytes && isOwnedBy(host, key) ? longest : valueBytesAt(host, key);
-    },
+    }, undefined),
     close: () => gateway.close(),
   });
 };

@@ -117,7 +117,7 @@ export const rsmLoading = ({ firstQuorum, executor }: ReplicaHost): string | und
 
 /** IronRSM's key-value application: each command is one operation, however many keys it has. */
 export const rsmRespStore = async (parts: RespStoreParts<RsmTypes>): Promise<E.Either<string, RespStore>> => {
-  const { config, constants, host, hostActs, me, openDoor, timeoutMs } = parts;
+  const { config, constants, host, hostActs, guard, me, openDoor, timeoutMs } = parts;
   // Those with which the cluster began may all have left.
   const cluster = { ...clientSocketFor(config), replicas: [...constants.replicas, ...(constants.joined ?? [])] };
   const opened = await openRsmGateway({ cluster, configuration: constants, me, openDoor, timeoutMs });
@@ -129,9 +129,12 @@ export const rsmRespStore = async (parts: RespStoreParts<RsmTypes>): Promise<E.E
     valueBytesMax: Math.min(valueBytesMax, requestBytesMax),
     session: () => rsmSession(gateway.session(), requestBytesMax),
     // How far an understudy has come is not known here; what it is asked goes through the log as ever.
-    loading: () => (hostActs() ? rsmLoading(host) : undefined),
+    loading: guard(() => (hostActs() ? rsmLoading(host) : undefined), undefined),
     // The application is kv, as was checked, and its state what this replica executed so far.
-    sizeOf: (key) => (host.executor.app as KvState).values.get(stateKey(key))?.length ?? 0,
+    sizeOf: guard(
+      (key: Uint8Array) => (host.executor.app as KvState).values.get(stateKey(key))?.length ?? 0,
+      undefined,
+    ),
     close: () => gateway.close(),
   });
 };
