@@ -454,6 +454,7 @@ const wrongSteps: readonly (readonly [string, (s: Replica, history: RsmHistory) 
 ];
 
 const isAnswered = 'who asks again is answered by what it asks, byte by byte';
+const confirmsNoLower = 'a replica confirms no ballot below one that it has promised';
 const isOfView = 'a redirect names the view that its sender believes in';
 const another = joined([Uint8Array.of(2)]);
 const answered = { session: 0, seqno: 1, time: 5 };
@@ -547,8 +548,23 @@ describe('the invariants of IronRSM', () => {
     expect(invariantNamed(whoActs).checkChange(cluster, change)).toMatchObject({ left: { rule: whoActs } });
   });
 
+  it(`${confirmsNoLower}: false of one that promised more`, () => {
+    const { cluster, change } = clusterWith({ packets: [from(0, { tag: 'confirmed', ballot, round: 1 })] });
+    const having = (maxBal: typeof ballot) =>
+      invariantNamed(confirmsNoLower).checkChange(cluster, {
+        ...change,
+        before: acceptor(change.before as Replica, { maxBal }),
+      });
+    expect(having(ballot)).toEqual(E.right(undefined));
+    expect(having(later)).toMatchObject({ left: { code: 'INVARIANT', rule: confirmsNoLower } });
+  });
+
   it('are each shown false here, but for one about numbers alone', () => {
-    const shown = new Set([whoActs, ...[...wrongs, ...wrongSteps, ...wrongAnswers].map(([name]) => name)]);
+    const shown = new Set([
+      whoActs,
+      confirmsNoLower,
+      ...[...wrongs, ...wrongSteps, ...wrongAnswers].map(([name]) => name),
+    ]);
     expect(ironrsmInvariants.map(({ name }) => name).filter((name) => !shown.has(name))).toEqual([
       // Whatever the number of replicas. A quorum of another size is among the planted bugs.
       'any two quorums intersect',

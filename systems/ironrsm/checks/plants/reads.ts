@@ -55,8 +55,8 @@ const oneKey: Patch = {
 /** Whoever overlooked the bug had not stated what it breaks; the service must still report it. */
 const withoutInvariant: Patch = {
   file: 'systems/ironrsm/refinement/invariants/reads.js',
-  find: '[countedConfirmationsWereSent, answersHoldWhatWasChosen]',
-  replace: '[countedConfirmationsWereSent]',
+  find: '    answersHoldWhatWasChosen,',
+  replace: '',
 };
 
 /** The service says nothing about reads any more: only the clients' history can tell. */

@@ -1,10 +1,11 @@
 /** Invariants about what the leader answers without the log (README.md, "Reads"). */
 import { type ClusterInvariant, everyHost, everyPacket } from '../../../../src/refinement/cluster/cluster.js';
+import { holds, violated } from '../../../../src/spec/check.js';
 import type { EndPoint } from '../../../../src/spec/endpoint.js';
 import type { Replica } from '../../protocol/protocol.js';
 import type { RsmMessage } from '../../shared/messages.js';
 import { readName } from '../../spec.js';
-import type { RsmCluster, RsmHistory } from '../history/history.js';
+import { ballotOrder, type RsmCluster, type RsmHistory } from '../history/history.js';
 import { reachedBy } from './replicas.js';
 
 type Invariant = ClusterInvariant<Replica, RsmMessage, RsmHistory>;
@@ -22,6 +23,21 @@ const countedConfirmationsWereSent: Invariant = everyHost(
   },
 );
 
+// Of steps: a replica may promise a higher ballot once it has confirmed.
+const confirmedIsNotOutbid: Invariant = {
+  name: 'a replica confirms no ballot below one that it has promised',
+  source: 'Ongaro, Consensus: Bridging Theory and Practice, section 6.4',
+  check: () => holds,
+  checkChange: (_, { before, sends }) => {
+    const promised = before?.acceptor.maxBal;
+    for (const { message } of sends) {
+      if (promised !== undefined && message.tag === 'confirmed' && ballotOrder(message.ballot, promised) < 0)
+        return violated('INVARIANT', confirmedIsNotOutbid.name, { confirmed: message.ballot, promised });
+    }
+    return holds;
+  },
+};
+
 // Sound by change: how far a replica has come, in whichever life, only grows.
 const answersHoldWhatWasChosen: Invariant = everyPacket(
   'a read is answered by who has executed all that was chosen when it was asked',
@@ -36,4 +52,8 @@ const answersHoldWhatWasChosen: Invariant = everyPacket(
 );
 
 /** Weakest first. */
-export const readInvariants: readonly Invariant[] = [countedConfirmationsWereSent, answersHoldWhatWasChosen];
+export const readInvariants: readonly Invariant[] = [
+  countedConfirmationsWereSent,
+  confirmedIsNotOutbid,
+  answersHoldWhatWasChosen,
+];
