@@ -14,8 +14,9 @@ export const boundPlants: readonly Plant[] = [
     patches: [
       {
         file: 'src/key-value/commands.js',
-        find: 'latin1Slice.call(key, 0, key.length)',
-        replace: 'latin1Slice.call(key, 0, Math.min(key.length, 2))',
+        find: 'shortTexts[key.length]',
+        // Of what begins with a letter: numbers are read by the same code, and would part host and protocol.
+        replace: 'shortTexts[key[0] >= 65 ? Math.min(key.length, 2) : key.length]',
       },
     ],
     hunt,

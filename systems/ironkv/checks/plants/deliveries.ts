@@ -116,7 +116,7 @@ export const deliveryPlants: readonly Plant[] = [
     id: 'K7',
     title: 'takes a delegate from someone who is no host, as if the first other host had sent it',
     seenIn: 'folklore',
-    planted: 'host',
+    planted: 'host; without the judge of conduct and detours',
     checks: ['SEC'],
     patches: [
       {
@@ -125,6 +125,12 @@ export const deliveryPlants: readonly Plant[] = [
         replace: `const sender = this.#cluster.indexOf.get(source) ??
           (message.tag === 'deliver' ? (this.#cluster.myIndex === 0 ? 1 : 0) : undefined);`,
       },
+      // These two often tell of it first, as RC: of a refusal that was not counted, or after the run.
+      ...['conduct: ironkvConduct,', 'detours: ironkvDetours,'].map((find) => ({
+        file: 'systems/ironkv/checks/simulation/simulation.js',
+        find,
+        replace: '',
+      })),
     ],
     hunt,
   },
