@@ -8,7 +8,7 @@ import { addressOf, type EndPoint, endPoint, portOf } from '../spec/endpoint.js'
 import { E } from '../spec/prelude.js';
 import type { Codec } from './codec/codec.js';
 import { type NetworkCounters, newCounters } from './counters.js';
-import { machineDgram, shieldOf } from './direct/direct.js';
+import { type Corkable, corkableOf, machineDgram, shieldOf } from './direct/direct.js';
 import { outsider, type Speaker } from './frame.js';
 import { Inbox } from './inbox.js';
 import type { Lane, PacingLimits } from './large-messages/lane.js';
@@ -114,6 +114,7 @@ export class Transport<M> {
   readonly inbox: Inbox<M>;
   readonly counters: NetworkCounters = newCounters();
   readonly #socket: SocketAsPromised;
+  readonly #corkable: Corkable | undefined;
   readonly #options: TransportOptions<M>;
   readonly #receiver: Receiver<M>;
   readonly #sender: Sender;
@@ -132,6 +133,7 @@ export class Transport<M> {
     this.me = me;
     this.inbox = new Inbox(options.inboxMessagesMax);
     this.#socket = socket;
+    this.#corkable = corkableOf(socket.socket);
     this.#options = options;
     const reassembly = { ...reassemblyDefaults, ...options.reassembly };
     const bundleMessagesMax = options.bundleMessagesMax ?? bundleMessagesDefault;
@@ -289,7 +291,12 @@ export class Transport<M> {
    * receiver takes them in. A failure is counted, as the loss of a datagram.
    */
   flush(): void {
-    this.#sender.flush();
+    this.#corkable?.cork();
+    try {
+      this.#sender.flush();
+    } finally {
+      this.#corkable?.uncork();
+    }
   }
 
   /**

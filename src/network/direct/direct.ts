@@ -9,6 +9,7 @@ import { isIPv4 } from 'node:net';
 import { constants } from 'node:os';
 import { getSystemErrorName } from 'node:util';
 import { ReceiveArea, slots } from './receive-area.js';
+import { knowsSegments, mayFollow, SegmentArea } from './segments.js';
 import { filterOut, type Sieve } from './sender-filter.js';
 import { ipv4, type Place, placeAt, socketAddressBytes, writePlace } from './socket-address.js';
 import { loadSystemCalls, type Poll, type SystemCalls } from './system-calls.js';
@@ -46,10 +47,17 @@ const resumeSoon = (): void => {
 
 type Sent = (error: Error | null) => void;
 
+/** Datagrams to one place that can leave in one call, and who is told of each. */
+interface Gathered extends Place {
+  readonly datagrams: Uint8Array[];
+  readonly sent: Sent;
+}
+
 /** The part of dgram's Socket that a transport and dgram-as-promised call. */
-class DirectSocket extends EventEmitter implements Shield {
+class DirectSocket extends EventEmitter implements Shield, Corkable {
   readonly #calls: SystemCalls;
   readonly #area: ReceiveArea;
+  readonly #segments: SegmentArea;
   readonly #receiveBytes: number | undefined;
   readonly #context = new AsyncResource('DirectSocket');
   readonly #place = Buffer.from(new ArrayBuffer(socketAddressBytes));
@@ -60,11 +68,15 @@ class DirectSocket extends EventEmitter implements Shield {
   #peer: Place | undefined;
   #wantsRest = false;
   #resting: NodeJS.Timeout | undefined;
+  #knowsSegments = false;
+  #corks = 0;
+  #gathered: Gathered | undefined;
 
-  constructor(calls: SystemCalls, area: ReceiveArea, { recvBufferSize }: dgram.SocketOptions) {
+  constructor(calls: SystemCalls, area: ReceiveArea, segments: SegmentArea, { recvBufferSize }: dgram.SocketOptions) {
     super();
     this.#calls = calls;
     this.#area = area;
+    this.#segments = segments;
     this.#receiveBytes = recvBufferSize;
   }
 
@@ -97,7 +109,15 @@ class DirectSocket extends EventEmitter implements Shield {
     return placeAt(this.#place, 0);
   }
 
-  /** Calls back at once, unless the datagram has to wait for room. One that is connected takes no place. */
+  cork(): void {
+    this.#corks++;
+  }
+
+  uncork(): void {
+    if (--this.#corks === 0) this.#sendGathered();
+  }
+
+  /** Calls back at once, unless the datagram waits for room or for `uncork`. One that is connected takes no place. */
   send(datagram: Uint8Array, ...to: [port: number, address: string, sent: Sent] | [sent: Sent]): void {
     if (to.length === 3) this.#send(datagram, to[0], to[1], to[2]);
     else if (this.#peer === undefined) to[0](systemError('send', EINVAL));
@@ -105,12 +125,39 @@ class DirectSocket extends EventEmitter implements Shield {
   }
 
   #send(datagram: Uint8Array, port: number, address: string, sent: Sent): void {
+    if (this.#corks === 0 || !this.#knowsSegments) {
+      this.#sendAlone(datagram, port, address, sent);
+      return;
+    }
+    const gathered = this.#gathered;
+    const isAlike = gathered?.port === port && gathered.address === address && gathered.sent === sent;
+    if (isAlike && mayFollow(gathered.datagrams, datagram)) gathered.datagrams.push(datagram);
+    else this.#sendGathered({ address, port, datagrams: [datagram], sent });
+  }
+
+  /** `next` takes their place before anybody is called back, who may send more. */
+  #sendGathered(next?: Gathered): void {
+    const gathered = this.#gathered;
+    this.#gathered = next;
+    if (gathered === undefined) return;
+    const { address, port, datagrams, sent } = gathered;
+    const mayLeave = datagrams.length > 1 && this.#unsent.length === 0;
+    // Refused also where the way cannot cut them, or each is longer than it carries: alone they may still leave.
+    const haveLeft = mayLeave && this.#segments.send(this.#fd, datagrams, port, address);
+    for (const datagram of datagrams) {
+      if (haveLeft) sent(null);
+      else this.#sendAlone(datagram, port, address, sent);
+    }
+  }
+
+  #sendAlone(datagram: Uint8Array, port: number, address: string, sent: Sent): void {
     if (this.#unsent.length === 0 && this.#handOver(datagram, port, address, sent)) return;
     if (this.#unsent.length >= unsentMax) sent(systemError('send', ENOBUFS));
     else if (this.#unsent.push([datagram, port, address, sent]) === 1) this.#watch();
   }
 
   close(): this {
+    this.#sendGathered();
     clearTimeout(this.#resting);
     this.#poll?.close();
     this.#poll = undefined;
@@ -131,6 +178,7 @@ class DirectSocket extends EventEmitter implements Shield {
       calls.setsockopt(this.#fd, ...receiveBuffer, Int32Array.of(this.#receiveBytes), Int32Array.BYTES_PER_ELEMENT);
     writePlace(this.#place, address, port);
     if (calls.bind(this.#fd, this.#place, socketAddressBytes) < 0) return calls.errno();
+    this.#knowsSegments = knowsSegments(calls, this.#fd);
     this.#poll = calls.poll(this.#fd, this.#onReady);
     return 0;
   }
@@ -179,7 +227,10 @@ class DirectSocket extends EventEmitter implements Shield {
   #receive(): void {
     const area = this.#area;
     const count = area.fill(this.#fd);
+    // Acks, and the chunks that acks let go.
+    this.cork();
     for (let i = 0; i < count && this.#fd >= 0; i++) this.#tell('message', area.datagram(i), area.source(i));
+    this.uncork();
     const errno = count < 0 ? this.#calls.errno() : EAGAIN;
     if (this.#wantsRest && count < slots && this.#fd >= 0) this.#beginRest();
     if (errno !== EAGAIN) this.#tell('error', systemError('receive', errno));
@@ -210,10 +261,20 @@ export interface Shield {
 export const shieldOf = (socket: dgram.Socket): Shield | undefined =>
   socket instanceof DirectSocket ? socket : undefined;
 
+/** As with Node's streams: what is sent between the two calls may wait for the second, and leaves in its order. */
+export interface Corkable {
+  cork(): void;
+  uncork(): void;
+}
+
+/** `undefined` for any other socket than a direct one. */
+export const corkableOf = (socket: dgram.Socket): Corkable | undefined =>
+  socket instanceof DirectSocket ? socket : undefined;
+
 /** What a transport takes as `dgram`: of that module it has `createSocket` only. */
 export const directDgram = (calls: SystemCalls): typeof dgram => {
-  const area = new ReceiveArea(calls);
-  const createSocket = (options: dgram.SocketOptions): DirectSocket => new DirectSocket(calls, area, options);
+  const [area, segments] = [new ReceiveArea(calls), new SegmentArea(calls)];
+  const createSocket = (options: dgram.SocketOptions): DirectSocket => new DirectSocket(calls, area, segments, options);
   return { createSocket } as unknown as typeof dgram;
 };
 

@@ -18,10 +18,12 @@ export interface Poll {
 export interface SystemCalls {
   socket(domain: number, type: number, protocol: number): number;
   setsockopt(fd: number, level: number, name: number, value: Int32Array, bytes: number): number;
+  getsockopt(fd: number, level: number, name: number, value: Int32Array, bytes: Int32Array): number;
   bind(fd: number, address: Uint8Array, bytes: number): number;
   connect(fd: number, address: Uint8Array, bytes: number): number;
   getsockname(fd: number, address: Uint8Array, bytes: Int32Array): number;
   sendto(fd: number, data: Uint8Array, bytes: number, flags: number, to: Uint8Array, toBytes: number): number;
+  sendmsg(fd: number, header: Uint8Array, flags: number): number;
   recvmmsg(fd: number, headers: Uint8Array, count: number, flags: number, timeout: null): number;
   close(fd: number): number;
   errno(): number;
@@ -44,10 +46,12 @@ const callsOf = (koffi: Koffi): SystemCalls => {
   return {
     socket: own.func('int socket(int, int, int)'),
     setsockopt: own.func('int setsockopt(int, int, int, const void *, uint32_t)'),
+    getsockopt: own.func('int getsockopt(int, int, int, void *, void *)'),
     bind: own.func('int bind(int, const void *, uint32_t)'),
     connect: own.func('int connect(int, const void *, uint32_t)'),
     getsockname: own.func('int getsockname(int, void *, void *)'),
     sendto: own.func('int64_t sendto(int, const void *, size_t, int, const void *, uint32_t)'),
+    sendmsg: own.func('int64_t sendmsg(int, const void *, int)'),
     recvmmsg: own.func('int recvmmsg(int, void *, uint32_t, int, void *)'),
     close: own.func('int close(int)'),
     errno: () => koffi.errno(),
