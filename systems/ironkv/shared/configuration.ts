@@ -49,7 +49,7 @@ export const parameterTable = {
   resendMax: [8, 1, 1024, 'messages sent again to one host at a time', 'own'],
   rangesPerStatusMax: [256, 1, 4096, 'ranges in one status', 'own'],
   loadPeriodMs: [1000, 10, 3_600_000, 'how long a host counts requests for the load that it reports', 'own'],
-  receiveMax: [256, 1, 65_536, 'packets that a host takes in one step', 'own'],
+  receiveMax: [1024, 1, 65_536, 'packets that a host takes in one step', 'own'],
   stepBytesMax: [1 << 20, 1, 1 << 30, 'bytes of long values after which a step takes no further packet', 'own'],
 } as const satisfies ParameterTable;
 
