@@ -7,6 +7,7 @@ import { control, hunt, live } from './places.js';
 
 const core = 'systems/ironkv/client/core.js';
 const drawFile = 'systems/ironkv/checks/simulation/draw.js';
+const simulationFile = 'systems/ironkv/checks/simulation/simulation.js';
 const sessionWindow = 'src/client/session-window.js';
 
 /**
@@ -15,13 +16,13 @@ const sessionWindow = 'src/client/session-window.js';
  */
 const gateways: Plant['patches'] = [
   {
-    file: 'systems/ironkv/checks/simulation/simulation.js',
+    file: simulationFile,
     find: 'const gatewayShare = 0.3;',
     replace: 'const gatewayShare = 1;',
   },
-  { file: 'systems/ironkv/checks/simulation/simulation.js', find: 'random.pick([5, 15, 60])', replace: '5' },
+  { file: simulationFile, find: 'random.pick([5, 15, 60])', replace: '5' },
   {
-    file: 'systems/ironkv/checks/simulation/simulation.js',
+    file: simulationFile,
     find: 'pauseMsMax: random.pick([10, 50, 200]), triesMax: random.pick([3, 20, 1000])',
     replace: 'pauseMsMax: 10, triesMax: 1000',
   },
@@ -38,9 +39,16 @@ const gateways: Plant['patches'] = [
   },
 ];
 
+/** As many Gets as Sets and nothing else, among hosts that stay, and nobody who invents sessions. */
+const getsAndSets: Plant['patches'] = [
+  { file: drawFile, find: 'switch (random.int(0, 17))', replace: 'switch (random.int(0, 1) * 8)' },
+  { file: simulationFile, find: 'const changingShare = 0.6;', replace: 'const changingShare = 0;' },
+  { file: simulationFile, find: 'const attackedShare = 0.3;', replace: 'const attackedShare = 0;' },
+];
+
 /** Clusters of ordered sessions with many requests under way. */
 const inOrder: Plant['patches'] = [
-  { file: 'systems/ironkv/checks/simulation/simulation.js', find: 'random.pick([5, 15, 60])', replace: '5' },
+  { file: simulationFile, find: 'random.pick([5, 15, 60])', replace: '5' },
   { file: drawFile, find: 'sessionWindowMax: random.pick([1, 2, 4, 16])', replace: 'sessionWindowMax: 16' },
   { file: drawFile, find: 'sessionsMax: random.pick([2, 4, 8, 64, 64])', replace: 'sessionsMax: 64' },
   { file: drawFile, find: 'ordered: random.chance(0.4)', replace: 'ordered: true' },
@@ -128,7 +136,7 @@ export const clientPlants: readonly Plant[] = [
     title:
       'a gateway lets writes follow a read to its own host, though the read may have been executed elsewhere and its reply lost',
     seenIn: 'an earlier gateway of this store',
-    planted: 'client; clusters with gateways only',
+    planted: 'client; clusters with gateways only, Gets and Sets',
     checks: ['LIVE'],
     patches: [
       {
@@ -137,6 +145,7 @@ export const clientPlants: readonly Plant[] = [
         replace: 'pending.maybeUnheard = host !== reliableHost;',
       },
       ...gateways,
+      ...getsAndSets,
     ],
     // What is outstanding when the faults heal shows it: many short runs see more of that.
     hunt: { ...gatewayHunt, runs: 600, steps: 300 },
