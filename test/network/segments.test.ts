@@ -26,10 +26,10 @@ const isOffered = (): boolean => {
 const opened: { close(): unknown }[] = [];
 afterEach(() => Promise.all(opened.splice(0).map((one) => one.close())));
 
-const open = async (module: typeof dgram): Promise<dgram.Socket> => {
+const open = async (module: typeof dgram, place = { address, port: 0 }): Promise<dgram.Socket> => {
   const socket = module.createSocket({ type: 'udp4', recvBufferSize: 1 << 20 });
   opened.push(socket);
-  await once(socket.bind({ address, port: 0 }), 'listening');
+  await once(socket.bind(place), 'listening');
   return socket;
 };
 
@@ -67,10 +67,10 @@ const expectToArrive = async (from: dgram.Socket, sends: readonly (readonly [dgr
   const told: unknown[] = [];
   const sent = (error: Error | null): number => told.push(error);
   corkableOf(from)?.cork();
-  for (const { to, bytes } of all) from.send(bytes, to.address().port, address, sent);
+  for (const { to, bytes } of all) from.send(bytes, to.address().port, to.address().address, sent);
   corkableOf(from)?.uncork();
   // Shows a datagram too many.
-  for (const to of targets) from.send(end, to.address().port, address, () => undefined);
+  for (const to of targets) from.send(end, to.address().port, to.address().address, () => undefined);
   expect(await heard).toEqual(expected.map((list) => list.map((bytes) => bytes.toString('hex'))));
   expect(told).toEqual(all.map(() => null));
 };
@@ -92,7 +92,8 @@ describe.skipIf(!isOffered())('a corked direct socket (Linux with UDP_SEGMENT)',
   it('changes no datagram, nor their order, whatever their lengths and targets', async () => {
     const { made, module } = watched();
     const [from, one, other] = [await open(module), await open(dgram), await open(dgram)];
-    const alike = fc.tuple(fc.constantFrom(one, other), fc.constantFrom(0, 1, 7, 8, 1199, 1200), fc.nat(5));
+    const samePort = await open(dgram, { address: '127.0.0.2', port: one.address().port });
+    const alike = fc.tuple(fc.constantFrom(one, other, samePort), fc.constantFrom(0, 1, 7, 8, 1199, 1200), fc.nat(5));
     await fc.assert(
       fc.asyncProperty(fc.array(alike), (runs) =>
         expectToArrive(
