@@ -178,15 +178,20 @@ const { latin1Slice } = Buffer.prototype as unknown as {
   latin1Slice(this: Uint8Array, start: number, end: number): string;
 };
 
+type ShortText = (bytes: Uint8Array, from: number) => string;
+
 /** By its length, the text of a short key: with its arguments spelt out `fromCharCode` is no call into the engine. */
 const shortTexts = Array.from({ length: 33 }, (_, length) => {
-  const units = Array.from({ length }, (_, i) => `key[${i}]`);
-  return new Function('key', `return String.fromCharCode(${units.join()});`) as (key: Uint8Array) => string;
+  const units = Array.from({ length }, (_, i) => `bytes[from + ${i}]`);
+  return new Function('bytes', 'from', `return String.fromCharCode(${units.join()});`) as ShortText;
 });
 
+/** `textOfKey` of the `length` bytes that stand at `from`, without a view of them. */
+export const textOfKeyAt = (bytes: Uint8Array, from: number, length: number): string =>
+  shortTexts[length]?.(bytes, from) ?? latin1Slice.call(bytes, from, from + length);
+
 /** A key as text, by which states know it: its bytes are the code units (latin1), so that text order is byte order. */
-export const textOfKey = (key: Uint8Array): string =>
-  shortTexts[key.length]?.(key) ?? latin1Slice.call(key, 0, key.length);
+export const textOfKey = (key: Uint8Array): string => textOfKeyAt(key, 0, key.length);
 
 /** The inverse of `textOfKey`; the caller owns the bytes. */
 export const bytesOfKey = (text: string): Uint8Array => Buffer.from(text, 'latin1');

@@ -38,6 +38,19 @@ describe('a pool of bytes', () => {
     );
   });
 
+  test('keeps each copy as it is, whatever is copied beside later parts', () => {
+    const parts = fc.array(fc.tuple(fc.nat(40), fc.nat(1100), fc.nat(40)), { maxLength: 30, size: 'max' });
+    fc.assert(
+      fc.property(parts, (all) => {
+        const pool = new BytePool();
+        const copies = all.map(([start, length, behind], i) =>
+          pool.copy(new Uint8Array(start + length + behind).fill(i + 1, start, start + length), start, start + length),
+        );
+        expect(copies).toEqual(all.map(([, length], i) => new Uint8Array(length).fill(i + 1)));
+      }),
+    );
+  });
+
   test('shares blocks among the small only, and keeps these small', () => {
     const pool = new BytePool();
     const [one, other, large] = [pool.take(100), pool.take(100), pool.take(5_000)];

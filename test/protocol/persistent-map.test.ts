@@ -102,8 +102,8 @@ describe('a persistent map', () => {
 
   test('takes more writes than it puts off, the last at a key wins, and each version stays as it was', () => {
     const versions = [empty];
-    for (let i = 0; i < 700; i++) versions.push(versions[i]!.put(i % 300, i));
-    for (const count of [700, 257, 256, 255, 513, 0, 301]) {
+    for (let i = 0; i < 2500; i++) versions.push(versions[i]!.put(i % 300, i));
+    for (const count of [2500, 1025, 1024, 1023, 2049, 0, 301]) {
       const expected = new Map(Array.from({ length: count }, (_, i) => [i % 300, i]));
       expect([versions[count]!.size, contents(versions[count]!)]).toEqual([expected.size, expected]);
     }

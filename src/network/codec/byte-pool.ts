@@ -6,7 +6,10 @@
 /** Bytes of a block. Small: a block lives as long as any part of it. */
 const blockBytes = 4096;
 
-/** Bytes that are copied one by one. */
+/** So much more than a part is copied with it, and lies unused, since a view of the part costs more than its copy. */
+const besideShareMax = 1 / 4;
+
+/** Bytes that are copied one by one, for the same reason. */
 const shortBytesMax = 64;
 
 /**
@@ -15,29 +18,43 @@ const shortBytesMax = 64;
  */
 export class BytePool {
   #block = new ArrayBuffer(blockBytes);
+  #bytes = new Uint8Array(this.#block);
   #used = 0;
 
   /** `length` bytes, zero or not, that nobody else has; the caller's own for ever. */
   take(length: number): Uint8Array {
     if (length > blockBytes / 4) return new Uint8Array(length);
-    if (this.#used + length > blockBytes) {
-      this.#block = new ArrayBuffer(blockBytes);
-      this.#used = 0;
-    }
-    const bytes = new Uint8Array(this.#block, this.#used, length);
-    this.#used += length;
-    return bytes;
+    this.#makeRoom(length);
+    return this.#next(length);
   }
 
   /** A copy of `bytes`, from `start` up to `end`; the caller's own. */
   copy(bytes: Uint8Array, start = 0, end = bytes.length): Uint8Array {
+    const length = end - start;
     // The engine does not clear what it fills at once.
-    if (end - start > blockBytes / 4) return new Uint8Array(bytes.subarray(start, end));
-    const own = this.take(end - start);
-    // For a short one a loop is faster than the call into native code, and needs no view of it.
-    if (own.length <= shortBytesMax) for (let i = 0; i < own.length; i++) own[i] = bytes[start + i] as number;
-    else
-      own.set(own.length === bytes.length ? bytes : new Uint8Array(bytes.buffer, bytes.byteOffset + start, own.length));
+    if (length > blockBytes / 4) return new Uint8Array(bytes.subarray(start, end));
+    if (bytes.length - length <= length * besideShareMax) {
+      this.#makeRoom(bytes.length);
+      this.#bytes.set(bytes, this.#used);
+      this.#used += start;
+      return this.#next(length);
+    }
+    const own = this.take(length);
+    if (length <= shortBytesMax) for (let i = 0; i < length; i++) own[i] = bytes[start + i] as number;
+    else own.set(new Uint8Array(bytes.buffer, bytes.byteOffset + start, length));
     return own;
+  }
+
+  #makeRoom(length: number): void {
+    if (this.#used + length <= blockBytes) return;
+    this.#block = new ArrayBuffer(blockBytes);
+    this.#bytes = new Uint8Array(this.#block);
+    this.#used = 0;
+  }
+
+  #next(length: number): Uint8Array {
+    const bytes = new Uint8Array(this.#block, this.#used, length);
+    this.#used += length;
+    return bytes;
   }
 }

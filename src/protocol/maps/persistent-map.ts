@@ -33,7 +33,7 @@ export interface MapPart<K extends MapKey, V> {
 }
 
 /** Writes that a map puts off, at most. */
-const deferredMax = 256;
+const deferredMax = 1024;
 
 /** A write that is not in the trie yet, behind the earlier ones. */
 class Deferred<K extends MapKey, V> {
@@ -126,8 +126,8 @@ export class PersistentMap<K extends MapKey, V> extends MapValue<K, V> {
 
   /**
    * As `set`, for writes between which nobody reads: they are done together, on one draft, when the map is first looked
-   * into. Always gives another map. Until then up to 256 values that were replaced stay in memory, and the map must not
-   * be given to `Object.freeze`.
+   * into. Always gives another map. Until then up to 1,024 values that were replaced stay in memory, and the map must
+   * not be given to `Object.freeze`.
    */
   put(key: K, value: V): PersistentMap<K, V> {
     if (value === undefined) throw new TypeError(`the value at ${key} is undefined`);

@@ -395,8 +395,11 @@ export const joined = (parts: readonly Uint8Array[]): Uint8Array => {
     bytes[at + 1] = part.length >>> 16;
     bytes[at + 2] = part.length >>> 8;
     bytes[at + 3] = part.length;
-    bytes.set(part, at + partHeaderBytes);
-    at += partHeaderBytes + part.length;
+    at += partHeaderBytes;
+    // Most replies are that short, and a call costs more than their loop.
+    if (part.length <= 8) for (let j = 0; j < part.length; j++) bytes[at + j] = part[j] as number;
+    else bytes.set(part, at);
+    at += part.length;
   }
   return bytes;
 };

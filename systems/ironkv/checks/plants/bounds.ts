@@ -14,9 +14,9 @@ export const boundPlants: readonly Plant[] = [
     patches: [
       {
         file: 'src/key-value/commands.js',
-        find: 'shortTexts[key.length]',
+        find: 'shortTexts[length]',
         // Of what begins with a letter: numbers are read by the same code, and would part host and protocol.
-        replace: 'shortTexts[key[0] >= 65 ? Math.min(key.length, 2) : key.length]',
+        replace: 'shortTexts[bytes[from] >= 65 ? Math.min(length, 2) : length]',
       },
     ],
     hunt,

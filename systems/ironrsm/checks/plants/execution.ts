@@ -32,8 +32,8 @@ const guesses: readonly Patch[] = [
   },
   {
     file: protocol('proposer'),
-    find: 'import { answerAgain,',
-    replace: 'import { batchIn, guessed, answerAgain,',
+    find: 'import { answerAgain',
+    replace: 'import { batchIn, guessed, answerAgain',
   },
   {
     file: host('executor'),
@@ -123,6 +123,11 @@ const execution: readonly Plant[] = [
         file: 'systems/ironrsm/shared/applications/kv.js',
         find: 'const kept = (value) =>',
         replace: 'const kept = () => Buffer.from(String(Date.now())); (value) =>',
+      },
+      {
+        file: 'systems/ironrsm/shared/applications/kv.js',
+        find: 'pool.copy(request, set.valueFrom, set.valueTo)',
+        replace: 'kept()',
       },
     ],
     hunt: quick,

@@ -23,6 +23,7 @@ import {
   replyCodec,
   valueBytesMax,
 } from './kv-commands.js';
+import { shortSetIn } from './kv-short-set.js';
 
 export * from './kv-commands.js';
 
@@ -73,13 +74,14 @@ const storedAt = (state: KvState, key: string, endsBefore: number, made: Applied
 };
 
 /** Whether a command does and tells the same whatever its key holds, which then need not be looked up. */
-const isBlind = (command: KvCommand): command is Extract<KvCommand, { tag: 'set' }> & { when: 'always' } =>
-  command.tag === 'set' && command.when === 'always';
+const isBlind = (command: KvCommand): boolean => command.tag === 'set' && command.when === 'always';
 
 /** The most common request, the short way: where no key has a TTL, such Sets share one draft of the map. */
-const afterShortSet = (state: KvState, command: KvCommand): KvState | undefined => {
-  if (!isBlind(command) || command.value.length > shortBytesMax || state.ends.size > 0) return undefined;
-  return { values: state.values.put(stateKey(command.key), kept(command.value)), ends: state.ends, swept: state.swept };
+const afterShortSet = (state: KvState, request: Uint8Array): KvState | undefined => {
+  const set = state.ends.size === 0 ? shortSetIn(request) : undefined;
+  if (set === undefined) return undefined;
+  const values = state.values.put(set.key, pool.copy(request, set.valueFrom, set.valueTo));
+  return { values, ends: state.ends, swept: state.swept };
 };
 
 const applyToKey = (state: KvState, command: KvKeyCommand, timeMs: number): Told & { readonly reply: KvKeyReply } => {
@@ -169,9 +171,17 @@ const applyCommand = (state: KvState, command: KvCommand, timeMs: number): Told 
 };
 
 /** Commands on single keys, on one draft, as long as no key has a TTL and the replies are short. */
-const applyMany = (state: KvState, requests: readonly Uint8Array[], timeMs: number): AppliedMany<KvState> => {
+const applyMany = (before: KvState, requests: readonly Uint8Array[], timeMs: number): AppliedMany<KvState> => {
   const replies: Uint8Array[] = [];
-  if (state.ends.size > 0) return { state, replies };
+  let state = before;
+  // These share their draft with those of other requests too.
+  for (const request of requests) {
+    const after = afterShortSet(state, request);
+    if (after === undefined) break;
+    state = after;
+    replies.push(stored);
+  }
+  if (state.ends.size > 0 || replies.length === requests.length) return { state, replies };
   const bounds = { timeMs, valueBytesMax };
   const values = state.values.withMutations((draft) => {
     for (let bytes = 0; replies.length < requests.length && bytes < valueBytesMax; ) {
@@ -267,11 +277,11 @@ export const kv = {
   version: 2,
   initial,
   apply: (state, request, timeMs) => {
+    const after = afterShortSet(state, request);
+    if (after !== undefined) return { state: after, reply: stored, timeless: true };
     const command = commandCodec.decode(request);
     if (E.isLeft(command)) return answer({ state, reply: { tag: 'refused', error: 'MALFORMED' }, timeless: true });
     const { right } = command;
-    const after = afterShortSet(state, right);
-    if (after !== undefined) return { state: after, reply: stored, timeless: true };
     return answer(applyCommand(isReading(right) ? state : swept(state, timeMs), right, timeMs));
   },
   applyMany,

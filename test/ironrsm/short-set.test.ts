@@ -1,0 +1,46 @@
+/** The short way of reading a Set, held against the codec: host and judge share it, so no judge would see it err. */
+import { expect, test } from 'vitest';
+import { E } from '../../src/spec/prelude.js';
+import { commandCodec, encodeCommand, kv } from '../../systems/ironrsm/shared/applications/kv.js';
+import { shortSetIn } from '../../systems/ironrsm/shared/applications/kv-short-set.js';
+
+const text = (bytes: Uint8Array): string => Buffer.from(bytes).toString('latin1');
+
+const bytesOf = (length: number): Uint8Array => Uint8Array.from({ length }, (_, i) => 0xc4 + 60 * i);
+
+const setOf = (keyLength: number, valueLength: number): Uint8Array =>
+  encodeCommand({ tag: 'set', key: bytesOf(keyLength), value: bytesOf(valueLength), when: 'always' });
+
+const byCodec = (operation: Uint8Array) => {
+  const command = commandCodec.decode(operation);
+  if (E.isLeft(command) || command.right.tag !== 'set') return undefined;
+  const { key, value, when } = command.right;
+  return when === 'always' && key.length < 256 && value.length < 256 ? [text(key), text(value)] : undefined;
+};
+
+const byShortWay = (operation: Uint8Array) => {
+  const set = shortSetIn(operation);
+  return set && [set.key, text(operation.subarray(set.valueFrom, set.valueTo))];
+};
+
+test('Sets of all lengths are read as the codec reads them, and their values are stored as copies', () => {
+  const lengths = [0, 1, 32, 33, 64, 65, 128, 255, 256, 257];
+  for (const keyLength of lengths)
+    for (const valueLength of lengths) {
+      const operation = setOf(keyLength, valueLength);
+      expect(byShortWay(operation)).toEqual(byCodec(operation));
+      const states = [kv.apply(kv.initial, operation, 0).state, kv.applyMany(kv.initial, [operation], 0).state];
+      operation.fill(0);
+      for (const { values } of states) expect([...values]).toEqual([[text(bytesOf(keyLength)), bytesOf(valueLength)]]);
+    }
+});
+
+test('a Set with any byte changed, added or cut off is one only where the codec says so', () => {
+  for (const set of [[...setOf(0, 0)], [...setOf(2, 3)]])
+    for (let at = 0; at <= set.length; at++) {
+      const others = [set.slice(0, at), set.toSpliced(at, 1)];
+      for (let byte = 0; byte < 256; byte++) others.push(set.toSpliced(at, 1, byte), set.toSpliced(at, 0, byte));
+      const operations = others.map((bytes) => Uint8Array.from(bytes));
+      expect(operations.map(byShortWay)).toEqual(operations.map(byCodec));
+    }
+});
