@@ -1,11 +1,29 @@
 /** Byte strings. */
+import { Buffer } from 'node:buffer';
+
+/** Up to here bytes are compared one by one. */
+const shortBytesMax = 32;
+
+/** Up to here copies are compared, four bytes at a time: a call into native code costs more, above all a rare one. */
+const copiedBytesMax = 256;
+
+const copies = new Uint8Array(2 * copiedBytesMax);
+const words = new Int32Array(copies.buffer);
+
+const equalFrom = (a: Uint8Array, b: Uint8Array, from: number): boolean => {
+  for (let i = from; i < a.length; i++) if (a[i] !== b[i]) return false;
+  return true;
+};
 
 /** Whether both hold the same bytes. */
 export const equalBytes = (a: Uint8Array, b: Uint8Array): boolean => {
   if (a === b) return true;
   if (a.length !== b.length) return false;
-  // For short strings a loop is faster than the call into native code.
-  if (a.length > 64) return Buffer.compare(a, b) === 0;
-  for (let i = 0; i < a.length; i++) if (a[i] !== b[i]) return false;
-  return true;
+  if (a.length <= shortBytesMax) return equalFrom(a, b, 0);
+  if (a.length > copiedBytesMax) return Buffer.compare(a, b) === 0;
+  copies.set(a);
+  copies.set(b, copiedBytesMax);
+  const count = a.length >> 2;
+  for (let i = 0; i < count; i++) if (words[i] !== words[i + copiedBytesMax / 4]) return false;
+  return equalFrom(a, b, 4 * count);
 };

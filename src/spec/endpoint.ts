@@ -11,11 +11,17 @@ const part = '(?:25[0-5]|2[0-4]\\d|1\\d\\d|[1-9]?\\d)';
 const canonicalPattern = new RegExp(`^(?:${part}\\.){3}${part}:[1-9]\\d{0,4}$`);
 
 /**
+ * The engine's one copy of `text`, as it has of each name of a field. Two such are compared by where they lie; a text
+ * that was joined from parts is compared by a call into the engine, each time.
+ */
+const interned = (text: string): string => Object.keys({ __proto__: null, [text]: 0 })[0] as string;
+
+/**
  * Reads an end point; `Left` says in one sentence what is wrong. Leading zeros are refused: they would make two names
  * for one host.
  */
 export const parseEndPoint = (text: string): E.Either<string, EndPoint> => {
-  if (canonicalPattern.test(text) && portOf(text as EndPoint) <= 65_535) return E.right(text as EndPoint);
+  if (canonicalPattern.test(text) && portOf(text as EndPoint) <= 65_535) return E.right(interned(text) as EndPoint);
   const m = pattern.exec(text);
   if (m === null) return E.left(`"${text}" is not an IPv4 address and port such as 127.0.0.1:7001`);
   const numbers = m.slice(1).map(Number);

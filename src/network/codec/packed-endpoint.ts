@@ -1,5 +1,5 @@
 /** End points as numbers: how they travel in messages (9 bytes) and how the sender of a datagram is looked up. */
-import { type EndPoint, parseEndPoint } from '../../spec/endpoint.js';
+import { type EndPoint, endPoint, parseEndPoint } from '../../spec/endpoint.js';
 import { E } from '../../spec/prelude.js';
 
 /** Entries per cache. Hostile traffic can fill one; it is then emptied, so that memory stays bounded. */
@@ -40,5 +40,5 @@ export const unpackEndPoint = (packed: unknown): EndPoint | undefined => {
   if (!Number.isSafeInteger(packed) || packed < 1 || packed >= packedMax || packed % portSpan === 0) return undefined;
   const address = Math.floor(packed / portSpan);
   const text = `${address >>> 24}.${(address >>> 16) & 255}.${(address >>> 8) & 255}.${address & 255}:${packed % portSpan}`;
-  return remember(textByPacked, packed, text as EndPoint);
+  return remember(textByPacked, packed, endPoint(text));
 };

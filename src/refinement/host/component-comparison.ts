@@ -16,6 +16,7 @@ import {
 } from '../values/index.js';
 import { differenceAtPlace, isSmall, type Place, placesIn } from '../values/places.js';
 import type { Component, TableComponent } from './host-refinement.js';
+import { union } from './key-union.js';
 
 /**
  * Entries of tables that are compared in each step although nobody claims that they changed. Few: an entry may be a
@@ -23,24 +24,10 @@ import type { Component, TableComponent } from './host-refinement.js';
  */
 const sliceEntries = 4;
 
-/** Up to so many keys a search among them costs less than making a set. */
-const fewKeys = 16;
-
 type Key = string | number;
 type Table = MapValue<Key, unknown>;
 
 const noKeys: readonly Key[] = [];
-
-/** Adds `key` to `keys`; while they are few, only where it is not among them. */
-const add = (keys: Key[], key: Key): void => {
-  if (keys.length > fewKeys || !keys.includes(key)) keys.push(key);
-};
-
-/** Each key of both once, in their order. Takes over `declared`, which `add` filled. */
-const union = (declared: Key[], changed: readonly Key[]): readonly Key[] => {
-  for (let i = 0; i < changed.length; i++) add(declared, changed[i] as Key);
-  return declared.length > fewKeys ? [...new Set(declared)] : declared;
-};
 
 const rule = "the host's state abstracts to the state that the protocol reaches";
 
@@ -100,12 +87,25 @@ const compareSizes = <H, S>(c: TableComponent<H, S>, host: H, size: number): Che
 };
 
 /**
+ * The protocol's part for each component. Compiled to a function of its own, into which the engine takes all these
+ * short ones: called from a loop, each lies somewhere else in memory, and cold.
+ */
+const partsBy = <H, S>(components: readonly Component<H, S>[]): ((state: S) => readonly unknown[]) => {
+  const names = components.map((_, i) => `c${i}`);
+  const parts = names.map((name) => `${name}.protocol(state)`);
+  return new Function('all', `const [${names.join()}] = all; return (state) => [${parts.join()}];`)(components);
+};
+
+/**
  * Compares one host with the protocol's state; remembers only the place of its rolling slice, and the persistent
  * values of both after the last step.
  */
 export class ComponentComparison<H, S> {
   readonly #components: readonly Component<H, S>[];
   readonly #indexOf: ReadonlyMap<string, number>;
+  readonly #partsOf: (state: S) => readonly unknown[];
+  /** Whether a component is looked at even where neither side says that it changed. */
+  readonly #isWatched: readonly boolean[];
   readonly #hostLast: unknown[] = [];
   /** The protocol's state after the last step, and its components. */
   #last: { readonly state: S; readonly parts: readonly unknown[] } | undefined;
@@ -118,6 +118,8 @@ export class ComponentComparison<H, S> {
   constructor(components: readonly Component<H, S>[]) {
     this.#components = components;
     this.#indexOf = new Map(components.map((c, i): [string, number] => [c.name, i]));
+    this.#partsOf = partsBy(components);
+    this.#isWatched = components.map(({ kind }) => kind === 'persistent');
     this.#touched = components.map(() => false);
     this.#touchedKeys = components.map(() => undefined);
   }
@@ -136,20 +138,19 @@ export class ComponentComparison<H, S> {
   changed(host: H, touches: readonly Touch[], before: S, after: S): Check {
     const declared = this.#declare(touches);
     if (E.isLeft(declared)) return declared;
-    const were = this.#partsOf(before);
-    const are = this.#components.map((c) => c.protocol(after));
+    const last = this.#last;
+    const were = last !== undefined && last.state === before ? last.parts : this.#partsOf(before);
+    const are = this.#partsOf(after);
     this.#last = { state: after, parts: are };
     for (let i = 0; i < this.#components.length; i++) {
+      const isDeclared = this.#touched[i] || this.#touchedKeys[i] !== undefined;
+      // `===` would look into both.
+      if (!isDeclared && !this.#isWatched[i] && Object.is(were[i], are[i])) continue;
       const check = this.#changedComponent(i, host, were[i], are[i], after);
       this.#touched[i] = false;
       if (E.isLeft(check)) return check;
     }
     return this.#compareSlice(host, after);
-  }
-
-  #partsOf(state: S): readonly unknown[] {
-    const last = this.#last;
-    return last !== undefined && last.state === state ? last.parts : this.#components.map((c) => c.protocol(state));
   }
 
   #declare(touches: readonly Touch[]): Check {
@@ -161,7 +162,7 @@ export class ComponentComparison<H, S> {
       const keys = this.#touchedKeys[i];
       if (touch.key === undefined || this.#components[i]?.kind !== 'table') this.#touched[i] = true;
       else if (keys === undefined) this.#touchedKeys[i] = [touch.key];
-      else add(keys, touch.key);
+      else if (keys[keys.length - 1] !== touch.key) keys.push(touch.key);
     }
     return holds;
   }
@@ -170,14 +171,11 @@ export class ComponentComparison<H, S> {
     const c = this.#components[i] as Component<H, S>;
     switch (c.kind) {
       case 'whole':
-        return (was === is && !this.#touched[i]) || equalValues(is, c.host(host))
-          ? holds
-          : compareWhole(c, host, after);
+        return equalValues(is, c.host(host)) ? holds : compareWhole(c, host, after);
       case 'table': {
         const declared = this.#touchedKeys[i];
         this.#touchedKeys[i] = undefined;
         if (this.#touched[i]) return compareWhole(c, host, after);
-        if (was === is && declared === undefined) return holds;
         const changed = was === is ? noKeys : (is as Table).diff(was as Table);
         return compareTable(c, declared === undefined ? changed : union(declared, changed), host, after);
       }

@@ -36,6 +36,12 @@ const partAt = (value: unknown, key: string | number): unknown => {
     : undefined;
 };
 
+const entriesOf = (value: unknown): Iterable<readonly [string | number, unknown]> => {
+  if (value instanceof MapValue) return value as Table;
+  if (Array.isArray(value)) return value.entries();
+  return partsOf(value) === undefined ? [] : Object.entries(value as PlainObject);
+};
+
 /** What is left of `room` beside the parts of `value`; negative where they are more. */
 const roomBeside = (value: unknown, room: number): number => {
   if (typeof value === 'string' || value instanceof Uint8Array) return room - Math.floor(value.length / lengthPerPart);
@@ -51,9 +57,8 @@ export const isSmall = (value: unknown): boolean => roomBeside(value, smallParts
 
 /** The places of the parts of `value`, and so on within each that is not small. Holds `value` until the last. */
 export function* placesIn(value: unknown, place: Place = []): Generator<Place> {
-  for (const key of partsOf(value)?.keys() ?? []) {
-    const part = partAt(value, key);
-    const inner = place.concat(key);
+  for (const [key, part] of entriesOf(value)) {
+    const inner = [...place, key];
     yield inner;
     if (!isSmall(part)) yield* placesIn(part, inner);
   }
