@@ -11,8 +11,9 @@ import { getSystemErrorName } from 'node:util';
 import { ReceiveArea, slots } from './receive-area.js';
 import { knowsSegments, mayFollow, SegmentArea } from './segments.js';
 import { filterOut, type Sieve } from './sender-filter.js';
+import type { Poll } from './shared-poll.js';
 import { ipv4, type Place, placeAt, socketAddressBytes, writePlace } from './socket-address.js';
-import { loadSystemCalls, type Poll, type SystemCalls } from './system-calls.js';
+import { loadSystemCalls, type SystemCalls } from './system-calls.js';
 
 /** `SOCK_DGRAM | SOCK_NONBLOCK | SOCK_CLOEXEC`. */
 const socketType = 2 | 0o4000 | 0o2000000;
@@ -185,9 +186,7 @@ class DirectSocket extends EventEmitter implements Shield, Corkable {
 
   /** Whether the system took the datagram or refused it; not where it has no room now. */
   #handOver(datagram: Uint8Array, port: number, address: string, sent: Sent): boolean {
-    writePlace(this.#place, address, port);
-    const bytes = this.#calls.sendto(this.#fd, datagram, datagram.length, 0, this.#place, socketAddressBytes);
-    const errno = bytes < 0 ? this.#calls.errno() : 0;
+    const errno = this.#segments.sendOne(this.#fd, datagram, port, address) ? 0 : this.#calls.errno();
     if (errno === EAGAIN) return false;
     sent(errno === 0 ? null : systemError('send', errno));
     return true;

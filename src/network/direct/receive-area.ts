@@ -25,12 +25,14 @@ export class ReceiveArea {
   readonly #calls: SystemCalls;
   readonly #memory = new ArrayBuffer(slotsAt + slots * slotBytes);
   readonly #bytes = Buffer.from(this.#memory);
+  readonly #base: bigint;
   readonly #pool = new BytePool();
 
   constructor(calls: SystemCalls) {
     this.#calls = calls;
     const bytes = this.#bytes;
     const base = calls.addressOf(bytes);
+    this.#base = base;
     const point = (from: number, to: number): number => bytes.writeBigUInt64LE(base + BigInt(to), from);
     for (let i = 0; i < slots; i++) {
       const [at, vectorAt] = [i * header.bytes, vectorsAt + i * vectorBytes];
@@ -44,7 +46,7 @@ export class ReceiveArea {
 
   /** Takes datagrams that wait at `fd`, in place of those before; how many, or -1. */
   fill(fd: number): number {
-    return this.#calls.recvmmsg(fd, this.#bytes, slots, 0, null);
+    return this.#calls.recvmmsg(fd, this.#base, slots, 0, null);
   }
 
   /** A copy of one of them, the caller's own. */

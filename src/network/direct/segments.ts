@@ -40,12 +40,16 @@ export const mayFollow = (datagrams: readonly Uint8Array[], next: Uint8Array): b
 export class SegmentArea {
   readonly #calls: SystemCalls;
   readonly #bytes = Buffer.from(new ArrayBuffer(dataAt + bytesMax));
+  readonly #base: bigint;
+  readonly #targetAddress: bigint;
   readonly #target = this.#bytes.subarray(targetAt, dataAt);
 
   constructor(calls: SystemCalls) {
     this.#calls = calls;
     const bytes = this.#bytes;
     const base = calls.addressOf(bytes);
+    this.#base = base;
+    this.#targetAddress = base + BigInt(targetAt);
     const point = (from: number, to: number): number => bytes.writeBigUInt64LE(base + BigInt(to), from);
     point(header.name, targetAt);
     bytes.writeUInt32LE(socketAddressBytes, header.nameLength);
@@ -59,6 +63,12 @@ export class SegmentArea {
     bytes.writeUInt32LE(segmentSize[1], controlAt + control.type);
   }
 
+  /** Sends one datagram; `false` where the system did not take it. */
+  sendOne(fd: number, datagram: Uint8Array, port: number, address: string): boolean {
+    writePlace(this.#target, address, port);
+    return this.#calls.sendto(fd, datagram, datagram.length, 0, this.#targetAddress, socketAddressBytes) >= 0;
+  }
+
   /** Sends datagrams each of which `mayFollow` those before it: all of them, or none and answers `false`. */
   send(fd: number, datagrams: readonly Uint8Array[], port: number, address: string): boolean {
     const bytes = this.#bytes;
@@ -70,6 +80,6 @@ export class SegmentArea {
     bytes.writeUInt32LE(end - dataAt, vectorAt + 8);
     bytes.writeUInt16LE(datagrams[0]?.length ?? 0, controlAt + control.data);
     writePlace(this.#target, address, port);
-    return this.#calls.sendmsg(fd, bytes, 0) >= 0;
+    return this.#calls.sendmsg(fd, this.#base, 0) >= 0;
   }
 }

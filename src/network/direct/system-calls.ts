@@ -4,15 +4,7 @@
  */
 import { createRequire } from 'node:module';
 import { isMainThread } from 'node:worker_threads';
-
-/** `status` is not 0 where a descriptor has an error to tell: then it is no longer watched. */
-type Ready = (status: number) => void;
-
-/** Calls back while a descriptor can be read, or written. */
-export interface Poll {
-  start(events: { readonly readable: boolean; readonly writable: boolean }, callback: Ready): void;
-  close(): void;
-}
+import { type Poll, type Ready, SharedPoll } from './shared-poll.js';
 
 /** Calls that never block. Each answers -1 where it failed; `errno` says why. */
 export interface SystemCalls {
@@ -22,12 +14,12 @@ export interface SystemCalls {
   bind(fd: number, address: Uint8Array, bytes: number): number;
   connect(fd: number, address: Uint8Array, bytes: number): number;
   getsockname(fd: number, address: Uint8Array, bytes: Int32Array): number;
-  sendto(fd: number, data: Uint8Array, bytes: number, flags: number, to: Uint8Array, toBytes: number): number;
-  sendmsg(fd: number, header: Uint8Array, flags: number): number;
-  recvmmsg(fd: number, headers: Uint8Array, count: number, flags: number, timeout: null): number;
+  sendto(fd: number, data: Uint8Array, bytes: number, flags: number, to: bigint, toBytes: number): number;
+  sendmsg(fd: number, header: bigint, flags: number): number;
+  recvmmsg(fd: number, headers: bigint, count: number, flags: number, timeout: null): number;
   close(fd: number): number;
   errno(): number;
-  /** Where `bytes` lie in memory. */
+  /** Where `bytes` lie in memory, as long as they are kept. A call takes that in half the time of a view. */
   addressOf(bytes: Uint8Array): bigint;
   /** Calls back while `fd` can be read. */
   poll(fd: number, callback: Ready): Poll;
@@ -43,6 +35,14 @@ interface Koffi {
 
 const callsOf = (koffi: Koffi): SystemCalls => {
   const own = koffi.load(null);
+  const close = own.func<SystemCalls['close']>('int close(int)');
+  const shared = new SharedPoll({
+    create: own.func('int epoll_create1(int)'),
+    control: own.func('int epoll_ctl(int, int, int, const void *)'),
+    wait: own.func('int epoll_wait(int, void *, int, int)'),
+    close,
+    poll: (fd, callback) => koffi.node.poll(fd, callback),
+  });
   return {
     socket: own.func('int socket(int, int, int)'),
     setsockopt: own.func('int setsockopt(int, int, int, const void *, uint32_t)'),
@@ -53,10 +53,10 @@ const callsOf = (koffi: Koffi): SystemCalls => {
     sendto: own.func('int64_t sendto(int, const void *, size_t, int, const void *, uint32_t)'),
     sendmsg: own.func('int64_t sendmsg(int, const void *, int)'),
     recvmmsg: own.func('int recvmmsg(int, void *, uint32_t, int, void *)'),
-    close: own.func('int close(int)'),
+    close,
     errno: () => koffi.errno(),
     addressOf: (bytes) => koffi.address(bytes),
-    poll: (fd, callback) => koffi.node.poll(fd, callback),
+    poll: (fd, callback) => shared.poll(fd, callback),
   };
 };
 
