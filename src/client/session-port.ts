@@ -71,6 +71,7 @@ export const openClientSocket = async <M>(
     datagramBytesMax,
     // Each datagram's messages are taken at once: as many as one may hold can wait.
     inboxMessagesMax: bundleMessagesDefault,
+    readsBytes: false,
     messageIdBase: Date.now() * 16,
     nowMs: monotonicNowMs,
     keys: keys && keysOfClient(keys),

@@ -2,6 +2,7 @@
  * A socket and the clients on it, each with a session of its own. What they send to one server in one turn leaves in
  * one datagram, and so do the answers of one step (docs/adr/0028-what-travels-together.md).
  */
+import { nextTick } from 'node:process';
 import { monotonicNowMs } from '../host/real-time.js';
 import type { Transport } from '../network/transport.js';
 import type { EndPoint } from '../spec/endpoint.js';
@@ -137,7 +138,7 @@ export class SharedSocket<M> {
     if (this.#isFlushing) return;
     this.#isFlushing = true;
     // After all promises that one datagram's replies fulfilled, with the requests that are made from there.
-    process.nextTick(this.#flush);
+    nextTick(this.#flush);
   }
 
   readonly #flush = (): void => {

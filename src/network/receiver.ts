@@ -43,6 +43,8 @@ export interface ReceiverParts<M> {
   /** A bundle of more messages is dropped whole. */
   readonly bundleMessagesMax: number;
   readonly reassembly: ReassemblyLimits;
+  /** As in `TransportOptions`. */
+  readonly readsBytes?: boolean;
   readonly sizes?: TransportSizes;
   readonly time: TransportTime;
   /** Where the names of attempts to put a message together start. */
@@ -81,11 +83,12 @@ export class Receiver<M> {
   readonly #sources = new Map<string, Map<number, EndPoint>>();
   #sourcesCount = 0;
   readonly #early: Heard[] = [];
-  readonly #pool = new BytePool();
+  readonly #pool: BytePool | undefined;
 
   constructor(parts: ReceiverParts<M>) {
     this.#parts = parts;
     this.#sizes = parts.sizes ?? transportSizes;
+    this.#pool = parts.readsBytes === false ? undefined : new BytePool();
     this.#clusterId = clusterIdOf(parts.clusterName);
     this.#reassembler = new Reassembler(parts.reassembly, parts.counters, parts.time, parts.messageIdBase, this.#sizes);
   }
@@ -175,7 +178,8 @@ export class Receiver<M> {
     let gained = false;
     // The host gets its messages from bytes of its own: the journal's, which the judge reads, must not change with
     // them.
-    for (const bytes of frame.messages) gained = this.#arrive(source, bytes, this.#pool.copy(bytes)) || gained;
+    for (const bytes of frame.messages)
+      gained = this.#arrive(source, bytes, this.#pool?.copy(bytes) ?? bytes) || gained;
     return gained;
   }
 
@@ -191,7 +195,7 @@ export class Receiver<M> {
       const ack = this.#reassembler.ackOf(source, chunk);
       if (ack !== undefined) this.#parts.answer(source, ack);
     }
-    return whole !== undefined && this.#arrive(source, whole, new Uint8Array(whole));
+    return whole !== undefined && this.#arrive(source, whole, this.#pool?.copy(whole) ?? whole);
   }
 
   #arrive(source: EndPoint, bytes: Uint8Array, own: Uint8Array): boolean {

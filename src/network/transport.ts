@@ -56,6 +56,8 @@ export interface TransportOptions<M> {
   readonly bundleMessagesMax?: number;
   /** A member hears nothing of its system before `enter`. Who is none, such as a client, hears everybody. */
   readonly member?: boolean;
+  /** `false` where nobody reads the bytes of what the inbox holds, as a judge does: messages are no copies then. */
+  readonly readsBytes?: boolean;
   /** Whoever has them hears only who has keys too (docs/adr/0016-keys.md). */
   readonly keys?: TransportKeys | undefined;
   /**

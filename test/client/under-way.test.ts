@@ -1,0 +1,24 @@
+import fc from 'fast-check';
+import { expect, test } from 'vitest';
+import { UnderWay } from '../../src/client/under-way.js';
+
+test('what is under way is given back once, by its id, however far ids are apart', () => {
+  const id = fc.tuple(fc.nat(3), fc.constantFrom(0, 4, 64, 1024, 2048, 2 ** 31, 2 ** 40)).map(([a, b]) => a + b);
+  fc.assert(
+    fc.property(fc.array(fc.tuple(id, fc.nat(30)), { maxLength: 100, size: 'max' }), (moves) => {
+      const [underWay, model] = [new UnderWay<number>(), new Map<number, number>()];
+      for (const [value, [at, kind]] of moves.entries()) {
+        if (kind === 0) {
+          underWay.clear();
+          model.clear();
+        } else if (kind < 8 || model.has(at)) {
+          expect(underWay.take(at)).toBe(model.get(at));
+          model.delete(at);
+        } else {
+          underWay.put(at, value);
+          model.set(at, value);
+        }
+      }
+    }),
+  );
+});
