@@ -10,19 +10,24 @@ const megabyte = 1024 * 1024;
 
 const engine = new URL('../../../dist/src/cli/commands/serve/engine.js', import.meta.url).href;
 
-// The tag of cached code is a digest of all options of V8 that differ from their defaults.
+// The tag of cached code is a digest of the options of V8 that differ from their defaults, but for those on threads.
 const script = `
 import { setTimeout } from 'node:timers/promises';
-import { cachedDataVersionTag as tag, setFlagsFromString } from 'node:v8';
+import { syncBuiltinESMExports } from 'node:module';
+import v8, { cachedDataVersionTag as tag, setFlagsFromString } from 'node:v8';
 import { tuneEngine } from '${engine}';
 const has = (option) => { const was = tag(); setFlagsFromString(option); return tag() === was; };
 const collected = async () => { gc(); await setTimeout(20); };
+const [set, asked] = [setFlagsFromString, []];
+v8.setFlagsFromString = (option) => { asked.push(option); set(option); };
+syncBuiltinESMExports();
 const first = tag();
-tuneEngine();
-const told = { changed: tag() !== first };
+tuneEngine(Number(process.env.CORES));
+const told = { changed: asked.length > 0 || tag() !== first };
 if (told.changed) {
   told.small = has('--heap-growing-percent=300') && has('--interrupt-budget=12000');
   told.young = has('--minor-gc-task-trigger=97');
+  told.alone = ['--no-parallel-scavenge', '--no-concurrent-array-buffer-sweeping'].map((o) => asked.includes(o));
   globalThis.kept = Array.from({ length: 25 }, () => new Array(1 << 20).fill(0));
   await collected();
   told.large = has('--heap-growing-percent=0');
@@ -32,8 +37,11 @@ if (told.changed) {
 }
 console.log(JSON.stringify(told));`;
 
-const toldWith = (...options: readonly string[]): unknown => {
-  const run = spawnSync(process.execPath, [...options, '--expose-gc', '--input-type=module'], { input: script });
+const toldWith = (cores: number, ...options: readonly string[]): unknown => {
+  const run = spawnSync(process.execPath, [...options, '--expose-gc', '--input-type=module'], {
+    input: script,
+    env: { CORES: String(cores) },
+  });
   // V8 complains there of an option that it does not have.
   expect(String(run.stderr)).toBe('');
   return JSON.parse(String(run.stdout));
@@ -48,12 +56,18 @@ describe('the engine of a node', () => {
 
   it('follows the heap from one full collection to the next in Node 20, and leaves other engines alone', () => {
     const followed = { changed: true, small: true, young: true, large: true, smallAgain: true };
-    expect(toldWith()).toEqual(isNode20 ? followed : { changed: false });
+    expect(toldWith(2)).toEqual(isNode20 ? { ...followed, alone: [true, true] } : { changed: false });
+  });
+
+  it.runIf(isNode20)('keeps the threads of its young collections where there are cores for them', () => {
+    expect(toldWith(3)).toMatchObject({ alone: [false, false] });
   });
 
   it.runIf(isNode20)('keeps the options with which Node was started', () => {
     const options = ['--heap_growing_percent=20', '--interrupt-budget=50000', '--minor-gc-task-trigger=50'];
-    expect(toldWith(...options)).toEqual({ changed: false });
+    expect(toldWith(2, ...options, '--parallel-scavenge', '--concurrent_array_buffer_sweeping')).toEqual({
+      changed: false,
+    });
   });
 
   it('is set by serve', async () => {

@@ -1,7 +1,8 @@
 /**
- * Three settings of V8 for a process that is a node and nothing else (docs/adr/0025-what-a-durable-request-costs.md).
- * All are numbers that its heuristics read anew each time; options that switch threads off end a running process.
+ * Settings of V8 for a process that is a node and nothing else (docs/adr/0025-what-a-durable-request-costs.md).
+ * It reads each anew for every decision. Others, which switch all its threads off, end a running process.
  */
+import { availableParallelism } from 'node:os';
 import { getHeapStatistics, setFlagsFromString } from 'node:v8';
 
 /** That of Node 20, with which they were measured. Later ones have a compiler more, and other options. */
@@ -18,6 +19,10 @@ const interruptBudget = 12_000;
  * takes as long as three lone requests, and hardly longer for more garbage.
  */
 const youngFullPercent = 97;
+
+/** Work of a young collection that V8 shares with other threads. With so few cores these only stand in the way. */
+const helpers = ['parallel-scavenge', 'concurrent-array-buffer-sweeping'];
+const fewCores = 2;
 
 /** By so much a small heap may grow between two full collections; V8 grants less, and collects more often. */
 const roomBytes = 48 * 1024 * 1024;
@@ -41,10 +46,11 @@ const setGrowth = (): void => {
 const fullCollections = new FinalizationRegistry<undefined>(setGrowth);
 
 /** Sets them for the rest of this process, except one with which Node was started. */
-export const tuneEngine = (): void => {
+export const tuneEngine = (cores = availableParallelism()): void => {
   if (!process.versions.v8.startsWith(engineVersion)) return;
   const isGiven = (name: string): boolean => process.execArgv.some((arg) => arg.replaceAll('_', '-').includes(name));
   if (!isGiven('--interrupt-budget=')) setFlagsFromString(`--interrupt-budget=${interruptBudget}`);
   if (!isGiven('--minor-gc-task-trigger=')) setFlagsFromString(`--minor-gc-task-trigger=${youngFullPercent}`);
+  if (cores <= fewCores) for (const name of helpers) if (!isGiven(name)) setFlagsFromString(`--no-${name}`);
   if (!isGiven('--heap-growing-percent=')) setGrowth();
 };
