@@ -13,6 +13,7 @@
  *
  * The sender of a frame is the address that its datagram came from.
  */
+import { Buffer } from 'node:buffer';
 import { crc32 } from 'node:zlib';
 import { E } from '../spec/prelude.js';
 import { checksumOf } from './checksum.js';

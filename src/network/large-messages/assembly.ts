@@ -2,8 +2,9 @@
  * One message on its way in: the chunks from its start on, put together, and the few that arrived ahead of a missing
  * one. Its memory follows what arrived; what a header claims costs nothing.
  */
-import { crc32 } from 'node:zlib';
+
 import type { EndPoint } from '../../spec/endpoint.js';
+import { checksumOf } from '../checksum.js';
 import { type Chunk, chunkSizeOf } from '../frame.js';
 import { aheadChunksOf } from './chunk.js';
 
@@ -134,7 +135,7 @@ export class Assembly {
   #append(bytes: Uint8Array): void {
     this.#bytes.set(bytes, this.#filled);
     // Chunk by chunk, so that no message makes the node wait for the checksum of all of it.
-    this.#crc = crc32(bytes, this.#crc);
+    this.#crc = checksumOf(bytes, 0, bytes.length, this.#crc);
     this.#filled += bytes.length;
     this.#missing++;
   }

@@ -2,7 +2,7 @@
  * How a message larger than a datagram is cut in chunks, as its sender and its receiver both know it
  * (docs/adr/0006-large-messages.md).
  */
-import { crc32 } from 'node:zlib';
+import { checksumOf } from '../checksum.js';
 import { ackBitmapBytesMax, type Chunk, chunkFrameBytes, chunkSizeOf } from '../frame.js';
 
 /** The largest message that a chunk's header can describe. */
@@ -25,7 +25,7 @@ export const cut = (message: Uint8Array, datagramBytesMax: number): Cut => {
   const { length } = message;
   const size = chunkSizeOf(length, Math.ceil(length / (datagramBytesMax - chunkFrameBytes)));
   // Rounding the size up can make the last chunks superfluous.
-  return { message, digest: crc32(message), size, count: Math.ceil(length / size) };
+  return { message, digest: checksumOf(message, 0, length, 0), size, count: Math.ceil(length / size) };
 };
 
 /** A chunk of the message `id`, a view of it. */
