@@ -1,5 +1,4 @@
 /** Time as a running node has it: a monotonic clock in whole milliseconds, and the timers of Node. */
-import { performance } from 'node:perf_hooks';
 import type { LoopTime } from './main-loop.js';
 
 /** The longest wait of a Node timer; a longer one would fire at once. */
