@@ -13,7 +13,10 @@ type Crc32 = (bytes: Uint8Array, seed: number) => number;
 /** That of the optional package; zlib's, which gives the same, where it does not load. */
 export const fastestCrc32 = (load: (name: string) => unknown = createRequire(import.meta.url)): Crc32 => {
   try {
-    return (load('@node-rs/crc32') as { readonly crc32: Crc32 }).crc32;
+    const { crc32: found } = load('@node-rs/crc32') as { readonly crc32: Crc32 };
+    // A variable of the environment can make it load the binary of another package.
+    const sample = new Uint8Array(longBytesMin).fill(7);
+    return found(sample, 1) === crc32(sample, 1) ? found : crc32;
   } catch {
     return crc32;
   }

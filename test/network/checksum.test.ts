@@ -17,9 +17,9 @@ test.runIf(process.platform === 'linux' && process.arch === 'x64')('long parts g
   expect(fastestCrc32()).not.toBe(crc32);
 });
 
-test("where the package is missing, they go to zlib's", () => {
+test("where the package is missing or is another, they go to zlib's", () => {
   const missing = () => {
     throw new Error('not installed');
   };
-  expect(fastestCrc32(missing)).toBe(crc32);
+  for (const load of [missing, () => ({}), () => ({ crc32: () => 0 })]) expect(fastestCrc32(load)).toBe(crc32);
 });
