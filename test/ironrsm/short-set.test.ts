@@ -15,7 +15,7 @@ const byCodec = (operation: Uint8Array) => {
   const command = commandCodec.decode(operation);
   if (E.isLeft(command) || command.right.tag !== 'set') return undefined;
   const { key, value, when } = command.right;
-  return when === 'always' && key.length < 256 && value.length < 256 ? [text(key), text(value)] : undefined;
+  return when === 'always' && key.length < 256 && value.length <= 1024 ? [text(key), text(value)] : undefined;
 };
 
 const byShortWay = (operation: Uint8Array) => {
@@ -23,21 +23,27 @@ const byShortWay = (operation: Uint8Array) => {
   return set && [set.key, text(operation.subarray(set.valueFrom, set.valueTo))];
 };
 
-test('Sets of all lengths are read as the codec reads them, and their values are stored as copies', () => {
-  const lengths = [0, 1, 32, 33, 64, 65, 128, 255, 256, 257];
+test('Sets of all lengths are read as the codec reads them, and short values are stored as copies', () => {
+  const lengths = [0, 1, 32, 33, 64, 65, 128, 255, 256, 257, 1024, 1025];
   for (const keyLength of lengths)
     for (const valueLength of lengths) {
       const operation = setOf(keyLength, valueLength);
       expect(byShortWay(operation)).toEqual(byCodec(operation));
       const states = [kv.apply(kv.initial, operation, 0).state, kv.applyMany(kv.initial, [operation], 0).state];
-      operation.fill(0);
+      // A long value that is most of its buffer stays a view.
+      if (byCodec(operation) !== undefined) operation.fill(0);
       for (const { values } of states) expect([...values]).toEqual([[text(bytesOf(keyLength)), bytesOf(valueLength)]]);
     }
 });
 
+test('a length in more bytes than it needs makes no Set', () => {
+  const operation = Uint8Array.from([...setOf(0, 3)].toSpliced(4, 1, 0xc5, 0));
+  expect([byShortWay(operation), byCodec(operation)]).toEqual([undefined, undefined]);
+});
+
 test('a Set with any byte changed, added or cut off is one only where the codec says so', () => {
-  for (const set of [[...setOf(0, 0)], [...setOf(2, 3)]])
-    for (let at = 0; at <= set.length; at++) {
+  for (const set of [[...setOf(0, 0)], [...setOf(2, 3)], [...setOf(1, 256)]])
+    for (let at = 0; at <= Math.min(set.length, 12); at++) {
       const others = [set.slice(0, at), set.toSpliced(at, 1)];
       for (let byte = 0; byte < 256; byte++) others.push(set.toSpliced(at, 1, byte), set.toSpliced(at, 0, byte));
       const operations = others.map((bytes) => Uint8Array.from(bytes));

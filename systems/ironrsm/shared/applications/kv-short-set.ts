@@ -1,6 +1,6 @@
 /**
- * The most common command, read where it lies: a Set without a condition, whose key and value have less than 256 bytes
- * each. Decoding it makes a view of either, which costs more than storing the value does.
+ * The most common command, read where it lies: a Set without a condition, of a key below 256 bytes and a value of up to
+ * a KiB. Decoding it makes a view of either, which costs more than storing the value does.
  */
 import { textOfKeyAt } from '../../../../src/key-value/commands.js';
 import { encodeCommand } from './kv-commands.js';
@@ -10,7 +10,19 @@ const none = new Uint8Array();
 // Its bytes, as the codec tells them: a list, the tag, a byte string behind its length, another one, the condition.
 const [list, tag, shortBytes, , , , always] = encodeCommand({ tag: 'set', key: none, value: none, when: 'always' });
 
+/** MessagePack's `bin 16`: a byte string whose length takes two bytes, and could not do with one. */
+const longerBytes = 0xc5;
+
 const keyFrom = 4;
+const valueBytesMax = 1024;
+
+/** Where the byte string begins whose header is at `at`, if it is short and ends at `to`. */
+const beginning = (operation: Uint8Array, at: number, to: number): number | undefined => {
+  if (operation[at] === shortBytes) return operation[at + 1] === to - (at + 2) ? at + 2 : undefined;
+  const length = to - (at + 3);
+  if (operation[at] !== longerBytes || length < 256 || length > valueBytesMax) return undefined;
+  return operation[at + 1] === length >> 8 && operation[at + 2] === (length & 255) ? at + 3 : undefined;
+};
 
 /** Such a Set: its key as text, and where its value lies in the operation. */
 export interface ShortSet {
@@ -25,8 +37,7 @@ export const shortSetIn = (operation: Uint8Array): ShortSet | undefined => {
   if (valueTo < keyFrom || operation[0] !== list || operation[1] !== tag || operation[2] !== shortBytes)
     return undefined;
   const keyLength = operation[keyFrom - 1] as number;
-  const valueFrom = keyFrom + keyLength + 2;
-  if (valueFrom > valueTo || operation[valueFrom - 2] !== shortBytes) return undefined;
-  if (operation[valueFrom - 1] !== valueTo - valueFrom || operation[valueTo] !== always) return undefined;
+  const valueFrom = beginning(operation, keyFrom + keyLength, valueTo);
+  if (valueFrom === undefined || operation[valueTo] !== always) return undefined;
   return { key: textOfKeyAt(operation, keyFrom, keyLength), valueFrom, valueTo };
 };
