@@ -8,8 +8,9 @@ import { EventEmitter } from 'node:events';
 import { isIPv4 } from 'node:net';
 import { constants } from 'node:os';
 import { getSystemErrorName } from 'node:util';
-import { ReceiveArea, slots } from './receive-area.js';
-import { knowsSegments, mayFollow, SegmentArea } from './segments.js';
+import { slots } from './message-headers.js';
+import { ReceiveArea } from './receive-area.js';
+import { knowsSegments, mayFollow, SendArea } from './send-area.js';
 import { filterOut, type Sieve } from './sender-filter.js';
 import type { Poll } from './shared-poll.js';
 import { ipv4, type Place, placeAt, socketAddressBytes, writePlace } from './socket-address.js';
@@ -48,7 +49,7 @@ const resumeSoon = (): void => {
 
 type Sent = (error: Error | null) => void;
 
-/** Datagrams to one place that can leave in one call, and who is told of each. */
+/** Datagrams to one place that can leave as one buffer, and who is told of each. */
 interface Gathered extends Place {
   readonly datagrams: Uint8Array[];
   readonly sent: Sent;
@@ -58,7 +59,7 @@ interface Gathered extends Place {
 class DirectSocket extends EventEmitter implements Shield, Corkable {
   readonly #calls: SystemCalls;
   readonly #area: ReceiveArea;
-  readonly #segments: SegmentArea;
+  readonly #sendArea: SendArea;
   readonly #receiveBytes: number | undefined;
   readonly #context = new AsyncResource('DirectSocket');
   readonly #place = Buffer.from(new ArrayBuffer(socketAddressBytes));
@@ -71,13 +72,13 @@ class DirectSocket extends EventEmitter implements Shield, Corkable {
   #resting: NodeJS.Timeout | undefined;
   #knowsSegments = false;
   #corks = 0;
-  #gathered: Gathered | undefined;
+  #gathered: Gathered[] = [];
 
-  constructor(calls: SystemCalls, area: ReceiveArea, segments: SegmentArea, { recvBufferSize }: dgram.SocketOptions) {
+  constructor(calls: SystemCalls, area: ReceiveArea, sendArea: SendArea, { recvBufferSize }: dgram.SocketOptions) {
     super();
     this.#calls = calls;
     this.#area = area;
-    this.#segments = segments;
+    this.#sendArea = sendArea;
     this.#receiveBytes = recvBufferSize;
   }
 
@@ -126,28 +127,31 @@ class DirectSocket extends EventEmitter implements Shield, Corkable {
   }
 
   #send(datagram: Uint8Array, port: number, address: string, sent: Sent): void {
-    if (this.#corks === 0 || !this.#knowsSegments) {
+    if (this.#corks === 0) {
       this.#sendAlone(datagram, port, address, sent);
       return;
     }
-    const gathered = this.#gathered;
-    const isAlike = gathered?.port === port && gathered.address === address && gathered.sent === sent;
-    if (isAlike && mayFollow(gathered.datagrams, datagram)) gathered.datagrams.push(datagram);
-    else this.#sendGathered({ address, port, datagrams: [datagram], sent });
+    const last = this.#gathered.at(-1);
+    const isAlike = this.#knowsSegments && last?.port === port && last.address === address && last.sent === sent;
+    if (isAlike && mayFollow(last.datagrams, datagram)) last.datagrams.push(datagram);
+    else this.#gathered.push({ address, port, datagrams: [datagram], sent });
   }
 
-  /** `next` takes their place before anybody is called back, who may send more. */
-  #sendGathered(next?: Gathered): void {
-    const gathered = this.#gathered;
-    this.#gathered = next;
-    if (gathered === undefined) return;
-    const { address, port, datagrams, sent } = gathered;
-    const mayLeave = datagrams.length > 1 && this.#unsent.length === 0;
-    // Refused also where the way cannot cut them, or each is longer than it carries: alone they may still leave.
-    const haveLeft = mayLeave && this.#segments.send(this.#fd, datagrams, port, address);
-    for (const datagram of datagrams) {
-      if (haveLeft) sent(null);
-      else this.#sendAlone(datagram, port, address, sent);
+  #sendGathered(): void {
+    const all = this.#gathered;
+    if (all.length === 0) return;
+    // Before anybody is called back, who may send more.
+    this.#gathered = [];
+    const isOne = all.length === 1 && all[0]?.datagrams.length === 1;
+    let leftUpTo = 0;
+    for (let at = 0; at < all.length; at++) {
+      if (at >= leftUpTo && !isOne && this.#unsent.length === 0) leftUpTo = at + this.#sendArea.send(this.#fd, all, at);
+      const { address, port, datagrams, sent } = all[at] as Gathered;
+      // Refused also where the way cannot cut them, or each is longer than it carries: alone they may still leave.
+      for (const datagram of datagrams) {
+        if (at < leftUpTo) sent(null);
+        else this.#sendAlone(datagram, port, address, sent);
+      }
     }
   }
 
@@ -186,7 +190,7 @@ class DirectSocket extends EventEmitter implements Shield, Corkable {
 
   /** Whether the system took the datagram or refused it; not where it has no room now. */
   #handOver(datagram: Uint8Array, port: number, address: string, sent: Sent): boolean {
-    const errno = this.#segments.sendOne(this.#fd, datagram, port, address) ? 0 : this.#calls.errno();
+    const errno = this.#sendArea.sendOne(this.#fd, datagram, port, address) ? 0 : this.#calls.errno();
     if (errno === EAGAIN) return false;
     sent(errno === 0 ? null : systemError('send', errno));
     return true;
@@ -272,8 +276,8 @@ export const corkableOf = (socket: dgram.Socket): Corkable | undefined =>
 
 /** What a transport takes as `dgram`: of that module it has `createSocket` only. */
 export const directDgram = (calls: SystemCalls): typeof dgram => {
-  const [area, segments] = [new ReceiveArea(calls), new SegmentArea(calls)];
-  const createSocket = (options: dgram.SocketOptions): DirectSocket => new DirectSocket(calls, area, segments, options);
+  const [area, sendArea] = [new ReceiveArea(calls), new SendArea(calls)];
+  const createSocket = (options: dgram.SocketOptions): DirectSocket => new DirectSocket(calls, area, sendArea, options);
   return { createSocket } as unknown as typeof dgram;
 };
 

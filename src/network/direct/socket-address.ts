@@ -14,12 +14,12 @@ export interface Place {
 
 const [dot, zero] = [0x2e, 0x30];
 
-/** Writes `address`, four decimal numbers with dots between them, and `port` to the beginning of `bytes`. */
-export const writePlace = (bytes: Uint8Array, address: string, port: number): void => {
-  bytes[0] = ipv4;
-  bytes[2] = port >> 8;
-  bytes[3] = port;
-  let at = 4;
+/** Writes `address`, four decimal numbers with dots between them, and `port` into `bytes`, at `from`. */
+export const writePlace = (bytes: Uint8Array, address: string, port: number, from = 0): void => {
+  bytes[from] = ipv4;
+  bytes[from + 2] = port >> 8;
+  bytes[from + 3] = port;
+  let at = from + 4;
   let octet = 0;
   for (let i = 0; i < address.length; i++) {
     const code = address.charCodeAt(i);

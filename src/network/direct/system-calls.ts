@@ -15,7 +15,7 @@ export interface SystemCalls {
   connect(fd: number, address: Uint8Array, bytes: number): number;
   getsockname(fd: number, address: Uint8Array, bytes: Int32Array): number;
   sendto(fd: number, data: Uint8Array, bytes: number, flags: number, to: bigint, toBytes: number): number;
-  sendmsg(fd: number, header: bigint, flags: number): number;
+  sendmmsg(fd: number, headers: bigint, count: number, flags: number): number;
   recvmmsg(fd: number, headers: bigint, count: number, flags: number, timeout: null): number;
   close(fd: number): number;
   errno(): number;
@@ -51,7 +51,7 @@ const callsOf = (koffi: Koffi): SystemCalls => {
     connect: own.func('int connect(int, const void *, uint32_t)'),
     getsockname: own.func('int getsockname(int, void *, void *)'),
     sendto: own.func('int64_t sendto(int, const void *, size_t, int, const void *, uint32_t)'),
-    sendmsg: own.func('int64_t sendmsg(int, const void *, int)'),
+    sendmmsg: own.func('int sendmmsg(int, void *, uint32_t, int)'),
     recvmmsg: own.func('int recvmmsg(int, void *, uint32_t, int, void *)'),
     close,
     errno: () => koffi.errno(),

@@ -1,4 +1,4 @@
-/** Datagrams that a direct socket sends in one call (src/network/direct/segments.ts), as Node's own gets them. */
+/** Datagrams that a direct socket sends in one call (src/network/direct/send-area.ts), as Node's own gets them. */
 import * as dgram from 'node:dgram';
 import { once } from 'node:events';
 import { constants } from 'node:os';
@@ -6,7 +6,7 @@ import fc from 'fast-check';
 import { afterEach, describe, expect, it } from 'vitest';
 import type { Codec } from '../../src/network/codec/codec.js';
 import { corkableOf, directDgram, shieldOf } from '../../src/network/direct/direct.js';
-import { knowsSegments } from '../../src/network/direct/segments.js';
+import { knowsSegments } from '../../src/network/direct/send-area.js';
 import { ipv4 } from '../../src/network/direct/socket-address.js';
 import { loadSystemCalls, type SystemCalls } from '../../src/network/direct/system-calls.js';
 import { openTransport, type Transport } from '../../src/network/transport.js';
@@ -33,17 +33,17 @@ const open = async (module: typeof dgram, place = { address, port: 0 }): Promise
   return socket;
 };
 
-/** A direct module, and what it asked of the system: `together` for each call of several, `alone`, or `refused`. */
+/** A direct module, and what it asked of the system: `alone`, how many buffers left in one call, or `refused`. */
 const watched = (changed: Partial<SystemCalls> = {}) => {
   const own = { ...calls, ...changed };
-  const made: string[] = [];
-  const noted = (how: string, bytes: number): number => {
-    made.push(bytes < 0 ? 'refused' : how);
-    return bytes;
+  const made: (string | number)[] = [];
+  const noted = (result: number, how: string | number = result): number => {
+    made.push(result < 0 ? 'refused' : how);
+    return result;
   };
-  const sendto: SystemCalls['sendto'] = (...parts) => noted('alone', own.sendto(...parts));
-  const sendmsg: SystemCalls['sendmsg'] = (...parts) => noted('together', own.sendmsg(...parts));
-  return { made, module: directDgram({ ...own, sendto, sendmsg }) };
+  const sendto: SystemCalls['sendto'] = (...parts) => noted(own.sendto(...parts), 'alone');
+  const sendmmsg: SystemCalls['sendmmsg'] = (...parts) => noted(own.sendmmsg(...parts));
+  return { made, module: directDgram({ ...own, sendto, sendmmsg }) };
 };
 
 const nextDatagrams = (socket: dgram.Socket, count: number): Promise<readonly string[]> =>
@@ -76,7 +76,7 @@ const expectToArrive = async (from: dgram.Socket, sends: readonly (readonly [dgr
 };
 
 /** The calls in which datagrams of these lengths left. */
-const callsFor = async (lengths: readonly number[], changed?: Partial<SystemCalls>): Promise<readonly string[]> => {
+const callsFor = async (lengths: readonly number[], changed?: Partial<SystemCalls>) => {
   const { made, module } = watched(changed);
   const [from, to] = [await open(module), await open(dgram)];
   await expectToArrive(
@@ -102,26 +102,56 @@ describe.skipIf(!isOffered())('a corked direct socket (Linux with UDP_SEGMENT)',
         ),
       ),
     );
-    expect(new Set(made)).toEqual(new Set(['alone', 'together']));
+    expect(made).toEqual(expect.arrayContaining(['alone', 1, 5]));
+    expect(made).not.toContain('refused');
   });
 
-  it('takes as many in a call as the system does, and a shorter one last', async () => {
-    expect(await callsFor([...times(5, 1200), 700, 700])).toEqual(['together', 'alone']);
-    expect(await callsFor(times(65, 10))).toEqual(['together', 'alone']);
-    expect(await callsFor([30_000, 30_000, 5507])).toEqual(['together']);
-    expect(await callsFor([30_000, 30_000, 5508])).toEqual(['together', 'alone']);
+  it('takes as many as one buffer as the system does, and a shorter one last', async () => {
+    expect(await callsFor([...times(5, 1200), 700])).toEqual([1]);
+    expect(await callsFor([...times(5, 1200), 700, 700])).toEqual([2]);
+    expect(await callsFor(times(64, 10))).toEqual([1]);
+    expect(await callsFor(times(65, 10))).toEqual([2]);
+    expect(await callsFor([30_000, 30_000, 5507])).toEqual([1]);
+    expect(await callsFor([30_000, 30_000, 5508])).toEqual([2]);
+    expect(await callsFor([9, 9], { getsockopt: () => -1 })).toEqual([2]);
   });
 
-  it('sends them one by one where the system refuses them together, or does not know segments', async () => {
-    expect(await callsFor([9, 9], { sendmsg: () => -1 })).toEqual(['refused', 'alone', 'alone']);
-    expect(await callsFor([9, 9], { getsockopt: () => -1 })).toEqual(['alone', 'alone']);
+  it('sends 64 buffers in a call, and a lone datagram without a copy', async () => {
+    expect(await callsFor(Array.from({ length: 130 }, (_, length) => length))).toEqual([64, 64, 2]);
+    expect(await callsFor([9])).toEqual(['alone']);
+  });
+
+  it('goes on where the system stopped, and sends one by one what it refuses together', async () => {
+    const sendmmsg: SystemCalls['sendmmsg'] = (fd, headers, count, flags) =>
+      calls.sendmmsg(fd, headers, Math.min(count, 2), flags);
+    expect(await callsFor([1, 2, 3, 4, 5], { sendmmsg })).toEqual([2, 2, 1]);
+    expect(await callsFor([9, 9], { sendmmsg: () => -1 })).toEqual(['refused', 'alone', 'alone']);
+  });
+
+  it.each([
+    ['EINVAL', 0, 9],
+    ['EMSGSIZE', undefined, 65_508],
+    ['EMSGSIZE', undefined, 5_000_000],
+  ])('tells %s of the one that cannot leave (port %s, %i bytes), and sends the others', async (code, port, length) => {
+    const [from, to] = [await open(directDgram(calls)), await open(dgram)];
+    const heard = nextDatagrams(to, 2);
+    const told: unknown[] = [];
+    const sent = (error: NodeJS.ErrnoException | null): number => told.push(error?.code);
+    corkableOf(from)?.cork();
+    from.send(Uint8Array.of(1), to.address().port, address, sent);
+    from.send(new Uint8Array(length), port ?? to.address().port, address, sent);
+    from.send(Uint8Array.of(2), to.address().port, address, sent);
+    corkableOf(from)?.uncork();
+    expect(told).toEqual([undefined, code, undefined]);
+    expect(await heard).toEqual(['01', '02']);
   });
 
   it('does not overtake what waits for room', async () => {
     let tries = 0;
     const sendto: SystemCalls['sendto'] = (...parts) => (tries++ === 0 ? -1 : calls.sendto(...parts));
-    const made = await callsFor([1, 9, 9], { sendto, errno: () => constants.errno.EAGAIN });
-    expect(made).toEqual(['refused', 'alone', 'alone', 'alone']);
+    const sendmmsg: SystemCalls['sendmmsg'] = (...parts) => (tries === 0 ? -1 : calls.sendmmsg(...parts));
+    const made = await callsFor([1, 9, 9], { sendto, sendmmsg, errno: () => constants.errno.EAGAIN });
+    expect(made).toEqual(['refused', 'refused', 'alone', 'alone', 'alone']);
   });
 
   it('does not get past the filter of who muted it', async () => {
@@ -133,7 +163,7 @@ describe.skipIf(!isOffered())('a corked direct socket (Linux with UDP_SEGMENT)',
     for (const bytes of times(3, Uint8Array.of(255))) loud.send(bytes, to.address().port, address, sent);
     corkableOf(loud)?.uncork();
     await expectToArrive(other, times(3, [to, 8]));
-    expect(made).toEqual(['together', 'together', 'alone']);
+    expect(made).toEqual([1, 1, 'alone']);
   });
 
   it('sends what it gathered before it closes', async () => {
@@ -159,8 +189,8 @@ describe.skipIf(!isOffered())('a corked direct socket (Linux with UDP_SEGMENT)',
     const arrived = new Promise<void>((resolve) => to.onMessages(resolve));
     from.send(to.me, new Uint8Array(1_000_000));
     from.flush();
-    // The first window, with its headers, is a little more than one call takes.
-    expect(made).toEqual(['together', 'together']);
+    // The first window, with its headers, is a little more than one buffer takes.
+    expect(made).toEqual([2]);
     await arrived;
     expect(10 * made.length).toBeLessThan(from.counters.datagramsSent);
   });
