@@ -23,7 +23,7 @@ import {
   replyCodec,
   valueBytesMax,
 } from './kv-commands.js';
-import { shortSetIn } from './kv-short-set.js';
+import { replyWith, shortGetIn, shortSetIn } from './kv-short-ways.js';
 
 export * from './kv-commands.js';
 
@@ -82,6 +82,12 @@ const afterShortSet = (state: KvState, request: Uint8Array): KvState | undefined
   if (set === undefined) return undefined;
   const values = state.values.put(set.key, pool.copy(request, set.valueFrom, set.valueTo));
   return { values, ends: state.ends, swept: state.swept };
+};
+
+/** The value that a Get finds, the short way: where no key has a TTL, and this one is there. */
+const foundByShortGet = (state: KvState, request: Uint8Array): Uint8Array | undefined => {
+  const key = state.ends.size === 0 ? shortGetIn(request) : undefined;
+  return key === undefined ? undefined : state.values.get(key);
 };
 
 const applyToKey = (state: KvState, command: KvKeyCommand, timeMs: number): Told & { readonly reply: KvKeyReply } => {
@@ -279,6 +285,8 @@ export const kv = {
   apply: (state, request, timeMs) => {
     const after = afterShortSet(state, request);
     if (after !== undefined) return { state: after, reply: stored, timeless: true };
+    const found = foundByShortGet(state, request);
+    if (found !== undefined) return { state, reply: replyWith(found), timeless: true };
     const command = commandCodec.decode(request);
     if (E.isLeft(command)) return answer({ state, reply: { tag: 'refused', error: 'MALFORMED' }, timeless: true });
     const { right } = command;
