@@ -49,6 +49,53 @@ const leading = (promised: Partial<Message<'1b'>> = {}, parameters = {}): LoneRe
   return lone;
 };
 
+/** Whom a step asked to confirm. */
+const askedIn = (io: RecordingIo) =>
+  io.sent.filter(({ message }) => message.tag === 'confirm').map(({ target }) => target);
+
+describe('a leader to which reads keep coming', () => {
+  test.each([
+    [[0], 0],
+    [[2], 2],
+    [[2, 0], 0],
+  ])('of %j, who have just confirmed, asks only %i', (quick, asked) => {
+    const lone = leading();
+    lone.take(clientAt(0), read(1, 'count'));
+    const io = lone.step(...quick.map((one) => [one, confirmed(1)] as const), [clientAt(1), read(2, 'count')]);
+    expect(askedIn(io)).toEqual([replicaAt(asked)]);
+    expect(answersIn(io)).toEqual([[1, ['0']]]);
+    expect(answersIn(lone.take(asked, confirmed(2)))).toEqual([[2, ['0']]]);
+  });
+
+  test('asks all again once that one is silent, and goes on with another', () => {
+    const lone = leading();
+    lone.take(clientAt(0), read(1, 'count'));
+    lone.step([0, confirmed(1)], [clientAt(1), read(2, 'count')]);
+    expect(askedIn(lone.take(clientAt(0), read(3, 'count')))).toEqual([replicaAt(0), replicaAt(2)]);
+    const io = lone.step([2, confirmed(3)], [clientAt(2), read(4, 'count')]);
+    expect(answersIn(io).map(([number]) => number)).toEqual([2, 3]);
+    expect(askedIn(io)).toEqual([replicaAt(2)]);
+  });
+
+  test('asks all after a pause, in which anybody may have failed', () => {
+    const lone = leading();
+    lone.take(clientAt(0), read(1, 'count'));
+    lone.take(0, confirmed(1));
+    expect(askedIn(lone.take(clientAt(0), read(2, 'count')))).toEqual([replicaAt(0), replicaAt(2)]);
+  });
+
+  test('asks two others of five, and needs both', () => {
+    const lone = new LoneReplica({}, countable, [0, 1, 2, 3, 4]);
+    lone.lead();
+    lone.take(3, { tag: '1b', ballot: ballot(1, 1), sentMs: 0, time: 0, truncationPoint: 0, votes: [] });
+    lone.take(clientAt(0), read(1, 'count'));
+    const io = lone.step([4, confirmed(1)], [3, confirmed(1)], [2, confirmed(1)], [clientAt(1), read(2, 'count')]);
+    expect(askedIn(io)).toEqual([replicaAt(2), replicaAt(3)]);
+    expect(answersIn(lone.take(2, confirmed(2)))).toEqual([]);
+    expect(answersIn(lone.take(3, confirmed(2)))).toEqual([[2, ['0']]]);
+  });
+});
+
 describe('a leader', () => {
   test('answers what was asked since the last round once another replica has confirmed the next', () => {
     const lone = leading();

@@ -13,6 +13,7 @@ export const actions = {
   checkSuspicions: { action: 'checkSuspicions' },
   heartbeat: { action: 'heartbeat' },
   beginRound: { action: 'beginRound' },
+  beginThriftyRound: { action: 'beginThriftyRound' },
   answerReads: { action: 'answerReads' },
   turnReadsAway: { action: 'turnReadsAway' },
 } as const;

@@ -168,6 +168,7 @@ export class ReplicaHost implements Host<RsmMessage, ReplicaAction> {
       { name: 'catchUp', run: () => this.transfer.catchUp() },
       { name: 'tellDigest', run: () => this.#tellDigest() },
       { name: 'nominate', run: () => this.proposer.nominate() },
+      { name: 'beginThriftyRound', run: () => this.reads.beginThriftyRound() },
       { name: 'beginRound', run: () => this.reads.beginRound() },
       { name: 'answerReads', run: () => this.reads.answer() },
       { name: 'turnReadsAway', run: () => this.reads.turnAway() },

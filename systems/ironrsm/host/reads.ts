@@ -89,12 +89,30 @@ export class Reads {
 
   /** Action: ask all replicas, once for all that was asked since the last round began. */
   beginRound(): boolean {
-    const newest = this.queue.at(this.queue.next - 1);
-    if (newest === undefined || newest.round === this.round || !this.#roles.proposer.leading()) return false;
+    if (!this.#needsRound()) return false;
     this.#scope.record(actions.beginRound);
-    this.round = newest.round;
-    this.#scope.touch('reads');
-    this.#scope.sendToAll({ tag: 'confirm', ballot: this.#roles.proposer.ballot, round: this.round });
+    this.#scope.sendToAll(this.#nextRound());
+    return true;
+  }
+
+  /**
+   * Action: ask no more replicas than it takes, of those that have just confirmed the last round. Should one of them
+   * fail, this round stays unconfirmed, and so the next one asks all.
+   */
+  beginThriftyRound(): boolean {
+    const last = this.round;
+    const oldest = this.queue.at(this.queue.first);
+    if (oldest === undefined || oldest.round > last || !this.#needsRound() || this.#confirmedRound() < last)
+      return false;
+    this.#scope.record(actions.beginThriftyRound);
+    const confirm = this.#nextRound();
+    const { me, myIndex, replicas, quorum } = this.#cluster;
+    for (let i = 0, lacking = quorum - 1; i < replicas.length && lacking > 0; i++) {
+      if (i === myIndex || this.confirmed[i] !== last) continue;
+      this.#scope.send(replicas[i] as EndPoint, confirm);
+      lacking--;
+    }
+    this.#scope.send(me, confirm);
     return true;
   }
 
@@ -141,6 +159,17 @@ export class Reads {
     this.#scope.touch('reads');
     for (let at = this.queue.first; at < this.queue.next; at++) this.#scope.touch('reads.queue', at);
     return this.queue.take(this.queue.length);
+  }
+
+  #needsRound(): boolean {
+    const newest = this.queue.at(this.queue.next - 1);
+    return newest !== undefined && newest.round !== this.round && this.#roles.proposer.leading();
+  }
+
+  #nextRound(): Message<'confirm'> {
+    this.round = (this.queue.at(this.queue.next - 1) as WaitingRead).round;
+    this.#scope.touch('reads');
+    return { tag: 'confirm', ballot: this.#roles.proposer.ballot, round: this.round };
   }
 
   // Rounds and operation numbers never fall from one read to the next.

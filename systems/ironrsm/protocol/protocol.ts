@@ -25,7 +25,15 @@ import {
   processOpen,
   processRequest,
 } from './proposer.js';
-import { answered, processConfirm, processConfirmed, processRead, roundBegun, turnedAway } from './reads.js';
+import {
+  answered,
+  processConfirm,
+  processConfirmed,
+  processRead,
+  roundBegun,
+  thriftyRoundBegun,
+  turnedAway,
+} from './reads.js';
 import { type Effect, indexIn, initReplica, membershipOf, nothing, packetTo, type Replica, toOthers } from './state.js';
 import {
   catchUpContinued,
@@ -161,6 +169,7 @@ export const ironrsmProtocol = protocolOf('ironrsm', initReplica, {
     sends: toOthers(s, { tag: 'stateDigest', opn, digest }),
   })),
   nominate: choosing(batchCounts).at(anytime, nominated),
+  beginThriftyRound: when(thriftyRoundBegun),
   beginRound: when(roundBegun),
   answerReads: when(answered),
   turnReadsAway: when(turnedAway),

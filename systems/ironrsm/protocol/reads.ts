@@ -81,6 +81,21 @@ export const processConfirmed = (s: Replica, sender: number, { ballot, round }: 
 const confirmedRound = (s: Replica): number => s.reads.confirmed.toSorted((a, b) => b - a)[quorumOf(s) - 1] ?? 0;
 
 /**
+ * As `roundBegun`, with no more asked than a quorum takes (Moraru, Andersen and Kaminsky, SOSP 2013, call that thrifty).
+ * `undefined` unless reads wait whose round is the last or before it, and a quorum has confirmed the last.
+ */
+export const thriftyRoundBegun = (s: Replica): Effect | undefined => {
+  const { round, confirmed, queue } = s.reads;
+  const first = queue.items.get(queue.first);
+  const begun = first === undefined || first.round > round || confirmedRound(s) < round ? undefined : roundBegun(s);
+  if (begun === undefined) return undefined;
+  const me = indexOf(s);
+  const toQuickest = begun.sends.filter((_, index) => index !== me && confirmed[index] === round);
+  const toMe = begun.sends.filter((_, index) => index === me);
+  return { state: begun.state, sends: toQuickest.slice(0, quorumOf(s) - 1).concat(toMe) };
+};
+
+/**
  * The replies to operations that leave the state as it is; null where one does not, or depends on the time, which goes
  * on with the log alone, or where no message has room for the replies.
  */

@@ -27,6 +27,7 @@ export const ironrsmGoals = [
   'read answered without the log',
   'read that waited for operations',
   'reads turned away',
+  'thrifty round',
   'forgetful replica let in again',
   'batch of an earlier configuration void',
   'replica awaited',
@@ -120,6 +121,8 @@ export const reached = (t: RsmTransition): Goal | readonly Goal[] | undefined =>
       return votedMax(before.proposer) >= before.proposer.nextOpn ? 'inherited vote or filled gap' : undefined;
     case 'decide':
       return after.executor.decided?.ballot === null ? 'catch-up from the log' : undefined;
+    case 'beginThriftyRound':
+      return 'thrifty round';
     case 'answerReads':
       return 'read answered without the log';
     case 'turnReadsAway':
