@@ -1,4 +1,4 @@
-/** The short ways of Sets and Gets, held against the codec: host and judge share them, so no judge would see one err. */
+/** The short ways of Sets and Gets, held against the codec: host and judge share them, so no judge sees one err. */
 import { expect, test } from 'vitest';
 import { E } from '../../src/spec/prelude.js';
 import { commandCodec, encodeCommand, kv, replyCodec } from '../../systems/ironrsm/shared/applications/kv.js';

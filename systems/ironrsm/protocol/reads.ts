@@ -81,7 +81,7 @@ export const processConfirmed = (s: Replica, sender: number, { ballot, round }: 
 const confirmedRound = (s: Replica): number => s.reads.confirmed.toSorted((a, b) => b - a)[quorumOf(s) - 1] ?? 0;
 
 /**
- * As `roundBegun`, with no more asked than a quorum takes (Moraru, Andersen and Kaminsky, SOSP 2013, call that thrifty).
+ * As `roundBegun`, with no more asked than a quorum takes (thrifty: Moraru, Andersen and Kaminsky, SOSP 2013).
  * `undefined` unless reads wait whose round is the last or before it, and a quorum has confirmed the last.
  */
 export const thriftyRoundBegun = (s: Replica): Effect | undefined => {
