@@ -121,10 +121,10 @@ describe.skipIf(!isOffered())('a corked direct socket (Linux with UDP_SEGMENT)',
     expect(await callsFor([9])).toEqual(['alone']);
   });
 
-  it('goes on where the system stopped, and sends one by one what it refuses together', async () => {
+  it('sends one by one what the system refuses together, and all behind it', async () => {
     const sendmmsg: SystemCalls['sendmmsg'] = (fd, headers, count, flags) =>
       calls.sendmmsg(fd, headers, Math.min(count, 2), flags);
-    expect(await callsFor([1, 2, 3, 4, 5], { sendmmsg })).toEqual([2, 2, 1]);
+    expect(await callsFor([1, 2, 3, 4, 5], { sendmmsg })).toEqual([2, 'alone', 'alone', 'alone']);
     expect(await callsFor([9, 9], { sendmmsg: () => -1 })).toEqual(['refused', 'alone', 'alone']);
   });
 
@@ -152,6 +152,18 @@ describe.skipIf(!isOffered())('a corked direct socket (Linux with UDP_SEGMENT)',
     const sendmmsg: SystemCalls['sendmmsg'] = (...parts) => (tries === 0 ? -1 : calls.sendmmsg(...parts));
     const made = await callsFor([1, 9, 9], { sendto, sendmmsg, errno: () => constants.errno.EAGAIN });
     expect(made).toEqual(['refused', 'refused', 'alone', 'alone', 'alone']);
+  });
+
+  it('is not overtaken by what is sent from a callback', async () => {
+    const [from, to] = [await open(directDgram(calls)), await open(dgram)];
+    const heard = nextDatagrams(to, 67);
+    const send = (length: number, sent = (): void => undefined): void =>
+      from.send(new Uint8Array(length), to.address().port, address, sent);
+    corkableOf(from)?.cork();
+    send(1, () => send(67));
+    for (let length = 2; length <= 66; length++) send(length);
+    corkableOf(from)?.uncork();
+    expect((await heard).map((hex) => hex.length / 2)).toEqual(Array.from({ length: 67 }, (_, i) => i + 1));
   });
 
   it('does not get past the filter of who muted it', async () => {

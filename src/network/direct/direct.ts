@@ -143,13 +143,12 @@ class DirectSocket extends EventEmitter implements Shield, Corkable {
     // Before anybody is called back, who may send more.
     this.#gathered = [];
     const isOne = all.length === 1 && all[0]?.datagrams.length === 1;
-    let leftUpTo = 0;
+    const left = isOne || this.#unsent.length > 0 ? 0 : this.#sendArea.send(this.#fd, all);
     for (let at = 0; at < all.length; at++) {
-      if (at >= leftUpTo && !isOne && this.#unsent.length === 0) leftUpTo = at + this.#sendArea.send(this.#fd, all, at);
       const { address, port, datagrams, sent } = all[at] as Gathered;
       // Refused also where the way cannot cut them, or each is longer than it carries: alone they may still leave.
       for (const datagram of datagrams) {
-        if (at < leftUpTo) sent(null);
+        if (at < left) sent(null);
         else this.#sendAlone(datagram, port, address, sent);
       }
     }

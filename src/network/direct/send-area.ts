@@ -59,14 +59,14 @@ export class SendArea {
     return this.#calls.sendto(fd, datagram, datagram.length, 0, this.#firstPlace, socketAddressBytes) >= 0;
   }
 
-  /**
-   * Sends `all` from `from` on, in their order, up to the first that the system refuses and as many as there are slots;
-   * how many left. Each leaves whole or not at all.
-   */
-  send(fd: number, all: readonly Segments[], from: number): number {
-    let count = 0;
-    while (count < slots && from + count < all.length && this.#put(count, all[from + count] as Segments)) count++;
-    return count === 0 ? 0 : Math.max(this.#calls.sendmmsg(fd, this.#headers.base, count, 0), 0);
+  /** Sends `all` in their order, up to the first that the system refuses; how many left, each of them whole. */
+  send(fd: number, all: readonly Segments[]): number {
+    for (let from = 0; ; from += slots) {
+      let count = 0;
+      while (count < slots && from + count < all.length && this.#put(count, all[from + count] as Segments)) count++;
+      const left = count === 0 ? 0 : this.#calls.sendmmsg(fd, this.#headers.base, count, 0);
+      if (left < slots) return from + Math.max(left, 0);
+    }
   }
 
   /** `false` for a datagram that no slot holds, and no system takes. */

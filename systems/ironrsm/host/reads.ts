@@ -96,7 +96,7 @@ export class Reads {
   }
 
   /**
-   * Action: ask no more replicas than it takes, of those that have just confirmed the last round. Should one of them
+   * Action: ask no more replicas than it takes, of those that have confirmed the last round. Should one of them
    * fail, this round stays unconfirmed, and so the next one asks all.
    */
   beginThriftyRound(): boolean {
