@@ -278,7 +278,7 @@ describe('a run without progress', () => {
   });
 
   it('shows no more than its last steps, which begin in the states that they really begin in', async () => {
-    const longer = made(await rsmWithoutAgreement.make(run(4, 400, []), unshrunk)).counterexample;
+    const longer = made(await rsmWithoutAgreement.make(run(5, 400, []), unshrunk)).counterexample;
     const shown = shownOf(await rsmWithoutAgreement.show(longer));
     expect(shown.steps.length).toBe(200);
     expect(shown.window?.leftOut).toBeGreaterThan(200);
@@ -290,6 +290,13 @@ describe('a run without progress', () => {
     const { events } = spaceTimeOf(shown);
     const earlier = events.filter((event) => event.tag === 'send' && shown.hosts.includes(event.on));
     expect(earlier.length).toBeLessThan(10);
+    // The others were on their way when it began.
+    const firstId = shown.steps[0]?.scheduled.id ?? 0;
+    const received = shown.steps.flatMap(({ scheduled }) => scheduled.receives);
+    const onTheirWay = received.filter(
+      ({ source, origin }) => shown.hosts.includes(source) && (origin?.step ?? firstId) < firstId,
+    );
+    expect(earlier.length).toBe(onTheirWay.length);
   });
 });
 
