@@ -10,6 +10,13 @@ const notCompared: Patch = {
   replace: 'return holds;',
 };
 
+/** Nothing is left of what was not synced. A hole there keeps the node from coming back, and may be told first. */
+const noHoles: Patch = {
+  file: 'src/checks/simulator/storage/simulated-store.js',
+  find: 'this.#crashOn(this.#disk, this.#disk.afterPowerLoss(random));',
+  replace: 'this.#crashOn(this.#disk, cleared(this.#disk));',
+};
+
 /** What a node promises and does must be on its disk before others hear of it. */
 const order: readonly Plant[] = [
   {
@@ -111,10 +118,10 @@ const failures: readonly Plant[] = [
     id: 'R12',
     title: 'a sync that is interrupted counts as done, and memory goes on ahead of the log',
     seenIn: 'ZooKeeper 5094, 3642',
-    planted: 'the records of a node',
+    planted: 'the records of a node; power failures leave no holes',
     checks: ['DUR'],
-    patches: [{ file: 'src/host/journal/writer.js', find: 'error !== null && !isClosed', replace: 'false' }],
-    hunt: crashes,
+    patches: [{ file: 'src/host/journal/writer.js', find: 'error !== null && !isClosed', replace: 'false' }, noHoles],
+    hunt: { ...crashes, faults: ['restart', 'disk'] },
   },
   {
     id: 'R14',
