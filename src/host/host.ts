@@ -9,12 +9,21 @@ import type { StepIo } from './step/step-io.js';
  */
 export class StopNode extends Error {}
 
+/**
+ * A time to wake at which has always passed: the host has put work off so that its packets leave sooner. Where their
+ * receivers share a core with it, these run first.
+ */
+export const afterOthers = -1;
+
 /** Imperative host code. `M` messages, `W` the ghost records of its actions. */
 export interface Host<M, W> {
   /**
    * One step: receive*; clock?; send*. Runs without `await`. Throwing stops the node, and nothing of the step leaves.
    */
   next(io: StepIo<M, W>): void;
-  /** The clock time in milliseconds at which the host wants a step even without packets; `Infinity` for never. */
+  /**
+   * The clock time in milliseconds at which the host wants a step even without packets; `Infinity` for never, or
+   * `afterOthers`. Asked at the end of each step, and throwing is as in `next`.
+   */
   wakeAtMs(): number;
 }

@@ -8,6 +8,6 @@ export * from '../network/codec/message-codec.js';
 export * from '../network/codec/schema.js';
 export * from '../spec/index.js';
 export type { ActionRecord } from './action-record.js';
-export { type Host, StopNode } from './host.js';
+export { afterOthers, type Host, StopNode } from './host.js';
 export * from './scheduler.js';
 export * from './step/step-io.js';

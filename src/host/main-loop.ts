@@ -5,7 +5,7 @@
 
 import type { Violation } from '../spec/check.js';
 import { E } from '../spec/prelude.js';
-import { type Host, StopNode } from './host.js';
+import { afterOthers, type Host, StopNode } from './host.js';
 import type { Journal } from './journal/journal.js';
 import { PhaseError, type StepRecord } from './step/step-io.js';
 
@@ -42,6 +42,8 @@ export interface LoopTime {
   soon(callback: () => void): void;
   /** Calls back at or after `timeMs`; the result cancels it. */
   at(timeMs: number, callback: () => void): () => void;
+  /** Lets other processes run first that wait for this one's core, if there are any. */
+  giveWay?(): void;
 }
 
 /** Holds back what steps send until they may leave. */
@@ -86,6 +88,8 @@ export class MainLoop<M, W> {
   readonly #parts: LoopParts<M, W>;
   #host: Host<M, W>;
   #step = 0;
+  /** What the host asked for in its last step. */
+  #wakeAtMs = 0;
   #stopped = false;
   #soon = false;
   #timer: { readonly atMs: number; readonly cancel: () => void } | undefined;
@@ -134,12 +138,12 @@ export class MainLoop<M, W> {
     this.#timer = undefined;
     if (this.#stopped) return;
     // A timer that was armed for an earlier wish of the host is no reason for a step.
-    if (this.#host.wakeAtMs() <= this.#parts.time.nowMs()) this.wake();
+    if (this.#wakeAtMs <= this.#parts.time.nowMs()) this.wake();
     else this.#sleep();
   };
 
   #sleep(): void {
-    const wakeAtMs = this.#host.wakeAtMs();
+    const wakeAtMs = this.#wakeAtMs;
     if (this.#parts.transport.pending > 0 || wakeAtMs <= this.#parts.time.nowMs()) {
       this.wake();
       return;
@@ -156,6 +160,7 @@ export class MainLoop<M, W> {
     let record: StepRecord<W> | undefined;
     try {
       this.#host.next(io.begin(this.#step));
+      this.#wakeAtMs = this.#host.wakeAtMs();
       record = io.finish();
       journal.append(record);
     } catch (error) {
@@ -214,9 +219,11 @@ export class MainLoop<M, W> {
   }
 
   #send(sends: readonly StepSend[]): void {
-    const { transport } = this.#parts;
+    if (sends.length === 0) return;
+    const { transport, time } = this.#parts;
     for (const { target, bytes } of sends) transport.send(target, bytes);
-    if (sends.length > 0) transport.flush();
+    transport.flush();
+    if (this.#wakeAtMs === afterOthers) time.giveWay?.();
   }
 }
 

@@ -1,4 +1,5 @@
 /** Time as a running node has it: a monotonic clock in whole milliseconds, and the timers of Node. */
+import { machineCalls } from '../network/direct/system-calls.js';
 import type { LoopTime } from './main-loop.js';
 
 /** The longest wait of a Node timer; a longer one would fire at once. */
@@ -21,6 +22,9 @@ export const realTimeFrom = (fromMs: number): LoopTime => ({
     const waitMs = Math.min(Math.max(Math.ceil(timeMs - fromMs - performance.now()), 0), timerMsMax);
     const timer = setTimeout(callback, waitMs);
     return () => clearTimeout(timer);
+  },
+  giveWay: () => {
+    machineCalls()?.yield();
   },
 });
 

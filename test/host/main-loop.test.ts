@@ -1,6 +1,6 @@
 /** The main loop of a node (IronFleet, SOSP 2015, section 3.5): nothing leaves that the judge did not pass. */
 import { describe, expect, it } from 'vitest';
-import { type Host, StopNode } from '../../src/host/host.js';
+import { afterOthers, type Host, StopNode } from '../../src/host/host.js';
 import { Journal } from '../../src/host/journal/journal.js';
 import { type LoopParts, type LoopTime, MainLoop, type StepJudge } from '../../src/host/main-loop.js';
 import { PhasedStepIo } from '../../src/host/step/phased-step-io.js';
@@ -24,6 +24,7 @@ const codec = {
 
 /** Time that moves when told to, and calls back in the order of times. */
 class ManualTime implements LoopTime {
+  giveWay?: () => void;
   #nowMs = 0;
   #timers: { readonly atMs: number; readonly call: () => void }[] = [];
 
@@ -161,6 +162,20 @@ describe('the main loop', () => {
     expect(refused.left).toEqual([]);
   });
 
+  it.each([
+    [afterOthers, [1]],
+    [0, []],
+  ])('gives way only for a host that put work off, and once its packets have left (%d)', (wakeAtMs, flushes) => {
+    const waiting: (() => void)[] = [];
+    const gate = { full: false, hold: (leave: () => void) => waiting.push(leave), onRoom: () => undefined };
+    const node = newNode({ next: (io) => io.send(peer, 1), wakeAtMs: () => wakeAtMs, gate });
+    const seen: number[] = [];
+    node.time.giveWay = () => seen.push(node.flushes());
+    node.loop.step();
+    for (const leave of waiting) leave();
+    expect(seen).toEqual(flushes);
+  });
+
   it('never hands a packet to oneself to the network', () => {
     const node = newNode({ next: (io) => io.deliverToSelf(1) });
     node.loop.step();
@@ -254,6 +269,7 @@ const refusals: readonly (readonly [string, string, Partial<NodeParts>])[] = [
     },
   ],
   ['the host sends what its schema does not allow', 'HOST_THREW', { next: (io) => io.send(peer, JSON.parse('{}')) }],
+  ['the host throws when it is asked for its timer', 'HOST_THREW', { wakeAtMs: () => JSON.parse('') }],
 ];
 
 describe('a refused step', () => {

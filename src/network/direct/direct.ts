@@ -14,7 +14,7 @@ import { knowsSegments, mayFollow, SendArea } from './send-area.js';
 import { filterOut, type Sieve } from './sender-filter.js';
 import type { Poll } from './shared-poll.js';
 import { ipv4, type Place, placeAt, socketAddressBytes, writePlace } from './socket-address.js';
-import { loadSystemCalls, type SystemCalls } from './system-calls.js';
+import { machineCalls, type SystemCalls } from './system-calls.js';
 
 /** `SOCK_DGRAM | SOCK_NONBLOCK | SOCK_CLOEXEC`. */
 const socketType = 2 | 0o4000 | 0o2000000;
@@ -285,7 +285,7 @@ let chosen: typeof dgram | undefined;
 /** The direct module where it can be had and the variable `IRONKEEL_SOCKET` is not `node`; else Node's own. */
 export const machineDgram = (): typeof dgram => {
   if (chosen === undefined) {
-    const calls = process.env.IRONKEEL_SOCKET === 'node' ? undefined : loadSystemCalls();
+    const calls = machineCalls();
     chosen = calls === undefined ? dgram : directDgram(calls);
   }
   return chosen;

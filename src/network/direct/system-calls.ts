@@ -18,6 +18,8 @@ export interface SystemCalls {
   sendmmsg(fd: number, headers: bigint, count: number, flags: number): number;
   recvmmsg(fd: number, headers: bigint, count: number, flags: number, timeout: null): number;
   close(fd: number): number;
+  /** Lets other threads run first that wait for this core. */
+  yield(): number;
   errno(): number;
   /** Where `bytes` lie in memory, as long as they are kept. A call takes that in half the time of a view. */
   addressOf(bytes: Uint8Array): bigint;
@@ -54,6 +56,7 @@ const callsOf = (koffi: Koffi): SystemCalls => {
     sendmmsg: own.func('int sendmmsg(int, void *, uint32_t, int)'),
     recvmmsg: own.func('int recvmmsg(int, void *, uint32_t, int, void *)'),
     close,
+    yield: own.func('int sched_yield()'),
     errno: () => koffi.errno(),
     addressOf: (bytes) => koffi.address(bytes),
     poll: (fd, callback) => shared.poll(fd, callback),
@@ -68,4 +71,12 @@ export const loadSystemCalls = (): SystemCalls | undefined => {
   } catch {
     return undefined;
   }
+};
+
+let loaded: { readonly calls: SystemCalls | undefined } | undefined;
+
+/** Those of this process, loaded once; `undefined` also where the variable `IRONKEEL_SOCKET` is `node`. */
+export const machineCalls = (): SystemCalls | undefined => {
+  loaded ??= { calls: process.env.IRONKEEL_SOCKET === 'node' ? undefined : loadSystemCalls() };
+  return loaded.calls;
 };
