@@ -4,7 +4,7 @@ import { ironrsmSimulation } from '../../systems/ironrsm/checks/simulation/simul
 
 refinementSuite(ironrsmSimulation, {
   // Few runs of this length see a replica fetch a batch, or a session end for its key's share: these do.
-  seed: 340,
+  seed: 341,
   runs: 20,
   steps: 600,
   codecRuns: 300,

@@ -2,10 +2,11 @@
  * A replica of IronRSM as a machine runs it: imperative, over native maps and arrays (IronFleet, SOSP 2015, section
  * 5.1.4). It is written from README.md alone; `refinement/host.ts` ties it to the protocol, step by step.
  */
-import type { Host } from '../../../src/host/host.js';
+import { afterOthers, type Host } from '../../../src/host/host.js';
 import { Scheduler } from '../../../src/host/scheduler.js';
 import type { EndPoint } from '../../../src/spec/endpoint.js';
 import { add } from '../../../src/spec/nat.js';
+import type { Packet } from '../../../src/spec/packet.js';
 import { unreachable } from '../../../src/spec/prelude.js';
 import type { Configuration } from '../shared/configuration.js';
 import {
@@ -69,6 +70,8 @@ export class ReplicaHost implements Host<RsmMessage, ReplicaAction> {
   readonly #received = processActions(false);
   readonly #toSelf = processActions(true);
   #unfinished = false;
+  /** Whether the last step ended with its packets, and left the actions to the next one. */
+  #hasPutOff = false;
 
   /** The replica at `me` as it starts: no member where the configuration does not name it. */
   constructor(configuration: Configuration, me: EndPoint) {
@@ -94,7 +97,8 @@ export class ReplicaHost implements Host<RsmMessage, ReplicaAction> {
   }
 
   /**
-   * One macro step: take what came, then act until nothing is enabled. Throws `ApplicationFailure` and `StateDiffers`.
+   * One macro step: take what came, then act until nothing is enabled; after a vote for a long batch, in the next one.
+   * Throws `ApplicationFailure` and `StateDiffers`.
    */
   next(io: RsmIo): void {
     const packets = io.receiveAll(this.#packetsMax);
@@ -105,7 +109,21 @@ export class ReplicaHost implements Host<RsmMessage, ReplicaAction> {
       this.#process(packet.source, packet.message);
     }
     this.#drain();
+    this.#hasPutOff = this.#votesFirst(packets);
+    if (this.#hasPutOff) return;
     this.#unfinished = !this.#scheduler.run();
+  }
+
+  /**
+   * Clients wait for a follower's vote, and not for it to execute: it may lag by as much as the pipeline holds. A
+   * heartbeat that is due goes with the vote, for a durable replica would write once more for it.
+   */
+  #votesFirst(packets: readonly Packet<RsmMessage>[]): boolean {
+    if (this.proposer.isMine() || this.#scope.now >= this.timers.nextHeartbeatMs) return false;
+    const { parameters, sizes } = this.#cluster;
+    const { learner, executor } = this;
+    if (learner.slots.size > parameters.pipelineMax || learner.chosen(executor.opsComplete) === undefined) return false;
+    return packets.some(({ message }) => message.tag === '2a' && message.batch.length >= sizes.longBatchBytes);
   }
 
   /**
@@ -113,6 +131,7 @@ export class ReplicaHost implements Host<RsmMessage, ReplicaAction> {
    * replica wakes for heartbeats alone, and for fewer.
    */
   wakeAtMs(): number {
+    if (this.#hasPutOff) return afterOthers;
     if (this.#unfinished || this.#successor.isWanted) return 0;
     if (this.#isQuiet()) {
       const { heartbeatPeriodMs, quietHeartbeatPeriodMs } = this.#cluster.parameters;

@@ -171,7 +171,10 @@ export const drawSizes = (random: Random): Sizes => ({
   // As few entries at a time as comparisons are remembered, by one draw: known seeds depend on how many there are.
   ...random.pick([1, 4, 64].map((size) => ({ comparisonsMax: size, digestEntriesMax: size }))),
   // Seldom: a replica that is cut short takes many small steps, and large ones are to be judged too.
-  roundsMax: random.pick([1, 4, 64, 64, 64]),
+  ...random.pick([
+    ...[1, 4, 64, 64].map((roundsMax) => ({ roundsMax, longBatchBytes: 1024 })),
+    { roundsMax: 64, longBatchBytes: 0 },
+  ]),
 });
 
 /**
