@@ -205,25 +205,29 @@ export class MainLoop<M, W> {
     this.wake();
   }
 
-  #release({ events }: StepRecord<W>): void {
+  #release({ step, events }: StepRecord<W>): void {
     const { gate } = this.#parts;
     const sends = events.filter((event) => event.tag === 'send');
     if (gate === undefined) {
-      this.#send(sends);
+      this.#sendLast(sends, step);
       return;
     }
     const waiting = sends.filter(({ settled }) => settled !== true);
     if (waiting.length < sends.length) this.#send(sends.filter(({ settled }) => settled === true));
     const bytes = waiting.reduce((sum, send) => sum + send.bytes.length, 0);
-    if (waiting.length > 0) gate.hold(() => this.#send(waiting), bytes);
+    if (waiting.length > 0) gate.hold(() => this.#sendLast(waiting, step), bytes);
+  }
+
+  #sendLast(sends: readonly StepSend[], step: number): void {
+    this.#send(sends);
+    // Behind a slow disk later steps were taken meanwhile, whose packets are not to wait.
+    if (sends.length > 0 && step === this.#step && this.#wakeAtMs === afterOthers) this.#parts.time.giveWay?.();
   }
 
   #send(sends: readonly StepSend[]): void {
-    if (sends.length === 0) return;
-    const { transport, time } = this.#parts;
+    const { transport } = this.#parts;
     for (const { target, bytes } of sends) transport.send(target, bytes);
-    transport.flush();
-    if (this.#wakeAtMs === afterOthers) time.giveWay?.();
+    if (sends.length > 0) transport.flush();
   }
 }
 

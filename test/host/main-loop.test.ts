@@ -163,14 +163,15 @@ describe('the main loop', () => {
   });
 
   it.each([
-    [afterOthers, [1]],
+    [afterOthers, [2]],
     [0, []],
-  ])('gives way only for a host that put work off, and once its packets have left (%d)', (wakeAtMs, flushes) => {
+  ])('gives way only for a host that put work off, and once all its packets have left (%d)', (wakeAtMs, flushes) => {
     const waiting: (() => void)[] = [];
     const gate = { full: false, hold: (leave: () => void) => waiting.push(leave), onRoom: () => undefined };
     const node = newNode({ next: (io) => io.send(peer, 1), wakeAtMs: () => wakeAtMs, gate });
     const seen: number[] = [];
     node.time.giveWay = () => seen.push(node.flushes());
+    node.loop.step();
     node.loop.step();
     for (const leave of waiting) leave();
     expect(seen).toEqual(flushes);

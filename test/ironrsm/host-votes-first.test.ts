@@ -3,7 +3,8 @@ import { describe, expect, test } from 'vitest';
 import { afterOthers } from '../../src/host/host.js';
 import { defaultParameters } from '../../systems/ironrsm/shared/configuration.js';
 import { defaultSizes } from '../../systems/ironrsm/shared/sizes.js';
-import { ready, type TestCluster } from './test-cluster.js';
+import { replicaAt } from './recorder.js';
+import { administrator, ready, type TestCluster } from './test-cluster.js';
 
 const long = 'x'.repeat(defaultSizes.longBatchBytes);
 
@@ -47,13 +48,24 @@ describe('a follower', () => {
     expect(cluster.executed(1)).toEqual([long]);
   });
 
-  test('lags by no more than the pipeline holds, where every step brings a proposal', () => {
+  test('lags by no more than the pipeline holds, where every step brings a proposal and nothing else', () => {
     const cluster = busy();
+    cluster.network = (packet) => (packet.message.tag === 'stateDigest' ? [] : [packet]);
     const executed = [0, 1, 2, 3, 4, 5].map((client) => {
       propose(cluster, client, long);
       return cluster.executed(1).length;
     });
     expect([defaultParameters.pipelineMax, executed]).toEqual([4, [0, 0, 0, 0, 5, 5]]);
+  });
+
+  test('executes a change of members that it put off before it hears their leader call for promises', () => {
+    const cluster = busy();
+    const add = { address: replicaAt(3), key: '' };
+    const message = { tag: 'change', configuration: 1, add, remove: null, limits: null } as const;
+    cluster.request(0, 1, long, [0]);
+    cluster.send({ source: administrator, target: replicaAt(0), message });
+    const sent = [0, 1, 0, 1].map((i) => cluster.step(i).sent.map((packet) => packet.message.tag));
+    expect(sent.slice(1)).toEqual([['2b'], expect.arrayContaining(['1a']), expect.arrayContaining(['1b'])]);
   });
 
   test('takes no step more where its vote does not decide the batch', () => {

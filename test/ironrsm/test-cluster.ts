@@ -36,7 +36,8 @@ export class TestCluster {
     appOf: (index: number) => AnyApplication = () => anyRecorder,
   ) {
     this.replicas = Array.from({ length: size }, (_, i) => replicaAt(i));
-    const constants = { replicas: this.replicas, parameters: { ...defaultParameters, ...parameters } };
+    const administrators = [administrator];
+    const constants = { replicas: this.replicas, administrators, parameters: { ...defaultParameters, ...parameters } };
     this.hosts = this.replicas.map((replica, i) => new ReplicaHost({ ...constants, app: appOf(i) }, replica));
     this.#inboxes = this.replicas.map(() => []);
   }
@@ -154,3 +155,6 @@ export const ready = (size = 3, parameters = {}, clients = 2): TestCluster => {
 
 /** The ballot of the first view. */
 export const firstView: Ballot = { seqno: 1, proposer: 0 };
+
+/** Who may change the members of a test's cluster. */
+export const administrator: EndPoint = clientAt(250);

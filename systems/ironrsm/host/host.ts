@@ -70,7 +70,7 @@ export class ReplicaHost implements Host<RsmMessage, ReplicaAction> {
   readonly #received = processActions(false);
   readonly #toSelf = processActions(true);
   #unfinished = false;
-  /** Whether the last step ended with its packets, and left the actions to the next one. */
+  /** Whether the last step ended with its packets, and left the actions to a later one. */
   #hasPutOff = false;
 
   /** The replica at `me` as it starts: no member where the configuration does not name it. */
@@ -97,12 +97,14 @@ export class ReplicaHost implements Host<RsmMessage, ReplicaAction> {
   }
 
   /**
-   * One macro step: take what came, then act until nothing is enabled; after a vote for a long batch, in the next one.
+   * One macro step: take what came, then act until nothing is enabled; after a vote for a long batch, in a later one.
    * Throws `ApplicationFailure` and `StateDiffers`.
    */
   next(io: RsmIo): void {
     const packets = io.receiveAll(this.#packetsMax);
     this.#scope.begin(io, io.clock());
+    // What was put off may change the members, and only then does the call of their leader count.
+    if (this.#hasPutOff && packets.some(({ message: { tag } }) => tag !== '2a' && tag !== '2b')) this.#scheduler.run();
     for (let i = 0; i < packets.length; i++) {
       const packet = packets[i] as (typeof packets)[number];
       io.record(this.#received(i));
@@ -127,8 +129,8 @@ export class ReplicaHost implements Host<RsmMessage, ReplicaAction> {
   }
 
   /**
-   * The earliest timer, or 0 where the last step ended before everything was done, or it is to hand over. A quiet
-   * replica wakes for heartbeats alone, and for fewer.
+   * The earliest timer; at once where the last step put something off, or ended before everything was done, or it is
+   * to hand over. A quiet replica wakes for heartbeats alone, and for fewer.
    */
   wakeAtMs(): number {
     if (this.#hasPutOff) return afterOthers;
