@@ -177,6 +177,16 @@ describe('the main loop', () => {
     expect(seen).toEqual(flushes);
   });
 
+  it('gives way without a disk too, after a step that sent something', () => {
+    const node = newNode({ next: echo, wakeAtMs: () => afterOthers });
+    const seen: number[] = [];
+    node.time.giveWay = () => seen.push(node.flushes());
+    node.loop.step();
+    node.receive(1);
+    node.loop.step();
+    expect(seen).toEqual([1]);
+  });
+
   it('never hands a packet to oneself to the network', () => {
     const node = newNode({ next: (io) => io.deliverToSelf(1) });
     node.loop.step();

@@ -3,6 +3,7 @@ import { describe, expect, test } from 'vitest';
 import { afterOthers } from '../../src/host/host.js';
 import { defaultParameters } from '../../systems/ironrsm/shared/configuration.js';
 import { defaultSizes } from '../../systems/ironrsm/shared/sizes.js';
+import { messagesOf } from './lone-replica.js';
 import { replicaAt } from './recorder.js';
 import { administrator, ready, type TestCluster } from './test-cluster.js';
 
@@ -73,4 +74,15 @@ describe('a follower', () => {
     expect(propose(cluster, 0, long)).toContain('2b');
     expect(cluster.host(1).wakeAtMs()).toBeGreaterThan(cluster.nowMs);
   });
+});
+
+test('a leader puts nothing off, whatever another replica proposes', () => {
+  const cluster = busy();
+  cluster.request(0, 1, long, [0]);
+  const [proposal] = messagesOf('2a', cluster.step(0).sent);
+  if (proposal === undefined) throw new Error('nothing was proposed');
+  cluster.step(1);
+  cluster.deliver({ source: replicaAt(2), target: replicaAt(0), message: proposal });
+  cluster.step(0);
+  expect(cluster.replies(0, 1)).toEqual(['1']);
 });
