@@ -13,7 +13,7 @@ export const defaultSizes = {
   comparisonsMax: 64,
   /** Entries of the state that a digest takes in with one batch. */
   digestEntriesMax: 64,
-  /** Bytes of a batch whose execution takes longer than a step more does: a follower lets its vote leave first. */
+  /** Bytes of a batch from which on a follower lets its vote leave before it executes. */
   longBatchBytes: 1024,
   /** Rounds of actions in one step, before packets are looked at again. */
   roundsMax: 64,
