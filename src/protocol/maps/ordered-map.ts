@@ -4,7 +4,7 @@
  * key. The order is that of UTF-16 units. docs/adr/0003-persistent-map.md says why these maps are not from a library.
  */
 import { MapValue } from './map-value.js';
-import { childFor, Edit, isBranch, Leaf, type Node, positionIn, sizeOf } from './ordered-map/node.js';
+import { Edit, Leaf, leafFor, type Node, positionIn, sizeOf } from './ordered-map/node.js';
 import { insert, remove, update } from './ordered-map/update.js';
 import { diffTrees, equalTrees, leavesFrom } from './ordered-map/walk.js';
 
@@ -42,8 +42,7 @@ export class OrderedMap<V> extends MapValue<string, V> {
   }
 
   get(key: string): V | undefined {
-    let at: Node<V> | undefined = this.root;
-    while (at !== undefined && isBranch(at)) at = childFor(at, key);
+    const at = leafFor(this.root, key);
     if (at === undefined) return undefined;
     const i = positionIn(at.keys, key);
     return at.keys[i] === key ? at.values[i] : undefined;

@@ -16,15 +16,15 @@ export class Edit {}
 // version of the whole path, and with it what is young, until the next full collection.
 
 /**
- * Some keys in ascending order of UTF-16 units, with their values. Never empty but in the empty map. Of an edit's own
- * leaf both arrays are its own; others may share that of the keys.
+ * Some keys in ascending order of UTF-16 units, with their values. Never empty but in the empty map. The array of the
+ * values is the leaf's own; that of the keys is shared by all versions that have the same ones.
  */
 export class Leaf<V> {
   readonly owner: Edit | undefined;
-  readonly keys: string[];
+  readonly keys: readonly string[];
   readonly values: V[];
 
-  constructor(owner: Edit | undefined, keys: string[], values: V[]) {
+  constructor(owner: Edit | undefined, keys: readonly string[], values: V[]) {
     this.owner = owner;
     this.keys = keys;
     this.values = values;
@@ -91,6 +91,13 @@ export const rankIn = (digits: number, digit: number): number => {
 export const childFor = <V>({ place, digits, children }: Branch<V>, key: string): Node<V> | undefined => {
   const digit = digitAt(key, place);
   return (digits & (1 << digit)) === 0 ? undefined : children[rankIn(digits, digit)];
+};
+
+/** The leaf to which the digits of `key` lead; `undefined` where a branch has no child for it. */
+export const leafFor = <V>(root: Node<V>, key: string): Leaf<V> | undefined => {
+  let at: Node<V> | undefined = root;
+  while (at !== undefined && isBranch(at)) at = childFor(at, key);
+  return at;
 };
 
 /**

@@ -10,6 +10,7 @@ import {
   type Edit,
   isBranch,
   Leaf,
+  leafFor,
   leafKeysMax,
   lowestLeaf,
   type Node,
@@ -22,17 +23,11 @@ type Maybe = Edit | undefined;
 
 const isOwn = <V>(node: Node<V>, edit: Maybe): boolean => edit !== undefined && node.owner === edit;
 
-/**
- * Where the digits of a key lead: the branches from the root on, and the leaf, `undefined` if the last branch has no
- * child for it.
- */
-const descend = <V>(root: Node<V>, key: string, path: Branch<V>[]): Leaf<V> | undefined => {
-  let at: Node<V> | undefined = root;
-  while (at !== undefined && isBranch(at)) {
-    path.push(at);
-    at = childFor(at, key);
-  }
-  return at;
+/** The branches through which the digits of a key lead, from the root on. */
+const pathTo = <V>(root: Node<V>, key: string): readonly Branch<V>[] => {
+  const path: Branch<V>[] = [];
+  for (let at: Node<V> | undefined = root; at !== undefined && isBranch(at); at = childFor(at, key)) path.push(at);
+  return path;
 };
 
 /** The tree with `part` where the first `depth` branches of `path` lead `key`; their sizes grow by `growth`. */
@@ -76,33 +71,35 @@ const cut = <V>({ keys, values }: Leaf<V>, owner: Maybe): Branch<V> => {
   return branch;
 };
 
-/** The leaf with another value at position `i`. */
-const withValue = <V>(leaf: Leaf<V>, i: number, value: V, edit: Maybe): Leaf<V> => {
-  // What nobody changes in place may be shared.
-  const changed = isOwn(leaf, edit)
-    ? leaf
-    : new Leaf(edit, edit === undefined ? leaf.keys : leaf.keys.slice(), leaf.values.slice());
-  changed.values[i] = value;
-  return changed;
+/** The node itself where it is the edit's, else a copy that is. */
+const owned = <V>(node: Node<V>, edit: Maybe): Node<V> => {
+  if (isOwn(node, edit)) return node;
+  return isBranch(node)
+    ? new Branch(edit, node.place, node.digits, node.children.slice(), node.size)
+    : new Leaf(edit, node.keys, node.values.slice());
+};
+
+/** The tree with another value for `key`, which is at position `i` of its leaf. The shape stays, so no path is kept. */
+const withValue = <V>(root: Node<V>, key: string, i: number, value: V, edit: Maybe): Node<V> => {
+  const top = owned(root, edit);
+  let at = top;
+  while (isBranch(at)) {
+    const rank = rankIn(at.digits, digitAt(key, at.place));
+    const child = owned(at.children[rank] as Node<V>, edit);
+    at.children[rank] = child;
+    at = child;
+  }
+  at.values[i] = value;
+  return top;
 };
 
 /** The leaf with a key more, at position `i`. */
-const withOneMore = <V>(leaf: Leaf<V>, i: number, key: string, value: V, edit: Maybe): Leaf<V> => {
-  // `splice` leaves room for more behind what it has put in: of use to an edit, and otherwise twice the memory of many
-  // small arrays.
-  if (!isOwn(leaf, edit)) return new Leaf(edit, leaf.keys.toSpliced(i, 0, key), leaf.values.toSpliced(i, 0, value));
-  leaf.keys.splice(i, 0, key);
-  leaf.values.splice(i, 0, value);
-  return leaf;
-};
+const withOneMore = <V>({ keys, values }: Leaf<V>, i: number, key: string, value: V, edit: Maybe): Leaf<V> =>
+  new Leaf(edit, keys.toSpliced(i, 0, key), values.toSpliced(i, 0, value));
 
 /** The leaf without the key at position `i`. */
-const withOneLess = <V>(leaf: Leaf<V>, i: number, edit: Maybe): Leaf<V> => {
-  if (!isOwn(leaf, edit)) return new Leaf(edit, leaf.keys.toSpliced(i, 1), leaf.values.toSpliced(i, 1));
-  leaf.keys.splice(i, 1);
-  leaf.values.splice(i, 1);
-  return leaf;
-};
+const withOneLess = <V>({ keys, values }: Leaf<V>, i: number, edit: Maybe): Leaf<V> =>
+  new Leaf(edit, keys.toSpliced(i, 1), values.toSpliced(i, 1));
 
 /** A branch of two parts, the keys of which differ at `place` for the first time. */
 const branchOf = <V>(place: number, part: Branch<V>, leaf: Leaf<V>, owner: Maybe): Branch<V> => {
@@ -151,7 +148,7 @@ const joined = <V>(leaves: readonly Leaf<V>[], owner: Maybe): Leaf<V> =>
   );
 
 /**
- * The tree with a key that it does not have; `path` and `leaf` as `descend` found them, and the key's position in that
+ * The tree with a key that it does not have; `path` and `leaf` as its digits lead, and the key's position in that
  * leaf.
  */
 const withKey = <V>(
@@ -210,17 +207,16 @@ export const update = <V>(
   change: (value: V | undefined) => V | undefined,
   edit: Maybe,
 ): Node<V> => {
-  const path: Branch<V>[] = [];
-  const leaf = descend(root, key, path);
+  const leaf = leafFor(root, key);
   const i = leaf === undefined ? 0 : positionIn(leaf.keys, key);
   const isThere = leaf?.keys[i] === key;
   const was = isThere ? leaf.values[i] : undefined;
   const is = change(was);
   // Not by `===`, which looks into both of two different objects: what is replaced lies cold in memory.
   if (Object.is(is, was)) return root;
-  if (!isThere) return withKey(path, leaf, i, key, is as V, edit);
-  if (is === undefined) return withoutKey(path, leaf, i, key, edit);
-  return rebuilt(path, path.length, key, withValue(leaf, i, is, edit), 0, edit);
+  if (!isThere) return withKey(pathTo(root, key), leaf, i, key, is as V, edit);
+  if (is === undefined) return withoutKey(pathTo(root, key), leaf, i, key, edit);
+  return withValue(root, key, i, is, edit);
 };
 
 /** The tree with `value` at `key`; the same node if it was there already. */
