@@ -64,8 +64,12 @@ const first = (args: Args): Uint8Array => args[0] as Uint8Array;
 const second = (args: Args): Uint8Array => args[1] as Uint8Array;
 const third = (args: Args): Uint8Array => args[2] as Uint8Array;
 
+const firstPlainly: Plan['reply'] = (told) => plainly(told[0]);
+
 /** A plan of one command, or of some that are answered with what the first of them told. */
-const asking = (...commands: readonly Command[]): Plan => ({ commands, reply: ([told]) => plainly(told) });
+const asking = (...commands: readonly Command[]): Plan => ({ commands, reply: firstPlainly });
+
+const replyToSet: Plan['reply'] = (told) => (told[0]?.tag === 'done' ? (told[0].done ? ok : nil) : plainly(told[0]));
 
 const answering = (command: Command, reply: (outcome: Outcome) => Reply): Plan => ({
   commands: [command],
@@ -105,7 +109,7 @@ const planSet = (args: Args): Plan | Reply => {
     } else return syntaxError;
   }
   const command = lent(first(args), second(args), when, expiry);
-  return tells ? asking(get(first(args)), command) : answering(command, (o) => (isDone(o) ? ok : nil));
+  return tells ? asking(get(first(args)), command) : { commands: [command], reply: replyToSet };
 };
 
 const planSetFor =

@@ -55,6 +55,9 @@ const [star, dollar, carriageReturn, newline, zero] = [0x2a, 0x24, 0x0d, 0x0a, 0
 
 const nothing = new Uint8Array();
 
+/** Arguments for which room is made before they come: `push` would make it for seventeen. */
+const fewArguments = 8;
+
 /** One connection's input. */
 export class RespParser {
   readonly #limits: RespLimits;
@@ -64,7 +67,9 @@ export class RespParser {
   #at = 0;
   /** Arguments that the array under way still lacks; -1 outside of an array. */
   #missing = -1;
+  /** The first `#argsCount` have come. */
   #args: Uint8Array[] = [];
+  #argsCount = 0;
   #argsBytes = 0;
   /** Bytes of the argument under way; -1 before its length is known. */
   #length = -1;
@@ -86,7 +91,7 @@ export class RespParser {
 
   /** Bytes that wait in the parser: those not read yet, and those of a command that is not whole. */
   get heldBytes(): number {
-    const args = this.#argsBytes + argumentBytes * this.#args.length;
+    const args = this.#argsBytes + argumentBytes * this.#argsCount;
     return this.#input.length - this.#at + args + this.#part.length;
   }
 
@@ -151,6 +156,7 @@ export class RespParser {
   #startOver(): void {
     this.#missing = -1;
     this.#args = [];
+    this.#argsCount = 0;
     this.#argsBytes = 0;
     this.#skipped = -1;
     this.#length = -1;
@@ -161,7 +167,9 @@ export class RespParser {
   #startArray(start: number, end: number): Parsed | undefined {
     const count = integerIn(this.#input, start, end);
     if (count === undefined || count > this.#limits.argumentsMax) return protocolError('invalid multibulk length');
-    if (count > 0) this.#missing = count;
+    if (count <= 0) return undefined;
+    this.#missing = count;
+    this.#args = new Array(Math.min(count, fewArguments));
     return undefined;
   }
 
@@ -189,21 +197,21 @@ export class RespParser {
     const isWhole = this.#at + wanted <= this.#input.length;
     if (isWhole && this.#partBytes === 0) {
       // Not `subarray`, which costs a third more.
-      this.#args.push(new Uint8Array(this.#memory, this.#input.byteOffset + this.#at, this.#length));
+      this.#add(new Uint8Array(this.#memory, this.#input.byteOffset + this.#at, this.#length));
       this.#at += wanted;
-    } else {
-      const piece = this.#input.subarray(this.#at, this.#at + wanted);
-      this.#at += piece.length;
-      this.#keep(piece);
-      if (!isWhole) return more;
-      this.#args.push(this.#part.subarray(0, this.#length));
+      return undefined;
     }
-    this.#argsBytes += this.#length;
-    this.#nextArgument();
+    const piece = this.#input.subarray(this.#at, this.#at + wanted);
+    this.#at += piece.length;
+    this.#keep(piece);
+    if (!isWhole) return more;
+    this.#add(this.#part.subarray(0, this.#length));
     return undefined;
   }
 
-  #nextArgument(): void {
+  #add(argument: Uint8Array): void {
+    this.#args[this.#argsCount++] = argument;
+    this.#argsBytes += argument.length;
     this.#missing--;
     this.#length = -1;
     this.#part = nothing;
@@ -216,9 +224,8 @@ export class RespParser {
     this.#at += came;
     this.#partBytes += came;
     if (came < wanted) return more;
-    if (this.#skipped < 0) this.#skipped = this.#args.length;
-    this.#args.push(nothing);
-    this.#nextArgument();
+    if (this.#skipped < 0) this.#skipped = this.#argsCount;
+    this.#add(nothing);
     return undefined;
   }
 

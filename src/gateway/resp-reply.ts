@@ -49,7 +49,7 @@ export class ReplyWriter {
   write(reply: Reply, version: RespVersion): void {
     switch (reply.tag) {
       case 'simple':
-        this.#text += `+${reply.text}\r\n`;
+        this.#text += reply === ok ? '+OK\r\n' : `+${reply.text}\r\n`;
         return;
       case 'error':
         this.#text += `-${oneLine(reply.message)}\r\n`;

@@ -52,6 +52,11 @@ describe('the parser of a gateway', () => {
     expect(parsed([input])).toEqual([['SET', 'k', '\r\n$\0\xff'], ['ping'], ['get', 'k'], ['GET', '']]);
   });
 
+  it('finds just the arguments that were sent, however many they are', () => {
+    const commands = Array.from({ length: 20 }, (_, n) => Array.from({ length: n + 1 }, (_, i) => `${n}.${i}`));
+    expect(parsed([Buffer.concat(commands.map((words) => array(...words)))])).toStrictEqual(commands);
+  });
+
   it('finds the same wherever its input is cut', () => {
     const words = fc.array(fc.uint8Array({ maxLength: 40 }), { minLength: 1, maxLength: 5 });
     const command = fc.oneof(

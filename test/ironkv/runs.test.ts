@@ -72,6 +72,27 @@ describe('the Gets and Sets of a connection', () => {
     expect(told).toEqual(sets(3).map((command) => [command, settlement]));
   });
 
+  it.each([
+    ['takes place', [done]],
+    ['is lost', [lost]],
+    ['is asked anew one by one', [apart, ...sets(followedRunMin).map(() => done)]],
+  ])('have all settled only once their run %s, and what waited behind it has too', async (_, settlements) => {
+    const { runs, ask, sent } = world();
+    await runs.allSettled();
+    ask(...sets(followedRunMin), ttl('a'));
+    let isSettled = false;
+    void runs.allSettled().then(() => {
+      isSettled = true;
+    });
+    for (const [i, settlement] of [...settlements, lost].entries()) {
+      await new Promise(setImmediate);
+      expect(isSettled).toBe(false);
+      sent[i]?.settled(settlement);
+    }
+    await new Promise(setImmediate);
+    expect(isSettled).toBe(true);
+  });
+
   it('tell no guess where their run is lost', async () => {
     const { ask, sent, told } = world();
     ask(...gets(2));

@@ -2,14 +2,14 @@
  * What one connection to a gateway asks of IronKV (README.md, "The gateway of the Redis protocol"). Several commands at
  * one moment are read, worked out here, and executed by the host of their keys if nothing came between.
  */
-import type { GatewaySession } from '../../../src/client/gateway-sessions.js';
-import type { StoreFailure, StoreSession, StoreSettlement, StoreSettlements } from '../../../src/gateway/store.js';
+import type { StoreFailure, StoreSession, StoreSettlements } from '../../../src/gateway/store.js';
 import { applied, type Held } from '../../../src/key-value/applied.js';
 import * as kv from '../../../src/key-value/commands.js';
 import { equalBytes } from '../../../src/spec/bytes.js';
 import { type Command, type Outcome, textOfKey, wireMax } from '../shared/commands.js';
 import type { Settlement } from './outcome.js';
 import { fitsMessages } from './requests.js';
+import type { Runs } from './runs.js';
 
 /** Cursors that a gateway remembers; those that were given first are forgotten first. */
 const cursorsMax = 10_000;
@@ -46,9 +46,6 @@ const failed = (message: string): StoreFailure => ({ tag: 'failed', error: { mes
 
 const strange = failed('the host answered something else');
 
-const isOfKey = (ended: Settlement): ended is Settlement & StoreSettlement =>
-  ended.tag === 'failed' || ended.outcome.tag !== 'keys';
-
 /** How often commands are worked out anew because somebody else changed their keys. */
 const triesMax = 1000;
 
@@ -61,29 +58,20 @@ interface Draft {
 
 /** Requests of one connection, each executed after those before it. */
 export class KvRespSession implements StoreSession {
-  readonly #session: GatewaySession<Command, Settlement>;
+  readonly #session: Runs;
   readonly #parts: SessionParts;
   /** What came while several commands are under way, in order; `undefined` while none are. */
   #waiting: (() => void)[] | undefined;
-  /** Single commands that were asked for and have not settled, and who waits until there are none. */
-  #unsettled = 0;
-  #onQuiet: (() => void) | undefined;
 
-  constructor(session: GatewaySession<Command, Settlement>, parts: SessionParts) {
+  constructor(session: Runs, parts: SessionParts) {
     this.#session = session;
     this.#parts = parts;
   }
 
   readonly request: StoreSession['request'] = (command, settled) => {
-    if (this.#waiting !== undefined) {
-      this.#waiting.push(() => this.request(command, settled));
-      return;
-    }
-    this.#unsettled++;
-    this.#session.request(command, (ended) => {
-      settled(isOfKey(ended) ? ended : strange);
-      if (--this.#unsettled === 0) this.#onQuiet?.();
-    });
+    if (this.#waiting !== undefined) this.#waiting.push(this.request.bind(this, command, settled));
+    // The client takes no outcome of another kind than its command has (`fits`), so this is never one of `keys`.
+    else this.#session.request(command, settled as (ended: Settlement) => void);
   };
 
   readonly all: StoreSession['all'] = (commands, expected, settled) => {
@@ -134,10 +122,7 @@ export class KvRespSession implements StoreSession {
   /** Hosts are asked outside the session, so what came before must have ended. One call at a time. */
   readonly countKeys: StoreSession['countKeys'] = async () => {
     await this.#turn();
-    if (this.#unsettled > 0)
-      await new Promise<void>((resolve) => {
-        this.#onQuiet = resolve;
-      });
+    await this.#session.allSettled();
     return this.#parts.countKeys();
   };
 

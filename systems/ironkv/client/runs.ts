@@ -42,6 +42,8 @@ interface Asked<C extends Command = Command> {
 
 type Run = readonly Asked<Get | PlainSet>[];
 
+const mayRun = (asked: Asked): asked is Run[number] => asked.command.tag === 'get' || asked.command.tag === 'set';
+
 /** A run as a request, and what its Gets find, in their order, if that takes place. */
 interface Plan {
   readonly expected: readonly Expected[];
@@ -96,6 +98,9 @@ export class Runs implements GatewaySession<Command, Settlement> {
   #singles = 0;
   /** So many Gets still go by themselves before the next guess. */
   #unguessed = 0;
+  /** Commands that were asked for and have not settled, and who waits until there are none. */
+  #unsettled = 0;
+  #onAllSettled: (() => void) | undefined;
   #closed = false;
 
   constructor(session: GatewaySession<Command, Settlement>, nearby: Nearby) {
@@ -105,7 +110,16 @@ export class Runs implements GatewaySession<Command, Settlement> {
 
   request(command: Command, settled: Asked['settled']): void {
     const asked = { command, settled };
+    this.#unsettled++;
     if (this.#isUnderWay || !this.#takes(asked)) this.#behind.push(asked);
+  }
+
+  /** Resolves once nothing is unsettled; never after `close`. One call at a time. */
+  allSettled(): Promise<void> {
+    return new Promise((resolve) => {
+      if (this.#unsettled === 0) resolve();
+      else this.#onAllSettled = resolve;
+    });
   }
 
   close(): void {
@@ -117,9 +131,8 @@ export class Runs implements GatewaySession<Command, Settlement> {
 
   /** Gathers or sends; `false` where it has to wait for the run that it ended. */
   #takes(asked: Asked): boolean {
-    const { command, settled } = asked;
-    if ((command.tag === 'get' || command.tag === 'set') && this.#takesRoom(command)) {
-      if (this.#run.push({ command, settled }) === 1) process.nextTick(this.#endOfTurn);
+    if (mayRun(asked) && this.#takesRoom(asked.command)) {
+      if (this.#run.push(asked) === 1) process.nextTick(this.#endOfTurn);
       return true;
     }
     this.#sendRun(followedRunMin);
@@ -167,8 +180,8 @@ export class Runs implements GatewaySession<Command, Settlement> {
     for (const asked of run) {
       if (this.#closed) return;
       if (isInVain) this.#sendSingle(asked);
-      else if (outcome === undefined || asked.command.tag === 'set') asked.settled(settlement);
-      else asked.settled({ tag: 'outcome', outcome: { tag: 'value', value: found[gets++] ?? null } });
+      else if (outcome === undefined || asked.command.tag === 'set') this.#settle(asked, settlement);
+      else this.#settle(asked, { tag: 'outcome', outcome: { tag: 'value', value: found[gets++] ?? null } });
     }
     if (isInVain) this.#unguessed = singlesPerMiss * run.length;
     // Only now: what those ask who were told comes behind what waits.
@@ -190,12 +203,18 @@ export class Runs implements GatewaySession<Command, Settlement> {
     this.#behindFrom = 0;
   }
 
-  #sendSingle({ command, settled }: Asked): void {
+  #sendSingle(asked: Asked): void {
+    const { command } = asked;
     if (command.tag === 'get' && this.#unguessed > 0) this.#unguessed--;
     this.#session.request(command, (settlement) => {
       this.#singles--;
-      settled(settlement);
+      this.#settle(asked, settlement);
     });
     this.#singles++;
+  }
+
+  #settle({ settled }: Asked, settlement: Settlement): void {
+    settled(settlement);
+    if (--this.#unsettled === 0) this.#onAllSettled?.();
   }
 }
