@@ -8,7 +8,7 @@ import type { E } from '../spec/prelude.js';
 import type { NodeHealth } from './health.js';
 import type { Component, HostRefinement, ServiceCheck, StepInvariant } from './host/host-refinement.js';
 import { witnessOf } from './host/witness.js';
-import { ProtocolRunner } from './run/protocol-runner.js';
+import { type AnswersFirst, ProtocolRunner } from './run/protocol-runner.js';
 import type { HostOf, HostTypes } from './system-types.js';
 import { copied } from './values/index.js';
 
@@ -129,6 +129,12 @@ export interface NodeDefinition<T extends HostTypes> {
   readonly varying?: readonly string[];
   /** What operators are told of a node, from its protocol's state. */
   readonly health?: (state: T['state']) => NodeHealth;
+  /**
+   * For a node whose protocol acts by itself: whether others wait for what these packets of one step make it send, and
+   * not for its actions. These then follow in a later step, and a few more such steps may come between. It changes no
+   * step of the protocol, only their order. The packets must not be changed. Absent: it acts in every step.
+   */
+  readonly answersFirst?: AnswersFirst<T['message']>;
   /** What the spec says of a step of the protocol, as far as one node can tell. */
   readonly service?: (constants: T['constants']) => ServiceCheck<T>;
 }
@@ -202,6 +208,7 @@ export const hostedBy = <T extends ActionTypes>(
     stateVersion,
     varying,
     health,
+    answersFirst,
   }: NodeDefinition<T>,
   { createHost, components, counters, restore, members, health: hostHealth, handOver }: Hosted<T>,
 ): SystemDefinition<T> => {
@@ -226,7 +233,7 @@ export const hostedBy = <T extends ActionTypes>(
     health: { host: hostHealth, state: health },
     ...(handOver && { handOver }),
     ...(restore && { restore: (host, state) => restore(host, trace.restore(state, copied(trace.strip(state)))) }),
-    understudy: (me, from) => new ProtocolRunner(protocol as never, me, from),
+    understudy: (me, from) => new ProtocolRunner(protocol as never, me, from, answersFirst),
     refinement: {
       ...{ protocol, codec, components, stepInvariants },
       witness: witnessOf(protocol),

@@ -13,7 +13,7 @@ import { holds, violated } from '../../src/spec/check.js';
 import { memberMistakes, parameterMistakes } from '../../src/spec/constants.js';
 import { E } from '../../src/spec/prelude.js';
 import { applicationApart, applications } from './applications.js';
-import { comingBack, hasLeft, ironrsmProtocol, isMember, type Replica } from './protocol/protocol.js';
+import { comingBack, hasLeft, ironrsmProtocol, isMember, type Replica, votesFirst } from './protocol/protocol.js';
 import { replicaHealth } from './refinement/health.js';
 import { ballotOrder } from './refinement/history/history.js';
 import { batchService } from './refinement/service.js';
@@ -147,4 +147,5 @@ export const ironrsmNodes: NodeDefinition<RsmTypes> = {
   stepInvariants,
   service: batchService,
   health: replicaHealth,
+  answersFirst: votesFirst,
 };

@@ -9,12 +9,14 @@ import { ironrsmNodes } from '../../systems/ironrsm/nodes.js';
 import type { RsmTypes } from '../../systems/ironrsm/refinement/types.js';
 
 // The rest of a simulation looks at clients and at protocol states, which are the same.
-const simulation = {
-  ...ironrsmSimulation,
-  definition: alone(ironrsmNodes),
-} as unknown as SimulatedSystem<Alone<RsmTypes>>;
+const simulationOf = (nodes: typeof ironrsmNodes) =>
+  ({ ...ironrsmSimulation, definition: alone(nodes) }) as unknown as SimulatedSystem<Alone<RsmTypes>>;
 
-describe('replicas that run their protocol by themselves', () => {
+describe.each([
+  ['as they are', simulationOf(ironrsmNodes)],
+  // Batches of a simulation are short. And whatever a system says here must cost neither safety nor progress.
+  ['and put off whatever they can', simulationOf({ ...ironrsmNodes, answersFirst: () => true })],
+])('replicas that run their protocol by themselves, %s', (_, simulation) => {
   const reached = new Map<string, number>();
 
   // Without progress after the faults a run finds something, too.

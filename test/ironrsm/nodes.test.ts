@@ -1,7 +1,10 @@
 /** A replica without host code: what its protocol leaves open it decides as a host would. */
 import { describe, expect, it } from 'vitest';
+import { afterOthers } from '../../src/host/host.js';
 import type { StepIo } from '../../src/host/step/step-io.js';
 import { alone } from '../../src/refinement/run/alone.js';
+import { putOffMax } from '../../src/refinement/run/protocol-runner.js';
+import type { EndPoint } from '../../src/spec/endpoint.js';
 import { natMax } from '../../src/spec/nat.js';
 import type { Packet } from '../../src/spec/packet.js';
 import { ironrsmNodes } from '../../systems/ironrsm/nodes.js';
@@ -9,6 +12,7 @@ import { whomToAsk } from '../../systems/ironrsm/protocol/choices.js';
 import { ironrsmProtocol, type Replica } from '../../systems/ironrsm/protocol/protocol.js';
 import { type Configuration, defaultParameters, type Parameters } from '../../systems/ironrsm/shared/configuration.js';
 import { batchCodec, type Message, type RsmMessage } from '../../systems/ironrsm/shared/messages.js';
+import { digestOf } from '../../systems/ironrsm/shared/requests.js';
 import { anyRecorder, clientAt, replicaAt } from './recorder.js';
 import { RecordingIo } from './recording-io.js';
 
@@ -79,5 +83,86 @@ describe('a replica without host code', () => {
     };
     const asked = [7, 8, 9, 10].map((check) => whomToAsk(behind, undefined, check * retransmitMs + check)[0]?.askFrom);
     expect(asked).toEqual([3, 1, 3, 1]);
+  });
+});
+
+const definition = alone(ironrsmNodes);
+
+describe.each([
+  ['runs alone', (place: EndPoint) => definition.createHost(configurationOf(3), place)],
+  [
+    'stands in for its host',
+    (place: EndPoint) => definition.understudy?.(place, ironrsmProtocol.init(configurationOf(3), place)),
+  ],
+])('a follower whose protocol %s', (_, create) => {
+  const ballot = { seqno: 1, proposer: 0 };
+
+  /** A proposal of about so many bytes, and the leader's vote for it. */
+  const proposal = (opn: number, bytes: number): readonly RsmMessage[] => {
+    const value = new Uint8Array(bytes);
+    const asked = {
+      tag: 'execute',
+      client: clientAt(0),
+      session: 0,
+      seqno: 1,
+      floor: 1,
+      until: natMax,
+      value,
+    } as const;
+    const batch = batchCodec.encode({ stamp: 0, requests: [asked] });
+    return [
+      { tag: '2a', ballot, opn, batch },
+      { tag: '2b', ballot, opn, digest: digestOf(batch) },
+    ];
+  };
+
+  const follower = () => {
+    const target = replicaAt(1);
+    const runner = create(target);
+    if (runner === undefined) throw new Error('nobody stands in');
+    const step = (messages: readonly RsmMessage[]): RecordingIo => {
+      const inbox = messages.map((message): Packet<RsmMessage> => ({ source: me, target, message }));
+      const io = new RecordingIo(target, inbox, 0);
+      runner.next(io as StepIo<RsmMessage, never>);
+      return io;
+    };
+    step([]);
+    return { runner, step, executed: () => runner.state.executor.opsComplete };
+  };
+
+  it('votes for a long batch, gives way, and executes it in the next step', () => {
+    const { runner, step, executed } = follower();
+    expect(step(proposal(0, 1024)).sent.map(({ message }) => message.tag)).toContain('2b');
+    expect([executed(), runner.wakeAtMs()]).toEqual([0, afterOthers]);
+    step([]);
+    expect(executed()).toBe(1);
+    expect(runner.wakeAtMs()).toBeGreaterThan(0);
+  });
+
+  it.each<readonly [string, readonly RsmMessage[]]>([
+    ['a short batch', proposal(0, 1)],
+    ['a long one that comes with anything else', [...proposal(0, 1024), { tag: 'statusRequest', nonce: 1 }]],
+  ])('executes %s in the step of its vote', (_, messages) => {
+    const { step, executed } = follower();
+    step(messages);
+    expect(executed()).toBe(1);
+  });
+
+  it('executes what it put off before it takes a packet of another kind', () => {
+    const { step } = follower();
+    step(proposal(0, 1024));
+    const { sent } = step([{ tag: 'statusRequest', nonce: 1 }]);
+    expect(sent.map(({ message }) => message)).toContainEqual(
+      expect.objectContaining({ tag: 'status', opsComplete: 1 }),
+    );
+  });
+
+  it('puts off only a few steps in a row, where every step brings a proposal', () => {
+    const { step, executed } = follower();
+    const counts = [0, 1, 2, 3, 4, 5].map((opn) => {
+      step(proposal(opn, 1024));
+      return executed();
+    });
+    expect([putOffMax, counts]).toEqual([4, [0, 0, 0, 0, 5, 5]]);
   });
 });

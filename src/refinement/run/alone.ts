@@ -23,7 +23,7 @@ export const alone = <T extends HostTypes>(nodes: NodeDefinition<T>): SystemDefi
     ActionStep<T['message']>
   >;
   return hostedBy(definition, {
-    createHost: (constants, me) => new ProtocolRunner(protocol, me, protocol.init(constants, me)),
+    createHost: (constants, me) => new ProtocolRunner(protocol, me, protocol.init(constants, me), nodes.answersFirst),
     components: [{ kind: 'persistent', name: 'state', host: ({ state }) => state, protocol: (state) => state }],
   });
 };

@@ -3,7 +3,7 @@
  * offers it: in the table's order, with the first witness that is enabled.
  */
 import type { ActionRecord } from '../../host/action-record.js';
-import type { Host } from '../../host/host.js';
+import { afterOthers, type Host } from '../../host/host.js';
 import type { StepIo } from '../../host/step/step-io.js';
 import type { ActionProtocol, ActionStep } from '../../protocol/actions.js';
 import type { EndPoint } from '../../spec/endpoint.js';
@@ -15,6 +15,12 @@ export const receiveMax = 64;
 
 /** Rounds of actions in one step, at most: a step ends whatever the actions enable. */
 const roundsMax = 64;
+
+/** Steps in a row that end with their packets, at most: actions get their turn whatever comes in. */
+export const putOffMax = 4;
+
+/** Whether a step that took these packets ends with what they make it send, and leaves its actions to a later one. */
+export type AnswersFirst<M> = (packets: readonly Packet<M>[]) => boolean;
 
 type Io<M> = StepIo<M, ActionRecord>;
 type From = Pick<ActionRecord, 'index' | 'toSelf'>;
@@ -41,16 +47,20 @@ export interface ProtocolStep<S, M> {
 export class ProtocolRunner<C, S, M> implements Host<M, ActionRecord> {
   readonly #protocol: ActionProtocol<C, S, M, ActionStep<M>>;
   readonly #me: EndPoint;
+  readonly #answersFirst: AnswersFirst<M> | undefined;
   #state: S;
   #taken: ProtocolStep<S, M>[] = [];
   #nowMs = 0;
   #unfinished = false;
+  /** The last so many steps ended with their packets. */
+  #putOff = 0;
 
   /** `from`: the state in which it begins, such as the protocol's first one, or the last that a judge found right. */
-  constructor(protocol: ActionProtocol<C, S, M, ActionStep<M>>, me: EndPoint, from: S) {
+  constructor(protocol: ActionProtocol<C, S, M, ActionStep<M>>, me: EndPoint, from: S, answersFirst?: AnswersFirst<M>) {
     this.#protocol = protocol;
     this.#me = me;
     this.#state = from;
+    this.#answersFirst = answersFirst;
   }
 
   /** Immutable. */
@@ -67,14 +77,23 @@ export class ProtocolRunner<C, S, M> implements Host<M, ActionRecord> {
     this.#taken = [];
     const packets = io.receiveAll(receiveMax);
     this.#nowMs = io.clock();
+    const putsOff = packets.length > 0 && this.#putOff < putOffMax && this.#answersFirst?.(packets) === true;
+    // Other packets do not overtake what was put off: it may decide whether they are ignored.
+    if (this.#putOff > 0 && !putsOff && packets.length > 0) this.#act(io);
     for (const [index, packet] of packets.entries()) this.#take(io, packet, { index });
-    this.#unfinished = true;
-    for (let round = 0; round < roundsMax && this.#unfinished; round++) this.#unfinished = this.#actOnce(io);
+    this.#putOff = putsOff ? this.#putOff + 1 : 0;
+    if (!putsOff) this.#act(io);
     io.touch('state');
   }
 
   wakeAtMs(): number {
+    if (this.#putOff > 0) return afterOthers;
     return this.#unfinished ? 0 : this.#protocol.wakeAtMs(this.#state, this.#nowMs);
+  }
+
+  #act(io: Io<M>): void {
+    this.#unfinished = true;
+    for (let round = 0; round < roundsMax && this.#unfinished; round++) this.#unfinished = this.#actOnce(io);
   }
 
   /** Gives each action that needs no packet one chance; whether any was enabled. */

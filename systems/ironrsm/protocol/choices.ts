@@ -1,7 +1,9 @@
 /**
- * What the protocol leaves open, as a replica that runs by itself decides it: how much goes into a batch, and whom to
- * ask. Nothing is safe only because of it: a host may decide otherwise.
+ * What the protocol leaves open, as a replica that runs by itself decides it: how much goes into a batch, whom to ask,
+ * and what comes first. Nothing is safe only because of it: a host may decide otherwise.
  */
+import type { Packet } from '../../../src/spec/packet.js';
+import type { RsmMessage } from '../shared/messages.js';
 import { holdersOfMissing } from './learner.js';
 import type { Asked } from './progress.js';
 import { highestVote, isLeading, nextProposal, votedMax } from './proposer.js';
@@ -59,3 +61,14 @@ export const whomToAsk = (s: Replica, _: unknown, nowMs: number): readonly Asked
   if (!isStalled || s.transfer.inbound !== null) return [{ fetchFrom: null, askFrom: null }];
   return [{ fetchFrom: inTurn(holdersOfMissing(s), s, nowMs), askFrom: inTurn(replicasAhead(s), s, nowMs) }];
 };
+
+/** Bytes of a batch that takes longer to execute than a step more does. */
+const longBatchBytes = 1024;
+
+/**
+ * Whether a replica votes, and executes in a later step: clients wait for the vote alone. Nothing but proposals and
+ * votes may overtake an execution, which may change the members (docs/adr/0030-the-vote-leaves-first.md).
+ */
+export const votesFirst = (packets: readonly Packet<RsmMessage>[]): boolean =>
+  packets.every(({ message: { tag } }) => tag === '2a' || tag === '2b') &&
+  packets.some(({ message }) => message.tag === '2a' && message.batch.length >= longBatchBytes);

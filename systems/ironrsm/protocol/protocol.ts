@@ -44,6 +44,7 @@ import {
   processStateRequest,
 } from './transfer.js';
 
+export { votesFirst } from './choices.js';
 export { comingBack, hasLeft, isMember } from './configurations.js';
 export type { Answer, Machine } from './machine.js';
 export { isLeading, votedMax } from './proposer.js';
