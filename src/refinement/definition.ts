@@ -131,7 +131,7 @@ export interface NodeDefinition<T extends HostTypes> {
   readonly health?: (state: T['state']) => NodeHealth;
   /**
    * For a node whose protocol acts by itself: whether others wait for what these packets of one step make it send, and
-   * not for its actions. These then follow in a later step, and a few more such steps may come between. It changes no
+   * not for its actions. These then follow in a later step, and a few more such packets may come between. It changes no
    * step of the protocol, only their order. The packets must not be changed. Absent: it acts in every step.
    */
   readonly answersFirst?: AnswersFirst<T['message']>;

@@ -148,6 +148,12 @@ describe.each([
     expect(executed()).toBe(1);
   });
 
+  it('puts nothing off when it is far behind, of which the next step could not do all', () => {
+    const { step, executed } = follower();
+    step(Array.from({ length: putOffMax }, (_, opn) => proposal(opn, 1024)).flat());
+    expect(executed()).toBe(putOffMax);
+  });
+
   it('executes what it put off before it takes a packet of another kind', () => {
     const { step } = follower();
     step(proposal(0, 1024));
@@ -163,6 +169,6 @@ describe.each([
       step(proposal(opn, 1024));
       return executed();
     });
-    expect([putOffMax, counts]).toEqual([4, [0, 0, 0, 0, 5, 5]]);
+    expect([putOffMax, counts]).toEqual([8, [0, 0, 0, 0, 5, 5]]);
   });
 });

@@ -69,7 +69,7 @@ export class OrderedMap<V> extends MapValue<string, V> {
 
   /**
    * The map after all that `change` did to the draft; this map stays as it is, and is returned itself if nothing
-   * changed. A node is copied once.
+   * changed. A node is copied once, but a leaf for each key that comes or goes.
    */
   withMutations(change: (draft: OrderedDraft<V>) => void): OrderedMap<V> {
     const draft = new Draft(this.root);

@@ -16,8 +16,8 @@ export const receiveMax = 64;
 /** Rounds of actions in one step, at most: a step ends whatever the actions enable. */
 const roundsMax = 64;
 
-/** Steps in a row that end with their packets, at most: actions get their turn whatever comes in. */
-export const putOffMax = 4;
+/** Packets that may be taken while actions are put off: these get their turn whatever comes, and fit into a step. */
+export const putOffMax = 8;
 
 /** Whether a step that took these packets ends with what they make it send, and leaves its actions to a later one. */
 export type AnswersFirst<M> = (packets: readonly Packet<M>[]) => boolean;
@@ -52,7 +52,7 @@ export class ProtocolRunner<C, S, M> implements Host<M, ActionRecord> {
   #taken: ProtocolStep<S, M>[] = [];
   #nowMs = 0;
   #unfinished = false;
-  /** The last so many steps ended with their packets. */
+  /** Packets that were taken since actions were put off; 0 while they are not. */
   #putOff = 0;
 
   /** `from`: the state in which it begins, such as the protocol's first one, or the last that a judge found right. */
@@ -77,11 +77,12 @@ export class ProtocolRunner<C, S, M> implements Host<M, ActionRecord> {
     this.#taken = [];
     const packets = io.receiveAll(receiveMax);
     this.#nowMs = io.clock();
-    const putsOff = packets.length > 0 && this.#putOff < putOffMax && this.#answersFirst?.(packets) === true;
+    const behind = this.#putOff + packets.length;
+    const putsOff = packets.length > 0 && behind <= putOffMax && this.#answersFirst?.(packets) === true;
     // Other packets do not overtake what was put off: it may decide whether they are ignored.
     if (this.#putOff > 0 && !putsOff && packets.length > 0) this.#act(io);
     for (const [index, packet] of packets.entries()) this.#take(io, packet, { index });
-    this.#putOff = putsOff ? this.#putOff + 1 : 0;
+    this.#putOff = putsOff ? behind : 0;
     if (!putsOff) this.#act(io);
     io.touch('state');
   }

@@ -1,6 +1,6 @@
 /**
  * Insertion and removal in the tree of an `OrderedMap`, keeping its one shape. Nodes of the edit are changed in place,
- * others copied.
+ * but for the keys of a leaf; others are copied.
  */
 import {
   Branch,
