@@ -13,7 +13,7 @@ test('no key that was declared or changed goes uncompared, whatever unions were 
   const keys = fc.array(key, { maxLength: 40, size: 'max' });
   fc.assert(
     fc.property(keys, keys, (declared, changed) => {
-      expect(new Set(union(declared, changed))).toEqual(new Set([...declared, ...changed]));
+      expect([...new Set(union(declared, changed))]).toEqual([...new Set([...declared, ...changed])]);
     }),
     { numRuns: 1000 },
   );
@@ -21,6 +21,5 @@ test('no key that was declared or changed goes uncompared, whatever unions were 
 
 test.each([3, 64])('%i keys that both sides name are compared once', (length) => {
   const numbers = Array.from({ length }, (_, i) => i);
-  for (const keys of [numbers, numbers.map(String)])
-    expect(union(keys, keys.toReversed()).toSorted()).toEqual(keys.toSorted());
+  for (const keys of [numbers, numbers.map(String)]) expect(union(keys, keys.toReversed())).toEqual(keys);
 });

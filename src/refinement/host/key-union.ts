@@ -23,21 +23,13 @@ const ofNumbers = (keys: Key[], more: readonly Key[]): void => {
   }
 };
 
-/** What changed comes first: in the order of its map, one search goes nearly the way of the one before. */
-const ofTexts = (declared: readonly Key[], changed: readonly Key[]): readonly Key[] => {
-  const keys = new Set<Key>();
-  for (let i = 0; i < changed.length; i++) keys.add(changed[i] as Key);
-  for (let i = 0; i < declared.length; i++) keys.add(declared[i] as Key);
-  return [...keys];
-};
-
 /**
- * Every key of both lists; the caller's own. Nearly always once: a key that comes again is only
+ * Every key of both lists, in their order; the caller's own. Nearly always once: a key that comes again is only
  * compared again, and a `Set` costs as much as the comparisons that it spares.
  */
 export const union = (declared: readonly Key[], changed: readonly Key[]): readonly Key[] => {
   const isFew = declared.length + changed.length <= fewKeys;
-  if (!isFew && typeof declared[0] === 'string') return ofTexts(declared, changed);
+  if (!isFew && typeof declared[0] === 'string') return [...new Set([...declared, ...changed])];
   const add = isFew ? ofFew : ofNumbers;
   const keys: Key[] = [];
   add(keys, declared);
