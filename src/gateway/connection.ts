@@ -7,7 +7,7 @@ import type { Command } from '../key-value/commands.js';
 import { type Backing, StoreAccess, type StoreAt } from './backing.js';
 import type { ConnectionState, GatewayFigures } from './connection-state.js';
 import { courseOf } from './dispatch.js';
-import { type ExecutionIo, execute, executeOne, executeTogether, isOfOne } from './execution.js';
+import { type ExecutionIo, execute, executeTogether, isOfOne, type Plan, refusalOf, replyOfOne } from './execution.js';
 import type { HeldBytes } from './held-bytes.js';
 import { argumentBytes, type Parsed, type RespLimits, RespParser } from './resp-parser.js';
 import { errorReply, type Reply, ReplyWriter } from './resp-reply.js';
@@ -147,7 +147,7 @@ export class RespConnection {
 
   /** Bytes that the connection holds: input, commands under way, replies that the client has not taken. */
   get heldBytes(): number {
-    const waiting = this.#slots.heldBytes + this.#state.transaction.heldBytes;
+    const waiting = this.#slots.heldBytes + this.#state.transaction.heldBytes + this.#state.name.length;
     return this.#parser.heldBytes + waiting + this.#writer.bytes + this.#parts.socket.writableLength;
   }
 
@@ -204,6 +204,7 @@ export class RespConnection {
     this.#writeReplies();
     const starved = this.#startCommands();
     if (this.#released) return;
+    this.#slots.keep(this.#parser.takeViewedBytes());
     this.#writeReplies();
     if (starved && (this.#clientEnded || this.#draining)) this.#ending = true;
     if (starved && !this.#ending) socket.resume();
@@ -242,40 +243,47 @@ export class RespConnection {
 
   /** Its reply is written in the version that the connection speaks now. */
   #newSlot(bytes: number): Slot {
-    return this.#slots.open(bytes, this.#state.version);
+    return this.#slots.open(bytes, this.#state.version, this.#parts.onAnswered === undefined ? 0 : performance.now());
   }
 
   #start({ args: words, bytes, skipped }: Extract<Parsed, { tag: 'command' }>): void {
-    const { figures, limits, onAnswered } = this.#parts;
-    figures.commands++;
-    const sinceMs = onAnswered === undefined ? 0 : performance.now();
+    this.#parts.figures.commands++;
     const course = courseOf(words, skipped, this.#state);
     const slot = this.#newSlot(bytes + argumentBytes * words.length);
-    const done = (reply: Reply): void => {
-      onAnswered?.(performance.now() - sinceMs);
-      this.#finish(slot, reply);
-    };
+    const viewedBytes = this.#parser.takeViewedBytes();
+    if (viewedBytes > 0) this.#slots.keep(viewedBytes);
     switch (course.tag) {
       case 'reply':
-        done(course.reply);
+        this.#finish(slot, course.reply);
         break;
       case 'later':
         this.#waitsFor = slot;
-        void course.reply.then(done);
+        void course.reply.then(this.#finishing(slot));
         break;
       case 'plan':
         this.#slots.expect(slot, this.#roomFor(course.plan.commands, course.at), course.writes ? bytes : 0);
-        // Nearly all, for which nothing is gathered.
-        if (isOfOne(course.plan)) executeOne(course.plan, course.at, done);
-        else execute(course.plan, this.#ioOf(slot, course.at), done);
+        if (isOfOne(course.plan)) this.#executeOne(slot, course.plan, course.at);
+        else execute(course.plan, this.#ioOf(slot, course.at), this.#finishing(slot));
         break;
       case 'together': {
         const { plans, expected } = course.gathered;
         const commands = plans.flatMap((plan) => plan.commands);
-        this.#slots.expect(slot, this.#roomFor(commands, course.at), limits.commandBytesMax);
-        executeTogether(plans, expected, this.#ioOf(slot, course.at), done);
+        this.#slots.gather(slot, course.gathered.bytes);
+        this.#slots.expect(slot, this.#roomFor(commands, course.at), this.#parts.limits.commandBytesMax);
+        executeTogether(plans, expected, this.#ioOf(slot, course.at), this.#finishing(slot));
       }
     }
+  }
+
+  /** Nearly all commands, for which nothing is gathered. */
+  #executeOne(slot: Slot, plan: Plan, { session, store }: StoreAt): void {
+    const refused = refusalOf(plan.commands, store);
+    if (refused !== undefined) this.#finish(slot, refused);
+    else session.request(plan.commands[0] as Command, (ended) => this.#finish(slot, replyOfOne(plan, ended)));
+  }
+
+  #finishing(slot: Slot): (reply: Reply) => void {
+    return (reply) => this.#finish(slot, reply);
   }
 
   #ioOf(slot: Slot, { session, store }: StoreAt): ExecutionIo {
@@ -301,6 +309,7 @@ export class RespConnection {
   }
 
   #finish(slot: Slot, reply: Reply): void {
+    this.#parts.onAnswered?.(performance.now() - slot.sinceMs);
     if (this.#ended) return;
     const bytes = replyBytes(reply);
     if (this.#hasRoomFor(bytes)) this.#slots.answer(slot, reply, bytes);

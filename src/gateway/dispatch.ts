@@ -136,7 +136,7 @@ const own = (name: string, args: Args, connection: ConnectionState): Course => {
 };
 
 /** A command between MULTI and EXEC. What could not be executed with the others is refused, and EXEC with it. */
-const queued = (name: string, args: Args, connection: ConnectionState): Reply => {
+const queued = (name: string, given: Args, connection: ConnectionState): Reply => {
   const { transaction } = connection;
   const isAlone = ownCommands[name]?.alone === true;
   if (isAlone) {
@@ -144,6 +144,7 @@ const queued = (name: string, args: Args, connection: ConnectionState): Reply =>
     if (name !== 'watch') transaction.spoil();
     return errorReply(`ERR ${name.toUpperCase()} inside MULTI is not allowed`);
   }
+  const args = transaction.keep(given);
   if (!keyCommands.has(name)) {
     const run = (): Reply => {
       const made = directly(name, args, connection);

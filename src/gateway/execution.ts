@@ -1,7 +1,7 @@
 /** Has the store execute what a command of the Redis protocol asks for, and makes the reply of what it tells. */
 import type { Command, Expected, Outcome } from '../key-value/commands.js';
 import { array, errorReply, nil, type Reply } from './resp-reply.js';
-import type { RespStore, StoreSession, StoreSettlements } from './store.js';
+import type { RespStore, StoreSession, StoreSettlement, StoreSettlements } from './store.js';
 
 /** What a command of the protocol asks of the store, and what it answers to that. */
 export interface Plan {
@@ -90,19 +90,9 @@ const asksTooMuch = (commands: readonly Command[], { store, replyBytesMax }: Exe
 /** Whether a plan is one command, and expects nothing. */
 export const isOfOne = ({ commands, expected }: Plan): boolean => commands.length === 1 && expected === undefined;
 
-/** As `execute`, for a plan that `isOfOne`. */
-export const executeOne = (
-  { commands, reply }: Plan,
-  { session, store }: Pick<ExecutionIo, 'session' | 'store'>,
-  done: (reply: Reply) => void,
-): void => {
-  const refused = refusalOf(commands, store);
-  if (refused !== undefined) done(refused);
-  else
-    session.request(commands[0] as Command, (ended) =>
-      done(ended.tag === 'failed' ? errorReply(`ERR ${ended.error.message}`) : reply([ended.outcome])),
-    );
-};
+/** The reply of a plan that `isOfOne`. */
+export const replyOfOne = ({ reply }: Plan, ended: StoreSettlement): Reply =>
+  ended.tag === 'failed' ? errorReply(`ERR ${ended.error.message}`) : reply([ended.outcome]);
 
 /** Executes one command's plan; calls `done` once, now or later. All requests are made during the call. */
 export const execute = (plan: Plan, io: ExecutionIo, done: (reply: Reply) => void): void => {

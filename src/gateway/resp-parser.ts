@@ -65,6 +65,10 @@ export class RespParser {
   #input: Uint8Array = nothing;
   #memory = nothing.buffer as ArrayBufferLike;
   #at = 0;
+  /** Whether an argument is a view of the input: the shortest one keeps all of it in memory. */
+  #isViewed = false;
+  /** Bytes of earlier input of which arguments are views. */
+  #viewedBytes = 0;
   /** Arguments that the array under way still lacks; -1 outside of an array. */
   #missing = -1;
   /** The first `#argsCount` have come. */
@@ -89,17 +93,27 @@ export class RespParser {
     this.#limits = limits;
   }
 
-  /** Bytes that wait in the parser: those not read yet, and those of a command that is not whole. */
+  /** Bytes that the parser keeps in memory: input that is not read to its end, and a command that is not whole. */
   get heldBytes(): number {
     const args = this.#argsBytes + argumentBytes * this.#argsCount;
-    return this.#input.length - this.#at + args + this.#part.length;
+    return this.#input.length + this.#viewedBytes + args + this.#part.length;
+  }
+
+  /**
+   * Bytes of input that nothing keeps in memory any more but the commands that were given out. From now on they are the
+   * caller's to count, until the last of these is done with.
+   */
+  takeViewedBytes(): number {
+    if (this.#argsCount > 0) return 0;
+    const bytes = this.#viewedBytes;
+    this.#viewedBytes = 0;
+    return bytes;
   }
 
   /** Lets go of everything. */
   clear(): void {
-    this.#input = nothing;
-    this.#memory = nothing.buffer;
-    this.#at = 0;
+    this.#goOnWith(nothing);
+    this.#viewedBytes = 0;
     this.#startOver();
   }
 
@@ -110,9 +124,15 @@ export class RespParser {
 
   /** Adds input, which must not change afterwards. */
   push(chunk: Buffer): void {
-    const input = this.unread ? Buffer.concat([this.#input.subarray(this.#at), chunk]) : chunk;
+    if (this.unread) this.#goOnWith(joined(this.#input.subarray(this.#at), chunk));
+    else this.#goOnWith(new Uint8Array(chunk.buffer, chunk.byteOffset, chunk.length));
+  }
+
+  #goOnWith(input: Uint8Array): void {
+    if (this.#isViewed) this.#viewedBytes += this.#input.length;
+    this.#isViewed = false;
     this.#memory = input.buffer;
-    this.#input = new Uint8Array(this.#memory, input.byteOffset, input.length);
+    this.#input = input;
     this.#at = 0;
   }
 
@@ -122,8 +142,9 @@ export class RespParser {
     const parsed = this.#next();
     if (parsed.tag === 'error' || parsed.tag === 'http') {
       this.#failed = parsed;
-      this.clear();
-    }
+      this.#goOnWith(nothing);
+      this.#startOver();
+    } else if (parsed === more && !this.unread) this.#goOnWith(nothing);
     return parsed;
   }
 
@@ -198,6 +219,7 @@ export class RespParser {
     if (isWhole && this.#partBytes === 0) {
       // Not `subarray`, which costs a third more.
       this.#add(new Uint8Array(this.#memory, this.#input.byteOffset + this.#at, this.#length));
+      this.#isViewed = true;
       this.#at += wanted;
       return undefined;
     }
@@ -233,7 +255,7 @@ export class RespParser {
   #keep(piece: Uint8Array): void {
     const needed = this.#partBytes + piece.length;
     if (needed > this.#part.length) {
-      const grown = Buffer.allocUnsafe(
+      const grown = Buffer.allocUnsafeSlow(
         Math.min(this.#length + 2, Math.max(2 * this.#part.length, needed, partBytesMin)),
       );
       grown.set(this.#part.subarray(0, this.#partBytes));
@@ -259,6 +281,14 @@ export class RespParser {
     return this.#input.length - this.#at > lineBytesMax ? protocolError(message) : more;
   }
 }
+
+/** Not from Node's pool, of which it would keep more than is counted. */
+const joined = (first: Uint8Array, second: Uint8Array): Uint8Array => {
+  const both = new Uint8Array(first.length + second.length);
+  both.set(first);
+  both.set(second, first.length);
+  return both;
+};
 
 const protocolError = (message: string): Parsed => ({ tag: 'error', message: `ERR Protocol error: ${message}` });
 

@@ -11,6 +11,10 @@ export interface Slot {
   room: number;
   /** Bytes by which it may lengthen values. */
   writes: number;
+  /** Bytes of input that it, or one before it, may keep in memory. */
+  viewed: number;
+  /** When it began, in milliseconds, if anybody wants to know. */
+  readonly sinceMs: number;
   reply: Reply | undefined;
 }
 
@@ -71,11 +75,19 @@ export class Slots {
   }
 
   /** A slot behind all others for a command of `bytes`, with what its arguments cost. */
-  open(bytes: number, version: RespVersion): Slot {
-    const slot: Slot = { version, held: bytes + slotBytes, room: 0, writes: 0, reply: undefined };
+  open(bytes: number, version: RespVersion, sinceMs: number): Slot {
+    const slot: Slot = { version, held: bytes + slotBytes, room: 0, writes: 0, viewed: 0, sinceMs, reply: undefined };
     this.#slots.push(slot);
     this.#held += slot.held;
     return slot;
+  }
+
+  /** Counts input of which the commands may have views, until all of them are taken. */
+  keep(viewedBytes: number): void {
+    const last = this.#slots.at(-1);
+    if (last === undefined) return;
+    last.viewed += viewedBytes;
+    this.#held += viewedBytes;
   }
 
   /** Keeps room for values of `room` bytes, and expects that the command lengthens values by at most `writes`. */
@@ -111,9 +123,9 @@ export class Slots {
   /** Takes the answered slots before the first that is not. */
   take(): readonly Slot[] {
     let count = 0;
-    for (const { reply, held } of this.#slots) {
+    for (const { reply, held, viewed } of this.#slots) {
       if (reply === undefined) break;
-      this.#held -= held;
+      this.#held -= held + viewed;
       this.#answered -= held;
       count++;
     }

@@ -1,23 +1,27 @@
 /** The commands between MULTI and EXEC of one connection, and the keys that it watches. */
 import type { Expected } from '../key-value/commands.js';
 import type { Plan } from './execution.js';
+import { argumentBytes } from './resp-parser.js';
 import { errorReply, ok, type Reply } from './resp-reply.js';
 
 /** What EXEC has the store execute at one moment. */
 export interface Gathered {
   readonly plans: readonly Plan[];
   readonly expected: readonly Expected[];
+  /** What they hold. */
+  readonly bytes: number;
 }
 
-const bytesIn = (plan: Plan): number =>
-  plan.commands.reduce((sum, c) => sum + c.key.length + ('value' in c ? c.value.length : 0) + 256, 256);
+/** What a command that waits, or a key that is watched, costs besides its arguments. */
+const entryBytes = 512;
 
 /** Nothing of it is executed before EXEC, and nothing at all where a command was refused or the client is gone. */
 export class Transaction {
   #plans: Plan[] | undefined;
   #spoilt = false;
   #watched: Expected[] = [];
-  #heldBytes = 0;
+  #plansBytes = 0;
+  #watchedBytes = 0;
 
   get isOpen(): boolean {
     return this.#plans !== undefined;
@@ -25,7 +29,7 @@ export class Transaction {
 
   /** Bytes of the commands that wait, and of what watched keys held. */
   get heldBytes(): number {
-    return this.#heldBytes;
+    return this.#plansBytes + this.#watchedBytes;
   }
 
   /** MULTI. */
@@ -35,10 +39,18 @@ export class Transaction {
     return ok;
   }
 
-  /** A command that waits for EXEC. */
+  /**
+   * The arguments of a command that is to wait, counted until the end. Copies: a view would keep all that was read with
+   * it, for as long as the client likes.
+   */
+  keep(args: readonly Uint8Array[]): readonly Uint8Array[] {
+    this.#plansBytes += args.reduce((sum, arg) => sum + arg.length + argumentBytes, entryBytes);
+    return args.map((arg) => new Uint8Array(arg));
+  }
+
+  /** A command that waits for EXEC, of arguments that were kept. */
   add(plan: Plan): Reply {
     this.#plans?.push(plan);
-    this.#heldBytes += bytesIn(plan);
     return { tag: 'simple', text: 'QUEUED' };
   }
 
@@ -47,17 +59,17 @@ export class Transaction {
     this.#spoilt ||= this.isOpen;
   }
 
-  /** From now on EXEC takes place only if the key holds what it holds. */
-  watch(expected: Expected): void {
-    this.#watched.push(expected);
-    this.#heldBytes += expected.key.length + (expected.value?.length ?? 0) + 256;
+  /** From now on EXEC takes place only if the key holds what it holds. Keeps copies. */
+  watch({ key, value }: Expected): void {
+    this.#watched.push({ key: new Uint8Array(key), value: value && new Uint8Array(value) });
+    this.#watchedBytes += key.length + (value?.length ?? 0) + entryBytes + 2 * argumentBytes;
   }
 
   /** EXEC: what is to be executed, or why nothing is. It is over in any case. */
   take(): Gathered | Reply {
     const plans = this.#plans;
     if (plans === undefined) return errorReply('ERR EXEC without MULTI');
-    const gathered = { plans, expected: this.#watched };
+    const gathered = { plans, expected: this.#watched, bytes: this.heldBytes };
     const spoilt = this.#spoilt;
     this.end();
     return spoilt ? errorReply('EXECABORT Transaction discarded because of previous errors.') : gathered;
@@ -73,6 +85,7 @@ export class Transaction {
   /** UNWATCH, and the end of all. */
   end(): void {
     this.#plans = undefined;
+    this.#plansBytes = 0;
     this.#spoilt = false;
     this.unwatch();
   }
@@ -80,6 +93,6 @@ export class Transaction {
   /** Forgets what was watched; commands that wait go on waiting. */
   unwatch(): void {
     this.#watched = [];
-    this.#heldBytes = (this.#plans ?? []).reduce((sum, plan) => sum + bytesIn(plan), 0);
+    this.#watchedBytes = 0;
   }
 }

@@ -1,0 +1,103 @@
+/** What a gateway counts, against what the process really keeps: its bound is worth no more than the count. */
+import { setTimeout } from 'node:timers/promises';
+import { setFlagsFromString } from 'node:v8';
+import { runInNewContext } from 'node:vm';
+import { afterEach, describe, expect, it } from 'vitest';
+import type { RespGateway } from '../../src/gateway/server.js';
+import type { RespStore } from '../../src/gateway/store.js';
+import { listen } from './kv-gateway.js';
+import { command, RawClient } from './raw-client.js';
+import { unasked } from './unasked.js';
+
+setFlagsFromString('--expose-gc');
+const collect = runInNewContext('gc') as () => void;
+
+const keptBytes = (): number => {
+  // Memory of byte strings is freed beside the program, and for certain only by the next collection.
+  collect();
+  collect();
+  const { heapUsed, arrayBuffers } = process.memoryUsage();
+  return heapUsed + arrayBuffers;
+};
+
+const mebibyte = 1 << 20;
+const longBytes = 60_000;
+const long = 'x'.repeat(longBytes);
+
+/** A line without a command, which is read together with what stands beside it. */
+const blank = `${' '.repeat(longBytes)}\r\n`;
+
+/** What must not be collected before its test ends. */
+const inUse: unknown[] = [];
+
+/** It keeps what it is asked, and answers only what WATCH asks: by a byte of a long message. */
+const stalledStore: RespStore = {
+  ...{ keyBytesMax: 100, valueBytesMax: 1000 },
+  session: () => ({
+    ...unasked,
+    request: (...all) => inUse.push(all),
+    all: (commands, _expected, settled) => {
+      const value = new Uint8Array(longBytes).subarray(0, 1);
+      if (commands[0]?.tag !== 'get') inUse.push(commands, settled);
+      else setImmediate(() => settled({ tag: 'outcomes', outcomes: [{ tag: 'value', value }] }));
+    },
+    countKeys: async () => 0,
+    close: () => undefined,
+  }),
+  sizeOf: () => 0,
+  close: async () => undefined,
+};
+
+let gateway: RespGateway | undefined;
+const clients: RawClient[] = [];
+
+afterEach(async () => {
+  for (const { socket } of clients.splice(0)) socket.destroy();
+  await gateway?.close();
+  inUse.length = 0;
+});
+
+const multi = command('MULTI');
+const set = command('SET', 'k', 'v');
+const tooLong = `$${2 * longBytes}\r\n${long}${long}\r\n`;
+
+/** Connections, and what each sends: first, many times, and last. Some 12 MB in all. */
+const ways: Readonly<Record<string, readonly [connections: number, first: string, each: string, last?: string]>> = {
+  'long commands that wait for EXEC, and ask the store nothing': [1, multi, command('ECHO', long)],
+  'wrong commands that wait for EXEC': [1, multi, command('SET', 'k', 'v', long)],
+  'short commands that wait for EXEC, among other input': [1, multi, set + blank],
+  'what EXEC has asked the store for': [1, multi, command('SET', 'k', 'v'.repeat(1000)).repeat(60), command('EXEC')],
+  'watched keys': [1, '', command('WATCH', 'k') + blank],
+  'short commands under way, among other input': [20, '', set + blank],
+  'short arguments between such that are read over': [1, '*1000\r\n', `$1\r\nv\r\n${tooLong}`],
+  'commands under way before a mistake': [200, '', `${set}${blank}*x\r\n`],
+  'the last input of connections that rest': [200, '', blank],
+  'half a line behind other input': [200, '', `${blank}*`],
+  names: [200, '', command('CLIENT', 'SETNAME', long)],
+};
+
+/** What is kept whatever they send: code that was compiled, and both ends of a connection. */
+const besideBytes = (connections: number): number => 2 * mebibyte + 10_000 * connections;
+
+describe('a gateway counts all that it keeps in memory', () => {
+  it.each(Object.entries(ways))('%s', async (_name, [connections, first, each, last = '']) => {
+    const opened = await listen(stalledStore);
+    gateway = opened;
+    const input = Buffer.from(first + each.repeat(200 / connections) + last, 'latin1');
+    inUse.push(input);
+    // Only then is the text gone, and what the test before had.
+    await setTimeout(50);
+    const before = keptBytes();
+    const sockets = Array.from({ length: connections }, () => {
+      const raw = new RawClient(opened.port);
+      clients.push(raw);
+      return raw.socket;
+    });
+    await Promise.all(sockets.map((socket) => new Promise((resolve) => socket.write(input, resolve))));
+    // Nothing tells when the gateway has read all; but what is claimed holds at every moment.
+    for (let look = 0; look < 3; look++) {
+      await setTimeout(80);
+      expect(keptBytes() - before).toBeLessThan(opened.heldBytes + besideBytes(connections));
+    }
+  });
+});
