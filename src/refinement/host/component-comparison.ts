@@ -154,8 +154,11 @@ export class ComponentComparison<H, S> {
   }
 
   #declare(touches: readonly Touch[]): Check {
+    let name: string | undefined;
+    let i: number | undefined;
     for (const touch of touches) {
-      const i = this.#indexOf.get(touch.component);
+      if (touch.component !== name) i = this.#indexOf.get(touch.component);
+      name = touch.component;
       if (i === undefined)
         return violated('UNKNOWN_COMPONENT', 'a host declares changes of known components', { ...touch });
       // Without a key all of a table may have changed; with one only that entry. Other components have no entries.

@@ -34,7 +34,7 @@ export class DelegationMap {
 
   /** The position of the entry in which `key` lies. */
   positionOf(key: string): number {
-    return floorPosition(this.#los, key);
+    return this.#los.length === 1 ? 0 : floorPosition(this.#los, key);
   }
 
   /** The lowest key of the entry at a position that exists. */

@@ -74,8 +74,10 @@ export class Intake {
       case 'overwrite':
         return this.#carry(command.at + command.value.length);
       case 'together': {
-        const expected = command.expected.reduce((bytes, { value }) => bytes + this.#long(value?.length ?? 0), 0);
-        return command.commands.reduce((bytes, part) => bytes + this.#longBytesOfCommand(part), expected);
+        let bytes = 0;
+        for (const { value } of command.expected) bytes += this.#long(value?.length ?? 0);
+        for (const part of command.commands) bytes += this.#longBytesOfCommand(part);
+        return bytes;
       }
       default:
         return 0;

@@ -29,7 +29,7 @@ export class Ttls {
   /** From now on the key lives so long; null: for ever. */
   give(key: string, ttlMs: number | null): void {
     if (ttlMs !== null) this.ends.set(key, add(this.#scope.now, ttlMs));
-    else if (!this.ends.delete(key)) return;
+    else if (this.ends.size === 0 || !this.ends.delete(key)) return;
     this.#scope.touchAt('ends', key);
   }
 

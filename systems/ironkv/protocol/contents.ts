@@ -96,8 +96,10 @@ const together = (s: HostState, command: Extract<Command, { tag: 'together' }>, 
   const table = s.table.withMutations((draft) => {
     const moment = new Moment(s, draft, timeMs);
     for (const key of read.filter(hasEnded)) moment.execute({ tag: 'get', key: bytesOfKey(key) }, key);
-    for (const [i, write] of commands.entries())
+    for (let i = 0; i < commands.length; i++) {
+      const write = commands[i] as KeyCommand;
       moment.execute(done ? write : { tag: 'get', key: write.key }, keys[i] as string);
+    }
     ({ ends } = moment);
   });
   return { contents: { table, ends }, outcome: { tag: 'done', done } };
