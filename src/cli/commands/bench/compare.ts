@@ -103,8 +103,8 @@ const mediansOf = ({ contestant, connections, rounds }: Row, first: Row) => {
     requestsPerSecond: Math.round(median('requestsPerSecond')),
     p50Ms: median('p50Ms'),
     p99Ms: median('p99Ms'),
-    /** Of the rounds' ratios to the first contestant's. */
-    ratio: Number(medianOf(ratios).toPrecision(3)),
+    /** Of the rounds' ratios to the first contestant's. Cut off and not rounded: 0.1999 must not pass for 0.2. */
+    ratio: Math.floor(medianOf(ratios) * 10_000) / 10_000,
     rounds,
   };
 };
