@@ -1,5 +1,6 @@
 /** The commands of the Redis protocol that concern keys of strings, as what they ask of the store. */
 import type { Command, CommandError, Outcome, When } from '../key-value/commands.js';
+import { compact } from '../spec/bytes.js';
 import type { Plan } from './execution.js';
 import { type Expiry, expiryOf, expiryWords, ttlUntil } from './expiry.js';
 import { array, bulk, errorReply, integer, nil, ok, type Reply } from './resp-reply.js';
@@ -32,6 +33,9 @@ const failures: Readonly<Record<CommandError, string>> = {
 
 /** Text of an argument, a unit for each byte. */
 export const textOf = (arg: Uint8Array | undefined): string => Buffer.from(arg ?? []).toString('latin1');
+
+/** As much of an argument as an error shows. Cut before it is text: a part of a text keeps all of it in memory. */
+export const quoted = (arg: Uint8Array | undefined): string => textOf(arg?.subarray(0, 128));
 
 const wordOf = (arg: Uint8Array | undefined): string => textOf(arg).toUpperCase();
 
@@ -140,7 +144,7 @@ const planExpire =
     if (ttlMs === undefined) return notAnInteger;
     const option = args.length > 2 ? wordOf(args[2]) : undefined;
     if (args.length > 3 || (option !== undefined && !(option in whens)))
-      return errorReply(`ERR Unsupported option ${textOf(args.at(-1)).slice(0, 128)}`);
+      return errorReply(`ERR Unsupported option ${quoted(args.at(-1))}`);
     const when = option === undefined ? 'always' : whens[option as keyof typeof whens];
     return asking({ tag: 'expire', key: first(args), ttlMs: Math.max(0, ttlMs), when });
   };
@@ -181,7 +185,7 @@ const planRange = (args: Args): Plan | Reply => {
     const value = (o.tag === 'value' ? o.value : null) ?? new Uint8Array();
     const start = Math.max(0, from < 0 ? value.length + from : from);
     const end = to < 0 ? value.length + to : to;
-    return bulk(value.subarray(start, Math.max(start, end + 1)));
+    return bulk(compact(value.subarray(start, Math.max(start, end + 1))));
   });
 };
 

@@ -1,5 +1,5 @@
 /** The commands of the Redis protocol that concern the connection: as much of them as clients need to start. */
-import { type Args, textOf } from './commands.js';
+import { type Args, quoted, textOf } from './commands.js';
 import {
   type ConnectionCommand,
   type ConnectionState,
@@ -54,7 +54,7 @@ const hello = (args: Args, connection: ConnectionState): Reply => {
       if (problem !== undefined) return problem;
       i += 2;
     } else if (option === 'setname' && i + 1 < options.length) name = textOf(options[++i]);
-    else return errorReply(`ERR Syntax error in HELLO option '${textOf(options[i]).slice(0, 128)}'`);
+    else return errorReply(`ERR Syntax error in HELLO option '${quoted(options[i])}'`);
   }
   if (connection.user === undefined) return errorReply('NOAUTH HELLO must be called with AUTH, or after it.');
   if (!isName(name)) return badName('Client names');
@@ -77,8 +77,7 @@ const hello = (args: Args, connection: ConnectionState): Reply => {
 const setInfo = (args: Args): Reply => {
   if (args.length !== 3) return wrongNumber('client|setinfo');
   const what = lower(args[1]);
-  if (what !== 'lib-name' && what !== 'lib-ver')
-    return errorReply(`ERR Unrecognized option '${textOf(args[1]).slice(0, 128)}'`);
+  if (what !== 'lib-name' && what !== 'lib-ver') return errorReply(`ERR Unrecognized option '${quoted(args[1])}'`);
   return isName(textOf(args[2])) ? ok : badName(what);
 };
 

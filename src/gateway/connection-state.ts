@@ -1,7 +1,7 @@
 /** What the commands of the Redis protocol that concern no key of their own know of their connection. */
 import { E } from '../spec/prelude.js';
 import type { StoreAt } from './backing.js';
-import { type Args, textOf } from './commands.js';
+import { type Args, quoted, textOf } from './commands.js';
 import { errorReply, loadingReply, type Reply, type RespVersion } from './resp-reply.js';
 import type { Transaction } from './transaction.js';
 import type { Users } from './users.js';
@@ -57,7 +57,7 @@ export const wrongNumber = (name: string): Reply => errorReply(`ERR wrong number
 
 /** The error for a subcommand that is not served. */
 export const unknownSubcommand = (command: string, arg: Uint8Array | undefined): Reply =>
-  errorReply(`ERR unknown subcommand '${textOf(arg).slice(0, 128)}'. Try ${command} HELP.`);
+  errorReply(`ERR unknown subcommand '${quoted(arg)}'. Try ${command} HELP.`);
 
 /** Runs only where the store is ready: in Redis these are the commands without the flag `loading`. */
 export const onceReady =

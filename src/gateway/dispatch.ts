@@ -2,7 +2,7 @@
 import { E } from '../spec/prelude.js';
 import type { StoreAt } from './backing.js';
 import { CommandNames } from './command-names.js';
-import { type Args, isKeyAt, type KeyCommand, keyCommands, textOf } from './commands.js';
+import { type Args, isKeyAt, type KeyCommand, keyCommands, quoted, textOf } from './commands.js';
 import { connectionCommands } from './connection-commands.js';
 import {
   type ConnectionCommand,
@@ -96,7 +96,7 @@ const unknownCommand = (name: Uint8Array, args: Args): Reply => {
     shown += `'${textOf(arg.subarray(0, 128 - shown.length))}' `;
   }
   const behind = shown === '' ? '' : `, with args beginning with: ${shown}`;
-  return errorReply(`ERR unknown command '${textOf(name.subarray(0, 128))}'${behind}`);
+  return errorReply(`ERR unknown command '${quoted(name)}'${behind}`);
 };
 
 /** What may be asked by who has not said who it is. */

@@ -1,6 +1,7 @@
 /** Has the store execute what a command of the Redis protocol asks for, and makes the reply of what it tells. */
 import type { Command, Expected, Outcome } from '../key-value/commands.js';
 import { array, errorReply, nil, type Reply } from './resp-reply.js';
+import { replyBytes } from './slots.js';
 import type { RespStore, StoreSession, StoreSettlement, StoreSettlements } from './store.js';
 
 /** What a command of the protocol asks of the store, and what it answers to that. */
@@ -111,11 +112,15 @@ export const execute = (plan: Plan, io: ExecutionIo, done: (reply: Reply) => voi
   }
 };
 
+const droppedReply = errorReply(
+  'ERR REPLY_TOO_LARGE: the command was executed, but there is no room for its reply in that of EXEC',
+);
+
 /** The replies to plans that are executed at one moment, where what is expected is so; else null. */
 export const executeTogether = (
   plans: readonly Plan[],
   expected: readonly Expected[],
-  { session, store }: ExecutionIo,
+  { session, store, replyBytesMax }: ExecutionIo,
   done: (reply: Reply) => void,
 ): void => {
   const replied = (ended: StoreSettlements): Reply => {
@@ -123,15 +128,20 @@ export const executeTogether = (
     const { outcomes } = ended;
     if (outcomes === null) return { tag: 'array', items: null };
     let at = 0;
+    let room = replyBytesMax;
     return array(
       plans.map(({ commands, reply }) => {
         at += commands.length;
-        return reply(outcomes.slice(at - commands.length, at));
+        const one = reply(outcomes.slice(at - commands.length, at));
+        const bytes = replyBytes(one);
+        if (bytes > room) return droppedReply;
+        room -= bytes;
+        return one;
       }),
     );
   };
   const commands = plans.flatMap((plan) => plan.commands);
-  const refused = refusalOf([...commands, ...expected], store);
+  const refused = plans.length > atOnceMax ? tooManyReply : refusalOf([...commands, ...expected], store);
   if (refused !== undefined) done(refused);
   else if (commands.length === 0 && expected.length === 0) done(replied({ tag: 'outcomes', outcomes: [] }));
   else session.all(commands, expected, (ended) => done(replied(ended)));

@@ -1,5 +1,6 @@
 /** The commands of the Redis protocol that concern all keys, or that have to look at a key before they write. */
 import type { Command, Expected, Outcome } from '../key-value/commands.js';
+import { compact } from '../spec/bytes.js';
 import type { StoreAt } from './backing.js';
 import { type Args, textOf } from './commands.js';
 import { type ConnectionCommand, type ConnectionState, lower, onceReady } from './connection-state.js';
@@ -54,7 +55,7 @@ const scan = async (args: Args, { session }: StoreAt): Promise<Reply> => {
   if ('tag' in search) return search;
   const found = await session.keys(String(BigInt(cursor)), Math.min(search.count, keysAtOnce));
   if (typeof found === 'string') return failed(found);
-  const keys = search.isString ? matching(found.keys, search.pattern) : [];
+  const keys = search.isString ? matching(found.keys, search.pattern).map(compact) : [];
   return array([bulk(found.next), array(keys.map(bulk))]);
 };
 
@@ -66,7 +67,7 @@ const keys = async (args: Args, { session }: StoreAt, { replyBytesMax }: Connect
     const found = await session.keys(cursor, keysAtOnce);
     if (typeof found === 'string') return failed(found);
     for (const key of matching(found.keys, pattern)) {
-      told.set(textOf(key), key);
+      told.set(textOf(key), compact(key));
       bytes += key.length + 64;
     }
     if (bytes > replyBytesMax) return tooLargeReply;
@@ -164,12 +165,14 @@ const copy = (args: Args, at: StoreAt): Reply | Promise<Reply> => {
 
 /** Remembers what the keys hold: EXEC compares. So a key that was written, and holds the same again, is as before. */
 const watch = async (args: Args, at: StoreAt, { transaction }: ConnectionState): Promise<Reply> => {
-  const gets = args.map((key): Command => ({ tag: 'get', key }));
+  // Each once: a long value that is named a thousand times would be kept a thousand times.
+  const keys = [...new Map(args.map((key) => [textOf(key), key])).values()];
+  const gets = keys.map((key): Command => ({ tag: 'get', key }));
   const refused = refusalOf(gets, at.store);
   if (refused !== undefined) return refused;
   const read = await allOf(at, gets);
   if (read.tag === 'failed') return failed(read.error.message);
-  for (const [i, key] of args.entries()) transaction.watch({ key, value: valueIn(read.outcomes?.[i]) });
+  for (const [i, key] of keys.entries()) transaction.watch({ key, value: valueIn(read.outcomes?.[i]) });
   return ok;
 };
 

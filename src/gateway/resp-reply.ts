@@ -1,5 +1,6 @@
 /** Replies of the Redis protocol, in RESP2 and RESP3. */
 import { textOfKey } from '../key-value/commands.js';
+import { compact } from '../spec/bytes.js';
 
 /** What a command answers. */
 export type Reply =
@@ -94,7 +95,9 @@ export class ReplyWriter {
     this.#text += `$${bytes.length}\r\n`;
     if (bytes.length < wholeBytesMin) this.#text += `${textOfKey(bytes)}\r\n`;
     else {
-      this.#pieces.push(this.#text, Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length));
+      // It may wait long in the socket, which counts its length only.
+      const { buffer, byteOffset, length } = compact(bytes);
+      this.#pieces.push(this.#text, Buffer.from(buffer, byteOffset, length));
       this.#bytes += this.#text.length + bytes.length;
       this.#text = '\r\n';
     }

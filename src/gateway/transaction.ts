@@ -1,5 +1,6 @@
 /** The commands between MULTI and EXEC of one connection, and the keys that it watches. */
 import type { Expected } from '../key-value/commands.js';
+import { compact } from '../spec/bytes.js';
 import type { Plan } from './execution.js';
 import { argumentBytes } from './resp-parser.js';
 import { errorReply, ok, type Reply } from './resp-reply.js';
@@ -59,9 +60,9 @@ export class Transaction {
     this.#spoilt ||= this.isOpen;
   }
 
-  /** From now on EXEC takes place only if the key holds what it holds. Keeps copies. */
+  /** From now on EXEC takes place only if the key holds what it holds. */
   watch({ key, value }: Expected): void {
-    this.#watched.push({ key: new Uint8Array(key), value: value && new Uint8Array(value) });
+    this.#watched.push({ key: compact(key), value: value && compact(value) });
     this.#watchedBytes += key.length + (value?.length ?? 0) + entryBytes + 2 * argumentBytes;
   }
 

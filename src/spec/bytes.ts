@@ -27,3 +27,7 @@ export const equalBytes = (a: Uint8Array, b: Uint8Array): boolean => {
   for (let i = 0; i < count; i++) if (words[i] !== words[i + copiedBytesMax / 4]) return false;
   return equalFrom(a, b, 4 * count);
 };
+
+/** `bytes`, or a copy where they are less than half of the memory that they keep: for what is kept, and counted. */
+export const compact = (bytes: Uint8Array): Uint8Array =>
+  2 * bytes.length < bytes.buffer.byteLength ? new Uint8Array(bytes) : bytes;

@@ -3,8 +3,10 @@ import { setTimeout } from 'node:timers/promises';
 import { setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
 import { afterEach, describe, expect, it } from 'vitest';
+import { bulk, ReplyWriter } from '../../src/gateway/resp-reply.js';
 import type { RespGateway } from '../../src/gateway/server.js';
 import type { RespStore } from '../../src/gateway/store.js';
+import { Cursors } from '../../systems/ironkv/client/resp-session.js';
 import { listen } from './kv-gateway.js';
 import { command, RawClient } from './raw-client.js';
 import { unasked } from './unasked.js';
@@ -30,16 +32,20 @@ const blank = `${' '.repeat(longBytes)}\r\n`;
 /** What must not be collected before its test ends. */
 const inUse: unknown[] = [];
 
-/** It keeps what it is asked, and answers only what WATCH asks: by a byte of a long message. */
+const told = (bytes: number) => ({ tag: 'value', value: new Uint8Array(longBytes).subarray(0, bytes) }) as const;
+
+/** It keeps what it is asked, and answers only reads; what WATCH asks, by a byte of a long message. */
 const stalledStore: RespStore = {
   ...{ keyBytesMax: 100, valueBytesMax: 1000 },
   session: () => ({
     ...unasked,
-    request: (...all) => inUse.push(all),
+    request: (asked, settled) => {
+      if (asked.tag !== 'get') inUse.push(asked, settled);
+      else setImmediate(() => settled({ tag: 'outcome', outcome: told(longBytes) }));
+    },
     all: (commands, _expected, settled) => {
-      const value = new Uint8Array(longBytes).subarray(0, 1);
       if (commands[0]?.tag !== 'get') inUse.push(commands, settled);
-      else setImmediate(() => settled({ tag: 'outcomes', outcomes: [{ tag: 'value', value }] }));
+      else setImmediate(() => settled({ tag: 'outcomes', outcomes: [told(1)] }));
     },
     countKeys: async () => 0,
     close: () => undefined,
@@ -61,7 +67,7 @@ const multi = command('MULTI');
 const set = command('SET', 'k', 'v');
 const tooLong = `$${2 * longBytes}\r\n${long}${long}\r\n`;
 
-/** Connections, and what each sends: first, many times, and last. Some 12 MB in all. */
+/** Connections, and what each sends: first, many times, and last. Some 12 MB are at stake. */
 const ways: Readonly<Record<string, readonly [connections: number, first: string, each: string, last?: string]>> = {
   'long commands that wait for EXEC, and ask the store nothing': [1, multi, command('ECHO', long)],
   'wrong commands that wait for EXEC': [1, multi, command('SET', 'k', 'v', long)],
@@ -69,6 +75,8 @@ const ways: Readonly<Record<string, readonly [connections: number, first: string
   'what EXEC has asked the store for': [1, multi, command('SET', 'k', 'v'.repeat(1000)).repeat(60), command('EXEC')],
   'watched keys': [1, '', command('WATCH', 'k') + blank],
   'short commands under way, among other input': [20, '', set + blank],
+  'parts of long values, told behind a command under way': [1, set, command('GETRANGE', 'k', '0', '9')],
+  'errors that show a part of a long argument': [20, set, command('CLIENT', long)],
   'short arguments between such that are read over': [1, '*1000\r\n', `$1\r\nv\r\n${tooLong}`],
   'commands under way before a mistake': [200, '', `${set}${blank}*x\r\n`],
   'the last input of connections that rest': [200, '', blank],
@@ -99,5 +107,22 @@ describe('a gateway counts all that it keeps in memory', () => {
       await setTimeout(80);
       expect(keptBytes() - before).toBeLessThan(opened.heldBytes + besideBytes(connections));
     }
+  });
+});
+
+describe('what is kept of something long keeps nothing of the rest', () => {
+  const part = new Uint8Array(longBytes).subarray(100, 5100).fill(1);
+
+  it('a reply that may wait in the socket', () => {
+    const writer = new ReplyWriter();
+    writer.write(bulk(part), 2);
+    const value = writer.take()[1] as Buffer;
+    expect(new Uint8Array(value.buffer)).toEqual(part);
+  });
+
+  it('the key at which a search goes on', () => {
+    const cursors = new Cursors();
+    const key = cursors.keyAt(cursors.cursorAt(part)) as Uint8Array;
+    expect(new Uint8Array(key.buffer)).toEqual(part);
   });
 });

@@ -5,7 +5,7 @@
 import type { StoreFailure, StoreSession, StoreSettlements } from '../../../src/gateway/store.js';
 import { applied, type Held } from '../../../src/key-value/applied.js';
 import * as kv from '../../../src/key-value/commands.js';
-import { equalBytes } from '../../../src/spec/bytes.js';
+import { compact, equalBytes } from '../../../src/spec/bytes.js';
 import { type Command, type Outcome, textOfKey, wireMax } from '../shared/commands.js';
 import type { Settlement } from './outcome.js';
 import { fitsMessages } from './requests.js';
@@ -27,7 +27,8 @@ export class Cursors {
   cursorAt(key: Uint8Array | null): string {
     if (key === null) return '0';
     const cursor = String(1 + Math.floor(Math.random() * (Number.MAX_SAFE_INTEGER - 1)));
-    this.#keys.set(cursor, key);
+    // It came with all keys before it.
+    this.#keys.set(cursor, compact(key));
     // The first one is that of every beginning.
     const [, oldest] = this.#keys.keys();
     if (this.#keys.size > cursorsMax && oldest !== undefined) this.#keys.delete(oldest);
@@ -48,6 +49,11 @@ const strange = failed('the host answered something else');
 
 /** How often commands are worked out anew because somebody else changed their keys. */
 const triesMax = 1000;
+
+/** Bytes of the values that commands at one moment read, and of those that they tell: more than a request takes. */
+const valuesBytesMax = 4 * wireMax.valueBytes;
+
+const tooMuch = failed('the commands and what their keys hold are more than one request takes');
 
 /** What was read of the keys, and what the commands make of it. */
 interface Draft {
@@ -164,13 +170,13 @@ export class KvRespSession implements StoreSession {
       const isSo = expected.every(({ key, value }) => sameValue(held.get(textOfKey(key))?.value, value));
       if (!isSo) return { tag: 'outcomes', outcomes: null };
       const draft = draftOf(held, keys, commands, this.#parts.valueBytesMax);
+      if (draft === undefined) return tooMuch;
       const [first] = draft.expected;
       if (first === undefined || (draft.writes.length === 0 && keys.size === 1))
         return { tag: 'outcomes', outcomes: draft.outcomes };
       const { expected: found, writes } = draft;
       const command = { tag: 'together', key: first.key, expected: found, commands: writes } as const;
-      if (!fitsMessages(command))
-        return failed('the commands and what their keys hold are more than one request takes');
+      if (!fitsMessages(command)) return tooMuch;
       const ended = await this.#settlement(command);
       if (ended.tag === 'failed') return ended;
       if (ended.outcome.tag === 'failed') return apart;
@@ -181,6 +187,7 @@ export class KvRespSession implements StoreSession {
 
   /** What each key holds, and what is left of its TTL, as if the time were 0. */
   async #held(keys: ReadonlyMap<string, Uint8Array>): Promise<Map<string, Held> | StoreFailure> {
+    let bytes = 0;
     const asked = [...keys].map(async ([text, key]): Promise<readonly [string, Held] | StoreFailure> => {
       const [value, ttl] = await Promise.all([
         this.#settlement({ tag: 'get', key }),
@@ -189,6 +196,8 @@ export class KvRespSession implements StoreSession {
       if (value.tag === 'failed') return value;
       if (ttl.tag === 'failed') return ttl;
       if (value.outcome.tag !== 'value' || ttl.outcome.tag !== 'ttl') return strange;
+      bytes += value.outcome.value?.length ?? 0;
+      if (bytes > valuesBytesMax) return tooMuch;
       return [text, { value: value.outcome.value ?? undefined, endsAtMs: ttl.outcome.endsInMs ?? Infinity }];
     });
     const held = new Map<string, Held>();
@@ -207,26 +216,30 @@ const apart = failed(
 const sameValue = (found: Uint8Array | undefined, value: Uint8Array | null): boolean =>
   found === undefined || value === null ? found === (value ?? undefined) : equalBytes(found, value);
 
-/** What commands leave and tell where the keys hold this. */
+/** What commands leave and tell where the keys hold this; `undefined` where they tell too much. */
 const draftOf = (
   held: ReadonlyMap<string, Held>,
   keys: ReadonlyMap<string, Uint8Array>,
   commands: readonly kv.Command[],
   valueBytesMax: number,
-): Draft => {
+): Draft | undefined => {
   const now = new Map(held);
   const writes: kv.Write[] = [];
-  const outcomes = commands.map((command) => {
+  const outcomes: kv.Outcome[] = [];
+  let toldBytes = 0;
+  for (const command of commands) {
     const key = textOfKey(command.key);
     const made = applied(now.get(key) as Held, command, { timeMs: 0, valueBytesMax });
     now.set(key, made);
     const { outcome } = made;
+    toldBytes += outcome.tag === 'value' ? (outcome.value?.length ?? 0) : 0;
+    if (toldBytes > valuesBytesMax) return undefined;
     const tookPlace = outcome.tag !== 'failed' && (outcome.tag !== 'done' || outcome.done);
     // Whether a TTL is longer than what is left of another was decided here: the host, a moment later, need not ask.
     if (!kv.isRead(command) && tookPlace)
       writes.push(command.tag === 'expire' ? { ...command, when: 'always' } : command);
-    return outcome;
-  });
+    outcomes.push(outcome);
+  }
   const expected = [...keys].map(([text, key]) => ({ key, value: held.get(text)?.value ?? null }));
   return { expected, writes, outcomes };
 };

@@ -1,0 +1,61 @@
+/** A few short commands must not make a gateway build what is a thousand times as long. */
+import { describe, expect, it, onTestFinished } from 'vitest';
+import { connectionLimits } from '../../src/gateway/connection.js';
+import { LoopbackCluster } from '../ironkv/loopback-cluster.js';
+import { openGateway } from './kv-gateway.js';
+import { command, RawClient } from './raw-client.js';
+
+const connected = async (limits = connectionLimits) => {
+  const cluster = await LoopbackCluster.start(1);
+  const gateway = await openGateway(cluster, 0, limits);
+  const raw = new RawClient(gateway.port);
+  onTestFinished(async () => {
+    raw.socket.destroy();
+    await gateway.close();
+    await cluster.stop();
+    expect(cluster.violations).toEqual([]);
+  });
+  return { gateway, raw };
+};
+
+/** Sends MULTI, the commands and EXEC, and reads up to the reply of EXEC. */
+const transact = async (raw: RawClient, commands: readonly string[]): Promise<void> =>
+  raw.says(command('MULTI') + commands.join('') + command('EXEC'), `+OK\r\n${'+QUEUED\r\n'.repeat(commands.length)}`);
+
+describe('a transaction', () => {
+  it('keeps the value of a key once that WATCH names many times, and still watches it', async () => {
+    const { gateway, raw } = await connected();
+    await raw.says(command('SET', 'k', 'v'.repeat(10_000)), '+OK\r\n');
+    await raw.says(command('WATCH', ...Array(100).fill('k')), '+OK\r\n');
+    expect(gateway.heldBytes).toBeGreaterThan(10_000);
+    expect(gateway.heldBytes).toBeLessThan(20_000);
+    await raw.says(command('SET', 'k', 'w'), '+OK\r\n');
+    await transact(raw, [command('DEL', 'k')]);
+    expect(await raw.line()).toBe('*-1');
+    expect(gateway.heldBytes).toBe(0);
+  });
+
+  it('has an error in the place of each reply for which there is no room, and is executed whole', async () => {
+    const { raw } = await connected({ ...connectionLimits, replyBytesMax: 1000 });
+    const value = 'v'.repeat(600);
+    await transact(raw, [command('SET', 'k', value), command('GET', 'k'), command('GET', 'k'), command('INCR', 'n')]);
+    const lines = [];
+    for (let n = 0; n < 6; n++) lines.push(await raw.line());
+    const dropped = expect.stringMatching(/^-ERR REPLY_TOO_LARGE: the command was executed/);
+    expect(lines).toEqual(['*4', '+OK', '$600', value, dropped, ':1']);
+  });
+
+  it('is refused where it has too many commands, though none asks the store', async () => {
+    const { raw } = await connected();
+    await transact(raw, Array(65_537).fill(command('PING')));
+    expect(await raw.line()).toBe('-ERR more than 65536 commands at one moment');
+  });
+
+  it('is not executed by IronKV where it would read too many versions of a long value', async () => {
+    const { raw } = await connected();
+    const round = [command('APPEND', 'k', 'x'), command('GETRANGE', 'k', '0', '0')];
+    await transact(raw, [command('SETRANGE', 'k', '1000000', 'x'), ...Array(70).fill(round).flat()]);
+    expect(await raw.line()).toMatch(/^-ERR .* more than one request takes/);
+    await raw.says(command('EXISTS', 'k'), ':0\r\n');
+  });
+});
