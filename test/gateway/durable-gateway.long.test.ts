@@ -44,6 +44,7 @@ describe.each([
       await node.printed('"event":"ready"');
       const writer = connectTo(node);
       if (life === 0) await writer.says(sets(0), oks);
+      await writer.says(command('EXISTS', ...keys), `:${keys.length}\r\n`);
       const found = await read(writer);
       expect(found.map((n, i) => n >= (told[i] as number))).toEqual(keys.map(() => true));
 
