@@ -1,5 +1,6 @@
 /** A gateway of the Redis protocol before a host of a cluster in this process. */
 
+import { expect, onTestFinished } from 'vitest';
 import { type ConnectionLimits, connectionLimits } from '../../src/gateway/connection.js';
 import { type GatewayOptions, type RespGateway, RespPort } from '../../src/gateway/server.js';
 import type { RespStore } from '../../src/gateway/store.js';
@@ -8,6 +9,7 @@ import type { ClusterConfig } from '../../src/system/cluster-file/cluster-file.j
 import { hostGuard } from '../../src/system/host-guard.js';
 import { kvRespStore } from '../../systems/ironkv/client/resp-store.js';
 import type { LoopbackCluster } from '../ironkv/loopback-cluster.js';
+import { RawClient } from './raw-client.js';
 
 /** What stands behind the gateway of the host with this index. */
 export const openStore = async (
@@ -52,3 +54,15 @@ export const openGateway = async (
   limits: ConnectionLimits = connectionLimits,
   timeoutMs = 60_000,
 ): Promise<RespGateway> => listen(await openStore(cluster, index, timeoutMs), limits);
+
+/** A client of `gateway`. The end of the test ends all three, and fails it where a host broke a rule. */
+export const clientForTest = (cluster: LoopbackCluster, gateway: RespGateway): RawClient => {
+  const raw = new RawClient(gateway.port);
+  onTestFinished(async () => {
+    raw.socket.destroy();
+    await gateway.close();
+    await cluster.stop();
+    expect(cluster.violations).toEqual([]);
+  });
+  return raw;
+};

@@ -3,19 +3,13 @@ import { describe, expect, it, onTestFinished } from 'vitest';
 import type { EndPoint } from '../../src/spec/endpoint.js';
 import { E } from '../../src/spec/prelude.js';
 import { LoopbackCluster } from '../ironkv/loopback-cluster.js';
-import { listen, openStore } from './kv-gateway.js';
+import { clientForTest, listen, openStore } from './kv-gateway.js';
 import { command, RawClient } from './raw-client.js';
 
 const start = async (hosts: number, parameters: Readonly<Record<string, number>> = {}, hostActs = true) => {
   const cluster = await LoopbackCluster.start(hosts, parameters);
   const gateway = await listen(await openStore(cluster, 0, undefined, hostActs));
-  const raw = new RawClient(gateway.port);
-  onTestFinished(async () => {
-    raw.socket.destroy();
-    await gateway.close();
-    await cluster.stop();
-    expect(cluster.violations).toEqual([]);
-  });
+  const raw = clientForTest(cluster, gateway);
   return { cluster, raw, hosts: cluster.configuration.hosts as readonly [EndPoint, EndPoint] };
 };
 

@@ -1,21 +1,18 @@
 /** A few short commands must not make a gateway build what is a thousand times as long. */
-import { describe, expect, it, onTestFinished } from 'vitest';
+import { describe, expect, it } from 'vitest';
 import { connectionLimits } from '../../src/gateway/connection.js';
+import type { Settlement } from '../../systems/ironkv/client/outcome.js';
+import { Cursors, KvRespSession } from '../../systems/ironkv/client/resp-session.js';
+import { Runs } from '../../systems/ironkv/client/runs.js';
+import type { Command } from '../../systems/ironkv/shared/commands.js';
 import { LoopbackCluster } from '../ironkv/loopback-cluster.js';
-import { openGateway } from './kv-gateway.js';
-import { command, RawClient } from './raw-client.js';
+import { clientForTest, openGateway } from './kv-gateway.js';
+import { command, type RawClient } from './raw-client.js';
 
 const connected = async (limits = connectionLimits) => {
   const cluster = await LoopbackCluster.start(1);
   const gateway = await openGateway(cluster, 0, limits);
-  const raw = new RawClient(gateway.port);
-  onTestFinished(async () => {
-    raw.socket.destroy();
-    await gateway.close();
-    await cluster.stop();
-    expect(cluster.violations).toEqual([]);
-  });
-  return { gateway, raw };
+  return { gateway, raw: clientForTest(cluster, gateway) };
 };
 
 /** Sends MULTI, the commands and EXEC, and reads up to the reply of EXEC. */
@@ -49,6 +46,26 @@ describe('a transaction', () => {
     const { raw } = await connected();
     await transact(raw, Array(65_537).fill(command('PING')));
     expect(await raw.line()).toBe('-ERR more than 65536 commands at one moment');
+  });
+
+  it.each([
+    [4, { tag: 'outcomes', outcomes: null }],
+    [5, { tag: 'failed', error: { message: expect.stringContaining('more than one request takes') } }],
+  ])('is compared by IronKV with four of the longest values, and keeps no more: %i', async (count, ending) => {
+    const value = new Uint8Array(1 << 24);
+    const request = ({ tag }: Command, settled: (settlement: Settlement) => void): void => {
+      const outcome =
+        tag === 'get' ? ({ tag: 'value', value } as const) : ({ tag: 'ttl', present: true, endsInMs: null } as const);
+      setImmediate(() => settled({ tag: 'outcome', outcome }));
+    };
+    const runs = new Runs({ request, close: () => undefined }, { owns: () => false, valueAt: () => undefined });
+    const session = new KvRespSession(runs, {
+      cursors: new Cursors(),
+      valueBytesMax: value.length,
+      countKeys: async () => 0,
+    });
+    const expected = Array.from({ length: count }, (_, n) => ({ key: Uint8Array.of(n), value: null }));
+    expect(await new Promise((resolve) => session.all([], expected, resolve))).toEqual(ending);
   });
 
   it('is not executed by IronKV where it would read too many versions of a long value', async () => {
