@@ -83,12 +83,16 @@ export class Receiver<M> {
   readonly #sources = new Map<string, Map<number, EndPoint>>();
   #sourcesCount = 0;
   readonly #early: Heard[] = [];
-  readonly #pool: BytePool | undefined;
+  /**
+   * The host gets its messages from bytes of its own: the journal's, which the judge reads, must not change with them.
+   * Inbox and journal count the bytes of messages, so neither kind keeps alive what came with them and was dropped.
+   */
+  readonly #pools: { readonly host: BytePool; readonly journal: BytePool } | undefined;
 
   constructor(parts: ReceiverParts<M>) {
     this.#parts = parts;
     this.#sizes = parts.sizes ?? transportSizes;
-    this.#pool = parts.readsBytes === false ? undefined : new BytePool();
+    this.#pools = parts.readsBytes === false ? undefined : { host: new BytePool(), journal: new BytePool() };
     this.#clusterId = clusterIdOf(parts.clusterName);
     this.#reassembler = new Reassembler(parts.reassembly, parts.counters, parts.time, parts.messageIdBase, this.#sizes);
   }
@@ -176,10 +180,7 @@ export class Receiver<M> {
     if (frame.tag === 'chunk') return this.#takeChunk(source, frame);
     counters.bundlesReceived++;
     let gained = false;
-    // The host gets its messages from bytes of its own: the journal's, which the judge reads, must not change with
-    // them.
-    for (const bytes of frame.messages)
-      gained = this.#arrive(source, bytes, this.#pool?.copy(bytes) ?? bytes) || gained;
+    for (const bytes of frame.messages) gained = this.#arrive(source, bytes) || gained;
     return gained;
   }
 
@@ -195,10 +196,21 @@ export class Receiver<M> {
       const ack = this.#reassembler.ackOf(source, chunk);
       if (ack !== undefined) this.#parts.answer(source, ack);
     }
-    return whole !== undefined && this.#arrive(source, whole, this.#pool?.copy(whole) ?? whole);
+    return whole !== undefined && this.#arrive(source, whole);
   }
 
-  #arrive(source: EndPoint, bytes: Uint8Array, own: Uint8Array): boolean {
+  #arrive(source: EndPoint, arrived: Uint8Array): boolean {
+    const pools = this.#pools;
+    if (pools === undefined) return this.#enqueue(source, arrived, arrived);
+    const own = pools.host.copy(arrived);
+    const bytes = pools.journal.compact(arrived);
+    if (this.#enqueue(source, bytes, own)) return true;
+    pools.host.takeBack(own);
+    pools.journal.takeBack(bytes);
+    return false;
+  }
+
+  #enqueue(source: EndPoint, bytes: Uint8Array, own: Uint8Array): boolean {
     const { codec, inbox, counters, isTrue, me } = this.#parts;
     counters.messagesArrived++;
     const message = codec.decode(own);

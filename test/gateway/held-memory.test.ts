@@ -1,26 +1,14 @@
 /** What a gateway counts, against what the process really keeps: its bound is worth no more than the count. */
 import { setTimeout } from 'node:timers/promises';
-import { setFlagsFromString } from 'node:v8';
-import { runInNewContext } from 'node:vm';
 import { afterEach, describe, expect, it } from 'vitest';
 import { bulk, ReplyWriter } from '../../src/gateway/resp-reply.js';
 import type { RespGateway } from '../../src/gateway/server.js';
 import type { RespStore } from '../../src/gateway/store.js';
 import { Cursors } from '../../systems/ironkv/client/resp-session.js';
+import { keptBytes } from '../kept-bytes.js';
 import { listen } from './kv-gateway.js';
 import { command, RawClient } from './raw-client.js';
 import { unasked } from './unasked.js';
-
-setFlagsFromString('--expose-gc');
-const collect = runInNewContext('gc') as () => void;
-
-const keptBytes = (): number => {
-  // Memory of byte strings is freed beside the program, and for certain only by the next collection.
-  collect();
-  collect();
-  const { heapUsed, arrayBuffers } = process.memoryUsage();
-  return heapUsed + arrayBuffers;
-};
 
 const mebibyte = 1 << 20;
 const longBytes = 60_000;

@@ -2,9 +2,11 @@ import { createSocket } from 'node:dgram';
 import { afterEach, describe, expect, test } from 'vitest';
 import { type SimulatedDatagram, SimulatedNetwork } from '../../src/checks/simulator/simulated-network.js';
 import { codecOf } from '../../src/network/codec/message-codec.js';
+import { clusterIdOf, frameHeadOf, writeBundle } from '../../src/network/frame.js';
 import { openTransport, type Transport, type TransportOptions } from '../../src/network/transport.js';
 import { type EndPoint, endPoint, portOf } from '../../src/spec/endpoint.js';
 import { E } from '../../src/spec/prelude.js';
+import { keptBytes } from '../kept-bytes.js';
 import { type SampleMessage, sampleSchema } from './sample-messages.js';
 
 const codec = codecOf(sampleSchema);
@@ -273,5 +275,38 @@ describe('the transport over the simulated network', () => {
       return onTheWay.map(({ bytes }) => Buffer.from(bytes).toString('hex'));
     };
     expect(await run()).toEqual(await run());
+  });
+});
+
+describe('what waits in the inbox keeps little more memory than is counted', () => {
+  const head = frameHeadOf(clusterIdOf('test'));
+  const bundle = (...messages: readonly Uint8Array[]): Uint8Array => {
+    const bodyBytes = messages.reduce((sum, { length }) => sum + 4 + length, 0);
+    return new Uint8Array(writeBundle(messages, 0, messages.length, bodyBytes, head));
+  };
+  const junk = (length: number): Uint8Array => new Uint8Array(length).fill(0xc1);
+  const [short, long] = [codec.encode(big(1)), codec.encode(big(1_100))];
+  const count = 4_000;
+
+  test.each([
+    ['a short message with long junk', short, [junk(60_000)]],
+    ['a long message with long junk', long, [junk(60_000)]],
+    ['a short message with short junk', short, [junk(1_000), junk(1_000), junk(1_000), junk(1_000)]],
+  ])('%s', async (_, message, others) => {
+    const transport = await opened();
+    const before = keptBytes();
+    for (let i = 0; i < count; i++) transport.receive(bundle(message, ...others), { address: '127.0.0.1', port: 9 });
+    expect(transport.pending).toBe(count);
+    expect((keptBytes() - before) / count).toBeLessThan(2 * message.length + 1_500);
+  });
+
+  test('and stays what it was, whatever is dropped between', async () => {
+    const transport = await opened();
+    const messages = Array.from({ length: 200 }, (_, i) => big(i * 7));
+    for (const [i, message] of messages.entries())
+      transport.receive(bundle(codec.encode(message), junk(1 + i * 11)), { address: '127.0.0.1', port: 9 });
+    const data = await arrivals(transport, messages.length);
+    expect(data.map((datum) => datum?.packet.message)).toEqual(messages);
+    expect(data.map((datum) => codec.decode(datum?.bytes as Uint8Array))).toEqual(messages.map(E.right));
   });
 });

@@ -2,9 +2,13 @@
  * Small byte strings out of shared blocks: an allocation of its own costs each of them ten times as much, and the
  * garbage collector more.
  */
+import { compact } from '../../spec/bytes.js';
 
 /** Bytes of a block. Small: a block lives as long as any part of it. */
 const blockBytes = 4096;
+
+/** Longer byte strings have memory of their own. */
+const pooledBytesMax = blockBytes / 4;
 
 /** So much more than a part is copied with it, and lies unused, since a view of the part costs more than its copy. */
 const besideShareMax = 1 / 4;
@@ -23,7 +27,7 @@ export class BytePool {
 
   /** `length` bytes, zero or not, that nobody else has; the caller's own for ever. */
   take(length: number): Uint8Array {
-    if (length > blockBytes / 4) return new Uint8Array(length);
+    if (length > pooledBytesMax) return new Uint8Array(length);
     this.#makeRoom(length);
     return this.#next(length);
   }
@@ -32,7 +36,7 @@ export class BytePool {
   copy(bytes: Uint8Array, start = 0, end = bytes.length): Uint8Array {
     const length = end - start;
     // The engine does not clear what it fills at once.
-    if (length > blockBytes / 4) return new Uint8Array(bytes.subarray(start, end));
+    if (length > pooledBytesMax) return new Uint8Array(bytes.subarray(start, end));
     if (bytes.length - length <= length * besideShareMax) {
       this.#makeRoom(bytes.length);
       this.#bytes.set(bytes, this.#used);
@@ -43,6 +47,16 @@ export class BytePool {
     if (length <= shortBytesMax) for (let i = 0; i < length; i++) own[i] = bytes[start + i] as number;
     else own.set(new Uint8Array(bytes.buffer, bytes.byteOffset + start, length));
     return own;
+  }
+
+  /** `bytes` or a copy: whichever keeps little memory alive but its own, and that of others from this pool. */
+  compact(bytes: Uint8Array): Uint8Array {
+    return bytes.length > pooledBytesMax ? compact(bytes) : this.copy(bytes);
+  }
+
+  /** Takes back what it handed out last, of which nobody keeps a view: it would fill a block that others keep alive. */
+  takeBack({ length }: Uint8Array): void {
+    if (length <= pooledBytesMax) this.#used -= length;
   }
 
   #makeRoom(length: number): void {
