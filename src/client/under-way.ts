@@ -12,6 +12,11 @@ export class UnderWay<T> {
   #ids: number[] = [-1];
   #values: (T | undefined)[] = [undefined];
   readonly #others = new TurnoverMap<number, T>();
+  #inRing = 0;
+
+  get size(): number {
+    return this.#inRing + this.#others.size;
+  }
 
   /** `id`: a natural number under which nothing stands. */
   put(id: number, value: T): void {
@@ -19,6 +24,7 @@ export class UnderWay<T> {
     if (this.#ids[at] === -1) {
       this.#ids[at] = id;
       this.#values[at] = value;
+      this.#inRing++;
     } else if (this.#ids.length < placesMax) {
       this.#grow();
       this.put(id, value);
@@ -36,19 +42,28 @@ export class UnderWay<T> {
     const value = this.#values[at];
     this.#ids[at] = -1;
     this.#values[at] = undefined;
+    this.#inRing--;
     return value;
+  }
+
+  /** All that is there, by ascending id; an array of the caller's own. */
+  all(): T[] {
+    const inRing = this.#ids.flatMap((id, at) => (id === -1 ? [] : [[id, this.#values[at] as T] as const]));
+    return [...inRing, ...this.#others].sort(([a], [b]) => a - b).map(([, value]) => value);
   }
 
   clear(): void {
     this.#ids.fill(-1);
     this.#values.fill(undefined);
     this.#others.clear();
+    this.#inRing = 0;
   }
 
   #grow(): void {
     const [ids, values] = [this.#ids, this.#values];
     this.#ids = [...ids, ...ids].fill(-1);
     this.#values = [...values, ...values].fill(undefined);
+    this.#inRing = 0;
     for (const [at, id] of ids.entries()) if (id !== -1) this.put(id, values[at] as T);
   }
 }

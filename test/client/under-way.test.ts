@@ -18,7 +18,9 @@ test('what is under way is given back once, by its id, however far ids are apart
           underWay.put(at, value);
           model.set(at, value);
         }
+        expect(underWay.size).toBe(model.size);
       }
+      expect(underWay.all()).toEqual([...model].sort(([a], [b]) => a - b).map(([, value]) => value));
     }),
   );
 });

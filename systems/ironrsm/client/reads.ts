@@ -1,6 +1,7 @@
 /** What a client asks replicas to answer without the log (README.md, "Reads"). */
 import type { Ended } from '../../../src/client/request-core.js';
 import type { RetryClock } from '../../../src/client/retry-clock.js';
+import { UnderWay } from '../../../src/client/under-way.js';
 import type { WaitingQueue } from '../../../src/client/waiting-queue.js';
 import type { EndPoint } from '../../../src/spec/endpoint.js';
 import type { Message, RsmMessage } from '../shared/messages.js';
@@ -26,7 +27,7 @@ export class Reads {
   readonly #effects: ClientEffects;
   readonly #leader: Leader;
   /** By number. */
-  readonly #asked = new Map<number, Pending>();
+  readonly #asked = new UnderWay<Pending>();
   /** Tells this client's reads from those of others at its end point. Drawn with the first. */
   #reader: number | undefined;
   #next = 0;
@@ -55,16 +56,15 @@ export class Reads {
       pending.target = this.#leader.believed;
       pending.sentAtMs = nowMs;
       pending.retryAtMs = this.#clock.after(nowMs, this.#clock.firstWaitMs);
-      this.#asked.set(pending.seqno, pending);
+      this.#asked.put(pending.seqno, pending);
       this.#send(pending);
     }
   }
 
   /** Takes an answer: how reads ended, and those that are to be requested. */
   onAnswer(replica: EndPoint, m: Message<'answer'>, nowMs: number): [readonly Ended<Outcome>[], readonly Operation[]] {
-    const pending = m.reader === this.#reader ? this.#asked.get(m.number) : undefined;
+    const pending = m.reader === this.#reader ? this.#asked.take(m.number) : undefined;
     if (pending === undefined) return [[], []];
-    this.#asked.delete(m.number);
     this.#leader.isLed(replica);
     this.#clock.answeredAfter(nowMs - pending.sentAtMs, nowMs);
     const ended = m.value === null ? undefined : repliesTo(pending, m.value);
@@ -73,7 +73,7 @@ export class Reads {
 
   /** What was sent to another replica is asked of the one that leads. */
   redirect(proposer: EndPoint): void {
-    for (const pending of this.#asked.values()) {
+    for (const pending of this.#asked.all()) {
       if (pending.target === undefined || pending.target === proposer) continue;
       pending.target = proposer;
       this.#send(pending);
@@ -85,19 +85,19 @@ export class Reads {
    * is silent.
    */
   takeDue(nowMs: number): readonly Operation[] {
-    const due = [...this.#asked.values()].filter(({ retryAtMs }) => nowMs >= retryAtMs);
+    const due = this.#asked.all().filter(({ retryAtMs }) => nowMs >= retryAtMs);
     if (due.some(({ target }) => target === this.#leader.believed)) this.#leader.isSilent();
-    for (const { seqno } of due) this.#asked.delete(seqno);
+    for (const { seqno } of due) this.#asked.take(seqno);
     return asRequested(due);
   }
 
   /** Gives up what is overdue, the caller's own. */
   takeOverdue(nowMs: number): readonly Operation[] {
     const overdue: Operation[] = [];
-    for (const pending of this.#asked.values()) {
+    for (const pending of this.#asked.all()) {
       overdue.push(...takeOverdueOf(pending, nowMs));
       if (pending.open.length > 0) continue;
-      this.#asked.delete(pending.seqno);
+      this.#asked.take(pending.seqno);
       this.#clock.gaveUp(1, nowMs);
     }
     return overdue;
@@ -105,7 +105,7 @@ export class Reads {
 
   /** Gives up all. */
   takeAll(): readonly Pending[] {
-    const all = [...this.#asked.values()];
+    const all = this.#asked.all();
     this.#asked.clear();
     return all;
   }
@@ -113,7 +113,7 @@ export class Reads {
   /** The next deadline, or end of a wait. */
   nextWakeMs(): number {
     let wakeMs = Infinity;
-    for (const { deadlineMs, retryAtMs } of this.#asked.values()) wakeMs = Math.min(wakeMs, deadlineMs, retryAtMs);
+    for (const { deadlineMs, retryAtMs } of this.#asked.all()) wakeMs = Math.min(wakeMs, deadlineMs, retryAtMs);
     return wakeMs;
   }
 
