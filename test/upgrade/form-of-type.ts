@@ -26,7 +26,9 @@ class TypeWriter {
     // An end point is text with a name of its own.
     if (type.isIntersection() && type.types.some((part) => part.flags & ts.TypeFlags.String)) return 'string';
     if (!type.isIntersection() && !(type.flags & ts.TypeFlags.Object)) return checker.typeToString(type);
-    const name = type.getSymbol()?.name ?? '';
+    const own = type.getSymbol()?.name ?? '';
+    // As which a snapshot writes, and reads, every map that is not ordered.
+    const name = own === 'MapValue' ? 'PersistentMap' : own;
     if (name === 'Uint8Array') return 'bytes';
     if (checker.isArrayType(type) || checker.isTupleType(type) || maps.includes(name))
       return `${name}<${this.#all(checker.getTypeArguments(type as ts.TypeReference)).join(', ')}>`;

@@ -1,6 +1,7 @@
 /** The parts of a protocol's state, and how each can be another: what a comparison of states must notice. */
+import type { MapValue } from '../../protocol/maps/map-value.js';
 import { OrderedMap } from '../../protocol/maps/ordered-map.js';
-import type { PersistentMap } from '../../protocol/maps/persistent-map.js';
+import { PersistentMap } from '../../protocol/maps/persistent-map.js';
 import { kindIfAny, kindOf, type Primitive } from '../../protocol/values/kind.js';
 
 /** A place in a state. */
@@ -17,6 +18,10 @@ export type Alteration = readonly [change: string, altered: unknown];
 
 type Table = PersistentMap<string | number, unknown> | OrderedMap<unknown>;
 
+/** `map` as one that takes any key. */
+const tableOf = (map: MapValue<string | number, unknown>): Table =>
+  map instanceof OrderedMap || map instanceof PersistentMap ? map : PersistentMap.of(map);
+
 /** `state` and all that is in it, from the outside in. */
 export function* partsOf(state: unknown, put: Part['put'] = (value) => value, path = ''): Generator<Part> {
   const v = kindIfAny(state);
@@ -30,7 +35,7 @@ export function* partsOf(state: unknown, put: Part['put'] = (value) => value, pa
       return;
     case 'map':
       for (const [key, item] of v.value)
-        yield* partsOf(item, (other) => put((v.value as Table).set(key as never, other)), at('*'));
+        yield* partsOf(item, (other) => put(tableOf(v.value).set(key as never, other)), at('*'));
       return;
     case 'object':
       for (const [key, item] of Object.entries(v.value))
@@ -57,7 +62,7 @@ export const alterationsOf = (value: unknown): readonly Alteration[] => {
         ...(v.value.length === 0 ? [] : [['an item less', v.value.slice(0, -1)] as const]),
       ];
     case 'map':
-      return alteredTables(v.value as Table);
+      return alteredTables(tableOf(v.value));
     case 'object':
       return [['null', null]];
   }

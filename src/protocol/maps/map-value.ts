@@ -21,6 +21,10 @@ export abstract class MapValue<K extends MapKey, V> implements Iterable<readonly
 
   abstract [Symbol.iterator](): IterableIterator<readonly [K, V]>;
 
+  *values(): IterableIterator<V> {
+    for (const [, value] of this) yield value;
+  }
+
   has(key: K): boolean {
     return this.get(key) !== undefined;
   }

@@ -227,7 +227,7 @@ export class PersistentMap<K extends MapKey, V> extends MapValue<K, V> {
     return new Walk(this.root, pickKey<K>);
   }
 
-  values(): IterableIterator<V> {
+  override values(): IterableIterator<V> {
     return new Walk(this.root, pickValue<V>);
   }
 

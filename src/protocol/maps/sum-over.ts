@@ -1,4 +1,5 @@
 /** Sums over the values of a persistent map, for guards that ask for one again and again. */
+import type { MapValue } from './map-value.js';
 import { PersistentMap } from './persistent-map.js';
 
 /**
@@ -8,10 +9,10 @@ import { PersistentMap } from './persistent-map.js';
  */
 export const sumOver = <K extends string | number, V>(
   weigh: (value: V) => number,
-): ((map: PersistentMap<K, V>) => number) => {
-  let last = PersistentMap.empty<K, V>();
+): ((map: MapValue<K, V>) => number) => {
+  let last: MapValue<K, V> = PersistentMap.empty<K, V>();
   let sum = 0;
-  const weightAt = (map: PersistentMap<K, V>, key: K): number => (map.has(key) ? weigh(map.get(key) as V) : 0);
+  const weightAt = (map: MapValue<K, V>, key: K): number => (map.has(key) ? weigh(map.get(key) as V) : 0);
   return (map) => {
     sum += map.diff(last).reduce((more, key) => more + weightAt(map, key) - weightAt(last, key), 0);
     last = map;

@@ -17,7 +17,7 @@ import { truncatedTo } from './acceptor.js';
 import { isMember } from './configurations.js';
 import { ballotBefore, heldOrFull, keyOf, merged, withHeld } from './election.js';
 import { answerAgain, endedAnswer, refusal } from './machine.js';
-import { appended, dropped } from './queue.js';
+import { appended, dropped, type Queue, queueOf } from './queue.js';
 import { isQueueFull } from './room.js';
 import { doneOf } from './sessions.js';
 import {
@@ -30,7 +30,6 @@ import {
   type PromisedVote,
   type Proposer,
   packetTo,
-  type Queue,
   quorumOf,
   type Replica,
   type RequestKey,
@@ -133,12 +132,10 @@ const inOrder = ([x, a]: Held, [y, b]: Held): number => {
 /** The queue of a new ballot: every request that this replica holds. */
 const queueAnew = (s: Replica): Queue<Request> => {
   const known = [...merged(s.election.waiting, s.election.fresh)].sort(inOrder);
-  const { next } = s.proposer.queue;
-  return {
-    first: next,
-    next: next + known.length,
-    items: PersistentMap.of(known.map(([, r], i): [number, Request] => [next + i, r])),
-  };
+  return queueOf(
+    s.proposer.queue.next,
+    known.map(([, r]) => r),
+  );
 };
 
 /** `undefined` unless the view is this replica's and above its ballot. */

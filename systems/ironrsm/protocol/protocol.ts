@@ -184,3 +184,4 @@ export const ironrsmProtocol = protocolOf('ironrsm', initReplica, {
 
 /** One step of a replica. */
 export type ReplicaStep = StepOf<typeof ironrsmProtocol>;
+export { itemsOf } from './queue.js';

@@ -15,7 +15,7 @@ import {
   wireMax,
 } from '../shared/messages.js';
 import { isLeading, nextProposal, votedMax } from './proposer.js';
-import { appended, dropped } from './queue.js';
+import { appended, dropped, itemsOf, type Queue } from './queue.js';
 import { areReadsFull } from './room.js';
 import {
   type Effect,
@@ -24,7 +24,6 @@ import {
   noReads,
   nothing,
   packetTo,
-  type Queue,
   quorumOf,
   type Read,
   type Replica,
@@ -137,8 +136,6 @@ export const turnedAway = (s: Replica): Effect | undefined => {
   const { queue: q } = s.reads;
   if (q.items.size === 0 || isLeading(s)) return undefined;
   const { view } = s.election;
-  const sends = Array.from({ length: q.next - q.first }, (_, i) =>
-    packetTo(s, (q.items.get(q.first + i) as Read).client, { tag: 'redirect', view }),
-  );
+  const sends = itemsOf(q).map(({ client }) => packetTo(s, client, { tag: 'redirect', view }));
   return { state: withRoles(s, { reads: noReads(membershipOf(s), q.next) }), sends };
 };

@@ -8,6 +8,7 @@ import type { Packet } from '../../../src/spec/packet.js';
 import type { Configuration } from '../shared/configuration.js';
 import type { Ballot, Cursor, Member, Membership, Request, RsmMessage } from '../shared/messages.js';
 import { initMachine, type Machine } from './machine.js';
+import { type Queue, queueOf } from './queue.js';
 
 /** What never changes: the cluster as its file describes it, and which replica this is. */
 export interface Constants {
@@ -36,13 +37,6 @@ export interface Promised {
   readonly votes: PersistentMap<number, PromisedVote>;
   /** The highest operation number of `votes`; -1 for none. */
   readonly votedMax: number;
-}
-
-/** Items by position; `first` is the oldest, `next` the position that the next one takes. */
-export interface Queue<T> {
-  readonly first: number;
-  readonly next: number;
-  readonly items: PersistentMap<number, T>;
 }
 
 export interface Proposer {
@@ -258,7 +252,7 @@ const initTransfer: Transfer = {
 export const noReads = ({ members }: Pick<Membership, 'members'>, next: number): Reads => ({
   round: 0,
   confirmed: members.map(() => 0),
-  queue: { first: next, next, items: PersistentMap.empty() },
+  queue: queueOf(next),
 });
 
 /** A replica before its first step: of a cluster that begins, or one that is to become a member. */
@@ -272,7 +266,7 @@ export const initReplica = (configuration: Configuration, me: EndPoint): Replica
     proposer: {
       phase: 'idle',
       ballot: { seqno: 0, proposer: Math.max(index, 0) },
-      queue: { first: 0, next: 0, items: PersistentMap.empty() },
+      queue: queueOf(0),
       promises: PersistentMap.empty(),
       nextOpn: 0,
       ahead: 0,

@@ -5,11 +5,8 @@
  */
 import type { ReplicaHost } from '../host/host.js';
 import { InboundState } from '../host/inbound-state.js';
-import type { Inbound, Machine, Promised, Queue, Replica } from '../protocol/protocol.js';
+import { type Inbound, itemsOf, type Machine, type Promised, type Replica } from '../protocol/protocol.js';
 import type { ReportedVote, SessionsRecord } from '../shared/messages.js';
-
-const inOrder = <T>({ first, next, items }: Queue<T>): T[] =>
-  Array.from({ length: next - first }, (_, i) => items.get(first + i) as T);
 
 const ascending = <V>(entries: Iterable<readonly [number, V]>): (readonly [number, V])[] =>
   [...entries].sort(([a], [b]) => a - b);
@@ -26,7 +23,7 @@ const recordOf = ({ time, sessions, membership }: Machine): SessionsRecord => ({
   sessions: ascending(sessions.live).map(([id, session]) => ({ id, ...session })),
   done: [...sessions.done.values()],
   first: sessions.ended.first,
-  ended: inOrder(sessions.ended),
+  ended: itemsOf(sessions.ended),
   membership,
 });
 
@@ -65,7 +62,7 @@ const restoreProposer = ({ proposer }: ReplicaHost, { proposer: p }: Replica): v
     const { truncationPoint, ahead } = promised;
     proposer.promises.set(replica, { truncationPoint, ahead, votes: votesOf(promised) });
   }
-  proposer.resume(p.queue.first, inOrder(p.queue));
+  proposer.resume(p.queue.first, itemsOf(p.queue));
 };
 
 const restoreTransfer = ({ transfer }: ReplicaHost, { transfer: t }: Replica): void => {
@@ -90,7 +87,7 @@ const restoreReads = ({ reads }: ReplicaHost, { reads: r }: Replica): void => {
   reads.round = r.round;
   reads.confirmed = [...r.confirmed];
   reads.queue = reads.queue.emptyAt(r.queue.first);
-  for (const read of inOrder(r.queue)) reads.queue.push(read);
+  for (const read of itemsOf(r.queue)) reads.queue.push(read);
 };
 
 /** `host` took no step yet, and owns what is in `s`. */

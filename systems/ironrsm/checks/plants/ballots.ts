@@ -182,8 +182,8 @@ const ballots: readonly Plant[] = [
     patches: [
       {
         file: protocol('state'),
-        find: 'queue: { first: 0, next: 0, items',
-        replace: 'queue: { first: 2 ** 53 - 2, next: 2 ** 53 - 2, items',
+        find: 'queue: queueOf(0)',
+        replace: 'queue: queueOf(2 ** 53 - 2)',
       },
       {
         file: host('proposer'),
