@@ -66,7 +66,13 @@ describe('a map of a sequence', () => {
     expect(rest.get(49)).toHaveLength(valueBytes);
   });
 
-  test('takes no value that is undefined', () => {
+  test('has its values up to the last safe integer', () => {
+    for (let first = 2 ** 53 - 200; first < 2 ** 53 - 2; first++)
+      expect([...SequenceMap.of(first, ['a', 'b']).dropped(1)]).toEqual([[first + 1, 'b']]);
+  });
+
+  test('takes no value that is undefined, and drops none that it lacks', () => {
+    expect(() => SequenceMap.of(7, [1]).dropped(2)).toThrow('2 values cannot be dropped of 1');
     expect(() => SequenceMap.of(7, [undefined])).toThrow('the value at 7 is undefined');
   });
 });

@@ -63,14 +63,15 @@ export class SequenceMap<V> extends MapValue<number, V> {
     return new SequenceMap(first, next + 1, [...this.#pages.slice(0, pageOf(next) - pageOf(first)), own]);
   }
 
-  /** The map without its `count` first values, which it must have. */
+  /** The map without its `count` first values, which it must have: else it throws. */
   dropped(count: number): SequenceMap<V> {
+    if (count > this.size) throw new RangeError(`${count} values cannot be dropped of ${this.size}`);
     const { next } = this;
     const first = this.first + count;
     if (first === next) return new SequenceMap(first, next, []);
     const pages = this.#pages.slice(pageOf(first) - pageOf(this.first));
     const place = first % width;
-    pages[0] = (pages[0] as Page<V>).slice(0, place + next - first).fill(undefined, 0, place);
+    pages[0] = (pages[0] as Page<V>).slice(0, place + (next - first)).fill(undefined, 0, place);
     return new SequenceMap(first, next, pages);
   }
 

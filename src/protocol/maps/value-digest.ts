@@ -116,7 +116,7 @@ const leafDigest = (value: unknown, salt: number, turn: number): number => {
 /** Entries of a map that one turn takes in, about. */
 const entriesPerTurn = 1024;
 
-/** All maps with equal contents give the same entries at one turn. */
+/** All maps of one kind with equal contents give the same entries at one turn. */
 const entriesAt = (map: MapValue<string | number, unknown>, turn: number) =>
   map instanceof PersistentMap && turn !== everyTurn ? map.part(turn, entriesPerTurn) : map;
 
