@@ -7,7 +7,24 @@ import type { Packet } from '../spec/packet.js';
 export interface Datum<M> {
   readonly packet: Packet<M>;
   readonly bytes: Uint8Array;
+  /** What the decoded message takes in memory besides, as `decodedBytesOf` tells; absent where nobody looked. */
+  readonly decodedBytes?: number;
 }
+
+/** About what an object or a view takes in V8, and a place in an array. */
+const [objectBytes, itemBytes] = [112, 16];
+
+/** Bytes of the objects of a decoded message, about: an empty byte string has two on the wire, and a hundred here. */
+export const decodedBytesOf = (value: unknown): number => {
+  if (typeof value !== 'object' || value === null) return 0;
+  let bytes = objectBytes;
+  if (Array.isArray(value)) for (let i = 0; i < value.length; i++) bytes += itemBytes + decodedBytesOf(value[i]);
+  else if (!ArrayBuffer.isView(value))
+    for (const name in value) bytes += decodedBytesOf((value as Readonly<Record<string, unknown>>)[name]);
+  return bytes;
+};
+
+const countedBytes = ({ bytes, decodedBytes = 0 }: Datum<unknown>): number => bytes.length + decodedBytes;
 
 const slotsMin = 64;
 
@@ -41,7 +58,7 @@ export class Inbox<M> {
 
   /** Adds a packet at the end; `false` (and counted) where the inbox is full. */
   push(datum: Datum<M>): boolean {
-    const bytes = this.#bytes + datum.bytes.length;
+    const bytes = this.#bytes + countedBytes(datum);
     if (this.#size >= this.#capacity || (this.#size > 0 && bytes > this.#bytesMax)) {
       this.#dropped++;
       return false;
@@ -59,17 +76,17 @@ export class Inbox<M> {
     this.#head = (this.#head - 1) & (this.#slots.length - 1);
     this.#slots[this.#head] = datum;
     this.#size++;
-    this.#bytes += datum.bytes.length;
+    this.#bytes += countedBytes(datum);
   }
 
   /** Takes the oldest packet; `undefined` from an empty inbox. */
   shift(): Datum<M> | undefined {
     if (this.#size === 0) return undefined;
-    const datum = this.#slots[this.#head];
+    const datum = this.#slots[this.#head] as Datum<M>;
     this.#slots[this.#head] = undefined;
     this.#head = (this.#head + 1) & (this.#slots.length - 1);
     this.#size--;
-    this.#bytes -= datum?.bytes.length ?? 0;
+    this.#bytes -= countedBytes(datum);
     return datum;
   }
 

@@ -20,7 +20,7 @@ import {
   speakerIn,
   wireVersion,
 } from './frame.js';
-import type { Inbox } from './inbox.js';
+import { decodedBytesOf, type Inbox } from './inbox.js';
 import { Reassembler, type ReassemblyLimits } from './large-messages/reassembly.js';
 import type { Membership } from './membership.js';
 import { type TransportSizes, transportSizes } from './sizes.js';
@@ -219,7 +219,9 @@ export class Receiver<M> {
       if (E.isLeft(message)) this.#parts.otherBuild(source, wireVersion);
       return false;
     }
-    if (!inbox.push({ packet: { source, target: me, message: message.right }, bytes })) {
+    // A client takes each datagram's messages at once.
+    const decodedBytes = this.#pools === undefined ? 0 : decodedBytesOf(message.right);
+    if (!inbox.push({ packet: { source, target: me, message: message.right }, bytes, decodedBytes })) {
       counters.droppedInboxFull++;
       return false;
     }

@@ -65,6 +65,7 @@ describe('the transport over loopback UDP', () => {
       [1, 2].map((epoch) => ({
         packet: { source: a.me, target: b.me, message: ping(epoch) },
         bytes: codec.encode(ping(epoch)),
+        decodedBytes: 112,
       })),
     );
     send(b, a.me, [ping(3)]);
@@ -298,6 +299,22 @@ describe('what waits in the inbox keeps little more memory than is counted', () 
     for (let i = 0; i < count; i++) transport.receive(bundle(message, ...others), { address: '127.0.0.1', port: 9 });
     expect(transport.pending).toBe(count);
     expect((keptBytes() - before) / count).toBeLessThan(2 * message.length + 1_500);
+  });
+
+  test('also where short messages are decoded to many objects', async () => {
+    const transport = await opened({ inboxMessagesMax: 65_536 });
+    const request = { client: endPoint('10.0.0.1:5'), seqno: 0, operation: new Uint8Array() };
+    const batch = Array.from({ length: 20 }, () => request);
+    const many = bundle(...Array(100).fill(codec.encode({ tag: 'propose', ballot: { seqno: 0, proposer: 0 }, batch })));
+    const flood = (): number => {
+      for (let i = 0; i < 500; i++) transport.receive(many, { address: '127.0.0.1', port: 9 });
+      return transport.pending;
+    };
+    const before = keptBytes();
+    const taken = flood();
+    expect(keptBytes() - before).toBeLessThan(80 * 1024 * 1024);
+    while (transport.pending > 0) transport.inbox.shift();
+    expect(flood()).toBe(taken);
   });
 
   test('and stays what it was, whatever is dropped between', async () => {

@@ -25,7 +25,7 @@ export class BytePool {
   #bytes = new Uint8Array(this.#block);
   #used = 0;
 
-  /** `length` bytes, zero or not, that nobody else has; the caller's own for ever. */
+  /** `length` bytes, zero or not, that nobody else has; the caller's own. */
   take(length: number): Uint8Array {
     if (length > pooledBytesMax) return new Uint8Array(length);
     this.#makeRoom(length);
