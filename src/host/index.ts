@@ -4,10 +4,22 @@
  */
 export { BytePool } from '../network/codec/byte-pool.js';
 export type { Codec } from '../network/codec/codec.js';
-export * from '../network/codec/message-codec.js';
-export * from '../network/codec/schema.js';
+export { codecOf } from '../network/codec/message-codec.js';
+export {
+  eqOf,
+  guardOf,
+  hasKeyCount,
+  type IronSchemable,
+  type IronSchemable1,
+  interpret,
+  isInt,
+  isText,
+  type Schema,
+  schema,
+  type TypeOf,
+} from '../network/codec/schema.js';
 export * from '../spec/index.js';
 export type { ActionRecord } from './action-record.js';
 export { afterOthers, type Host, StopNode } from './host.js';
-export * from './scheduler.js';
-export * from './step/step-io.js';
+export { type NamedAction, Scheduler } from './scheduler.js';
+export { PhaseError, type StepEvent, type StepIo, type StepRecord, type Touch } from './step/step-io.js';

@@ -1,8 +1,19 @@
 /** `ironkeel/protocol`: what specs and protocols are written with. */
 export * from '../spec/index.js';
-export * from './actions.js';
-export * from './maps/ordered-map.js';
-export * from './maps/persistent-map.js';
+export {
+  type Action,
+  type ActionProtocol,
+  type ActionStep,
+  actionsOf,
+  anyKind,
+  anytime,
+  ignoring,
+  type Next,
+  protocolOf,
+  type StepOf,
+} from './actions.js';
+export { type OrderedDraft, OrderedMap } from './maps/ordered-map.js';
+export { type MapDraft, type MapKey, type MapPart, PersistentMap, positions } from './maps/persistent-map.js';
 export * as network from './network.js';
 export { type NetworkSemantics, networks } from './network.js';
 export type { ProtocolHost, Successor } from './protocol.js';

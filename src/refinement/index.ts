@@ -1,15 +1,69 @@
 /** `ironkeel/refinement`: the tie between layers: abstraction functions, invariants, and the judges that ask them. */
 export * from '../spec/index.js';
-export * from './cluster/cluster.js';
-export * from './cluster/cluster-judge.js';
-export * from './definition.js';
-export type * from './health.js';
+export {
+  type Change,
+  type Cluster,
+  type ClusterInvariant,
+  type ClusterModel,
+  type Evidence,
+  everyEntry,
+  everyHost,
+  everyPacket,
+  everyStep,
+  ofHistory,
+  type ServiceRefinement,
+  type Tagged,
+} from './cluster/cluster.js';
+export { ClusterJudge } from './cluster/cluster-judge.js';
+export {
+  type ActionTypes,
+  type ClusterDescription,
+  type ClusterNode,
+  type ConstantsFor,
+  clusterIn,
+  foundersOf,
+  type Hosted,
+  hostedBy,
+  type KnownMembers,
+  letsForgottenIn,
+  type NodeDefinition,
+  nodesOfAll,
+  type Returning,
+  type Side,
+  type SystemDefinition,
+  type WrittenCluster,
+  writtenNode,
+} from './definition.js';
+export type { Figure, NodeHealth } from './health.js';
 export { table } from './host/components.js';
-export * from './host/host-judge.js';
-export * from './host/host-refinement.js';
-export * from './host/obligation.js';
-export * from './host/transition.js';
-export * from './run/alone.js';
-export * from './run/protocol-runner.js';
-export * from './system-types.js';
-export * from './values/index.js';
+export { HostJudge, type Judged, type Thoroughness, traceBytesMax, traceStepsMax } from './host/host-judge.js';
+export type {
+  Component,
+  HostRefinement,
+  PersistentComponent,
+  ServiceCheck,
+  StepContext,
+  StepInvariant,
+  TableComponent,
+  WholeComponent,
+} from './host/host-refinement.js';
+export { reductionObligation } from './host/obligation.js';
+export type { Transition } from './host/transition.js';
+export { type Alone, alone } from './run/alone.js';
+export { type AnswersFirst, ProtocolRunner, type ProtocolStep, putOffMax, receiveMax } from './run/protocol-runner.js';
+export type { HostOf, HostTypes, ModelOf, SystemTypes } from './system-types.js';
+export {
+  changedEqual,
+  copied,
+  type Difference,
+  equalChanges,
+  equalValues,
+  firstDifference,
+  fromPlain,
+  itfNone,
+  itfSome,
+  showValue,
+  toItf,
+  toPlain,
+  UnsupportedValue,
+} from './values/index.js';

@@ -1,10 +1,27 @@
 /** The trusted words, which every layer may use. */
-export * from './bytes.js';
-export * from './check.js';
-export * from './constants.js';
-export * from './endpoint.js';
-export * from './nat.js';
-export * from './packet.js';
+export { compact, equalBytes } from './bytes.js';
+export {
+  type Check,
+  type CheckKind,
+  firstViolation,
+  holds,
+  type Invariant,
+  ofKind,
+  type Violation,
+  violated,
+} from './check.js';
+export {
+  defaultsIn,
+  type Members,
+  memberMistakes,
+  type Parameter,
+  type ParametersIn,
+  type ParameterTable,
+  parameterMistakes,
+} from './constants.js';
+export { addressOf, type EndPoint, endPoint, namelessProblem, parseEndPoint, portOf } from './endpoint.js';
+export { add, natMax, successor, UnsafeInteger } from './nat.js';
+export type { IoEvent, Packet } from './packet.js';
 export { E, O, unreachable } from './prelude.js';
-export * from './service.js';
+export type { SentSet, Service } from './service.js';
 export * as temporal from './temporal.js';

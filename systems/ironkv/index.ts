@@ -1,13 +1,78 @@
 /** IronKV's public doors. */
 
 export { callOf, resultOf } from '../../src/key-value/recorded.js';
-export * from './client/client.js';
+export {
+  Administrator,
+  type AdministratorOptions,
+  askStatus,
+  averagedRanges,
+  type BadArgument,
+  ClientCore,
+  type ClientCoreOptions,
+  type ClientEffects,
+  type ClientError,
+  type ClientOptions,
+  ClientPort,
+  type CommandFailure,
+  type ContestedRange,
+  type Coverage,
+  coverageOf,
+  type HostAnswer,
+  type HostStatus,
+  HostTimes,
+  type KeyRange,
+  type Known,
+  KvStoreClient,
+  type MoveUnderWay,
+  middleCut,
+  movesUnderWay,
+  ownedRanges,
+  type PlanOptions,
+  type Proposal,
+  planDefaults,
+  planMoves,
+  RangeCache,
+  type RangeLoad,
+  type RangeOrder,
+  type RequestError,
+  type RequestOptions,
+  renewMsDefault,
+  requestTimeoutMsDefault,
+  type Settlement,
+  type ShardDone,
+  type ShardError,
+  silentHosts,
+} from './client/client.js';
 export { RecordedKvStore } from './client/recorded.js';
 export { type KvAction, KvHost } from './host/host.js';
 export { type HostState, ironkvProtocol, type KvStep } from './protocol/protocol.js';
 export { ironkvCluster, ironkvDefinition, type KvTypes } from './refinement/host.js';
 export { ironkvConstants, ironkvNodes } from './refinement/nodes.js';
-export * from './shared/commands.js';
+export {
+  bytesOfKey,
+  type Command,
+  type CommandError,
+  commandSchema,
+  type Expected,
+  isRead,
+  type KeyCommand,
+  type KeyWrite,
+  longestIn,
+  type Outcome,
+  outcomeSchema,
+  partsOf,
+  type Read,
+  type ReadOutcome,
+  type TtlWhen,
+  textOfKey,
+  ttlMsMax,
+  valueBytesIn,
+  type When,
+  type Write,
+  type WriteOutcome,
+  wireMax,
+  writeOutcomeSchema,
+} from './shared/commands.js';
 export {
   type Configuration,
   defaultParameters,

@@ -1,17 +1,130 @@
 /** IronRSM's public doors. */
 
 export { applications } from './applications.js';
-export * from './client/client.js';
+export {
+  type ApplicationError,
+  type Asked,
+  askStatus,
+  type BadArgument,
+  ClientCore,
+  type ClientCoreOptions,
+  type ClientEffects,
+  type ClientError,
+  type ClientOptions,
+  ClientPort,
+  type ClientSession,
+  type CommandError,
+  CounterClient,
+  type Known,
+  KvClient,
+  type Outcome,
+  operationIn,
+  type ReplicaStatus,
+  type Requester,
+  type RequestOptions,
+  RsmClient,
+  type RsmClientOptions,
+  refusedAsTooLarge,
+  requestTimeoutMsDefault,
+} from './client/client.js';
 export { ApplicationFailure, type ReplicaAction, ReplicaHost } from './host/host.js';
 export { ironrsmConstants, ironrsmNodes } from './nodes.js';
 export { ironrsmProtocol, type Replica, type ReplicaStep } from './protocol/protocol.js';
 export { ironrsmCluster } from './refinement/cluster.js';
 export { ironrsmDefinition } from './refinement/host.js';
 export type { RsmTypes } from './refinement/types.js';
-export * from './shared/application.js';
-export * from './shared/applications/counter.js';
-export * from './shared/applications/kv.js';
-export * from './shared/configuration.js';
-export * from './shared/messages.js';
+export {
+  type AnyApplication,
+  type Application,
+  type Applied,
+  type AppliedMany,
+  type Piece,
+  wholeState,
+} from './shared/application.js';
+export { counter, decodeCount } from './shared/applications/counter.js';
+export {
+  allCommandsMax,
+  allValuesBytesMax,
+  commandCodec,
+  decodeReply,
+  encodeCommand,
+  isReading,
+  type KvCommand,
+  type KvError,
+  type KvKeyCommand,
+  type KvKeyReply,
+  type KvReply,
+  type KvState,
+  keyBytesMax,
+  keysMax,
+  kv,
+  kvCommand,
+  kvReply,
+  replyCodec,
+  stateKey,
+  valueBytesMax,
+} from './shared/applications/kv.js';
+export {
+  type Configuration,
+  defaultParameters,
+  firstLimits,
+  type Limits,
+  limitNames,
+  type Parameters,
+  parameterTable,
+} from './shared/configuration.js';
+export {
+  type Awaited,
+  awaitedFields,
+  type Ballot,
+  type Batch,
+  ballotOrd,
+  ballotSpan,
+  batchCodec,
+  type ChangeRequest,
+  type ClientRequest,
+  type CloseRequest,
+  type Cursor,
+  configurationOf,
+  configurationsMax,
+  type DoneRecord,
+  digestBytes,
+  digestOf,
+  type EndedRecord,
+  type ExecuteRequest,
+  type Former,
+  firstBallotOf,
+  formerMax,
+  isOfMembers,
+  joined,
+  limitsOf,
+  type Member,
+  type Membership,
+  type MembersRequest,
+  type Message,
+  type OpenRequest,
+  openerMax,
+  parted,
+  partHeaderBytes,
+  type Refusal,
+  type ReplaceRequest,
+  type ReportedVote,
+  type Request,
+  type RsmMessage,
+  replicasMax,
+  replyFields,
+  requestDigest,
+  requestsSchema,
+  rsmCodec,
+  rsmSchema,
+  type SessionRecord,
+  type SessionsRecord,
+  seqnoAfter,
+  sessionIdsMax,
+  sessionsCodec,
+  sessionsSchema,
+  stampOf,
+  wireMax,
+} from './shared/messages.js';
 export { rsmService } from './spec.js';
 export { ironrsm } from './system.js';
