@@ -1,39 +1,43 @@
-/** How the tests run: `quick` ones on every change, `long` ones, in files of their own, as well before a release. */
+/** One vitest project per test tier. The file name selects the tier; docs/testing.md says what belongs in each. */
 import { defineConfig } from 'vitest/config';
 
-// No test speaks TLS, and with this variable each process of Node that they start spends a tenth of a second on it.
+// No test uses TLS, and with this variable set every Node process that a test starts spends 0.1 s loading certificates.
 delete process.env.NODE_EXTRA_CA_CERTS;
 
-const longTests = 'test/**/*.long.test.ts';
+const setupFiles = ['test/fixed-seed.ts', 'test/equal-bytes.ts'];
+
+/** Timeouts only end a test that hangs, so they leave room for a heavily loaded machine. */
+const tier = (name: string, timeoutMs: number) => ({
+  name,
+  include: [`test/**/*.${name}.test.ts`],
+  testTimeout: timeoutMs,
+  hookTimeout: timeoutMs,
+});
 
 export default defineConfig({
   test: {
-    setupFiles: ['test/fixed-seed.ts', 'test/equal-bytes.ts'],
-    // Commands that run within a test are those of the built package, as it stands.
+    setupFiles,
+    // Commands that run inside a test process load the built package directly.
     server: { deps: { external: [/\/dist\//] } },
-    // Suites own sockets and child processes: no threads.
+    // Tests own sockets and child processes, so workers are processes rather than threads.
     pool: 'forks',
     maxWorkers: 2,
+    // Loading the source takes half a second per file. Without isolation a worker loads it once, so each test must
+    // close and restore whatever it opened or replaced.
+    isolate: false,
     projects: [
       {
         extends: true,
-        // The slowest take some seconds, and many times that where eight programs share the two cores. A test that
-        // hangs still ends.
         test: {
-          name: 'quick',
+          ...tier('unit', 120_000),
           include: ['test/**/*.test.ts'],
-          exclude: [longTests],
-          // Half a second of loading for each file would be a fifth of the whole. So a test ends, closes and restores
-          // what it started, opened and replaced: others follow in its process.
-          isolate: false,
-          testTimeout: 120_000,
-          hookTimeout: 120_000,
+          exclude: ['test/**/*.{system,integration,package,campaign}.test.ts'],
         },
       },
-      {
-        extends: true,
-        test: { name: 'long', include: [longTests], testTimeout: 600_000, hookTimeout: 600_000 },
-      },
+      { extends: true, test: tier('system', 300_000) },
+      { extends: true, test: { ...tier('integration', 600_000), isolate: true } },
+      { extends: true, test: { ...tier('package', 600_000), isolate: true } },
+      { extends: true, test: { ...tier('campaign', 1_800_000), isolate: true } },
     ],
   },
 });

@@ -1,4 +1,4 @@
-/** A tenth of the histories of linearizability-brute-force.long.test.ts. */
+/** A tenth of the histories of linearizability-brute-force.campaign.test.ts. */
 import { describeComparison } from './comparison.js';
 
 describeComparison(1_000);

@@ -1,4 +1,4 @@
-/** IronRSM within small bounds; larger ones in bounded.long.test.ts. */
+/** IronRSM within small bounds; larger ones in bounded.campaign.test.ts. */
 import { describe, expect, it } from 'vitest';
 import { always, explore } from '../../src/checks/explorer/index.js';
 import { type BoundedState, boundedIronrsm } from '../../systems/ironrsm/checks/models/consensus/consensus.js';

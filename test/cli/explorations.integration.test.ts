@@ -1,4 +1,4 @@
-/** `ironkeel explore` as a command; on large models, and with more bugs, in explore.long.test.ts. */
+/** `ironkeel explore` as a command; on large models, and with more bugs, in explore.campaign.test.ts. */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';

@@ -6,7 +6,7 @@ import { acceptorInduction, conjunctNames } from '../../systems/ironrsm/checks/m
 import { expectGood } from '../checks/explorer/good-exploration.js';
 import { fineGrained, projection } from './fine-grained.js';
 
-/** Those whose absence shows within a few thousand states; one more is in bounded.test.ts. */
+/** Those whose absence shows within a few thousand states; one more is in bounded.system.test.ts. */
 const leaveOut = /vote was sent|vote held|is kept/;
 
 describe('IronRSM within bounds', () => {

@@ -1,4 +1,4 @@
-/** Loads that `ironkeel bench` puts on IronRSM, besides that of demo.long.test.ts. */
+/** Loads that `ironkeel bench` puts on IronRSM, besides that of demo.integration.test.ts. */
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { Bench, lastJson } from './command-line.js';
 
