@@ -20,8 +20,6 @@ mkdirSync(`${root}.ironkeel`, { recursive: true });
 const built = mkdtempSync(`${root}.ironkeel/bench-`);
 // Ctrl-C ends the benchmark, which has the same terminal; this process stays to clean up.
 process.on('SIGINT', () => undefined);
-const compiled =
-  node('node_modules/typescript-7/bin/tsc', '-p', 'tsconfig.bench.json', '--outDir', built) ||
-  node('scripts/bind-constants.mjs', built);
+const compiled = node('node_modules/typescript-7/bin/tsc', '-p', 'tsconfig.bench.json', '--outDir', built);
 process.exitCode = compiled === 0 ? node(`${built}/bench/${name}.js`, ...args) : compiled;
 rmSync(built, { recursive: true, force: true });

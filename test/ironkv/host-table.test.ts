@@ -50,26 +50,6 @@ describe('the ordered table', () => {
     );
   });
 
-  test('finds keys that it found before, after they have moved or gone, and tells apart those that end alike', () => {
-    const alike = fc.tuple(someKey, fc.constantFrom('', 'x'.repeat(20))).map((parts) => parts.join(''));
-    fc.assert(
-      fc.property(fc.array(anOperation(alike), { size: 'large' }), (operations) => {
-        const table = new OrderedTable({ ...defaultSizes, chunkKeysMax: 4, chunkKeysMin: 3 });
-        const model = new Map<string, Uint8Array>();
-        const seen = new Set<string>();
-        for (const { tag, key, value } of operations.slice(0, 80)) {
-          if (tag === 'delete') expect(table.delete(key)).toBe(model.delete(key));
-          else {
-            table.set(key, value);
-            model.set(key, value);
-          }
-          expect([...seen.add(key)].filter((one) => table.get(one) !== model.get(one))).toEqual([]);
-        }
-        agrees(table, model, '', null);
-      }),
-    );
-  });
-
   test('stays so over many chunks, as they are cut and joined', () => {
     const number = fc.nat(3000);
     const run = fc.record({ from: number, count: fc.nat(1500), step: fc.constantFrom(1, -1, 7), remove: fc.boolean() });

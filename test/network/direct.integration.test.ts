@@ -5,9 +5,8 @@ import * as dgram from 'node:dgram';
 import { once } from 'node:events';
 import { constants } from 'node:os';
 import fc from 'fast-check';
-import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
+import { afterEach, describe, expect, it, vi } from 'vitest';
 import { directDgram, shieldOf, unsentMax } from '../../src/network/direct/direct.js';
-import { aloneMax, SharedPoll } from '../../src/network/direct/shared-poll.js';
 import { placeAt, socketAddressBytes, writePlace } from '../../src/network/direct/socket-address.js';
 import { loadSystemCalls, type SystemCalls } from '../../src/network/direct/system-calls.js';
 import { mutedMax } from '../../src/network/sealed/loud-senders.js';
@@ -63,7 +62,7 @@ it('reads every socket address as it was written', () => {
 });
 
 describe.skipIf(!isOffered)('many direct sockets (64-bit Linux)', () => {
-  it('each hear their own, also where more are ready than one call tells', async () => {
+  it('each receive their own datagrams when all are ready at once', async () => {
     const module = directDgram(calls);
     const sockets = await Promise.all(upTo(300).map(() => open(module)));
     const heard = Promise.all(sockets.map((socket) => firstBytes(socket, 1)));
@@ -84,23 +83,7 @@ describe.skipIf(!isOffered)('many direct sockets (64-bit Linux)', () => {
   });
 });
 
-it.each(['create', 'control'])('a socket is watched by itself where the system refuses to %s an epoll', (refused) => {
-  const watched = new Set<number>();
-  const poll = (fd: number) => {
-    watched.add(fd);
-    return { start: () => undefined, close: () => void watched.delete(fd) };
-  };
-  const working = { create: () => 99, control: () => 0, wait: () => 0, close: () => 0, poll };
-  const shared = new SharedPoll({ ...working, [refused]: () => -1 });
-  for (const fd of upTo(aloneMax + 2)) shared.poll(fd, () => undefined);
-  expect([...watched]).toEqual(upTo(aloneMax + 2));
-});
-
-describe.skipIf(!isOffered).each([0, aloneMax])('a direct socket beside %i others (64-bit Linux)', (count) => {
-  beforeEach(async () => {
-    for (const _ of upTo(count)) await open(directDgram(calls));
-  });
-
+describe.skipIf(!isOffered)('a direct socket (64-bit Linux)', () => {
   it("exchanges datagrams of every size with Node's, and tells from whom", async () => {
     const [ours, theirs] = [await open(directDgram(calls)), await open(dgram)];
     for (const length of [0, 1, 64, 65, 1024, 1025, 2049, 65_507]) {

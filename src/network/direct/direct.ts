@@ -12,9 +12,8 @@ import { slots } from './message-headers.js';
 import { ReceiveArea } from './receive-area.js';
 import { knowsSegments, mayFollow, SendArea } from './send-area.js';
 import { filterOut, type Sieve } from './sender-filter.js';
-import type { Poll } from './shared-poll.js';
 import { ipv4, type Place, placeAt, socketAddressBytes, writePlace } from './socket-address.js';
-import { machineCalls, type SystemCalls } from './system-calls.js';
+import { machineCalls, type Poll, type SystemCalls } from './system-calls.js';
 
 /** `SOCK_DGRAM | SOCK_NONBLOCK | SOCK_CLOEXEC`. */
 const socketType = 2 | 0o4000 | 0o2000000;

@@ -4,7 +4,15 @@
  */
 import { createRequire } from 'node:module';
 import { isMainThread } from 'node:worker_threads';
-import { type Poll, type Ready, SharedPoll } from './shared-poll.js';
+
+/** Called when a descriptor is ready. A `status` other than 0 reports an error, and the descriptor is no longer polled. */
+export type Ready = (status: number) => void;
+
+/** The event loop's watch on one descriptor. */
+export interface Poll {
+  start(events: { readonly readable: boolean; readonly writable: boolean }, callback: Ready): void;
+  close(): void;
+}
 
 /** Calls that never block. Each answers -1 where it failed; `errno` says why. */
 export interface SystemCalls {
@@ -37,14 +45,6 @@ interface Koffi {
 
 const callsOf = (koffi: Koffi): SystemCalls => {
   const own = koffi.load(null);
-  const close = own.func<SystemCalls['close']>('int close(int)');
-  const shared = new SharedPoll({
-    create: own.func('int epoll_create1(int)'),
-    control: own.func('int epoll_ctl(int, int, int, const void *)'),
-    wait: own.func('int epoll_wait(int, void *, int, int)'),
-    close,
-    poll: (fd, callback) => koffi.node.poll(fd, callback),
-  });
   return {
     socket: own.func('int socket(int, int, int)'),
     setsockopt: own.func('int setsockopt(int, int, int, const void *, uint32_t)'),
@@ -55,11 +55,11 @@ const callsOf = (koffi: Koffi): SystemCalls => {
     sendto: own.func('int64_t sendto(int, const void *, size_t, int, const void *, uint32_t)'),
     sendmmsg: own.func('int sendmmsg(int, void *, uint32_t, int)'),
     recvmmsg: own.func('int recvmmsg(int, void *, uint32_t, int, void *)'),
-    close,
+    close: own.func('int close(int)'),
     yield: own.func('int sched_yield()'),
     errno: () => koffi.errno(),
     addressOf: (bytes) => koffi.address(bytes),
-    poll: (fd, callback) => shared.poll(fd, callback),
+    poll: (fd, callback) => koffi.node.poll(fd, callback),
   };
 };
 

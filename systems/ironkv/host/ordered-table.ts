@@ -1,9 +1,8 @@
 /**
  * The table of a host: values by key text, in order of keys. Keys and values lie in sorted chunks, the leaves of a
  * B-tree with one level above them (Bayer and McCreight, 1972), and nowhere else: a hash table beside them would stop
- * the host while it grows, for a fifth of a second at a million keys. Looking up costs two binary searches, unless the
- * key was found a short while ago; a new or deleted key moves at most one chunk, and seldom the list of chunks; a range
- * costs what it yields.
+ * the host while it grows, for a fifth of a second at a million keys. Looking up costs two binary searches; a new or
+ * deleted key moves at most one chunk, and seldom the list of chunks; a range costs what it yields.
  */
 
 import { defaultSizes, type Sizes } from '../shared/sizes.js';
@@ -46,20 +45,6 @@ export const floorPosition = (texts: readonly string[], text: string): number =>
   return low - 1;
 };
 
-/** Places that a table of several chunks remembers: a power of two, and several times the keys of a step. */
-const hintsMax = 4096;
-
-/** Units at the end of a key that decide which hint is its own. */
-const hashedUnitsMax = 16;
-
-/** FNV-1a, folded. Keys that share a hash, by chance or by a stranger's choice, are only searched for as ever. */
-const hashOf = (key: string): number => {
-  let hash = 0;
-  for (let i = Math.max(0, key.length - hashedUnitsMax); i < key.length; i++)
-    hash = Math.imul(hash ^ key.charCodeAt(i), 0x01000193);
-  return hash ^ (hash >>> 15);
-};
-
 /**
  * A mutable ordered map. It keeps the texts and the values that it is given: who sets a view keeps all that it is a
  * view of.
@@ -69,11 +54,6 @@ export class OrderedTable implements ReadonlyMap<string, Uint8Array> {
   /** A lower bound of each chunk's keys, above all keys of the chunk before: the first of all is the empty text. */
   readonly #los: string[] = [''];
   readonly #sizes: Sizes;
-  /** Pairs: the hash of a key, and the place at which a search found it. Believed only if the key is still there. */
-  #hints = new Int32Array(2);
-  /** Where the key that was last looked for is, or belongs. */
-  #c = 0;
-  #at = 0;
   #size = 0;
   #longest = 0;
 
@@ -91,7 +71,9 @@ export class OrderedTable implements ReadonlyMap<string, Uint8Array> {
   }
 
   get(key: string): Uint8Array | undefined {
-    return this.#find(key) ? (this.#chunks[this.#c] as Chunk).values[this.#at] : undefined;
+    const { keys, values } = this.#chunks[floorPosition(this.#los, key)] as Chunk;
+    const at = lowerBound(keys, key);
+    return keys[at] === key ? values[at] : undefined;
   }
 
   has(key: string): boolean {
@@ -101,11 +83,10 @@ export class OrderedTable implements ReadonlyMap<string, Uint8Array> {
   /** Sets the value at `key`. Where the key was present nothing moves. */
   set(key: string, value: Uint8Array): void {
     if (value.length > this.#longest) this.#longest = value.length;
-    const isThere = this.#find(key);
-    const c = this.#c;
-    const at = this.#at;
+    const c = floorPosition(this.#los, key);
     const chunk = this.#chunks[c] as Chunk;
-    if (isThere) {
+    const at = lowerBound(chunk.keys, key);
+    if (chunk.keys[at] === key) {
       chunk.bytes += value.length - (chunk.values[at] as Uint8Array).length;
       chunk.values[at] = value;
       return;
@@ -117,10 +98,10 @@ export class OrderedTable implements ReadonlyMap<string, Uint8Array> {
 
   /** Says whether `key` was present. */
   delete(key: string): boolean {
-    if (!this.#find(key)) return false;
-    const c = this.#c;
-    const at = this.#at;
+    const c = floorPosition(this.#los, key);
     const chunk = this.#chunks[c] as Chunk;
+    const at = lowerBound(chunk.keys, key);
+    if (chunk.keys[at] !== key) return false;
     chunk.bytes -= key.length + (chunk.values[at] as Uint8Array).length;
     chunk.keys.splice(at, 1);
     chunk.values.splice(at, 1);
@@ -183,31 +164,7 @@ export class OrderedTable implements ReadonlyMap<string, Uint8Array> {
     for (const [key, value] of this) visit(value, key, this);
   }
 
-  /** Whether `key` is present; sets `#c` and `#at`. */
-  #find(key: string): boolean {
-    const hints = this.#hints;
-    const { chunkKeysMax } = this.#sizes;
-    const hash = hashOf(key);
-    const hint = (hash << 1) & (hints.length - 1);
-    // To look at the place of another key would cost as much as half a search: it lies cold in memory.
-    if (hints[hint] === hash) {
-      const place = hints[hint + 1] as number;
-      this.#at = place % chunkKeysMax;
-      this.#c = (place - this.#at) / chunkKeysMax;
-      if (this.#chunks[this.#c]?.keys[this.#at] === key) return true;
-    }
-    this.#c = floorPosition(this.#los, key);
-    const { keys } = this.#chunks[this.#c] as Chunk;
-    this.#at = lowerBound(keys, key);
-    if (keys[this.#at] !== key) return false;
-    hints[hint] = hash;
-    hints[hint + 1] = this.#c * chunkKeysMax + this.#at;
-    return true;
-  }
-
   #insertIntoFull(c: number, at: number, key: string, value: Uint8Array): void {
-    // Not from the start: an explorer makes hosts by the million.
-    if (this.#hints.length < 2 * hintsMax) this.#hints = new Int32Array(2 * hintsMax);
     const chunk = this.#chunks[c] as Chunk;
     const { chunkKeysMax } = this.#sizes;
     // Keys that come in order fill chunks to the brim: what is put behind a full one starts a new one.
