@@ -13,12 +13,28 @@ const layer = (name, from, may, except = '') => ({
 });
 
 /** The tables of the command line that name systems. */
-const tables = '^src/cli/(systems/|plants/plants\\.ts$)';
+const tables = [
+  '^src/cli/(systems/|plants/plants\\.ts$|commands/demo\\.ts$|demo/)',
+  // These still choose by a system's name.
+  '^src/cli/(commands/(client|status|bench|bench/compare|maelstrom)|ironkv/rebalance|plants/everywhere/services)\\.ts$',
+];
 
 /** A layer of a system, of a transformer, or of a cluster's birth: a file, or the room that it became. */
-const door = (names) => `^(systems/[^/]+|src/transformers/[^/]+|src/birth)/(${names})(\\.ts$|/)`;
+const door = (names) => `^(systems/[^/]+|src/transformers/[^/]+|src/birth|src/replication)/(${names})(\\.ts$|/)`;
 
 const judged = ['src/refinement', 'src/host', 'src/network', 'src/protocol', 'src/spec'];
+
+/** `src/system` and everything that it may import. */
+const belowTools = [
+  'src/system',
+  'src/birth',
+  'src/checks',
+  'src/client',
+  'src/gateway',
+  'src/key-value',
+  'src/storage',
+  ...judged,
+];
 
 /** @type {import('dependency-cruiser').IConfiguration} */
 module.exports = {
@@ -72,16 +88,9 @@ module.exports = {
       ...['src/key-value', 'src/checks/linearizability', 'src/network', 'src/spec'],
     ]),
     layer('gateway-knows-its-language', 'src/gateway', ['src/gateway', 'src/key-value', 'src/spec']),
-    layer('system-stands-below-the-command-line', 'src/system', [
-      'src/system',
-      'src/birth',
-      'src/checks',
-      'src/client',
-      'src/gateway',
-      'src/key-value',
-      'src/storage',
-      ...judged,
-    ]),
+    layer('system-stands-below-the-command-line', 'src/system', belowTools),
+    layer('replication-stands-on-system', 'src/replication', ['src/replication', ...belowTools]),
+    layer('harness-stands-below-the-command-line', 'src/harness', ['src/harness', ...belowTools]),
     layer('transformers-know-systems-as-values', 'src/transformers', [
       'src/transformers',
       'src/system',

@@ -3,17 +3,18 @@
  * of two lengths, the leader is killed in the middle of each, and the command judges them. Run by
  * `npm run bench:audit -- --requests 50000 --clients 64`.
  */
+
 import { execFileSync } from 'node:child_process';
 import { mkdtempSync, readdirSync, rmSync, statSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
-import { ClosedLoop } from '../src/cli/commands/bench/closed-loop.js';
-import { findLeader } from '../src/cli/ironrsm/leader.js';
-import { binFile } from '../src/cli/package-root.js';
-import { ProcessCluster } from '../src/cli/processes/process-cluster.js';
-import * as rsm from '../src/cli/systems/rsm.js';
+import { binFile } from '../src/harness/package-root.js';
+import { ProcessCluster } from '../src/harness/processes/process-cluster.js';
+import * as rsm from '../systems/ironrsm/index.js';
+import { openClosedLoop } from '../systems/ironrsm/tools/closed-loop.js';
+import { findLeader } from '../systems/ironrsm/tools/leader.js';
 
 const { values } = parseArgs({
   options: {
@@ -45,7 +46,7 @@ const write = async (journal: string, requests: number): Promise<void> => {
     answered++;
   };
   const [bundle, accept] = [Number(values.bundle), () => true];
-  const load = await ClosedLoop.open({ cluster: name, replicas, clients, bundle, request, accept, onAnswered });
+  const load = await openClosedLoop({ cluster: name, replicas, clients, bundle, request, accept, onAnswered });
   while (answered < requests / 2) await sleep(10);
   await (await findLeader(cluster)).end('SIGKILL');
   while (answered < requests) await sleep(10);

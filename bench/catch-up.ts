@@ -4,16 +4,18 @@
  * missed, so that it gets a state, and where they do. Memory is read from /proc, so this runs on Linux only.
  * `npm run bench:catch-up -- --behind 500000`.
  */
+
 import { readFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
-import { ClosedLoop, type LoadResult } from '../src/cli/commands/bench/closed-loop.js';
-import { requestsOf } from '../src/cli/ironrsm/bench.js';
-import { findLeader } from '../src/cli/ironrsm/leader.js';
-import type { NodeProcess } from '../src/cli/processes/node-process.js';
-import { ProcessCluster } from '../src/cli/processes/process-cluster.js';
-import * as rsm from '../src/cli/systems/rsm.js';
+import type { LoadResult } from '../src/harness/bench/closed-loop.js';
+import type { NodeProcess } from '../src/harness/processes/node-process.js';
+import { ProcessCluster } from '../src/harness/processes/process-cluster.js';
 import { E } from '../src/spec/prelude.js';
+import * as rsm from '../systems/ironrsm/index.js';
+import { requestsOf } from '../systems/ironrsm/tools/bench.js';
+import { openClosedLoop } from '../systems/ironrsm/tools/closed-loop.js';
+import { findLeader } from '../systems/ironrsm/tools/leader.js';
 
 const { values: flags } = parseArgs({
   options: {
@@ -109,7 +111,7 @@ const measure = async ({ name, parameters }: Variant): Promise<Readonly<Record<s
   const cluster = await ProcessCluster.start({
     ...{ name: `catch-up-${name}`, nodes: 3, application: 'kv', check: 'inline', parameters },
   });
-  const load = await ClosedLoop.open({
+  const load = await openClosedLoop({
     ...{ cluster: cluster.name, replicas: cluster.replicas },
     ...{ clients: Number(flags.clients), bundle: Number(flags.bundle) },
     ...requestsOf({ op: 'set', valueBytes: Number(flags['value-bytes']) }, Number(flags.keys)),

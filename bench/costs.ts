@@ -5,12 +5,12 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
-import { medianOf } from '../src/cli/commands/bench/median.js';
-import type { StoreLoad } from '../src/cli/commands/bench/store-load.js';
-import { benchKv } from '../src/cli/ironkv/bench.js';
-import { benchRsm } from '../src/cli/ironrsm/bench.js';
-import { measureJudge } from '../src/cli/ironrsm/bench-judge.js';
 import { svgOf } from '../src/cli/output/plot.js';
+import { medianOf } from '../src/harness/bench/median.js';
+import type { StoreLoad } from '../src/harness/bench/store-load.js';
+import { benchKv } from '../systems/ironkv/tools/bench.js';
+import { benchRsm } from '../systems/ironrsm/tools/bench.js';
+import { measureJudge } from '../systems/ironrsm/tools/bench-judge.js';
 
 const { values: flags } = parseArgs({
   options: {

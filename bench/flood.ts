@@ -8,6 +8,7 @@
  * With `--ports 1000` each sends from so many ports and addresses, which are more than a node mutes. With `--hellos`
  * they send only what begins a handshake, which a node cannot tell from a new client.
  */
+
 import { execFileSync } from 'node:child_process';
 import dgram from 'node:dgram';
 import { once } from 'node:events';
@@ -17,9 +18,7 @@ import { basename } from 'node:path';
 import { setTimeout as sleep, setImmediate as turn } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
 import { isMainThread, parentPort, Worker, workerData } from 'node:worker_threads';
-import { ClosedLoop } from '../src/cli/commands/bench/closed-loop.js';
-import { ProcessCluster } from '../src/cli/processes/process-cluster.js';
-import * as rsm from '../src/cli/systems/rsm.js';
+import { ProcessCluster } from '../src/harness/processes/process-cluster.js';
 import { monotonicNowMs } from '../src/host/real-time.js';
 import { clusterIdOf, frameHeadOf, writeBundle } from '../src/network/frame.js';
 import { kindOf } from '../src/network/sealed/datagrams.js';
@@ -28,6 +27,8 @@ import { openTransport } from '../src/network/transport.js';
 import { wireName } from '../src/network/wire-name.js';
 import { addressOf, type EndPoint, portOf } from '../src/spec/endpoint.js';
 import { E } from '../src/spec/prelude.js';
+import * as rsm from '../systems/ironrsm/index.js';
+import { openClosedLoop } from '../systems/ironrsm/tools/closed-loop.js';
 
 const clients = 64;
 const attackers = 2;
@@ -193,7 +194,7 @@ const run = async (manner: Manner, seconds: number): Promise<boolean> => {
   const key = Buffer.from('n');
   const request = rsm.encodeCommand({ tag: 'increment', key, by: 1 });
   let answered = 0;
-  const load = await ClosedLoop.open({
+  const load = await openClosedLoop({
     ...{ cluster: cluster.name, replicas: cluster.replicas, keys: cluster.keys, clients, bundle: 1 },
     request: () => request,
     accept: () => true,

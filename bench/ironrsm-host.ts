@@ -3,13 +3,13 @@
  * `npx tsx bench/ironrsm-host.ts` or built.
  */
 import type { StepIo } from '../src/host/step/step-io.js';
+import type { AnyApplication } from '../src/replication/shared/application.js';
+import { counter } from '../src/replication/shared/applications/counter.js';
+import { encodeCommand, kv } from '../src/replication/shared/applications/kv.js';
 import { type EndPoint, endPoint } from '../src/spec/endpoint.js';
 import { natMax } from '../src/spec/nat.js';
 import type { Packet } from '../src/spec/packet.js';
 import { type ReplicaAction, ReplicaHost } from '../systems/ironrsm/host/host.js';
-import type { AnyApplication } from '../systems/ironrsm/shared/application.js';
-import { counter } from '../systems/ironrsm/shared/applications/counter.js';
-import { encodeCommand, kv } from '../systems/ironrsm/shared/applications/kv.js';
 import { defaultParameters } from '../systems/ironrsm/shared/configuration.js';
 import { digestOf, joined, type RsmMessage } from '../systems/ironrsm/shared/messages.js';
 

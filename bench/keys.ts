@@ -5,12 +5,12 @@
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
-import { requestTimeoutMs } from '../src/cli/commands/bench/closed-loop.js';
-import { LoadClients } from '../src/cli/commands/bench/load-clients.js';
-import { medianOf } from '../src/cli/commands/bench/median.js';
-import { requestsOf } from '../src/cli/ironrsm/bench.js';
-import { ProcessCluster } from '../src/cli/processes/process-cluster.js';
-import * as rsm from '../src/cli/systems/rsm.js';
+import { requestTimeoutMs } from '../src/harness/bench/closed-loop.js';
+import { LoadClients } from '../src/harness/bench/load-clients.js';
+import { medianOf } from '../src/harness/bench/median.js';
+import { ProcessCluster } from '../src/harness/processes/process-cluster.js';
+import * as rsm from '../systems/ironrsm/index.js';
+import { requestsOf } from '../systems/ironrsm/tools/bench.js';
 
 const { values } = parseArgs({
   options: {

@@ -2,12 +2,14 @@
  * What killing the leader costs the clients: the longest time without an answer around a SIGKILL, each time of a fresh
  * cluster of three replicas with the default parameters. Run by `npm run bench:leader-kill -- --kills 20`.
  */
+
 import { setTimeout as sleep } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
-import { ClosedLoop } from '../src/cli/commands/bench/closed-loop.js';
-import { findLeader, GapRecorder } from '../src/cli/ironrsm/leader.js';
-import { ProcessCluster } from '../src/cli/processes/process-cluster.js';
-import * as rsm from '../src/cli/systems/rsm.js';
+import { GapRecorder } from '../src/harness/gap-recorder.js';
+import { ProcessCluster } from '../src/harness/processes/process-cluster.js';
+import * as rsm from '../systems/ironrsm/index.js';
+import { openClosedLoop } from '../systems/ironrsm/tools/closed-loop.js';
+import { findLeader } from '../systems/ironrsm/tools/leader.js';
 
 const clients = 8;
 const loadMs = 1500;
@@ -18,7 +20,7 @@ const request = rsm.encodeCommand({ tag: 'increment', key: Buffer.from('kills'),
 const kill = async (): Promise<number> => {
   const cluster = await ProcessCluster.start({ name: 'leader-kill', nodes: 3, application: 'kv', check: 'inline' });
   const gaps = new GapRecorder();
-  const load = await ClosedLoop.open({
+  const load = await openClosedLoop({
     cluster: cluster.name,
     replicas: cluster.replicas,
     clients,

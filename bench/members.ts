@@ -7,8 +7,8 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
 import { loadAsClient } from '../src/cli/own-key.js';
-import type { NodeProcess } from '../src/cli/processes/node-process.js';
-import { ProcessCluster } from '../src/cli/processes/process-cluster.js';
+import type { NodeProcess } from '../src/harness/processes/node-process.js';
+import { ProcessCluster } from '../src/harness/processes/process-cluster.js';
 import { E } from '../src/spec/prelude.js';
 import type { MemberChange, MemberOffice } from '../src/system/member-office.js';
 import { Load, longestPauseMs, mistakeIn } from './restarts/load.js';

@@ -10,7 +10,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import { parseArgs } from 'node:util';
 import { checkLevelOf } from '../src/cli/commands/serve.js';
-import { type NodeReport, ProcessCluster } from '../src/cli/processes/process-cluster.js';
+import { type NodeReport, ProcessCluster } from '../src/harness/processes/process-cluster.js';
 import { E } from '../src/spec/prelude.js';
 import { Administrator, type ClientOptions, KvStoreClient } from '../systems/ironkv/index.js';
 import {

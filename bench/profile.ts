@@ -6,7 +6,7 @@
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
-import { table } from '../src/cli/output/table.js';
+import { table } from '../src/system/tools/table.js';
 import { type Profile, parts, sharesOf } from './profile/shares.js';
 
 const { values, positionals: folders } = parseArgs({

@@ -2,13 +2,14 @@
  * What a Get costs through the log and without it: two loads in turn on one cluster, so that a busy machine is as busy
  * for both. `npm run bench:reads -- --value-bytes 1000000 --clients 1 --keys 1`.
  */
+
 import { setTimeout as sleep } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
-import { ClosedLoop } from '../src/cli/commands/bench/closed-loop.js';
-import { preload, requestsOf } from '../src/cli/ironrsm/bench.js';
-import { ProcessCluster } from '../src/cli/processes/process-cluster.js';
-import * as rsm from '../src/cli/systems/rsm.js';
+import { ProcessCluster } from '../src/harness/processes/process-cluster.js';
 import type { CheckLevel } from '../src/system/serve.js';
+import * as rsm from '../systems/ironrsm/index.js';
+import { preload, requestsOf } from '../systems/ironrsm/tools/bench.js';
+import { openClosedLoop } from '../systems/ironrsm/tools/closed-loop.js';
 
 const { values: flags } = parseArgs({
   options: {
@@ -41,7 +42,7 @@ const { request, accept } = requestsOf({ op: 'get', valueBytes }, keys);
 const logged: typeof request = (client, sequence) => rsm.operationIn(request(client, sequence));
 
 const measure = async (way: string, asked: typeof request) => {
-  const load = await ClosedLoop.open({ ...target, clients, bundle: 1, request: asked, accept });
+  const load = await openClosedLoop({ ...target, clients, bundle: 1, request: asked, accept });
   await sleep(warmUpMs);
   const before = await cluster.totals();
   load.measure();

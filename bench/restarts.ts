@@ -9,8 +9,8 @@
  * answered that was asked for after that. Clients ask as fast as they are answered, or `--rate` times a second.
  */
 import { parseArgs } from 'node:util';
-import type { NodeProcess } from '../src/cli/processes/node-process.js';
-import { ProcessCluster } from '../src/cli/processes/process-cluster.js';
+import type { NodeProcess } from '../src/harness/processes/node-process.js';
+import { ProcessCluster } from '../src/harness/processes/process-cluster.js';
 import { E } from '../src/spec/prelude.js';
 import { askStatus } from '../systems/ironrsm/client/status.js';
 import { Load, longestPauseMs, mistakeIn } from './restarts/load.js';

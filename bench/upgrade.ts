@@ -5,7 +5,7 @@
  * campaign:upgrade -- --from COMMIT --system ironrsm|ironkv --operations 20000`.
  */
 import { parseArgs } from 'node:util';
-import { ProcessCluster } from '../src/cli/processes/process-cluster.js';
+import { ProcessCluster } from '../src/harness/processes/process-cluster.js';
 import type { EndPoint } from '../src/spec/endpoint.js';
 import { E } from '../src/spec/prelude.js';
 import { Administrator } from '../systems/ironkv/index.js';

@@ -123,6 +123,24 @@ const breaches = [
     imports('../cli/b.js'),
     'transformers-know-systems-as-values',
   ],
+  [
+    'replication imports the harness',
+    'src/replication/a.ts',
+    imports('../harness/b.js'),
+    'replication-stands-on-system',
+  ],
+  [
+    'the harness imports a command',
+    'src/harness/a.ts',
+    imports('../cli/b.js'),
+    'harness-stands-below-the-command-line',
+  ],
+  [
+    'a shared replication host imports the spec',
+    'src/replication/host/a.ts',
+    imports('../spec.js'),
+    'host-never-imports-what-judges-it',
+  ],
   ['a command names a system', 'src/cli/a.ts', imports('../../systems/x/messages.js'), 'src-names-no-system'],
   ['a system imports another', 'systems/x/a.ts', imports('../y/messages.js'), 'systems-are-islands'],
   [
@@ -173,6 +191,8 @@ const targets = {
   'src/host/b.ts': x,
   'src/refinement/b.ts': x,
   'src/cli/b.ts': x,
+  'src/harness/b.ts': x,
+  'src/replication/spec.ts': x,
   'src/vitest/b.ts': x,
   'src/cli/two.ts': `${imports('./one.js').replace('{ x }', '{ y as x }')}${x.replace(' x ', ' z ')}`,
   'src/cli/there.ts': importsType('./here.js').replace('{ T }', '{ U as T }'),

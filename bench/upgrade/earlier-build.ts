@@ -2,7 +2,7 @@
 import { execFileSync } from 'node:child_process';
 import { existsSync, mkdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
-import { packageRoot } from '../../src/cli/package-root.js';
+import { packageRoot } from '../../src/harness/package-root.js';
 
 /**
  * The executable file of the build of `commit`, which is made under .ironkeel unless it is there already. It finds the

@@ -3,7 +3,7 @@ import { dirname, join } from 'node:path';
 import { E } from '../spec/prelude.js';
 import { type ClusterConfig, parseConfig, readConfig, systemIn } from '../system/cluster-file/cluster-file.js';
 import type { System } from '../system/define-system.js';
-import { UsageError } from './output/outcome.js';
+import { UsageError } from '../system/tools/outcome.js';
 import { loadSystem, moduleOf, systemNames } from './systems/systems.js';
 
 /** A cluster, and the system that it runs. */

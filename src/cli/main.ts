@@ -1,10 +1,10 @@
 /** The command line: DESIGN's contract of commands, flags and exit codes. */
 import { Command, CommanderError } from 'commander';
+import { packageVersion } from '../harness/package-root.js';
+import { PlantNeeded, runPlanted } from '../harness/processes/planted-process.js';
 import { ModuleFault } from '../system/modules.js';
+import { exitCodes, UsageError } from '../system/tools/outcome.js';
 import { listenForInterrupts } from './output/interrupt.js';
-import { exitCodes, UsageError } from './output/outcome.js';
-import { packageVersion } from './package-root.js';
-import { PlantNeeded, runPlanted } from './plants/planted-process.js';
 import { addSystems } from './systems/systems.js';
 
 /**

@@ -1,10 +1,9 @@
 /** The secret key of this program, for clusters that have keys. */
-import { dirname, join } from 'node:path';
 import type { ClientKeys } from '../network/sealed/key-ring.js';
 import { E } from '../spec/prelude.js';
-import { readKeyFile } from '../system/key-file.js';
+import { nodeKeyFile, readKeyFile } from '../system/key-file.js';
+import { UsageError } from '../system/tools/outcome.js';
 import { type LoadedCluster, loadCluster, nodeIn } from './cluster-config.js';
-import { UsageError } from './output/outcome.js';
 
 /** The flag of every command that speaks to a cluster. */
 export const keyFlag = ['--key <file>', 'the secret key of this program, for a cluster that has keys'] as const;
@@ -39,9 +38,6 @@ export const loadAsClient = async ({ config: file, key }: ClientClusterFlags): P
   const own = key === undefined ? undefined : keyIn(key);
   return withKeys(loaded, { own, onNews: ({ message }) => process.stderr.write(`ironkeel: ${message}.\n`) });
 };
-
-/** Where the node `id` has its secret key unless told: beside the cluster's file. */
-export const nodeKeyFile = (file: string, id: string): string => join(dirname(file), `${id}.key`);
 
 /** `loaded` for its node `id`, whose secret key is in `key`. A `UsageError` where that is not the one of the file. */
 export const asNode = (

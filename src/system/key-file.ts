@@ -1,8 +1,12 @@
 /** The file of a secret key: base64 of 32 bytes, for its owner's eyes only. */
 import { randomBytes } from 'node:crypto';
 import { readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import { dirname, join } from 'node:path';
 import { type KeyPair, keyPairOf, loadNoise } from '../network/sealed/noise.js';
 import { E } from '../spec/prelude.js';
+
+/** Where the node `id` has its secret key unless told: beside the cluster's file. */
+export const nodeKeyFile = (file: string, id: string): string => join(dirname(file), `${id}.key`);
 
 /** The key in a file; `Left`: why there is none, in one sentence. */
 export const readKeyFile = (path: string): E.Either<string, KeyPair> => {

@@ -1,6 +1,37 @@
 /** IronRSM's public doors. */
 
-export { applications } from './applications.js';
+export { applications } from '../../src/replication/applications.js';
+export {
+  type AnyApplication,
+  type Application,
+  type Applied,
+  type AppliedMany,
+  type Piece,
+  wholeState,
+} from '../../src/replication/shared/application.js';
+export { counter, decodeCount } from '../../src/replication/shared/applications/counter.js';
+export {
+  allCommandsMax,
+  allValuesBytesMax,
+  commandCodec,
+  decodeReply,
+  encodeCommand,
+  isReading,
+  type KvCommand,
+  type KvError,
+  type KvKeyCommand,
+  type KvKeyReply,
+  type KvReply,
+  type KvState,
+  keyBytesMax,
+  keysMax,
+  kv,
+  kvCommand,
+  kvReply,
+  replyCodec,
+  stateKey,
+  valueBytesMax,
+} from '../../src/replication/shared/applications/kv.js';
 export {
   type ApplicationError,
   type Asked,
@@ -33,37 +64,6 @@ export { ironrsmProtocol, type Replica, type ReplicaStep } from './protocol/prot
 export { ironrsmCluster } from './refinement/cluster.js';
 export { ironrsmDefinition } from './refinement/host.js';
 export type { RsmTypes } from './refinement/types.js';
-export {
-  type AnyApplication,
-  type Application,
-  type Applied,
-  type AppliedMany,
-  type Piece,
-  wholeState,
-} from './shared/application.js';
-export { counter, decodeCount } from './shared/applications/counter.js';
-export {
-  allCommandsMax,
-  allValuesBytesMax,
-  commandCodec,
-  decodeReply,
-  encodeCommand,
-  isReading,
-  type KvCommand,
-  type KvError,
-  type KvKeyCommand,
-  type KvKeyReply,
-  type KvReply,
-  type KvState,
-  keyBytesMax,
-  keysMax,
-  kv,
-  kvCommand,
-  kvReply,
-  replyCodec,
-  stateKey,
-  valueBytesMax,
-} from './shared/applications/kv.js';
 export {
   type Configuration,
   defaultParameters,

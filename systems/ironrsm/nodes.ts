@@ -9,16 +9,16 @@ import {
   type NodeDefinition,
 } from '../../src/refinement/definition.js';
 import type { StepInvariant } from '../../src/refinement/host/host-refinement.js';
+import { applicationApart, applications } from '../../src/replication/applications.js';
+import type { AnyApplication } from '../../src/replication/shared/application.js';
 import { holds, violated } from '../../src/spec/check.js';
 import { memberMistakes, parameterMistakes } from '../../src/spec/constants.js';
 import { E } from '../../src/spec/prelude.js';
-import { applicationApart, applications } from './applications.js';
 import { comingBack, hasLeft, ironrsmProtocol, isMember, type Replica, votesFirst } from './protocol/protocol.js';
 import { replicaHealth } from './refinement/health.js';
 import { ballotOrder } from './refinement/history/history.js';
 import { batchService } from './refinement/service.js';
 import type { RsmTypes } from './refinement/types.js';
-import type { AnyApplication } from './shared/application.js';
 import { type Configuration, defaultParameters, type Parameters, parameterTable } from './shared/configuration.js';
 import { type Awaited, type Membership, replicasMax, rsmCodec } from './shared/messages.js';
 

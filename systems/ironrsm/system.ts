@@ -1,12 +1,13 @@
 /** IronRSM as one value: what the command line, the checks and its tests are made from. */
+
+import { applications } from '../../src/replication/applications.js';
+import { kv } from '../../src/replication/shared/applications/kv.js';
 import { defineSystem } from '../../src/system/define-system.js';
 import { entry, hosts } from '../../src/system/exploration-entry.js';
-import { applications } from './applications.js';
 import { plainIronrsm } from './checks/plain-constants.js';
 import { ironrsmNodes } from './nodes.js';
 import { ironrsmCluster } from './refinement/cluster.js';
 import { ironrsmSnapshots } from './refinement/snapshots.js';
-import { kv } from './shared/applications/kv.js';
 import { parameterTable } from './shared/configuration.js';
 import { ballotSpan, configurationOf, rsmSchema } from './shared/messages.js';
 import { said } from './shared/said.js';

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
-import { measureKvJudge } from '../../src/cli/ironkv/bench-judge.js';
-import { measureJudge } from '../../src/cli/ironrsm/bench-judge.js';
+import { measureKvJudge } from '../../systems/ironkv/tools/bench-judge.js';
+import { measureJudge } from '../../systems/ironrsm/tools/bench-judge.js';
 
 describe('the benchmark of the judge', () => {
   it.each([

@@ -1,12 +1,12 @@
 /** What `ironkeel bench` asks, when, and how it counts: with clients whose answers the test gives. */
 import { afterEach, describe, expect, it, vi } from 'vitest';
 import { Random } from '../../src/checks/simulator/random.js';
-import { ClosedLoop } from '../../src/cli/commands/bench/closed-loop.js';
-import type { LoopPort, Operation } from '../../src/cli/commands/bench/load-clients.js';
-import { OpenLoop } from '../../src/cli/commands/bench/open-loop.js';
-import type { Ending } from '../../src/cli/commands/bench/tally.js';
-import { operationsOf, type StoreRequests, type Workload } from '../../src/cli/commands/bench/workload.js';
-import { latest, scattered, scrambledZipfian, Zipfian } from '../../src/cli/commands/bench/zipfian.js';
+import { ClosedLoop } from '../../src/harness/bench/closed-loop.js';
+import type { LoopPort, Operation } from '../../src/harness/bench/load-clients.js';
+import { OpenLoop } from '../../src/harness/bench/open-loop.js';
+import type { Ending } from '../../src/harness/bench/tally.js';
+import { operationsOf, type StoreRequests, type Workload } from '../../src/harness/bench/workload.js';
+import { latest, scattered, scrambledZipfian, Zipfian } from '../../src/harness/bench/zipfian.js';
 import { E } from '../../src/spec/prelude.js';
 import { Bench } from './command-line.js';
 

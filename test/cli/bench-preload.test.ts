@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { preloadRecords } from '../../src/cli/commands/bench/preload.js';
+import { preloadRecords } from '../../src/harness/bench/preload.js';
 import { E } from '../../src/spec/prelude.js';
 
 const overloaded = E.left({ message: 'OVERLOADED' });

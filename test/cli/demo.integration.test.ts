@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { Ledger } from '../../src/cli/demo/ledger.js';
+import { Ledger } from '../../src/harness/ledger.js';
 import { Bench, lastJson } from './command-line.js';
 
 describe('the ledger of acknowledged requests', () => {

@@ -31,7 +31,7 @@ const run = (bin: string, id: string) => {
 };
 
 it('tells of nodes that ended, where nobody goes on in the place of their hosts', () => {
-  const bin = changedPackage(bench.folder, 'src/cli/processes/node-process.js', (source) =>
+  const bin = changedPackage(bench.folder, 'src/harness/processes/node-process.js', (source) =>
     source.replace("['--in-memory']", "['--in-memory', '--on-violation', 'stop']"),
   );
   const { status, json } = run(bin, 'R47');

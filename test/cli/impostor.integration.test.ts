@@ -11,7 +11,7 @@ import * as fc from 'fast-check';
 import { afterEach, expect, test } from 'vitest';
 import { birthSchema } from '../../src/birth/messages.js';
 import { arbitraryOf } from '../../src/checks/simulator/arbitrary.js';
-import { ProcessCluster } from '../../src/cli/processes/process-cluster.js';
+import { ProcessCluster } from '../../src/harness/processes/process-cluster.js';
 import { monotonicNowMs } from '../../src/host/real-time.js';
 import { codecOf } from '../../src/network/codec/message-codec.js';
 import { type ClientKeys, keysOfClient } from '../../src/network/sealed/key-ring.js';

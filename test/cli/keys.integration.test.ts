@@ -2,7 +2,7 @@
 import { chmodSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { ProcessCluster } from '../../src/cli/processes/process-cluster.js';
+import { ProcessCluster } from '../../src/harness/processes/process-cluster.js';
 import { E } from '../../src/spec/prelude.js';
 import { askStatus, KvClient, RsmClient } from '../../systems/ironrsm/index.js';
 import { keyPair } from '../network/sealed/keys.js';

@@ -1,7 +1,8 @@
 /** Hosts of IronKV join and leave while clients write, and processes are killed in the middle of each change. */
+
 import { appendFileSync, readFileSync } from 'node:fs';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { GapRecorder } from '../../src/cli/ironrsm/leader.js';
+import { GapRecorder } from '../../src/harness/gap-recorder.js';
 import { E } from '../../src/spec/prelude.js';
 import { KvStoreClient } from '../../systems/ironkv/client/client.js';
 import { Bench, type Running } from './command-line.js';

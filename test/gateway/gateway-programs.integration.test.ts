@@ -5,7 +5,7 @@
 import { execFile, spawn } from 'node:child_process';
 import { Redis } from 'ioredis';
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
-import { releasePorts } from '../../src/cli/processes/free-ports.js';
+import { releasePorts } from '../../src/harness/processes/free-ports.js';
 import { endPoint } from '../../src/spec/endpoint.js';
 import { E } from '../../src/spec/prelude.js';
 import { askStatus } from '../../systems/ironrsm/client/client.js';

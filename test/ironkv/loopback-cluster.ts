@@ -1,5 +1,5 @@
 /** Hosts of IronKV in this process, on real sockets of the loopback interface, each judged on every step. */
-import { freePorts, releasePorts } from '../../src/cli/processes/free-ports.js';
+import { freePorts, releasePorts } from '../../src/harness/processes/free-ports.js';
 import { startNode } from '../../src/host/node.js';
 import type { StepEvent } from '../../src/host/step/step-io.js';
 import type { NetworkCounters } from '../../src/network/counters.js';

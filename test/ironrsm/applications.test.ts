@@ -4,9 +4,7 @@ import { arbitraryOf } from '../../src/checks/simulator/arbitrary.js';
 import type { CommandError } from '../../src/key-value/commands.js';
 import { PersistentMap } from '../../src/protocol/maps/persistent-map.js';
 import { firstDifference } from '../../src/refinement/values/index.js';
-import { natMax } from '../../src/spec/nat.js';
-import { E } from '../../src/spec/prelude.js';
-import { counter, decodeCount } from '../../systems/ironrsm/shared/applications/counter.js';
+import { counter, decodeCount } from '../../src/replication/shared/applications/counter.js';
 import {
   allValuesBytesMax,
   decodeReply,
@@ -21,8 +19,10 @@ import {
   kvCommand,
   stateKey,
   valueBytesMax,
-} from '../../systems/ironrsm/shared/applications/kv.js';
-import { heldToContract } from '../../systems/ironrsm/shared/contract.js';
+} from '../../src/replication/shared/applications/kv.js';
+import { heldToContract } from '../../src/replication/shared/contract.js';
+import { natMax } from '../../src/spec/nat.js';
+import { E } from '../../src/spec/prelude.js';
 
 const bytes = (text: string): Uint8Array => Buffer.from(text, 'latin1');
 

@@ -1,10 +1,10 @@
 import { describe, expect, it } from 'vitest';
 import { openTransport } from '../../src/network/transport.js';
 import { wireName } from '../../src/network/wire-name.js';
+import { kv, valueBytesMax } from '../../src/replication/shared/applications/kv.js';
 import { endPoint } from '../../src/spec/endpoint.js';
 import { E } from '../../src/spec/prelude.js';
 import { ClientCore, KvClient, type Requester, RsmClient } from '../../systems/ironrsm/client/client.js';
-import { kv, valueBytesMax } from '../../systems/ironrsm/shared/applications/kv.js';
 import { type Message, parted, type RsmMessage, rsmCodec } from '../../systems/ironrsm/shared/messages.js';
 
 import {

@@ -1,7 +1,7 @@
 /** Replicas that compare what they executed (README.md, "Replicas compare themselves"). */
 import { describe, expect, test } from 'vitest';
+import type { AnyApplication } from '../../src/replication/shared/application.js';
 import { StateDiffers } from '../../systems/ironrsm/host/host.js';
-import type { AnyApplication } from '../../systems/ironrsm/shared/application.js';
 import { anyRecorder } from './recorder.js';
 import { TestCluster } from './test-cluster.js';
 

@@ -1,6 +1,6 @@
 /** One replica alone: what it answers without the log, and when (README.md, "Reads"). */
 import { describe, expect, test } from 'vitest';
-import type { AnyApplication } from '../../systems/ironrsm/shared/application.js';
+import type { AnyApplication } from '../../src/replication/shared/application.js';
 import { type Message, parted } from '../../systems/ironrsm/shared/messages.js';
 import {
   ballot,

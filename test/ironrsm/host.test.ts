@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
+import type { AnyApplication } from '../../src/replication/shared/application.js';
 import { ApplicationFailure, ReplicaHost } from '../../systems/ironrsm/host/host.js';
-import type { AnyApplication } from '../../systems/ironrsm/shared/application.js';
 import { defaultParameters } from '../../systems/ironrsm/shared/configuration.js';
 import { messagesOf } from './lone-replica.js';
 import { anyRecorder, clientAt, replicaAt } from './recorder.js';

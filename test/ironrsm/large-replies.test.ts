@@ -3,11 +3,11 @@
  * spec and judge alike.
  */
 import { describe, expect, it } from 'vitest';
+import { type AnyApplication, wholeState } from '../../src/replication/shared/application.js';
+import { counter } from '../../src/replication/shared/applications/counter.js';
 import { O } from '../../src/spec/prelude.js';
 import { initMachine, ran } from '../../systems/ironrsm/protocol/machine.js';
 import { folded, foldOfNothing } from '../../systems/ironrsm/refinement/history/fold.js';
-import { type AnyApplication, wholeState } from '../../systems/ironrsm/shared/application.js';
-import { counter } from '../../systems/ironrsm/shared/applications/counter.js';
 import { defaultParameters } from '../../systems/ironrsm/shared/configuration.js';
 import { joined, partHeaderBytes, type Request, rsmCodec, wireMax } from '../../systems/ironrsm/shared/messages.js';
 import { type RsmStep, rsmService } from '../../systems/ironrsm/spec.js';

@@ -1,11 +1,11 @@
 /** The limits of sessions change through the log (README.md, "Configurations"). */
 import { describe, expect, it } from 'vitest';
 import { equalValues } from '../../src/refinement/values/index.js';
+import { counter } from '../../src/replication/shared/applications/counter.js';
 import { E, O } from '../../src/spec/prelude.js';
 import { initMachine, ran } from '../../systems/ironrsm/protocol/machine.js';
 import { changed } from '../../systems/ironrsm/protocol/membership.js';
 import { folded, foldOfNothing } from '../../systems/ironrsm/refinement/history/fold.js';
-import { counter } from '../../systems/ironrsm/shared/applications/counter.js';
 import {
   type Configuration,
   defaultParameters,

@@ -1,10 +1,10 @@
 /** One replica alone, against messages that the test makes; every step is checked for undeclared changes. */
 import { expect } from 'vitest';
+import type { AnyApplication } from '../../src/replication/shared/application.js';
 import type { EndPoint } from '../../src/spec/endpoint.js';
 import { natMax } from '../../src/spec/nat.js';
 import type { Packet } from '../../src/spec/packet.js';
 import { ReplicaHost } from '../../systems/ironrsm/host/host.js';
-import type { AnyApplication } from '../../systems/ironrsm/shared/application.js';
 import { type Configuration, defaultParameters, type Parameters } from '../../systems/ironrsm/shared/configuration.js';
 import {
   type Ballot,

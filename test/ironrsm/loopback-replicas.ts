@@ -2,7 +2,7 @@
  * Replicas of IronRSM's key-value application in this process, on real sockets of the loopback interface, each judged
  * on every step.
  */
-import { freePorts, releasePorts } from '../../src/cli/processes/free-ports.js';
+import { freePorts, releasePorts } from '../../src/harness/processes/free-ports.js';
 import { type RunningNode, startNode } from '../../src/host/node.js';
 import { wireName } from '../../src/network/wire-name.js';
 import { HostJudge } from '../../src/refinement/host/host-judge.js';

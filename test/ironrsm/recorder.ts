@@ -1,8 +1,8 @@
 /** An application for tests of the host, and the end points of its tests. */
 
+import type { AnyApplication, Application } from '../../src/replication/shared/application.js';
 import { type EndPoint, endPoint } from '../../src/spec/endpoint.js';
 import { E } from '../../src/spec/prelude.js';
-import type { AnyApplication, Application } from '../../systems/ironrsm/shared/application.js';
 import { defaultParameters, firstLimits } from '../../systems/ironrsm/shared/configuration.js';
 import type { Membership } from '../../systems/ironrsm/shared/messages.js';
 

@@ -1,8 +1,8 @@
 /** The short ways of Sets and Gets, held against the codec: host and judge share them, so no judge sees one err. */
 import { expect, test } from 'vitest';
+import { commandCodec, encodeCommand, kv, replyCodec } from '../../src/replication/shared/applications/kv.js';
+import { shortGetIn, shortSetIn } from '../../src/replication/shared/applications/kv-short-ways.js';
 import { E } from '../../src/spec/prelude.js';
-import { commandCodec, encodeCommand, kv, replyCodec } from '../../systems/ironrsm/shared/applications/kv.js';
-import { shortGetIn, shortSetIn } from '../../systems/ironrsm/shared/applications/kv-short-ways.js';
 
 const text = (bytes: Uint8Array): string => Buffer.from(bytes).toString('latin1');
 

@@ -1,13 +1,13 @@
 /** What a new cluster begins with, from snapshots of replicas that were not all alike. */
 import { describe, expect, it } from 'vitest';
 import { PersistentMap } from '../../src/protocol/maps/persistent-map.js';
+import { applications } from '../../src/replication/applications.js';
+import type { AnyApplication } from '../../src/replication/shared/application.js';
 import { E } from '../../src/spec/prelude.js';
 import type { NodeThen } from '../../src/system/snapshots/snapshot-parts.js';
-import { applications } from '../../systems/ironrsm/applications.js';
 import { batchIn, ran } from '../../systems/ironrsm/protocol/machine.js';
 import { initReplica, type Replica, type Vote } from '../../systems/ironrsm/protocol/protocol.js';
 import { ironrsmSnapshots } from '../../systems/ironrsm/refinement/snapshots.js';
-import type { AnyApplication } from '../../systems/ironrsm/shared/application.js';
 import { defaultParameters } from '../../systems/ironrsm/shared/configuration.js';
 import { batchCodec, digestOf, joined, type Request } from '../../systems/ironrsm/shared/messages.js';
 import { clientAt, replicaAt } from './recorder.js';

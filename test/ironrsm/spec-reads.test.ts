@@ -1,9 +1,9 @@
 /** The spec of IronRSM: a read is answered by one moment between the question and the answer, and changes nothing. */
 import { describe, expect, it } from 'vitest';
 import { SentPackets } from '../../src/protocol/sent-packets.js';
+import { encodeCommand, type KvCommand, kv } from '../../src/replication/shared/applications/kv.js';
 import { endPoint } from '../../src/spec/endpoint.js';
 import { E, O } from '../../src/spec/prelude.js';
-import { encodeCommand, type KvCommand, kv } from '../../systems/ironrsm/shared/applications/kv.js';
 import { defaultParameters } from '../../systems/ironrsm/shared/configuration.js';
 import { joined, type RsmMessage, rsmCodec } from '../../systems/ironrsm/shared/messages.js';
 import { type RsmSpec, type RsmStep, rsmService } from '../../systems/ironrsm/spec.js';

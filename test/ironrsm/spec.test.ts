@@ -4,9 +4,9 @@
  */
 import { describe, expect, it } from 'vitest';
 import { SentPackets } from '../../src/protocol/sent-packets.js';
+import { counter } from '../../src/replication/shared/applications/counter.js';
 import { endPoint } from '../../src/spec/endpoint.js';
 import { E, O } from '../../src/spec/prelude.js';
-import { counter } from '../../systems/ironrsm/shared/applications/counter.js';
 import { defaultParameters } from '../../systems/ironrsm/shared/configuration.js';
 import {
   joined,

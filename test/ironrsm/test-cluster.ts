@@ -1,9 +1,10 @@
 /** Replicas in one process on a network that the test controls; every step is checked for undeclared changes. */
+
+import type { AnyApplication } from '../../src/replication/shared/application.js';
 import type { EndPoint } from '../../src/spec/endpoint.js';
 import { natMax } from '../../src/spec/nat.js';
 import type { Packet } from '../../src/spec/packet.js';
 import { type ReplicaAction, ReplicaHost } from '../../systems/ironrsm/host/host.js';
-import type { AnyApplication } from '../../systems/ironrsm/shared/application.js';
 import { defaultParameters, type Parameters } from '../../systems/ironrsm/shared/configuration.js';
 import { type Ballot, parted, type RsmMessage } from '../../systems/ironrsm/shared/messages.js';
 import { faultsOf, inconsistenciesOf, stateOf } from './host-state.js';

@@ -1,7 +1,8 @@
 /** What three honest replicas send to choose two operations, for the tests of the history and the invariants. */
+
+import { counter } from '../../src/replication/shared/applications/counter.js';
 import { endPoint } from '../../src/spec/endpoint.js';
 import type { Packet } from '../../src/spec/packet.js';
-import { counter } from '../../systems/ironrsm/shared/applications/counter.js';
 import { defaultParameters } from '../../systems/ironrsm/shared/configuration.js';
 import {
   type Ballot,

@@ -2,7 +2,7 @@
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import { freePorts, releasePorts } from '../../src/cli/processes/free-ports.js';
+import { freePorts, releasePorts } from '../../src/harness/processes/free-ports.js';
 import { Outside } from './outside.js';
 import { blocksIn } from './read-document.js';
 

@@ -11,7 +11,7 @@ import { basename, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import { parse } from 'yaml';
-import { freePorts, releasePorts } from '../../src/cli/processes/free-ports.js';
+import { freePorts, releasePorts } from '../../src/harness/processes/free-ports.js';
 import { RawClient } from '../gateway/raw-client.js';
 import { type Ended, Outside } from './outside.js';
 

@@ -8,13 +8,13 @@ import * as journal from '../../src/host/journal/format.js';
 import { type IronSchemable1, interpret } from '../../src/network/codec/schema.js';
 import * as frame from '../../src/network/frame.js';
 import * as sealed from '../../src/network/sealed/datagrams.js';
+import { kv } from '../../src/replication/shared/applications/kv.js';
+import { kvCommand, kvReply } from '../../src/replication/shared/applications/kv-commands.js';
 import { version as identityVersion } from '../../src/storage/identity.js';
 import { version as snapshotVersion } from '../../src/system/snapshots/snapshot-file.js';
 import { ironkvNodes } from '../../systems/ironkv/refinement/nodes.js';
 import { kvSchema } from '../../systems/ironkv/shared/messages.js';
 import { ironrsmNodes } from '../../systems/ironrsm/nodes.js';
-import { kv } from '../../systems/ironrsm/shared/applications/kv.js';
-import { kvCommand, kvReply } from '../../systems/ironrsm/shared/applications/kv-commands.js';
 import { requestsSchema, rsmSchema, sessionsSchema } from '../../systems/ironrsm/shared/messages.js';
 import { formsOfFields, inBraces } from './form-of-type.js';
 
@@ -96,7 +96,7 @@ export const formatsOfThisBuild = (): readonly Format[] => {
     },
     {
       ...{ name: 'kv-application', version: kv.version ?? '' },
-      versionIn: 'version, systems/ironrsm/shared/applications/kv.ts',
+      versionIn: 'version, src/replication/shared/applications/kv.ts',
       parts: { command: formOf(kvCommand), reply: formOf(kvReply), state: keyValue },
     },
     {

@@ -11,8 +11,8 @@ import {
 import { monotonicNowMs } from '../../host/real-time.js';
 import type { Violation } from '../../spec/check.js';
 import { E } from '../../spec/prelude.js';
+import { conclude, type ExitCode, exitCodes, UsageError, wholeFlag } from '../../system/tools/outcome.js';
 import { onInterrupt } from '../output/interrupt.js';
-import { conclude, type ExitCode, exitCodes, UsageError, wholeFlag } from '../output/outcome.js';
 import { violationWords } from '../output/violation-words.js';
 import { systemHelp, systemOf } from '../systems/systems.js';
 import { auditHistory, type HistoryAnswer } from './audit/history.js';

@@ -1,16 +1,18 @@
 /** `ironkeel bench`: how fast the system is on this machine. */
+
 import type { Command } from 'commander';
-import { benchKv } from '../ironkv/bench.js';
-import { benchKvJudge, kvValueBytes } from '../ironkv/bench-judge.js';
-import { benchRsm } from '../ironrsm/bench.js';
-import { benchJudge, requestsPerStep, valueBytes } from '../ironrsm/bench-judge.js';
-import { conclude, exitCodes, UsageError, wholeFlag } from '../output/outcome.js';
-import { table } from '../output/table.js';
-import * as rsm from '../systems/rsm.js';
-import { bundleMax, requestTimeoutMs } from './bench/closed-loop.js';
+import { benchKv } from '../../../systems/ironkv/tools/bench.js';
+import { benchKvJudge, kvValueBytes } from '../../../systems/ironkv/tools/bench-judge.js';
+import * as rsm from '../../../systems/ironrsm/index.js';
+import { benchRsm } from '../../../systems/ironrsm/tools/bench.js';
+import { benchJudge, requestsPerStep, valueBytes } from '../../../systems/ironrsm/tools/bench-judge.js';
+import { bundleMax } from '../../../systems/ironrsm/tools/closed-loop.js';
+import { requestTimeoutMs } from '../../harness/bench/closed-loop.js';
+import type { StoreLoad } from '../../harness/bench/store-load.js';
+import { recordBytes, recordsDefault, workloadOf } from '../../harness/bench/workload.js';
+import { conclude, exitCodes, UsageError, wholeFlag } from '../../system/tools/outcome.js';
+import { table } from '../../system/tools/table.js';
 import { registerCompare } from './bench/compare.js';
-import type { StoreLoad } from './bench/store-load.js';
-import { recordBytes, recordsDefault, workloadOf } from './bench/workload.js';
 import { runHelp, runnerOf } from './run-flag.js';
 import { checkLevelOf } from './serve.js';
 

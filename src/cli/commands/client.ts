@@ -1,12 +1,12 @@
 /** `ironkeel client`: one request to a cluster. */
 import type { Command } from 'commander';
+import { askKv } from '../../../systems/ironkv/tools/client.js';
+import { askRsm } from '../../../systems/ironrsm/tools/client.js';
 import { E } from '../../spec/prelude.js';
+import { type Answer, type ClientFlags, fine, type Words } from '../../system/tools/answer.js';
+import { conclude, exitCodes, UsageError, wholeFlag } from '../../system/tools/outcome.js';
 import type { LoadedCluster } from '../cluster-config.js';
-import { askKv } from '../ironkv/client.js';
-import { askRsm } from '../ironrsm/client.js';
-import { conclude, exitCodes, UsageError, wholeFlag } from '../output/outcome.js';
 import { keyFlag, loadAsClient } from '../own-key.js';
-import { type Answer, type ClientFlags, fine, type Words } from './client/answer.js';
 import { runStatus, statusTimeoutMsDefault } from './status.js';
 
 /** After which a request without an answer is given up. */
@@ -62,8 +62,9 @@ export const registerClient = (program: Command): void => {
       }
       const loaded = await loadAsClient(flags);
       const { system } = loaded.config;
-      const ask = Object.hasOwn(askers, system) ? askers[system as keyof typeof askers] : askWithoutSession;
-      const answer = await ask(loaded, name, words, flags);
+      const answer = Object.hasOwn(askers, system)
+        ? await askers[system as keyof typeof askers](loaded.config, name, words, flags)
+        : await askWithoutSession(loaded, name, words, flags);
       const { exitCode, text, fields } = answer;
       if (exitCode === exitCodes.usage) throw new UsageError(text);
       const json = flags.json === true;

@@ -1,11 +1,11 @@
 /**
  * `ironkeel config check`: says what is wrong with a cluster's configuration file, before a node is started with it.
  */
+
 import type { Command } from 'commander';
-import { readersOf } from '../../system/key-file.js';
+import { nodeKeyFile, readersOf } from '../../system/key-file.js';
+import { conclude, exitCodes } from '../../system/tools/outcome.js';
 import { loadCluster } from '../cluster-config.js';
-import { conclude, exitCodes } from '../output/outcome.js';
-import { nodeKeyFile } from '../own-key.js';
 
 interface ConfigFlags {
   readonly json?: boolean;

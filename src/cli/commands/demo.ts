@@ -2,23 +2,25 @@
  * `ironkeel demo`: replicas as processes on loopback UDP under load, all with a bug, one killed; hosts of IronKV, a
  * shard moved; and what came of it.
  */
+
 import { readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Command } from 'commander';
+import { demoMovedShard, type MovedShard } from '../../../systems/ironkv/tools/moved-shard.js';
+import { DemoLoad, readBack } from '../../../systems/ironrsm/tools/demo-load.js';
+import { findLeader } from '../../../systems/ironrsm/tools/leader.js';
 import { type HistoryVerdict, jsonHistory, judgeRecorded } from '../../checks/linearizability/index.js';
+import { GapRecorder } from '../../harness/gap-recorder.js';
+import { Ledger } from '../../harness/ledger.js';
+import type { NodeProcess } from '../../harness/processes/node-process.js';
+import { ProcessCluster, totalsOf } from '../../harness/processes/process-cluster.js';
 import { folderProblem } from '../../host/folder.js';
 import { monotonicNowMs } from '../../host/real-time.js';
+import { conclude, exitCodes, UsageError, wholeFlag } from '../../system/tools/outcome.js';
 import { demoPlant, type StruckBug, strikeBug } from '../demo/bug.js';
-import { Ledger } from '../demo/ledger.js';
-import { DemoLoad, readBack } from '../demo/load.js';
-import { demoMovedShard, type MovedShard } from '../demo/moved-shard.js';
-import { findLeader, GapRecorder } from '../ironrsm/leader.js';
 import { onInterrupt } from '../output/interrupt.js';
-import { conclude, exitCodes, UsageError, wholeFlag } from '../output/outcome.js';
 import { violationWords } from '../output/violation-words.js';
-import type { NodeProcess } from '../processes/node-process.js';
-import { ProcessCluster, totalsOf } from '../processes/process-cluster.js';
 
 interface DemoFlags {
   readonly seconds: number;

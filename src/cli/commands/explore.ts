@@ -10,11 +10,11 @@ import {
   type Progress,
 } from '../../checks/explorer/index.js';
 import { stepMsMaxDefault } from '../../checks/simulator/ends-within.js';
+import { PlantNeeded } from '../../harness/processes/planted-process.js';
 import type { ExplorationEntry, ModelNumber } from '../../system/exploration-entry.js';
+import { conclude, type ExitCode, exitCodes, UsageError, wholeFlag } from '../../system/tools/outcome.js';
+import { table } from '../../system/tools/table.js';
 import { onInterrupt } from '../output/interrupt.js';
-import { conclude, type ExitCode, exitCodes, UsageError, wholeFlag } from '../output/outcome.js';
-import { table } from '../output/table.js';
-import { PlantNeeded } from '../plants/planted-process.js';
 import { explorationPlantNamed } from '../plants/plants.js';
 import { explorationNamed, loadExplorations, type ModelRequest, modelNamed } from '../systems/explorations.js';
 import { runInduction } from './explore/induction.js';

@@ -4,7 +4,7 @@ import type { Command } from 'commander';
 import { passwordHash } from '../../gateway/users.js';
 import { E } from '../../spec/prelude.js';
 import { newKeyFile } from '../../system/key-file.js';
-import { conclude, exitCodes, UsageError } from '../output/outcome.js';
+import { conclude, exitCodes, UsageError } from '../../system/tools/outcome.js';
 
 /** Adds `keys` to the command line. */
 export const registerKeys = (program: Command): void => {

@@ -14,7 +14,7 @@ import {
 } from '../../checks/linearizability/index.js';
 import { monotonicNowMs } from '../../host/real-time.js';
 import { E } from '../../spec/prelude.js';
-import { conclude, type ExitCode, exitCodes, UsageError } from '../output/outcome.js';
+import { conclude, type ExitCode, exitCodes, UsageError } from '../../system/tools/outcome.js';
 
 interface LincheckFlags {
   readonly model: string | undefined;

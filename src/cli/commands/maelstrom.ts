@@ -4,9 +4,9 @@ import type { Command } from 'commander';
 import { E } from '../../spec/prelude.js';
 import { parseConfig } from '../../system/cluster-file/cluster-file.js';
 import type { ServeOptions } from '../../system/serve.js';
+import { UsageError } from '../../system/tools/outcome.js';
 import { addressAt, type MaelstromMessage, MaelstromNetwork } from '../maelstrom/network.js';
 import { answerTo, type TextStore } from '../maelstrom/store.js';
-import { UsageError } from '../output/outcome.js';
 import { violationWords } from '../output/violation-words.js';
 import { systemNamed } from '../systems/systems.js';
 
@@ -35,7 +35,7 @@ const openStore = async (system: string, nodes: number, network: MaelstromNetwor
     return client.right;
   };
   if (system === 'ironkv') {
-    const { KvStoreClient } = await import('../systems/kv.js');
+    const { KvStoreClient } = await import('../../../systems/ironkv/index.js');
     const client = opened(await KvStoreClient.open({ ...socket, hosts: servers }));
     return {
       get: async (key) => textIn(await client.get(bytes(key), options)),
@@ -44,7 +44,7 @@ const openStore = async (system: string, nodes: number, network: MaelstromNetwor
         client.compareAndSet(bytes(key), old === null ? null : bytes(old), bytes(value), options),
     };
   }
-  const { KvClient, RsmClient } = await import('../systems/rsm.js');
+  const { KvClient, RsmClient } = await import('../../../systems/ironrsm/index.js');
   const client = new KvClient(opened(await RsmClient.open({ ...socket, replicas: servers })));
   return {
     get: async (key) => textIn(await client.get(bytes(key), options)),

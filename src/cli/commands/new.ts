@@ -2,9 +2,9 @@
 import { existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join, relative, resolve, sep } from 'node:path';
 import type { Command } from 'commander';
+import { packageRoot, packageVersion } from '../../harness/package-root.js';
 import { folderProblem } from '../../host/folder.js';
-import { conclude, exitCodes, UsageError } from '../output/outcome.js';
-import { packageRoot, packageVersion } from '../package-root.js';
+import { conclude, exitCodes, UsageError } from '../../system/tools/outcome.js';
 
 interface NewFlags {
   readonly from?: string;

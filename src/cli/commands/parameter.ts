@@ -3,9 +3,9 @@ import type { Command } from 'commander';
 import { parameterMistakes } from '../../spec/constants.js';
 import { E } from '../../spec/prelude.js';
 import type { MemberOffice, MembersTold } from '../../system/member-office.js';
+import { conclude, exitCodes, UsageError, wholeFlag } from '../../system/tools/outcome.js';
+import { table } from '../../system/tools/table.js';
 import type { LoadedCluster } from '../cluster-config.js';
-import { conclude, exitCodes, UsageError, wholeFlag } from '../output/outcome.js';
-import { table } from '../output/table.js';
 import { keyFlag, loadAsClient } from '../own-key.js';
 
 interface ParameterFlags {

@@ -1,10 +1,10 @@
 /** `ironkeel plants`: plants every known bug, one at a time, and says which check caught it and how fast. */
 import type { Command } from 'commander';
 import { kindOf, type Plant, type PlantKind } from '../../checks/plants/plant.js';
+import { spawnPlanted } from '../../harness/processes/planted-process.js';
 import type { CheckKind } from '../../spec/check.js';
-import { conclude, type ExitCode, exitCodes, UsageError, wholeFlag } from '../output/outcome.js';
-import { table } from '../output/table.js';
-import { spawnPlanted } from '../plants/planted-process.js';
+import { conclude, type ExitCode, exitCodes, UsageError, wholeFlag } from '../../system/tools/outcome.js';
+import { table } from '../../system/tools/table.js';
 import { plants, plantsFor } from '../plants/plants.js';
 import { loadTimeDefault, runEverywhere } from './plants/everywhere.js';
 import { twoAtATime } from './plants/two-at-a-time.js';

@@ -5,7 +5,7 @@ import { faultNames } from '../../checks/simulator/faults/faults.js';
 import { type NodeTrace, readNodeTrace } from '../../refinement/host/node-trace.js';
 import type { Violation } from '../../spec/check.js';
 import { E } from '../../spec/prelude.js';
-import { conclude, exitCodes, UsageError, wholeFlag } from '../output/outcome.js';
+import { conclude, exitCodes, UsageError, wholeFlag } from '../../system/tools/outcome.js';
 import { violationWords } from '../output/violation-words.js';
 import { moduleOf, systemHelp, systemNames, systemOf } from '../systems/systems.js';
 import { openCounterexample, readJson } from './counterexamples/counterexample-file.js';

@@ -1,6 +1,6 @@
 /** The flag `--run`: who acts in a node. */
 import type { Runner } from '../../system/define-system.js';
-import { UsageError } from '../output/outcome.js';
+import { UsageError } from '../../system/tools/outcome.js';
 
 export const runHelp = 'who acts in a node: its host code (host), or its protocol by itself (protocol)';
 

@@ -2,7 +2,7 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import type { Command } from 'commander';
 import { ScenarioFault } from '../../checks/scenarios/script.js';
-import { conclude, exitCodes, UsageError } from '../output/outcome.js';
+import { conclude, exitCodes, UsageError } from '../../system/tools/outcome.js';
 import { systemNamed, systemNames } from '../systems/systems.js';
 
 interface ScenarioFlags {

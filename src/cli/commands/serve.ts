@@ -4,6 +4,8 @@ import { join, resolve } from 'node:path';
 import type { Command } from 'commander';
 import { type GatewayAddress, gatewayAddressOf } from '../../gateway/address.js';
 import type { GatewayOptions, RespGateway, RespPort } from '../../gateway/server.js';
+import { packageVersion } from '../../harness/package-root.js';
+import { Parent } from '../../harness/processes/parent.js';
 import { folderProblem } from '../../host/folder.js';
 import { monotonicNowMs } from '../../host/real-time.js';
 import type { Violation } from '../../spec/check.js';
@@ -18,14 +20,12 @@ import {
   type ServeOptions,
   type TakenPart,
 } from '../../system/serve.js';
+import { type ExitCode, exitCodes, UsageError, wholeFlag } from '../../system/tools/outcome.js';
 import { dataDirOf, type LoadedCluster, loadCluster, nodeIn } from '../cluster-config.js';
 import { onInterrupt } from '../output/interrupt.js';
 import { type Log, nodeLog } from '../output/log.js';
-import { type ExitCode, exitCodes, UsageError, wholeFlag } from '../output/outcome.js';
 import { violationWords } from '../output/violation-words.js';
 import { asNode } from '../own-key.js';
-import { packageVersion } from '../package-root.js';
-import { Parent } from '../processes/parent.js';
 import { runHelp, runnerOf } from './run-flag.js';
 import { drained } from './serve/drain.js';
 import { tuneEngine } from './serve/engine.js';

@@ -9,9 +9,9 @@ import {
 import type { FaultName } from '../../checks/simulator/faults/faults.js';
 import type { Claims } from '../../checks/simulator/simulated-system.js';
 import type { RunOptions } from '../../checks/simulator/simulator.js';
-import { conclude, type ExitCode, exitCodes, UsageError, wholeFlag } from '../output/outcome.js';
+import { PlantNeeded } from '../../harness/processes/planted-process.js';
+import { conclude, type ExitCode, exitCodes, UsageError, wholeFlag } from '../../system/tools/outcome.js';
 import { violationWords } from '../output/violation-words.js';
-import { PlantNeeded } from '../plants/planted-process.js';
 import { plantNamed } from '../plants/plants.js';
 import { simulationNamed } from '../systems/systems.js';
 import { type Saved, saveCounterexample, shrinkSecondsDefault } from './counterexamples/save-counterexample.js';

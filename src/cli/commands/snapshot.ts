@@ -6,8 +6,8 @@ import type { Command } from 'commander';
 import { E } from '../../spec/prelude.js';
 import type { System } from '../../system/define-system.js';
 import type { SnapshotFile, Snapshots } from '../../system/snapshots/snapshots.js';
+import { conclude, exitCodes, UsageError } from '../../system/tools/outcome.js';
 import { dataDirOf, loadCluster, nodeIn } from '../cluster-config.js';
-import { conclude, exitCodes, UsageError } from '../output/outcome.js';
 import { systemHelp, systemOf } from '../systems/systems.js';
 
 interface Flags {

@@ -1,15 +1,15 @@
 /** `ironkeel status`: asks every node of a cluster how it is. */
 import type { Command } from 'commander';
+import { kvStatus } from '../../../systems/ironkv/tools/status.js';
 import { E } from '../../spec/prelude.js';
 import { askConditions, type Condition } from '../../system/ask-conditions.js';
 import type { System } from '../../system/define-system.js';
 import type { StatusFields } from '../../system/status.js';
+import type { ClusterStatus } from '../../system/tools/cluster-status.js';
+import { conclude, exitCodes, UsageError, wholeFlag } from '../../system/tools/outcome.js';
+import { table } from '../../system/tools/table.js';
 import type { LoadedCluster } from '../cluster-config.js';
-import { kvStatus } from '../ironkv/status.js';
-import { conclude, exitCodes, UsageError, wholeFlag } from '../output/outcome.js';
-import { table } from '../output/table.js';
 import { keyFlag, loadAsClient } from '../own-key.js';
-import type { ClusterStatus } from './status/cluster-status.js';
 
 /** How long answers are waited for where nobody says. */
 export const statusTimeoutMsDefault = 1000;

@@ -7,7 +7,7 @@ import { htmlOf } from '../../checks/counterexamples/export/html.js';
 import { itfOf } from '../../checks/counterexamples/export/itf.js';
 import { shivizOf } from '../../checks/counterexamples/export/shiviz.js';
 import { E } from '../../spec/prelude.js';
-import { conclude, exitCodes, UsageError } from '../output/outcome.js';
+import { conclude, exitCodes, UsageError } from '../../system/tools/outcome.js';
 import { systemHelp } from '../systems/systems.js';
 import {
   type OpenedCounterexample,

@@ -1,14 +1,16 @@
 /** `ironkeel rebalance`: watches the load of IronKV's ranges, proposes moves, and makes them with `--apply`. */
+
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Command } from 'commander';
+import * as kv from '../../../systems/ironkv/index.js';
+import { keyText } from '../../../systems/ironkv/tools/client.js';
+import { clientOptionsFor } from '../../../systems/ironkv/tools/client-options.js';
+import { hostId, shownBounds, withHosts } from '../../../systems/ironkv/tools/ranges.js';
 import { E } from '../../spec/prelude.js';
 import type { ClusterConfig } from '../../system/cluster-file/cluster-file.js';
-import { conclude, exitCodes, UsageError, wholeFlag } from '../output/outcome.js';
-import { table } from '../output/table.js';
+import { conclude, exitCodes, UsageError, wholeFlag } from '../../system/tools/outcome.js';
+import { table } from '../../system/tools/table.js';
 import { keyFlag, loadAsClient } from '../own-key.js';
-import * as kv from '../systems/kv.js';
-import { keyText } from './client.js';
-import { hostId, shownBounds, withHosts } from './ranges.js';
 
 interface RebalanceFlags {
   readonly config: string;
@@ -43,7 +45,7 @@ const watch = async (file: ClusterConfig, periods: number): Promise<E.Either<str
   for (let period = 0; period < periods; period++) {
     // The load that a host tells is that of the last full period.
     await sleep(periodMs);
-    const statuses = await kv.askStatus(kv.clientOptionsFor(config), answerTimeoutMs);
+    const statuses = await kv.askStatus(clientOptionsFor(config), answerTimeoutMs);
     if (E.isLeft(statuses)) throw new UsageError(`No socket can be opened to ask from: ${statuses.left}.`);
     config = withHosts(file, statuses.right);
     members = statuses.right.flatMap(({ standing }, host) => (standing === 'member' ? [host] : []));
@@ -83,7 +85,7 @@ const shownProposals = (proposals: readonly ShownProposal[]): string =>
   );
 
 const openAdministrator = async (config: ClusterConfig): Promise<kv.Administrator> => {
-  const administrator = await kv.Administrator.open(kv.clientOptionsFor(config));
+  const administrator = await kv.Administrator.open(clientOptionsFor(config));
   if (E.isLeft(administrator)) throw new UsageError(`Nothing can be ordered: ${administrator.left}.`);
   return administrator.right;
 };

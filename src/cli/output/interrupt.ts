@@ -1,5 +1,5 @@
 /** Ctrl-C: ends a command with exit code 130, unless it has its own way to stop. */
-import { exitCodes } from './outcome.js';
+import { exitCodes } from '../../system/tools/outcome.js';
 
 let handler = (): void => {
   process.exit(exitCodes.interrupted);

@@ -9,7 +9,7 @@ import { birthPlants } from '../../birth/checks/plants.js';
 import type { ExplorationPlant, Patch, Plant } from '../../checks/plants/plant.js';
 import { E } from '../../spec/prelude.js';
 import { importModule } from '../../system/modules.js';
-import { UsageError } from '../output/outcome.js';
+import { UsageError } from '../../system/tools/outcome.js';
 import { moduleOf } from '../systems/systems.js';
 
 /** What a system's file of planted bugs exports. */

@@ -7,7 +7,7 @@ import type { Simulation } from '../../checks/simulator/campaign/simulation.js';
 import { E } from '../../spec/prelude.js';
 import type { Runner, System } from '../../system/define-system.js';
 import { type Exports, importModule, isModulePath, packageFile, placeFrom } from '../../system/modules.js';
-import { UsageError } from '../output/outcome.js';
+import { UsageError } from '../../system/tools/outcome.js';
 
 const own: Readonly<Record<string, () => Promise<System>>> = {
   ironrsm: async () => (await import('../../../systems/ironrsm/system.js')).ironrsm,

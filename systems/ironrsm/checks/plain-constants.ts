@@ -1,7 +1,7 @@
 /** IronRSM's constants as a counterexample's file holds them. */
 import { plainConstants } from '../../../src/checks/counterexamples/plain-constants.js';
-import { applications } from '../applications.js';
-import type { AnyApplication } from '../shared/application.js';
+import { applications } from '../../../src/replication/applications.js';
+import type { AnyApplication } from '../../../src/replication/shared/application.js';
 import { type Configuration, defaultParameters, type Parameters } from '../shared/configuration.js';
 import { defaultSizes } from '../shared/sizes.js';
 

@@ -2,11 +2,6 @@
 import type { GatewaySession } from '../../../src/client/gateway-sessions.js';
 import type { RespStore, StoreFailure, StoreSession, StoreSettlement } from '../../../src/gateway/store.js';
 import { positions } from '../../../src/protocol/maps/persistent-map.js';
-import { E } from '../../../src/spec/prelude.js';
-import { clientSocketFor } from '../../../src/system/cluster-file/cluster-file.js';
-import type { RespStoreParts } from '../../../src/system/serve.js';
-import type { ReplicaHost } from '../host/host.js';
-import type { RsmTypes } from '../refinement/types.js';
 import {
   decodeReply,
   encodeCommand,
@@ -17,7 +12,12 @@ import {
   keyBytesMax,
   stateKey,
   valueBytesMax,
-} from '../shared/applications/kv.js';
+} from '../../../src/replication/shared/applications/kv.js';
+import { E } from '../../../src/spec/prelude.js';
+import { clientSocketFor } from '../../../src/system/cluster-file/cluster-file.js';
+import type { RespStoreParts } from '../../../src/system/serve.js';
+import type { ReplicaHost } from '../host/host.js';
+import type { RsmTypes } from '../refinement/types.js';
 import { openRsmGateway } from './gateway.js';
 import { type Outcome, refusedAsTooLarge } from './outcome.js';
 import type { Asked } from './pending.js';

@@ -8,8 +8,7 @@ import {
 } from '../../../src/client/failure.js';
 import { ttlMsMax } from '../../../src/key-value/commands.js';
 import { isInt } from '../../../src/network/codec/schema.js';
-import { E } from '../../../src/spec/prelude.js';
-import { decodeCount } from '../shared/applications/counter.js';
+import { decodeCount } from '../../../src/replication/shared/applications/counter.js';
 import {
   allCommandsMax,
   decodeReply,
@@ -22,7 +21,8 @@ import {
   type KvReply,
   keyBytesMax,
   valueBytesMax,
-} from '../shared/applications/kv.js';
+} from '../../../src/replication/shared/applications/kv.js';
+import { E } from '../../../src/spec/prelude.js';
 import { type ClientError, tooLarge } from './outcome.js';
 
 /** What typed clients need of a client. */

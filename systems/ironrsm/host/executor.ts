@@ -2,10 +2,11 @@
  * The executor: applies decided operations in order, each request once, and keeps what lagging replicas may ask for
  * (IronFleet, SOSP 2015, section 5.1).
  */
+
+import type { AnyApplication } from '../../../src/replication/shared/application.js';
 import type { EndPoint } from '../../../src/spec/endpoint.js';
 import { successor } from '../../../src/spec/nat.js';
 import { E } from '../../../src/spec/prelude.js';
-import type { AnyApplication } from '../shared/application.js';
 import {
   type Ballot,
   batchCodec,

@@ -2,8 +2,9 @@
  * Questions that the leader answers from its state, without the log, once a quorum has said that it still leads
  * (README.md, "Reads").
  */
+
+import type { AnyApplication, Applied } from '../../../src/replication/shared/application.js';
 import type { EndPoint } from '../../../src/spec/endpoint.js';
-import type { AnyApplication, Applied } from '../shared/application.js';
 import { ballotOrd, joined, type Message, parted, partHeaderBytes, wireMax } from '../shared/messages.js';
 import type { Acceptor } from './acceptor.js';
 import { actions } from './action.js';

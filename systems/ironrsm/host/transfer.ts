@@ -2,10 +2,11 @@
  * How replicas that lag catch up: from the log of another one, or by its state in pieces (README.md, "The state on the
  * wire").
  */
+
+import type { AnyApplication } from '../../../src/replication/shared/application.js';
 import { equalBytes } from '../../../src/spec/bytes.js';
 import type { EndPoint } from '../../../src/spec/endpoint.js';
 import { E } from '../../../src/spec/prelude.js';
-import type { AnyApplication } from '../shared/application.js';
 import { type Cursor, digestOf, type Message, sessionsCodec } from '../shared/messages.js';
 import { actions } from './action.js';
 import type { Cluster } from './cluster.js';

@@ -3,10 +3,10 @@
  * operations executed, and so equal on all replicas that executed as many.
  */
 import type { MapDraft, PersistentMap } from '../../../src/protocol/maps/persistent-map.js';
+import type { AnyApplication } from '../../../src/replication/shared/application.js';
 import type { EndPoint } from '../../../src/spec/endpoint.js';
 import { successor } from '../../../src/spec/nat.js';
 import { E } from '../../../src/spec/prelude.js';
-import type { AnyApplication } from '../shared/application.js';
 import type { Configuration, Limits } from '../shared/configuration.js';
 import {
   type Batch,

@@ -8,10 +8,10 @@ import type { ServiceCheck } from '../../../src/refinement/host/host-refinement.
 import { underOtherClock } from '../../../src/refinement/host/other-clock.js';
 import type { Transition } from '../../../src/refinement/host/transition.js';
 import { equalValues } from '../../../src/refinement/values/index.js';
+import type { AnyApplication } from '../../../src/replication/shared/application.js';
 import { type Check, holds, violated } from '../../../src/spec/check.js';
 import { E, O } from '../../../src/spec/prelude.js';
 import type { Replica } from '../protocol/protocol.js';
-import type { AnyApplication } from '../shared/application.js';
 import type { Configuration } from '../shared/configuration.js';
 import {
   type Batch,

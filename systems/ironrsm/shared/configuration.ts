@@ -1,7 +1,8 @@
 /** The constants of an IronRSM cluster, known to every replica and never changed while it runs. */
+
+import type { AnyApplication } from '../../../src/replication/shared/application.js';
 import { defaultsIn, type ParametersIn, type ParameterTable } from '../../../src/spec/constants.js';
 import type { EndPoint } from '../../../src/spec/endpoint.js';
-import type { AnyApplication } from './application.js';
 import type { Sizes } from './sizes.js';
 
 /**

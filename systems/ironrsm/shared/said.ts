@@ -2,7 +2,7 @@
  * What clients say in stories: `open`, `SESSION.SEQNO set KEY VALUE` and `SESSION.SEQNO get KEY` of the key-value
  * store, and `read NUMBER KEY`, which does not go through the log.
  */
-import { encodeCommand } from './applications/kv-commands.js';
+import { encodeCommand } from '../../../src/replication/shared/applications/kv-commands.js';
 import type { RsmMessage } from './messages.js';
 import { joined } from './requests.js';
 

@@ -20,6 +20,8 @@ import { Recorder } from '../../../src/checks/counterexamples/recorder.js';
 import { execute } from '../../../src/checks/counterexamples/scheduled-run.js';
 import { Random } from '../../../src/checks/simulator/random.js';
 import { simulate } from '../../../src/checks/simulator/simulator.js';
+import type { AnyApplication } from '../../../src/replication/shared/application.js';
+import { encodeCommand, kv } from '../../../src/replication/shared/applications/kv.js';
 import { endPoint } from '../../../src/spec/endpoint.js';
 import { natMax } from '../../../src/spec/nat.js';
 import { E } from '../../../src/spec/prelude.js';
@@ -27,8 +29,6 @@ import { plainIronrsm } from '../../../systems/ironrsm/checks/plain-constants.js
 import { RsmScheduledClients } from '../../../systems/ironrsm/checks/simulation/scheduled-clients.js';
 import { ironrsmSimulation } from '../../../systems/ironrsm/checks/simulation/simulation.js';
 import type { RsmTypes } from '../../../systems/ironrsm/refinement/types.js';
-import type { AnyApplication } from '../../../systems/ironrsm/shared/application.js';
-import { encodeCommand, kv } from '../../../systems/ironrsm/shared/applications/kv.js';
 import type { Configuration } from '../../../systems/ironrsm/shared/configuration.js';
 import { defaultParameters } from '../../../systems/ironrsm/shared/configuration.js';
 import { joined, type RsmMessage } from '../../../systems/ironrsm/shared/messages.js';

@@ -10,7 +10,7 @@ import {
 import { monotonicNowMs } from '../../../host/real-time.js';
 import type { Violation } from '../../../spec/check.js';
 import { E } from '../../../spec/prelude.js';
-import { UsageError } from '../../output/outcome.js';
+import { UsageError } from '../../../system/tools/outcome.js';
 
 /** What a history shows. */
 export interface HistoryAnswer {

@@ -5,15 +5,15 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Command } from 'commander';
+import * as rsm from '../../../../systems/ironrsm/index.js';
+import { findLeader } from '../../../../systems/ironrsm/tools/leader.js';
+import { medianOf } from '../../../harness/bench/median.js';
+import { ProcessCluster, totalsOf } from '../../../harness/processes/process-cluster.js';
 import type { CheckLevel } from '../../../system/serve.js';
-import { findLeader } from '../../ironrsm/leader.js';
-import { conclude, exitCodes, UsageError, wholeFlag } from '../../output/outcome.js';
+import { conclude, exitCodes, UsageError, wholeFlag } from '../../../system/tools/outcome.js';
+import { table } from '../../../system/tools/table.js';
 import { svgOf } from '../../output/plot.js';
-import { table } from '../../output/table.js';
-import { ProcessCluster, totalsOf } from '../../processes/process-cluster.js';
-import * as rsm from '../../systems/rsm.js';
 import { checkLevelOf } from '../serve.js';
-import { medianOf } from './median.js';
 import { assertRedisPrograms, loadRedis, type RedisFigures, type RedisLoad, startRedis } from './redis-programs.js';
 
 interface CompareFlags {

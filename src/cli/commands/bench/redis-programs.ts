@@ -1,8 +1,8 @@
 /** Redis' own programs: a server to compare with, and the load that it is measured with. */
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { UsageError } from '../../output/outcome.js';
-import { freePorts, releasePorts } from '../../processes/free-ports.js';
+import { freePorts, releasePorts } from '../../../harness/processes/free-ports.js';
+import { UsageError } from '../../../system/tools/outcome.js';
 
 /** What `bench compare` needs on the machine. */
 export const redisPrograms = ['redis-server', 'redis-benchmark'] as const;

@@ -2,10 +2,10 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { type Counterexample, readCounterexample } from '../../../checks/counterexamples/counterexample.js';
 import type { Counterexamples } from '../../../checks/counterexamples/counterexamples.js';
+import { PlantNeeded } from '../../../harness/processes/planted-process.js';
 import { E } from '../../../spec/prelude.js';
 import { isModulePath } from '../../../system/modules.js';
-import { UsageError } from '../../output/outcome.js';
-import { PlantNeeded } from '../../plants/planted-process.js';
+import { UsageError } from '../../../system/tools/outcome.js';
 import { plantNamed } from '../../plants/plants.js';
 import { systemOf } from '../../systems/systems.js';
 

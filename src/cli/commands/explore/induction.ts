@@ -1,7 +1,7 @@
 /** `ironkeel explore SYSTEM --inductive`: one step from every state of a small domain that satisfies the invariants. */
 
 import type { ExplorationEntry } from '../../../system/exploration-entry.js';
-import { conclude, exitCodes, UsageError } from '../../output/outcome.js';
+import { conclude, exitCodes, UsageError } from '../../../system/tools/outcome.js';
 
 /** Judges the induction of a model and concludes the command. */
 export const runInduction = async (

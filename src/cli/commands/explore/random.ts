@@ -1,7 +1,7 @@
 /** `ironkeel explore MODEL --random N`: random behaviors of a model that is too large to explore. */
 import { type ActionValue, ModelFault, randomWalks, type StateModel } from '../../../checks/explorer/index.js';
+import { conclude, exitCodes } from '../../../system/tools/outcome.js';
 import { onInterrupt } from '../../output/interrupt.js';
-import { conclude, exitCodes } from '../../output/outcome.js';
 import { plainTrace, tellViolations, writeTraces } from './traces.js';
 
 /** What to do, and the command that does it again. */

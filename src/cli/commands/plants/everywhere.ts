@@ -1,7 +1,7 @@
 /** `ironkeel plants --everywhere`: bugs of host code in every node of a cluster at once, and a service that goes on. */
 import { isOfHostAlone, type Plant } from '../../../checks/plants/plant.js';
-import { conclude, type ExitCode, exitCodes, UsageError } from '../../output/outcome.js';
-import { table } from '../../output/table.js';
+import { conclude, type ExitCode, exitCodes, UsageError } from '../../../system/tools/outcome.js';
+import { table } from '../../../system/tools/table.js';
 import { type EverywhereRow, type LoadTime, plantEverywhere } from '../../plants/everywhere/everywhere.js';
 import { twoAtATime } from './two-at-a-time.js';
 

@@ -1,14 +1,14 @@
 /** What the operator of a node sees of it: lines in its log, and, with `--metrics`, a port that programs ask. */
 import { type GatewayAddress, gatewayAddressOf } from '../../../gateway/address.js';
 import type { GatewayCounts } from '../../../gateway/server.js';
+import { packageVersion } from '../../../harness/package-root.js';
 import { Durations } from '../../../host/durations.js';
 import { E } from '../../../spec/prelude.js';
 import { newNodeTimes } from '../../../system/node-times.js';
 import type { ServedNode } from '../../../system/serve.js';
+import { UsageError } from '../../../system/tools/outcome.js';
 import type { LoadedCluster } from '../../cluster-config.js';
 import type { Log } from '../../output/log.js';
-import { UsageError } from '../../output/outcome.js';
-import { packageVersion } from '../../package-root.js';
 import type { Measured } from './metrics.js';
 import type { MetricsPort } from './metrics-port.js';
 import { NodeWatch } from './watch.js';

@@ -2,7 +2,7 @@
 import { gatewayAddressOf } from '../../../gateway/address.js';
 import { addressOf } from '../../../spec/endpoint.js';
 import { type ClusterConfig, isLocal } from '../../../system/cluster-file/cluster-file.js';
-import { UsageError } from '../../output/outcome.js';
+import { UsageError } from '../../../system/tools/outcome.js';
 
 interface TrustFlags {
   readonly config: string;

@@ -7,7 +7,7 @@ import type { RunOptions } from '../../../checks/simulator/run-result.js';
 import type { Claims } from '../../../checks/simulator/simulated-system.js';
 import { stepMsMaxDefault } from '../../../checks/simulator/watchdog.js';
 import { networkNames, networks } from '../../../protocol/network.js';
-import { UsageError, wholeFlag } from '../../output/outcome.js';
+import { UsageError, wholeFlag } from '../../../system/tools/outcome.js';
 
 /** What a campaign runs. */
 export interface CampaignFlags {

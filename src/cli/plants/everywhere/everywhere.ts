@@ -2,12 +2,13 @@
  * One bug in the host code of every node of a cluster in real processes, under load: the protocol must go on in the
  * hosts' places, and clients must not notice (docs/plants.md, "In every node at once").
  */
+
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { HistoryVerdict } from '../../../checks/linearizability/index.js';
 import type { Plant } from '../../../checks/plants/plant.js';
-import type { History } from '../../demo/kv-load.js';
-import type { NodeProcess } from '../../processes/node-process.js';
-import { ProcessCluster } from '../../processes/process-cluster.js';
+import type { History } from '../../../harness/history.js';
+import type { NodeProcess } from '../../../harness/processes/node-process.js';
+import { ProcessCluster } from '../../../harness/processes/process-cluster.js';
 import { type ServedSystem, type Service, servedSystems } from './services.js';
 
 /** What came of one bug. */

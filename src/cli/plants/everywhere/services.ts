@@ -1,21 +1,18 @@
 /** The systems whose clusters run with a bug in every node: how their clusters look, and what their clients do. */
-import {
-  HistoryRecorder,
-  type HistoryVerdict,
-  judgeRecorded,
-  type ModelName,
-} from '../../../checks/linearizability/index.js';
+
+import * as kv from '../../../../systems/ironkv/index.js';
+import { bytesOf, KvLoad, keyOf, keysCount, readBackKv } from '../../../../systems/ironkv/tools/mixed-load.js';
+import { readBack } from '../../../../systems/ironrsm/tools/demo-load.js';
+import { RsmLoad } from '../../../../systems/ironrsm/tools/mixed-load.js';
+import { type HistoryVerdict, judgeRecorded, type ModelName } from '../../../checks/linearizability/index.js';
+import { type History, newHistory } from '../../../harness/history.js';
+import { Ledger } from '../../../harness/ledger.js';
+import { freePorts, releasePorts } from '../../../harness/processes/free-ports.js';
+import type { ProcessCluster, ProcessClusterOptions } from '../../../harness/processes/process-cluster.js';
 import { monotonicNowMs } from '../../../host/real-time.js';
 import { type EndPoint, endPoint } from '../../../spec/endpoint.js';
 import { E } from '../../../spec/prelude.js';
 import { loadCluster } from '../../cluster-config.js';
-import { bytesOf, type History, KvLoad, keyOf, keysCount, readBackKv } from '../../demo/kv-load.js';
-import { Ledger } from '../../demo/ledger.js';
-import { readBack } from '../../demo/load.js';
-import { freePorts, releasePorts } from '../../processes/free-ports.js';
-import type { ProcessCluster, ProcessClusterOptions } from '../../processes/process-cluster.js';
-import * as kv from '../../systems/kv.js';
-import { RsmLoad } from './rsm-load.js';
 
 /** A cluster's clients under way, and what they were told. */
 export interface Service {
@@ -123,8 +120,6 @@ const ironkv: ServedSystem = {
     };
   },
 };
-
-const newHistory = (): History => new HistoryRecorder(() => performance.now() * 1e6);
 
 const counterClients = 4;
 

@@ -4,11 +4,11 @@
  */
 import { type CrashingCluster, crashModel, type NamedStep } from '../../../../src/checks/explorer/crash-model.js';
 import { always, sometimes } from '../../../../src/checks/explorer/index.js';
+import { counter } from '../../../../src/replication/shared/applications/counter.js';
 import { type EndPoint, endPoint } from '../../../../src/spec/endpoint.js';
 import type { Packet } from '../../../../src/spec/packet.js';
 import { O } from '../../../../src/spec/prelude.js';
 import { type Acceptor, initReplica, ironrsmProtocol, type Replica } from '../../protocol/protocol.js';
-import { counter } from '../../shared/applications/counter.js';
 import { defaultParameters } from '../../shared/configuration.js';
 import { type Message, type RsmMessage, rsmCodec } from '../../shared/messages.js';
 

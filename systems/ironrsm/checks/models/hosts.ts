@@ -9,12 +9,12 @@ import {
   type Reading,
 } from '../../../../src/checks/explorer/host-model.js';
 import { always, type SuccessorModel, sometimes } from '../../../../src/checks/explorer/index.js';
+import { counter } from '../../../../src/replication/shared/applications/counter.js';
 import { equalBytes } from '../../../../src/spec/bytes.js';
 import { endPoint } from '../../../../src/spec/endpoint.js';
 import type { Replica } from '../../protocol/protocol.js';
 import { ironrsmDefinition } from '../../refinement/host.js';
 import type { RsmTypes } from '../../refinement/types.js';
-import { counter } from '../../shared/applications/counter.js';
 import { defaultParameters } from '../../shared/configuration.js';
 
 /** Whether no two replicas executed different batches as one operation. */

@@ -115,17 +115,17 @@ const execution: readonly Plant[] = [
     checks: ['RC'],
     patches: [
       {
-        file: 'systems/ironrsm/shared/applications/counter.js',
+        file: 'src/replication/shared/applications/counter.js',
         find: 'const state = successor(count);',
         replace: 'const state = successor(count) + (Date.now() % 1000);',
       },
       {
-        file: 'systems/ironrsm/shared/applications/kv.js',
+        file: 'src/replication/shared/applications/kv.js',
         find: 'const kept = (value) =>',
         replace: 'const kept = () => Buffer.from(String(Date.now())); (value) =>',
       },
       {
-        file: 'systems/ironrsm/shared/applications/kv.js',
+        file: 'src/replication/shared/applications/kv.js',
         find: 'pool.copy(request, set.valueFrom, set.valueTo)',
         replace: 'kept()',
       },

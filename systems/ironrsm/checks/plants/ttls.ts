@@ -2,7 +2,7 @@
 import type { Patch, Plant } from '../../../../src/checks/plants/plant.js';
 import { quick } from './places.js';
 
-const application = 'systems/ironrsm/shared/applications/kv.js';
+const application = 'src/replication/shared/applications/kv.js';
 
 /** No counters. */
 const keysAlone: Patch = {

@@ -4,12 +4,12 @@
  */
 import type { Random } from '../../../../src/checks/simulator/random.js';
 import { SimulatedUsers, type UserHabits } from '../../../../src/checks/simulator/simulated-users.js';
+import type { AnyApplication } from '../../../../src/replication/shared/application.js';
 import type { EndPoint } from '../../../../src/spec/endpoint.js';
 import { natMax } from '../../../../src/spec/nat.js';
 import { ClientCore } from '../../client/core.js';
 import type { Outcome } from '../../client/outcome.js';
 import { type Asked, operationIn } from '../../client/pending.js';
-import type { AnyApplication } from '../../shared/application.js';
 import type { RsmMessage } from '../../shared/messages.js';
 import type { RsmClientHistory } from './history.js';
 

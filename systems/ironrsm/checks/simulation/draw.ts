@@ -1,6 +1,10 @@
 /** What a seed draws of an IronRSM cluster: its parameters, and what its clients ask. */
 import type { Random } from '../../../../src/checks/simulator/random.js';
-import { encodeCommand, type KvCommand, type KvKeyCommand } from '../../shared/applications/kv-commands.js';
+import {
+  encodeCommand,
+  type KvCommand,
+  type KvKeyCommand,
+} from '../../../../src/replication/shared/applications/kv-commands.js';
 import { defaultParameters, type Limits, type Parameters } from '../../shared/configuration.js';
 import type { Sizes } from '../../shared/sizes.js';
 

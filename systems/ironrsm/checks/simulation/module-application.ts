@@ -13,10 +13,10 @@ import {
 } from '../../../../src/checks/linearizability/index.js';
 import { underOtherClock } from '../../../../src/refinement/host/other-clock.js';
 import { equalValues, showValue, toPlain } from '../../../../src/refinement/values/index.js';
+import { applicationApart } from '../../../../src/replication/applications.js';
+import type { AnyApplication } from '../../../../src/replication/shared/application.js';
+import { BrokenContract } from '../../../../src/replication/shared/contract.js';
 import { E, O } from '../../../../src/spec/prelude.js';
-import { applicationApart } from '../../applications.js';
-import type { AnyApplication } from '../../shared/application.js';
-import { BrokenContract } from '../../shared/contract.js';
 
 /** One character for each byte: equal for equal bytes, and words stay readable. */
 const textOf = (bytes: Uint8Array): string => Buffer.from(bytes).toString('latin1');

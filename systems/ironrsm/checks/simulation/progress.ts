@@ -4,12 +4,12 @@
  */
 import type { Healed, Progress } from '../../../../src/checks/simulator/progress.js';
 import { answersTo, type Resting } from '../../../../src/checks/simulator/simulated-users.js';
+import { counter } from '../../../../src/replication/shared/applications/counter.js';
 import { holds, violated } from '../../../../src/spec/check.js';
 import type { EndPoint } from '../../../../src/spec/endpoint.js';
 import { E } from '../../../../src/spec/prelude.js';
 import { isMember, type Replica } from '../../protocol/protocol.js';
 import { ballotOrder, configurationIn, sameBallot } from '../../refinement/history/history.js';
-import { counter } from '../../shared/applications/counter.js';
 import type { Configuration } from '../../shared/configuration.js';
 import { type Ballot, ballotSpan, type Membership } from '../../shared/messages.js';
 import type { RsmClientHistory } from './history.js';

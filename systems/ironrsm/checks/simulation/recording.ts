@@ -11,10 +11,9 @@ import {
   tableModelOf,
 } from '../../../../src/checks/linearizability/index.js';
 import { callOf, resultOf } from '../../../../src/key-value/recorded.js';
-import { E } from '../../../../src/spec/prelude.js';
-import type { AnyApplication } from '../../shared/application.js';
-import { counter, decodeCount } from '../../shared/applications/counter.js';
-import { kv, stateKey } from '../../shared/applications/kv.js';
+import type { AnyApplication } from '../../../../src/replication/shared/application.js';
+import { counter, decodeCount } from '../../../../src/replication/shared/applications/counter.js';
+import { kv, stateKey } from '../../../../src/replication/shared/applications/kv.js';
 import {
   commandCodec,
   decodeReply,
@@ -23,7 +22,8 @@ import {
   type KvKeyReply,
   type KvReply,
   valueBytesMax,
-} from '../../shared/applications/kv-commands.js';
+} from '../../../../src/replication/shared/applications/kv-commands.js';
+import { E } from '../../../../src/spec/prelude.js';
 import { moduleRecording } from './module-application.js';
 
 /** An application as a model sees it. */

@@ -8,6 +8,9 @@ import type {
   SimulatedSystem,
 } from '../../../../src/checks/simulator/simulated-system.js';
 import { networks } from '../../../../src/protocol/network.js';
+import type { AnyApplication } from '../../../../src/replication/shared/application.js';
+import { counter } from '../../../../src/replication/shared/applications/counter.js';
+import { kv } from '../../../../src/replication/shared/applications/kv.js';
 import { type EndPoint, endPoint } from '../../../../src/spec/endpoint.js';
 import { natMax } from '../../../../src/spec/nat.js';
 import { E } from '../../../../src/spec/prelude.js';
@@ -15,9 +18,6 @@ import { ModuleFault } from '../../../../src/system/modules.js';
 import { ironrsmCluster } from '../../refinement/cluster.js';
 import { ironrsmDefinition } from '../../refinement/host.js';
 import type { RsmTypes } from '../../refinement/types.js';
-import type { AnyApplication } from '../../shared/application.js';
-import { counter } from '../../shared/applications/counter.js';
-import { kv } from '../../shared/applications/kv.js';
 import type { Configuration, Parameters } from '../../shared/configuration.js';
 import { type RsmMessage, rsmSchema } from '../../shared/messages.js';
 import { plainWith } from '../plain-constants.js';

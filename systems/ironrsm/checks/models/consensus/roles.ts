@@ -5,6 +5,7 @@
  */
 import { PartPool } from '../../../../../src/checks/explorer/part-pool.js';
 import { equalValues } from '../../../../../src/refinement/values/index.js';
+import { counter } from '../../../../../src/replication/shared/applications/counter.js';
 import { type EndPoint, endPoint } from '../../../../../src/spec/endpoint.js';
 import type { Packet } from '../../../../../src/spec/packet.js';
 import { O } from '../../../../../src/spec/prelude.js';
@@ -16,7 +17,6 @@ import {
   type Replica,
   type ReplicaStep,
 } from '../../../protocol/protocol.js';
-import { counter } from '../../../shared/applications/counter.js';
 import { type Configuration, defaultParameters } from '../../../shared/configuration.js';
 import type { RsmMessage } from '../../../shared/messages.js';
 

@@ -1,2 +1,0 @@
-/** IronRSM's doors for the commands that speak to it. */
-export * from '../../../systems/ironrsm/index.js';

@@ -1,0 +1,74 @@
+/** Clients that each keep a number of requests outstanding: whoever is answered asks again. */
+import { LoadClients, type LoadClientsOptions, type Operation } from './load-clients.js';
+import { type Ending, type LoadResult, Tally } from './tally.js';
+
+export type { LoadResult } from './tally.js';
+
+/** What the clients of a loop do, and how they are opened. */
+export interface LoopOptions<R, O> extends Omit<LoadClientsOptions<R, O>, 'ended' | 'timeoutMs'> {
+  readonly bundle: number;
+  readonly operation: (client: number, sequence: number) => Operation<R, O>;
+  readonly timeoutMs?: number;
+  readonly onAnswered?: (() => void) | undefined;
+}
+
+/** After which a request without an answer is given up. */
+export const requestTimeoutMs = 10_000;
+
+/** A closed loop of many clients. */
+export class ClosedLoop<R, O extends Ending> {
+  readonly #options: LoopOptions<R, O>;
+  readonly #sequences: number[];
+  readonly #tally = new Tally();
+  #clients: LoadClients<R, O> | undefined;
+
+  private constructor(options: LoopOptions<R, O>) {
+    this.#options = options;
+    this.#sequences = new Array<number>(options.clients).fill(0);
+  }
+
+  /** Opens the sockets and starts asking. Throws where a socket cannot be opened. */
+  static async over<R, O extends Ending>(options: LoopOptions<R, O>): Promise<ClosedLoop<R, O>> {
+    const { clients, bundle, timeoutMs = requestTimeoutMs } = options;
+    const loop = new ClosedLoop<R, O>(options);
+    loop.#clients = await LoadClients.open({ ...options, timeoutMs, ended: loop.#ended });
+    for (let i = 0; i < clients; i++) {
+      for (let n = 0; n < bundle; n++) loop.#ask(i);
+    }
+    return loop;
+  }
+
+  /** Starts to count: what came before was warm-up. */
+  measure(): void {
+    this.#tally.start();
+  }
+
+  /** How many requests were answered since `measure`. */
+  get answered(): number {
+    return this.#tally.answered;
+  }
+
+  /** Stops counting; what was counted. The clients go on until `close`. */
+  result(): LoadResult {
+    return this.#tally.result();
+  }
+
+  /** Ends all sessions. */
+  async close(): Promise<void> {
+    const clients = this.#clients;
+    this.#clients = undefined;
+    await clients?.close();
+  }
+
+  #ask(client: number): void {
+    const sequence = this.#sequences[client] ?? 0;
+    this.#sequences[client] = sequence + 1;
+    this.#clients?.do(client, this.#options.operation(client, sequence), performance.now());
+  }
+
+  readonly #ended = (client: number, sinceMs: number, outcome: O, accepted: boolean): void => {
+    if (accepted) this.#options.onAnswered?.();
+    this.#tally.count(sinceMs, outcome, accepted);
+    this.#ask(client);
+  };
+}

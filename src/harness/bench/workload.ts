@@ -1,0 +1,89 @@
+/**
+ * The core workloads of YCSB (Cooper et al., SoCC 2010, table 2), for stores of values by key: a record is one value,
+ * so that an update writes all of it and not one of ten fields.
+ */
+import { UsageError } from '../../system/tools/outcome.js';
+import type { Operation } from './load-clients.js';
+import { latest, scrambledZipfian } from './zipfian.js';
+
+/** A workload, by its letter. */
+export type Workload = 'a' | 'b' | 'c' | 'd' | 'e' | 'f';
+
+/** Shares of what is done besides reading. */
+interface Mix {
+  readonly update?: number;
+  readonly insert?: number;
+  /** Reads some records that follow each other. */
+  readonly scan?: number;
+  /** Reads a record, and writes it once it is there. */
+  readonly readModifyWrite?: number;
+}
+
+const mixes: Readonly<Record<Workload, Mix>> = {
+  a: { update: 0.5 },
+  b: { update: 0.05 },
+  c: {},
+  d: { insert: 0.05 },
+  e: { insert: 0.05, scan: 0.95 },
+  f: { readModifyWrite: 0.5 },
+};
+
+/** Bytes of a record, ten fields of 100, and the number of them where nothing else is said. */
+export const recordBytes = 1000;
+export const recordsDefault = 1000;
+
+/** Records of a scan; all lengths are equally likely. */
+const scannedMax = 100;
+
+/** The workload of the flag `--workload`. */
+export const workloadOf = (text: string): Workload => {
+  const name = text.toLowerCase();
+  if (!Object.hasOwn(mixes, name)) throw new UsageError(`--workload takes a, b, c, d, e or f, and not "${text}".`);
+  return name as Workload;
+};
+
+/** What a store is asked for its records, by number. */
+export interface StoreRequests<R, O> {
+  read(record: number): Operation<R, O>;
+  write(record: number): Operation<R, O>;
+  /** Reads `count` records from `first` on, all of which are there. */
+  scan(first: number, count: number): Operation<R, O>;
+}
+
+/** The operations of a workload on so many records, which were there before; `random` from 0 to 1. */
+export const operationsOf = <R, O>(
+  workload: Workload,
+  records: number,
+  { read, write, scan }: StoreRequests<R, O>,
+  random: () => number = Math.random,
+): (() => Operation<R, O>) => {
+  const { update = 0, insert = 0, scan: scans = 0, readModifyWrite = 0 } = mixes[workload];
+  /** Records from 0 up to here are there. */
+  let there = records;
+  let next = records;
+  const answered = new Set<number>();
+  /** Of unknown outcome, and to be inserted anew. */
+  const again: number[] = [];
+  const choose = workload === 'd' ? latest(() => there, random) : scrambledZipfian(records, random);
+  const inserted = (): Operation<R, O> => {
+    const record = again.pop() ?? next++;
+    const { asked, accept } = write(record);
+    const isThere = (outcome: O): boolean => {
+      const accepted = accept(outcome);
+      if (accepted) answered.add(record);
+      else again.push(record);
+      // Nobody asks for a record before it, and all before it, are known to be there.
+      while (answered.delete(there)) there++;
+      return accepted;
+    };
+    return { asked, accept: isThere };
+  };
+  return () => {
+    const drawn = random();
+    if (drawn < insert) return inserted();
+    const record = choose();
+    if (drawn < insert + scans) return scan(record, Math.min(1 + Math.floor(random() * scannedMax), there - record));
+    if (drawn < update) return write(record);
+    return drawn < readModifyWrite ? { ...read(record), next: write(record) } : read(record);
+  };
+};

@@ -1,0 +1,41 @@
+/**
+ * Processes that run with a planted bug: the same command line, with the loader that patches the built code in memory.
+ */
+import { type ChildProcess, spawn } from 'node:child_process';
+import { binFile } from '../package-root.js';
+
+const loader = new URL('../../cli/plants/plant-loader.js', import.meta.url).href;
+
+/** How a process of `node` gets the plant `SYSTEM/ID`: its options and its environment. */
+export const withPlant = (name: string) => ({
+  execArgv: ['--import', loader],
+  env: { ...process.env, IRONKEEL_PLANT: name },
+});
+
+/** Starts `ironkeel ARGS` with the plant `SYSTEM/ID`. The caller ends the process. */
+export const spawnPlanted = (name: string, args: readonly string[], stdio: 'inherit' | 'pipe'): ChildProcess => {
+  const { execArgv, env } = withPlant(name);
+  return spawn(process.execPath, [...execArgv, binFile, ...args], {
+    stdio: stdio === 'inherit' ? 'inherit' : ['ignore', 'pipe', 'pipe'],
+    env,
+  });
+};
+
+/** Ends a command that needs the plant `SYSTEM/ID`, which this process runs without: it must be run again with it. */
+export class PlantNeeded extends Error {
+  override readonly name = 'PlantNeeded';
+  readonly plant: string;
+
+  constructor(plant: string) {
+    super(`the plant ${plant} is needed`);
+    this.plant = plant;
+  }
+}
+
+/** Runs `ironkeel ARGS` in a process with the plant, on this one's streams; the exit code of that. */
+export const runPlanted = (name: string, args: readonly string[]): Promise<number> =>
+  new Promise((resolve, reject) => {
+    const child = spawnPlanted(name, args, 'inherit');
+    child.once('error', reject);
+    child.once('exit', (code) => resolve(code ?? 3));
+  });

@@ -1,0 +1,47 @@
+/** Which application a cluster replicates: one of IronRSM's own, or one from a module of the user's. */
+import { extname } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import { fromPlain, toPlain } from '../protocol/values/plain.js';
+import { E } from '../spec/prelude.js';
+import { importApart } from '../system/modules.js';
+import { type AnyApplication, type Application, wholeState } from './shared/application.js';
+import { counter } from './shared/applications/counter.js';
+import { kv } from './shared/applications/kv.js';
+import { heldToContract } from './shared/contract.js';
+
+/** The applications that a configuration may name. Tests hold them to their contract, so that no request needs to. */
+export const applications: Readonly<Record<string, AnyApplication>> = { kv, counter };
+
+/** The state as text, for applications that say nothing else: in one piece, so not for states of many megabytes. */
+const asText = wholeState<unknown>(
+  (state) => new TextEncoder().encode(JSON.stringify(toPlain(state))),
+  (bytes) => E.chain(fromPlain)(E.tryCatch(() => JSON.parse(new TextDecoder().decode(bytes)), String)),
+);
+
+const applicationIn = (exported: unknown): E.Either<string, AnyApplication> => {
+  const { name, initial, apply, piece, join } = (exported ?? {}) as Partial<Application<unknown>>;
+  if (typeof name !== 'string' || name === '' || typeof apply !== 'function' || initial === undefined)
+    return E.left('is no application: one is an object with name, initial and apply');
+  if ((piece === undefined) !== (join === undefined))
+    return E.left('has one of piece and join, and needs both or none');
+  if (Object.hasOwn(applications, name))
+    return E.left(`has the name of one of IronRSM's own, ${name}: give it another`);
+  return E.tryCatch(
+    () => heldToContract({ ...asText, ...(exported as Application<unknown>) }),
+    (error) => `begins with ${error instanceof Error ? error.message.replace(/\.$/, '') : String(error)}`,
+  );
+};
+
+/**
+ * The application of the name, or in the module at the path `place`, perhaps with `#` and the name of an export; in a
+ * copy of its own with all that it loads. `Left`: one sentence.
+ */
+export const applicationApart = async (place: string, copy: string): Promise<E.Either<string, AnyApplication>> => {
+  const isOwn = Object.hasOwn(applications, place);
+  const file = isOwn ? `./shared/applications/${place}${extname(import.meta.url)}` : place;
+  const [path = '', exported = isOwn ? place : 'default'] = file.split('#');
+  const loaded = await importApart(isOwn ? fileURLToPath(new URL(path, import.meta.url)) : path, copy);
+  if (E.isLeft(loaded)) return loaded;
+  if (isOwn) return E.right(loaded.right[exported] as AnyApplication);
+  return E.mapLeft((why) => `${path}: its export "${exported}" ${why}`)(applicationIn(loaded.right[exported]));
+};

@@ -1,0 +1,130 @@
+/**
+ * What clients of the key-value application ask and are told: the commands of `src/key-value`, several at one moment,
+ * and what concerns all keys. What a command does is said by `kv.ts`.
+ */
+import {
+  type Command,
+  type CommandError,
+  commandSchemaOf,
+  commandSchemas,
+  type Expected,
+  expectedSchemaOf,
+  isRead,
+  type Outcome,
+  outcomeSchemaOf,
+  outcomeSchemas,
+} from '../../../key-value/commands.js';
+import { codecOf } from '../../../network/codec/message-codec.js';
+import { type Schema, schema } from '../../../network/codec/schema.js';
+import { positions } from '../../../protocol/maps/persistent-map.js';
+import type { E } from '../../../spec/prelude.js';
+
+/** One operation on one key, and the answer to it. */
+export type { Command as KvKeyCommand, Outcome as KvKeyReply } from '../../../key-value/commands.js';
+
+/** The longest key, in bytes. */
+export const keyBytesMax = 4096;
+
+/** The longest value, in bytes; the cluster's `requestBytesMax` may set a lower bound. */
+export const valueBytesMax = 1_048_576;
+
+/** Commands in one `all`. */
+export const allCommandsMax = 65_536;
+
+/** Keys to ask for in one `keys`. */
+export const keysMax = 1000;
+
+/** Bytes of the values in the reply to one `all`. */
+export const allValuesBytesMax = 8 * valueBytesMax;
+
+/** What a client may ask. */
+export type KvCommand =
+  | Command
+  /** Executes its commands in order and at one moment, if all that is expected is so; else nothing. */
+  | { readonly tag: 'all'; readonly expected: readonly Expected[]; readonly commands: readonly Command[] }
+  /** Counts the keys, with those whose time is over and which were not yet removed. */
+  | { readonly tag: 'size' }
+  /** About so many keys, those at the position `from` in an order of the store's own, which begins at 0. */
+  | { readonly tag: 'keys'; readonly from: number; readonly count: number }
+  /** Removes all keys. */
+  | { readonly tag: 'clear' };
+
+/** Whether a command only reads, whatever the keys hold. */
+export const isReading = (command: KvCommand): boolean => {
+  switch (command.tag) {
+    case 'all':
+      return command.commands.every(isRead);
+    case 'size':
+    case 'keys':
+      return true;
+    case 'clear':
+      return false;
+    default:
+      return isRead(command);
+  }
+};
+
+/**
+ * Why a request changed nothing, besides what a command on one key may fail with: its bytes are no command; the values
+ * that `all` reads are more than a reply takes.
+ */
+type KvRefusal = 'MALFORMED' | 'REPLY_TOO_LARGE';
+
+/** Why a request changed nothing. */
+export type KvError = CommandError | KvRefusal;
+
+/** The answers: of one operation, and to the others. */
+export type KvReply =
+  | Outcome
+  /** To `all`: one answer for each command; null where something expected was not so. */
+  | { readonly tag: 'all'; readonly replies: readonly Outcome[] | null }
+  /** To `keys`: and the position from which to go on, null behind the last one. */
+  | { readonly tag: 'keys'; readonly keys: readonly Uint8Array[]; readonly next: number | null }
+  | { readonly tag: 'refused'; readonly error: KvRefusal };
+
+const bounds = { keyBytes: keyBytesMax, valueBytes: valueBytesMax };
+
+/** The schema of commands. */
+export const kvCommand: Schema<KvCommand> = schema((S) => {
+  return S.sum('tag')({
+    ...commandSchemas(S, bounds),
+    all: S.struct({
+      tag: S.literal('all'),
+      expected: S.list<Expected>(expectedSchemaOf(bounds)(S), allCommandsMax),
+      commands: S.list<Command>(commandSchemaOf(bounds)(S), allCommandsMax),
+    }),
+    size: S.struct({ tag: S.literal('size') }),
+    keys: S.struct({ tag: S.literal('keys'), from: S.int(0, positions - 1), count: S.int(1, keysMax) }),
+    clear: S.struct({ tag: S.literal('clear') }),
+  });
+});
+
+/** The schema of replies. */
+export const kvReply: Schema<KvReply> = schema((S) =>
+  S.sum('tag')({
+    ...outcomeSchemas(S, bounds),
+    all: S.struct({
+      tag: S.literal('all'),
+      replies: S.nullable(S.list<Outcome>(outcomeSchemaOf(bounds)(S), allCommandsMax)),
+    }),
+    keys: S.struct({
+      tag: S.literal('keys'),
+      // A part of the keys may have more than were asked for.
+      keys: S.list<Uint8Array>(S.bytes(keyBytesMax), allCommandsMax),
+      next: S.nullable(S.int(0, positions - 1)),
+    }),
+    refused: S.struct({ tag: S.literal('refused'), error: S.literal('MALFORMED', 'REPLY_TOO_LARGE') }),
+  }),
+);
+
+/** Commands as the bytes of an operation, and back. */
+export const commandCodec = codecOf(kvCommand);
+
+/** Replies as bytes, and back. */
+export const replyCodec = codecOf(kvReply);
+
+/** A command as the bytes of an operation, the caller's own. Throws on a key or value above its bound. */
+export const encodeCommand = (command: KvCommand): Uint8Array => commandCodec.encode(command);
+
+/** The reply in the bytes that a replica sent; `Left` says why there is none. Never throws. */
+export const decodeReply = (bytes: Uint8Array): E.Either<string, KvReply> => replyCodec.decode(bytes);

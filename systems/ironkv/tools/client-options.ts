@@ -1,0 +1,15 @@
+/** Client options from a cluster configuration. */
+
+import { type ClusterConfig, clientSocketFor } from '../../../src/system/cluster-file/cluster-file.js';
+import { type AdministratorOptions, defaultParameters } from '../index.js';
+
+/** How a client or administrator of the cluster of IronKV in `config` reaches it. */
+export const clientOptionsFor = (config: ClusterConfig): AdministratorOptions => ({
+  ...clientSocketFor(config),
+  hosts: config.nodes.map((n) => n.address),
+  administrators: config.administrators ?? [],
+  nameOf: (host) => `${config.nodes.find(({ address }) => address === host)?.id} (${host})`,
+  window: config.parameters.sessionWindowMax ?? defaultParameters.sessionWindowMax,
+  keyBytesMax: config.parameters.keyBytesMax ?? defaultParameters.keyBytesMax,
+  valueBytesMax: config.parameters.valueBytesMax ?? defaultParameters.valueBytesMax,
+});

@@ -1,0 +1,119 @@
+/** Clients of IronKV that increment keys and change notes until they are told to stop, and what they were told. */
+
+import { GapRecorder } from '../../../src/harness/gap-recorder.js';
+import { type History, newHistory } from '../../../src/harness/history.js';
+import { Ledger } from '../../../src/harness/ledger.js';
+import { E } from '../../../src/spec/prelude.js';
+import * as kv from '../index.js';
+
+/** How many of them there are. */
+export const kvClients = 4;
+/** Requests of a client under way. */
+const lanes = 8;
+/** How many keys they count in. */
+export const keysCount = 2000;
+const timeoutMs = 5000;
+/** All keys are read at once, and wait for each other. */
+const readTimeoutMs = 30_000;
+
+/** The `n`th of these keys, in their order. */
+export const keyOf = (n: number): string => `key-${String(n).padStart(6, '0')}`;
+/** A key or value in UTF-8. */
+export const bytesOf = (text: string): Uint8Array => Buffer.from(text);
+
+const openClient = async (options: kv.ClientOptions): Promise<kv.KvStoreClient> => {
+  const client = await kv.KvStoreClient.open(options);
+  if (E.isLeft(client)) throw new Error(client.left);
+  return client.right;
+};
+
+/** Notes that everybody changes in every way; half of their keys lie below those that are counted, half above. */
+const noteKeys = Array.from({ length: 16 }, (_, i) => bytesOf(`${i % 2 === 0 ? 'a' : 'z'}-note-${i}`));
+
+/** The `n`th request that a client makes of a note. */
+const changeNote = (store: kv.RecordedKvStore, n: number): Promise<E.Either<kv.RequestError, unknown>> => {
+  const key = noteKeys[(n * 5) % noteKeys.length] as Uint8Array;
+  const options = { timeoutMs };
+  const value = bytesOf(String(n % 10));
+  const requests = [
+    () => store.set(key, value, { ...options, when: 'absent' }),
+    () => store.append(key, value, options),
+    () => store.length(key, options),
+    () => store.compareAndSet(key, value, bytesOf('1'), options),
+    () => store.get(key, options),
+    () => store.set(key, value, { ...options, when: 'present' }),
+    () => store.increment(key, n, options),
+    () => store.delete(key, options),
+    () => store.compareAndSet(key, null, value, options),
+    () => store.set(key, value, options),
+    // Both keys live on one host, or did.
+    () =>
+      store.setAll(
+        [
+          { key, value },
+          { key: noteKeys[(n * 5 + 2) % noteKeys.length] as Uint8Array, value },
+        ],
+        options,
+      ),
+  ];
+  return (requests[n % requests.length] as (typeof requests)[number])();
+};
+
+/** Clients that increment keys in turn, a few at a time, and change notes, until they are told to stop. */
+export class KvLoad {
+  readonly ledger = new Ledger();
+  readonly gaps = new GapRecorder();
+  /** What every client asked and was told. */
+  readonly history: History = newHistory();
+  #running = true;
+  #done: Promise<unknown> = Promise.resolve();
+
+  start(options: kv.ClientOptions): void {
+    this.#done = Promise.all(Array.from({ length: kvClients }, (_, i) => this.#client(i, options)));
+    // Whoever stops it hears of a failure; nobody else has to.
+    this.#done.catch(() => undefined);
+  }
+
+  async stop(): Promise<void> {
+    this.#running = false;
+    await this.#done;
+  }
+
+  async #client(i: number, options: kv.ClientOptions): Promise<void> {
+    const client = await openClient(options);
+    const store = new kv.RecordedKvStore(client, this.history, `client ${i}`);
+    for (let n = i; this.#running; n += lanes) {
+      const keys = Array.from({ length: lanes - 1 }, (_, k) => keyOf(((n + k) * 7919) % keysCount));
+      const counted = keys.map(async (key) => {
+        const answer = await store.increment(bytesOf(key), 1, { timeoutMs });
+        this.ledger.incremented(key, E.isRight(answer));
+        if (E.isRight(answer)) this.gaps.answered();
+      });
+      await Promise.all([...counted, changeNote(store, (n - i) / lanes + i * 3)]);
+    }
+    await client.close();
+  }
+}
+
+/**
+ * The number under each key, 0 where there is none, asked for in `history` too. Throws where the service does not
+ * answer.
+ */
+export const readBackKv = async (
+  options: kv.ClientOptions,
+  keys: readonly string[],
+  history: History,
+): Promise<ReadonlyMap<string, number>> => {
+  const client = await openClient(options);
+  const store = new kv.RecordedKvStore(client, history, 'reader');
+  const found = new Map<string, number>();
+  await Promise.all(
+    keys.map(async (key) => {
+      const value = await store.get(bytesOf(key), { timeoutMs: readTimeoutMs });
+      if (E.isLeft(value)) throw new Error(`"${key}" could not be read back: ${value.left.message}`);
+      found.set(key, Number(value.right === null ? 0 : Buffer.from(value.right).toString()));
+    }),
+  );
+  await client.close();
+  return found;
+};

@@ -1,0 +1,105 @@
+/**
+ * The demo's part on IronKV: three hosts under load, half of the keys moved to another host, and every acknowledged
+ * request found again.
+ */
+
+import { mkdirSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { type HistoryVerdict, jsonHistory } from '../../../src/checks/linearizability/index.js';
+import type { History } from '../../../src/harness/history.js';
+import { ProcessCluster, totalsOf } from '../../../src/harness/processes/process-cluster.js';
+import { E } from '../../../src/spec/prelude.js';
+import { exitCodes } from '../../../src/system/tools/outcome.js';
+import * as kv from '../index.js';
+import { bytesOf, KvLoad, keyOf, keysCount, kvClients, readBackKv } from './mixed-load.js';
+
+/** What came of it. */
+export interface MovedShard {
+  readonly requestsAnswered: number;
+  readonly outcomesUnknown: number;
+  readonly keysMoved: number;
+  readonly moveMs: number;
+  /** The longest time without an answer to any client, while keys moved. */
+  readonly gapMs: number;
+  readonly lost: number;
+  readonly contradictions: number;
+  /**
+   * Whether everything that clients were told fits one order of their requests; `unknown` where that took too long to
+   * find out.
+   */
+  readonly history: HistoryVerdict['answer'];
+  readonly steps: number;
+  readonly stepsChecked: number;
+  readonly violations: number;
+  /** Hosts that did not end cleanly. */
+  readonly failed: number;
+}
+
+const hosts = 3;
+const moveTimeoutMs = 20_000;
+
+/** How the part on IronKV is run. */
+export interface MovedShardOptions {
+  readonly seconds: number;
+  /** The folder, not there yet, of the hosts' journals and the clients' history, if they write any. */
+  readonly journal: string | undefined;
+  readonly say: (line: string) => void;
+  readonly judge: (history: History, model: 'table') => HistoryVerdict['answer'];
+}
+
+/**
+ * Runs the load for about so long, with the move in the middle. Throws where a process does not start or the move does
+ * not end.
+ */
+export const demoMovedShard = async ({ seconds, journal, say, judge }: MovedShardOptions): Promise<MovedShard> => {
+  if (journal !== undefined) mkdirSync(journal);
+  const cluster = await ProcessCluster.start({
+    ...{ name: 'demo-kv', system: 'ironkv', nodes: hosts, administrators: 1, check: 'inline', journal },
+  });
+  const { administrators, replicas } = cluster;
+  const options = { cluster: cluster.name, hosts: replicas, datagramBytesMax: 8192 };
+  say(
+    `IronKV: ${hosts} hosts, and ${kvClients} clients that increment ${keysCount} keys. The first host has them all.`,
+  );
+  const load = new KvLoad();
+  load.start(options);
+  await sleep(seconds * 500);
+  const administrator = await kv.Administrator.open({ ...options, administrators });
+  if (E.isLeft(administrator)) throw new Error(administrator.left);
+  const recipient = replicas[1];
+  if (recipient === undefined) throw new Error('the demo has a second host');
+  say(`${load.ledger.acknowledged} requests answered so far. Moving the upper half of the keys to the second host.`);
+  load.gaps.restart();
+  const startedAt = performance.now();
+  const moved = await administrator.right.shard(
+    { lo: bytesOf(keyOf(keysCount / 2)), hi: null, recipient },
+    moveTimeoutMs,
+  );
+  const [moveMs, gapMs] = [Math.round(performance.now() - startedAt), load.gaps.longestMs];
+  if (E.isLeft(moved)) throw new Error(moved.left.message);
+  await sleep(seconds * 500);
+  await load.stop();
+  const statuses = await administrator.right.status();
+  await administrator.right.close();
+  const keysMoved = statuses[1]?.answer?.keys ?? 0;
+  say(`Moved ${keysMoved} keys in ${moveMs} ms; the longest time without an answer meanwhile was ${gapMs} ms.`);
+  const { ledger } = load;
+  const found = await readBackKv(options, ledger.keys(), load.history);
+  const wrong = [...found].flatMap(([key, value]) => ledger.contradiction(key, value) ?? []);
+  for (const { key, found: value, atLeast, atMost } of wrong) {
+    say(`WRONG: ${key} holds ${value}, and clients were told of ${atLeast} to ${atMost}.`);
+  }
+  if (journal !== undefined) writeFileSync(join(journal, 'clients.history.json'), jsonHistory(load.history, 'table'));
+  const history = judge(load.history, 'table');
+  const reports = await cluster.stop();
+  const failed = reports.filter(({ exit }) => exit.code !== exitCodes.ok);
+  for (const { id, exit, lastWords } of failed)
+    say(`WRONG: host ${id} ended with exit code ${exit.code}:\n${lastWords}`);
+  const { steps, stepsChecked, violations } = totalsOf(reports.map((r) => r.stats));
+  return {
+    ...{ requestsAnswered: ledger.acknowledged, outcomesUnknown: ledger.unknown, keysMoved, moveMs, gapMs },
+    ...{ lost: wrong.reduce((sum, w) => sum + ledger.lost(w), 0), contradictions: wrong.length, history },
+    ...{ steps, stepsChecked, violations, failed: failed.length },
+  };
+};

@@ -1,0 +1,124 @@
+/**
+ * What `ironkeel status` says of IronKV: its ranges, and whether each key is served by exactly one host. A majority
+ * means nothing here.
+ */
+
+import { setTimeout as sleep } from 'node:timers/promises';
+import { E } from '../../../src/spec/prelude.js';
+import type { ClusterConfig } from '../../../src/system/cluster-file/cluster-file.js';
+import type { StatusFields } from '../../../src/system/status.js';
+import type { ClusterStatus } from '../../../src/system/tools/cluster-status.js';
+import { exitCodes, UsageError } from '../../../src/system/tools/outcome.js';
+import { table } from '../../../src/system/tools/table.js';
+import * as kv from '../index.js';
+import { clientOptionsFor } from './client-options.js';
+import { boundText, hostId, kvRanges, shownBounds, shownKvRanges, withHosts } from './ranges.js';
+
+/** Answers are not of one moment: what looks wrong is looked at again after so long. */
+const secondLookMs = 500;
+
+/** Ranges that a sentence names. */
+const namedMax = 3;
+
+interface ShownKeys {
+  readonly lo: string;
+  readonly hi: string | null;
+}
+
+const shownKeys = ({ lo, hi }: kv.KeyRange): ShownKeys => ({ lo: boundText(lo) ?? '', hi: boundText(hi) });
+
+/** A host in one line, from all pages of its answer. */
+const fieldsOf = ({ keys, sessions, moves, ranges, counters }: kv.HostAnswer): StatusFields => ({
+  ...{ keys, sessions, moves: moves.length, rangesOwned: ranges.filter(({ load }) => load !== null).length },
+  ...counters,
+});
+
+const listed = (ranges: readonly ShownKeys[]): string => {
+  const named = ranges.slice(0, namedMax).map(({ lo, hi }) => `from ${shownBounds(lo, hi).join(' to ')}`);
+  const more = ranges.length - named.length;
+  return `the keys ${named.join(', ')}${more === 0 ? '' : `, and ${more} more ranges`}`;
+};
+
+const unservedProblem = (ranges: readonly ShownKeys[], silent: readonly string[]): string => {
+  const who = `no host that answers has ${listed(ranges)}`;
+  return silent.length === 0
+    ? `${who}, and all answer, which no host that runs as it should brings about: keep their logs, and report it`
+    : `${who}; silent, and perhaps their owners: ${silent.join(', ')}; see whether they run: what a host had comes back only with its folder`;
+};
+
+const problemsOf = (
+  unserved: readonly ShownKeys[],
+  contested: readonly (ShownKeys & { readonly hosts: readonly string[] })[],
+  silent: readonly string[],
+): readonly string[] => {
+  const claimants = [...new Set(contested.flatMap(({ hosts }) => hosts))].sort();
+  return [
+    ...(contested.length === 0
+      ? []
+      : [
+          `${listed(contested)} are claimed by two hosts, of ${claimants.join(', ')}: stop them, keep their logs, and report it; or they began apart from each other`,
+        ]),
+    ...(unserved.length === 0 ? [] : [unservedProblem(unserved, silent)]),
+  ];
+};
+
+/** Of moves under way to hosts that have refused pieces: these are sent again, and served by nobody meanwhile. */
+const refusalProblems = (config: ClusterConfig, statuses: readonly kv.HostStatus[]): readonly string[] =>
+  [...new Set(kv.movesUnderWay(statuses).map(({ recipient }) => recipient))]
+    .filter((host) => (statuses[host]?.answer?.counters.delegatesRefused ?? 0) > 0)
+    .map(
+      (host) =>
+        `${hostId(config, host)} has refused pieces of a move to it, which nobody serves until it takes them: where that goes on, hosts run different builds, or the memory of one is faulty`,
+    );
+
+const tableUnlessEmpty = (head: readonly string[], rows: readonly (readonly string[])[]): readonly string[] =>
+  rows.length === 0 ? [] : [table(head, rows)];
+
+const look = async (config: ClusterConfig, timeoutMs: number): Promise<readonly kv.HostStatus[]> => {
+  const statuses = await kv.askStatus(clientOptionsFor(config), timeoutMs);
+  if (E.isLeft(statuses)) throw new UsageError(`No socket can be opened to ask from: ${statuses.left}.`);
+  return statuses.right;
+};
+
+/**
+ * Looks once, and again where something seems to be wrong; what both looks show. Throws a `UsageError` where no socket
+ * can be opened.
+ */
+export const kvStatus = async (file: ClusterConfig, timeoutMs: number): Promise<ClusterStatus> => {
+  const looks = [await look(file, timeoutMs)];
+  const isFine = ({ unserved, contested }: kv.Coverage): boolean => unserved.length + contested.length === 0;
+  if (!isFine(kv.coverageOf(looks))) {
+    await sleep(secondLookMs);
+    looks.push(await look(file, timeoutMs));
+  }
+  const statuses = looks.at(-1) ?? [];
+  const config = withHosts(file, statuses);
+  const coverage = kv.coverageOf(looks);
+  const unserved = coverage.unserved.map(shownKeys);
+  const contested = coverage.contested.map((range) => ({
+    ...shownKeys(range),
+    hosts: range.hosts.map((host) => hostId(config, host)),
+  }));
+  const silent = kv.silentHosts(statuses).map((host) => hostId(config, host));
+  const shown = kvRanges(config, statuses);
+  const tables = [
+    shownKvRanges(shown),
+    ...tableUnlessEmpty(
+      ['served by nobody from', 'to'],
+      unserved.map(({ lo, hi }) => shownBounds(lo, hi)),
+    ),
+    ...tableUnlessEmpty(
+      ['claimed twice from', 'to', 'by'],
+      contested.map(({ lo, hi, hosts }) => [...shownBounds(lo, hi), hosts.join(', ')]),
+    ),
+  ];
+  const refusals = refusalProblems(config, statuses);
+  const inOrder = unserved.length + refusals.length === 0 ? exitCodes.ok : exitCodes.inconclusive;
+  return {
+    nodes: statuses.slice(0, file.nodes.length).map(({ answer }) => answer && fieldsOf(answer)),
+    exitCode: contested.length === 0 ? inOrder : exitCodes.violation,
+    problems: [...problemsOf(unserved, contested, silent), ...refusals],
+    fields: { ...shown, unserved, contested, silent },
+    text: tables.map((one) => `\n${one}`).join(''),
+  };
+};
