@@ -38,17 +38,18 @@ const fine = { code: 0 };
 const take = (): Promise<Ended> => outside.run('npx ironkeel client --config cluster.yaml take', 'tickets');
 
 it('leads from an empty folder to a system whose protocol runs, and then its host', async () => {
-  for (const ended of await follow('Tutorial: a system from nothing')) expect(ended).toMatchObject(fine);
-  for (const heading of ['What they say', 'What clients may rely on', 'The protocol', 'Why it is right'])
+  for (const ended of await follow('Tutorial: write a system')) expect(ended).toMatchObject(fine);
+  for (const heading of ['Define the messages', 'Write the spec', 'Write the protocol', 'State the invariants'])
     expect(await follow(heading)).toEqual([]);
-  const [first, explored, simulated] = await follow('It runs');
+  const [first, explored, simulated] = await follow('Run the protocol');
   expect(first).toEqual({ code: 0, said: '1\n' });
   expect(explored).toMatchObject({ code: 0, said: expect.stringContaining('0 violations; complete') });
   expect(simulated).toMatchObject({ code: 0, said: expect.stringContaining('100 runs') });
-  const [again] = await follow('The host');
+  const [again] = await follow('Write the host');
   expect(again).toMatchObject(fine);
-  for (const ended of await follow('Tests')) expect(ended).toMatchObject(fine);
-  const nodes = tutorial.find(({ heading, text }) => heading === 'It runs' && text.includes(' serve '))?.text ?? '';
+  for (const ended of await follow('Add tests')) expect(ended).toMatchObject(fine);
+  const nodes =
+    tutorial.find(({ heading, text }) => heading === 'Run the protocol' && text.includes(' serve '))?.text ?? '';
   await outside.follow(nodes.split('\n'), 'tickets', async () => {
     expect(await take()).toEqual({ code: 0, said: '2\n' });
   });
