@@ -1,5 +1,5 @@
 /**
- * A node that joins a cluster after its birth (README.md, "Who comes later"): it asks who takes part, and begins as
+ * A node that joins a cluster after its birth (README.md, "Nodes that join later"): it asks who takes part, and begins as
  * soon as somebody does. It promises nothing by that, so that nothing rests on what it does here, and no judge follows
  * it.
  */

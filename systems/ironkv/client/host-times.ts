@@ -1,4 +1,4 @@
-/** The times of hosts as clients know them, from what they were told and their own clock (README.md, "An age"). */
+/** The times of hosts as clients know them, from what they were told and their own clock (README.md, "Deadlines"). */
 import { natMax } from '../../../src/spec/nat.js';
 
 /**

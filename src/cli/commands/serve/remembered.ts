@@ -1,6 +1,6 @@
 /**
  * A node that has no memory asks whether it took part before, where its cluster's birth cannot tell it: nodes that
- * joined are in no birth (src/birth/README.md, "Who comes later").
+ * joined are in no birth (src/birth/README.md, "Nodes that join later").
  */
 import { systemDisk } from '../../../host/disk.js';
 import type { EndPoint } from '../../../spec/endpoint.js';

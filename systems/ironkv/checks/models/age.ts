@@ -1,5 +1,5 @@
 /**
- * The age of requests as a model for the explorer (README.md, "What was given up happened before that, or never"): a
+ * The age of requests as a model for the explorer (README.md, "An abandoned request never executes late"): a
  * key that moves from one host to another, and a client that hears the hosts' times, sends a write r to both, again and
  * again, and gives up. Later somebody asks another write, w: r must never take effect after it. All clocks run equally
  * fast; answers and copies take their time, and so does the key.

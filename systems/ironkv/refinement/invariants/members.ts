@@ -1,4 +1,4 @@
-/** Which hosts there are (README.md, "There is one list of hosts", "Who leaves takes nothing along"). */
+/** Which hosts there are (README.md, "There is one list of hosts", "A leaving host takes nothing along"). */
 import { type Evidence, ofHistory } from '../../../../src/refinement/cluster/cluster.js';
 import type { HostState } from '../../protocol/protocol.js';
 import type { KvMessage } from '../../shared/messages.js';
@@ -26,7 +26,7 @@ const leaverDefect = (cluster: KvCluster, leaver: HostState): Evidence => {
 
 export const whoLeftHasNothing: Invariant = invariant(
   'WhoLeftHasNothing',
-  'README.md, "Who leaves takes nothing along, and nobody sends it more"',
+  'README.md, "A leaving host takes nothing along"',
   (cluster) => statesOf(cluster).map((state) => leaverDefect(cluster, state)),
   function* (cluster, { before, after }) {
     // Somebody heard a farewell, or who had left was given something.

@@ -23,6 +23,6 @@ export const orderIsKept: Invariant = ofHistory<HostState, KvMessage, KvHistory>
 
 export const nothingTooLate: Invariant = ofHistory<HostState, KvMessage, KvHistory>(
   'NothingTooLate',
-  'README.md, "What was given up happened before that, or never"',
+  'README.md, "An abandoned request never executes late"',
   ({ history }) => history.lateConflict ?? undefined,
 );
