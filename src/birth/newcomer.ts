@@ -1,7 +1,7 @@
 /**
- * A node that joins a cluster after its birth (README.md, "Nodes that join later"): it asks who takes part, and begins as
- * soon as somebody does. It promises nothing by that, so that nothing rests on what it does here, and no judge follows
- * it.
+ * A node that joins a cluster after its birth (README.md, "Nodes that join later"): it asks who takes part, and
+ * begins as soon as somebody does. It promises nothing by that, so that nothing rests on what it does here,
+ * and no judge follows it.
  */
 import type { LoopTime } from '../host/main-loop.js';
 import { firstConfiguration } from '../network/membership.js';
