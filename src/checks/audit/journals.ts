@@ -1,7 +1,8 @@
 /** Finds the journals of a cluster among files and directories, before anything of them is judged. */
 import { readdirSync, statSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
-import { commonDigest, type JournalHeader, readJournalHeader } from '../../host/journal/index.js';
+import { commonDigest, type JournalHeader } from '../../host/journal/index.js';
+import { readJournalStart } from '../../host/journal/reader.js';
 import { firstConfiguration } from '../../network/membership.js';
 import { foundersOf, nodesOfAll } from '../../refinement/definition.js';
 import type { Violation } from '../../spec/check.js';
@@ -11,6 +12,8 @@ import { E } from '../../spec/prelude.js';
 export interface NodeJournal {
   readonly header: JournalHeader;
   readonly files: readonly string[];
+  /** The format version of its first file. */
+  readonly version?: number;
 }
 
 /** The journals of one cluster, and the recorded histories of clients that lie beside them. */
@@ -29,6 +32,7 @@ export type Unauditable =
 interface FoundFile {
   readonly path: string;
   readonly header: JournalHeader;
+  readonly version: number;
 }
 
 const mistake = (sentence: string): E.Either<Unauditable, never> => E.left({ tag: 'mistakes', sentences: [sentence] });
@@ -51,8 +55,8 @@ const readFiles = (paths: readonly string[]): E.Either<Unauditable, readonly Fou
   const found: FoundFile[] = [];
   const cut: string[] = [];
   for (const path of paths) {
-    const read = readJournalHeader(path);
-    if (E.isRight(read)) found.push({ path, header: read.right });
+    const read = readJournalStart(path);
+    if (E.isRight(read)) found.push({ path, ...read.right });
     else if (read.left.kind === 'foreign') return mistake(`${path} cannot be audited: ${read.left.why}.`);
     else if (read.left.kind === 'cut') cut.push(path);
     else {
@@ -99,7 +103,7 @@ const nodeJournal = (files: readonly FoundFile[]): E.Either<Unauditable, NodeJou
   const twice = sorted.find((f, i) => i > 0 && f.header.file === sorted[i - 1]?.header.file);
   if (twice !== undefined)
     return mistake(`File ${twice.header.file} of node "${node}" is given twice, once as ${twice.path}.`);
-  return E.right({ header: first.header, files: sorted.map((f) => f.path) });
+  return E.right({ header: first.header, files: sorted.map((f) => f.path), version: first.version });
 };
 
 /** The journals in `paths`, each a file or a directory. Reads the headers alone. */

@@ -47,7 +47,10 @@ export interface ReplayedCounterexample {
 /**
  * A step of an executed counterexample, with the system's types hidden; states without what the constants give back.
  */
-export type ShownExecutedStep = ExecutedStep<SystemTypes>;
+export interface ShownExecutedStep extends ExecutedStep<SystemTypes> {
+  /** The step was read from a file and not executed, so only its clock and its receives are known. */
+  readonly recordedOnly?: true;
+}
 
 /** Where the steps shown stand in a whole run. */
 export interface ShownWindow {
@@ -68,6 +71,8 @@ export interface ShownExecution {
   /** For a whole run, of which `steps` are the last ones. */
   readonly window: ShownWindow | undefined;
   readonly found: FoundInSchedule | undefined;
+  /** Nothing was executed: there are no states, actions or sends. */
+  readonly recordedOnly?: true;
   /** The message of a packet's bytes; none for bytes that are no message. */
   readonly decode: (bytes: Uint8Array) => Tagged | undefined;
 }

@@ -4,7 +4,7 @@
  */
 import { createHash } from 'node:crypto';
 import * as t from 'io-ts';
-import { PathReporter } from 'io-ts/lib/PathReporter.js';
+import { fieldError } from '../../refinement/field-error.js';
 import { writtenNodeType } from '../../refinement/written-node.js';
 import { parseEndPoint } from '../../spec/endpoint.js';
 import { E } from '../../spec/prelude.js';
@@ -120,8 +120,7 @@ export const readCounterexample = (parsed: unknown): E.Either<string, Counterexa
       `is a counterexample of version ${JSON.stringify(rest.version)}, and this program reads ${counterexampleVersion}`,
     );
   const decoded = body.decode(rest);
-  if (E.isLeft(decoded))
-    return E.left(`is a damaged counterexample: ${PathReporter.report(decoded)[0] ?? 'no reason'}`);
+  if (E.isLeft(decoded)) return E.left(`is a damaged counterexample: ${fieldError(decoded.left)}`);
   if (digest !== digestOf(inOrder(rest)))
     return E.left('was changed after it was written: its digest is that of another content');
   return firstBadAddress(decoded.right) ?? decoded;

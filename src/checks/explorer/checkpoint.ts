@@ -6,13 +6,19 @@
 import { closeSync, openSync, readFileSync, renameSync, writeSync } from 'node:fs';
 import { endianness } from 'node:os';
 import { crc32 } from 'node:zlib';
+import { type CountsV1, countsOfV1, markAllAsFinal } from './checkpoint-v1.js';
 import { ExploreRefusal } from './exploration.js';
 import { errorWords } from './fault.js';
+import type { ActionValue, StateModel } from './model.js';
 import { fillSlots, type TableMemory, tableMemory } from './state-table.js';
 import type { ActionCount, Totals } from './totals.js';
 
-const magic = Buffer.from('IKEXPLOR');
-const version = 2;
+/** The first bytes of a checkpoint. */
+export const checkpointMagic = 'IKEXPLOR';
+const magic = Buffer.from(checkpointMagic);
+
+/** The version that this build writes. It also reads version 1. */
+export const checkpointVersion = 2;
 
 /** A resting exploration. States below `head` are explored; those from there to `levelEnd` are of the level `level`. */
 export interface Checkpoint {
@@ -29,7 +35,8 @@ export interface Checkpoint {
 /** What cannot be counted again without taking every step. */
 export type Counts = Pick<Totals, 'generated' | 'actions'>;
 
-interface Header {
+/** What a checkpoint says about its exploration. */
+export interface Header {
   readonly format: string;
   readonly version: number;
   readonly endianness: string;
@@ -50,7 +57,7 @@ const format = 'ironkeel-exploration';
 const headerOf = (model: string, checkpoint: Checkpoint): Header => {
   const { memory, counts, symmetry, head, levelEnd, level, depth, seconds } = checkpoint;
   return {
-    ...{ format, version, endianness: endianness(), model },
+    ...{ format, version: checkpointVersion, endianness: endianness(), model },
     ...{ symmetry, size: memory.next[0] as number, head, levelEnd, level, depth, seconds },
     ...{ generated: counts.generated, actions: [...counts.actions] },
   };
@@ -103,35 +110,53 @@ const read = (path: string): Buffer => {
   }
 };
 
-/** The header, and where the arrays begin; refuses what is not a whole checkpoint. */
-const openCheckpoint = (path: string): { readonly header: Header; readonly body: Buffer } => {
+/** A checkpoint file's header as it was written, and its table of states without the hash slots. */
+export interface CheckpointFile {
+  readonly header: Header | (Omit<Header, keyof Counts> & CountsV1);
+  readonly memory: TableMemory;
+}
+
+/** Reads a checkpoint of any model; throws `ExploreRefusal` unless it is complete and of a known version. */
+export const readCheckpointFile = (path: string): CheckpointFile => {
   const bytes = read(path);
   if (bytes.length < 16 || !bytes.subarray(0, 8).equals(magic))
     return refuse(path, 'is no checkpoint of an exploration');
   const sum = crc32(bytes.subarray(0, -4));
   if (sum !== bytes.readUInt32LE(bytes.length - 4)) return refuse(path, 'is a checkpoint that is cut off or damaged');
   const end = 12 + bytes.readUInt32LE(8);
-  const header = JSON.parse(bytes.toString('utf8', 12, end)) as Header;
-  if (header.format !== format || header.version !== version)
-    return refuse(path, `is a checkpoint of version ${header.version}, and this program reads version ${version}`);
+  const header = JSON.parse(bytes.toString('utf8', 12, end)) as CheckpointFile['header'];
+  if (header.format !== format || (header.version !== checkpointVersion && header.version !== 1))
+    return refuse(
+      path,
+      `is a checkpoint of version ${header.version}, and this program reads versions 1 to ${checkpointVersion}: open it with the release that wrote it`,
+    );
   if (header.endianness !== endianness()) return refuse(path, 'was written on a machine with another order of bytes');
-  return { header, body: bytes.subarray(end, -4) };
+  const { size } = header;
+  const body = bytes.subarray(end, -4);
+  const memory = tableMemory(2 ** Math.max(16, Math.ceil(Math.log2(size + 1))), false);
+  const bytesIn = (array: Uint32Array | Int32Array): Uint8Array => new Uint8Array(array.buffer);
+  bytesIn(memory.keys).set(body.subarray(0, 8 * size));
+  bytesIn(memory.parents).set(body.subarray(8 * size, 12 * size));
+  bytesIn(memory.via).set(body.subarray(12 * size, 16 * size));
+  memory.next[0] = size;
+  return { header, memory };
 };
 
 /** The exploration that `path` holds; throws `ExploreRefusal` where it is none of `model`. */
-export const loadCheckpoint = (path: string, model: string, symmetry: boolean): Checkpoint => {
-  const { header, body } = openCheckpoint(path);
-  if (header.model !== model) return refuse(path, `holds an exploration of ${header.model}, and not of ${model}`);
+export const loadCheckpoint = <S, A extends ActionValue>(
+  path: string,
+  model: StateModel<S, A>,
+  symmetry: boolean,
+): Checkpoint => {
+  const { header, memory } = readCheckpointFile(path);
+  if (header.model !== model.name)
+    return refuse(path, `holds an exploration of ${header.model}, and not of ${model.name}`);
   if (header.symmetry !== symmetry)
     return refuse(path, `was explored ${header.symmetry ? 'with' : 'without'} symmetry: go on in the same way`);
-  const { size, head, levelEnd, level, depth, seconds, generated, actions } = header;
-  const memory = tableMemory(2 ** Math.max(16, Math.ceil(Math.log2(size + 1))), false);
-  const bytes = (array: Uint32Array | Int32Array): Uint8Array => new Uint8Array(array.buffer);
-  bytes(memory.keys).set(body.subarray(0, 8 * size));
-  bytes(memory.parents).set(body.subarray(8 * size, 12 * size));
-  bytes(memory.via).set(body.subarray(12 * size, 16 * size));
-  memory.next[0] = size;
+  const { head, levelEnd, level, depth, seconds } = header;
   fillSlots(memory);
+  if (header.version === 1) markAllAsFinal(memory, head);
+  const { generated, actions } = 'counts' in header ? countsOfV1(header, model) : header;
   const counts = { generated, actions: new Map(actions) };
   return { memory, symmetry, head, levelEnd, level, depth, seconds, counts };
 };

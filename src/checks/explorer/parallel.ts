@@ -62,8 +62,7 @@ class ParallelSearch {
     this.#symmetry = options.symmetry === true;
     this.#watch = watchOver(model, options.stepMsMax);
     this.#numeric = hasNumericStates(model, this.#watch);
-    const resumed =
-      options.resume === undefined ? undefined : loadCheckpoint(options.resume, model.name, this.#symmetry);
+    const resumed = options.resume === undefined ? undefined : loadCheckpoint(options.resume, model, this.#symmetry);
     this.#resumed = resumed;
     this.#earlier = new Judge(model);
     this.#key = new StateKey(model, this.#symmetry);

@@ -75,7 +75,9 @@ export function* judgeAgain<S, A extends ActionValue>(resumed: Resumed<S, A>): G
     }
   } catch (error) {
     if (!(error instanceof ModelFault) || error.kind !== 'not-deterministic') throw error;
-    throw new ModelFault(error.kind, `${error.message}: if the model has changed since the checkpoint, start anew`);
+    const advice =
+      'if the model has changed since the checkpoint, `ironkeel inspect` can still list and export the file, but the search must start anew';
+    throw new ModelFault(error.kind, `${error.message}: ${advice}`);
   }
 }
 

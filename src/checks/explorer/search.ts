@@ -41,8 +41,7 @@ class Search<S, A extends ActionValue> {
     this.#model = model;
     this.#options = options;
     this.#symmetry = options.symmetry === true;
-    const resumed =
-      options.resume === undefined ? undefined : loadCheckpoint(options.resume, model.name, this.#symmetry);
+    const resumed = options.resume === undefined ? undefined : loadCheckpoint(options.resume, model, this.#symmetry);
     this.#resumed = resumed;
     this.#limits = new Limits(options, resumed?.seconds ?? 0);
     this.#table = new StateTable(resumed?.memory ?? tableMemory(capacityFirst, false), false);

@@ -5,12 +5,14 @@ import {
   type AuditedNode,
   type AuditFound,
   type AuditReport,
+  type ClusterJournals,
   findJournals,
   type RunningAudit,
 } from '../../checks/audit/index.js';
 import { monotonicNowMs } from '../../host/real-time.js';
 import type { Violation } from '../../spec/check.js';
 import { E } from '../../spec/prelude.js';
+import { mayHaveChanged, whyNotAudited } from '../../system/earlier-files.js';
 import { conclude, type ExitCode, exitCodes, UsageError, wholeFlag } from '../../system/tools/outcome.js';
 import { onInterrupt } from '../output/interrupt.js';
 import { violationWords } from '../output/violation-words.js';
@@ -135,6 +137,8 @@ const open = async (paths: readonly string[], flags: AuditFlags, found: ReturnTy
   if (E.isLeft(found)) return undefined;
   const { cluster, nodes } = found.right;
   const system = await systemOf(cluster.system, flags.system, `The journals in ${paths.join(', ')} are`);
+  const refusal = whyNotAudited(system, found.right);
+  if (refusal !== undefined) throw new UsageError(`${refusal}.`);
   const each = nodes.map(({ header }) => header);
   const opened = (await system.audits(cluster, each)).open(found.right, {
     every: flags.every,
@@ -147,6 +151,12 @@ const open = async (paths: readonly string[], flags: AuditFlags, found: ReturnTy
       ),
     );
   return opened.right;
+};
+
+const withCaveat = (report: AuditReport, { cluster, nodes }: ClusterJournals): AuditReport => {
+  const earlier = nodes.find(({ version }) => version === 1);
+  if (earlier === undefined || report.found === undefined || report.found.code.startsWith('JOURNAL_')) return report;
+  return { ...report, notes: [...report.notes, `${earlier.files[0]}: ${mayHaveChanged(cluster.system)}.`] };
 };
 
 const exitCodeOf = (report: AuditReport, history: HistoryAnswer): ExitCode => {
@@ -169,7 +179,7 @@ const audit = async (paths: readonly string[], flags: AuditFlags): Promise<void>
     interrupted = true;
   });
   const progress = await run(running, flags, () => interrupted);
-  const report = running.conclude();
+  const report = withCaveat(running.conclude(), journals.right);
   const { seconds, cpuSeconds } = progress;
   const history = auditHistory(
     flags.history === undefined ? journals.right.histories : [flags.history],

@@ -2,13 +2,14 @@
 import type { Command } from 'commander';
 import { isCounterexample } from '../../checks/counterexamples/counterexample.js';
 import { faultNames } from '../../checks/simulator/faults/faults.js';
-import { type NodeTrace, readNodeTrace } from '../../refinement/host/node-trace.js';
+import { isNodeTrace, type NodeTrace, readNodeTrace } from '../../refinement/host/node-trace.js';
 import type { Violation } from '../../spec/check.js';
 import { E } from '../../spec/prelude.js';
+import { mayHaveChanged, whyNotJudged } from '../../system/earlier-files.js';
 import { conclude, exitCodes, UsageError, wholeFlag } from '../../system/tools/outcome.js';
 import { violationWords } from '../output/violation-words.js';
 import { moduleOf, systemHelp, systemNames, systemOf } from '../systems/systems.js';
-import { openCounterexample, readJson } from './counterexamples/counterexample-file.js';
+import { NotExecutable, openCounterexample, readJson } from './counterexamples/counterexample-file.js';
 import { runSimulation } from './simulate.js';
 
 interface ReplayFlags {
@@ -25,7 +26,9 @@ const say = (line: string): void => {
 const replayNode = async (path: string, trace: NodeTrace, { system: module, json }: ReplayFlags): Promise<void> => {
   const system = await systemOf(trace.system, module, `${path} is a trace`);
   const replayed = await system.replay(trace);
-  if (E.isLeft(replayed)) throw new UsageError(`${path}: ${replayed.left}.`);
+  const isUncertain = trace.version === 1 && whyNotJudged(system, trace.version) === undefined;
+  const caveat = isUncertain ? [`${path}: ${mayHaveChanged(system.name)}.`] : [];
+  if (E.isLeft(replayed)) throw new UsageError(`${path}: ${replayed.left}.`, ...caveat);
   const { passed, steps, violation } = replayed.right;
   say(`${trace.system}, node ${trace.node}: ${passed} of ${steps} steps pass again`);
   say(`recorded: ${violationWords(trace.violation)}`);
@@ -34,6 +37,7 @@ const replayNode = async (path: string, trace: NodeTrace, { system: module, json
     say(
       "the steps themselves are the protocol's: the violation is in the host's state, or the step ended in an exception",
     );
+  if (violation !== undefined && !sameViolation(violation, trace.violation)) for (const line of caveat) say(line);
   const fields = {
     system: trace.system,
     node: trace.node,
@@ -48,7 +52,7 @@ const replayNode = async (path: string, trace: NodeTrace, { system: module, json
 const replayCounterexample = async (path: string, parsed: unknown, { system, json }: ReplayFlags): Promise<void> => {
   const { file, of } = await openCounterexample(path, parsed, system);
   const replayed = await of.replay(file);
-  if (E.isLeft(replayed)) throw new UsageError(`${path}: ${replayed.left}.`);
+  if (E.isLeft(replayed)) throw new NotExecutable(path, replayed.left);
   const { found, steps, traceHash, same, partedAt } = replayed.right;
   say(`${file.system}: ${steps} steps, trace ${traceHash}`);
   say(`recorded: ${file.violation.check} at ${file.violation.node}: ${violationWords(file.violation)}`);
@@ -61,6 +65,7 @@ const replayCounterexample = async (path: string, parsed: unknown, { system, jso
     const what = sameViolation(found, file.violation) ? 'the same violation by other steps' : violationWords(found);
     say(`inconclusive: found ${what}; the code is not that of the file`);
   }
+  if (!same) say(`\`ironkeel inspect ${path}\` lists the steps as they were recorded`);
   const again = same && partedAt === undefined;
   const fields = {
     system: file.system,
@@ -87,7 +92,10 @@ const replayFile = async (path: string, flags: ReplayFlags): Promise<void> => {
   const parsed = readJson(path);
   if (isCounterexample(parsed)) return replayCounterexample(path, parsed, flags);
   const trace = readNodeTrace(parsed);
-  if (E.isLeft(trace)) throw new UsageError(`${path} is neither a counterexample nor a node's trace: ${trace.left}.`);
+  if (E.isLeft(trace)) {
+    const what = isNodeTrace(parsed) ? 'cannot be replayed' : "is neither a counterexample nor a node's trace";
+    throw new UsageError(`${path} ${what}: ${trace.left}.`);
+  }
   return replayNode(path, trace.right, flags);
 };
 

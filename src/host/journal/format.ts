@@ -8,6 +8,7 @@
 import { hash } from 'node:crypto';
 import { checksumOf } from '../../network/checksum.js';
 import { E } from '../../spec/prelude.js';
+import { upgradeHeaderV1 } from './header-v1.js';
 
 /** The first bytes of each file. */
 export const magic = 'IKJRNL';
@@ -168,6 +169,8 @@ export const encodeHeader = (header: JournalHeader, before: Uint8Array): Buffer 
 /** A header that was read, the digest before its file and its own. */
 export interface ReadHeader {
   readonly header: JournalHeader;
+  /** The format version in which the file was written. */
+  readonly version: number;
   readonly before: Buffer;
   readonly digest: Buffer;
   /** Where the first block begins. */
@@ -198,7 +201,8 @@ export const decodeHeader = (bytes: Buffer): E.Either<HeaderFault, ReadHeader> =
     return noHeader('foreign', 'it is not a journal of a node');
   if (bytes.length < preambleBytes) return noHeader('cut', 'its header is cut off');
   const found = bytes.readUInt16BE(magic.length);
-  if (found < oldestVersion || found > version)
+  // No release wrote version 2.
+  if (found !== 1 && (found < oldestVersion || found > version))
     return noHeader(
       'foreign',
       `it is of version ${found}, and only versions ${oldestVersion} to ${version} can be read`,
@@ -211,9 +215,11 @@ export const decodeHeader = (bytes: Buffer): E.Either<HeaderFault, ReadHeader> =
   if (!digestOf(bytes.subarray(0, end - digestBytes)).equals(digest))
     return noHeader('altered', 'its header was altered');
   try {
-    const header = JSON.parse(bytes.toString('utf8', preambleBytes, jsonEnd)) as JournalHeader;
+    const written = JSON.parse(bytes.toString('utf8', preambleBytes, jsonEnd)) as JournalHeader;
+    const header = found === 1 ? upgradeHeaderV1(written) : written;
     if (!isHeader(header)) return noHeader('altered', 'its header lacks a field');
-    return E.right({ header, before: bytes.subarray(jsonEnd, jsonEnd + digestBytes), digest, length: end });
+    const before = bytes.subarray(jsonEnd, jsonEnd + digestBytes);
+    return E.right({ header, version: found, before, digest, length: end });
   } catch {
     return noHeader('altered', 'its header is not JSON');
   }

@@ -18,6 +18,7 @@ import {
   type JournalHeader,
   journalFileName,
   noDigest,
+  type ReadHeader,
 } from './format.js';
 import { type ActionTable, StepBlock } from './step-block.js';
 
@@ -231,13 +232,22 @@ export class JournalReader<W> {
   }
 }
 
-/** The header of a file. Throws what the system says where it cannot be read. */
-export const readJournalHeader = (path: string, disk: Disk = systemDisk): E.Either<HeaderFault, JournalHeader> => {
+/** The header of a file, and its format version. Throws the system's error if the file cannot be read. */
+export const readJournalStart = (
+  path: string,
+  disk: Disk = systemDisk,
+): E.Either<HeaderFault, Pick<ReadHeader, 'header' | 'version'>> => {
   const bytes = new BlockBytes(path, disk);
   const read = bytes.header();
   bytes.close();
   if (E.isLeft(read)) return read;
-  const { header, before } = read.right;
-  if (header.file !== 1 || before.equals(noDigest)) return E.right(header);
+  const { header, version, before } = read.right;
+  if (header.file !== 1 || before.equals(noDigest)) return E.right({ header, version });
   return E.left({ kind: 'altered', why: 'its header was altered' });
+};
+
+/** The header of a file. Throws what the system says where it cannot be read. */
+export const readJournalHeader = (path: string, disk: Disk = systemDisk): E.Either<HeaderFault, JournalHeader> => {
+  const start = readJournalStart(path, disk);
+  return E.isLeft(start) ? start : E.right(start.right.header);
 };

@@ -3,24 +3,27 @@
  * journal has them. `ironkeel replay` judges them again. Version 3: it names the configuration of the steps.
  */
 import * as t from 'io-ts';
-import { PathReporter } from 'io-ts/lib/PathReporter.js';
 import type { StepRecord } from '../../host/step/step-io.js';
 import { firstConfiguration } from '../../network/membership.js';
 import type { Violation } from '../../spec/check.js';
 import type { EndPoint } from '../../spec/endpoint.js';
 import { E } from '../../spec/prelude.js';
 import { type ClusterNode, clusterIn, type SystemDefinition, writtenNode } from '../definition.js';
+import { fieldError } from '../field-error.js';
 import type { HostTypes } from '../system-types.js';
 import { fromPlain, toPlain } from '../values/index.js';
 import { writtenNodeType } from '../written-node.js';
 import { refineStep } from './macro-step.js';
+import { upgradeTraceV1 } from './node-trace-v1.js';
 
 const format = 'ironkeel-trace';
-const version = 3;
+
+/** The version that this build writes. It also reads version 1; no release wrote version 2. */
+export const nodeTraceVersion = 3;
 
 const traceFile = t.type({
   format: t.literal(format),
-  version: t.literal(version),
+  version: t.union([t.literal(1), t.literal(nodeTraceVersion)]),
   system: t.string,
   node: t.string,
   configuration: t.number,
@@ -61,7 +64,7 @@ export const writeNodeTrace = <S, W>(parts: TraceParts<S, W>, strip: (state: S) 
   const { nodes, application, administrators, parameters } = parts.cluster;
   const trace: NodeTrace = {
     format,
-    version,
+    version: nodeTraceVersion,
     system: parts.system,
     node: parts.node,
     configuration: firstConfiguration,
@@ -82,13 +85,20 @@ export const writeNodeTrace = <S, W>(parts: TraceParts<S, W>, strip: (state: S) 
   return `${JSON.stringify(trace)}\n`;
 };
 
+/** Whether a parsed file claims to be a node trace, of any version. */
+export const isNodeTrace = (parsed: unknown): parsed is { readonly version?: unknown } =>
+  typeof parsed === 'object' && parsed !== null && 'format' in parsed && parsed.format === format;
+
 /** Reads a trace; `Left` says in one sentence what is wrong with the text. */
 export const readNodeTrace = (parsed: unknown): E.Either<string, NodeTrace> => {
-  const file = traceFile.decode(parsed);
-  if (E.isRight(file)) return file;
-  return E.left(
-    `not a trace of format ${format}, version ${version}: ${PathReporter.report(file)[0] ?? 'no reason given'}`,
-  );
+  if (!isNodeTrace(parsed)) return E.left(`its field "format" is not "${format}"`);
+  const { version } = parsed;
+  if (version !== 1 && version !== nodeTraceVersion)
+    return E.left(
+      `it is a node trace of version ${JSON.stringify(version)}, and this build reads versions 1 and ${nodeTraceVersion}: open it with the release that wrote it`,
+    );
+  const file = traceFile.decode(version === 1 ? upgradeTraceV1(parsed) : parsed);
+  return E.isRight(file) ? file : E.left(`it is a damaged node trace: ${fieldError(file.left)}`);
 };
 
 /** What judging a trace again gave. */

@@ -10,12 +10,15 @@ import type { ShownExecutedStep, ShownExecution } from '../counterexamples.js';
 /** The variables of every state, in the order of the file. */
 const vars = ['hosts', 'spec', 'sent', 'received', 'node', 'clock', 'violation'] as const;
 
+/** Only an execution gives these their values. */
+const executedVars: readonly string[] = ['hosts', 'spec', 'sent'];
+
 /** The text of an ITF file; `source` names where the execution comes from. */
 export const itfOf = (execution: ShownExecution, source: string): string => {
   const { system, initial, initialSpec, steps, found, window } = execution;
   const hosts = new Map(initial);
   const violation = found === undefined ? none : some({ code: found.code, rule: found.rule, check: found.check });
-  const state = (index: number, action: string, step: ShownExecutedStep | undefined, fails: boolean): unknown => ({
+  const state = (index: number, action: string, step: ShownExecutedStep | undefined, fails: boolean): object => ({
     '#meta': { index },
     'mbt::actionTaken': action,
     'mbt::nondetPicks': {
@@ -43,7 +46,9 @@ export const itfOf = (execution: ShownExecution, source: string): string => {
     description: `a counterexample of ${system}${found === undefined ? '' : `: ${found.rule}`}${windowWords(window, steps.length)}`,
     status: found === undefined ? 'ok' : 'violation',
   };
-  return `{\n "#meta": ${JSON.stringify(meta)},\n "vars": ${JSON.stringify(vars)},\n "states": [\n${states.map((s) => `  ${JSON.stringify(s)}`).join(',\n')}\n ]\n}\n`;
+  const isKnown = (name: string): boolean => execution.recordedOnly !== true || !executedVars.includes(name);
+  const known = states.map((s) => Object.fromEntries(Object.entries(s).filter(([name]) => isKnown(name))));
+  return `{\n "#meta": ${JSON.stringify(meta)},\n "vars": ${JSON.stringify(vars.filter(isKnown))},\n "states": [\n${known.map((s) => `  ${JSON.stringify(s)}`).join(',\n')}\n ]\n}\n`;
 };
 
 /** Which steps of a run are shown, where not all are. */
@@ -59,6 +64,7 @@ export const ofClient = ({ after }: ShownExecutedStep): boolean => after === und
 
 /** The protocol steps of a host step, by name. */
 export const actionOf = (step: ShownExecutedStep): string => {
+  if (step.recordedOnly === true) return 'step';
   if (ofClient(step)) return 'told';
   const { transitions, refused } = step;
   const names = transitions.map(({ step }) => step.tag);

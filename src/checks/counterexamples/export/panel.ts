@@ -63,7 +63,8 @@ export const panelOf = (
   at: number,
   selected: boolean,
 ): string => {
-  const earlier = execution.hosts.includes(event.on) ? ', before the first step shown' : '';
+  const when = execution.recordedOnly === true ? ', in one of its earlier steps' : ', before the first step shown';
+  const earlier = execution.hosts.includes(event.on) ? when : '';
   const title = event.tag === 'send' ? `${event.on} sends${earlier}` : `Step of ${event.on}`;
   const body =
     event.tag === 'send'
@@ -87,6 +88,10 @@ const stepBody = (execution: ShownExecution, spaceTime: SpaceTime, event: Shown,
     .filter(({ to }) => to === at)
     .map(({ source, message, from }) => packetLine(`from ${source} (${from + 1})`, message));
   const failure = fails ? `<p class="fails">${failureWords(execution)}: see above.</p>` : '';
+  if (step.recordedOnly === true)
+    return `${failure}<p class="clock">its clock shows ${step.scheduled.timeMs} ms</p>
+<h3>received</h3>${list(received)}
+<p class="nothing">This step was not executed again, so its actions, sends and states are unknown.</p>`;
   if (ofClient(step)) return `${failure}<h3>is told</h3>${list(received)}`;
   const done =
     step.refused && step.transitions.length === 0 ? refusedByNode(execution, event) : passed(spaceTime, event, at);

@@ -35,6 +35,26 @@ export const writeText = (path: string, text: string): void => {
   }
 };
 
+/** The file is a valid counterexample, but this build cannot execute its steps. */
+export class NotExecutable extends UsageError {
+  /** What does not fit. */
+  readonly why: string;
+
+  constructor(path: string, why: string) {
+    super(
+      `${path} cannot be executed again: ${why}. The system has probably changed since the file was written. \`ironkeel inspect\` and \`ironkeel trace export\` still show the recorded steps and violation. To replay it, use the release that wrote it (docs/compatibility.md).`,
+    );
+    this.why = why;
+  }
+}
+
+/** The counterexample in a parsed file; throws `UsageError` if it is damaged or of an unknown version. */
+export const counterexampleIn = (path: string, parsed: unknown): Counterexample => {
+  const read = readCounterexample(parsed);
+  if (E.isLeft(read)) throw new UsageError(`${path} ${read.left}.`);
+  return read.right;
+};
+
 /** A counterexample, and what can be done with it. */
 export interface OpenedCounterexample {
   readonly file: Counterexample;
@@ -50,16 +70,15 @@ export const openCounterexample = async (
   parsed: unknown,
   module: string | undefined,
 ): Promise<OpenedCounterexample> => {
-  const read = readCounterexample(parsed);
-  if (E.isLeft(read)) throw new UsageError(`${path} ${read.left}.`);
-  const { system, plant } = read.right;
+  const file = counterexampleIn(path, parsed);
+  const { system, plant } = file;
   const of = await systemOf(system, module, `${path} is a counterexample`);
   if (plant !== null && process.env.IRONKEEL_PLANT === undefined) {
     const name = `${module ?? system}/${plant}`;
     if ((await plantNamed(name)) === undefined)
-      throw new UsageError(`${path} names the planted bug ${JSON.stringify(plant)}, which is not known here.`);
+      throw new NotExecutable(path, `it names the planted bug ${JSON.stringify(plant)}, which is not known here`);
     throw new PlantNeeded(name);
   }
-  const application = read.right.cluster?.application ?? '';
-  return { file: read.right, of: await of.counterexamples(isModulePath(application) ? application : undefined) };
+  const application = file.cluster?.application ?? '';
+  return { file, of: await of.counterexamples(isModulePath(application) ? application : undefined) };
 };
