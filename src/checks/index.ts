@@ -202,3 +202,12 @@ export {
   type UsersParts,
 } from './simulator/simulated-users.js';
 export { type Found, OutOfTime, type RunOptions, type RunResult, simulate } from './simulator/simulator.js';
+export {
+  handOversOption,
+  type SimulationOption,
+  type SimulationOptions,
+  type SystemOptions,
+  type SystemOptionValue,
+  systemOptionsOf,
+  type WithSystemOptions,
+} from './simulator/system-options.js';

@@ -7,6 +7,7 @@ import type { Counterexamples } from '../checks/counterexamples/counterexamples.
 import type { PlainConstants } from '../checks/counterexamples/plain-constants.js';
 import type { Simulation } from '../checks/simulator/campaign/simulation.js';
 import type { SimulatedSystem } from '../checks/simulator/simulated-system.js';
+import type { SimulationOptions } from '../checks/simulator/system-options.js';
 import type { ActionRecord } from '../host/action-record.js';
 import { codecOf } from '../network/codec/message-codec.js';
 import type { Schema } from '../network/codec/schema.js';
@@ -86,6 +87,8 @@ export interface SystemParts<T extends ActionTypes & SystemTypes>
   readonly said?: (words: string) => T['message'] | undefined;
   /** `application`: the module that the cluster replicates, for systems that take one (`applicationFiles`). */
   readonly simulation: ShortSimulation<T> | ((application?: string) => Promise<SimulationParts<T>>);
+  /** Options of its simulation that `ironkeel simulate --option` can set. */
+  readonly simulationOptions?: SimulationOptions;
   /** How a counterexample's file holds the constants; without it, runs are kept whole. */
   readonly plain?: PlainConstants<T['constants']>;
   readonly audit?: () => Promise<Omit<AuditedSystem<T>, 'definition' | 'model'>>;
@@ -129,6 +132,8 @@ export interface System extends SystemShape {
    * `ModuleFault` where it has none.
    */
   simulation(runner: Runner, application?: string): Promise<Simulation>;
+  /** The options that its simulation declares. */
+  readonly simulationOptions?: SimulationOptions;
   counterexamples(application?: string): Promise<Counterexamples>;
   /** The text of a scenario with what its commands lead to. Throws a `ScenarioFault`. */
   scenario(text: string): Promise<string>;
@@ -178,6 +183,7 @@ class DefinedSystem<T extends ActionTypes & SystemTypes> implements TypedSystem<
   readonly hosted: boolean;
   readonly letsForgottenIn: boolean;
   readonly explorations: System['explorations'];
+  readonly simulationOptions: SimulationOptions;
   readonly status?: NonNullable<System['status']>;
   readonly ask?: NonNullable<System['ask']>;
   readonly snapshots?: NonNullable<System['snapshots']>;
@@ -195,6 +201,7 @@ class DefinedSystem<T extends ActionTypes & SystemTypes> implements TypedSystem<
     this.joins = parts.joins ?? false;
     this.letsForgottenIn = letsForgottenIn(parts);
     this.hosted = parts.host !== undefined;
+    this.simulationOptions = parts.simulationOptions ?? {};
     this.explorations = this.explorationsOf(this);
     if (parts.status !== undefined) this.status = askStatus(this.name, this.#nodes.codec, parts.status);
     const { snapshots, members } = parts;

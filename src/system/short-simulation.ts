@@ -3,6 +3,7 @@ import { askingUsers } from '../checks/simulator/asking-users.js';
 import type { Healed, Progress } from '../checks/simulator/progress.js';
 import type { Random } from '../checks/simulator/random.js';
 import { type DrawOptions, drawNodes, type SimulatedSystem } from '../checks/simulator/simulated-system.js';
+import { type SystemOptions, systemOptionsOf } from '../checks/simulator/system-options.js';
 import { type NetworkSemantics, networks } from '../protocol/network.js';
 import type { ClusterDescription } from '../refinement/definition.js';
 import type { SystemTypes } from '../refinement/system-types.js';
@@ -13,7 +14,8 @@ import type { ClientParts } from './asked-system.js';
 export interface ShortSimulation<T extends SystemTypes> {
   /** From how few to how many nodes. */
   readonly nodes: readonly [number, number];
-  readonly parameters: (random: Random) => Readonly<Record<string, number>>;
+  /** `options` holds the values of the system's `simulationOptions` that the run sets. */
+  readonly parameters: (random: Random, options?: SystemOptions) => Readonly<Record<string, number>>;
   /** Under every network, unless told otherwise. */
   readonly safeUnder?: readonly NetworkSemantics[];
   readonly liveUnder: readonly NetworkSemantics[];
@@ -40,7 +42,11 @@ export const shortSimulation = <T extends SystemTypes>(
   draw: (random: Random, options: DrawOptions) => {
     const hosts = drawNodes(random, options, least, most);
     const nodes = hosts.map((address, i) => ({ id: String(i + 1), address }));
-    const constants = constantsOf({ nodes, application: undefined, parameters: parameters(random) });
+    const constants = constantsOf({
+      nodes,
+      application: undefined,
+      parameters: parameters(random, systemOptionsOf(options)),
+    });
     if (E.isLeft(constants)) throw new Error(constants.left.join('; '));
     const own = (healed: Healed<T['state']>): Progress | undefined => progress?.(constants.right, healed);
     const cluster = { constants: constants.right, hosts };

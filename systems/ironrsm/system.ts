@@ -1,5 +1,6 @@
 /** IronRSM as one value: what the command line, the checks and its tests are made from. */
 
+import { handOversOption } from '../../src/checks/simulator/system-options.js';
 import { applications } from '../../src/replication/applications.js';
 import { kv } from '../../src/replication/shared/applications/kv.js';
 import { defineSystem } from '../../src/system/define-system.js';
@@ -46,6 +47,10 @@ export const ironrsm = defineSystem({
   simulation: async (application) => {
     const { ironrsmSimulation, simulationWith } = await import('./checks/simulation/simulation.js');
     return application === undefined ? ironrsmSimulation : simulationWith(application);
+  },
+  simulationOptions: {
+    changes: { type: 'boolean', description: 'add, remove and replace members throughout; by default in some runs' },
+    handOvers: handOversOption,
   },
   plain: plainIronrsm,
   said,

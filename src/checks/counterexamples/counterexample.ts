@@ -12,6 +12,8 @@ import { E } from '../../spec/prelude.js';
 export const counterexampleFormat = 'ironkeel-counterexample';
 /** Version 1 had no clients and no requests in its runs, and no steps of clients. */
 export const counterexampleVersion = 2;
+/** Adds `run.systemOptions`. Only a run that has some is written so: an older reader would replay it without them. */
+export const counterexampleVersionWithOptions = 3;
 
 const nullable = <A>(type: t.Type<A, unknown>) => t.union([type, t.null]);
 
@@ -33,7 +35,7 @@ const scheduledStep = t.intersection([
 
 const body = t.type({
   format: t.literal(counterexampleFormat),
-  version: t.literal(counterexampleVersion),
+  version: t.union([t.literal(counterexampleVersion), t.literal(counterexampleVersionWithOptions)]),
   system: t.string,
   /** The bug that was planted, if one was. */
   plant: nullable(t.string),
@@ -49,7 +51,7 @@ const body = t.type({
       clients: nullable(wholeNumber(0)),
       requests: nullable(wholeNumber(0)),
     }),
-    t.partial({ changes: t.boolean, handOvers: t.boolean }),
+    t.partial({ changes: t.boolean, handOvers: t.boolean, systemOptions: t.UnknownRecord }),
   ]),
   /** The constants; null where the run's seed draws them again. */
   cluster: nullable(
@@ -115,9 +117,9 @@ export const readCounterexample = (parsed: unknown): E.Either<string, Counterexa
   if (typeof parsed !== 'object' || parsed === null || !isCounterexample(parsed))
     return E.left(`is not of the format ${counterexampleFormat}`);
   const { digest, ...rest } = parsed as Readonly<Record<string, unknown>>;
-  if (rest.version !== counterexampleVersion)
+  if (rest.version !== counterexampleVersion && rest.version !== counterexampleVersionWithOptions)
     return E.left(
-      `is a counterexample of version ${JSON.stringify(rest.version)}, and this program reads ${counterexampleVersion}`,
+      `is a counterexample of version ${JSON.stringify(rest.version)}, and this program reads ${counterexampleVersion} and ${counterexampleVersionWithOptions}`,
     );
   const decoded = body.decode(rest);
   if (E.isLeft(decoded)) return E.left(`is a damaged counterexample: ${fieldError(decoded.left)}`);

@@ -6,7 +6,13 @@ import type { EndPoint } from '../../spec/endpoint.js';
 import { E } from '../../spec/prelude.js';
 import { type FaultName, faultNames } from '../simulator/faults/faults.js';
 import type { Found, RunOptions } from '../simulator/run-result.js';
-import { type Counterexample, counterexampleFormat, counterexampleVersion } from './counterexample.js';
+import { type SystemOptions, splitAliases } from '../simulator/system-options.js';
+import {
+  type Counterexample,
+  counterexampleFormat,
+  counterexampleVersion,
+  counterexampleVersionWithOptions,
+} from './counterexample.js';
 import type { Received, Schedule, ScheduledStep } from './schedule.js';
 import type { FoundInSchedule } from './scheduled-run.js';
 
@@ -17,20 +23,21 @@ export const headOf = (
   plant: string | undefined,
 ): Pick<Counterexample, 'format' | 'version' | 'system' | 'plant' | 'run'> => {
   const { seed, steps, simulatedMs = null, faults, nodes = null, rate = null, clients = null, requests = null } = run;
+  const { aliases, others } = splitAliases(run);
+  const hasOthers = Object.keys(others).length > 0;
+  // The digest is computed over what JSON keeps of the values.
+  const options = {
+    ...aliases,
+    ...(hasOthers && { systemOptions: JSON.parse(JSON.stringify(others)) as Record<string, unknown> }),
+  };
   return {
     format: counterexampleFormat,
-    version: counterexampleVersion,
+    version: hasOthers ? counterexampleVersionWithOptions : counterexampleVersion,
     system,
     plant: plant ?? null,
-    run: { seed, steps, simulatedMs, faults: [...faults], nodes, rate, clients, requests, ...switchesOf(run) },
+    run: { seed, steps, simulatedMs, faults: [...faults], nodes, rate, clients, requests, ...options },
   };
 };
-
-/** Those that were given: with others a seed leads to another run. */
-const switchesOf = ({ changes, handOvers }: Pick<RunOptions, 'changes' | 'handOvers'>) => ({
-  ...(changes !== undefined && { changes }),
-  ...(handOvers === true && { handOvers }),
-});
 
 /** The constants; null for a system that does not describe them. */
 export const clusterOf = (described: ClusterDescription | undefined): Counterexample['cluster'] =>
@@ -112,6 +119,8 @@ export const runOptionsOf = (run: Counterexample['run']): E.Either<string, RunOp
     rate: rate ?? undefined,
     clients: clients ?? undefined,
     requests: requests ?? undefined,
-    ...switchesOf(run),
+    ...splitAliases({ ...run, systemOptions: undefined }).aliases,
+    // Whatever was parsed from a file is a JSON value.
+    ...(run.systemOptions !== undefined && { systemOptions: run.systemOptions as SystemOptions }),
   });
 };

@@ -2,10 +2,11 @@
 import type { CheckKind, Violation } from '../../spec/check.js';
 import type { FaultName, FaultStrengths, FaultsFired } from './faults/faults.js';
 import type { ShownStep } from './shown-step.js';
+import type { WithSystemOptions } from './system-options.js';
 import type { Patience } from './watchdog.js';
 
 /** What a run is asked for. How long it may take changes nothing about a run that comes to its end. */
-export interface RunOptions extends Patience {
+export interface RunOptions extends Patience, WithSystemOptions {
   readonly seed: number;
   /** Host steps of the whole cluster after which the faults heal. */
   readonly steps: number;
@@ -17,8 +18,6 @@ export interface RunOptions extends Patience {
   readonly nodes: number | undefined;
   /** Whether the protocol goes on in the place of a host whose step was refused; else the run ends there. */
   readonly understudies?: boolean | undefined;
-  /** Whether hosts are told now and then that they are about to stop, and hand over what they lead. */
-  readonly handOvers?: boolean | undefined;
   /** Whether durable nodes are crashed at every call to their disks, and not at some. */
   readonly everyCrashPoint?: boolean | undefined;
   /** Requests of all clients together in a simulated second; the system's own choice unless given. */
@@ -26,8 +25,6 @@ export interface RunOptions extends Patience {
   /** Clients, and requests of each before the heal, at most; the system's own choice unless given. */
   readonly clients?: number | undefined;
   readonly requests?: number | undefined;
-  /** Whether the cluster's members change throughout, where a system can do that; as the seed has it unless given. */
-  readonly changes?: boolean | undefined;
 }
 
 /** A violation, where it happened, and the steps of that node before it. */

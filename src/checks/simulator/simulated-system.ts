@@ -17,6 +17,7 @@ import type { Detours } from './detours.js';
 import type { FaultName } from './faults/faults.js';
 import type { Healed, Progress } from './progress.js';
 import type { Random } from './random.js';
+import type { WithSystemOptions } from './system-options.js';
 
 /** What a client of the simulation may do. */
 export interface ClientIo<M> {
@@ -101,7 +102,7 @@ export interface SimulatedCluster<T extends HostTypes> {
 }
 
 /** Options of a system's own, such as the number of nodes. */
-export interface DrawOptions {
+export interface DrawOptions extends WithSystemOptions {
   readonly nodes: number | undefined;
   /** Requests of all clients together in a simulated second. */
   readonly rate?: number | undefined;
@@ -109,8 +110,6 @@ export interface DrawOptions {
   readonly clients?: number | undefined;
   /** Requests of each client before the heal, at most. */
   readonly requests?: number | undefined;
-  /** Whether the members change throughout; as the seed has it unless given. */
-  readonly changes?: boolean | undefined;
   /** Whether nodes lose their memory in this run. */
   readonly forgets?: boolean | undefined;
 }

@@ -13,11 +13,12 @@ import { PlantNeeded } from '../../harness/processes/planted-process.js';
 import { conclude, type ExitCode, exitCodes, UsageError, wholeFlag } from '../../system/tools/outcome.js';
 import { violationWords } from '../output/violation-words.js';
 import { plantNamed } from '../plants/plants.js';
-import { simulationNamed } from '../systems/systems.js';
+import { simulationNamed, systemNamed } from '../systems/systems.js';
 import { type Saved, saveCounterexample, shrinkSecondsDefault } from './counterexamples/save-counterexample.js';
 import { runHelp, runnerOf } from './run-flag.js';
 import { type CampaignFlags, faultsFor, sameRun, stepsFor, withCampaignFlags } from './simulate/flags.js';
 import { runCampaign } from './simulate/run-campaign.js';
+import { parseSystemOptions } from './simulate/system-options.js';
 
 /** The flags of `simulate`. */
 export interface SimulateFlags extends CampaignFlags {
@@ -112,7 +113,7 @@ const save = async (system: string, flags: SimulateFlags, run: RunOptions | unde
 
 const campaignOf = (flags: SimulateFlags, seed: number, faults: readonly FaultName[]): CampaignOptions => {
   const { runs, simulatedMs, nodes, rate, shard, timeLimit, stepLimit, everyCrashPoint } = flags;
-  const { checkDeterminism: twice, changes, handOvers } = flags;
+  const { checkDeterminism: twice } = flags;
   const ms = (seconds: number | undefined): number | undefined => (seconds === undefined ? undefined : seconds * 1000);
   const limits = { timeLimitMs: ms(timeLimit), stepMsMax: ms(stepLimit) };
   if (shard !== undefined && shard.index >= runs)
@@ -126,8 +127,6 @@ const campaignOf = (flags: SimulateFlags, seed: number, faults: readonly FaultNa
     simulatedMs,
     nodes,
     rate,
-    changes,
-    handOvers,
     shard,
     ...limits,
     twice,
@@ -160,7 +159,8 @@ export const runSimulation = async (command: string, system: string, flags: Simu
   const named: Parameters<typeof simulationNamed> = [system, runner, flags.application];
   const simulation = await simulationNamed(...named);
   const seed = flags.seed ?? Math.floor(Math.random() * 2 ** 31);
-  const options = campaignOf(flags, seed, faultsFor(flags, simulation.claims));
+  const systemOptions = parseSystemOptions(await systemNamed(system), flags);
+  const options = { ...campaignOf(flags, seed, faultsFor(flags, simulation.claims)), systemOptions };
   const result = await orFailure(command, flags, runCampaign(named, simulation, options, flags.jobs));
   if (result === undefined) return;
   const { found: violations, foundIn, ...sums } = result;

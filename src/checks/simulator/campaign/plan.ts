@@ -1,5 +1,6 @@
 /** Which runs a campaign makes, in their order, and how long it has for them. */
 import type { RunOptions, RunResult } from '../run-result.js';
+import { withAliases } from '../system-options.js';
 import { type Patience, realNowMs } from '../watchdog.js';
 import { SilentCanaries } from './failure.js';
 
@@ -41,8 +42,8 @@ export const runsOf = (
 ): readonly RunOptions[] => {
   if (silent.length > 0) throw new SilentCanaries(silent);
   const { steps, simulatedMs, faults, strengths, nodes, rate, clients, requests } = options;
-  const { changes, handOvers, everyCrashPoint } = options;
-  const ofCluster = { nodes, rate, clients, requests, changes, handOvers };
+  const { everyCrashPoint } = options;
+  const ofCluster = { nodes, rate, clients, requests, ...withAliases(options) };
   const same = { steps, simulatedMs, faults, strengths, everyCrashPoint, ...ofCluster };
   const seeds = seedsOf(options);
   const wanted = violating === undefined ? seeds : seeds.slice(0, violating.result.endless === true ? 0 : 1);

@@ -8,9 +8,10 @@ import type { Claims } from '../../../checks/simulator/simulated-system.js';
 import { stepMsMaxDefault } from '../../../checks/simulator/watchdog.js';
 import { networkNames, networks } from '../../../protocol/network.js';
 import { UsageError, wholeFlag } from '../../../system/tools/outcome.js';
+import { type SystemOptionFlags, systemOptionFlags } from './system-options.js';
 
 /** What a campaign runs. */
-export interface CampaignFlags {
+export interface CampaignFlags extends SystemOptionFlags {
   readonly seed: number | undefined;
   readonly runs: number;
   /** 1,000 unless given; without a bound where simulated time has one. */
@@ -21,8 +22,6 @@ export interface CampaignFlags {
   readonly nodes: number | undefined;
   readonly simulatedMs?: number | undefined;
   readonly rate?: number | undefined;
-  readonly changes?: boolean | undefined;
-  readonly handOvers?: boolean | undefined;
   readonly shard?: Shard | undefined;
   readonly jobs?: number | undefined;
   readonly timeLimit?: number | undefined;
@@ -68,10 +67,8 @@ export const faultsFor = ({ faults, network }: CampaignFlags, claims: Claims): r
 };
 
 /** The flags of a command line that asks for that run again, without the faults where they are the usual ones. */
-export const sameRun = (
-  { seed, steps, simulatedMs, faults, nodes, rate, changes, handOvers }: RunOptions,
-  claims: Claims,
-): string => {
+export const sameRun = (run: RunOptions, claims: Claims): string => {
+  const { seed, steps, simulatedMs, faults, nodes, rate } = run;
   const usual = faults.join() === safeFaults(claims, faultNames).join();
   return [
     `--seed ${seed} --runs 1 --steps ${steps}`,
@@ -79,8 +76,7 @@ export const sameRun = (
     ...(nodes === undefined ? [] : [`--nodes ${nodes}`]),
     ...(simulatedMs === undefined ? [] : [`--simulated-ms ${simulatedMs}`]),
     ...(rate === undefined ? [] : [`--rate ${rate}`]),
-    ...(changes === true ? ['--changes'] : []),
-    ...(handOvers === true ? ['--hand-overs'] : []),
+    ...systemOptionFlags(run),
   ].join(' ');
 };
 
@@ -99,8 +95,13 @@ export const withCampaignFlags = (command: Command): Command =>
     .option('--network <name>', `the faults of a network: ${networkNames.join(', ')}`, networkFaults)
     .option('--nodes <n>', 'hosts in the cluster; drawn if not given', wholeFlag('--nodes', 1, 9))
     .option('--rate <n>', 'client requests in a simulated second', wholeFlag('--rate', 1, 1_000_000))
-    .option('--changes', 'add, remove and replace members throughout (ironrsm); in some runs if not given')
-    .option('--hand-overs', 'have leaders hand over now and then, as before they stop (ironrsm)')
+    .option(
+      '--option <name=value>',
+      'set a simulation option that the system declares; may be repeated',
+      (text: string, earlier: readonly string[] = []) => [...earlier, text],
+    )
+    .option('--changes', 'short for --option changes: add, remove and replace members throughout')
+    .option('--hand-overs', 'short for --option handOvers: leaders transfer leadership periodically')
     .option('--shard <i/n>', 'run the i-th of n parts of the seeds', shardFlag)
     .option('--jobs <n>', 'worker threads; as many as cores if not given', wholeFlag('--jobs', 1, 256))
     .option('--time-limit <s>', 'seconds after which to give up, with exit code 4', wholeFlag('--time-limit', 1))

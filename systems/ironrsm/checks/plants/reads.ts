@@ -37,7 +37,7 @@ const someOnlyRead: readonly Patch[] = [
   },
   {
     file: 'systems/ironrsm/checks/simulation/simulation.js',
-    find: 'options.changes ?? random.chance(0.4)',
+    find: 'wanted.changes ?? random.chance(0.4)',
     replace: 'false',
   },
   allFaultsAtOnce,

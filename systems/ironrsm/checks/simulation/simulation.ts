@@ -7,6 +7,7 @@ import type {
   SimulatedCluster,
   SimulatedSystem,
 } from '../../../../src/checks/simulator/simulated-system.js';
+import { systemOptionsOf } from '../../../../src/checks/simulator/system-options.js';
 import { networks } from '../../../../src/protocol/network.js';
 import type { AnyApplication } from '../../../../src/replication/shared/application.js';
 import { counter } from '../../../../src/replication/shared/applications/counter.js';
@@ -138,8 +139,9 @@ type IronrsmSimulation = SimulatedSystem<RsmTypes>;
 export const ironrsmSimulationOf = (scenario: Scenario): IronrsmSimulation => ({
   definition: ironrsmDefinition,
   draw: (random, options): Cluster => {
+    const wanted = systemOptionsOf(options);
     // Few runs are long enough to shrink to one member and grow again.
-    const least = options.changes === true && options.forgets !== true ? 1 : 3;
+    const least = wanted.changes === true && options.forgets !== true ? 1 : 3;
     const size = options.nodes ?? random.pick([least, 3, 3, 4, 5]);
     const replicas = hostsFrom(0, size);
     const counts = random.chance(0.3) || scenario.counts === true;
@@ -160,7 +162,7 @@ export const ironrsmSimulationOf = (scenario: Scenario): IronrsmSimulation => ({
     const { clients, misusers } = clientsOf(scenario, founded, random, parts, options);
     // Drawn last, so that the rest of a run is the same with and without them. Whoever forgot is let in by itself, in
     // other runs.
-    const changes = options.forgets !== true && (options.changes ?? random.chance(0.4));
+    const changes = options.forgets !== true && (wanted.changes ?? random.chance(0.4)) === true;
     const joined: readonly EndPoint[] = changes ? hostsFrom(size, Math.max(2, 6 - size)) : [];
     const hosts = [...replicas, ...joined];
     const losses = new MemberLosses(hosts);
