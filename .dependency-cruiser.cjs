@@ -13,11 +13,7 @@ const layer = (name, from, may, except = '') => ({
 });
 
 /** The tables of the command line that name systems. */
-const tables = [
-  '^src/cli/(systems/|plants/plants\\.ts$|commands/demo\\.ts$|demo/)',
-  // These still choose by a system's name.
-  '^src/cli/(commands/(client|status|bench|bench/compare|maelstrom)|ironkv/rebalance|plants/everywhere/services)\\.ts$',
-];
+const tables = '^src/cli/(systems/|plants/plants\\.ts$|commands/demo\\.ts$|demo/)';
 
 /** A layer of a system, of a transformer, or of a cluster's birth: a file, or the room that it became. */
 const door = (names) => `^(systems/[^/]+|src/transformers/[^/]+|src/birth|src/replication)/(${names})(\\.ts$|/)`;

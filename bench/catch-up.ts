@@ -8,10 +8,10 @@
 import { readFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
-import type { LoadResult } from '../src/harness/bench/closed-loop.js';
 import type { NodeProcess } from '../src/harness/processes/node-process.js';
 import { ProcessCluster } from '../src/harness/processes/process-cluster.js';
 import { E } from '../src/spec/prelude.js';
+import type { LoadResult } from '../src/system/tools/bench.js';
 import * as rsm from '../systems/ironrsm/index.js';
 import { requestsOf } from '../systems/ironrsm/tools/bench.js';
 import { openClosedLoop } from '../systems/ironrsm/tools/closed-loop.js';

@@ -5,11 +5,10 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
+import { benchedSystem, runBenchmark } from '../src/cli/commands/bench/run-bench.js';
 import { svgOf } from '../src/cli/output/plot.js';
 import { medianOf } from '../src/harness/bench/median.js';
-import type { StoreLoad } from '../src/harness/bench/store-load.js';
-import { benchKv } from '../systems/ironkv/tools/bench.js';
-import { benchRsm } from '../systems/ironrsm/tools/bench.js';
+import type { LoadSettings } from '../src/system/tools/bench.js';
 import { measureJudge } from '../systems/ironrsm/tools/bench-judge.js';
 
 const { values: flags } = parseArgs({
@@ -28,21 +27,23 @@ const { values: flags } = parseArgs({
 });
 
 /** One size of something. */
-type Change = Partial<StoreLoad> & { readonly nodes?: number };
+type Change = Partial<LoadSettings> & { readonly nodes?: number };
 
 type System = 'rsm' | 'kv';
 
 const measure = async (system: System, { nodes = 3, ...change }: Change): Promise<number> => {
-  const load: StoreLoad = {
+  const load: LoadSettings = {
     ...{ clients: 64, bundle: 1, rate: undefined, timeoutMs: undefined, op: 'set', workload: undefined },
     ...{ records: 1000, valueBytes: 128, seconds: Number(flags.seconds), warmUpSeconds: Number(flags['warm-up']) },
     ...change,
   };
-  const nothing = { profileDir: undefined, journal: undefined, durable: undefined, keys: undefined };
-  const nodesRun = { check: 'inline', run: 'host', ...nothing } as const;
-  const told = await (system === 'kv'
-    ? benchKv({ ...load, ...nodesRun })
-    : benchRsm({ ...load, ...nodesRun, nodes, app: 'kv' }));
+  const cluster = system === 'kv' ? { nodes: 1 } : { nodes, application: 'kv' };
+  const told = await runBenchmark(await benchedSystem(`iron${system}`), {
+    ...load,
+    ...cluster,
+    check: 'inline',
+    run: 'host',
+  });
   if (Number(told.violations) > 0) throw new Error('a node reported a violation');
   return Number(told.replicaCpuMicrosPerRequest);
 };

@@ -18,7 +18,6 @@ const commands: Readonly<Record<string, () => Promise<(program: Command) => void
   status: async () => (await import('./commands/status.js')).registerStatus,
   member: async () => (await import('./commands/member.js')).registerMember,
   parameter: async () => (await import('./commands/parameter.js')).registerParameter,
-  rebalance: async () => (await import('./ironkv/rebalance.js')).registerRebalance,
   snapshot: async () => (await import('./commands/snapshot.js')).registerSnapshot,
   simulate: async () => (await import('./commands/simulate.js')).registerSimulate,
   explore: async () => (await import('./commands/explore.js')).registerExplore,
@@ -38,16 +37,23 @@ const commands: Readonly<Record<string, () => Promise<(program: Command) => void
 /** Commander puts its guess at what was meant on a line of its own. */
 const oneLine = (text: string): string => text.replace(/^error: /, '').replace('\n(', ' (');
 
-/** The command line as far as it is needed for `called`: all of it where that is no command. */
-const newProgram = async (called = ''): Promise<Command> => {
+/** The command line as far as `argv` needs it: all of it if `argv` names no command. */
+const newProgram = async (argv: readonly string[]): Promise<Command> => {
   const program = new Command('ironkeel')
     .description('Distributed systems that check themselves.')
     .version(packageVersion())
     .showSuggestionAfterError(true)
     .configureOutput({ outputError: (text, write) => write(`ironkeel: ${oneLine(text)}`) })
     .exitOverride();
-  const needed = Object.hasOwn(commands, called) ? [called] : Object.keys(commands);
-  for (const name of needed) await (await commands[name]?.())?.(program);
+  const [called = ''] = argv;
+  if (Object.hasOwn(commands, called)) {
+    await (await commands[called]?.())?.(program);
+    return program;
+  }
+  const { registerCalledCommand, registerSystemCommands } = await import('./system-commands.js');
+  if (await registerCalledCommand(program, argv)) return program;
+  for (const load of Object.values(commands)) await (await load())(program);
+  await registerSystemCommands(program);
   return program;
 };
 
@@ -74,7 +80,7 @@ const mistakesIn = (error: unknown): readonly string[] | undefined => {
  */
 export const runCommand = async (argv: readonly string[], planted = runPlanted): Promise<number> => {
   try {
-    await (await newProgram(argv[0])).parseAsync(argv as string[], { from: 'user' });
+    await (await newProgram(argv)).parseAsync(argv as string[], { from: 'user' });
     return Number(process.exitCode ?? exitCodes.ok);
   } catch (error) {
     if (error instanceof PlantNeeded) return planted(error.plant, argv);

@@ -40,6 +40,7 @@ import type { ShortSimulation } from './short-simulation.js';
 import type { SnapshotParts } from './snapshots/snapshot-parts.js';
 import type { Snapshots } from './snapshots/snapshots.js';
 import { askStatus, type StatusFields, type StatusWords } from './status.js';
+import type { SystemTools } from './tools/tools.js';
 
 /** Who acts in a node: its host code, or its protocol by itself. */
 export type Runner = 'host' | 'protocol';
@@ -80,6 +81,8 @@ export interface SystemParts<T extends ActionTypes & SystemTypes>
   readonly snapshots?: SnapshotParts<T['state']>;
   /** How its members change while it runs; absent where they do not. */
   readonly members?: () => Promise<MemberOffice>;
+  /** Loads what the system adds to the command line. A node never loads it. */
+  readonly tools?: () => Promise<SystemTools>;
   /** What clients ask, each by its name, where there are no sessions. */
   readonly asks?: readonly string[];
   readonly clients?: (constants: T['constants']) => ClientParts<T['message']>;
@@ -113,7 +116,7 @@ export interface System extends SystemShape {
   replay(trace: NodeTrace): Promise<E.Either<string, Replayed>>;
   /**
    * What each node says of itself, in the file's order, `undefined` where it does not answer. `Left`: no socket. Absent
-   * where the nodes tell more than that (`src/cli/status`).
+   * if the system has no `status` part.
    */
   readonly status?: (
     config: ClusterConfig,
@@ -121,6 +124,10 @@ export interface System extends SystemShape {
   ) => Promise<E.Either<string, readonly (StatusFields | undefined)[]>>;
   /** Asks once what `operation` names; absent where clients need a session. `Left`: one sentence. */
   readonly ask?: (config: ClusterConfig, operation: string, timeoutMs: number) => Promise<E.Either<string, Told>>;
+  /** The names of the requests that `ask` takes. */
+  readonly asks?: readonly string[];
+  /** Loads what it adds to the command line. Throws a `ModuleFault` if that fails. */
+  tools?(): Promise<SystemTools>;
   /** Absent where it has none. */
   readonly snapshots?: () => Promise<Snapshots>;
   /** Whether a node that has forgotten may be let in again. */
@@ -184,6 +191,7 @@ class DefinedSystem<T extends ActionTypes & SystemTypes> implements TypedSystem<
   readonly letsForgottenIn: boolean;
   readonly explorations: System['explorations'];
   readonly simulationOptions: SimulationOptions;
+  readonly asks: readonly string[];
   readonly status?: NonNullable<System['status']>;
   readonly ask?: NonNullable<System['ask']>;
   readonly snapshots?: NonNullable<System['snapshots']>;
@@ -202,6 +210,7 @@ class DefinedSystem<T extends ActionTypes & SystemTypes> implements TypedSystem<
     this.letsForgottenIn = letsForgottenIn(parts);
     this.hosted = parts.host !== undefined;
     this.simulationOptions = parts.simulationOptions ?? {};
+    this.asks = parts.clients === undefined ? [] : (parts.asks ?? []);
     this.explorations = this.explorationsOf(this);
     if (parts.status !== undefined) this.status = askStatus(this.name, this.#nodes.codec, parts.status);
     const { snapshots, members } = parts;
@@ -232,8 +241,16 @@ class DefinedSystem<T extends ActionTypes & SystemTypes> implements TypedSystem<
 
   gatewayProblem(config: ClusterConfig, runner: Runner): string | undefined {
     const { gateway } = this.parts;
-    if (gateway === undefined) return `${this.name} has no gateway: --resp is for ironkv and ironrsm`;
+    if (gateway === undefined) return `${this.name} has no gateway: leave out --resp`;
     return runner === 'protocol' ? '--resp needs the host code: leave out --run protocol' : gateway.problem?.(config);
+  }
+
+  async tools(): Promise<SystemTools> {
+    try {
+      return (await this.parts.tools?.()) ?? {};
+    } catch (error) {
+      throw new ModuleFault(`the tools of ${this.name} cannot be loaded: ${whyOf(error)}`);
+    }
   }
 
   /** Traces hold protocol states and packets alone: host code is needed for its records only. */

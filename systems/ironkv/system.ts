@@ -17,6 +17,7 @@ export const ironkv = defineSystem({
   administrators: true,
   joins: true,
   host: () => import('./refinement/host.js'),
+  tools: () => import('./tools/tools.js'),
   cluster: ironkvCluster,
   gateway: { open: async (parts) => (await import('./client/resp-store.js')).kvRespStore(parts) },
   snapshots: ironkvSnapshots,

@@ -23,6 +23,7 @@ export const ironrsm = defineSystem({
   administrators: 'own',
   joins: true,
   host: () => import('./refinement/host.js'),
+  tools: () => import('./tools/tools.js'),
   cluster: ironrsmCluster,
   status: {
     request: (nonce) => ({ tag: 'statusRequest', nonce }) as const,

@@ -14,6 +14,7 @@ export const lock = defineSystem({
   schema: lockSchema,
   fixed: ['place'],
   host: () => import('./refinement.js'),
+  tools: () => import('./tools.js'),
   cluster: lockCluster,
   status: {
     request: (nonce) => ({ tag: 'statusRequest', nonce }) as const,

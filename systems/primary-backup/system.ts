@@ -14,6 +14,7 @@ export const primaryBackup = defineSystem({
   schema: counterSchema,
   fixed: ['me', 'constants'],
   host: () => import('./refinement.js'),
+  tools: () => import('./tools.js'),
   cluster: counterCluster,
   asks: ['increment', 'read'],
   clients: ({ nodes }) => ({

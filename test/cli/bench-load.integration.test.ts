@@ -5,9 +5,10 @@ import { ClosedLoop } from '../../src/harness/bench/closed-loop.js';
 import type { LoopPort, Operation } from '../../src/harness/bench/load-clients.js';
 import { OpenLoop } from '../../src/harness/bench/open-loop.js';
 import type { Ending } from '../../src/harness/bench/tally.js';
-import { operationsOf, type StoreRequests, type Workload } from '../../src/harness/bench/workload.js';
+import { operationsOf, type StoreRequests } from '../../src/harness/bench/workload.js';
 import { latest, scattered, scrambledZipfian, Zipfian } from '../../src/harness/bench/zipfian.js';
 import { E } from '../../src/spec/prelude.js';
+import type { Workload } from '../../src/system/tools/bench.js';
 import { Bench } from './command-line.js';
 
 const drawing = (seed: number): (() => number) => {
@@ -265,7 +266,7 @@ describe('ironkeel bench', () => {
     [['kv', '--rate', '0'], '--rate takes a whole number from 1 to 10000000, and not "0".'],
     [['rsm', '--clients', '2', '--sockets', '3'], '--sockets 3 is more than the 2 clients'],
     [['kv', '--rate', '9', '--bundle', '2'], '--bundle says how many wait for answers, and with --rate nobody does'],
-    [['kv', '--nodes', '5'], '--nodes is of bench rsm: leave it out.'],
+    [['kv', '--nodes', '5'], '--nodes is not supported by the benchmark of ironkv: leave it out.'],
     [['judge', '--rate', '5'], '--rate is of rsm and kv'],
   ])('refuses %j in one sentence', async (words, sentence) => {
     const { code, stdout, stderr } = await bench.run('bench', ...words);

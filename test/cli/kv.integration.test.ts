@@ -154,7 +154,7 @@ describe('a cluster of IronKV', () => {
     const refused = await bench.run('rebalance', '--config', other);
     expect([refused.code, refused.stderr]).toEqual([
       2,
-      'ironkeel: A cluster of ironrsm has no ranges: this is for ironkv.\n',
+      'ironkeel: A cluster of ironrsm has no command "rebalance": it is for ironkv.\n',
     ]);
   });
 });

@@ -1,22 +1,20 @@
 /** `ironkeel bench`: how fast the system is on this machine. */
 
 import type { Command } from 'commander';
-import { benchKv } from '../../../systems/ironkv/tools/bench.js';
-import { benchKvJudge, kvValueBytes } from '../../../systems/ironkv/tools/bench-judge.js';
-import * as rsm from '../../../systems/ironrsm/index.js';
-import { benchRsm } from '../../../systems/ironrsm/tools/bench.js';
-import { benchJudge, requestsPerStep, valueBytes } from '../../../systems/ironrsm/tools/bench-judge.js';
-import { bundleMax } from '../../../systems/ironrsm/tools/closed-loop.js';
 import { requestTimeoutMs } from '../../harness/bench/closed-loop.js';
-import type { StoreLoad } from '../../harness/bench/store-load.js';
 import { recordBytes, recordsDefault, workloadOf } from '../../harness/bench/workload.js';
+import { valueBytesMax } from '../../replication/shared/applications/kv-commands.js';
+import type { LoadFlag, LoadSettings } from '../../system/tools/bench.js';
 import { conclude, exitCodes, UsageError, wholeFlag } from '../../system/tools/outcome.js';
-import { table } from '../../system/tools/table.js';
+import { benchSubjects, loadSystem } from '../systems/systems.js';
+import { printLine } from '../tool-context.js';
 import { registerCompare } from './bench/compare.js';
+import { type BenchedSystem, benchedSystem, runBenchmark } from './bench/run-bench.js';
 import { runHelp, runnerOf } from './run-flag.js';
 import { checkLevelOf } from './serve.js';
 
 interface BenchFlags {
+  readonly system?: string;
   readonly nodes: number;
   readonly clients: number;
   readonly check: string;
@@ -54,14 +52,17 @@ const loadFlags: readonly string[] = [
   ...'--bundle --sockets --datagram-bytes --rate --timeout --profile --journal --durable --keys'.split(' '),
 ];
 
+/** The largest `--bundle` of any system; a system may have a lower limit. */
+const bundleMax = 1024;
+
 /** Whether the caller gave a flag. */
 type Given = (flag: string) => boolean;
 
-/** The load of both stores. `opDefault`: what is asked where nothing is said. */
-const storeLoad = (flags: BenchFlags, given: Given, opDefault: 'get' | 'set'): StoreLoad => {
+const loadSettings = (flags: BenchFlags, given: Given, { bench }: BenchedSystem): LoadSettings => {
   const { clients, sockets, bundle, seconds, warmUp, records, rate, timeout } = flags;
   if (sockets !== undefined && sockets > clients)
     throw new UsageError(`--sockets ${sockets} is more than the ${clients} clients: name at most as many.`);
+  if (bench.bundleMax !== undefined) wholeFlag('--bundle', 1, bench.bundleMax)(String(bundle));
   if (rate !== undefined)
     refuseFlags(['--bundle'], given, 'says how many wait for answers, and with --rate nobody does');
   const workload = flags.workload === undefined ? undefined : workloadOf(flags.workload);
@@ -69,7 +70,7 @@ const storeLoad = (flags: BenchFlags, given: Given, opDefault: 'get' | 'set'): S
   return {
     ...{ clients, sockets, bundle, seconds, warmUpSeconds: warmUp, workload, records, rate, timeoutMs: timeout },
     datagramBytesMax: flags.datagramBytes,
-    op: oneOfWords('--op', flags.op ?? opDefault, ['set', 'get']),
+    op: oneOfWords('--op', flags.op ?? bench.op ?? 'set', ['set', 'get']),
     valueBytes: workload !== undefined && !given('--value-bytes') ? recordBytes : flags.valueBytes,
   };
 };
@@ -81,29 +82,16 @@ const oneOfWords = <W extends string>(flag: string, text: string, words: readonl
   return word;
 };
 
-const runJudge = (json: boolean): void => {
-  const rows = benchJudge();
-  const head = ['log', 'sessions', 'state MB', 'µs a step', 'µs a request', "host's µs a step"];
-  const cells = rows.map((r) =>
-    [r.logLength, r.sessions, r.stateBytes / 1e6, r.microsPerStep, r.microsPerRequest, r.hostMicrosPerStep].map(String),
-  );
-  process.stdout.write(
-    `A leader's judge, steps of ${requestsPerStep} requests of ${valueBytes} bytes:\n${table(head, cells)}`,
-  );
-  const tables = benchKvJudge();
-  const kvHead = ['keys', 'µs a Set', 'p99', "host's µs a Set"];
-  const kvCells = tables.map((r) => [r.keys, r.microsPerSet, r.microsPerSetP99, r.hostMicrosPerSet].map(String));
-  process.stdout.write(
-    `\nThe judge of a host of IronKV, steps of one Set of ${kvValueBytes} bytes:\n${table(kvHead, kvCells)}`,
-  );
-  const fields = {
-    bench: 'judge',
-    requestsPerStep,
-    valueBytes,
-    rows,
-    ironkv: { valueBytes: kvValueBytes, rows: tables },
-  };
-  conclude({ command: 'bench', exitCode: exitCodes.ok, json, fields });
+const runJudge = async (names: readonly string[], json: boolean): Promise<void> => {
+  let fields: Readonly<Record<string, unknown>> = {};
+  for (const [place, name] of names.entries()) {
+    const report = await (await benchedSystem(name)).bench.judge?.();
+    if (report === undefined)
+      throw new UsageError(`${name} has no benchmark of its judge: add "judge" to its "bench" tool.`);
+    printLine(`${place === 0 ? '' : '\n'}${report.text ?? ''}`);
+    fields = { ...fields, ...report.fields };
+  }
+  conclude({ command: 'bench', exitCode: exitCodes.ok, json, fields: { bench: 'judge', ...fields } });
 };
 
 /** Who acts, and what is judged. */
@@ -112,42 +100,71 @@ const actors = (flags: BenchFlags) => {
   return { run, check: run === 'protocol' ? 'off' : checkLevelOf(flags.check) } as const;
 };
 
-const runRsm = (flags: BenchFlags, given: Given): Promise<Readonly<Record<string, unknown>>> => {
-  const app = oneOfWords('--app', flags.app, ['kv', 'counter']);
-  if (app === 'counter') {
-    const ofStores = ['--op', '--value-bytes', '--workload', '--records'];
-    refuseFlags(ofStores, given, 'goes with --app kv, and the counter does nothing but increment');
-  }
-  const { nodes, profile: profileDir, journal, durable, keys } = flags;
-  const load = storeLoad(flags, given, 'set');
-  return benchRsm({ ...load, ...actors(flags), nodes, app, profileDir, journal, durable, keys });
+const keyValueFlags: readonly LoadFlag[] = ['--op', '--value-bytes', '--workload', '--records'];
+const optionalFlags: readonly LoadFlag[] = [...keyValueFlags, '--sockets', '--keys', '--nodes'];
+
+/** The application that the cluster replicates; `undefined` for a system that has none. */
+const applicationOf = (
+  subject: string,
+  { system, store }: BenchedSystem,
+  { app }: BenchFlags,
+  given: Given,
+): string | undefined => {
+  const { applications } = system;
+  if (applications.length > 0)
+    return given('--app') ? oneOfWords('--app', app, applications) : (store?.application ?? applications[0]);
+  if (store === undefined) refuseFlags(['--app'], given, `names an application, and ${system.name} has none`);
+  else if (app !== 'kv')
+    throw new UsageError(`bench ${subject} has the application kv alone, and not "${app}": leave --app out.`);
+  return undefined;
 };
 
-const runKv = (flags: BenchFlags, given: Given): Promise<Readonly<Record<string, unknown>>> => {
-  if (flags.app !== 'kv') {
+const runLoad = async (subject: string, name: string, flags: BenchFlags, given: Given) => {
+  const benched = await benchedSystem(name);
+  const { system, bench, store } = benched;
+  const application = applicationOf(subject, benched, flags, given);
+  if (store?.application !== undefined && store.application !== application)
+    refuseFlags(keyValueFlags, given, `goes with --app ${store.application}, and the application is ${application}`);
+  const unsupported = optionalFlags.filter((flag) => !benched.flags.includes(flag));
+  refuseFlags(unsupported, given, `is not supported by the benchmark of ${system.name}`);
+  const { profile: profileDir, journal, durable, keys } = flags;
+  const nodes = given('--nodes') ? flags.nodes : (bench.nodes ?? flags.nodes);
+  const settings = {
+    ...loadSettings(flags, given, benched),
+    ...actors(flags),
+    nodes,
+    application,
+    profileDir,
+    journal,
+    durable,
+    keys,
+  };
+  return { bench: subject, system: system.name, ...(await runBenchmark(benched, settings)) };
+};
+
+/** The name or module of the system that `subject` and `--system` select. */
+const systemFor = async (subject: string, { system }: BenchFlags, given: Given): Promise<string> => {
+  const named = Object.hasOwn(benchSubjects, subject) ? benchSubjects[subject] : undefined;
+  if (named !== undefined) return system ?? named;
+  if ((await loadSystem(subject)) === undefined)
     throw new UsageError(
-      `bench kv has the application kv alone, and not "${flags.app}": leave --app out, or use bench rsm.`,
+      `The benchmark "${subject}" is not available: use ${Object.keys(benchSubjects).join(', ')}, judge, the name of a system, or a module such as ./system.ts.`,
     );
-  }
-  refuseFlags(['--keys', '--nodes'], given, 'is of bench rsm');
-  const { profile: profileDir, journal, durable } = flags;
-  return benchKv({ ...storeLoad(flags, given, 'get'), ...actors(flags), profileDir, journal, durable });
+  refuseFlags(['--system'], given, `names a system, and so does "${subject}"`);
+  return subject;
 };
 
 const runBench = async (subject: string, flags: BenchFlags, command: Command): Promise<void> => {
-  if (subject !== 'rsm' && subject !== 'kv' && subject !== 'judge') {
-    throw new UsageError(`The benchmark "${subject}" is not available: use rsm, kv or judge.`);
-  }
   const given = (flag: string): boolean => {
     const option = command.options.find(({ long }) => long === flag);
     return option !== undefined && command.getOptionValueSource(option.attributeName()) === 'cli';
   };
   if (subject === 'judge') {
     refuseFlags(loadFlags, given, 'is of rsm and kv, and bench judge has sizes of its own');
-    runJudge(flags.json === true);
+    await runJudge(flags.system === undefined ? Object.values(benchSubjects) : [flags.system], flags.json === true);
     return;
   }
-  const fields = await (subject === 'kv' ? runKv(flags, given) : runRsm(flags, given));
+  const fields = await runLoad(subject, await systemFor(subject, flags, given), flags, given);
   const exitCode = Number(fields.violations) > 0 ? exitCodes.violation : exitCodes.ok;
   const json = flags.json === true;
   if (!json) {
@@ -166,11 +183,15 @@ export const registerBench = (program: Command): void => {
     .enablePositionalOptions()
     .command('bench')
     .enablePositionalOptions()
-    .description(
-      "measure three replica processes, or one host of IronKV, under a closed loop of clients, or a judge's cost at several sizes",
+    .description('measure a local cluster of a system under load, or the cost of its judge at several sizes')
+    .argument('<subject>', 'rsm, kv, judge, the name of a system, or its module')
+    .option('--system <name>', 'with rsm, kv or judge: measure this system or module instead')
+    .option(
+      '--nodes <n>',
+      'nodes of the cluster, if the benchmark supports several sizes',
+      wholeFlag('--nodes', 1, 9),
+      3,
     )
-    .argument('<subject>', 'rsm, kv or judge')
-    .option('--nodes <n>', 'of bench rsm: replicas', wholeFlag('--nodes', 1, 9), 3)
     .option('--clients <n>', 'clients, each a session on a socket of its own', wholeFlag('--clients', 1, 4096), 64)
     .option('--check <level>', 'what the replicas judge before packets leave: inline or off', 'inline')
     .option('--run <who>', runHelp, 'host')
@@ -191,7 +212,7 @@ export const registerBench = (program: Command): void => {
     .option(
       '--value-bytes <n>',
       `bytes of each value (with --workload ${recordBytes})`,
-      wholeFlag('--value-bytes', 0, rsm.valueBytesMax),
+      wholeFlag('--value-bytes', 0, valueBytesMax),
       128,
     )
     .option('--app <app>', 'kv, or of rsm counter', 'kv')
@@ -208,7 +229,7 @@ export const registerBench = (program: Command): void => {
       wholeFlag('--datagram-bytes', 512, 65_507),
     )
     .option('--durable', 'what nodes answer is on the disk, in a fresh folder of the working directory')
-    .option('--keys', 'of bench rsm: replicas and clients have keys, and seal what they send')
+    .option('--keys', 'nodes and clients encrypt and authenticate their traffic')
     .option('--profile <dir>', 'write a CPU profile of each replica into this folder')
     .option('--journal <dir>', 'the replicas write journals into this folder')
     .option('--json', 'print one JSON object as the last line')

@@ -1,35 +1,78 @@
-/** `ironkeel client`: one request to a cluster. */
+/** `ironkeel client`: one request to a cluster. The operations are those of the cluster's system. */
 import type { Command } from 'commander';
-import { askKv } from '../../../systems/ironkv/tools/client.js';
-import { askRsm } from '../../../systems/ironrsm/tools/client.js';
 import { E } from '../../spec/prelude.js';
-import { type Answer, type ClientFlags, fine, type Words } from '../../system/tools/answer.js';
+import { bytesOf, type ToolResult } from '../../system/tools/answer.js';
+import { type ClientOperation, type ClientOperations, fitsArguments } from '../../system/tools/operations.js';
 import { conclude, exitCodes, UsageError, wholeFlag } from '../../system/tools/outcome.js';
+import { storeOperations } from '../../system/tools/store.js';
 import type { LoadedCluster } from '../cluster-config.js';
-import { keyFlag, loadAsClient } from '../own-key.js';
+import { type ClientClusterFlags, keyFlag, loadAsClient } from '../own-key.js';
+import { contextOf, printResult, toolsOf } from '../tool-context.js';
 import { runStatus, statusTimeoutMsDefault } from './status.js';
 
-/** After which a request without an answer is given up. */
-const askTimeoutMsDefault = 10_000;
+interface ClientFlags extends ClientClusterFlags {
+  readonly timeout?: number;
+  readonly absent?: boolean;
+  readonly hex?: boolean;
+  readonly json?: boolean;
+}
 
-const askers = { ironrsm: askRsm, ironkv: askKv } as const;
+const timeoutMsDefault = 5000;
 
-/** One request to a system whose clients have no sessions. */
-const askWithoutSession = async (
-  { config, system }: LoadedCluster,
+/** One of a system's `asks` as an operation. */
+const askOperation = (name: string): ClientOperation => ({
+  timeoutMs: 10_000,
+  run: async ({ ask, timeoutMs }) => {
+    const reply = await ask(name, timeoutMs);
+    if (E.isLeft(reply))
+      return { exitCode: exitCodes.inconclusive, text: reply.left.message, fields: { ...reply.left } };
+    const value = reply.right;
+    if (typeof value !== 'object' || value === null) return { text: String(value ?? '(nil)'), fields: { value } };
+    return { exitCode: exitCodes.usage, text: value.error };
+  },
+});
+
+const operationsOf = async ({ system }: LoadedCluster): Promise<ClientOperations> => {
+  const { store, operations } = await toolsOf(system);
+  const asks = Object.fromEntries((system.asks ?? []).map((name) => [name, askOperation(name)]));
+  return { ...asks, ...(store && storeOperations(store)), ...operations };
+};
+
+const syntaxOf = (name: string, { args = [], argsIfAbsent, hint }: ClientOperation): string => {
+  const otherForm = argsIfAbsent === undefined ? '' : ` (with --absent: ${argsIfAbsent.join(' ')})`;
+  return `${[name, ...args].join(' ')}${otherForm}${hint === undefined ? '' : `, ${hint}.`}`;
+};
+
+const runOperation = async (
+  loaded: LoadedCluster,
   name: string,
-  words: Words,
-  { timeout = askTimeoutMsDefault }: ClientFlags,
-): Promise<Answer> => {
-  if (system.ask === undefined) throw new UsageError(`A cluster of ${config.system} takes no clients.`);
-  if (words.length > 0) throw new UsageError(`The operation "${name}" is written: ${name}`);
-  const asked = await system.ask(config, name, timeout);
-  if (E.isLeft(asked)) throw new UsageError(`${asked.left}.`);
-  const told = asked.right;
-  if (E.isLeft(told)) return { exitCode: exitCodes.inconclusive, text: told.left.message, fields: { ...told.left } };
-  const value = told.right;
-  if (typeof value !== 'object' || value === null) return fine({ text: String(value ?? '(nil)'), fields: { value } });
-  return { exitCode: exitCodes.usage, text: value.error, fields: { error: value.error } };
+  args: readonly string[],
+  { timeout, absent = false, hex = false }: ClientFlags,
+): Promise<ToolResult> => {
+  const { config } = loaded;
+  const operations = await operationsOf(loaded);
+  const names = Object.keys(operations);
+  if (names.length === 0) throw new UsageError(`A cluster of ${config.system} takes no clients.`);
+  const operation = names.includes(name) ? operations[name] : undefined;
+  if (operation === undefined)
+    throw new UsageError(`There is no operation "${name}": use one of ${names.join(', ')}, status.`);
+  if (operation.application !== undefined && operation.application !== config.application)
+    throw new UsageError(
+      `The operation "${name}" is one of the application ${operation.application}, and this cluster replicates ${config.application}.`,
+    );
+  const withAbsent = names.filter((other) => operations[other]?.argsIfAbsent !== undefined);
+  if (absent && withAbsent.length > 0 && !withAbsent.includes(name))
+    throw new UsageError(`--absent goes with the operation ${withAbsent.join(', ')} only.`);
+  if (!fitsArguments((absent ? operation.argsIfAbsent : undefined) ?? operation.args ?? [], args.length))
+    throw new UsageError(`The operation "${name}" is written: ${syntaxOf(name, operation)}`);
+  return operation.run({
+    ...contextOf(loaded),
+    args,
+    bytes: (index) => bytesOf(args[index], hex),
+    timeoutMs: timeout ?? operation.timeoutMs ?? timeoutMsDefault,
+    hex,
+    absent,
+  });
 };
 
 /** Adds `client` to the command line. */
@@ -49,27 +92,16 @@ export const registerClient = (program: Command): void => {
     .option('--absent', 'cas KEY NEW: store NEW only if KEY holds nothing')
     .option('--hex', 'keys and values are written in hexadecimal, and the value got is shown so')
     .option('--json', 'print one JSON object as the last line')
-    .argument(
-      '<operation>',
-      'get, set, del, cas, incr; add, append, swap, size (ironrsm); increment (the counter); shard (ironkv); status, as the command status',
-    )
-    .argument('[words...]', "the operation's key and values")
-    .action(async (name: string, words: Words, flags: ClientFlags) => {
+    .argument('<operation>', "an operation of the cluster's system (an unknown name lists them), or status")
+    .argument('[words...]', "the operation's arguments")
+    .action(async (name: string, words: readonly string[], flags: ClientFlags) => {
       if (name === 'status') {
         if (words.length > 0) throw new UsageError('The operation "status" is written: status');
         await runStatus({ ...flags, timeout: flags.timeout ?? statusTimeoutMsDefault });
         return;
       }
-      const loaded = await loadAsClient(flags);
-      const { system } = loaded.config;
-      const answer = Object.hasOwn(askers, system)
-        ? await askers[system as keyof typeof askers](loaded.config, name, words, flags)
-        : await askWithoutSession(loaded, name, words, flags);
-      const { exitCode, text, fields } = answer;
-      if (exitCode === exitCodes.usage) throw new UsageError(text);
       const json = flags.json === true;
-      if (exitCode !== exitCodes.ok) process.stderr.write(`ironkeel: ${text}\n`);
-      else if (!json) process.stdout.write(`${text}\n`);
+      const { exitCode, fields } = printResult(await runOperation(await loadAsClient(flags), name, words, flags), json);
       conclude({ command: 'client', exitCode, json, fields: { operation: name, ...fields } });
     });
 };

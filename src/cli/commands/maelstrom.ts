@@ -1,14 +1,19 @@
 /** `ironkeel maelstrom`: one node under Maelstrom, which starts it and speaks to it in JSON over standard streams. */
 import { createInterface } from 'node:readline';
 import type { Command } from 'commander';
+import type { EndPoint } from '../../spec/endpoint.js';
 import { E } from '../../spec/prelude.js';
 import { parseConfig } from '../../system/cluster-file/cluster-file.js';
+import type { System } from '../../system/define-system.js';
 import type { ServeOptions } from '../../system/serve.js';
 import { UsageError } from '../../system/tools/outcome.js';
+import type { StoreTool } from '../../system/tools/store.js';
+import type { LoadedCluster } from '../cluster-config.js';
 import { addressAt, type MaelstromMessage, MaelstromNetwork } from '../maelstrom/network.js';
 import { answerTo, type TextStore } from '../maelstrom/store.js';
 import { violationWords } from '../output/violation-words.js';
 import { systemNamed } from '../systems/systems.js';
+import { contextOf, toolsOf } from '../tool-context.js';
 
 /** Within Maelstrom's own time limit for a request. */
 const timeoutMs = 4_000;
@@ -24,44 +29,33 @@ const say = (message: MaelstromMessage): void => {
 const text = new TextDecoder();
 const bytes = (words: string): Uint8Array => new TextEncoder().encode(words);
 
-/** The stores of both systems; the client's socket is one of this process. */
-const openStore = async (system: string, nodes: number, network: MaelstromNetwork): Promise<TextStore> => {
-  const socket = { cluster: 'maelstrom', datagramBytesMax: 8192, dgram: network.dgram };
-  const servers = Array.from({ length: nodes }, (_, place) => addressAt(place));
-  const options = { timeoutMs };
+/** Opens the store with text for keys and values. The client's socket is inside this process. */
+const openStore = async (tool: StoreTool, cluster: LoadedCluster, network: MaelstromNetwork): Promise<TextStore> => {
+  const socket = { cluster: cluster.config.cluster, datagramBytesMax: 8192, dgram: network.dgram };
+  const opened = await tool.open({ ...contextOf(cluster), socket }, timeoutMs);
+  if (E.isLeft(opened)) throw new UsageError(`The client cannot be opened: ${opened.left}.`);
+  const store = opened.right;
   const textIn = E.map((value: Uint8Array | null) => (value === null ? null : text.decode(value)));
-  const opened = <C>(client: E.Either<string, C>): C => {
-    if (E.isLeft(client)) throw new UsageError(`The client cannot be opened: ${client.left}.`);
-    return client.right;
-  };
-  if (system === 'ironkv') {
-    const { KvStoreClient } = await import('../../../systems/ironkv/index.js');
-    const client = opened(await KvStoreClient.open({ ...socket, hosts: servers }));
-    return {
-      get: async (key) => textIn(await client.get(bytes(key), options)),
-      set: (key, value) => client.set(bytes(key), bytes(value), options),
-      compareAndSet: (key, old, value) =>
-        client.compareAndSet(bytes(key), old === null ? null : bytes(old), bytes(value), options),
-    };
-  }
-  const { KvClient, RsmClient } = await import('../../../systems/ironrsm/index.js');
-  const client = new KvClient(opened(await RsmClient.open({ ...socket, replicas: servers })));
   return {
-    get: async (key) => textIn(await client.get(bytes(key), options)),
-    set: (key, value) => client.set(bytes(key), bytes(value), options),
-    compareAndSet: (key, old, value) => client.cas(bytes(key), old === null ? null : bytes(old), bytes(value), options),
+    get: async (key) => textIn(await store.get(bytes(key))),
+    set: (key, value) => store.set(bytes(key), bytes(value)),
+    compareAndSet: (key, old, value) => store.compareAndSet(bytes(key), old === null ? null : bytes(old), bytes(value)),
   };
 };
 
-/** Starts the node that Maelstrom calls `me`, in memory: it begins once all have heard of each other. */
-const startNode = async (name: string, nodes: readonly string[], me: string, network: MaelstromNetwork) => {
-  const system = await systemNamed(name);
-  const written = nodes.map((id, place) => `  - {id: ${id}, address: "${addressAt(place)}"}`).join('\n');
-  const application = name === 'ironrsm' ? 'application: kv\n' : '';
-  const config = parseConfig(`cluster: maelstrom\nsystem: ${name}\n${application}nodes:\n${written}\n`, name, [system]);
+/** The configuration of a cluster of the nodes that Maelstrom names. */
+const clusterOf = (system: System, { application }: StoreTool, ids: readonly string[]): LoadedCluster => {
+  const nodes = ids.map((id, place) => ({ id, address: addressAt(place) }));
+  const file = JSON.stringify({ cluster: 'maelstrom', system: system.name, application, nodes });
+  const config = parseConfig(file, system.name, [system]);
   if (E.isLeft(config)) throw new UsageError(...config.left);
+  return { config: config.right, system };
+};
+
+/** Starts the node at `me` in memory. It bootstraps once all nodes have reached each other. */
+const startNode = async ({ config, system }: LoadedCluster, me: EndPoint, network: MaelstromNetwork): Promise<void> => {
   const options: ServeOptions = {
-    me: addressAt(nodes.indexOf(me)),
+    me,
     ...{ check: 'inline', understudy: true, dgram: network.dgram },
     onRefused: ({ violation }) => log(`a step was refused: ${violationWords(violation)}`),
     objection: () => undefined,
@@ -71,7 +65,7 @@ const startNode = async (name: string, nodes: readonly string[], me: string, net
     onWaiting: () => undefined,
     onStateNotWritten: log,
   };
-  const served = await system.serve(config.right, options, 'host');
+  const served = await system.serve(config, options, 'host');
   if (E.isLeft(served)) throw new UsageError(`${served.left}.`);
 };
 
@@ -87,8 +81,10 @@ const messageIn = (line: string): MaelstromMessage | undefined => {
 };
 
 const runMaelstrom = async (name: string): Promise<void> => {
-  if (name !== 'ironrsm' && name !== 'ironkv')
-    throw new UsageError(`Maelstrom's workload lin-kv is for ironrsm and ironkv, and not for "${name}".`);
+  const system = await systemNamed(name);
+  const { store: tool } = await toolsOf(system);
+  if (tool === undefined)
+    throw new UsageError(`Maelstrom's workload lin-kv needs a key-value store, and the tools of "${name}" have none.`);
   let network: MaelstromNetwork | undefined;
   let store: TextStore | undefined;
   let me = '';
@@ -99,8 +95,9 @@ const runMaelstrom = async (name: string): Promise<void> => {
     if (typeof id !== 'string' || !Array.isArray(ids)) throw new UsageError('An init names node_id and node_ids.');
     me = id;
     network = new MaelstromNetwork(ids as readonly string[], me, say);
-    await startNode(name, ids as readonly string[], me, network);
-    store = await openStore(name, ids.length, network);
+    const cluster = clusterOf(system, tool, ids as readonly string[]);
+    await startNode(cluster, addressAt(ids.indexOf(me)), network);
+    store = await openStore(tool, cluster, network);
     reply(message, { type: 'init_ok' });
   };
   for await (const line of createInterface({ input: process.stdin })) {
@@ -116,6 +113,6 @@ const runMaelstrom = async (name: string): Promise<void> => {
 export const registerMaelstrom = (program: Command): void => {
   program
     .command('maelstrom <system>')
-    .description('run a node under Maelstrom, workload lin-kv: ironrsm, ironkv')
+    .description('run a node under Maelstrom, workload lin-kv, for a system that has a key-value store')
     .action(runMaelstrom);
 };

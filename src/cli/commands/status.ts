@@ -1,15 +1,14 @@
 /** `ironkeel status`: asks every node of a cluster how it is. */
 import type { Command } from 'commander';
-import { kvStatus } from '../../../systems/ironkv/tools/status.js';
 import { E } from '../../spec/prelude.js';
 import { askConditions, type Condition } from '../../system/ask-conditions.js';
-import type { System } from '../../system/define-system.js';
 import type { StatusFields } from '../../system/status.js';
 import type { ClusterStatus } from '../../system/tools/cluster-status.js';
-import { conclude, exitCodes, UsageError, wholeFlag } from '../../system/tools/outcome.js';
+import { conclude, exitCodes, wholeFlag } from '../../system/tools/outcome.js';
 import { table } from '../../system/tools/table.js';
 import type { LoadedCluster } from '../cluster-config.js';
 import { keyFlag, loadAsClient } from '../own-key.js';
+import { contextOf, toolsOf } from '../tool-context.js';
 
 /** How long answers are waited for where nobody says. */
 export const statusTimeoutMsDefault = 1000;
@@ -39,7 +38,9 @@ const waitingWords = (ids: readonly string[]): string =>
   ids.length === 0 ? 'waits for the cluster to begin' : `waits for ${ids.join(', ')}`;
 
 const shown = (rows: readonly Row[]): string => {
-  const names = Object.keys(rows.find((r) => r.fields !== undefined)?.fields ?? { answer: '' });
+  // Nodes in different roles may report different fields.
+  const reported = [...new Set(rows.flatMap(({ fields }) => Object.keys(fields ?? {})))];
+  const names = reported.length === 0 ? ['answer'] : reported;
   return table(
     ['id', 'address', ...names],
     rows.map(({ id, address, fields, waitsFor }) => [
@@ -67,7 +68,7 @@ const understudyWords = ({ id, understudy: u }: Row): string =>
  * A minority may be cut off: what it says is no news of the cluster. Nor is what a node says that answers, and decides
  * nothing until it is let in.
  */
-const statusByMajority = (nodes: ClusterStatus['nodes']): ClusterStatus => {
+const statusByMajority = (nodes: ClusterStatus['nodes']): Required<Pick<ClusterStatus, 'exitCode' | 'problems'>> => {
   const answered = nodes.filter((fields) => fields !== undefined).length;
   const outside = nodes.filter((fields) => fields?.belongs === false).length;
   // Of nodes whose members change the last ones to know say how many there are.
@@ -78,27 +79,21 @@ const statusByMajority = (nodes: ClusterStatus['nodes']): ClusterStatus => {
   const changed =
     (last?.configuration ?? 1) > 1 ? '; the file may not name all members: ironkeel member list does' : '';
   return {
-    nodes,
     exitCode: isMajority ? exitCodes.ok : exitCodes.inconclusive,
     problems: isMajority
       ? []
       : [`${answered} of ${nodes.length} nodes answered${wait}, which is no majority${changed}`],
-    fields: {},
-    text: '',
   };
 };
 
-/** What is known of nodes whose system has no words for its status. */
-const askWhoTakesPart: NonNullable<System['status']> = async (config, timeoutMs) =>
-  E.map((conditions: readonly (Condition | undefined)[]) =>
-    conditions.map((condition) => ((condition?.birth ?? 0) === 0 ? undefined : { takesPart: true })),
-  )(await askConditions(config, timeoutMs));
-
-const askCluster = async ({ config, system }: LoadedCluster, timeoutMs: number): Promise<ClusterStatus> => {
-  if (system.name === 'ironkv') return kvStatus(config, timeoutMs);
-  const answers = await (system.status ?? askWhoTakesPart)(config, timeoutMs);
-  if (E.isLeft(answers)) throw new UsageError(`No socket can be opened to ask from: ${answers.left}.`);
-  return statusByMajority(answers.right);
+const askCluster = async (loaded: LoadedCluster, timeoutMs: number): Promise<ClusterStatus> => {
+  const { status } = await toolsOf(loaded.system);
+  const context = contextOf(loaded);
+  const found: ClusterStatus =
+    status === undefined ? { nodes: await context.askNodes(timeoutMs) } : await status(context, timeoutMs);
+  if (found.exitCode !== undefined) return found;
+  const { exitCode, problems } = statusByMajority(found.nodes);
+  return { ...found, exitCode, problems: [...problems, ...(found.problems ?? [])] };
 };
 
 /** Asks, and shows what was answered. */
@@ -109,14 +104,17 @@ export const runStatus = async (flags: StatusFlags): Promise<void> => {
     askCluster(loaded, flags.timeout),
     askConditions(config, flags.timeout),
   ]);
-  const { nodes, exitCode, problems, fields, text } = status;
+  const { nodes, exitCode = exitCodes.ok, problems = [], fields, text = '' } = status;
   const rows = config.nodes.map(({ id, address }, i): Row => {
     const condition = E.isLeft(conditions) ? undefined : conditions.right[i];
     const waitsFor = condition?.birth === 0 ? condition.missing.map((of) => config.nodes[of]?.id ?? '') : undefined;
     return { id, address, fields: nodes[i], waitsFor, understudy: understudyIn(condition) };
   });
   const json = flags.json === true;
-  if (!json) process.stdout.write(shown(rows) + text + rows.map(understudyWords).join(''));
+  if (!json)
+    process.stdout.write(
+      shown(rows) + (text === '' || text.endsWith('\n') ? text : `${text}\n`) + rows.map(understudyWords).join(''),
+    );
   for (const problem of problems) process.stderr.write(`ironkeel: ${problem}.\n`);
   const plain = rows.map((row) => ({
     ...{ id: row.id, address: row.address, answered: row.fields !== undefined },
@@ -133,7 +131,7 @@ export const registerStatus = (program: Command): void => {
   program
     .command('status')
     .description(
-      'ask each node; exit 4 if no majority answers, of ironkv if keys are served by nobody, and 1 if two hosts claim some',
+      "show each node's status; exit 4 if there is no quorum (IronKV: 4 if a range is unavailable, 1 if two hosts claim one)",
     )
     .requiredOption('--config <file>', "the cluster's YAML file")
     .option(...keyFlag)

@@ -18,6 +18,9 @@ const own: Readonly<Record<string, () => Promise<System>>> = {
   'primary-backup': async () => (await import('../../../systems/primary-backup/system.js')).primaryBackup,
 };
 
+/** The subjects of `ironkeel bench` that are short for a system. `bench judge` and `bench compare` measure these. */
+export const benchSubjects: Readonly<Record<string, string>> = { rsm: 'ironrsm', kv: 'ironkv' };
+
 /** Holds the modules of further systems, by name: so the threads and processes of a command know them too. */
 const variable = 'IRONKEEL_SYSTEMS';
 
@@ -31,7 +34,7 @@ export const addSystems = (systems: Readonly<Record<string, URL>>): void => {
 };
 
 /** Those that have a name. */
-export const systemNames = (): readonly string[] => [...Object.keys(own), ...Object.keys(further())];
+export const systemNames = (): readonly string[] => [...new Set([...Object.keys(own), ...Object.keys(further())])];
 
 /** The module that `name` means, seen from `folder`; `undefined` where it means none. */
 export const moduleOf = (name: string, folder = process.cwd()): string | undefined => {
@@ -42,6 +45,10 @@ export const moduleOf = (name: string, folder = process.cwd()): string | undefin
   const file = packageFile(folder, packageName);
   return file === undefined || !isAbsolute(file) ? undefined : [file, exported].filter(Boolean).join('#');
 };
+
+/** How a cluster configuration in any directory names the system that `name` means in the working directory. */
+export const configuredName = (name: string): string =>
+  systemNames().includes(name) ? name : (moduleOf(name) ?? name);
 
 /** Whether it is what `defineSystem` gives. */
 export const isSystem = (value: unknown): value is System =>

@@ -1,8 +1,7 @@
 /** Clients that each keep a number of requests outstanding: whoever is answered asks again. */
+import type { LoadResult } from '../../system/tools/bench.js';
 import { LoadClients, type LoadClientsOptions, type Operation } from './load-clients.js';
-import { type Ending, type LoadResult, Tally } from './tally.js';
-
-export type { LoadResult } from './tally.js';
+import { type Ending, Tally } from './tally.js';
 
 /** What the clients of a loop do, and how they are opened. */
 export interface LoopOptions<R, O> extends Omit<LoadClientsOptions<R, O>, 'ended' | 'timeoutMs'> {

@@ -1,23 +1,9 @@
 /** One measurement of a cluster of processes under load: warm-up, what was counted, and the end of all. */
 import { readFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
+import type { MeasuredLoad, MeasuredTime } from '../../system/tools/bench.js';
 import { graceMsDefault } from '../processes/node-process.js';
 import { type ProcessCluster, totalsOf } from '../processes/process-cluster.js';
-import type { LoadResult } from './tally.js';
-
-/** A load under way. */
-export interface MeasuredLoad {
-  measure(): void;
-  result(): LoadResult;
-  close(): Promise<void>;
-}
-
-/** How long something is measured. */
-export interface MeasuredTime {
-  readonly seconds: number;
-  /** Before that, and not counted. */
-  readonly warmUpSeconds: number;
-}
 
 /** A node that is stopped compares all that it holds once more: so long it may take for each MB, besides. */
 const graceMsPerMb = 50;

@@ -3,8 +3,9 @@
  * each other. Each one's time counts from the moment at which it was to be made, so that what had to wait behind a slow
  * answer is counted as slow (Tene's "coordinated omission").
  */
+import type { LoadResult } from '../../system/tools/bench.js';
 import { LoadClients, type LoadClientsOptions, type Operation } from './load-clients.js';
-import { type Ending, type LoadResult, Tally } from './tally.js';
+import { type Ending, Tally } from './tally.js';
 
 /**
  * How much the nodes on this machine give way to the load (`nice`): clients that share the processors with them, and

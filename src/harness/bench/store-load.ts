@@ -1,31 +1,10 @@
-/** What `bench rsm` and `bench kv` have in common: a load on a store of values by key. */
+/** Starts the load that the flags of `ironkeel bench` describe. */
+
+import type { LoadSettings, MeasuredLoad } from '../../system/tools/bench.js';
 import { ClosedLoop, requestTimeoutMs } from './closed-loop.js';
 import type { LoadClientsOptions, Operation } from './load-clients.js';
-import type { MeasuredLoad, MeasuredTime } from './measure.js';
-import { nodesGiveWay, OpenLoop } from './open-loop.js';
+import { OpenLoop } from './open-loop.js';
 import type { Ending } from './tally.js';
-import type { Workload } from './workload.js';
-
-/** A load, as the command line describes it. */
-export interface StoreLoad extends MeasuredTime {
-  readonly clients: number;
-  /** That the clients share; absent: each has its own. */
-  readonly sockets?: number | undefined;
-  /** The largest datagram of clients and nodes; absent: as on one machine. */
-  readonly datagramBytesMax?: number | undefined;
-  /** Requests that each client keeps outstanding; not used where there is a rate. */
-  readonly bundle: number;
-  /** Operations a second, whether or not earlier ones are answered; absent: whoever is answered asks again. */
-  readonly rate: number | undefined;
-  /** After which a request is given up; absent: after `requestTimeoutMs`. */
-  readonly timeoutMs: number | undefined;
-  /** What is asked where there is no workload. */
-  readonly op: 'get' | 'set';
-  readonly workload: Workload | undefined;
-  /** Keys that are used; those that are read are there before. */
-  readonly records: number;
-  readonly valueBytes: number;
-}
 
 /** The operations on so many records, in turn. */
 export const inTurns = <R, O>(
@@ -43,7 +22,7 @@ export const inTurns = <R, O>(
 
 /** Starts it. Throws where a socket cannot be opened. */
 export const startLoad = <R, O extends Ending>(
-  { clients, sockets, bundle, rate, timeoutMs = requestTimeoutMs }: StoreLoad,
+  { clients, sockets, bundle, rate, timeoutMs = requestTimeoutMs }: LoadSettings,
   asking: Pick<LoadClientsOptions<R, O>, 'openPort'> & {
     readonly operation: (client: number, sequence: number) => Operation<R, O>;
   },
@@ -51,29 +30,3 @@ export const startLoad = <R, O extends Ending>(
   rate === undefined
     ? ClosedLoop.over<R, O>({ ...asking, clients, sockets, bundle, timeoutMs })
     : OpenLoop.over<R, O>({ ...asking, clients, sockets, rate, timeoutMs });
-
-/** How the nodes are started that are to stand such a load. */
-export const nodesFor = ({ rate, datagramBytesMax }: StoreLoad) => ({
-  datagramBytesMax,
-  niceness: rate === undefined ? undefined : nodesGiveWay,
-});
-
-/** The load, for the result. */
-export const loadFields = ({
-  clients,
-  sockets,
-  datagramBytesMax,
-  bundle,
-  rate,
-  op,
-  workload,
-  records,
-  valueBytes,
-}: StoreLoad) => ({
-  clients,
-  ...(sockets !== undefined && { sockets }),
-  ...(datagramBytesMax !== undefined && { datagramBytesMax }),
-  ...(rate === undefined ? { bundle } : { rate }),
-  ...(workload === undefined ? { op } : { workload }),
-  ...{ valueBytes, records },
-});

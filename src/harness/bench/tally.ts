@@ -1,23 +1,12 @@
 /** What a load counts while it is measured. */
 import { createHistogram } from 'node:perf_hooks';
 import type { Known } from '../../client/failure.js';
+import type { LoadResult } from '../../system/tools/bench.js';
 
 /** How a request ended, in every system. */
 export type Ending =
   | { readonly tag: 'reply' | 'outcome' }
   | { readonly tag: 'failed'; readonly error: { readonly tag: string; readonly known: Known } };
-
-/** What was measured between `start` and `result`. */
-export interface LoadResult {
-  readonly seconds: number;
-  readonly answered: number;
-  readonly errors: number;
-  readonly p50Ms: number;
-  readonly p99Ms: number;
-  readonly p999Ms: number;
-  /** How many ended without an answer, by why, and by what is known of them. */
-  readonly failures: Readonly<Record<string, number>>;
-}
 
 /** The longest latency that is told apart from longer ones, in microseconds: an hour. */
 const latencyMax = 3_600_000_000;

@@ -19,8 +19,8 @@ export interface ProcessClusterOptions {
   readonly nodes: number;
   /** Default `ironrsm`. */
   readonly system?: string;
-  /** What IronRSM replicates. */
-  readonly application?: 'kv' | 'counter';
+  /** The application, if the system replicates one. */
+  readonly application?: string | undefined;
   /** Further nodes that the file names, and that are not started: they may join (`join`). */
   readonly joined?: number;
   /** End points, on free ports, from which orders may come. */
@@ -28,7 +28,7 @@ export interface ProcessClusterOptions {
   readonly check: CheckLevel;
   /** Whose steps the nodes take; by default their host code's. */
   readonly run?: Runner | undefined;
-  readonly parameters?: Readonly<Record<string, number>>;
+  readonly parameters?: Readonly<Record<string, number>> | undefined;
   /** The largest datagram that nodes send; by default that of every cluster on one machine. */
   readonly datagramBytesMax?: number | undefined;
   /** The folder of the nodes' journals, if they write any. */

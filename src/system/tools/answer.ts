@@ -1,25 +1,50 @@
-/** What a request of `ironkeel client` gave, for a person and for a program. */
+/** The result of a client operation or of a system's command, for a person and for a program. */
+import type { Known } from '../../client/failure.js';
+import { E } from '../../spec/prelude.js';
 import { type ExitCode, exitCodes, UsageError } from './outcome.js';
 
-/** How a request ended. */
-export interface Answer {
-  readonly exitCode: ExitCode;
-  readonly text: string;
-  readonly fields: Readonly<Record<string, unknown>>;
+/** How an operation or a command ended. */
+export interface ToolResult {
+  /** By default 0. */
+  readonly exitCode?: ExitCode;
+  /** One line or more. It goes to stdout if the exit code is 0 (but not with `--json`), otherwise to stderr. */
+  readonly text?: string;
+  /** Added to the object that `--json` prints. */
+  readonly fields?: Readonly<Record<string, unknown>>;
 }
 
-/** The words behind an operation's name. */
-export type Words = readonly string[];
-
-/** The flags of the command. */
-export interface ClientFlags {
-  readonly config: string;
-  readonly key?: string;
-  readonly timeout?: number;
-  readonly absent?: boolean;
-  readonly hex?: boolean;
-  readonly json?: boolean;
+/** Why a request has no reply. The errors of Ironkeel's clients all have this shape. */
+export interface RequestFailure {
+  readonly tag: string;
+  readonly message: string;
+  /** Whether the request was executed. */
+  readonly known?: Known;
 }
+
+/** Exit codes by the tag of a failure. */
+export type FailureExitCodes = Readonly<Record<string, ExitCode>>;
+
+const usageFailures: FailureExitCodes = {
+  BadArgument: exitCodes.usage,
+  KeyTooLong: exitCodes.usage,
+  ValueTooLarge: exitCodes.usage,
+};
+
+/**
+ * Shows a reply with `show`, or reports the failure. A failure exits with 4, or with 2 if the caller's input was wrong,
+ * unless `exitCodesByTag` has an entry for it.
+ */
+export const toolResultOf = <A>(
+  reply: E.Either<RequestFailure, A>,
+  show: (value: A) => ToolResult,
+  exitCodesByTag: FailureExitCodes = {},
+): ToolResult => {
+  if (E.isRight(reply)) return show(reply.right);
+  const { tag, message, known = 'unknown' } = reply.left;
+  const error = tag.replace(/(?<=[a-z0-9])(?=[A-Z])/g, '_').toUpperCase();
+  const exitCode = exitCodesByTag[tag] ?? usageFailures[tag] ?? exitCodes.inconclusive;
+  return { exitCode, text: message, fields: { error, message, known } };
+};
 
 /** A word's bytes, in UTF-8; with `hex` two digits for each byte, with or without `0x` before them. */
 export const bytesOf = (text = '', hex = false): Uint8Array => {
@@ -31,26 +56,32 @@ export const bytesOf = (text = '', hex = false): Uint8Array => {
 };
 
 /** Bytes for a program: as text where they are UTF-8, else in base64. */
-export const valueFields = (value: Uint8Array | null): Readonly<Record<string, unknown>> => {
+const valueFields = (value: Uint8Array | null): Readonly<Record<string, unknown>> => {
   if (value === null) return { value: null };
   const text = Buffer.from(value).toString('utf8');
   const exact = Buffer.compare(Buffer.from(text, 'utf8'), value) === 0;
   return exact ? { value: text } : { valueBase64: Buffer.from(value).toString('base64') };
 };
 
-/** What a request told, shown. */
-export type Shown = Pick<Answer, 'text' | 'fields'>;
+/** Shows a number, a boolean or a string, as the JSON field `value`. */
+export const showValue = (value: boolean | number | string): ToolResult => ({ text: String(value), fields: { value } });
 
-/** An answer of one number or truth. */
-export const plain = (value: boolean | number): Shown => ({ text: String(value), fields: { value } });
+/** Shows bytes, or `(nil)` for none. With `hex` the text is hexadecimal. */
+export const showBytes = (value: Uint8Array | null, hex = false): ToolResult => ({
+  text: value === null ? '(nil)' : Buffer.from(value).toString(hex ? 'hex' : 'utf8'),
+  fields: valueFields(value),
+});
 
-/** A value, or that there is none; for a person in hexadecimal where `hex` says so. */
-export const shownValue =
-  (hex: boolean) =>
-  (value: Uint8Array | null): Shown => ({
-    text: value === null ? '(nil)' : Buffer.from(value).toString(hex ? 'hex' : 'utf8'),
-    fields: valueFields(value),
-  });
-
-/** An answer that came. */
-export const fine = (shown: Shown): Answer => ({ exitCode: exitCodes.ok, ...shown });
+/** Runs `use` with a client that was just opened, and closes the client afterwards. */
+export const withClient = async <C extends { close(): Promise<void> }, A>(
+  opening: Promise<E.Either<string, C>>,
+  use: (client: C) => Promise<A>,
+): Promise<A> => {
+  const opened = await opening;
+  if (E.isLeft(opened)) throw new UsageError(`The client cannot open a socket: ${opened.left}.`);
+  try {
+    return await use(opened.right);
+  } finally {
+    await opened.right.close();
+  }
+};

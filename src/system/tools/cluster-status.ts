@@ -1,17 +1,21 @@
-/** What `ironkeel status` found out about a cluster, whatever its system. */
-
+/** What `ironkeel status` reports about a cluster. */
 import type { StatusFields } from '../status.js';
+import type { ToolContext } from './context.js';
 import type { ExitCode } from './outcome.js';
 
-/** What the nodes say, and whether that is in order. */
+/** The state of the nodes, and whether the cluster is healthy. */
 export interface ClusterStatus {
-  /** Each node in one line, in the file's order; `undefined` where it does not answer. */
+  /** One row for each node, in configuration order; `undefined` for no reply. Each field is a column. */
   readonly nodes: readonly (StatusFields | undefined)[];
-  readonly exitCode: ExitCode;
-  /** What is wrong and what to do, a sentence each, without its full stop. */
-  readonly problems: readonly string[];
-  /** What else a program is told. */
-  readonly fields: Readonly<Record<string, unknown>>;
-  /** What else a person is shown. */
-  readonly text: string;
+  /** By default 0 if a majority replied, otherwise 4. */
+  readonly exitCode?: ExitCode;
+  /** What is wrong and what to do. Each entry is one sentence without a full stop, and goes to stderr. */
+  readonly problems?: readonly string[];
+  /** Added to the object that `--json` prints. */
+  readonly fields?: Readonly<Record<string, unknown>>;
+  /** Printed below the table. */
+  readonly text?: string;
 }
+
+/** Asks the cluster for its status. */
+export type StatusTool = (context: ToolContext, timeoutMs: number) => Promise<ClusterStatus>;

@@ -9,7 +9,12 @@ import { HostJudge } from '../../../src/refinement/host/host-judge.js';
 import { type EndPoint, endPoint } from '../../../src/spec/endpoint.js';
 import { natMax } from '../../../src/spec/nat.js';
 import { E } from '../../../src/spec/prelude.js';
-import * as kv from '../index.js';
+import type { ToolResult } from '../../../src/system/tools/answer.js';
+import { table } from '../../../src/system/tools/table.js';
+import { type KvAction, KvHost } from '../host/host.js';
+import { ironkvDefinition, type KvTypes } from '../refinement/host.js';
+import { kvConfiguration } from '../shared/configuration.js';
+import { type KvMessage, kvCodec } from '../shared/messages.js';
 
 /** One measured size. */
 export interface KvJudgeRow {
@@ -31,10 +36,10 @@ const client = endPoint('10.0.1.1:9000');
 
 /** A host that owns everything, and one session that sets keys. */
 class JudgedHost {
-  readonly #host: kv.KvHost;
-  readonly #judge: HostJudge<kv.KvTypes>;
-  readonly #inbox = new Inbox<kv.KvMessage>(1 << 10);
-  readonly #io: PhasedStepIo<kv.KvMessage, kv.KvAction>;
+  readonly #host: KvHost;
+  readonly #judge: HostJudge<KvTypes>;
+  readonly #inbox = new Inbox<KvMessage>(1 << 10);
+  readonly #io: PhasedStepIo<KvMessage, KvAction>;
   readonly #value = new Uint8Array(kvValueBytes).fill(7);
   #seqno = 0;
   #step = 0;
@@ -43,11 +48,11 @@ class JudgedHost {
 
   constructor() {
     const hosts: readonly EndPoint[] = [me];
-    const configuration = kv.kvConfiguration(hosts, []);
+    const configuration = kvConfiguration(hosts, []);
     if (E.isLeft(configuration)) throw new Error(configuration.left.join('; '));
-    this.#host = new kv.KvHost(configuration.right, me);
-    this.#judge = new HostJudge(kv.ironkvDefinition.refinement, configuration.right, me);
-    const parts = { me, inbox: this.#inbox, codec: kv.kvCodec, ghost: true };
+    this.#host = new KvHost(configuration.right, me);
+    this.#judge = new HostJudge(ironkvDefinition.refinement, configuration.right, me);
+    const parts = { me, inbox: this.#inbox, codec: kvCodec, ghost: true };
     this.#io = new PhasedStepIo({ ...parts, nowMs: () => this.#step });
   }
 
@@ -62,7 +67,7 @@ class JudgedHost {
     const command = { tag: 'set', key: Buffer.from(`key-${key}`), value: this.#value, when: 'always' } as const;
     const session = { number: 0, nonce: 0 };
     const message = { tag: 'request', session, seqno, floor: seqno, until: natMax, ordered: false, command } as const;
-    this.#inbox.push({ packet: { source: client, target: me, message }, bytes: kv.kvCodec.encode(message) });
+    this.#inbox.push({ packet: { source: client, target: me, message }, bytes: kvCodec.encode(message) });
   }
 
   /** One step, judged. */
@@ -113,3 +118,14 @@ export const measureKvJudge = (keys: number, steps: number = measuredSteps): KvJ
 
 /** Measures a small table, a larger one, and one of a million keys. */
 export const benchKvJudge = (): readonly KvJudgeRow[] => [10, 1000, 1_000_000].map((keys) => measureKvJudge(keys));
+
+/** IronKV's part of `ironkeel bench judge`. */
+export const judgeReport = (): ToolResult => {
+  const rows = benchKvJudge();
+  const head = ['keys', 'µs a Set', 'p99', "host's µs a Set"];
+  const cells = rows.map((r) => [r.keys, r.microsPerSet, r.microsPerSetP99, r.hostMicrosPerSet].map(String));
+  return {
+    text: `The judge of a host of IronKV, steps of one Set of ${kvValueBytes} bytes:\n${table(head, cells)}`,
+    fields: { ironkv: { valueBytes: kvValueBytes, rows } },
+  };
+};

@@ -1,29 +1,14 @@
-/** `ironkeel bench kv`: one host of IronKV in a process of its own under a closed loop of clients. */
+/** The load of `ironkeel bench kv`. */
 
-import { diskOf } from '../../../src/harness/bench/disk.js';
 import type { Operation } from '../../../src/harness/bench/load-clients.js';
-import { measured } from '../../../src/harness/bench/measure.js';
 import { preloadRecords } from '../../../src/harness/bench/preload.js';
-import { inTurns, loadFields, nodesFor, type StoreLoad, startLoad } from '../../../src/harness/bench/store-load.js';
+import { inTurns, startLoad } from '../../../src/harness/bench/store-load.js';
 import { operationsOf, type StoreRequests } from '../../../src/harness/bench/workload.js';
-import { ProcessCluster } from '../../../src/harness/processes/process-cluster.js';
 import { E } from '../../../src/spec/prelude.js';
-import type { Runner } from '../../../src/system/define-system.js';
-import type { CheckLevel } from '../../../src/system/serve.js';
-import * as kv from '../index.js';
-
-/** What is measured. */
-export interface KvBench extends StoreLoad {
-  readonly check: CheckLevel;
-  /** Whose steps the nodes take. */
-  readonly run: Runner;
-  /** Where a CPU profile of the host goes, if anywhere. */
-  readonly profileDir: string | undefined;
-  /** Where the host writes its journal, if anywhere. */
-  readonly journal: string | undefined;
-  /** Whether what nodes answer is on the disk. */
-  readonly durable: boolean | undefined;
-}
+import type { LoadSettings, MeasuredLoad } from '../../../src/system/tools/bench.js';
+import type { ToolContext } from '../../../src/system/tools/context.js';
+import * as kv from '../client/client.js';
+import type { Command } from '../shared/commands.js';
 
 /** In the order of their numbers. */
 const keyOf = (n: number): Uint8Array => Buffer.from(`key-${String(n).padStart(9, '0')}`);
@@ -35,9 +20,9 @@ const preload = async (options: kv.ClientOptions, value: Uint8Array, records: nu
   await client.right.close();
 };
 
-const requestsOf = (value: Uint8Array): StoreRequests<kv.Command, kv.Settlement> => {
+const requestsOf = (value: Uint8Array): StoreRequests<Command, kv.Settlement> => {
   const accept = isExpected(value.length);
-  const reads = (first: number, count: number): Operation<kv.Command, kv.Settlement> => {
+  const reads = (first: number, count: number): Operation<Command, kv.Settlement> => {
     const asked = { tag: 'get', key: keyOf(first) } as const;
     return count === 1 ? { asked, accept } : { asked, accept, next: reads(first + 1, count - 1) };
   };
@@ -53,40 +38,21 @@ const requestsOf = (value: Uint8Array): StoreRequests<kv.Command, kv.Settlement>
   };
 };
 
-/** Runs it; the fields of the result. Throws where the host did not start. */
-export const benchKv = async (bench: KvBench): Promise<Readonly<Record<string, unknown>>> => {
-  const { check, run, op, valueBytes, records, workload, profileDir, journal, durable } = bench;
-  const disk = diskOf(durable === true);
-  const cluster = await ProcessCluster.start({
-    name: 'bench',
-    system: 'ironkv',
-    nodes: 1,
-    check,
-    run,
-    journal,
-    ...disk.cluster,
-    ...nodesFor(bench),
-    profileDir,
-  });
-  const options = { cluster: cluster.name, hosts: cluster.replicas, datagramBytesMax: bench.datagramBytesMax ?? 8192 };
+/** Writes the records, and starts the load. */
+export const startBench = async ({ config, socket }: ToolContext, settings: LoadSettings): Promise<MeasuredLoad> => {
+  const { op, valueBytes, records, workload } = settings;
+  const options = { ...socket, hosts: config.nodes.map(({ address }) => address) };
   const value = new Uint8Array(valueBytes).fill(0x78);
   await preload(options, value, records);
   const requests = requestsOf(value);
-  const operation: (client: number, sequence: number) => Operation<kv.Command, kv.Settlement> =
+  const operation: (client: number, sequence: number) => Operation<Command, kv.Settlement> =
     workload === undefined
       ? inTurns(op === 'get' ? requests.read : requests.write, records)
       : operationsOf(workload, records, requests);
-  const load = await startLoad<kv.Command, kv.Settlement>(bench, {
+  return startLoad<Command, kv.Settlement>(settings, {
     openPort: () => kv.ClientPort.open(options),
     operation,
   });
-  return {
-    bench: 'kv',
-    ...(await measured(cluster, load, bench)),
-    ...disk.fields,
-    ...{ nodes: 1, check, run, app: 'kv' },
-    ...{ ...loadFields(bench), keys: bench.records },
-  };
 };
 
 /** A read finds a whole value, and a write takes place. */

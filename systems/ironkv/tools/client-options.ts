@@ -1,7 +1,8 @@
 /** Client options from a cluster configuration. */
 
 import { type ClusterConfig, clientSocketFor } from '../../../src/system/cluster-file/cluster-file.js';
-import { type AdministratorOptions, defaultParameters } from '../index.js';
+import type { AdministratorOptions } from '../client/administrator.js';
+import { defaultParameters } from '../shared/configuration.js';
 
 /** How a client or administrator of the cluster of IronKV in `config` reaches it. */
 export const clientOptionsFor = (config: ClusterConfig): AdministratorOptions => ({

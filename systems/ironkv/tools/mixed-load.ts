@@ -4,7 +4,8 @@ import { GapRecorder } from '../../../src/harness/gap-recorder.js';
 import { type History, newHistory } from '../../../src/harness/history.js';
 import { Ledger } from '../../../src/harness/ledger.js';
 import { E } from '../../../src/spec/prelude.js';
-import * as kv from '../index.js';
+import * as kv from '../client/client.js';
+import { RecordedKvStore } from '../client/recorded.js';
 
 /** How many of them there are. */
 export const kvClients = 4;
@@ -31,7 +32,7 @@ const openClient = async (options: kv.ClientOptions): Promise<kv.KvStoreClient> 
 const noteKeys = Array.from({ length: 16 }, (_, i) => bytesOf(`${i % 2 === 0 ? 'a' : 'z'}-note-${i}`));
 
 /** The `n`th request that a client makes of a note. */
-const changeNote = (store: kv.RecordedKvStore, n: number): Promise<E.Either<kv.RequestError, unknown>> => {
+const changeNote = (store: RecordedKvStore, n: number): Promise<E.Either<kv.RequestError, unknown>> => {
   const key = noteKeys[(n * 5) % noteKeys.length] as Uint8Array;
   const options = { timeoutMs };
   const value = bytesOf(String(n % 10));
@@ -81,7 +82,7 @@ export class KvLoad {
 
   async #client(i: number, options: kv.ClientOptions): Promise<void> {
     const client = await openClient(options);
-    const store = new kv.RecordedKvStore(client, this.history, `client ${i}`);
+    const store = new RecordedKvStore(client, this.history, `client ${i}`);
     for (let n = i; this.#running; n += lanes) {
       const keys = Array.from({ length: lanes - 1 }, (_, k) => keyOf(((n + k) * 7919) % keysCount));
       const counted = keys.map(async (key) => {
@@ -105,7 +106,7 @@ export const readBackKv = async (
   history: History,
 ): Promise<ReadonlyMap<string, number>> => {
   const client = await openClient(options);
-  const store = new kv.RecordedKvStore(client, history, 'reader');
+  const store = new RecordedKvStore(client, history, 'reader');
   const found = new Map<string, number>();
   await Promise.all(
     keys.map(async (key) => {

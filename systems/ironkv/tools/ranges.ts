@@ -2,7 +2,7 @@
 
 import type { ClusterConfig } from '../../../src/system/cluster-file/cluster-file.js';
 import { table } from '../../../src/system/tools/table.js';
-import * as kv from '../index.js';
+import * as kv from '../client/client.js';
 import { keyText } from './client.js';
 
 /** A range, with the id of its host. */

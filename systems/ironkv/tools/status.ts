@@ -10,7 +10,7 @@ import type { StatusFields } from '../../../src/system/status.js';
 import type { ClusterStatus } from '../../../src/system/tools/cluster-status.js';
 import { exitCodes, UsageError } from '../../../src/system/tools/outcome.js';
 import { table } from '../../../src/system/tools/table.js';
-import * as kv from '../index.js';
+import * as kv from '../client/client.js';
 import { clientOptionsFor } from './client-options.js';
 import { boundText, hostId, kvRanges, shownBounds, shownKvRanges, withHosts } from './ranges.js';
 

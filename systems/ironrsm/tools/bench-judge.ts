@@ -7,10 +7,19 @@ import { PhasedStepIo } from '../../../src/host/step/phased-step-io.js';
 import type { StepRecord } from '../../../src/host/step/step-io.js';
 import { Inbox } from '../../../src/network/inbox.js';
 import { HostJudge } from '../../../src/refinement/host/host-judge.js';
+import { applications } from '../../../src/replication/applications.js';
+import type { AnyApplication } from '../../../src/replication/shared/application.js';
+import { encodeCommand, type KvState } from '../../../src/replication/shared/applications/kv.js';
 import { type EndPoint, endPoint } from '../../../src/spec/endpoint.js';
 import { natMax } from '../../../src/spec/nat.js';
 import { E } from '../../../src/spec/prelude.js';
-import * as rsm from '../index.js';
+import type { ToolResult } from '../../../src/system/tools/answer.js';
+import { table } from '../../../src/system/tools/table.js';
+import { type ReplicaAction, ReplicaHost } from '../host/host.js';
+import { ironrsmDefinition } from '../refinement/host.js';
+import type { RsmTypes } from '../refinement/types.js';
+import { type Configuration, defaultParameters } from '../shared/configuration.js';
+import { type Ballot, digestOf, joined, type RsmMessage, rsmCodec } from '../shared/messages.js';
 
 /** What a leader holds while it is measured. */
 export interface JudgeSize {
@@ -49,8 +58,8 @@ const [leader, follower] = replicas as [EndPoint, EndPoint, EndPoint];
 const client = endPoint('10.0.1.1:9000');
 
 const commandFor = (key: number): Uint8Array =>
-  rsm.joined([
-    rsm.encodeCommand({
+  joined([
+    encodeCommand({
       tag: 'set',
       key: Buffer.from(`key-${key}`),
       value: new Uint8Array(valueBytes).fill(key & 255),
@@ -66,29 +75,29 @@ const heartbeatPeriodMs = 20;
  * is.
  */
 class JudgedLeader {
-  readonly #host: rsm.ReplicaHost;
-  readonly #judge: HostJudge<rsm.RsmTypes>;
-  readonly #inbox = new Inbox<rsm.RsmMessage>(1 << 16);
-  readonly #io: PhasedStepIo<rsm.RsmMessage, rsm.ReplicaAction>;
+  readonly #host: ReplicaHost;
+  readonly #judge: HostJudge<RsmTypes>;
+  readonly #inbox = new Inbox<RsmMessage>(1 << 16);
+  readonly #io: PhasedStepIo<RsmMessage, ReplicaAction>;
   readonly #sessions: { readonly id: number; readonly token: number; seqno: number }[] = [];
-  #view: rsm.Ballot | undefined;
+  #view: Ballot | undefined;
   #step = 0;
   hostMicros = 0;
   judgeMicros = 0;
 
   constructor({ logLength, sessions }: JudgeSize) {
     const parameters = {
-      ...rsm.defaultParameters,
+      ...defaultParameters,
       ...{ logLengthMax: 2 * logLength, voteBytesMax: 2 ** 31, sessionsMax: sessions, heartbeatPeriodMs },
       ...{ viewTimeoutMs: 1e9, viewTimeoutMsMax: 1e9 },
     };
-    const configuration: rsm.Configuration = { replicas, app: rsm.applications.kv as rsm.AnyApplication, parameters };
-    this.#host = new rsm.ReplicaHost(configuration, leader);
-    this.#judge = new HostJudge(rsm.ironrsmDefinition.refinement, configuration, leader);
+    const configuration: Configuration = { replicas, app: applications.kv as AnyApplication, parameters };
+    this.#host = new ReplicaHost(configuration, leader);
+    this.#judge = new HostJudge(ironrsmDefinition.refinement, configuration, leader);
     this.#io = new PhasedStepIo({
       me: leader,
       inbox: this.#inbox,
-      codec: rsm.rsmCodec,
+      codec: rsmCodec,
       nowMs: () => this.#step,
       ghost: true,
     });
@@ -112,7 +121,7 @@ class JudgedLeader {
   /** Bytes of the values that the host's application holds. */
   get stateBytes(): number {
     let bytes = 0;
-    for (const value of (this.#host.executor.app as rsm.KvState).values.values()) bytes += value.length;
+    for (const value of (this.#host.executor.app as KvState).values.values()) bytes += value.length;
     return bytes;
   }
 
@@ -157,10 +166,10 @@ class JudgedLeader {
     this.#receive(follower, { tag: 'heartbeat', view: this.#view, suspicious: false, opsComplete });
   }
 
-  #answer(record: StepRecord<rsm.ReplicaAction>): void {
+  #answer(record: StepRecord<ReplicaAction>): void {
     for (const event of record.events) {
       if (event.tag !== 'send' || (event.target !== follower && event.target !== client)) continue;
-      const message = rsm.rsmCodec.decode(event.bytes);
+      const message = rsmCodec.decode(event.bytes);
       if (E.isLeft(message)) continue;
       const m = message.right;
       if (m.tag === 'opened') this.#sessions.push({ id: m.session, token: m.token, seqno: 0 });
@@ -170,13 +179,13 @@ class JudgedLeader {
         this.#receive(follower, { ...m, tag: '1b', time: 0, truncationPoint: 0, votes: [] });
       }
       if (m.tag === '2a') {
-        this.#receive(follower, { tag: '2b', ballot: m.ballot, opn: m.opn, digest: rsm.digestOf(m.batch) });
+        this.#receive(follower, { tag: '2b', ballot: m.ballot, opn: m.opn, digest: digestOf(m.batch) });
       }
     }
   }
 
-  #receive(source: EndPoint, message: rsm.RsmMessage): void {
-    this.#inbox.push({ packet: { source, target: leader, message }, bytes: rsm.rsmCodec.encode(message) });
+  #receive(source: EndPoint, message: RsmMessage): void {
+    this.#inbox.push({ packet: { source, target: leader, message }, bytes: rsmCodec.encode(message) });
   }
 }
 
@@ -245,3 +254,16 @@ const judgeSizes: readonly JudgeSize[] = [
 
 /** Measures every size. */
 export const benchJudge = (): readonly JudgeRow[] => judgeSizes.map((size) => measureJudge(size));
+
+/** IronRSM's part of `ironkeel bench judge`. */
+export const judgeReport = (): ToolResult => {
+  const rows = benchJudge();
+  const head = ['log', 'sessions', 'state MB', 'µs a step', 'µs a request', "host's µs a step"];
+  const cells = rows.map((r) =>
+    [r.logLength, r.sessions, r.stateBytes / 1e6, r.microsPerStep, r.microsPerRequest, r.hostMicrosPerStep].map(String),
+  );
+  return {
+    text: `A leader's judge, steps of ${requestsPerStep} requests of ${valueBytes} bytes:\n${table(head, cells)}`,
+    fields: { requestsPerStep, valueBytes, rows },
+  };
+};

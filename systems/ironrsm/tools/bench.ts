@@ -1,41 +1,17 @@
-/** `ironkeel bench rsm`: three replica processes under a closed loop of clients. */
+/** The load of `ironkeel bench rsm`. */
 
-import { diskOf } from '../../../src/harness/bench/disk.js';
 import type { Operation } from '../../../src/harness/bench/load-clients.js';
-import { measured } from '../../../src/harness/bench/measure.js';
 import { preloadRecords } from '../../../src/harness/bench/preload.js';
-import { inTurns, loadFields, nodesFor, type StoreLoad, startLoad } from '../../../src/harness/bench/store-load.js';
+import { inTurns, startLoad } from '../../../src/harness/bench/store-load.js';
 import { operationsOf, type StoreRequests } from '../../../src/harness/bench/workload.js';
-import { ProcessCluster } from '../../../src/harness/processes/process-cluster.js';
+import { decodeCount } from '../../../src/replication/shared/applications/counter.js';
+import { decodeReply, encodeCommand } from '../../../src/replication/shared/applications/kv.js';
 import { equalBytes } from '../../../src/spec/bytes.js';
 import { E } from '../../../src/spec/prelude.js';
-import type { Runner } from '../../../src/system/define-system.js';
-import type { CheckLevel } from '../../../src/system/serve.js';
-import * as rsm from '../index.js';
+import type { LoadSettings, MeasuredLoad } from '../../../src/system/tools/bench.js';
+import type { ToolContext } from '../../../src/system/tools/context.js';
+import * as rsm from '../client/client.js';
 import type { LoadOptions } from './closed-loop.js';
-
-/** What is measured. */
-export interface RsmBench extends StoreLoad {
-  /** Replicas. */
-  readonly nodes: number;
-  readonly check: CheckLevel;
-  /** Whose steps the nodes take. */
-  readonly run: Runner;
-  readonly app: 'kv' | 'counter';
-  /** Where CPU profiles of the replicas go, if anywhere. */
-  readonly profileDir: string | undefined;
-  /** Where the replicas write journals, if anywhere. */
-  readonly journal: string | undefined;
-  /** Whether what nodes answer is on the disk. */
-  readonly durable: boolean | undefined;
-  /** Whether replicas and clients have keys. */
-  readonly keys: boolean | undefined;
-}
-
-const targetOf = ({ name, replicas, keys }: ProcessCluster, bench: RsmBench) => ({
-  ...{ cluster: name, replicas, keys },
-  datagramBytesMax: bench.datagramBytesMax ?? 8192,
-});
 
 const keyOf = (n: number): Uint8Array => Buffer.from(`key-${String(n).padStart(6, '0')}`);
 
@@ -63,7 +39,7 @@ const remembering = (judge: (reply: Uint8Array) => boolean): LoadOptions['accept
 /** Whether a reply is what a read of a whole value, or a write, should get. */
 const toldBy = (op: 'get' | 'set', valueBytes: number): LoadOptions['accept'] =>
   remembering((reply) => {
-    const decoded = rsm.decodeReply(reply);
+    const decoded = decodeReply(reply);
     if (E.isLeft(decoded)) return false;
     const { right: told } = decoded;
     return op === 'get' ? told.tag === 'value' && told.value?.length === valueBytes : told.tag === 'done' && told.done;
@@ -78,20 +54,20 @@ const ending =
 const scanOf = (first: number, count: number, valueBytes: number): Operation<rsm.Asked, rsm.Outcome> => {
   const commands = Array.from({ length: count }, (_, i) => ({ tag: 'get', key: keyOf(first + i) }) as const);
   const accept = ending((reply) => {
-    const decoded = rsm.decodeReply(reply);
+    const decoded = decodeReply(reply);
     const replies = E.isRight(decoded) && decoded.right.tag === 'all' ? decoded.right.replies : null;
     return replies?.length === count && replies.every((one) => one.tag === 'value' && one.value?.length === valueBytes);
   });
-  return { asked: { reads: rsm.encodeCommand({ tag: 'all', expected: [], commands }) }, accept };
+  return { asked: { reads: encodeCommand({ tag: 'all', expected: [], commands }) }, accept };
 };
 
 const storeRequests = (valueBytes: number): StoreRequests<rsm.Asked, rsm.Outcome> => {
   const value = new Uint8Array(valueBytes).fill(0x78);
   const [isRead, isWritten] = [ending(toldBy('get', valueBytes)), ending(toldBy('set', valueBytes))];
   return {
-    read: (n) => ({ asked: { reads: rsm.encodeCommand({ tag: 'get', key: keyOf(n) }) }, accept: isRead }),
+    read: (n) => ({ asked: { reads: encodeCommand({ tag: 'get', key: keyOf(n) }) }, accept: isRead }),
     write: (n) => ({
-      asked: rsm.encodeCommand({ tag: 'set', key: keyOf(n), value, when: 'always' }),
+      asked: encodeCommand({ tag: 'set', key: keyOf(n), value, when: 'always' }),
       accept: isWritten,
     }),
     scan: (first, count) => scanOf(first, count, valueBytes),
@@ -100,7 +76,7 @@ const storeRequests = (valueBytes: number): StoreRequests<rsm.Asked, rsm.Outcome
 
 const increment: Operation<rsm.Asked, rsm.Outcome> = {
   asked: new Uint8Array(0),
-  accept: ending((reply) => E.isRight(rsm.decodeCount(reply))),
+  accept: ending((reply) => E.isRight(decodeCount(reply))),
 };
 
 /** What clients do, by client and sequence. */
@@ -108,7 +84,7 @@ type Operations = (client: number, sequence: number) => Operation<rsm.Asked, rsm
 
 /** Gets or Sets of the key-value store for clients that use `keys` keys in turn. */
 export const requestsOf = (
-  { op, valueBytes }: Pick<RsmBench, 'op' | 'valueBytes'>,
+  { op, valueBytes }: Pick<LoadSettings, 'op' | 'valueBytes'>,
   keys: number,
 ): Pick<LoadOptions, 'request' | 'accept'> => {
   const { read, write } = storeRequests(valueBytes);
@@ -116,35 +92,20 @@ export const requestsOf = (
   return { request: (client, sequence) => operation(client, sequence).asked, accept: toldBy(op, valueBytes) };
 };
 
-const operationsFor = ({ app, op, workload, records, valueBytes }: RsmBench): Operations => {
-  if (app === 'counter') return () => increment;
+const operationsFor = ({ op, workload, records, valueBytes }: LoadSettings): Operations => {
   const requests = storeRequests(valueBytes);
   if (workload !== undefined) return operationsOf(workload, records, requests);
   return inTurns(op === 'get' ? requests.read : requests.write, records);
 };
 
-/** Runs it; the fields of the result. Throws where a node did not start. */
-export const benchRsm = async (bench: RsmBench): Promise<Readonly<Record<string, unknown>>> => {
-  const { nodes, check, run, app, op, workload, records, valueBytes, profileDir, journal, durable, keys } = bench;
-  const disk = diskOf(durable === true);
-  const cluster = await ProcessCluster.start({
-    ...{ name: 'bench', nodes, application: app, check, run, journal, keys },
-    ...disk.cluster,
-    ...nodesFor(bench),
-    profileDir,
-  });
-  const target = targetOf(cluster, bench);
-  if (app === 'kv' && (op === 'get' || workload !== undefined)) await preload(target, valueBytes, records);
-  const load = await startLoad<rsm.Asked, rsm.Outcome>(bench, {
+/** Writes the records that will be read, and starts the load. */
+export const startBench = async ({ config, socket }: ToolContext, settings: LoadSettings): Promise<MeasuredLoad> => {
+  const { op, workload, records, valueBytes } = settings;
+  const target = { ...socket, replicas: config.nodes.map(({ address }) => address) };
+  const isCounter = config.application === 'counter';
+  if (!isCounter && (op === 'get' || workload !== undefined)) await preload(target, valueBytes, records);
+  return startLoad<rsm.Asked, rsm.Outcome>(settings, {
     openPort: () => rsm.ClientPort.open(target),
-    operation: operationsFor(bench),
+    operation: isCounter ? () => increment : operationsFor(settings),
   });
-  return {
-    bench: 'rsm',
-    ...(await measured(cluster, load, bench)),
-    ...disk.fields,
-    ...(keys && { keys }),
-    ...{ nodes, check, run, app },
-    ...loadFields(bench),
-  };
 };

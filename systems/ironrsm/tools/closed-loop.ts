@@ -3,7 +3,8 @@
 import { ClosedLoop } from '../../../src/harness/bench/closed-loop.js';
 import type { ClientKeys } from '../../../src/network/sealed/key-ring.js';
 import type { EndPoint } from '../../../src/spec/endpoint.js';
-import * as rsm from '../index.js';
+import * as rsm from '../client/client.js';
+import { defaultParameters } from '../shared/configuration.js';
 
 /** What clients of IronRSM ask. */
 export interface LoadOptions {
@@ -23,7 +24,7 @@ export interface LoadOptions {
 }
 
 /** The window of a session, all of which may be outstanding. */
-export const bundleMax = rsm.defaultParameters.sessionWindow;
+const bundleMax = defaultParameters.sessionWindow;
 
 /** Opens the clients and starts the load. Throws if a socket cannot be opened. */
 export const openClosedLoop = (options: LoadOptions): Promise<ClosedLoop<rsm.Asked, rsm.Outcome>> => {

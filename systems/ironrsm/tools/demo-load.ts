@@ -5,14 +5,14 @@ import type { GapRecorder } from '../../../src/harness/gap-recorder.js';
 import type { Ledger } from '../../../src/harness/ledger.js';
 import type { ProcessCluster } from '../../../src/harness/processes/process-cluster.js';
 import { E } from '../../../src/spec/prelude.js';
-import * as rsm from '../index.js';
+import * as rsm from '../client/client.js';
 
 const counters = 16;
 
 /** Longer than any view change, so that few outcomes stay unknown. */
 const timeoutMs = 5000;
 
-const openClient = async (cluster: ProcessCluster): Promise<rsm.RsmClient> => {
+const openClient = async (cluster: Pick<ProcessCluster, 'name' | 'replicas'>): Promise<rsm.RsmClient> => {
   const client = await rsm.RsmClient.open({ cluster: cluster.name, replicas: cluster.replicas });
   if (E.isLeft(client)) throw new Error(client.left);
   return client.right;
@@ -20,7 +20,7 @@ const openClient = async (cluster: ProcessCluster): Promise<rsm.RsmClient> => {
 
 /** Some clients under way. */
 export class DemoLoad {
-  readonly #cluster: ProcessCluster;
+  readonly #cluster: Pick<ProcessCluster, 'name' | 'replicas'>;
   readonly #ledger: Ledger;
   readonly #gaps: GapRecorder;
   /** What every client asked and was told. */
@@ -29,7 +29,7 @@ export class DemoLoad {
   #done: Promise<unknown> = Promise.resolve();
 
   /** Whoever makes it starts it. */
-  constructor(cluster: ProcessCluster, ledger: Ledger, gaps: GapRecorder) {
+  constructor(cluster: Pick<ProcessCluster, 'name' | 'replicas'>, ledger: Ledger, gaps: GapRecorder) {
     this.#cluster = cluster;
     this.#ledger = ledger;
     this.#gaps = gaps;
@@ -110,7 +110,7 @@ export class DemoLoad {
  * answer in `patienceMs`.
  */
 export const readBack = async (
-  cluster: ProcessCluster,
+  cluster: Pick<ProcessCluster, 'name' | 'replicas'>,
   keys: readonly string[],
   history: HistoryRecorder<Call, Result>,
   patienceMs = timeoutMs,

@@ -2,25 +2,32 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { NodeProcess } from '../../../src/harness/processes/node-process.js';
 import type { ProcessCluster } from '../../../src/harness/processes/process-cluster.js';
+import type { EndPoint } from '../../../src/spec/endpoint.js';
 import { E } from '../../../src/spec/prelude.js';
-import * as rsm from '../index.js';
+import * as rsm from '../client/client.js';
+import { ballotOrd } from '../shared/messages.js';
 
 const askForMs = 500;
 const tries = 20;
 
-/** The node that leads in the highest view. Throws where none does for some seconds. */
-export const findLeader = async (cluster: ProcessCluster): Promise<NodeProcess> => {
+/** The address of the replica that leads in the highest view. Throws if none leads for several seconds. */
+export const findLeaderAmong = async (cluster: string, replicas: () => readonly EndPoint[]): Promise<EndPoint> => {
   for (let i = 0; i < tries; i++) {
-    const options = { cluster: cluster.name, replicas: cluster.nodes.filter((n) => !n.gone).map((n) => n.address) };
-    const answers = await rsm.askStatus(options, askForMs);
+    const answers = await rsm.askStatus({ cluster, replicas: replicas() }, askForMs);
     if (E.isLeft(answers)) throw new Error(answers.left);
     const leaders = answers.right.flatMap(({ address, status }) =>
       status?.leading === true ? [{ address, status }] : [],
     );
-    leaders.sort((a, b) => rsm.ballotOrd.compare(b.status.view, a.status.view));
-    const leader = cluster.nodes.find((n) => n.address === leaders[0]?.address);
-    if (leader !== undefined) return leader;
+    const [leader] = leaders.sort((a, b) => ballotOrd.compare(b.status.view, a.status.view));
+    if (leader !== undefined) return leader.address;
     await sleep(100);
   }
   throw new Error('no node of the cluster leads');
+};
+
+/** The process of the leader, among those that are running. */
+export const findLeader = async (cluster: ProcessCluster): Promise<NodeProcess> => {
+  const running = (): readonly EndPoint[] => cluster.nodes.filter(({ gone }) => !gone).map(({ address }) => address);
+  const leader = await findLeaderAmong(cluster.name, running);
+  return cluster.nodes.find(({ address }) => address === leader) as NodeProcess;
 };

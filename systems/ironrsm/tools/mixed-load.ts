@@ -10,9 +10,10 @@ import { Ledger } from '../../../src/harness/ledger.js';
 import type { ProcessCluster } from '../../../src/harness/processes/process-cluster.js';
 import { textOfKey } from '../../../src/key-value/commands.js';
 import { callOf, resultOf } from '../../../src/key-value/recorded.js';
+import type { KvKeyCommand, KvKeyReply } from '../../../src/replication/shared/applications/kv.js';
 import { E } from '../../../src/spec/prelude.js';
 import { bytesOf } from '../../../src/system/tools/answer.js';
-import * as rsm from '../index.js';
+import * as rsm from '../client/client.js';
 
 const clients = 4;
 /** Lanes of a client: requests under way at once, which leave together. */
@@ -27,11 +28,11 @@ const timeoutMs = 5000;
 
 const counterOf = (n: number): string => `count-${n % counters}`;
 
-const incrementOf = (key: string): rsm.KvKeyCommand => ({ tag: 'increment', key: bytesOf(key), by: 1 });
-const getOf = (key: string): rsm.KvKeyCommand => ({ tag: 'get', key: bytesOf(key) });
+const incrementOf = (key: string): KvKeyCommand => ({ tag: 'increment', key: bytesOf(key), by: 1 });
+const getOf = (key: string): KvKeyCommand => ({ tag: 'get', key: bytesOf(key) });
 
 /** What is asked as the `n`th request. Most read, since confirmations of leaders are for them alone. */
-const commandsOf = (n: number): readonly rsm.KvKeyCommand[] => {
+const commandsOf = (n: number): readonly KvKeyCommand[] => {
   const key = counterOf(n * 5);
   if (n % 4 === 0) return [incrementOf(key)];
   if (n % 4 === 1) return [incrementOf(key), getOf(counterOf(n)), incrementOf(counterOf(n * 3 + 1))];
@@ -42,11 +43,11 @@ const commandsOf = (n: number): readonly rsm.KvKeyCommand[] => {
 export class RsmLoad {
   readonly ledger = new Ledger();
   readonly history: History = newHistory();
-  readonly #cluster: ProcessCluster;
+  readonly #cluster: Pick<ProcessCluster, 'name' | 'replicas'>;
   #running = true;
   #done: Promise<unknown> = Promise.resolve();
 
-  constructor(cluster: ProcessCluster) {
+  constructor(cluster: Pick<ProcessCluster, 'name' | 'replicas'>) {
     this.#cluster = cluster;
   }
 
@@ -83,7 +84,7 @@ export class RsmLoad {
   }
 
   /** To the model each command is a request of its own, which all are under way together. */
-  async #ask(store: rsm.KvClient, name: string, commands: readonly rsm.KvKeyCommand[]): Promise<void> {
+  async #ask(store: rsm.KvClient, name: string, commands: readonly KvKeyCommand[]): Promise<void> {
     const ids = commands.map((command, i) => this.history.call(`${name}.${i}`, callOf(command)));
     const answer = await store.all(commands, { timeoutMs });
     // What was certainly not executed counts as unknown too: that a contradiction cannot come from.
@@ -94,7 +95,7 @@ export class RsmLoad {
     }
   }
 
-  #ended(id: CallId, reply: rsm.KvKeyReply | undefined): void {
+  #ended(id: CallId, reply: KvKeyReply | undefined): void {
     if (reply === undefined) this.history.gaveUp(id);
     else this.history.returned(id, resultOf(reply));
   }

@@ -5,16 +5,19 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Command } from 'commander';
-import * as rsm from '../../../../systems/ironrsm/index.js';
-import { findLeader } from '../../../../systems/ironrsm/tools/leader.js';
 import { medianOf } from '../../../harness/bench/median.js';
 import { ProcessCluster, totalsOf } from '../../../harness/processes/process-cluster.js';
+import { valueBytesMax } from '../../../replication/shared/applications/kv-commands.js';
 import type { CheckLevel } from '../../../system/serve.js';
 import { conclude, exitCodes, UsageError, wholeFlag } from '../../../system/tools/outcome.js';
 import { table } from '../../../system/tools/table.js';
+import { loadCluster } from '../../cluster-config.js';
 import { svgOf } from '../../output/plot.js';
+import { benchSubjects } from '../../systems/systems.js';
+import { contextOf } from '../../tool-context.js';
 import { checkLevelOf } from '../serve.js';
 import { assertRedisPrograms, loadRedis, type RedisFigures, type RedisLoad, startRedis } from './redis-programs.js';
+import { benchedSystem } from './run-bench.js';
 
 interface CompareFlags {
   readonly connections: readonly number[];
@@ -43,20 +46,22 @@ const redis = async (): Promise<Contestant> => {
   return { name: 'Redis', port, stop: () => stop().then(() => 0) };
 };
 
-const gateway = async (
-  system: 'ironrsm' | 'ironkv',
-  check: CheckLevel,
-  profile: string | undefined,
-): Promise<Contestant> => {
-  const isLog = system === 'ironrsm';
+const gateway = async (system: string, check: CheckLevel, profile: string | undefined): Promise<Contestant> => {
+  const { bench, store } = await benchedSystem(system);
   const cluster = await ProcessCluster.start({
-    ...{ name: 'compare', system, check, resp: true, nodes: isLog ? 3 : 1 },
-    ...(isLog && { application: 'kv' }),
+    name: 'compare',
+    system,
+    check,
+    resp: true,
+    nodes: bench.nodes ?? 3,
+    application: store?.application,
+    parameters: bench.parameters,
     profileDir: profile && join(profile, system),
   });
-  const asked = isLog ? await findLeader(cluster) : cluster.nodes[0];
+  const address = await bench.gateway?.node?.(contextOf(await loadCluster(cluster.configFile)));
+  const asked = cluster.nodes.find((node) => address === undefined || node.address === address);
   return {
-    name: isLog ? 'IronRSM, 3 replicas' : 'IronKV, 1 host',
+    name: bench.gateway?.label ?? system,
     port: asked?.respPort ?? 0,
     stop: async () => totalsOf((await cluster.stop()).map(({ stats }) => stats)).violations,
   };
@@ -153,7 +158,7 @@ const runCompare = async (flags: CompareFlags): Promise<void> => {
   let violations = 0;
   try {
     contestants.push(await redis());
-    for (const system of ['ironrsm', 'ironkv'] as const) contestants.push(await gateway(system, check, flags.profile));
+    for (const system of Object.values(benchSubjects)) contestants.push(await gateway(system, check, flags.profile));
     results = await measure(contestants, flags, op);
   } finally {
     for (const contestant of contestants) violations += await contestant.stop();
@@ -185,7 +190,7 @@ export const registerCompare = (bench: Command): void => {
     .option('--connections <list>', 'numbers of connections, each measured, as 1,10,50', connectionsOf, [1, 10, 50])
     .option('--pipeline <n>', 'commands that each sends before it reads replies', wholeFlag('--pipeline', 1, 1000), 1)
     .option('--op <op>', 'set or get', 'set')
-    .option('--value-bytes <n>', 'bytes of each value', wholeFlag('--value-bytes', 1, rsm.valueBytesMax), 128)
+    .option('--value-bytes <n>', 'bytes of each value', wholeFlag('--value-bytes', 1, valueBytesMax), 128)
     .option('--check <level>', 'what the nodes judge before packets leave: inline or off', 'inline')
     .option('--rounds <n>', 'how often each is measured', wholeFlag('--rounds', 1, 1000), 3)
     .option('--seconds <n>', 'how long each time', wholeFlag('--seconds', 1, 3600), 5)

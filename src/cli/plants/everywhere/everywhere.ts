@@ -9,7 +9,11 @@ import type { Plant } from '../../../checks/plants/plant.js';
 import type { History } from '../../../harness/history.js';
 import type { NodeProcess } from '../../../harness/processes/node-process.js';
 import { ProcessCluster } from '../../../harness/processes/process-cluster.js';
-import { type ServedSystem, type Service, servedSystems } from './services.js';
+import { UsageError } from '../../../system/tools/outcome.js';
+import type { RunningService, ServiceTool } from '../../../system/tools/service.js';
+import { loadCluster } from '../../cluster-config.js';
+import { configuredName, systemNamed } from '../../systems/systems.js';
+import { contextOf, toolsOf } from '../../tool-context.js';
 
 /** What came of one bug. */
 export interface EverywhereRow {
@@ -57,7 +61,7 @@ const pauseInTurn = async (nodes: readonly NodeProcess[], goesOn: () => boolean)
   }
 };
 
-const disturb = async (service: Service, goesOn: () => boolean): Promise<void> => {
+const disturb = async (service: RunningService, goesOn: () => boolean): Promise<void> => {
   while (service.disturb !== undefined && goesOn()) await service.disturb();
 };
 
@@ -84,9 +88,9 @@ const whatStopped = (nodes: readonly NodeProcess[]): string | undefined => {
 
 const nothingFound = { understudies: 0, firstAfter: undefined, lastAfter: undefined, answered: 0, lost: 0 };
 
-const underLoad = async (cluster: ProcessCluster, start: ServedSystem['start'], time: LoadTime) => {
+const underLoad = async (cluster: ProcessCluster, served: ServiceTool, time: LoadTime) => {
   const { nodes } = cluster;
-  const service = await start(cluster);
+  const service = await served.start(contextOf(await loadCluster(cluster.configFile)));
   const begunMs = performance.now();
   const goesOn = (): boolean => {
     const leftMs = begunMs + time.seconds * 1000 - performance.now();
@@ -121,19 +125,25 @@ const inTime = <A>(work: Promise<A>, limitMs: number): Promise<A> => {
 /** Runs a cluster for about so long with the bug in every node, or longer until the bug shows, and ends it. */
 export const plantEverywhere = async (system: string, plant: Plant, time: LoadTime): Promise<EverywhereRow> => {
   const begun = performance.now();
-  const served = servedSystems[system];
-  if (served === undefined) throw new Error(`nothing is known of the clients of ${system}`);
+  const { service: served } = await toolsOf(await systemNamed(system));
+  if (served === undefined)
+    throw new UsageError(`--everywhere needs clients, and ${system} has none: add "service" to its tools.`);
   const { id, title, hunt } = plant;
   // Some bugs need more nodes, or fewer.
   const nodes = hunt.nodes ?? served.nodes;
-  const { start, ...described } = served;
+  const { start: _, ...described } = served;
   let cluster: ProcessCluster | undefined;
   const work = async () => {
     cluster = await ProcessCluster.start({
-      ...{ ...described, nodes, name: `planted-${id}`, system, check: 'inline', plant: `${system}/${id}` },
+      ...described,
+      nodes,
+      name: `planted-${id}`,
+      system: configuredName(system),
+      check: 'inline',
+      plant: `${system}/${id}`,
       execArgv: ['--import', badNetwork],
     });
-    return underLoad(cluster, start, time);
+    return underLoad(cluster, served, time);
   };
   const found = await inTime(work(), (time.seconds + time.patience) * 1000 + graceMs).catch((error: unknown) => {
     const why = error instanceof Error ? error.message : String(error);

@@ -1,25 +1,23 @@
 /** `ironkeel rebalance`: watches the load of IronKV's ranges, proposes moves, and makes them with `--apply`. */
 
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { Command } from 'commander';
-import * as kv from '../../../systems/ironkv/index.js';
-import { keyText } from '../../../systems/ironkv/tools/client.js';
-import { clientOptionsFor } from '../../../systems/ironkv/tools/client-options.js';
-import { hostId, shownBounds, withHosts } from '../../../systems/ironkv/tools/ranges.js';
-import { E } from '../../spec/prelude.js';
-import type { ClusterConfig } from '../../system/cluster-file/cluster-file.js';
-import { conclude, exitCodes, UsageError, wholeFlag } from '../../system/tools/outcome.js';
-import { table } from '../../system/tools/table.js';
-import { keyFlag, loadAsClient } from '../own-key.js';
+import { E } from '../../../src/spec/prelude.js';
+import type { ClusterConfig } from '../../../src/system/cluster-file/cluster-file.js';
+import type { ToolResult } from '../../../src/system/tools/answer.js';
+import { type CommandContext, defineCommand } from '../../../src/system/tools/commands.js';
+import { exitCodes, UsageError } from '../../../src/system/tools/outcome.js';
+import { table } from '../../../src/system/tools/table.js';
+import * as kv from '../client/client.js';
+import { defaultParameters } from '../shared/configuration.js';
+import { keyText, openAdministrator } from './client.js';
+import { clientOptionsFor } from './client-options.js';
+import { hostId, shownBounds, withHosts } from './ranges.js';
 
-interface RebalanceFlags {
-  readonly config: string;
-  readonly key?: string;
-  readonly periods: number;
-  readonly timeout: number;
-  readonly apply?: boolean;
-  readonly json?: boolean;
-}
+const flags = {
+  periods: { type: 'integer', min: 1, max: 1000, default: 3, description: 'periods to watch' },
+  apply: { type: 'boolean', description: 'make the moves' },
+  timeout: { type: 'integer', min: 1, default: 60_000, placeholder: 'ms', description: 'how long one move may take' },
+} as const;
 
 /** A host that is asked may be busy: that is why it is asked. */
 const answerTimeoutMs = 3000;
@@ -38,7 +36,7 @@ interface Watched {
 const watch = async (file: ClusterConfig, periods: number): Promise<E.Either<string, Watched>> => {
   let config = file;
   let members: readonly number[] = [];
-  const periodMs = config.parameters.loadPeriodMs ?? kv.defaultParameters.loadPeriodMs;
+  const periodMs = config.parameters.loadPeriodMs ?? defaultParameters.loadPeriodMs;
   const observations: (readonly kv.RangeLoad[])[] = [];
   const silent = new Set<number>();
   let moving = 'ranges are being moved';
@@ -84,12 +82,6 @@ const shownProposals = (proposals: readonly ShownProposal[]): string =>
     proposals.map(({ lo, hi, from, to, requests }) => [...shownBounds(lo, hi), from, to, String(requests)]),
   );
 
-const openAdministrator = async (config: ClusterConfig): Promise<kv.Administrator> => {
-  const administrator = await kv.Administrator.open(clientOptionsFor(config));
-  if (E.isLeft(administrator)) throw new UsageError(`Nothing can be ordered: ${administrator.left}.`);
-  return administrator.right;
-};
-
 /** Makes the moves, one after the other; how many were made, and why not all. */
 const applied = async (
   administrator: kv.Administrator,
@@ -117,21 +109,20 @@ const loadsOf = (config: ClusterConfig, ranges: readonly kv.RangeLoad[]) =>
 
 /** Watches and plans; makes the moves where there is an administrator. */
 const planAndMove = async (
-  file: ClusterConfig,
-  flags: RebalanceFlags,
+  { config: file, flags: { periods, timeout }, print, warn }: CommandContext<typeof flags>,
   administrator: kv.Administrator | undefined,
-): Promise<void> => {
-  const json = flags.json === true;
-  const watched = await watch(file, flags.periods);
-  if (E.isLeft(watched)) {
-    process.stderr.write(`ironkeel: no plan was made: ${watched.left}.\n`);
-    conclude({ command: 'rebalance', exitCode: exitCodes.inconclusive, json, fields: { why: watched.left } });
-    return;
-  }
+): Promise<ToolResult> => {
+  const watched = await watch(file, periods);
+  if (E.isLeft(watched))
+    return {
+      exitCode: exitCodes.inconclusive,
+      text: `no plan was made: ${watched.left}.`,
+      fields: { why: watched.left },
+    };
   const { config, ranges, answering } = watched.right;
   const silent = watched.right.silent.map((host) => hostId(config, host));
   // What others have to do can be shared among them all the same: whoever is silent neither gives nor gets anything.
-  if (silent.length > 0) process.stderr.write(`ironkeel: planned without ${silent.join(', ')}: no answer.\n`);
+  if (silent.length > 0) warn(`planned without ${silent.join(', ')}: no answer.`);
   const hosts = loadsOf(config, ranges).filter((_, host) => answering.includes(host));
   const plan = kv.planMoves(ranges, answering);
   const proposals = plan.map(
@@ -141,41 +132,25 @@ const planAndMove = async (
     }),
   );
   const rows = hosts.map(({ id, ranges: count, requests, keys }) => [id, ...[count, requests, keys].map(String)]);
-  if (!json) {
-    process.stdout.write(table(['host', 'ranges', 'requests', 'keys'], rows));
-    process.stdout.write(proposals.length === 0 ? 'Nothing is worth moving.\n' : `\n${shownProposals(proposals)}`);
-  }
-  const result =
-    administrator === undefined ? { applied: 0 } : await applied(administrator, config, plan, flags.timeout);
-  if (!json && administrator !== undefined) process.stdout.write(`${result.applied} of ${plan.length} moves made.\n`);
-  if (result.why !== undefined) process.stderr.write(`ironkeel: ${result.why}\n`);
-  const exitCode = result.why === undefined ? exitCodes.ok : exitCodes.inconclusive;
-  conclude({ command: 'rebalance', exitCode, json, fields: { hosts, silent, proposals, ...result } });
+  print(table(['host', 'ranges', 'requests', 'keys'], rows));
+  print(proposals.length === 0 ? 'Nothing is worth moving.' : `\n${shownProposals(proposals)}`);
+  const result = administrator === undefined ? { applied: 0 } : await applied(administrator, config, plan, timeout);
+  if (administrator !== undefined) print(`${result.applied} of ${plan.length} moves made.`);
+  const fields = { hosts, silent, proposals, ...result };
+  return result.why === undefined ? { fields } : { exitCode: exitCodes.inconclusive, text: result.why, fields };
 };
 
-const runRebalance = async (flags: RebalanceFlags): Promise<void> => {
-  const { config } = await loadAsClient(flags);
-  if (config.system !== 'ironkv')
-    throw new UsageError(`A cluster of ${config.system} has no ranges: this is for ironkv.`);
-  // Before anything is watched, which takes long: who cannot order anything is told so at once.
-  const administrator = flags.apply === true ? await openAdministrator(config) : undefined;
-  try {
-    await planAndMove(config, flags, administrator);
-  } finally {
-    await administrator?.close();
-  }
-};
-
-/** Adds `rebalance` to the command line. */
-export const registerRebalance = (program: Command): void => {
-  program
-    .command('rebalance')
-    .description("watch the load of IronKV's ranges and propose moves")
-    .requiredOption('--config <file>', "the cluster's YAML file")
-    .option(...keyFlag)
-    .option('--periods <n>', 'periods to watch', wholeFlag('--periods', 1, 1000), 3)
-    .option('--apply', 'make the moves')
-    .option('--timeout <ms>', 'how long one move may take', wholeFlag('--timeout', 1), 60_000)
-    .option('--json', 'print one JSON object as the last line')
-    .action(runRebalance);
-};
+/** The command. */
+export const rebalance = defineCommand({
+  description: "watch the load of IronKV's ranges and propose moves",
+  flags,
+  run: async (context) => {
+    // Watching takes long, so a caller that cannot order moves is refused first.
+    const administrator = context.flags.apply ? await openAdministrator(context.config) : undefined;
+    try {
+      return await planAndMove(context, administrator);
+    } finally {
+      await administrator?.close();
+    }
+  },
+});

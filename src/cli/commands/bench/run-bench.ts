@@ -1,0 +1,113 @@
+/** One benchmark: starts a cluster of processes, puts the system's load on it, and measures. */
+import { diskOf } from '../../../harness/bench/disk.js';
+import { measured } from '../../../harness/bench/measure.js';
+import { nodesGiveWay } from '../../../harness/bench/open-loop.js';
+import { storeBench } from '../../../harness/bench/store-bench.js';
+import { ProcessCluster } from '../../../harness/processes/process-cluster.js';
+import { E } from '../../../spec/prelude.js';
+import { parseConfig } from '../../../system/cluster-file/cluster-file.js';
+import type { Runner, System } from '../../../system/define-system.js';
+import type { CheckLevel } from '../../../system/serve.js';
+import type { BenchTool, LoadFlag, LoadSettings } from '../../../system/tools/bench.js';
+import { UsageError } from '../../../system/tools/outcome.js';
+import type { StoreTool } from '../../../system/tools/store.js';
+import { loadCluster } from '../../cluster-config.js';
+import { configuredName, systemNamed } from '../../systems/systems.js';
+import { contextOf, toolsOf } from '../../tool-context.js';
+
+/** A system that can be measured. */
+export interface BenchedSystem {
+  /** Its name, or the path of its module. */
+  readonly name: string;
+  readonly system: System;
+  readonly bench: BenchTool;
+  readonly store: StoreTool | undefined;
+  /** The optional flags that its load honors. */
+  readonly flags: readonly LoadFlag[];
+}
+
+/** The load and the cluster of one benchmark. */
+export interface BenchRun extends LoadSettings {
+  readonly nodes: number;
+  readonly check: CheckLevel;
+  readonly run: Runner;
+  readonly application?: string | undefined;
+  /** The directory for CPU profiles of the nodes. */
+  readonly profileDir?: string | undefined;
+  /** The directory for journals of the nodes. */
+  readonly journal?: string | undefined;
+  readonly durable?: boolean | undefined;
+  /** Whether nodes and clients encrypt their traffic. */
+  readonly keys?: boolean | undefined;
+}
+
+/** Loads the system `name` with its benchmark. Throws a `UsageError` if it has none. */
+export const benchedSystem = async (name: string): Promise<BenchedSystem> => {
+  const system = await systemNamed(name);
+  const { store, bench = store && storeBench(store) } = await toolsOf(system);
+  if (bench === undefined) throw new UsageError(`${name} has no benchmark: add "bench" or "store" to its tools.`);
+  return { name, system, bench, store, flags: bench.flags ?? ['--nodes', '--keys'] };
+};
+
+/** The settings of the load, without those that it does not honor. */
+const loadFields = (settings: LoadSettings, flags: readonly LoadFlag[]) => {
+  const { clients, sockets, datagramBytesMax, bundle, rate, op, workload, records, valueBytes } = settings;
+  return {
+    clients,
+    ...(sockets !== undefined && { sockets }),
+    ...(datagramBytesMax !== undefined && { datagramBytesMax }),
+    ...(rate === undefined ? { bundle } : { rate }),
+    ...(workload === undefined ? flags.includes('--op') && { op } : { workload }),
+    ...(flags.includes('--value-bytes') && { valueBytes }),
+    ...(flags.includes('--records') && { records }),
+  };
+};
+
+/** Refuses a cluster size that the system does not allow, before any process is started. */
+const checkSize = ({ system, bench }: BenchedSystem, { nodes: count, application }: BenchRun): void => {
+  const nodes = Array.from({ length: count }, (_, i) => ({ id: `r${i + 1}`, address: `127.0.0.1:${7000 + i}` }));
+  const file = { cluster: 'bench', system: system.name, application, nodes, parameters: bench.parameters };
+  const config = parseConfig(JSON.stringify(file), 'the cluster of the benchmark', [system]);
+  const checked = E.isLeft(config) ? config : system.check(config.right);
+  if (E.isLeft(checked)) throw new UsageError(...checked.left.map((why) => `With --nodes ${count}: ${why}`));
+};
+
+/** Runs the benchmark and returns the fields of its result. Throws if a node does not start. */
+export const runBenchmark = async (benched: BenchedSystem, settings: BenchRun) => {
+  const { name, bench, flags } = benched;
+  const { nodes, check, run, application, profileDir, journal, durable, keys, rate, datagramBytesMax } = settings;
+  checkSize(benched, settings);
+  const disk = diskOf(durable === true);
+  const cluster = await ProcessCluster.start({
+    name: 'bench',
+    system: configuredName(name),
+    nodes,
+    application,
+    check,
+    run,
+    journal,
+    keys,
+    profileDir,
+    datagramBytesMax,
+    parameters: bench.parameters,
+    niceness: rate === undefined ? undefined : nodesGiveWay,
+    ...disk.cluster,
+  });
+  const load = await loadCluster(cluster.configFile)
+    .then((loaded) => bench.start(contextOf(loaded), settings))
+    .catch(async (error: unknown) => {
+      await cluster.stop();
+      throw error;
+    });
+  return {
+    ...(await measured(cluster, load, settings)),
+    ...disk.fields,
+    ...(keys && { keys }),
+    nodes,
+    check,
+    run,
+    ...(application !== undefined && { app: application }),
+    ...loadFields(settings, flags),
+    ...bench.fields?.(settings),
+  };
+};

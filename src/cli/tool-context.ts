@@ -1,0 +1,52 @@
+/** Runs the tools of a system: what they are given, and how their results are printed. */
+import { E } from '../spec/prelude.js';
+import { askConditions, type Condition } from '../system/ask-conditions.js';
+import { clientSocketFor } from '../system/cluster-file/cluster-file.js';
+import type { System } from '../system/define-system.js';
+import type { ToolResult } from '../system/tools/answer.js';
+import type { ToolContext } from '../system/tools/context.js';
+import { type Conclusion, exitCodes, UsageError } from '../system/tools/outcome.js';
+import type { SystemTools } from '../system/tools/tools.js';
+import type { LoadedCluster } from './cluster-config.js';
+
+/** The tools of `system`. */
+export const toolsOf = async (system: System): Promise<SystemTools> => (await system.tools?.()) ?? {};
+
+/** The status of nodes whose system has no `status` part: whether each has joined the cluster. */
+const askWhoTakesPart: NonNullable<System['status']> = async (config, timeoutMs) =>
+  E.map((conditions: readonly (Condition | undefined)[]) =>
+    conditions.map((condition) => ((condition?.birth ?? 0) === 0 ? undefined : { takesPart: true })),
+  )(await askConditions(config, timeoutMs));
+
+/** The context of a tool that works on this cluster. */
+export const contextOf = ({ config, system }: LoadedCluster): ToolContext => ({
+  config,
+  socket: clientSocketFor(config),
+  ask: async (request, timeoutMs) => {
+    if (system.ask === undefined) throw new UsageError(`A cluster of ${config.system} takes no clients.`);
+    const reply = await system.ask(config, request, timeoutMs);
+    if (E.isLeft(reply)) throw new UsageError(`${reply.left}.`);
+    return reply.right;
+  },
+  askNodes: async (timeoutMs) => {
+    const replies = await (system.status ?? askWhoTakesPart)(config, timeoutMs);
+    if (E.isLeft(replies)) throw new UsageError(`No socket can be opened to ask from: ${replies.left}.`);
+    return replies.right;
+  },
+});
+
+/** Writes `text` to stdout, and ends the line unless `text` does. */
+export const printLine = (text: string): void => {
+  process.stdout.write(text.endsWith('\n') ? text : `${text}\n`);
+};
+
+/** Prints the text of a tool's result, and returns what `conclude` needs. Exit code 2 is thrown as a `UsageError`. */
+export const printResult = (
+  { exitCode = exitCodes.ok, text, fields = {} }: ToolResult,
+  json: boolean,
+): Pick<Conclusion, 'exitCode' | 'fields'> => {
+  if (exitCode === exitCodes.usage) throw new UsageError(text ?? 'The request was refused.');
+  if (text !== undefined && exitCode !== exitCodes.ok) process.stderr.write(`ironkeel: ${text}\n`);
+  else if (text !== undefined && !json) process.stdout.write(`${text}\n`);
+  return { exitCode, fields };
+};

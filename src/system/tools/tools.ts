@@ -1,0 +1,20 @@
+/** What a system adds to the command line (docs/guides/extend-the-cli.md). Every part is optional. */
+import type { BenchTool } from './bench.js';
+import type { StatusTool } from './cluster-status.js';
+import type { SystemCommand } from './commands.js';
+import type { ClientOperations } from './operations.js';
+import type { ServiceTool } from './service.js';
+import type { StoreTool } from './store.js';
+
+/** The tools of a system. A module that exports these names is one, as in `tools: () => import('./tools.js')`. */
+export interface SystemTools {
+  /** Operations of `ironkeel client`. They take precedence over those of `store` and over the system's `asks`. */
+  readonly operations?: ClientOperations;
+  readonly store?: StoreTool;
+  /** Replaces what `ironkeel status` asks and shows. */
+  readonly status?: StatusTool;
+  readonly bench?: BenchTool;
+  /** Subcommands by name. A built-in command of the same name takes precedence. */
+  readonly commands?: Readonly<Record<string, SystemCommand>>;
+  readonly service?: ServiceTool;
+}

@@ -1,0 +1,33 @@
+/** What IronKV adds to the command line. Loads are imported when they start, so that `client` stays quick. */
+import type { BenchTool } from '../../../src/system/tools/bench.js';
+import type { StatusTool } from '../../../src/system/tools/cluster-status.js';
+import type { ServiceTool } from '../../../src/system/tools/service.js';
+import { rebalance } from './rebalance.js';
+import { kvStatus } from './status.js';
+
+export { operations, store } from './client.js';
+
+/** The hosts, their ranges, and the keys that no host or two hosts serve. */
+export const status: StatusTool = ({ config }, timeoutMs) => kvStatus(config, timeoutMs);
+
+/** IronKV's subcommands. */
+export const commands = { rebalance };
+
+/** One host, because the first host owns every key until a range is moved. */
+export const bench: BenchTool = {
+  nodes: 1,
+  flags: ['--op', '--workload', '--records', '--value-bytes', '--sockets'],
+  op: 'get',
+  start: async (context, settings) => (await import('./bench.js')).startBench(context, settings),
+  fields: ({ records }) => ({ app: 'kv', keys: records }),
+  judge: async () => (await import('./bench-judge.js')).judgeReport(),
+  gateway: { label: 'IronKV, 1 host' },
+};
+
+/** Small pieces make a move take many messages, several of them in flight. */
+export const service: ServiceTool = {
+  nodes: 3,
+  administrators: 1,
+  parameters: { delegateKeysMax: 8, delegateRestMs: 0 },
+  start: async (context) => (await import('./service.js')).startService(context),
+};
