@@ -8,6 +8,10 @@ import { CounterClient, RsmClient } from '../../systems/ironrsm/index.js';
 
 const clients = 8;
 const requestsOfEach = 24;
+
+/** Increments the counter, and returns its new value. */
+export type Increment = () => Promise<E.Either<{ readonly message: string }, number>>;
+
 /** An increment that was answered: with `count`, between two moments. */
 interface Answered {
   readonly count: number;
@@ -57,7 +61,13 @@ export class Load {
     }
   }
 
-  async #ask(increment: () => Promise<E.Either<{ readonly message: string }, number>>): Promise<void> {
+  /** Lets a client that the caller has opened keep `inFlight` increments in flight; `close` closes it. */
+  drive(client: { close(): Promise<void> }, increment: Increment, inFlight: number): void {
+    this.#opened.push(client);
+    for (let i = 0; i < inFlight; i++) this.#running.push(this.#ask(increment));
+  }
+
+  async #ask(increment: Increment): Promise<void> {
     while (!this.#isOver) {
       if (this.answered.length >= this.until) await sleep(5);
       else {

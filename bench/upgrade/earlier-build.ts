@@ -1,26 +1,64 @@
 /** An earlier build of this package, made from the repository's own history. */
-import { execFileSync } from 'node:child_process';
-import { existsSync, mkdirSync, rmSync } from 'node:fs';
+import { execFileSync, spawnSync } from 'node:child_process';
+import { existsSync, mkdirSync, mkdtempSync, renameSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
+import { pathToFileURL } from 'node:url';
 import { packageRoot } from '../../src/harness/package-root.js';
 
+/** The commit of the last release, from which rolling upgrades must work. */
+export const lastRelease = '4e1366efe7ca9f9e20ba4fb657dac6a05fdd458c';
+
+/** A build in a directory of its own. */
+export interface EarlierBuild {
+  /** Its command line. */
+  readonly bin: string;
+  /** Imports one of its modules, such as `systems/ironrsm/index.js`. */
+  readonly load: <Module>(path: string) => Promise<Module>;
+}
+
+const resolved = (commit: string): string | undefined => {
+  const args = ['rev-parse', '--verify', '--quiet', `${commit}^{commit}`];
+  const { status, stdout } = spawnSync('git', args, { cwd: packageRoot, encoding: 'utf8' });
+  return status === 0 ? stdout.trim() : undefined;
+};
+
+/** Why `commit` cannot be built here; `undefined` if it can. */
+export const whyNoBuild = (commit: string): string | undefined =>
+  resolved(commit) === undefined
+    ? `git does not have the commit ${commit}: use a clone with the full history (git fetch --unshallow)`
+    : undefined;
+
+const compile = (commit: string, directory: string): void => {
+  // Test files run in parallel, so each compiles apart, and the first to finish wins.
+  const draft = mkdtempSync(`${directory}-`);
+  try {
+    const sources = ['package.json', 'tsconfig.json', 'tsconfig.build.json', 'bin', 'src', 'systems'];
+    const archive = execFileSync('git', ['archive', commit, ...sources], { cwd: packageRoot, maxBuffer: 2 ** 30 });
+    execFileSync('tar', ['-x', '-C', draft], { input: archive });
+    const compiler = join(packageRoot, 'node_modules', 'typescript-7', 'bin', 'tsc');
+    const flags = ['-p', 'tsconfig.build.json', '--noCheck', '--declaration', 'false', '--declarationMap', 'false'];
+    execFileSync(process.execPath, [compiler, ...flags], { cwd: draft, stdio: 'inherit' });
+    renameSync(draft, directory);
+  } catch (error) {
+    if (!existsSync(directory)) throw error;
+  } finally {
+    rmSync(draft, { recursive: true, force: true });
+  }
+};
+
 /**
- * The executable file of the build of `commit`, which is made under .ironkeel unless it is there already. It finds the
- * packages that it needs in this checkout's `node_modules`. Throws where git does not have the commit.
+ * The build of `commit`, which is compiled once and cached under .ironkeel. It uses this checkout's `node_modules`.
+ * Throws if git does not have the commit.
  */
-export const earlierBuild = (commit: string): string => {
-  const git = (...args: readonly string[]): Buffer =>
-    execFileSync('git', args, { cwd: packageRoot, maxBuffer: 2 ** 30, stdio: ['ignore', 'pipe', 'inherit'] });
-  const name = String(git('rev-parse', '--verify', `${commit}^{commit}`)).trim();
-  const folder = join(packageRoot, '.ironkeel', 'builds', name);
-  const bin = join(folder, 'bin', 'ironkeel.js');
-  if (existsSync(join(folder, 'whole'))) return bin;
-  rmSync(folder, { recursive: true, force: true });
-  mkdirSync(folder, { recursive: true });
-  const sources = ['package.json', 'tsconfig.json', 'tsconfig.build.json', 'bin', 'src', 'systems'];
-  execFileSync('tar', ['-x', '-C', folder], { input: git('archive', name, ...sources) });
-  const compiler = join(packageRoot, 'node_modules', 'typescript-7', 'bin', 'tsc');
-  execFileSync(process.execPath, [compiler, '-p', 'tsconfig.build.json'], { cwd: folder, stdio: 'inherit' });
-  mkdirSync(join(folder, 'whole'));
-  return bin;
+export const earlierBuild = (commit: string): EarlierBuild => {
+  const name = resolved(commit);
+  if (name === undefined) throw new Error(whyNoBuild(commit));
+  const builds = join(packageRoot, '.ironkeel', 'releases');
+  const directory = join(builds, name);
+  mkdirSync(builds, { recursive: true });
+  if (!existsSync(directory)) compile(name, directory);
+  return {
+    bin: join(directory, 'bin', 'ironkeel.js'),
+    load: (path) => import(pathToFileURL(join(directory, 'dist', path)).href),
+  };
 };

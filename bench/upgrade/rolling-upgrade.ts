@@ -1,0 +1,162 @@
+/**
+ * A rolling upgrade under load. Three nodes of an earlier build are replaced one at a time by nodes of this build, while
+ * clients of both builds increment one counter. The first node is killed with SIGKILL, so this build must replay its
+ * WAL; it is also the first leader of IronRSM, and the first owner of the counter in IronKV.
+ */
+import { packageRoot } from '../../src/harness/package-root.js';
+import { ProcessCluster } from '../../src/harness/processes/process-cluster.js';
+import type { EndPoint } from '../../src/spec/endpoint.js';
+import { E } from '../../src/spec/prelude.js';
+import * as ironkv from '../../systems/ironkv/index.js';
+import * as ironrsm from '../../systems/ironrsm/index.js';
+import { type Increment, Load, longestPauseMs, mistakeIn } from '../restarts/load.js';
+import { earlierBuild } from './earlier-build.js';
+import { processorWaitMs } from './processor-time.js';
+
+/** Keys of IronKV wait for their host, which can take a minute to start on a busy machine. A late answer is not lost. */
+const patience = { timeoutMs: 600_000 };
+
+/** What to upgrade. */
+export interface UpgradeOptions {
+  /** The commit of the earlier build. */
+  readonly from: string;
+  readonly system: 'ironrsm' | 'ironkv';
+  /** The least number of increments. */
+  readonly operations: number;
+  /** Increments in flight, for the client of each build. */
+  readonly inFlight: number;
+}
+
+/** What happened. The upgrade worked if `mistake` is null. */
+export interface UpgradeReport {
+  readonly answered: number;
+  /** By stage (all nodes old, then after each replacement), the answers to the client of each build. */
+  readonly stages: readonly Readonly<Record<Build, number>>[];
+  readonly lost: number;
+  readonly violations: number;
+  readonly mistake: string | null;
+  /** By node, the time from its signal until the new process was ready. */
+  readonly upgradedMs: readonly number[];
+  /** Of `upgradedMs`, how long the new process waited for a CPU; null if unknown. */
+  readonly waitedMs: readonly (number | null)[];
+  readonly pauseMs: number;
+}
+
+type Build = 'old' | 'new';
+
+interface Libraries {
+  readonly ironrsm: typeof ironrsm;
+  readonly ironkv: typeof ironkv;
+}
+
+const opened = <A>(result: E.Either<string, A>): A => {
+  if (E.isLeft(result)) throw new Error(result.left);
+  return result.right;
+};
+
+const openClient = async (
+  libraries: Libraries,
+  system: UpgradeOptions['system'],
+  { name: cluster, replicas }: ProcessCluster,
+): Promise<readonly [{ close(): Promise<void> }, Increment]> => {
+  if (system === 'ironkv') {
+    const store = opened(await libraries.ironkv.KvStoreClient.open({ cluster, hosts: replicas }));
+    return [store, () => store.increment(Buffer.from('counter'), 1, patience)];
+  }
+  const client = opened(await libraries.ironrsm.RsmClient.open({ cluster, replicas }));
+  const counter = new libraries.ironrsm.CounterClient(client);
+  return [client, () => counter.increment(patience)];
+};
+
+const moveAllKeys = async ({ name, replicas, administrators }: ProcessCluster, recipient: EndPoint): Promise<void> => {
+  const administrator = opened(await ironkv.Administrator.open({ cluster: name, hosts: replicas, administrators }));
+  const moved = await administrator.shard({ lo: new Uint8Array(), hi: null, recipient }, patience.timeoutMs);
+  await administrator.close();
+  if (E.isLeft(moved)) throw new Error(moved.left.message);
+};
+
+const replaceAll = async (cluster: ProcessCluster, before: Libraries, options: UpgradeOptions) => {
+  const { system, operations, inFlight } = options;
+  const share = Math.ceil(operations / 4);
+  const load = new Load();
+  const stages: Record<Build, number>[] = [];
+  let stage = { old: 0, new: 0 };
+  /** Waits for a share of the operations, and for answers to both clients. */
+  const runStage = async (): Promise<void> => {
+    stage = { old: 0, new: 0 };
+    stages.push(stage);
+    await load.answers(share);
+    while (stage.old === 0 || stage.new === 0) await load.freshAnswer();
+  };
+  for (const [build, libraries] of [
+    ['old', before],
+    ['new', { ironrsm, ironkv }],
+  ] as const) {
+    const [client, increment] = await openClient(libraries, system, cluster);
+    const counted: Increment = async () => {
+      const count = await increment();
+      if (E.isRight(count)) stage[build]++;
+      return count;
+    };
+    load.drive(client, counted, inFlight);
+  }
+  await runStage();
+  const upgradedMs: number[] = [];
+  const waitedMs: (number | null)[] = [];
+  for (const [i, node] of cluster.nodes.entries()) {
+    const fromMs = performance.now();
+    // The clients keep going, so that requests are in flight when the node ends.
+    load.until = load.answered.length + share;
+    await node.end(i === 0 ? 'SIGKILL' : 'SIGTERM');
+    // A majority keeps answering meanwhile. A host of IronKV is the only one with its keys.
+    if (system === 'ironrsm') await load.freshAnswer();
+    const { pid = 0 } = await cluster.restart(node, { bin: undefined });
+    upgradedMs.push(Math.round(performance.now() - fromMs));
+    waitedMs.push(processorWaitMs(pid) ?? null);
+    // From a host of this build to one of the earlier build, for as long as there is one.
+    if (system === 'ironkv') await moveAllKeys(cluster, cluster.replicas[(i + 1) % 3] as EndPoint);
+    await runStage();
+  }
+  await load.close();
+  return { load, stages, upgradedMs, waitedMs };
+};
+
+/** Runs one upgrade, and ends all its processes. */
+export const rollingUpgrade = async (options: UpgradeOptions): Promise<UpgradeReport> => {
+  const { from, system } = options;
+  const { bin, load: loadModule } = earlierBuild(from);
+  const before: Libraries = {
+    ironrsm: await loadModule('systems/ironrsm/index.js'),
+    ironkv: await loadModule('systems/ironkv/index.js'),
+  };
+  const cluster = await ProcessCluster.start({
+    name: 'upgrade',
+    nodes: 3,
+    system,
+    check: 'inline',
+    durable: true,
+    within: `${packageRoot}/.ironkeel`,
+    bin,
+    ...(system === 'ironrsm' ? { application: 'counter' as const } : { administrators: 1 }),
+  });
+  const [killed] = cluster.nodes;
+  const { load, ...timings } = await replaceAll(cluster, before, options).catch(async (error: unknown) => {
+    await cluster.stop();
+    throw error;
+  });
+  const killedExit = await killed?.exited;
+  const reports = await cluster.stop();
+  const violations = reports.reduce((sum, { stats }) => sum + (stats?.violations ?? 0), 0);
+  const failed = reports.find(({ exit }) => exit !== killedExit && exit.code !== 0);
+  const mistake =
+    load.failures[0] ?? mistakeIn(load.answered) ?? (failed && `${failed.id}: ${failed.lastWords}`) ?? null;
+  const { answered, failures } = load;
+  return {
+    answered: answered.length,
+    lost: failures.length,
+    violations,
+    mistake,
+    ...timings,
+    pauseMs: longestPauseMs(answered),
+  };
+};

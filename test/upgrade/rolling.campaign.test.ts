@@ -1,0 +1,3 @@
+import { itUpgrades } from './rolling.js';
+
+itUpgrades(20_000, 96);
