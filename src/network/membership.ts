@@ -6,12 +6,12 @@ import type { EndPoint } from '../spec/endpoint.js';
 import type { DatagramDrop } from './counters.js';
 import { clusterIdOf, type FrameHead, frameHeadOf, isSpokenBy, isSpokenIn, outsider, speakerIn } from './frame.js';
 
-/** The configuration in which a cluster begins. Datagrams name no other: IronRSM's ballots name its own. */
+/** What datagrams name until the cluster agrees on a later protocol version. IronRSM's ballots name its own. */
 export const firstConfiguration = 1;
 
 /** What a member takes part in. */
 export interface Standing {
-  /** Below 2^32. */
+  /** The protocol version that the members have agreed on, below 2^32. Members that differ do not hear each other. */
   readonly configuration: number;
   readonly birth: number;
   /** The life of each member that belongs to the birth. */
@@ -32,6 +32,8 @@ export class Membership {
   readonly #admitted = new Set<EndPoint>();
   /** Whether clients are heard no longer. */
   isStopping = false;
+  /** Called for each datagram of a node of this cluster that uses a protocol version below the agreed one. */
+  onOlderVersion: (source: EndPoint, version: number) => void = () => undefined;
 
   constructor(clusterName: string) {
     this.#clusterId = clusterIdOf(clusterName);
@@ -47,6 +49,15 @@ export class Membership {
     this.#heads = new Map(
       [...lives].map(([member, life]) => [member, frameHeadOf(this.#clusterId, { configuration, birth, life })]),
     );
+  }
+
+  /** The members have agreed on a later protocol version. They keep the lives in which they are known. */
+  raiseVersion(configuration: number): void {
+    if (this.#standing === undefined) return;
+    const raised = (head: FrameHead): FrameHead => frameHeadOf(this.#clusterId, { ...speakerIn(head), configuration });
+    this.#standing = { ...this.#standing, configuration };
+    this.#client = raised(this.#client);
+    this.#heads = new Map([...this.#heads].map(([member, head]) => [member, raised(head)]));
   }
 
   /**
@@ -73,9 +84,14 @@ export class Membership {
     const hasLife = standing.hearsAllLives === true && !isSpokenBy(datagram, this.#client);
     if (hasLife && isSpokenIn(datagram, member ?? this.#client)) return undefined;
     if (member === undefined && isSpokenBy(datagram, this.#outsider)) return undefined;
-    const { configuration, birth } = speakerIn(datagram);
+    const { configuration, birth, life } = speakerIn(datagram);
     if (birth !== standing.birth) return 'droppedBirth';
-    return configuration === standing.configuration ? 'droppedLife' : 'droppedConfiguration';
+    if (configuration === standing.configuration) return 'droppedLife';
+    if (configuration < firstConfiguration || configuration > standing.configuration) return 'droppedConfiguration';
+    // A client repeats the version of its first reply for as long as it lives.
+    if (member === undefined && life === outsider.life) return undefined;
+    this.onOlderVersion(source, configuration);
+    return 'droppedConfiguration';
   }
 
   /** Whether what `objectionTo` let pass comes from a client, and is to be dropped since this node stops. */

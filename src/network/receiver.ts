@@ -4,6 +4,7 @@
  */
 import { type EndPoint, parseEndPoint } from '../spec/endpoint.js';
 import { E } from '../spec/prelude.js';
+import { versionSource } from '../spec/version-source.js';
 import { BytePool } from './codec/byte-pool.js';
 import type { Codec } from './codec/codec.js';
 import type { NetworkCounters } from './counters.js';
@@ -234,7 +235,7 @@ export class Receiver<M> {
     const known = this.#sources.get(address)?.get(port);
     if (known !== undefined) return known;
     const parsed = parseEndPoint(`${address}:${port}`);
-    if (E.isLeft(parsed)) return undefined;
+    if (E.isLeft(parsed) || parsed.right === versionSource) return undefined;
     if (this.#sourcesCount >= this.#sizes.sourcesMax) {
       this.#sources.clear();
       this.#sourcesCount = 0;

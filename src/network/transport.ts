@@ -127,6 +127,8 @@ export class Transport<M> {
   #onBirth: (source: EndPoint, birth: number) => boolean = () => false;
   /** In which a client speaks. */
   #birth = outsider.birth;
+  /** As whom a member speaks. */
+  #speaker: Speaker | undefined;
   #silent = false;
   #closed: Promise<void> | undefined;
 
@@ -264,8 +266,22 @@ export class Transport<M> {
     const life = standing.lives.get(this.me);
     if (this.#membership === undefined || life === undefined) throw new Error(`${this.me} is no member`);
     this.#membership.enter(standing);
-    this.#sender.speakAs({ configuration: standing.configuration, birth: standing.birth, life });
+    this.#speaker = { configuration: standing.configuration, birth: standing.birth, life };
+    this.#sender.speakAs(this.#speaker);
     if (this.#receiver.hearEarly()) this.#onMessages();
+  }
+
+  /** After `enter`: the members have agreed on a later protocol version, and nodes below it are not heard any more. */
+  raiseVersion(version: number): void {
+    if (this.#speaker === undefined) throw new Error(`${this.me} has not entered a cluster`);
+    this.#membership?.raiseVersion(version);
+    this.#speaker = { ...this.#speaker, configuration: version };
+    this.#sender.speakAs(this.#speaker);
+  }
+
+  /** Calls back for each datagram that is dropped because its node uses a protocol version below the agreed one. */
+  onOlderVersion(callback: (source: EndPoint, version: number) => void): void {
+    if (this.#membership !== undefined) this.#membership.onOlderVersion = callback;
   }
 
   /** From now on nothing new is heard of clients; what was sent to them still arrives. */

@@ -7,6 +7,7 @@ import { frozen } from '../spec/frozen.js';
 import type { E } from '../spec/prelude.js';
 import type { NodeHealth } from './health.js';
 import type { Component, HostRefinement, ServiceCheck, StepInvariant } from './host/host-refinement.js';
+import { versionInvariant } from './host/version-invariant.js';
 import { witnessOf } from './host/witness.js';
 import { type AnswersFirst, ProtocolRunner } from './run/protocol-runner.js';
 import type { HostOf, HostTypes } from './system-types.js';
@@ -97,6 +98,53 @@ export const letsForgottenIn = ({
   readonly returning?: { readonly onlyNew?: true } | undefined;
 }): boolean => returning !== undefined && returning.onlyNew !== true;
 
+/** The protocol of an earlier version, as `rulesOf` makes it. It only replays that version's WAL. */
+export interface Rules {
+  readonly refinement: HostRefinement<HostTypes>;
+  readonly constantsFor: ConstantsFor<unknown>;
+}
+
+/**
+ * How to get from one version to the next. The states here are stored states: they lack the `fixed` fields. The
+ * constants `C` are those of this build.
+ */
+export interface EarlierVersion<C = unknown> {
+  /** Loads this version's protocol. Omit it if the next version accepts all of its steps, with the same results. */
+  readonly rules?: () => Promise<Rules>;
+  /** Converts a state of this version to the next one. It must be pure. Omit it if the form is the same. */
+  readonly migrate?: (state: never, constants: C) => unknown;
+  /**
+   * The inverse of `migrate`, for states before the switchover. With it, and without `rules`, a node keeps writing this
+   * version's files until all members are upgraded, so that the operator can roll back.
+   */
+  readonly revert?: (state: never, constants: C) => unknown;
+}
+
+/** The versions of a protocol whose files a build can read. */
+export interface VersionHistory<C = never> {
+  /** The version in this build, from 1. Raise it with every change of the protocol's steps, messages or state. */
+  readonly current: number;
+  /** By version. An entry must not change after its release. */
+  readonly earlier?: Readonly<Record<number, EarlierVersion<C>>>;
+}
+
+/** How a running cluster starts to use new messages and semantics. */
+export interface Switchover<S, M> {
+  /**
+   * The input that says that all members support `version`. The node receives it from `versionSource`, about once a
+   * second, until `active` has reached that version.
+   */
+  readonly message: (version: number) => M;
+  /** The version whose semantics the node uses in this state; 1 in the initial state. It never decreases. */
+  readonly active: (state: S) => number;
+}
+
+/** The versions of a protocol (docs/guides/evolve-a-system.md). */
+export interface Versions<C, S, M> extends VersionHistory<C> {
+  /** Omit it if all changes are local to a node, so that nodes of any two versions work together. */
+  readonly switchover?: Switchover<S, M>;
+}
+
 /** The nodes of a system, without host code. */
 export interface NodeDefinition<T extends HostTypes> {
   readonly protocol: ActionProtocol<T['constants'], T['state'], T['message'], T['step']>;
@@ -117,9 +165,11 @@ export interface NodeDefinition<T extends HostTypes> {
   readonly openerOf?: ((message: T['message']) => string | undefined) | undefined;
   /** Absent where a node that lost its memory can never take part again. */
   readonly returning?: Returning<T['state']>;
+  /** Absent: the protocol is at version 1. */
+  readonly versions?: Versions<T['constants'], T['state'], T['message']>;
   /**
-   * The version of the form that its state has on disk, from 1. Who changes the state so that what the build before
-   * wrote is none any more raises it.
+   * A node refuses a checkpoint with another number than this one (1 by default). To migrate old checkpoints instead,
+   * leave it unchanged and use `versions`.
    */
   readonly stateVersion?: number;
   /**
@@ -157,6 +207,8 @@ export interface Hosted<T extends HostTypes> {
   readonly restore?: (host: T['host'], state: T['state']) => void;
   /** As `Returning` says it of the protocol's state: where nobody keeps that, the host alone knows. */
   readonly members?: KnownMembers<T['host']>;
+  /** `Switchover.active` for the host. A node with `--check off` keeps no protocol state, and asks this instead. */
+  readonly activeVersion?: (host: T['host']) => number;
   /** What a node counts, by name. */
   readonly counters?: (host: T['host']) => Readonly<Record<string, number>>;
   /** As `NodeDefinition` says it of the protocol's state, for as long as the host acts. */
@@ -181,6 +233,8 @@ export interface SystemDefinition<T extends HostTypes> {
   readonly members?: Hosted<T>['members'];
   readonly openerOf?: NodeDefinition<T>['openerOf'];
   readonly counters?: Hosted<T>['counters'];
+  readonly versions?: NodeDefinition<T>['versions'];
+  readonly activeVersion?: Hosted<T>['activeVersion'];
   readonly stateVersion?: NodeDefinition<T>['stateVersion'];
   readonly varying?: NodeDefinition<T>['varying'];
   /** What operators are told: of the host while it acts, else of the protocol's state. */
@@ -205,17 +259,19 @@ export const hostedBy = <T extends ActionTypes>(
     stepInvariants = [],
     openerOf,
     returning,
+    versions,
     stateVersion,
     varying,
     health,
     answersFirst,
   }: NodeDefinition<T>,
-  { createHost, components, counters, restore, members, health: hostHealth, handOver }: Hosted<T>,
+  { createHost, components, counters, restore, members, health: hostHealth, handOver, activeVersion }: Hosted<T>,
 ): SystemDefinition<T> => {
   const trace: HostRefinement<T>['trace'] = {
     strip: (state) => Object.fromEntries(Object.entries(state as object).filter(([name]) => !isAmong(fixed, name))),
     restore: (initial, stripped) => ({ ...(initial as object), ...(stripped as object) }),
   };
+  const ofVersions = versions?.switchover ? [versionInvariant(versions.switchover.active, versions.current)] : [];
   return {
     name: protocol.name,
     // Host code that writes into them would change them for its judge.
@@ -228,6 +284,8 @@ export const hostedBy = <T extends ActionTypes>(
     ...(returning && { returning }),
     ...(members && { members }),
     ...(counters && { counters }),
+    ...(versions && { versions }),
+    ...(activeVersion && { activeVersion }),
     ...(stateVersion !== undefined && { stateVersion }),
     ...(varying && { varying }),
     health: { host: hostHealth, state: health },
@@ -235,7 +293,10 @@ export const hostedBy = <T extends ActionTypes>(
     ...(restore && { restore: (host, state) => restore(host, trace.restore(state, copied(trace.strip(state)))) }),
     understudy: (me, from) => new ProtocolRunner(protocol as never, me, from, answersFirst),
     refinement: {
-      ...{ protocol, codec, components, stepInvariants },
+      protocol,
+      codec,
+      components,
+      stepInvariants: [...stepInvariants, ...ofVersions],
       witness: witnessOf(protocol),
       trace,
     },

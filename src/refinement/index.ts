@@ -21,6 +21,7 @@ export {
   type ClusterNode,
   type ConstantsFor,
   clusterIn,
+  type EarlierVersion,
   foundersOf,
   type Hosted,
   hostedBy,
@@ -29,8 +30,12 @@ export {
   type NodeDefinition,
   nodesOfAll,
   type Returning,
+  type Rules,
   type Side,
+  type Switchover,
   type SystemDefinition,
+  type VersionHistory,
+  type Versions,
   type WrittenCluster,
   writtenNode,
 } from './definition.js';
@@ -67,3 +72,4 @@ export {
   toPlain,
   UnsupportedValue,
 } from './values/index.js';
+export { type RuleParts, rulesOf } from './versions.js';

@@ -25,3 +25,4 @@ export type { IoEvent, Packet } from './packet.js';
 export { E, O, unreachable } from './prelude.js';
 export type { SentSet, Service } from './service.js';
 export * as temporal from './temporal.js';
+export { versionSource } from './version-source.js';

@@ -6,6 +6,7 @@ import type { Birth, Term } from '../birth/messages.js';
 import { type Disk, writeAll } from '../host/disk.js';
 import { refusalWords } from '../host/folder.js';
 import { JournalWriteError } from '../host/journal/index.js';
+import { baseVersion } from '../refinement/versions.js';
 import { E } from '../spec/prelude.js';
 
 /** Who owns a folder. */
@@ -16,10 +17,18 @@ export interface StoreOwner {
   readonly node: string;
 }
 
+/** The protocol versions that a node must remember (docs/adr/0032-protocol-versions.md). Neither ever decreases. */
+export interface StoredVersions {
+  /** Builds that do not support this version refuse the data directory. */
+  readonly pinned: number;
+  /** All members were pinned to this version, so the protocol may use it. */
+  readonly agreed: number;
+}
+
 /** What stands in the file. */
 export interface Identity extends StoreOwner {
   readonly format: 'ironkeel-node';
-  readonly version: 1 | typeof version;
+  readonly version: 1 | typeof initialVersion | typeof version;
   readonly life: number;
   /** What decides what is executed, as it was when the node began. */
   readonly terms: readonly Term[];
@@ -27,6 +36,8 @@ export interface Identity extends StoreOwner {
   readonly birth: Birth | null;
   /** When the node's clock read 0, in milliseconds since 1970. */
   readonly clockSinceMs: number;
+  /** Absent while both are 1. */
+  readonly protocol?: StoredVersions;
 }
 
 const fileName = 'node.json';
@@ -34,8 +45,19 @@ const fileName = 'node.json';
 /** Whether `directory` is the folder of some life of a node. */
 export const hasIdentity = (disk: Disk, directory: string): boolean => disk.exists(join(directory, fileName));
 
-/** The version of the form. A folder of version 1 is read too, and stays so: its files need not name its life. */
-export const version = 2;
+/** The newest version of the form. Only a file with `protocol` has it, so that builds without that field refuse it. */
+export const version = 3;
+
+/** The version of a new data directory. One of version 1 is read too: its files need not name its life. */
+export const initialVersion = 2;
+
+/** `identity` with these protocol versions. */
+export const withVersions = (identity: Identity, protocol: StoredVersions): Identity =>
+  protocol.pinned > baseVersion ? { ...identity, version, protocol } : identity;
+
+/** The protocol versions in `identity`. */
+export const versionsIn = ({ protocol }: Identity): StoredVersions =>
+  protocol ?? { pinned: baseVersion, agreed: baseVersion };
 
 /**
  * The term of a node that began from snapshots: their digest, by which nodes find out that they began from the same. No
@@ -61,7 +83,9 @@ const identityIn = (text: string): E.Either<string, Identity> => {
   try {
     const { digest, ...read } = JSON.parse(text) as Identity & { readonly digest: string };
     if (read.format !== 'ironkeel-node' || digest !== digestOf(read)) return changed;
-    return read.version === version || read.version === 1 ? E.right(read) : E.left(otherVersion(read.version, version));
+    return [1, initialVersion, version].includes(read.version)
+      ? E.right(read)
+      : E.left(otherVersion(read.version, version));
   } catch {
     return changed;
   }
@@ -125,7 +149,14 @@ export const openIdentity = (
     // A crash may have come before the first one had its name.
     if (disk.names(directory).some((name) => name !== `${fileName}.draft`))
       return E.left(`${directory} is not empty, and holds no node: name another folder with --data-dir`);
-    const identity = { format: 'ironkeel-node', version, ...owner, ...first(), terms, birth: null } as const;
+    const identity = {
+      format: 'ironkeel-node',
+      version: initialVersion,
+      ...owner,
+      ...first(),
+      terms,
+      birth: null,
+    } as const;
     writeIdentity(disk, directory, identity);
     return E.right(identity);
   }

@@ -4,8 +4,10 @@ import { type JournalIdentity, JournalWriteError, JournalWriter } from '../host/
 import type { StepRecord } from '../host/step/step-io.js';
 import { actionText } from '../refinement/host/action-text.js';
 import type { HostTypes } from '../refinement/system-types.js';
+import { versionField } from '../refinement/versions.js';
 import { E } from '../spec/prelude.js';
 import type { NodeStore, StoreParts } from './node-store.js';
+import type { Replay } from './replay.js';
 import { SyncGate, type Syncing } from './sync-gate.js';
 
 /** Who has the protocol's state while the node runs. */
@@ -59,15 +61,15 @@ export class KeptNode<T extends HostTypes> {
   }
 
   /**
-   * Lets the node resume what `store` holds, and writes nothing. `then`: as in `NodeStore.recover`. Nobody else may
+   * Lets the node resume what `store` holds, and writes nothing. `replay`: as in `NodeStore.recover`. Nobody else may
    * write there. `Left`: one sentence without its first words.
    */
   static resume<T extends HostTypes>(
     store: NodeStore<T>,
     parts: KeptParts<T>,
-    then: T['constants'],
+    replay: Replay,
   ): E.Either<string, KeptNode<T>> {
-    const recovered = store.recover(then);
+    const recovered = store.recover(replay);
     if (E.isLeft(recovered)) return recovered;
     if (recovered.right !== undefined) parts.keeper.resume(recovered.right);
     return E.right(new KeptNode(parts, store, recovered.right));
@@ -83,7 +85,7 @@ export class KeptNode<T extends HostTypes> {
     const fileBytesMax = Number.MAX_SAFE_INTEGER; // A new file begins whenever a state is written.
     try {
       const limits = { fileBytesMax, heldBytesMax, preallocatedBytes };
-      const identity = { ...this.#parts.identity, life: this.store.life };
+      const identity = { ...this.#parts.identity, life: this.store.life, ...versionField(this.store.writtenVersion) };
       const writer = new JournalWriter({ disk, directory, identity, actionText, ...limits, durable: true });
       this.store.begin(writer, this.#first ?? definition.refinement.protocol.init(constants, me));
       this.#records = writer;

@@ -2,14 +2,15 @@
 import { join } from 'node:path';
 import type { Disk } from '../host/disk.js';
 import { refusalWords } from '../host/folder.js';
+import { baseVersion, versionField } from '../refinement/versions.js';
 import { E } from '../spec/prelude.js';
-import { type Identity, version, writeIdentity } from './identity.js';
+import { type Identity, initialVersion, withVersions, writeIdentity } from './identity.js';
 import { firstPlace, type StateHead, stateFile } from './node-records.js';
 import { writeSnapshot } from './snapshot.js';
 
 /**
- * Makes it: on the disk when this returns. `state` is a protocol's, without what constants give, and `stateVersion`
- * that of its form. `Left`: one sentence; what is in a folder that is not empty stays as it is.
+ * Makes it: on the disk when this returns. `state` is a protocol's, without what constants give, in the form
+ * that `stateVersion` and `protocolVersion` name. `Left`: one sentence; what is in a folder that is not empty stays as it is.
  */
 export const makeNodeFolder = (
   disk: Disk,
@@ -17,16 +18,25 @@ export const makeNodeFolder = (
   identity: Omit<Identity, 'format' | 'version' | 'birth'>,
   state: unknown,
   stateVersion: number | undefined,
+  protocolVersion: number,
 ): E.Either<string, void> => {
   try {
     disk.makeFolder(directory);
     if (disk.names(directory).length > 0)
       return E.left(`${directory} is not empty, and nothing in it is overwritten: name another folder`);
     const name = stateFile(firstPlace);
-    const head: StateHead = { nowMs: 0, version: stateVersion, life: identity.life, name };
+    const head: StateHead = {
+      nowMs: 0,
+      version: stateVersion,
+      life: identity.life,
+      name,
+      ...versionField(protocolVersion),
+    };
     writeSnapshot(disk, join(directory, name), head, state, true);
     // Last: where it is missing the folder is refused, so that no node begins from a part of a state.
-    writeIdentity(disk, directory, { format: 'ironkeel-node', version, ...identity, birth: null });
+    const first: Identity = { format: 'ironkeel-node', version: initialVersion, ...identity, birth: null };
+    // The state may be from after a switchover, and then no later checkpoint may be written in an older form.
+    writeIdentity(disk, directory, withVersions(first, { pinned: protocolVersion, agreed: baseVersion }));
     return E.right(undefined);
   } catch (error) {
     return E.left(`the folder ${directory} cannot be written: ${refusalWords(error)}`);

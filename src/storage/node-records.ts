@@ -16,9 +16,11 @@ import type { SystemDefinition } from '../refinement/definition.js';
 import { actionIn } from '../refinement/host/action-text.js';
 import { refineStep } from '../refinement/host/macro-step.js';
 import type { HostTypes } from '../refinement/system-types.js';
+import { baseVersion, currentVersion, migrated, versionProblem } from '../refinement/versions.js';
 import type { EndPoint } from '../spec/endpoint.js';
 import { E } from '../spec/prelude.js';
-import { type Identity, otherVersion, type StoreOwner, snapshotTerm, startThat } from './identity.js';
+import { type Identity, otherVersion, type StoreOwner, snapshotTerm, startThat, versionsIn } from './identity.js';
+import type { Replay } from './replay.js';
 import { readSnapshot } from './snapshot.js';
 import { strangeField } from './state-form.js';
 
@@ -73,6 +75,8 @@ export interface Recovered<S> {
   readonly state: S | undefined;
   /** The last clock reading in the records. */
   readonly lastMs: number;
+  /** The protocol version under which its files were written; `undefined` if it has none yet. */
+  readonly version: number | undefined;
 }
 
 /** What `read` finds; a disk that fails is a reason to stop, and never one to begin anew. */
@@ -94,6 +98,8 @@ export interface StateHead {
   /** Of the node that wrote it, and the name that it gave the file; absent in those of earlier builds. */
   readonly life?: number;
   readonly name?: string;
+  /** The protocol version whose form the state has; absent: 1. */
+  readonly protocolVersion?: number;
 }
 
 /** What is said of a file that a node wrote and cannot do without. */
@@ -176,13 +182,21 @@ const strayAfter = (parts: RecordsParts, last: Place): Place | undefined =>
 export const headerIn = (parts: RecordsParts, identity: Identity): E.Either<string, JournalHeader | undefined> =>
   reading(parts.directory, () => headerAt(parts, identity, lastState(parts) ?? firstPlace));
 
+/** A checkpoint in the form of the rules that replay the WAL after it. */
+interface Checkpoint {
+  readonly state: unknown;
+  readonly nowMs: number;
+  readonly protocolVersion: number;
+}
+
 /** The state after all steps that `reader` reads. */
 const runThrough = <T extends HostTypes>(
   { definition, me, mayRun }: FollowedParts<T>,
-  reader: JournalReader<T['action']>,
-  initial: T['state'],
+  replay: Replay,
+  reader: JournalReader<unknown>,
+  initial: unknown,
   sinceMs: number,
-): E.Either<string, { readonly state: T['state']; readonly lastMs: number }> => {
+): E.Either<string, { readonly state: unknown; readonly lastMs: number }> => {
   let state = initial;
   let lastMs = sinceMs;
   for (let item = reader.next(); item.tag !== 'nothing'; item = reader.next()) {
@@ -195,74 +209,131 @@ const runThrough = <T extends HostTypes>(
     }
     if (item.tag !== 'step') continue;
     const { record } = item;
-    const verdict = refineStep(definition.refinement, me, state, record);
+    const verdict = refineStep(replay.refinement, me, state, record);
     if (E.isLeft(verdict))
-      return E.left(`step ${record.step} in ${reader.path} is none of this build's protocol (${verdict.left.code})`);
+      return E.left(
+        `step ${record.step} in ${reader.path} is none of this build's protocol (${verdict.left.code} under version ${replay.version} of ${definition.name}): if the protocol has changed, declare the earlier rules in versions.earlier, or start the build that wrote the WAL and stop it with SIGTERM`,
+      );
     state = verdict.right.at(-1)?.after ?? state;
     for (const event of record.events) if (event.tag === 'clock') lastMs = event.timeMs;
   }
   return E.right({ state, lastMs });
 };
 
-/** The state after the steps from `place` on, with the constants of now. `began`: whether `initial` was written. */
+/** Migrates a state of the replay's version to this build's, and gives it the constants of now. */
+const ofNow = <T extends HostTypes>(
+  { definition, constants, me, directory }: FollowedParts<T>,
+  replay: Replay,
+  state: unknown,
+): E.Either<string, T['state']> => {
+  const { protocol, trace } = definition.refinement;
+  const current = currentVersion(definition);
+  const stored = migrated(definition, constants, replay.refinement.trace.strip(state), replay.version, current);
+  if (E.isLeft(stored)) return E.left(`the state in ${directory} cannot be read: ${stored.left}`);
+  const initial = protocol.init(constants, me);
+  const varying = replay.version < current ? definition.varying : undefined;
+  const strange = varying && strangeField(trace.strip(initial), stored.right, varying);
+  if (strange === undefined) return E.right(trace.restore(initial, stored.right));
+  return E.left(
+    `the state in ${directory} does not have the form of version ${current} after its migration (field ${strange}): fix migrate in versions.earlier`,
+  );
+};
+
+/** The state after the steps from `place` on. `checkpoint`: the one at `place`, if there is one. */
 const replayed = <T extends HostTypes>(
   parts: FollowedParts<T>,
   identity: Identity,
+  replay: Replay,
   place: Place,
-  initial: T['state'],
-  began: boolean,
-  sinceMs: number,
+  checkpoint: Checkpoint | undefined,
 ): E.Either<string, Recovered<T['state']>> => {
-  const { definition, constants, me, disk } = parts;
-  const { protocol, trace } = definition.refinement;
-  const ofNow = (state: T['state']): T['state'] => trace.restore(protocol.init(constants, me), trace.strip(state));
+  const recovered = (state: unknown, lastMs: number, version: number): E.Either<string, Recovered<T['state']>> =>
+    E.map((now: T['state']) => ({ state: now, lastMs, version }))(ofNow(parts, replay, state));
   const header = headerAt(parts, identity, place);
   if (E.isLeft(header)) return header;
-  if (header.right === undefined) return E.right({ state: began ? ofNow(initial) : undefined, lastMs: sinceMs });
-  const reader = new JournalReader<T['action']>([journalAt(parts, place)], actionIn, disk);
+  if (header.right === undefined)
+    return checkpoint === undefined
+      ? E.right({ state: undefined, lastMs: 0, version: undefined })
+      : recovered(checkpoint.state, checkpoint.nowMs, checkpoint.protocolVersion);
+  const version = Math.max(header.right.protocolVersion ?? baseVersion, checkpoint?.protocolVersion ?? baseVersion);
+  const initial = checkpoint?.state ?? replay.refinement.protocol.init(replay.constants, parts.me);
+  const reader = new JournalReader<unknown>([journalAt(parts, place)], actionIn, parts.disk);
   try {
-    const last = runThrough(parts, reader, initial, sinceMs);
+    const last = runThrough(parts, replay, reader, initial, checkpoint?.nowMs ?? 0);
     if (E.isLeft(last)) return last;
     const stray = parts.mayRun === true ? undefined : strayAfter(parts, journalPlace(reader.path) ?? place);
     if (stray !== undefined) return missing(join(parts.directory, stateFile(stray)));
-    const isNew = !began && reader.steps === 0;
-    return E.right({ state: isNew ? undefined : ofNow(last.right.state), lastMs: last.right.lastMs });
+    const { state, lastMs } = last.right;
+    const isNew = checkpoint === undefined && reader.steps === 0;
+    return isNew ? E.right({ state: undefined, lastMs, version }) : recovered(state, lastMs, version);
   } finally {
     reader.close();
   }
 };
 
+const readCheckpoint = <T extends HostTypes>(
+  { disk, definition, constants, me }: FollowedParts<T>,
+  identity: Identity,
+  replay: Replay,
+  path: string,
+): E.Either<string, Checkpoint> => {
+  const read = readSnapshot(disk, path);
+  if (E.isLeft(read)) return E.left(`${path}: ${read.left}`);
+  const head = read.right.head as StateHead;
+  const { nowMs, version = 1, protocolVersion = baseVersion } = head;
+  const foreign = misplaced(path, head, identity);
+  if (foreign !== undefined) return E.left(foreign);
+  const { stateVersion = 1, varying } = definition;
+  if (version !== stateVersion) return E.left(`${path} ${otherVersion(version, stateVersion)}`);
+  const problem = versionProblem(definition, protocolVersion);
+  if (problem !== undefined) return E.left(`${path} ${problem}`);
+  // The build that wrote these files declared no rules for the WAL's version, and so moved on within one WAL.
+  if (protocolVersion > replay.version)
+    return E.left(
+      `${path} is of protocol version ${protocolVersion}, but this build would replay its WAL under version ${replay.version}: restore versions.earlier[${replay.version}] to what was released`,
+    );
+  const stored = migrated(definition, constants, read.right.state, protocolVersion, replay.version);
+  if (E.isLeft(stored)) return E.left(`${path} cannot be read: ${stored.left}`);
+  const { protocol, trace } = replay.refinement;
+  const initial = protocol.init(replay.constants, me);
+  const strange = varying && strangeField(trace.strip(initial), stored.right, varying);
+  if (strange === undefined) return E.right({ state: trace.restore(initial, stored.right), nowMs, protocolVersion });
+  return E.left(
+    protocolVersion === replay.version
+      ? `${path} has another form than this build's, of the same version (${strange}): ${startThat}`
+      : `${path} does not have the form of version ${replay.version} after its migration (field ${strange}): fix migrate in versions.earlier`,
+  );
+};
+
+/** Why this build is too old for the data directory; `undefined` if it is not. */
+export const pinProblem = <T extends HostTypes>(
+  { definition, directory }: Pick<FollowedParts<T>, 'definition' | 'directory'>,
+  identity: Identity,
+): string | undefined => {
+  const { pinned } = versionsIn(identity);
+  const current = currentVersion(definition);
+  return pinned <= current
+    ? undefined
+    : `the cluster of ${directory} has moved to version ${pinned} of the ${definition.name} protocol, and this build supports versions up to ${current}: use a newer build`;
+};
+
 /**
- * What the node was when it ended, or now, if it runs. `then`: the constants under which its last records were written,
- * as what is a node's own business may have changed since. `Left`: one sentence.
+ * What the node was when it ended, or now, if it runs, in the form of this build. `replay`: the rules and constants
+ * under which its last records were written; both may have changed since. `Left`: one sentence.
  */
 export const recoveredFrom = <T extends HostTypes>(
   parts: FollowedParts<T>,
   identity: Identity,
-  then: T['constants'],
-): E.Either<string, Recovered<T['state']>> => {
-  const { disk, directory, definition, me } = parts;
-  const { protocol, trace } = definition.refinement;
-  return reading(directory, () => {
+  replay: Replay,
+): E.Either<string, Recovered<T['state']>> =>
+  reading(parts.directory, () => {
     const last = lastState(parts);
-    const initial = protocol.init(then, me);
-    const path = join(directory, stateFile(last ?? firstPlace));
+    const path = join(parts.directory, stateFile(last ?? firstPlace));
     if (last === undefined) {
       const wasRestored = identity.terms.some(({ name }) => name === snapshotTerm);
-      const replay = replayed(parts, identity, firstPlace, initial, false, 0);
-      return wasRestored && E.isRight(replay) ? missing(path) : replay;
+      const recovered = replayed(parts, identity, replay, firstPlace, undefined);
+      return wasRestored && E.isRight(recovered) ? missing(path) : recovered;
     }
-    const read = readSnapshot(disk, path);
-    if (E.isLeft(read)) return E.left(`${path}: ${read.left}`);
-    const head = read.right.head as StateHead;
-    const { nowMs, version = 1 } = head;
-    const foreign = misplaced(path, head, identity);
-    if (foreign !== undefined) return E.left(foreign);
-    const { stateVersion = 1, varying } = definition;
-    if (version !== stateVersion) return E.left(`${path} ${otherVersion(version, stateVersion)}`);
-    const strange = varying && strangeField(trace.strip(initial), read.right.state, varying);
-    if (strange !== undefined)
-      return E.left(`${path} has another form than this build's, of the same version (${strange}): ${startThat}`);
-    return replayed(parts, identity, last, trace.restore(initial, read.right.state), true, nowMs);
+    const checkpoint = readCheckpoint(parts, identity, replay, path);
+    return E.isLeft(checkpoint) ? checkpoint : replayed(parts, identity, replay, last, checkpoint.right);
   });
-};

@@ -10,18 +10,28 @@ import { refusalWords } from '../host/folder.js';
 import { type JournalHeader, JournalWriteError, type JournalWriter } from '../host/journal/index.js';
 import type { StepRecord } from '../host/step/step-io.js';
 import type { HostTypes } from '../refinement/system-types.js';
+import { reverted, versionField, writtenVersion } from '../refinement/versions.js';
 import { E } from '../spec/prelude.js';
-import { type Identity, openIdentity, writeIdentity } from './identity.js';
+import {
+  type Identity,
+  openIdentity,
+  type StoredVersions,
+  versionsIn,
+  withVersions,
+  writeIdentity,
+} from './identity.js';
 import {
   type FollowedParts,
   headerIn,
   isBefore,
   type Place,
+  pinProblem,
   placeOfFile,
   recoveredFrom,
   type StateHead,
   stateFile,
 } from './node-records.js';
+import type { Replay } from './replay.js';
 import { SnapshotWriter, writeSnapshot } from './snapshot.js';
 import { isStateDue, recordBytesDefault } from './state-due.js';
 
@@ -56,6 +66,7 @@ export class NodeStore<T extends HostTypes> {
   /** Of the last state that was written between steps: its size, and the node's clock then. */
   #stateBytes = 0;
   #stateAtMs = 0;
+  #recoveredVersion: number | undefined;
 
   private constructor(parts: StoreParts<T>, identity: Identity) {
     this.#parts = parts;
@@ -72,7 +83,9 @@ export class NodeStore<T extends HostTypes> {
     const { disk, directory, owner, terms, draw, wallMs } = parts;
     try {
       const identity = openIdentity(disk, directory, owner, terms, () => ({ life: draw(), clockSinceMs: wallMs() }));
-      return E.isLeft(identity) ? identity : E.right(new NodeStore(parts, identity.right));
+      if (E.isLeft(identity)) return identity;
+      const problem = pinProblem(parts, identity.right);
+      return problem === undefined ? E.right(new NodeStore(parts, identity.right)) : E.left(problem);
     } catch (error) {
       if (error instanceof JournalWriteError) return E.left(error.message);
       return E.left(`its folder ${directory} cannot be used: ${refusalWords(error)}`);
@@ -99,7 +112,29 @@ export class NodeStore<T extends HostTypes> {
 
   /** The node takes part: on the disk when this returns. */
   take(birth: Birth): void {
-    const identity = { ...this.#identity, birth };
+    this.#writeIdentity({ ...this.#identity, birth });
+  }
+
+  get versions(): StoredVersions {
+    return versionsIn(this.#identity);
+  }
+
+  /** Stores higher protocol versions: on the disk when this returns. */
+  raiseVersions(versions: StoredVersions): void {
+    this.#writeIdentity(withVersions(this.#identity, versions));
+  }
+
+  /** The protocol version under which files are written now. */
+  get writtenVersion(): number {
+    return writtenVersion(this.#parts.definition, this.versions.pinned);
+  }
+
+  /** The protocol version of the files that `recover` read; `undefined` if there were none. */
+  get recoveredVersion(): number | undefined {
+    return this.#recoveredVersion;
+  }
+
+  #writeIdentity(identity: Identity): void {
     writeIdentity(this.#disk, this.#parts.directory, identity);
     this.#identity = identity;
   }
@@ -113,13 +148,14 @@ export class NodeStore<T extends HostTypes> {
   }
 
   /**
-   * What the node was when it ended; `undefined` where it never took a step. `then`: the constants under which its last
-   * records were written. `Left`: one sentence.
+   * What the node was when it ended; `undefined` where it never took a step. `replay`: the rules and constants
+   * under which its last records were written. `Left`: one sentence.
    */
-  recover(then: T['constants']): E.Either<string, T['state'] | undefined> {
-    const recovered = recoveredFrom(this.#parts, this.#identity, then);
+  recover(replay: Replay): E.Either<string, T['state'] | undefined> {
+    const recovered = recoveredFrom(this.#parts, this.#identity, replay);
     if (E.isLeft(recovered)) return recovered;
     this.#lastMs = recovered.right.lastMs;
+    this.#recoveredVersion = recovered.right.version;
     return E.right(recovered.right.state);
   }
 
@@ -228,10 +264,12 @@ export class NodeStore<T extends HostTypes> {
       version: this.#parts.definition.stateVersion,
       life: this.life,
       name: stateFile(place),
+      ...versionField(this.writtenVersion),
     };
   }
 
   #stripped(state: T['state']): unknown {
-    return this.#parts.definition.refinement.trace.strip(state);
+    const { definition, constants } = this.#parts;
+    return reverted(definition, constants, definition.refinement.trace.strip(state), this.writtenVersion);
   }
 }

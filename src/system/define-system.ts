@@ -27,6 +27,14 @@ import {
 import { type NodeTrace, type Replayed, replayNodeTrace } from '../refinement/host/node-trace.js';
 import { alone } from '../refinement/run/alone.js';
 import type { ModelOf, SystemTypes } from '../refinement/system-types.js';
+import {
+  baseVersion,
+  currentVersion,
+  replayVersion,
+  type Versioned,
+  versionProblem,
+  versionsMistake,
+} from '../refinement/versions.js';
 import { E } from '../spec/prelude.js';
 import { askOnceOf, type ClientParts, type Told } from './asked-system.js';
 import type { ClusterConfig, SystemShape } from './cluster-file/cluster-file.js';
@@ -178,6 +186,17 @@ const assertWhole = (parts: Readonly<Record<string, unknown>>): void => {
     if (parts[name] === undefined) throw new ModuleFault(`a system needs "${name}": ${what}`);
 };
 
+/** An audit also checks invariants and the spec, and a build has those only for its own protocol. */
+const assertAuditable = (system: Versioned, header: WrittenCluster & { readonly protocolVersion?: number }): void => {
+  const { protocolVersion = baseVersion } = header;
+  const problem = versionProblem(system, protocolVersion);
+  if (problem !== undefined) throw new ModuleFault(`A journal ${problem}`);
+  if (replayVersion(system, protocolVersion) < currentVersion(system))
+    throw new ModuleFault(
+      `A journal was written under version ${protocolVersion} of the ${system.name} protocol, whose rules differ from this build's: audit it with the build that wrote it`,
+    );
+};
+
 class DefinedSystem<T extends ActionTypes & SystemTypes> implements TypedSystem<T> {
   readonly parts: SystemParts<T>;
   readonly #nodes: NodeDefinition<T>;
@@ -199,6 +218,8 @@ class DefinedSystem<T extends ActionTypes & SystemTypes> implements TypedSystem<
 
   constructor(parts: SystemParts<T>) {
     assertWhole(parts as unknown as Readonly<Record<string, unknown>>);
+    const mistake = parts.versions && versionsMistake(parts.versions);
+    if (mistake !== undefined) throw new ModuleFault(mistake);
     this.parts = parts;
     this.#nodes = { ...parts, codec: codecOf(parts.schema) };
     this.name = parts.protocol.name;
@@ -291,10 +312,14 @@ class DefinedSystem<T extends ActionTypes & SystemTypes> implements TypedSystem<
     const { auditsOf } = await import('../checks/audit/index.js');
     const { cluster: model, audit, asks = [], clients } = this.parts;
     const definition = await this.definition();
+    for (const header of each) assertAuditable(definition, header);
     const constants = await definition.constantsFor(clusterIn(cluster), 'judge');
     const asked = clients === undefined || E.isLeft(constants) ? [] : asks.map(clients(constants.right).request);
     const clientMessages = asked.map(({ tag }) => tag);
-    const parts = (await audit?.()) ?? { clientMessages, requestsIn: () => 0 };
+    const own = (await audit?.()) ?? { clientMessages, requestsIn: () => 0 };
+    // The input of a switchover comes from outside the cluster too.
+    const input = definition.versions?.switchover?.message(currentVersion(definition));
+    const parts = input === undefined ? own : { ...own, clientMessages: [...own.clientMessages, input.tag] };
     // An audit does not wait, and constants may have to be loaded.
     const loaded = new Map<string, typeof constants>();
     for (const one of each.map(clusterIn))

@@ -6,13 +6,14 @@ import type { Durations } from '../host/durations.js';
 import { folderProblem } from '../host/folder.js';
 import type { LoopTime } from '../host/main-loop.js';
 import { monotonicNowMs, realTime, realTimeFrom } from '../host/real-time.js';
-import { clusterIn, type SystemDefinition } from '../refinement/definition.js';
+import type { SystemDefinition } from '../refinement/definition.js';
 import type { HostTypes } from '../refinement/system-types.js';
 import type { EndPoint } from '../spec/endpoint.js';
 import { E } from '../spec/prelude.js';
 import type { FolderLock } from '../storage/folder-lock.js';
 import { KeptNode, type KeptParts } from '../storage/kept-node.js';
 import { NodeStore } from '../storage/node-store.js';
+import { currentReplay, replayFor } from '../storage/replay.js';
 import type { ClusterConfig } from './cluster-file/cluster-file.js';
 import { journalIdentity } from './node-journal.js';
 import { timedDisk } from './node-times.js';
@@ -72,12 +73,12 @@ export const openDurable = async <T extends HostTypes>({
     );
   const header = store.right.recordsHeader();
   if (E.isLeft(header)) return header;
-  const then =
+  const replay =
     header.right === undefined
-      ? E.right(given.constants)
-      : await definition.constantsFor(clusterIn(header.right), 'judge');
-  if (E.isLeft(then)) return E.left(`its records cannot be followed: ${then.left.join('; ')}`);
-  const resumed = KeptNode.resume(store.right, parts, then.right);
+      ? E.right(currentReplay(definition, given.constants))
+      : await replayFor(definition, given.directory, header.right);
+  if (E.isLeft(replay)) return replay;
+  const resumed = KeptNode.resume(store.right, parts, replay.right);
   if (E.isLeft(resumed)) return resumed;
   const kept = store.right.birth === null ? resumed.right.begin() : writable(resumed.right, given.directory);
   if (E.isLeft(kept)) return kept;

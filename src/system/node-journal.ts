@@ -3,6 +3,7 @@ import { type JournalIdentity, JournalWriteError, JournalWriter } from '../host/
 import { firstConfiguration } from '../network/membership.js';
 import { writtenNode } from '../refinement/definition.js';
 import { actionText } from '../refinement/host/action-text.js';
+import { versionField } from '../refinement/versions.js';
 import type { EndPoint } from '../spec/endpoint.js';
 import { E } from '../spec/prelude.js';
 import type { ClusterConfig } from './cluster-file/cluster-file.js';
@@ -27,9 +28,11 @@ export const openNodeJournal = <W>(
   me: EndPoint,
   directory: string,
   cameBack: boolean,
+  protocolVersion: number,
 ): E.Either<string, JournalWriter<W>> => {
   try {
-    const journal = new JournalWriter<W>({ directory, identity: journalIdentity(config, me), actionText });
+    const identity = { ...journalIdentity(config, me), ...versionField(protocolVersion) };
+    const journal = new JournalWriter<W>({ directory, identity, actionText });
     if (cameBack) journal.mark('recovered', 0);
     return E.right(journal);
   } catch (error) {

@@ -2,6 +2,7 @@ import type { Term } from '../birth/messages.js';
 import type { JournalWriter } from '../host/journal/index.js';
 import { letsForgottenIn, type SystemDefinition } from '../refinement/definition.js';
 import type { HostOf, HostTypes } from '../refinement/system-types.js';
+import { currentVersion } from '../refinement/versions.js';
 import type { EndPoint } from '../spec/endpoint.js';
 import { E } from '../spec/prelude.js';
 import type { FolderLock } from '../storage/folder-lock.js';
@@ -57,7 +58,9 @@ export const partsOf = async <T extends HostTypes>(
     );
   const cameBack = durable.right?.kept.cameBack === true;
   const journal =
-    journalDir === undefined ? E.right(undefined) : openNodeJournal<T['action']>(config, me, journalDir, cameBack);
+    journalDir === undefined
+      ? E.right(undefined)
+      : openNodeJournal<T['action']>(config, me, journalDir, cameBack, currentVersion(definition));
   if (E.isLeft(journal)) return journal;
   const onDiskFailure = (callback: typeof fail): void => {
     fail = callback;

@@ -72,6 +72,22 @@ export interface ServeOptions {
   readonly onWaiting: (waiting: Waiting) => void;
   /** Somebody runs a build that this one does not understand (`TransportOptions.onOtherBuild`). */
   readonly onOtherBuild?: (source: EndPoint, version: number) => void;
+  /** The highest protocol version that this node proposes to the cluster; by default that of its build. */
+  readonly holdVersion?: number | undefined;
+  /** The data directory was written under the protocol version `from`, and is now of version `to`. */
+  readonly onMigrated?: (versions: { readonly from: number; readonly to: number }) => void;
+  /** The cluster uses a protocol version that this build does not support. Called once; the caller ends the node. */
+  readonly onTooOld?: (found: {
+    readonly version: number;
+    readonly supported: number;
+    readonly peer: EndPoint;
+  }) => void;
+  /** A node is ignored because it uses a protocol version below the agreed one. */
+  readonly onOutdatedPeer?: (found: {
+    readonly peer: EndPoint;
+    readonly version: number;
+    readonly agreed: number;
+  }) => void;
   /** Where the node counts how long its work takes, if it does. */
   readonly times?: NodeTimes | undefined;
   /** Host code threw when it was asked something between two steps; the node goes on. Once for each question. */

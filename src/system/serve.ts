@@ -11,6 +11,7 @@ import type { EndPoint } from '../spec/endpoint.js';
 import { E } from '../spec/prelude.js';
 import type { ClusterConfig, SystemShape } from './cluster-file/cluster-file.js';
 import { type HostGuard, hostGuard } from './host-guard.js';
+import type { VersionStatus } from './node-versions.js';
 import type { ServeOptions } from './serve-options.js';
 import { ServedHost } from './served-node.js';
 
@@ -60,6 +61,7 @@ export interface ObservedNode {
   readonly peers: readonly Peer[];
   /** Whether the protocol acts in the place of host code that was refused a step. */
   readonly isUnderstudy: boolean;
+  readonly versions?: VersionStatus;
 }
 
 const cpuMs = (): number => {
@@ -112,7 +114,12 @@ export const serveNode = async <T extends HostTypes>(
         gateway.open({ config, constants, host, hostActs: () => served.hostActs, guard, me, openDoor, timeoutMs }),
     }),
     stats: () => ({ ...served.counts, cpuMs: cpuMs(), host: counters() }),
-    observed: () => ({ health: served.health, peers: served.peers, isUnderstudy: served.isUnderstudy }),
+    observed: () => ({
+      health: served.health,
+      peers: served.peers,
+      isUnderstudy: served.isUnderstudy,
+      versions: served.versions,
+    }),
     askPeers: () => served.askPeers(),
     handOver: () => served.handOver(),
     turnClientsAway: () => served.turnClientsAway(),

@@ -16,6 +16,7 @@ import type { NodeHealth } from '../refinement/health.js';
 import { traceBytesMax, traceStepsMax } from '../refinement/host/host-judge.js';
 import type { HostOf, HostTypes } from '../refinement/system-types.js';
 import { type Check, holds, type Violation } from '../spec/check.js';
+import type { EndPoint } from '../spec/endpoint.js';
 import { E } from '../spec/prelude.js';
 import { FolderLock } from '../storage/folder-lock.js';
 import type { ClusterConfig, SystemShape } from './cluster-file/cluster-file.js';
@@ -24,6 +25,7 @@ import { hostGuard } from './host-guard.js';
 import type { NodeJudge } from './node-judge.js';
 import { canReturn, type NodeParts, objectionToJoin, partsOf } from './node-parts.js';
 import { timed, timedHost } from './node-times.js';
+import { NodeVersions, type VersionStatus } from './node-versions.js';
 import { participationOf } from './participations.js';
 import type { ServeOptions } from './serve-options.js';
 import { termsOf } from './terms.js';
@@ -44,6 +46,7 @@ export class ServedHost<T extends HostTypes> {
   readonly #transport: Transport<T['message']>;
   readonly #participation: Participation | Newcomer;
   readonly #peers: PeerWatch;
+  readonly #versions: NodeVersions<T>;
   readonly #healthOfHost: () => NodeHealth | undefined;
   readonly #handsOver: () => boolean;
   #node: RunningNode<T['message'], T['action']> | undefined;
@@ -82,7 +85,21 @@ export class ServedHost<T extends HostTypes> {
     this.#nodes = nodes;
     const { life = drawNumber(), birth = null } = parts.durable?.kept.store ?? {};
     const isOther = (of: Birth): boolean => of.lives[nodes.findIndex((n) => n.address === options.me)] !== life;
-    this.#peers = new PeerWatch(parts.transport, drawNumber(), birth?.id, options.onOtherBirth);
+    const activeInHost = guard(() => definition.activeVersion?.(parts.host as T['host']), undefined);
+    this.#versions = new NodeVersions({
+      definition,
+      transport: parts.transport,
+      store: parts.durable?.kept.store,
+      options,
+      contacts: nodes.map(({ address }) => address),
+      members: () => this.#members,
+      active: () => {
+        const { state } = this.#judge;
+        return state === undefined ? activeInHost() : definition.versions?.switchover?.active(state);
+      },
+      onDiskFailure: (error) => this.#diskFailed(error),
+    });
+    this.#peers = new PeerWatch(this.#versions.transport, drawNumber(), birth?.id, options.onOtherBirth);
     this.#participation = participationOf({
       nodes,
       transport: this.#peers.transport,
@@ -200,8 +217,15 @@ export class ServedHost<T extends HostTypes> {
 
   /** Asks the other members how they are. */
   askPeers(): void {
-    const members = this.#health?.members ?? this.#nodes.map(({ address }) => address);
-    this.#peers.ask(members.filter((member) => member !== this.#options.me));
+    this.#peers.ask(this.#members.filter((member) => member !== this.#options.me));
+  }
+
+  get #members(): readonly EndPoint[] {
+    return this.#health?.members ?? this.#nodes.map(({ address }) => address);
+  }
+
+  get versions(): VersionStatus {
+    return this.#versions.status;
   }
 
   /** Whether something that was taken is not answered yet. */
@@ -229,6 +253,7 @@ export class ServedHost<T extends HostTypes> {
     // After a violation the journal has an end already, unless an understudy went on.
     const ended = this.#violations > 0 && this.#node?.stopped !== false;
     this.#participation.stop();
+    this.#versions.stop();
     this.#transport.silence();
     this.#node?.halt();
     const last = this.#judge.compareAll();
@@ -241,6 +266,7 @@ export class ServedHost<T extends HostTypes> {
   /** Frees the address and the folder. May be called again. */
   async close(): Promise<void> {
     this.#participation.stop();
+    this.#versions.stop();
     this.#node?.halt();
     clearInterval(this.#asking);
     await this.#transport.close();
@@ -253,9 +279,12 @@ export class ServedHost<T extends HostTypes> {
     const begun = this.#durable?.kept.begin();
     if (begun !== undefined && E.isLeft(begun)) {
       const { onFolderFault = (message) => this.#diskFailed({ message }) } = this.#options;
+      this.#versions.stop();
       setImmediate(() => onFolderFault(begun.left));
       return;
     }
+    const { recoveredVersion: from, writtenVersion: to = 0 } = this.#durable?.kept.store ?? {};
+    if (from !== undefined && from < to) this.#options.onMigrated?.({ from, to });
     this.#returningTo = birth;
     // Who takes part in the life that it always had is in.
     if (!this.#participation.returns) this.#enter(birth);
@@ -288,6 +317,7 @@ export class ServedHost<T extends HostTypes> {
       },
       this.#transport,
     );
+    this.#versions.attach(this.#node);
   }
 
   #return(life: number): void {
@@ -352,6 +382,7 @@ export class ServedHost<T extends HostTypes> {
     this.#violations++;
     if (!goesOn) {
       this.#participation.stop();
+      this.#versions.stop();
       // What a disk holds that failed once is unknown: nothing is written there any more, nor leaves what waits for it.
       this.#durable?.kept.gate.close();
       if (violation.code !== 'JOURNAL_NOT_WRITTEN') this.#endJournals(`step ${step} was refused`);

@@ -35,13 +35,15 @@ export const seqNum = <T extends ActionTypes & SystemTypes>(
   aboveMax = aboveMaxDefault,
 ): TypedSystem<SeqNumTypes<T>> => {
   const { gateway: _, service: __, snapshots: ___, returning: ____, said: _____, ...parts } = system.parts;
-  const { protocol, schema, host, cluster, stepInvariants, status, clients, audit, ...same } = parts;
+  const { protocol, schema, host, cluster, stepInvariants, status, clients, audit, versions, ...same } = parts;
   const { encode } = codecOf(schema);
   return systemOf<SeqNumTypes<T>>({
     ...same,
     protocol: numberedProtocol(protocol, aboveMax),
     schema: numberedSchema(schema),
     fixed: [],
+    // Migrations and the switchover are written for the inner state. The number alone makes old files fail clearly.
+    ...(versions && { versions: { current: versions.current } }),
     ...(host && { host: async () => (await import('./seq-num/refinement.js')).numberedHost(await host(), aboveMax) }),
     ...(stepInvariants && {
       stepInvariants: stepInvariants.map(({ name, source, check }) => ({

@@ -13,6 +13,39 @@ const standing = { configuration: 1, birth: 2 ** 52 + 1, lives: new Map([a, b].m
 const spokenAs = (speaker: Speaker): Uint8Array =>
   writeBundle([Uint8Array.of(1)], 0, 1, 5, frameHeadOf(clusterIdOf('c'), speaker));
 
+describe('a member whose cluster has agreed on protocol version 2', () => {
+  const at = (configuration: number, life: number): Uint8Array =>
+    spokenAs({ configuration, birth: standing.birth, life });
+
+  test.each([false, true])(
+    'hears nodes only under that version, and reports older ones (hearsAllLives: %s)',
+    (hearsAllLives) => {
+      const member = new Membership('c');
+      const older: unknown[] = [];
+      member.onOlderVersion = (...found) => older.push(found);
+      member.enter({ ...standing, hearsAllLives });
+      member.raiseVersion(2);
+      expect(member.objectionTo(b, at(2, 71))).toBeUndefined();
+      expect(member.objectionTo(b, at(3, 71))).toBe('droppedConfiguration');
+      expect(member.objectionTo(b, at(1, 71))).toBe('droppedConfiguration');
+      // A node that wants to join is not in the member list yet.
+      expect(member.objectionTo(client, at(1, 99))).toBe('droppedConfiguration');
+      expect(older).toEqual([
+        [b, 1],
+        [client, 1],
+      ]);
+    },
+  );
+
+  test('still hears clients that connected before', () => {
+    const member = new Membership('c');
+    member.enter(standing);
+    member.raiseVersion(2);
+    expect([1, 2].map((version) => member.objectionTo(client, at(version, 0)))).toEqual([undefined, undefined]);
+    expect(member.objectionTo(b, at(1, 0))).toBe('droppedConfiguration');
+  });
+});
+
 describe('a member', () => {
   const member = new Membership('c');
   const ofB: Speaker = { configuration: 1, birth: 2 ** 52 + 1, life: 71 };

@@ -122,7 +122,7 @@ describe('a folder of another version', () => {
     [
       'node.json',
       'stopped',
-      /node\.json is of version 9, and this build reads version 2: start the build that wrote it/,
+      /node\.json is of version 9, and this build reads version 3: start the build that wrote it/,
     ],
     ['state', 'stopped', /state\.1\.2 is of version 9, and this build reads version 1: start the build that wrote it/],
     [
@@ -130,7 +130,7 @@ describe('a folder of another version', () => {
       'stopped',
       /state\.1\.2 has another form than this build's, of the same version \(executor\.machine\.membership\.limits\): start/,
     ],
-    ['journal', 'killed', /\.journal: it is of version 9, and only versions 3 to 5 can be read/],
+    ['journal', 'killed', /\.journal: it is of version 9, and only versions 3 to 6 can be read/],
   ] as const)('(%s) is refused in one sentence, and stays as it is', async (what, end, sentence) => {
     const folder = folderOf(`ironrsm-${end}`);
     const name = readdirSync(folder).find((file) => file.includes(what)) as string;

@@ -67,6 +67,11 @@ export interface Format {
   readonly parts: Readonly<Record<string, string>>;
 }
 
+/** A system adds messages under a version of its own, and a switchover, without another version of the wire. */
+const raisedVersions = [ironrsmNodes, ironkvNodes].flatMap(({ protocol, versions }) =>
+  versions === undefined ? [] : [`${protocol.name} ${versions.current}`],
+);
+
 /** Every format that another build may meet. */
 export const formatsOfThisBuild = (): readonly Format[] => {
   const stored = formsOfFields(fileURLToPath(new URL('./stored.ts', import.meta.url)), 'Stored');
@@ -74,7 +79,9 @@ export const formatsOfThisBuild = (): readonly Format[] => {
   const { blockKinds, recordKinds, blockHeaderBytes, recordHeaderBytes } = journal;
   return [
     {
-      ...{ name: 'wire', version: frame.wireVersion, versionIn: 'wireVersion, src/network/frame.ts' },
+      name: 'wire',
+      version: [frame.wireVersion, ...raisedVersions].join(', '),
+      versionIn: 'versions.current of the system for its new messages, else wireVersion in src/network/frame.ts',
       parts: {
         ...frames(),
         birth: formOf(birthSchema),
@@ -85,13 +92,13 @@ export const formatsOfThisBuild = (): readonly Format[] => {
       },
     },
     {
-      ...{ name: 'ironrsm-state', version: ironrsmNodes.stateVersion ?? 1 },
-      versionIn: 'stateVersion, systems/ironrsm/nodes.ts',
+      ...{ name: 'ironrsm-state', version: ironrsmNodes.versions?.current ?? 1 },
+      versionIn: 'versions.current, systems/ironrsm/nodes.ts',
       parts: { replica },
     },
     {
-      ...{ name: 'ironkv-state', version: ironkvNodes.stateVersion ?? 1 },
-      versionIn: 'stateVersion, systems/ironkv/refinement/nodes.ts',
+      ...{ name: 'ironkv-state', version: ironkvNodes.versions?.current ?? 1 },
+      versionIn: 'versions.current, systems/ironkv/refinement/nodes.ts',
       parts: { host },
     },
     {

@@ -33,6 +33,8 @@ export interface NodeParts<T extends HostTypes> {
   readonly durable: boolean;
   /** At which calls to its disk a durable node is asked whether it would come back from there. */
   readonly crashPoints: 'all' | 'some';
+  /** The protocol version that the members have agreed on by now; absent where it stays 1. */
+  readonly agreedVersion?: (() => number) | undefined;
   /** The node is about to begin in `birth`. */
   readonly onBegin: (me: EndPoint, birth: Birth) => Check;
   /** The node is about to begin in `state`, having lost its memory. */

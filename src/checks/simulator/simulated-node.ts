@@ -15,6 +15,7 @@ import type { Transition } from '../../refinement/host/transition.js';
 import type { HostOf, HostTypes } from '../../refinement/system-types.js';
 import { type Check, holds, type Violation } from '../../spec/check.js';
 import type { EndPoint } from '../../spec/endpoint.js';
+import type { Packet } from '../../spec/packet.js';
 import { E } from '../../spec/prelude.js';
 import type { ConductJudge } from './conduct.js';
 import { HostGate } from './host-gate.js';
@@ -64,14 +65,15 @@ export class SimulatedNode<T extends HostTypes> {
   readonly #releases = new Releases();
 
   private constructor(parts: NodeParts<T>, transport: Transport<T['message']>, gate: HostGate, past?: Past<T>) {
-    const { me, time, random, definition, constants, onTransition, isJustified, crashPoints } = parts;
+    const { me, time, random, definition, constants, onTransition, isJustified, crashPoints, agreedVersion } = parts;
     this.gate = gate;
     // Clocks of different machines do not agree: each has its own offset.
     const clock = past?.clock ?? new SimulatedClock(time, random.int(0, 10_000));
     const storeParts = { definition, constants, me, onTransition, isJustified, crashPoints, wallMs: clock.nowMs };
     this.clock = clock;
     this.#store =
-      past?.store ?? (parts.durable ? new SimulatedStore({ ...storeParts, random: random.fork() }) : undefined);
+      past?.store ??
+      (parts.durable ? new SimulatedStore({ ...storeParts, agreedVersion, random: random.fork() }) : undefined);
     this.me = me;
     this.#parts = parts;
     this.#transport = transport;
@@ -271,6 +273,13 @@ export class SimulatedNode<T extends HostTypes> {
   /** Opens a door for `client`, an end point on which nobody else listens (`RunningNode.openDoor`). */
   openDoor(client: EndPoint, listener: DoorListener): LocalDoor<T['message']> {
     return this.#doors.open(client, listener, () => this.#loop?.wake());
+  }
+
+  /** Receives a packet from the node's own runtime, if its host runs. */
+  receiveLocally(packet: Packet<T['message']>): void {
+    if (!this.begun || this.#loop === undefined) return;
+    const bytes = this.#parts.definition.refinement.codec.encode(packet.message);
+    if (this.#transport.inbox.push({ packet, bytes })) this.#loop.wake();
   }
 
   /** Stops the node and frees its end point. */

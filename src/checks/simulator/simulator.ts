@@ -32,6 +32,7 @@ import type { SimulatedCluster, SimulatedSystem } from './simulated-system.js';
 import type { DiskFault } from './storage/simulated-store.js';
 import { TraceHash } from './trace-hash.js';
 import { drawTransportSizes } from './transport-sizes.js';
+import { VersionOffers } from './version-offers.js';
 import { VirtualTime } from './virtual-time.js';
 import { type Pace, Watchdog } from './watchdog.js';
 
@@ -85,6 +86,7 @@ class Run<T extends SystemTypes> {
   readonly #births: Births;
   readonly #watchdog: Watchdog;
   readonly #detours: DetoursOfRun<T> | undefined;
+  readonly #versions: VersionOffers<T> | undefined;
   readonly #reached: Record<string, number> = {};
   /** Nodes that were handed something of a stranger which no finished step has consumed. */
   readonly #fromStranger = new Set<EndPoint>();
@@ -149,6 +151,8 @@ class Run<T extends SystemTypes> {
       },
       deliver: (datagram) => this.#deliver(datagram),
     });
+    this.#versions = VersionOffers.of(system.definition, this.#random, (packet) => this.#offer(packet));
+    for (const goal of this.#versions?.goals ?? []) this.#reached[goal] = 0;
     for (const goal of system.goals) {
       const needed = system.goalsOfFaults?.[goal];
       if (needed === undefined || options.faults.includes(needed)) this.#reached[goal] = 0;
@@ -169,6 +173,7 @@ class Run<T extends SystemTypes> {
         members: this.#faults.strengths.forget > 0 ? this.#cluster.hosts : undefined,
         durable: this.#isDurable,
         crashPoints: this.#options.everyCrashPoint === true ? 'all' : 'some',
+        agreedVersion: this.#versions?.agreedVersion,
         onBegin: (host, birth) => this.#births.begins(host, birth),
         onReturn: (host, state) => this.#judge.returns(host, state),
         onExcluded: (host) => this.#births.excludes(host),
@@ -408,6 +413,15 @@ class Run<T extends SystemTypes> {
     };
   }
 
+  /** Hands a node the input of a switchover, after the step that runs now. */
+  #offer(packet: Packet<T['message']>): void {
+    this.#time.after(0, () => {
+      const check = this.#judge.environmentSends(packet);
+      if (E.isLeft(check)) this.#onViolation(packet.target, check.left, undefined);
+      else this.#nodes.get(packet.target)?.receiveLocally(packet);
+    });
+  }
+
   #deliver(datagram: SimulatedDatagram): void {
     if (this.#nodes.get(datagram.target)?.gate.crashed === true) return;
     if (datagram.source === stranger) this.#fromStranger.add(datagram.target);
@@ -437,7 +451,10 @@ class Run<T extends SystemTypes> {
     this.#cluster.history?.handled?.({ ...transition, consumed });
     // Where packets still wait, the stranger's may be among them.
     if (this.#nodes.get(transition.host)?.pending === 0) this.#fromStranger.delete(transition.host);
-    const check = this.#judge.observe(transition);
+    const version = this.#versions?.reached(transition);
+    if (version !== undefined) this.#reached[version] = (this.#reached[version] ?? 0) + 1;
+    const ofVersions = this.#versions?.observe(transition) ?? holds;
+    const check = E.isLeft(ofVersions) ? ofVersions : this.#judge.observe(transition);
     if (E.isLeft(check)) return check;
     if (this.#births.returned(transition.host) && this.#system.definition.returning?.isIn(transition.after) === true)
       this.#births.letsIn(transition.host);

@@ -53,6 +53,7 @@ interface ServeFlags {
   readonly onViolation: string;
   readonly key?: string;
   readonly trustNetwork?: boolean;
+  readonly holdVersion?: number;
 }
 
 /** After which a command of a client of Redis is answered with an error where the store did not answer. */
@@ -176,6 +177,7 @@ class NodeLife {
           port?.loading(takingPart.waitingWords);
         },
         onOtherBuild: (source, version) => takingPart.otherBuild(source, version),
+        ...this.#versionOptions(takingPart),
         onHostThrew: (message) => this.#log('error', 'hostThrew', { message }),
         onStateNotWritten: (message) => this.#log('warn', 'stateNotWritten', { message }),
       };
@@ -191,6 +193,15 @@ class NodeLife {
     }
     this.#listen();
     return ended;
+  }
+
+  #versionOptions(takingPart: TakingPart): Partial<ServeOptions> {
+    return {
+      holdVersion: this.#flags.holdVersion,
+      onMigrated: (versions) => this.#log('info', 'migrated', versions),
+      onTooOld: (found) => this.#excluded(takingPart.tooOld(found)),
+      onOutdatedPeer: (found) => takingPart.outdatedPeer(found),
+    };
   }
 
   /** The node takes part. */
@@ -360,6 +371,11 @@ export const registerServe = (program: Command): void => {
     .option('--in-memory', 'keep the state in memory: it is lost when the process ends')
     .option('--forget', 'start although this node took part before and has forgotten: for a cluster that begins anew')
     .option('--join', 'let the others take this node in, which is new, or lost its folder (ironrsm)')
+    .option(
+      '--hold-version <n>',
+      'keep the cluster from switching to a protocol version above this one, so that you can still roll back',
+      wholeFlag('--hold-version', 1),
+    )
     .option('--run <who>', runHelp)
     .option('--check <level>', 'what is judged before packets leave: inline or off', 'inline')
     .option(

@@ -1,5 +1,5 @@
 /**
- * The form of a journal on disk, version 5 (docs/audit.md has the tables). A journal is one node's in one incarnation:
+ * The form of a journal on disk, version 6 (docs/audit.md has the tables). A journal is one node's in one incarnation:
  * files that follow each other, each a header and then blocks. All numbers are big-endian.
  *
  * Every header and every block ends in a digest of the digest before it and of its own bytes. The digest before stands
@@ -14,7 +14,10 @@ import { upgradeHeaderV1 } from './header-v1.js';
 export const magic = 'IKJRNL';
 
 /** The version of the form. */
-export const version = 5;
+export const version = 6;
+
+/** A file without a `protocolVersion` is written as version 5, which is otherwise the same, so older builds read it. */
+const versionWithoutProtocol = 5;
 
 /** The oldest that can be read: 4 is the same without a `life`, and 3 without a `salt` too. */
 const oldestVersion = 3;
@@ -103,6 +106,8 @@ export interface JournalIdentity {
   readonly node: string;
   /** Of a durable node: that of its folder, in which records of any other are refused. */
   readonly life?: number;
+  /** The version of the system's protocol whose rules the steps follow; absent: 1. */
+  readonly protocolVersion?: number;
   /** From 1: how often the node has begun to write a journal. */
   readonly incarnation: number;
 }
@@ -160,7 +165,7 @@ export const encodeHeader = (header: JournalHeader, before: Uint8Array): Buffer 
   const json = Buffer.from(JSON.stringify(header));
   const preamble = Buffer.alloc(preambleBytes);
   preamble.write(magic, 0, 'latin1');
-  preamble.writeUInt16BE(version, magic.length);
+  preamble.writeUInt16BE(header.protocolVersion === undefined ? versionWithoutProtocol : version, magic.length);
   preamble.writeUInt32BE(json.length, magic.length + 2);
   const bytes = Buffer.concat([preamble, json, before]);
   return Buffer.concat([bytes, digestOf(bytes)]);

@@ -4,6 +4,15 @@ import { drawNumber } from '../../birth/draw.js';
 import { systemDisk } from '../../host/disk.js';
 import { nodesOfAll, type SystemDefinition, type WrittenCluster } from '../../refinement/definition.js';
 import type { HostTypes } from '../../refinement/system-types.js';
+import {
+  baseVersion,
+  currentVersion,
+  migrated,
+  reverted,
+  type Versioned,
+  versionProblem,
+  writtenVersion,
+} from '../../refinement/versions.js';
 import { E } from '../../spec/prelude.js';
 import { makeNodeFolder } from '../../storage/new-folder.js';
 import type { ClusterConfig, SystemShape } from '../cluster-file/cluster-file.js';
@@ -78,6 +87,25 @@ const thenOf = <S>(
     })
     .sort((a, b) => a.index - b.index);
 
+const versionOf = ({ facts }: SnapshotFile): number => facts.protocolVersion ?? baseVersion;
+
+/** The snapshots with their states in the form of this build. */
+const migratedAll = (
+  system: Versioned,
+  constants: unknown,
+  snapshots: readonly SnapshotFile[],
+): E.Either<string, readonly SnapshotFile[]> => {
+  const all: SnapshotFile[] = [];
+  for (const snapshot of snapshots) {
+    const problem = versionProblem(system, versionOf(snapshot));
+    if (problem !== undefined) return E.left(`${snapshot.path} ${problem}`);
+    const state = migrated(system, constants, snapshot.state, versionOf(snapshot), currentVersion(system));
+    if (E.isLeft(state)) return E.left(`${snapshot.path} cannot be read: ${state.left}`);
+    all.push({ ...snapshot, state: state.right });
+  }
+  return E.right(all);
+};
+
 /** One digest for all, in whatever order they are given. */
 const digestOf = (snapshots: readonly SnapshotFile[]): string => {
   const digests = snapshots.map(({ digest }) => digest).sort();
@@ -100,6 +128,8 @@ export const makeNode = async <T extends HostTypes>(
   const agreed = definition.agreed(constants.right);
   const wrong = misfit(config, agreed, snapshots) ?? notLost(lost, snapshots);
   if (wrong !== undefined) return E.left(wrong);
+  const upToDate = migratedAll(definition, constants.right, snapshots);
+  if (E.isLeft(upToDate)) return upToDate;
   const { protocol, trace } = definition.refinement;
   const initial = protocol.init(constants.right, address);
   const was = clusterOf(snapshots);
@@ -107,7 +137,7 @@ export const makeNode = async <T extends HostTypes>(
     () =>
       restored(
         initial,
-        thenOf(snapshots, was, (stripped) => trace.restore(initial, stripped)),
+        thenOf(upToDate.right, was, (stripped) => trace.restore(initial, stripped)),
         was,
         lost,
       ),
@@ -122,6 +152,8 @@ export const makeNode = async <T extends HostTypes>(
     terms: termsOf(config, shape, agreed, digestOf(snapshots)),
   };
   const { state, ...told } = beginning.right;
-  const folder = makeNodeFolder(systemDisk, directory, identity, trace.strip(state), definition.stateVersion);
+  const version = writtenVersion(definition, Math.max(...snapshots.map(versionOf)));
+  const stored = reverted(definition, constants.right, trace.strip(state), version);
+  const folder = makeNodeFolder(systemDisk, directory, identity, stored, definition.stateVersion, version);
   return E.map(() => told)(folder);
 };

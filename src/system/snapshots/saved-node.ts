@@ -6,10 +6,12 @@ import { refusalWords } from '../../host/folder.js';
 import type { JournalHeader } from '../../host/journal/index.js';
 import { clusterIn, type SystemDefinition } from '../../refinement/definition.js';
 import type { HostTypes } from '../../refinement/system-types.js';
+import { reverted, versionField, writtenVersion } from '../../refinement/versions.js';
 import type { EndPoint } from '../../spec/endpoint.js';
 import { E } from '../../spec/prelude.js';
-import { type Identity, readIdentity } from '../../storage/identity.js';
-import { headerIn, recoveredFrom } from '../../storage/node-records.js';
+import { type Identity, readIdentity, versionsIn } from '../../storage/identity.js';
+import { headerIn, pinProblem, recoveredFrom } from '../../storage/node-records.js';
+import { replayFor } from '../../storage/replay.js';
 import { writeSnapshot } from '../../storage/snapshot.js';
 import { readSteadily } from '../../storage/steady-read.js';
 import { headWith, type SnapshotFacts } from './snapshot-file.js';
@@ -26,10 +28,23 @@ export interface Saved {
 interface Found<S> {
   readonly identity: Identity;
   readonly header: JournalHeader;
+  readonly constants: unknown;
   readonly state: S;
 }
 
 const disk = systemDisk;
+
+/**
+ * An application's module may have been replaced since the WAL was written. A follower's WAL holds no replies, so
+ * replaying it with another version would succeed, with a state that the cluster never had.
+ */
+const changedTerm = ({ terms }: Identity, now: Readonly<Record<string, string>>): string | undefined => {
+  const term = terms.find(({ name, value }) => name in now && now[name] !== value);
+  return (
+    term &&
+    `was written with the ${term.name} ${term.value}, which is now ${now[term.name]}: put the earlier version back to save it`
+  );
+};
 
 /** One try, while the node may write: what does not fit together here may fit the next time. */
 const found = async <T extends HostTypes>(
@@ -41,6 +56,8 @@ const found = async <T extends HostTypes>(
   if (E.isLeft(identity)) return identity;
   const owner = identity.right;
   if (owner === undefined || owner.birth === null) return nothing;
+  const tooOld = pinProblem({ definition, directory }, owner);
+  if (tooOld !== undefined) return E.left(tooOld);
   const header = headerIn({ disk, directory, owner }, owner);
   if (E.isLeft(header)) return header;
   if (header.right === undefined) return nothing;
@@ -48,12 +65,19 @@ const found = async <T extends HostTypes>(
   const me = nodes.find(({ id }) => id === owner.node)?.address as EndPoint;
   const constants = await definition.constantsFor(clusterIn(header.right), 'judge');
   if (E.isLeft(constants)) return E.left(`its records cannot be followed: ${constants.left.join('; ')}`);
+  const changed = changedTerm(owner, definition.agreed(constants.right));
+  if (changed !== undefined) return E.left(`${directory} ${changed}`);
   const parts = { disk, directory, owner, definition, me, constants: constants.right, mayRun: true };
-  const recovered = recoveredFrom(parts, owner, constants.right);
+  const replay = await replayFor(definition, directory, header.right);
+  if (E.isLeft(replay)) return replay;
+  const recovered = recoveredFrom(parts, owner, replay.right);
   if (E.isLeft(recovered)) return recovered;
+  // The cluster may have switched since node.json was read. Saving that state in the older form would lose data.
+  const after = readIdentity(disk, directory);
+  if (E.isLeft(after)) return after;
   // A node that has nothing to do may have written no step yet.
   const state = recovered.right.state ?? definition.refinement.protocol.init(constants.right, me);
-  return E.right({ identity: owner, header: header.right, state });
+  return E.right({ identity: after.right ?? owner, header: header.right, constants: constants.right, state });
 };
 
 const factsOf = ({ identity, header }: Found<unknown>, holds: string): SnapshotFacts => {
@@ -92,9 +116,11 @@ export const saveNode = async <T extends HostTypes>(
   });
   if (E.isLeft(read)) return read;
   const { state } = read.right;
-  const facts = factsOf(read.right, holds(state));
+  const version = writtenVersion(definition, versionsIn(read.right.identity).pinned);
+  const facts = { ...factsOf(read.right, holds(state)), ...versionField(version) };
   try {
-    const bytes = writeSnapshot(disk, path, headWith(facts), definition.refinement.trace.strip(state), true);
+    const stored = reverted(definition, read.right.constants, definition.refinement.trace.strip(state), version);
+    const bytes = writeSnapshot(disk, path, headWith(facts), stored, true);
     disk.syncFolder(dirname(path));
     return E.right({ facts, bytes });
   } catch (error) {

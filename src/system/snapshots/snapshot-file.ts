@@ -10,8 +10,11 @@ import { readSnapshot } from '../../storage/snapshot.js';
 
 const format = 'ironkeel-snapshot';
 
-/** The version of the form, which is the only one that can be read. */
-export const version = 1;
+/** The newest version of the form. */
+export const version = 2;
+
+/** A snapshot without a `protocolVersion` is written as version 1, which is otherwise the same. */
+const versionWithoutProtocol = 1;
 
 const facts = t.intersection([
   t.type({
@@ -30,14 +33,18 @@ const facts = t.intersection([
     holds: t.string,
     savedAt: t.string,
   }),
-  t.partial({ administrators: t.readonlyArray(t.string) }),
+  t.partial({ administrators: t.readonlyArray(t.string), protocolVersion: t.number }),
 ]);
 
 /** What a snapshot says of itself. */
 export type SnapshotFacts = t.TypeOf<typeof facts>;
 
 /** The head of a file with these facts. */
-export const headWith = (of: SnapshotFacts): unknown => ({ format, version, ...of });
+export const headWith = (of: SnapshotFacts): unknown => ({
+  format,
+  version: of.protocolVersion === undefined ? versionWithoutProtocol : version,
+  ...of,
+});
 
 /** A whole snapshot. */
 export interface SnapshotFile {
@@ -57,8 +64,10 @@ export const readSnapshotFile = (path: string): E.Either<string, SnapshotFile> =
   const { head, state, digest } = read.right;
   const found = { ...(head as { readonly format?: unknown; readonly version?: unknown }) };
   if (found.format !== format) return E.left(`${path} is no snapshot: \`ironkeel snapshot save\` makes them`);
-  if (found.version !== version)
-    return E.left(`${path} is a snapshot of version ${String(found.version)}, and this build reads version ${version}`);
+  if (found.version !== version && found.version !== versionWithoutProtocol)
+    return E.left(
+      `${path} is a snapshot of version ${String(found.version)}, and this build reads versions 1 to ${version}`,
+    );
   const decoded = facts.decode(head);
   if (E.isLeft(decoded)) return E.left(`${path} is no snapshot: what it says of itself is incomplete`);
   return E.right({ path, facts: decoded.right, state, digest });

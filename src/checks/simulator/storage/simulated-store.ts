@@ -18,6 +18,7 @@ import { E } from '../../../spec/prelude.js';
 import { KeptNode, type KeptParts } from '../../../storage/kept-node.js';
 import { isMissing } from '../../../storage/node-records.js';
 import { NodeStore } from '../../../storage/node-store.js';
+import { currentReplay } from '../../../storage/replay.js';
 import type { Random } from '../random.js';
 import { type DiskManners, SimulatedDisk } from './simulated-disk.js';
 
@@ -41,6 +42,8 @@ export interface SimulatedStoreParts<T extends HostTypes> {
   readonly isJustified: (packet: Packet<T['message']>) => Check;
   /** At which calls to the disk it is asked whether the node would come back from there. */
   readonly crashPoints: 'all' | 'some';
+  /** The protocol version that the members have agreed on by now; absent where it stays 1. */
+  readonly agreedVersion?: (() => number) | undefined;
 }
 
 /** What one process lends to its store. */
@@ -128,7 +131,9 @@ export class SimulatedStore<T extends HostTypes> {
     };
     const parts = this.#partsOn(this.#disk, { ...process, keeper });
     const store = opened(parts);
-    const found = E.isLeft(store) ? store : KeptNode.resume(store.right, parts, parts.constants);
+    const found = E.isLeft(store)
+      ? store
+      : KeptNode.resume(store.right, parts, currentReplay(parts.definition, parts.constants));
     const kept = E.isLeft(found) ? found : found.right.begin();
     if (E.isRight(kept)) {
       this.#kept = kept.right;
@@ -191,7 +196,7 @@ export class SimulatedStore<T extends HostTypes> {
     const nobody = { keeper: { resume: () => undefined, state: undefined }, after: () => undefined };
     const parts = this.#partsOn(disk, { ...nobody, onFailure: () => undefined });
     const store = opened(parts);
-    return E.isLeft(store) ? store : store.right.recover(parts.constants);
+    return E.isLeft(store) ? store : store.right.recover(currentReplay(parts.definition, parts.constants));
   }
 
   /** The node does not come back, since the power failed on `cut`: would it, without the leavings of its last write? */
@@ -205,6 +210,9 @@ export class SimulatedStore<T extends HostTypes> {
 
   /** A step passed. Throws where the disk fails. */
   keep(record: StepRecord<T['action']>, transitions: readonly Transition<T>[], after: T['state']): void {
+    // A real node has pinned its data directory before any step under a new version.
+    const agreed = this.#parts.agreedVersion?.() ?? 0;
+    if (agreed > this.kept.store.versions.agreed) this.kept.store.raiseVersions({ pinned: agreed, agreed });
     // Also a step whose keeping fails may be on the disk.
     this.#waiting.push({ record, transitions, after });
     this.kept.keep(record);

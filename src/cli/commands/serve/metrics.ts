@@ -100,6 +100,19 @@ const addObserved = (figures: Figures, { observed, me, nameOf }: Measured): void
   for (const [name, [value, meaning]] of Object.entries(health.figures)) figures.add(name, meaning, value);
 };
 
+const addVersions = (figures: Figures, { observed, nameOf }: Measured): void => {
+  if (observed?.versions === undefined) return;
+  const { supported, stored, agreed, active, waitingFor } = observed.versions;
+  const help =
+    'Protocol version of the build (supported), the data directory (stored), the members (agreed), and in use (active)';
+  for (const [kind, version] of Object.entries({ supported, stored, agreed, active }))
+    if (version !== undefined) figures.add('protocol_version', help, version, { kind });
+  for (const member of waitingFor)
+    figures.add('protocol_version_waiting', 'A member that holds back the next protocol version', 1, {
+      peer: nameOf(member),
+    });
+};
+
 /** The figures of a node as text for Prometheus, and the type of that text. */
 export const metricsOf = async (measured: Measured) => {
   const { about, isReady, stats, gateway, times } = measured;
@@ -108,6 +121,7 @@ export const metricsOf = async (measured: Measured) => {
   figures.add('ready', 'Whether the node takes part and can serve now', Number(isReady));
   addProcess(figures, stats);
   addObserved(figures, measured);
+  addVersions(figures, measured);
   figures.durations('step_seconds', 'A step of the host', times.step);
   figures.durations('judge_seconds', 'The judgement of a step', times.judge);
   figures.durations('sync_seconds', 'A write that was brought to the disk', times.sync);

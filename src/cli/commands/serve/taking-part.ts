@@ -14,6 +14,8 @@ import type { Log } from '../../output/log.js';
 
 type Waiting = Parameters<ServeOptions['onWaiting']>[0];
 type Refusal = Parameters<ServeOptions['onExcluded']>[0];
+type TooOld = Parameters<NonNullable<ServeOptions['onTooOld']>>[0];
+type OutdatedPeer = Parameters<NonNullable<ServeOptions['onOutdatedPeer']>>[0];
 
 /** A cluster that starts is born within this time; only who waits longer says so. */
 const patienceMs = 1000;
@@ -149,7 +151,7 @@ export class TakingPart {
     const last = this.#otherBuilds.get(who);
     if (last?.words === words && nowMs - last.toldMs < otherBuildTellMs) return;
     this.#otherBuilds.set(who, { words, toldMs: nowMs });
-    const message = `${words}; let all run the same build, or one that reads both (docs/operations.md, "Upgrade")`;
+    const message = `${words}; let all run the same build, or one that reads both (docs/guides/upgrade.md)`;
     this.#log('warn', 'otherBuild', { source, version, message });
   }
 
@@ -184,6 +186,22 @@ export class TakingPart {
     const names = members.map((member) => config.nodes.find(({ address }) => address === member)?.id ?? member);
     const mend = this.#name.inMemory ? 'start it again' : 'name the right one with --data-dir, or treat it as lost';
     return `Node ${id} cannot take part in cluster "${config.cluster}": ${this.#name.inMemory ? 'what it remembers' : 'its folder'} is of another beginning of the cluster than that of ${names.join(', ')}; ${mend}.`;
+  }
+
+  /** The error for a node whose build is too old for its cluster. */
+  tooOld({ version, supported, peer }: TooOld): string {
+    const { config, id } = this.#name;
+    return `Node ${id} cannot join cluster "${config.cluster}": node ${this.#idOf(peer)} reports that the cluster has switched to version ${version} of the ${config.system} protocol, and this build supports versions up to ${supported}. Use a newer build.`;
+  }
+
+  /** Warns of a node that is too old for the cluster. Old builds cannot report that themselves. */
+  outdatedPeer({ peer, version, agreed }: OutdatedPeer): void {
+    const message = `node ${this.#idOf(peer)} is ignored: it uses protocol version ${version}, and the cluster has switched to version ${agreed}; upgrade that node`;
+    this.#log('warn', 'peerOutdated', { peer: this.#idOf(peer), version, agreed, message });
+  }
+
+  #idOf(peer: EndPoint): string {
+    return this.#name.config.nodes.find(({ address }) => address === peer)?.id ?? peer;
   }
 
   /** Says nothing more. */

@@ -2,6 +2,7 @@
 import type { Peer } from '../../../birth/peer-watch.js';
 import type { NodeHealth } from '../../../refinement/health.js';
 import type { EndPoint } from '../../../spec/endpoint.js';
+import type { VersionStatus } from '../../../system/node-versions.js';
 import type { ServedNode } from '../../../system/serve.js';
 import type { Log } from '../../output/log.js';
 
@@ -19,6 +20,7 @@ export class NodeWatch {
   readonly #timer: NodeJS.Timeout;
   #looks = 0;
   #last: NodeHealth | undefined;
+  #versions: VersionStatus | undefined;
   #answering: ReadonlyMap<EndPoint, boolean> = new Map();
 
   /** Begins to look, at a node that takes part. `nameOf`: how the cluster's file calls the node at an address. */
@@ -33,7 +35,8 @@ export class NodeWatch {
   /** Looks once. */
   look(): void {
     if (this.#looks++ % looksPerQuestion === 0) this.#node.askPeers();
-    const { health, peers } = this.#node.observed();
+    const { health, peers, versions } = this.#node.observed();
+    if (versions !== undefined) this.#compareVersions(versions);
     this.#comparePeers(peers);
     if (health !== undefined && this.#last !== undefined) this.#compare(this.#last, health);
     this.#last = health ?? this.#last;
@@ -42,6 +45,19 @@ export class NodeWatch {
   /** Looks no more. */
   end(): void {
     clearInterval(this.#timer);
+  }
+
+  #compareVersions(now: VersionStatus): void {
+    const { supported, agreed, active = 1, waitingFor } = now;
+    const before = this.#versions;
+    this.#versions = now;
+    if (waitingFor.length > 0 && String(waitingFor) !== String(before?.waitingFor)) {
+      const names = waitingFor.map(this.#nameOf);
+      const message = `the cluster stays on protocol version ${agreed} until these members support version ${supported}: ${names.join(', ')}`;
+      this.#log('info', 'versionWaiting', { supported, agreed, for: names, message });
+    }
+    if (agreed > (before?.agreed ?? 1)) this.#log('info', 'versionAgreed', { version: agreed });
+    if (active > (before?.active ?? 1)) this.#log('info', 'versionActive', { version: active });
   }
 
   #comparePeers(peers: readonly Peer[]): void {

@@ -1,0 +1,214 @@
+/**
+ * How the members of a cluster agree on a new protocol version (docs/adr/0032-protocol-versions.md).
+ *
+ * There are two phases. A node that sees all members support a version first pins its data directory, so that older
+ * builds refuse it. The version is agreed once all members are pinned. With one phase, an operator could roll a member
+ * back just after it advertised the version, and an old build would then take part in a cluster that has switched.
+ */
+import { hash } from 'node:crypto';
+import { codecOf } from '../network/codec/message-codec.js';
+import { schema } from '../network/codec/schema.js';
+import { baseVersion } from '../refinement/versions.js';
+import type { EndPoint } from '../spec/endpoint.js';
+import { E } from '../spec/prelude.js';
+
+/** What a node tells its peers. Builds without this message drop it, and so count as supporting version 1. */
+export interface Advertisement {
+  /** Keeps it apart from the messages of the bootstrap, which share the channel. */
+  readonly magic: string;
+  readonly birth: number;
+  readonly supported: number;
+  readonly pinned: number;
+  readonly agreed: number;
+  /** A digest of the sender's member list. */
+  readonly members: string;
+}
+
+const magic = 'versions';
+
+/** This message can never change: every later build must be able to talk to every earlier one about versions. */
+export const advertisementCodec = codecOf(
+  schema<Advertisement>((S) => {
+    const version = S.int(baseVersion, 2 ** 32 - 1);
+    return S.struct<Advertisement>({
+      magic: S.text(magic.length),
+      birth: S.nat,
+      supported: version,
+      pinned: version,
+      agreed: version,
+      members: S.text(64),
+    });
+  }),
+);
+
+/** The versions that a node stores. */
+export type AgreedVersions = Pick<Advertisement, 'pinned' | 'agreed'>;
+
+/** What a `VersionAgreement` needs. */
+export interface AgreementParts {
+  readonly me: EndPoint;
+  /** The version of this build. */
+  readonly current: number;
+  /** The highest version that this node proposes, at most `current`. At 1 it only listens. */
+  readonly proposed: number;
+  readonly stored: AgreedVersions;
+  /** The nodes in the cluster configuration. */
+  readonly contacts: readonly EndPoint[];
+  /** The members as the system knows them now. */
+  readonly members: () => readonly EndPoint[];
+  readonly send: (target: EndPoint, message: Uint8Array) => void;
+  /** Makes the versions durable, before any peer hears of them. `false`: the disk failed. */
+  readonly store: (versions: AgreedVersions) => boolean;
+  readonly onAgreed: (version: number) => void;
+  /** `peer` reports that the cluster uses a version above `current`. Called once; the agreement has stopped. */
+  readonly onTooOld: (version: number, peer: EndPoint) => void;
+  /** `peer` keeps sending under a version below the agreed one. Called once while that lasts. */
+  readonly onOutdatedPeer: (peer: EndPoint, version: number) => void;
+}
+
+/** An advertisement counts for so many ticks: its sender may have been replaced by another build since. */
+const freshTicks = 3;
+
+/** A peer that merely missed the agreement catches up well within so many ticks. */
+const outdatedTicks = 3;
+
+/** Bounds the memory, and the replies per tick, that senders of outdated datagrams can cause. */
+const laggardsMax = 256;
+
+const digestOf = (members: readonly EndPoint[]): string => hash('sha256', members.toSorted().join(), 'base64');
+
+/** One node's part. Its owner calls `tick` about once a second. */
+export class VersionAgreement {
+  readonly #parts: AgreementParts;
+  #versions: AgreedVersions;
+  /** `undefined` until it is started, and after it has stopped. */
+  #birth: number | undefined;
+  #tick = 0;
+  readonly #heard = new Map<EndPoint, { readonly advertisement: Advertisement; readonly tick: number }>();
+  /** Peers that sent under an older version: the last tick in which they did, and in how many ticks. */
+  readonly #laggards = new Map<EndPoint, { readonly tick: number; readonly ticks: number }>();
+
+  constructor(parts: AgreementParts) {
+    this.#parts = parts;
+    this.#versions = parts.stored;
+  }
+
+  get versions(): AgreedVersions {
+    return this.#versions;
+  }
+
+  /** The members that keep the cluster from agreeing on the version that this node proposes. */
+  get waitingFor(): readonly EndPoint[] {
+    const { me, proposed } = this.#parts;
+    if (this.#versions.agreed >= proposed) return [];
+    const members = this.#parts.members();
+    const digest = digestOf(members);
+    return members.filter((member) => member !== me && (this.#of(member, digest)?.supported ?? baseVersion) < proposed);
+  }
+
+  /** The node has joined the cluster with this ID. */
+  start(birth: number): void {
+    this.#birth = birth;
+    this.tick();
+  }
+
+  stop(): void {
+    this.#birth = undefined;
+  }
+
+  tick(): void {
+    this.#tick++;
+    for (const [peer, { tick }] of this.#heard) if (this.#tick - tick > freshTicks) this.#heard.delete(peer);
+    for (const [peer, { tick }] of this.#laggards) if (this.#tick - tick > 60) this.#laggards.delete(peer);
+    this.#advance(baseVersion);
+    this.#broadcast();
+  }
+
+  /** Takes a message of the bootstrap's channel; `false` if it is no advertisement. */
+  receive(source: EndPoint, bytes: Uint8Array): boolean {
+    const decoded = advertisementCodec.decode(bytes);
+    if (E.isLeft(decoded) || decoded.right.magic !== magic) return false;
+    const advertisement = decoded.right;
+    if (advertisement.birth !== this.#birth || !this.#peers().includes(source)) return true;
+    if (advertisement.agreed > this.#parts.current) {
+      this.stop();
+      this.#parts.onTooOld(advertisement.agreed, source);
+      return true;
+    }
+    if (advertisement.agreed >= this.#versions.agreed) this.#laggards.delete(source);
+    const isNew = !this.#heard.has(source);
+    this.#heard.set(source, { advertisement, tick: this.#tick });
+    if (this.#advance(advertisement.agreed)) this.#broadcast();
+    else if (isNew) this.#advertiseTo([source]);
+    return true;
+  }
+
+  /**
+   * A node sent a datagram under `version`, which is below the agreed one. It may be joining, and so be unknown here:
+   * it gets an advertisement, from which it learns either the version or that it is too old.
+   */
+  lags(source: EndPoint, version: number): void {
+    const known = this.#laggards.get(source);
+    if (known?.tick === this.#tick || (known === undefined && this.#laggards.size >= laggardsMax)) return;
+    const ticks = (known?.ticks ?? 0) + 1;
+    this.#laggards.set(source, { tick: this.#tick, ticks });
+    this.#advertiseTo([source]);
+    if (ticks === outdatedTicks) this.#parts.onOutdatedPeer(source, version);
+  }
+
+  /** Raises the versions as far as the advertisements allow, and at least to `reported`. Whether they changed. */
+  #advance(reported: number): boolean {
+    if (this.#birth === undefined) return false;
+    const { me, proposed, store, onAgreed } = this.#parts;
+    const before = this.#versions;
+    let agreed = Math.max(before.agreed, reported);
+    let pinned = Math.max(before.pinned, agreed);
+    const members = proposed > agreed ? this.#parts.members() : [];
+    if (members.includes(me)) {
+      const digest = digestOf(members);
+      const others = members.filter((member) => member !== me).map((member) => this.#of(member, digest));
+      pinned = Math.max(pinned, Math.min(proposed, ...others.map((other) => other?.supported ?? baseVersion)));
+      agreed = Math.max(agreed, Math.min(pinned, ...others.map((other) => other?.pinned ?? baseVersion)));
+    }
+    if (pinned === before.pinned && agreed === before.agreed) return false;
+    if (!store({ pinned, agreed })) {
+      this.stop();
+      return false;
+    }
+    this.#versions = { pinned, agreed };
+    if (agreed > before.agreed) onAgreed(agreed);
+    return true;
+  }
+
+  /**
+   * A member's advertisement, if it has the same member list. A node that lags may not know of a member that joined
+   * with an old build, and would otherwise decide without it.
+   */
+  #of(member: EndPoint, digest: string): Advertisement | undefined {
+    const advertisement = this.#heard.get(member)?.advertisement;
+    return advertisement?.members === digest ? advertisement : undefined;
+  }
+
+  #peers(): readonly EndPoint[] {
+    const { me, contacts, members } = this.#parts;
+    return [...new Set([...members(), ...contacts])].filter((peer) => peer !== me);
+  }
+
+  #broadcast(): void {
+    if (this.#supported > baseVersion) this.#advertiseTo(this.#peers());
+  }
+
+  get #supported(): number {
+    return Math.max(this.#parts.proposed, this.#versions.pinned);
+  }
+
+  #advertiseTo(targets: readonly EndPoint[]): void {
+    const birth = this.#birth;
+    const supported = this.#supported;
+    if (birth === undefined || supported === baseVersion) return;
+    const { pinned, agreed } = this.#versions;
+    const members = digestOf(this.#parts.members());
+    const message = advertisementCodec.encode({ magic, birth, supported, pinned, agreed, members });
+    for (const target of targets) this.#parts.send(target, message);
+  }
+}

@@ -1,0 +1,88 @@
+/**
+ * The switchover in a simulation. All simulated nodes run the same build, so the run starts under version 1 and the
+ * nodes are offered each later version from a seeded moment on, each node at its own times.
+ */
+import type { SystemDefinition } from '../../refinement/definition.js';
+import type { Transition } from '../../refinement/host/transition.js';
+import type { HostTypes } from '../../refinement/system-types.js';
+import { baseVersion } from '../../refinement/versions.js';
+import { type Check, holds, violated } from '../../spec/check.js';
+import type { EndPoint } from '../../spec/endpoint.js';
+import type { Packet } from '../../spec/packet.js';
+import { versionSource } from '../../spec/version-source.js';
+import type { Random } from './random.js';
+
+/** Protocol steps of the cluster between two agreements, at most. Steps, since systems differ widely in their pace. */
+const agreementStepsMax = 400;
+
+/** The chance, at each protocol step, that a node below the agreed version is offered it. */
+const offerChance = 0.1;
+
+/** The goal that a campaign must reach for each version. */
+export const versionGoal = (version: number): string => `version ${version} active`;
+
+/** The versions of one run. */
+export class VersionOffers<T extends HostTypes> {
+  readonly #current: number;
+  readonly #switchover: NonNullable<NonNullable<SystemDefinition<T>['versions']>['switchover']>;
+  readonly #random: Random;
+  readonly #offer: (packet: Packet<T['message']>) => void;
+  #agreed = baseVersion;
+  #stepsLeft: number;
+
+  private constructor(
+    { current, switchover }: Required<Pick<NonNullable<SystemDefinition<T>['versions']>, 'current' | 'switchover'>>,
+    random: Random,
+    offer: (packet: Packet<T['message']>) => void,
+  ) {
+    this.#current = current;
+    this.#switchover = switchover;
+    this.#random = random;
+    this.#offer = offer;
+    this.#stepsLeft = random.int(0, agreementStepsMax);
+  }
+
+  /** `undefined` for a system without a switchover; `random` is not touched then, so its runs stay as they were. */
+  static of<T extends HostTypes>(
+    { versions }: SystemDefinition<T>,
+    random: Random,
+    offer: (packet: Packet<T['message']>) => void,
+  ): VersionOffers<T> | undefined {
+    if (versions?.switchover === undefined) return undefined;
+    return new VersionOffers({ current: versions.current, switchover: versions.switchover }, random.fork(), offer);
+  }
+
+  readonly agreedVersion = (): number => this.#agreed;
+
+  get goals(): readonly string[] {
+    return this.#current > baseVersion ? [versionGoal(this.#current)] : [];
+  }
+
+  /** The goal that a step reaches, if any. */
+  reached({ before, after }: Transition<T>): string | undefined {
+    const { active } = this.#switchover;
+    return active(after) > active(before) ? versionGoal(active(after)) : undefined;
+  }
+
+  /** Checks a protocol step, and may offer the agreed version to the node that took it. */
+  observe({ host, after }: Transition<T>): Check {
+    const active = this.#switchover.active(after);
+    if (active > this.#agreed)
+      return violated('INVARIANT', 'a node uses a protocol version only after all members support it', {
+        host,
+        active,
+        agreed: this.#agreed,
+      });
+    if (this.#agreed < this.#current && this.#stepsLeft-- === 0) {
+      // A cluster may skip versions.
+      this.#agreed = this.#random.int(this.#agreed + 1, this.#current);
+      this.#stepsLeft = this.#random.int(0, agreementStepsMax);
+    }
+    if (active < this.#agreed && this.#random.chance(offerChance)) this.#offerTo(host);
+    return holds;
+  }
+
+  #offerTo(target: EndPoint): void {
+    this.#offer({ source: versionSource, target, message: this.#switchover.message(this.#agreed) });
+  }
+}

@@ -1,0 +1,36 @@
+/** The switchover in the simulator, on tally's version 2 and on three wrong versions of it. */
+import { describe, expect, it } from 'vitest';
+import { type FaultName, simulate } from '../../src/index.js';
+import { migrate, tallyV2, v2 } from './tally/v2.js';
+import type { Variant } from './tally/v2-protocol.js';
+
+const options = (seed: number, faults: readonly FaultName[]) => ({ seed, steps: 500, nodes: 3, faults });
+
+describe('a simulated cluster with a switchover', () => {
+  it('switches at one log position, under lost packets, restarts and power failures', async () => {
+    const system = await v2.simulated();
+    const faults: readonly FaultName[] = ['loss', 'duplicate', 'restart', 'power', 'stranger'];
+    let switches = 0;
+    let crashPoints = 0;
+    for (let seed = 1; seed <= 8; seed++) {
+      const result = await simulate(system, options(seed, faults));
+      expect(result.found).toBeUndefined();
+      switches += result.reached['version 2 active'] ?? 0;
+      crashPoints += result.crashPoints;
+    }
+    expect(switches).toBeGreaterThan(8);
+    expect(crashPoints).toBeGreaterThan(0);
+  });
+
+  it.each<[Variant['bug'] & string, string]>([
+    ['anySource', 'a node uses a protocol version only after all members support it'],
+    ['outsideTheLog', "each sum follows from the leader's log"],
+    ['goesBack', 'the active protocol version never decreases, and never exceeds the version of the build'],
+  ])('catches the bug %s', async (bug, rule) => {
+    const system = await tallyV2({ bug }, { migrate }).simulated();
+    const rules: (string | undefined)[] = [];
+    for (let seed = 1; seed <= 20 && !rules.includes(rule); seed++)
+      rules.push((await simulate(system, options(seed, bug === 'anySource' ? ['stranger'] : []))).found?.rule);
+    expect(rules).toContain(rule);
+  });
+});
