@@ -1,7 +1,8 @@
 /**
- * The import rules of the project (ARCHITECTURE.md, "Layers"), type-only imports included. `test/imports.test.ts` shows
- * that each of them can fail.
+ * The import rules of the project (ARCHITECTURE.md, "Layers"), type-only imports included. `test/imports.package.test.ts`
+ * shows that each of them can fail.
  */
+const { entryPoints, systemGraph } = require('./scripts/system-graph.cjs');
 
 /** `from`, but for its room `except`, may reach nothing of the project's layers but `may`. */
 const layer = (name, from, may, except = '') => ({
@@ -15,8 +16,9 @@ const layer = (name, from, may, except = '') => ({
 /** The tables of the command line that name systems. */
 const tables = '^src/cli/(systems/|plants/plants\\.ts$|commands/demo\\.ts$|demo/)';
 
-/** A layer of a system, of a transformer, or of a cluster's birth: a file, or the room that it became. */
-const door = (names) => `^(systems/[^/]+|src/transformers/[^/]+|src/birth|src/replication)/(${names})(\\.ts$|/)`;
+/** A layer of a system, a transformer, the bootstrap or the replication library: a file, a directory or an entry point. */
+const door = (names) =>
+  `^(systems/[^/]+|systems/[^/]+/public|src/transformers/[^/]+|src/birth|src/replication)/(${names})(\\.ts$|/)`;
 
 const judged = ['src/refinement', 'src/host', 'src/network', 'src/protocol', 'src/spec'];
 
@@ -31,6 +33,28 @@ const belowTools = [
   'src/storage',
   ...judged,
 ];
+
+const exactly = (path) => `^${path.replace(/[.*+?^${}()|[\]\\]/g, '\\$&')}$`;
+
+/** These systems were written before the package had entry points for everything that they use. */
+const olderSystems = '^systems/(ironrsm|ironkv|lock|lockserv|primary-backup)/';
+
+const systemTools = '^systems/[^/]+/(public/)?tools(\\.ts$|/)';
+
+const publicFiles = entryPoints(process.cwd());
+const buildsOn = systemGraph(process.cwd());
+
+/** A system may import the per-layer entry points of the systems in its builds-on.json, and nothing else of another. */
+const declaredImports = (from, allowed) => ({
+  name: 'systems-import-what-they-declare',
+  comment: 'list the other system in builds-on.json, and import its public/LAYER.ts, which package.json must export',
+  severity: 'error',
+  from,
+  to: { path: '^systems/', pathNot: allowed },
+});
+
+const layerEntryPointsOf = (system) =>
+  publicFiles.filter((file) => file.startsWith(`systems/${system}/public/`)).map(exactly);
 
 /** @type {import('dependency-cruiser').IConfiguration} */
 module.exports = {
@@ -100,12 +124,44 @@ module.exports = {
       from: { path: '^src/', pathNot: tables },
       to: { path: '^systems/' },
     },
+    declaredImports(
+      {
+        path: '^systems/([^/]+)/',
+        ...(buildsOn.size > 0 && { pathNot: [...buildsOn.keys()].map((name) => `^systems/${name}/`) }),
+      },
+      ['^systems/$1/'],
+    ),
+    ...[...buildsOn].map(([name, bases]) =>
+      declaredImports({ path: `^systems/${name}/` }, [`^systems/${name}/`, ...bases.flatMap(layerEntryPointsOf)]),
+    ),
     {
-      name: 'systems-are-islands',
-      comment: 'no system imports another',
+      name: 'new-systems-use-entry-points',
+      comment: 'a new system imports only what package.json exports, so that anyone outside could have written it',
       severity: 'error',
-      from: { path: '^systems/([^/]+)/' },
-      to: { path: '^systems/', pathNot: '^systems/$1/' },
+      from: { path: '^systems/', pathNot: olderSystems },
+      to: { path: '^src/', pathNot: publicFiles.map(exactly) },
+    },
+    {
+      name: 'source-never-imports-the-build',
+      comment:
+        "the name 'ironkeel' resolves to dist, where no other rule can follow it: import src/**/index.js instead",
+      severity: 'error',
+      from: { path: '^(src|systems)/' },
+      to: { path: '^dist/' },
+    },
+    {
+      name: 'tools-load-on-use',
+      comment: 'a node loads its system, and must not load its tools: write tools: () => import(...)',
+      severity: 'error',
+      from: { path: '^systems/', pathNot: systemTools },
+      to: { path: systemTools, dynamic: false },
+    },
+    {
+      name: 'only-tools-use-the-harness',
+      comment: 'the harness starts processes and loads, which no layer of a system does',
+      severity: 'error',
+      from: { path: '^systems/', pathNot: systemTools },
+      to: { path: '^src/harness/' },
     },
     {
       name: 'systems-stand-below-the-command-line',
@@ -179,8 +235,8 @@ module.exports = {
     },
   ],
   options: {
-    doNotFollow: { path: 'node_modules' },
-    exclude: { path: '^(dist|\\.ironkeel)/' },
+    doNotFollow: { path: 'node_modules|^dist/' },
+    exclude: { path: '^\\.ironkeel/' },
     // Type-only imports are seen too.
     tsPreCompilationDeps: true,
     tsConfig: { fileName: 'tsconfig.json' },

@@ -25,13 +25,23 @@ module.exports = {
     },
     {
       name: 'host-sees-ironkeel-through-its-door',
-      comment: 'host code, and what it shares with its protocol, imports ironkeel/host alone',
+      comment: 'host code, and what it shares with its protocol, imports only ironkeel/host and ironkeel/key-value',
       severity: 'error',
       from: host,
       to: {
         reachable: true,
         path: '(^|/)(node_modules/ironkeel/dist|dist)/src/',
-        pathNot: '(^|/)dist/src/(host|network|spec)/',
+        pathNot: '(^|/)dist/src/(host|network|spec|key-value)/',
+      },
+    },
+    {
+      name: 'host-imports-systems-by-layer',
+      comment: 'ironkeel/systems/NAME exports a protocol too, so host code may import only the entry point of a layer',
+      severity: 'error',
+      from: host,
+      to: {
+        reachable: true,
+        path: '(^|/)dist/systems/[^/]+/(index|public/(protocol|spec|invariants|refinement|checks|system|tools))\\.',
       },
     },
   ],

@@ -38,7 +38,14 @@ const request = (client: number, sequence: number): Uint8Array =>
 
 /** Writes journals of so many requests, with the leader killed in the middle. */
 const write = async (journal: string, requests: number): Promise<void> => {
-  const cluster = await ProcessCluster.start({ name: 'audit', nodes: 3, application: 'kv', check: 'inline', journal });
+  const cluster = await ProcessCluster.start({
+    system: 'ironrsm',
+    name: 'audit',
+    nodes: 3,
+    application: 'kv',
+    check: 'inline',
+    journal,
+  });
   const { name, replicas } = cluster;
   const clients = Number(values.clients);
   let answered = 0;

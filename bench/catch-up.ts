@@ -109,6 +109,7 @@ interface Variant {
 
 const measure = async ({ name, parameters }: Variant): Promise<Readonly<Record<string, unknown>>> => {
   const cluster = await ProcessCluster.start({
+    system: 'ironrsm',
     ...{ name: `catch-up-${name}`, nodes: 3, application: 'kv', check: 'inline', parameters },
   });
   const load = await openClosedLoop({

@@ -189,6 +189,7 @@ const run = async (manner: Manner, seconds: number): Promise<boolean> => {
   const { datagrams, apart } = manner;
   if (apart) execFileSync('taskset', ['-apc', `0-${cpus().length - 2}`, `${process.pid}`]);
   const cluster = await ProcessCluster.start({
+    system: 'ironrsm',
     ...{ name: 'flood', nodes: 3, application: 'kv', check: 'inline', keys: true },
   });
   const key = Buffer.from('n');

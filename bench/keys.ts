@@ -27,7 +27,14 @@ const isAccepted = (outcome: rsm.Outcome): boolean => outcome.tag === 'reply' &&
 
 /** A cluster whose clients ask only during its turns. */
 const open = async (keys: boolean) => {
-  const cluster = await ProcessCluster.start({ name: 'bench', nodes: 3, application: 'kv', check: 'inline', keys });
+  const cluster = await ProcessCluster.start({
+    system: 'ironrsm',
+    name: 'bench',
+    nodes: 3,
+    application: 'kv',
+    check: 'inline',
+    keys,
+  });
   const target = { cluster: cluster.name, replicas: cluster.replicas, keys: cluster.keys, datagramBytesMax: 8192 };
   const sequences = new Array<number>(clients).fill(0);
   const counted = { answered: 0, ms: 0, errors: 0 };

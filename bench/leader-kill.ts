@@ -18,7 +18,13 @@ const afterKillMs = 4000;
 const request = rsm.encodeCommand({ tag: 'increment', key: Buffer.from('kills'), by: 1 });
 
 const kill = async (): Promise<number> => {
-  const cluster = await ProcessCluster.start({ name: 'leader-kill', nodes: 3, application: 'kv', check: 'inline' });
+  const cluster = await ProcessCluster.start({
+    system: 'ironrsm',
+    name: 'leader-kill',
+    nodes: 3,
+    application: 'kv',
+    check: 'inline',
+  });
   const gaps = new GapRecorder();
   const load = await openClosedLoop({
     cluster: cluster.name,

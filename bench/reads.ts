@@ -29,6 +29,7 @@ const keys = Number(flags.keys);
 const warmUpMs = 2000;
 
 const cluster = await ProcessCluster.start({
+  system: 'ironrsm',
   name: 'reads',
   nodes: 3,
   application: 'kv',

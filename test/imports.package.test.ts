@@ -43,8 +43,22 @@ const imports = (path: string): string => `import { x } from '${path}';\nexport 
 const importsType = (path: string): string => `import type { T } from '${path}';\nexport type U = T;\n`;
 
 const packages = {
-  'package.json':
-    '{ "name": "small", "type": "module", "dependencies": { "io-ts": "1" }, "devDependencies": { "tool": "1" } }',
+  'package.json': JSON.stringify({
+    name: 'small',
+    type: 'module',
+    dependencies: { 'io-ts': '1' },
+    devDependencies: { tool: '1' },
+    exports: {
+      '.': { default: './dist/src/index.js' },
+      './host': { default: './dist/src/host/index.js' },
+      './tools': { default: './dist/src/harness/index.js' },
+      './systems/*': { default: './dist/systems/*/index.js' },
+      './systems/base/host': { default: './dist/systems/base/public/host.js' },
+      './systems/base/protocol': { default: './dist/systems/base/public/protocol.js' },
+      './systems/y/host': { default: './dist/systems/y/public/host.js' },
+    },
+  }),
+  'dist/src/index.js': x,
   ...Object.fromEntries(
     ['vitest', 'fp-ts', 'tool'].flatMap((name) => [
       [`node_modules/${name}/package.json`, `{ "name": "${name}", "version": "1.0.0", "main": "index.js" }`],
@@ -53,8 +67,28 @@ const packages = {
   ),
 };
 
+/** A system with per-layer entry points, and one that declares that it builds on it. */
+const layered = {
+  'systems/base/host.ts': x,
+  'systems/base/protocol.ts': x,
+  'systems/base/index.ts': "export { x } from './host.js';\nexport { x as z } from './protocol.js';\n",
+  'systems/base/public/host.ts': "export { x } from '../host.js';\n",
+  'systems/base/public/protocol.ts': "export { x } from '../protocol.js';\n",
+  'systems/base/public/unlisted.ts': x,
+  'systems/upper/builds-on.json': '["base"]',
+};
+
 const good = {
   ...packages,
+  ...layered,
+  'src/host/index.ts': x,
+  'src/harness/index.ts': x,
+  'systems/upper/host.ts': imports('../base/public/host.js'),
+  'systems/upper/host/io.ts': imports('../../../src/host/index.js'),
+  'systems/upper/protocol.ts': imports('../base/public/protocol.js'),
+  'systems/upper/tools.ts': imports('../../src/harness/index.js'),
+  'systems/upper/system.ts': "export const tools = () => import('./tools.js');\n",
+  'systems/lock/messages.ts': imports('../../src/spec/value.js'),
   'src/spec/value.ts': x,
   'src/spec/prelude.ts': x,
   'src/protocol/protocol.ts': imports('../spec/value.js'),
@@ -142,7 +176,71 @@ const breaches = [
     'host-never-imports-what-judges-it',
   ],
   ['a command names a system', 'src/cli/a.ts', imports('../../systems/x/messages.js'), 'src-names-no-system'],
-  ['a system imports another', 'systems/x/a.ts', imports('../y/messages.js'), 'systems-are-islands'],
+  ['a system imports another', 'systems/x/a.ts', imports('../y/messages.js'), 'systems-import-what-they-declare'],
+  ...(
+    [
+      ['a system imports an entry point of one that it does not declare', 'systems/x/c.ts', '../base/public/host.js'],
+      ['a system that declares one base imports another', 'systems/upper/a.ts', '../y/public/host.js'],
+      ['a system imports an internal file of its base', 'systems/upper/b.ts', '../base/host.js'],
+      ['a system imports all layers of its base at once', 'systems/upper/c.ts', '../base/index.js'],
+      [
+        'a system imports a file of its base that the package does not export',
+        'systems/upper/d.ts',
+        '../base/public/unlisted.js',
+      ],
+    ] as const
+  ).map(([what, path, to]) => [what, path, imports(to), 'systems-import-what-they-declare'] as const),
+  [
+    'a host imports the protocol of its base',
+    'systems/upper/host.ts',
+    imports('../base/public/protocol.js'),
+    'host-never-imports-what-judges-it',
+  ],
+  [
+    'the host entry point of a system reaches its protocol',
+    'systems/y/public/host.ts',
+    imports('../protocol.js'),
+    'host-never-imports-what-judges-it',
+  ],
+  [
+    'a protocol imports the host of its base',
+    'systems/upper/protocol.ts',
+    imports('../base/public/host.js'),
+    'judge-never-imports-the-host',
+  ],
+  [
+    'a shared replication protocol imports its host',
+    'src/replication/protocol/a.ts',
+    imports('../host/a.js'),
+    'judge-never-imports-the-host',
+  ],
+  [
+    'a shared replication host imports a judge',
+    'src/replication/host/b.ts',
+    imports('../../refinement/b.js'),
+    'host-knows-no-judge',
+  ],
+  [
+    'a tool of the framework imports the harness',
+    'src/system/tools/a.ts',
+    imports('../../harness/b.js'),
+    'system-stands-below-the-command-line',
+  ],
+  ['the harness names a system', 'src/harness/c.ts', imports('../../systems/x/messages.js'), 'src-names-no-system'],
+  [
+    'a new system imports an internal file',
+    'systems/x/d.ts',
+    imports('../../src/host/b.js'),
+    'new-systems-use-entry-points',
+  ],
+  ['a host imports the package by its name', 'systems/x/host/c.ts', imports('small'), 'source-never-imports-the-build'],
+  ['a system imports its tools eagerly', 'systems/x/system.ts', imports('./tools/tools.js'), 'tools-load-on-use'],
+  [
+    'a client imports the harness',
+    'systems/lock/client.ts',
+    imports('../../src/harness/b.js'),
+    'only-tools-use-the-harness',
+  ],
   [
     'a system imports the command line',
     'systems/x/b.ts',
@@ -186,6 +284,8 @@ const breaches = [
 ] as const;
 
 const targets = {
+  ...layered,
+  'systems/x/tools/tools.ts': x,
   'src/protocol/b.ts': x,
   'src/network/b.ts': `${x}export type T = number;\n`,
   'src/host/b.ts': x,

@@ -80,15 +80,20 @@ const mutantsOf = (dist, path) => {
 const filesIn = (path) =>
   statSync(path).isDirectory() ? readdirSync(path).flatMap((name) => filesIn(join(path, name))) : [path];
 
-/** Every mutant of a system, in the order of its files. */
+const builtFilesIn = (path) => filesIn(path).filter((file) => file.endsWith('.js'));
+
+const layerFilesIn = (folder) =>
+  readdirSync(folder)
+    .filter((name) => parts.includes(name.replace(/\.js$/, '')))
+    .flatMap((name) => builtFilesIn(join(folder, name)))
+    .sort();
+
+/** Every mutant of a system in the order of its files, followed by those of the replication library if it uses that. */
 export const allMutants = (dist, system) => {
   const folder = join(dist, 'systems', system);
-  return readdirSync(folder)
-    .filter((name) => parts.includes(name.replace(/\.js$/, '')))
-    .flatMap((name) => filesIn(join(folder, name)))
-    .filter((path) => path.endsWith('.js'))
-    .sort()
-    .flatMap((path) => mutantsOf(dist, path));
+  const replicates = builtFilesIn(folder).some((file) => /'[./]*src\/replication\//.test(readFileSync(file, 'utf8')));
+  const folders = replicates ? [folder, join(dist, 'src/replication')] : [folder];
+  return folders.flatMap(layerFilesIn).flatMap((path) => mutantsOf(dist, path));
 };
 
 /** Draws `count` of them; the same for the same seed. */

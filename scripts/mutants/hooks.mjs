@@ -12,11 +12,12 @@ export const initialize = (data) => {
 
 const numberIn = (url) => /\?mutant=(-?\d+)$/.exec(url ?? '')?.[1];
 
-/** What a module of a mutant imports from its system is the mutant's, too. */
+/** What a module of a mutant imports from a system or from the replication library is the mutant's, too. */
 export const resolve = async (specifier, context, next) => {
   const resolved = await next(specifier, context);
   const number = numberIn(context.parentURL);
-  const own = number !== undefined && resolved.url.includes('/dist/systems/') && !resolved.url.includes('?');
+  const own =
+    number !== undefined && /\/dist\/(systems|src\/replication)\//.test(resolved.url) && !resolved.url.includes('?');
   return own ? { ...resolved, url: `${resolved.url}?mutant=${number}` } : resolved;
 };
 

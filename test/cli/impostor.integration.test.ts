@@ -139,7 +139,7 @@ const started = async (keys: boolean): Promise<Place & { readonly store: () => P
   const options = { name: 'impostor', nodes: 3, application: 'kv', check: 'inline', durable: true, keys } as const;
   const traceDir = mkdtempSync(join(tmpdir(), 'ironkeel-impostor-'));
   folders.push(traceDir);
-  const made = await ProcessCluster.start({ ...options, traceDir });
+  const made = await ProcessCluster.start({ system: 'ironrsm', ...options, traceDir });
   cluster = made;
   const store = async (): Promise<KvClient> => {
     const client = await RsmClient.open({ cluster: made.name, replicas: made.replicas, keys: made.keys });

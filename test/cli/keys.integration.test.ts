@@ -93,7 +93,7 @@ describe('a node with keys', () => {
 it('who has its share of sessions ends its own with the next one, and still loses and repeats nothing', async () => {
   const name = 'share';
   const options = { name, nodes: 1, application: 'kv', check: 'inline', keys: true } as const;
-  const cluster = await ProcessCluster.start({ ...options, parameters: { sessionShare: 1 } });
+  const cluster = await ProcessCluster.start({ system: 'ironrsm', ...options, parameters: { sessionShare: 1 } });
   try {
     const [own, other] = [keyPair('own'), keyPair('other')];
     const clients = await Promise.all(

@@ -8,7 +8,7 @@ const timeoutMs = 60_000;
 
 it('clients on one socket with keys lose and repeat nothing while each replica is killed and started again', async () => {
   const options = { name: 'shared', nodes: 3, application: 'kv', check: 'inline', keys: true, durable: true } as const;
-  const cluster = await ProcessCluster.start(options);
+  const cluster = await ProcessCluster.start({ system: 'ironrsm', ...options });
   onTestFinished(async () => void (await cluster.stop()));
   const opened = await RsmClient.open({ cluster: cluster.name, replicas: cluster.replicas, keys: cluster.keys });
   if (E.isLeft(opened)) throw new Error(opened.left);

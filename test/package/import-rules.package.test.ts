@@ -55,4 +55,12 @@ describe('the import rules for projects of others', () => {
     writeFileSync(join(folder, 'host.ts'), host.replace("'ironkeel/host'", "'ironkeel'"));
     expect(cruise()).toContain('host-sees-ironkeel-through-its-door: host.ts');
   });
+
+  it('refuse a host that imports a whole system, and accept one that imports the commands of stores', () => {
+    const host = readFileSync(join(folder, 'host.ts'), 'utf8');
+    writeFileSync(join(folder, 'host.ts'), `${host}\nexport * from 'ironkeel/key-value';`);
+    expect(cruise()).toEqual([]);
+    writeFileSync(join(folder, 'host.ts'), `${host}\nexport * from 'ironkeel/systems/lockserv';`);
+    expect(cruise()).toContain('host-imports-systems-by-layer: host.ts');
+  });
 });

@@ -186,6 +186,7 @@ const runDemo = async (flags: DemoFlags): Promise<void> => {
     seconds * 1000 + graceMs,
   );
   const cluster = await ProcessCluster.start({
+    system: 'ironrsm',
     name: 'demo',
     nodes: replicas,
     application: 'kv',

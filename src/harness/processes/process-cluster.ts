@@ -17,8 +17,8 @@ import { type NodeExit, NodeProcess, type NodeProcessOptions } from './node-proc
 export interface ProcessClusterOptions {
   readonly name: string;
   readonly nodes: number;
-  /** Default `ironrsm`. */
-  readonly system?: string;
+  /** The name of a system, or the absolute path of its module. */
+  readonly system: string;
   /** The application, if the system replicates one. */
   readonly application?: string | undefined;
   /** Further nodes that the file names, and that are not started: they may join (`join`). */
@@ -141,19 +141,7 @@ export class ProcessCluster {
     const configFile = join(folder, 'cluster.yaml');
     const members =
       options.keys === true ? new Map(described.map((node) => [node.address, newKey(configFile, node.id)])) : undefined;
-    const {
-      name,
-      system = 'ironrsm',
-      application,
-      parameters,
-      check,
-      run,
-      journal,
-      traceDir,
-      plant,
-      durable,
-      resp,
-    } = options;
+    const { name, system, application, parameters, check, run, journal, traceDir, plant, durable, resp } = options;
     const file = {
       ...{ cluster: name, system },
       nodes: described.map((node) => ({ ...node, ...(members && { key: members.get(node.address) }) })),
