@@ -35,7 +35,20 @@ export const seqNum = <T extends ActionTypes & SystemTypes>(
   aboveMax = aboveMaxDefault,
 ): TypedSystem<SeqNumTypes<T>> => {
   const { gateway: _, service: __, snapshots: ___, returning: ____, said: _____, ...parts } = system.parts;
-  const { protocol, schema, host, cluster, stepInvariants, status, clients, audit, versions, ...same } = parts;
+  // Tools send the messages of the original system.
+  const {
+    tools: _tools,
+    protocol,
+    schema,
+    host,
+    cluster,
+    stepInvariants,
+    status,
+    clients,
+    audit,
+    versions,
+    ...same
+  } = parts;
   const { encode } = codecOf(schema);
   return systemOf<SeqNumTypes<T>>({
     ...same,
