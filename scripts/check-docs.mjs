@@ -1,7 +1,8 @@
 /**
- * Checks the documents under a folder (the checkout unless told otherwise): their TypeScript blocks type-check as
- * modules beside the document, their relative links lead somewhere, and so do the documents that comments of the code
- * name.
+ * Checks the Markdown files under a directory (by default the checkout):
+ * - TypeScript blocks type-check as modules next to their page.
+ * - Relative links, and pages named in source files, exist.
+ * - Only the compatibility page contains commit hashes.
  */
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { dirname, join, relative, resolve } from 'node:path';
@@ -52,15 +53,35 @@ const anchorsOf = (file) =>
       .map(anchorOf),
   );
 
+const isInBlock = (line, blocks) => blocks.some((block) => line >= block.line && line <= block.end);
+
 const checkLinks = (file, lines, blocks) => {
   for (const [i, line] of lines.entries()) {
-    if (blocks.some((block) => i + 1 >= block.line && i + 1 <= block.end)) continue;
+    if (isInBlock(i + 1, blocks)) continue;
     for (const [, link] of line.replace(/`[^`]*`/g, '').matchAll(/\]\(([^)\s]+)\)/g)) {
       if (/^[a-z]+:/.test(link)) continue;
       const [path, anchor] = link.split('#');
       const target = path === '' ? file : resolve(dirname(file), path);
       if (!existsSync(target)) report(file, i + 1, `the link ${link} leads nowhere`);
       else if (anchor !== undefined && !anchorsOf(target).has(anchor)) report(file, i + 1, `${link}: no such heading`);
+    }
+  }
+};
+
+const compatibilityPage = 'docs/compatibility.md';
+
+/**
+ * An abbreviated or full hash has both digits and letters. A plain number counts only after the word "commit". Fenced
+ * blocks are exempt, because program output contains trace hashes and digests.
+ */
+const commitHash = /(?<![\w/.-])(?=[a-f]*\d)(?=\d*[a-f])([\da-f]{7,12}|[\da-f]{40})\b|(?<=\b[Cc]ommit `?)\d{7,}\b/g;
+
+const checkCommitHashes = (file, lines, blocks) => {
+  if (file === join(root, compatibilityPage)) return;
+  for (const [i, line] of lines.entries()) {
+    if (isInBlock(i + 1, blocks)) continue;
+    for (const [hash] of line.matchAll(commitHash)) {
+      report(file, i + 1, `${hash} looks like a commit hash: name the release, or move it to ${compatibilityPage}`);
     }
   }
 };
@@ -92,6 +113,7 @@ for (const file of filesUnder(root, '.md')) {
   const lines = readFileSync(file, 'utf8').split('\n');
   const blocks = blocksOf(lines);
   checkLinks(file, lines, blocks);
+  checkCommitHashes(file, lines, blocks);
   for (const { language, line, text } of blocks) {
     if (language !== 'ts') continue;
     modules.set(`${file}.${line}.ts`, { file, line, text: `${text.join('\n')}\nexport {};\n` });

@@ -36,6 +36,8 @@ describe('the check of the documents', () => {
     const files = {
       'README.md': `[guide](docs/guide.md#how-to-run) and [above](#title)\n\n${block("import { n } from './src/n.js';\nconst twice: number = 2 * n;")}`,
       'docs/guide.md': '# Guide\n\n## How to run\n\nSee [the code](../src/n.ts) and [a site](https://example.org/).\n',
+      'docs/compatibility.md': 'Release 1 is commit 1a2b3c4d.\n',
+      'docs/output.md': `It defaced 16777216 bytes.\n\n${fence}text\ntrace 1a2b3c4d\n${fence}\n`,
       'src/n.ts': '/** See docs/guide.md. */\nexport const n = 1;\n',
     };
     expect(check(files)).toEqual({ status: 0, said: '' });
@@ -49,6 +51,9 @@ describe('the check of the documents', () => {
       // A block that does not type-check, and one that imports nothing that is there.
       ['docs/a.md', block('const n: number = "one";'), 'docs/a.md:4: Type'],
       ['a.md', block("import { n } from './gone.js';\nn;"), 'a.md:4: '],
+      // Commit hashes, with and without letters.
+      ['docs/b.md', 'Measured at `1a2b3c4d`.\n', 'docs/b.md:1: 1a2b3c4d looks like a commit hash'],
+      ['docs/c.md', 'Since commit 0132968.\n', 'docs/c.md:1: 0132968 looks like a commit hash'],
       // A comment that names a missing document, and one that is too wide.
       ['src/n.ts', '/** docs/gone.md */\n', 'src/n.ts:1: docs/gone.md'],
       ['test/n.ts', `// ${'x'.repeat(118)}\n`, 'test/n.ts:1: a comment of 121 columns'],
