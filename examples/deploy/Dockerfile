@@ -1,4 +1,4 @@
-# A node in a container. In a checkout, first: npm pack --pack-destination examples/deploy
+# Runs one node. Build the package first, in a checkout: npm pack --pack-destination examples/deploy
 FROM node:20-bookworm-slim
 COPY ironkeel-*.tgz /tmp/
 RUN npm install --global --omit=dev /tmp/ironkeel-*.tgz && rm /tmp/ironkeel-*.tgz

@@ -1,4 +1,4 @@
-# The three replicas of compose.yaml. Their addresses are their names to each other, so they are fixed there.
+# The three replicas of compose.yaml. A node's address is its identity, so compose.yaml assigns fixed addresses.
 cluster: composed
 system: ironrsm
 application: kv

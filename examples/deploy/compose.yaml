@@ -1,5 +1,5 @@
-# Three replicas of the key-value store, each with a gateway for clients of Redis: docker compose up --build
-# Nobody else is on their network, so they trust it. On a network with others give them keys and users (docs/operations.md).
+# Three replicas of the key-value store, each with a Redis gateway. Start them with: docker compose up --build
+# They use --trust-network because their network is private. On a shared network, see docs/guides/secure.md.
 x-node: &node
   build: .
   image: ironkeel

@@ -39,12 +39,12 @@ afterAll(() => {
   outside.clean();
 });
 
-it('plain JavaScript: the program in README.md stores a value in three replicas', async () => {
-  const [program = ''] = programsIn('README.md');
+it('plain JavaScript: the program in the client guide stores a value in three replicas', async () => {
+  const [program = ''] = programsIn('docs/guides/client-library.md');
   file('client.js', onOurPorts(program));
   file('replicas.yaml', onOurPorts(installed('examples/three-replicas.yaml')));
   await outside.follow(serving('replicas.yaml'), 'mine', async () => {
-    expect(await outside.run('node client.js', 'mine')).toEqual({ code: 0, said: '' });
+    expect(await outside.run('node client.js', 'mine')).toEqual({ code: 0, said: 'stored\n' });
     const read = await outside.run('npx ironkeel client --config replicas.yaml get greeting', 'mine');
     expect(read).toEqual({ code: 0, said: 'hello\n' });
   });
@@ -52,11 +52,10 @@ it('plain JavaScript: the program in README.md stores a value in three replicas'
 
 it('TypeScript: every program in the documents type-checks, and one is compiled and runs', async () => {
   const documents = [
-    'README.md',
+    'docs/guides/client-library.md',
     'CONTRIBUTING.md',
     'docs/exploration.md',
     'docs/linearizability.md',
-    'docs/ironkv.md',
   ];
   const programs = documents.flatMap(programsIn);
   expect(programs.length).toBeGreaterThan(4);

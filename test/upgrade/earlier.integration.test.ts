@@ -1,7 +1,7 @@
 /**
  * What an earlier build left on disk and sent, which this build must read: then nodes of both can run in one cluster,
  * and each can be replaced. Where a test here fails, a format has changed: read the old one too, or give it another
- * version, and write `earlier` anew (docs/operations.md, "Upgrade").
+ * version, and write `earlier` anew (docs/guides/upgrade.md).
  */
 import { createHash } from 'node:crypto';
 import { cpSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';

@@ -1,6 +1,6 @@
 /**
  * `ironkeel snapshot`: saves what a durable node holds into one file, and begins new clusters from such files
- * (docs/operations.md, "Backup").
+ * (docs/guides/backup-and-restore.md).
  */
 import type { Command } from 'commander';
 import { E } from '../../spec/prelude.js';

@@ -1,6 +1,6 @@
 /**
- * The file of a snapshot: what one node held, with what must be known to make a new cluster of it (docs/operations.md,
- * "Backup").
+ * The file of a snapshot: what one node held, with what must be known to make a new cluster of it
+ * (docs/guides/backup-and-restore.md).
  */
 import * as t from 'io-ts';
 import { systemDisk } from '../../host/disk.js';

@@ -1,4 +1,4 @@
-/** Snapshots of a system's nodes, and new clusters that begin from them (docs/operations.md, "Backup"). */
+/** Snapshots of a system's nodes, and new clusters that begin from them (docs/guides/backup-and-restore.md). */
 import { systemDisk } from '../../host/disk.js';
 import type { SystemDefinition } from '../../refinement/definition.js';
 import type { HostTypes } from '../../refinement/system-types.js';

@@ -1,6 +1,6 @@
 /**
- * How a new cluster begins from snapshots of an old one's hosts (docs/operations.md, "Backup"). Each host had keys of
- * its own, and may have handed some over between two snapshots. Whoever claims a range in its snapshot had it then,
+ * How a new cluster begins from snapshots of an old one's hosts (docs/guides/backup-and-restore.md). Each host had keys
+ * of its own, and may have handed some over between two snapshots. Whoever claims a range in its snapshot had it then,
  * with all that was written before: the snapshots add up where each key is claimed once.
  */
 import type { WrittenCluster } from '../../../src/refinement/definition.js';

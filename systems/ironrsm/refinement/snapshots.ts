@@ -1,7 +1,7 @@
 /**
- * How a new cluster begins from snapshots of an old one's replicas (docs/operations.md, "Backup"). What one replica had
- * executed is a state that the service was in. A majority of replicas know more: every batch that was ever chosen
- * (Lamport, Paxos Made Simple, phase 1b), and so all that clients were told.
+ * How a new cluster begins from snapshots of an old one's replicas (docs/guides/backup-and-restore.md). What one
+ * replica had executed is a state that the service was in. A majority of replicas know more: every batch that was ever
+ * chosen (Lamport, Paxos Made Simple, phase 1b), and so all that clients were told.
  */
 import { E } from '../../../src/spec/prelude.js';
 import type { NodeThen, SnapshotParts } from '../../../src/system/snapshots/snapshot-parts.js';

@@ -76,7 +76,7 @@ export const parameterTable = {
 /** A value for each of `parameterTable`. */
 export type Parameters = ParametersIn<typeof parameterTable>;
 
-/** The defaults; docs/operations.md says how they were chosen. */
+/** The defaults; docs/configuration.md explains them. */
 export const defaultParameters: Parameters = defaultsIn(parameterTable);
 
 /** What bounds sessions: parameters that the log can change. */

@@ -1,0 +1,77 @@
+/** The commands in the README and the operations guides work as printed. page-steps.ts describes the conventions. */
+import { spawnSync } from 'node:child_process';
+import { readFileSync } from 'node:fs';
+import { describe, expect, it } from 'vitest';
+import { type Step, stepsIn } from './page-steps.js';
+import { follow } from './reader-shell.js';
+
+const page = (path: string): readonly Step[] =>
+  stepsIn(path, readFileSync(new URL(`../../${path}`, import.meta.url), 'utf8'));
+const guide = (name: string): readonly Step[] => page(`docs/guides/${name}.md`);
+const localCluster = (): readonly Step[] =>
+  guide('local-cluster').filter(({ heading }) => heading === 'Start the cluster');
+
+const missing = ['redis-cli', 'curl'].filter((program) => spawnSync(program, ['--version']).status !== 0);
+
+/** Guides that leave the members unchanged share one cluster, which saves starting it again. */
+const sessions: Readonly<Record<string, () => readonly Step[]>> = {
+  'the README': () => page('README.md'),
+  'running, monitoring, using and restoring a cluster': () =>
+    [
+      'local-cluster',
+      'monitor',
+      'client-library',
+      'change-parameters',
+      'backup-and-restore',
+      'handle-a-violation',
+      'deploy',
+      'benchmark',
+    ].flatMap(guide),
+  'securing a cluster': () => guide('secure'),
+  'replacing a node': () => [...localCluster(), ...guide('replace-a-node')],
+  'changing members': () => [...localCluster(), ...guide('change-members')],
+  'running IronKV': () => page('docs/ironkv.md'),
+};
+
+describe.skipIf(missing.length > 0)(`the manual${missing.map((program) => ` (no ${program})`).join('')}`, () => {
+  it.each(Object.entries(sessions))('has working commands for %s', { timeout: 300_000 }, async (_, stepsOf) => {
+    const steps = stepsOf();
+    expect(steps.some(({ output }) => output !== undefined)).toBe(true);
+    const problems = await follow(steps);
+    expect(problems, problems.join('\n\n')).toHaveLength(0);
+  });
+});
+
+describe('following a page', () => {
+  const block = (language: string, text: string, above = 'Text.'): string =>
+    `${above}\n\`\`\`${language}\n${text}\n\`\`\`\n`;
+  const problemsOf = (markdown: string, timeoutMs?: number): Promise<readonly string[]> =>
+    follow(stepsIn('page.md', markdown), timeoutMs);
+
+  it('saves files, keeps variables, and skips blocks that are marked', async () => {
+    const markdown = [
+      block('yaml', 'a: 1', 'Save this as `x.yaml`:'),
+      block('sh', 'file=x.yaml'),
+      block('sh', 'false', '<!-- not run: it would fail -->'),
+      block('console', '$ cat $file\na: 1'),
+    ];
+    expect(await problemsOf(markdown.join('\n'))).toEqual([]);
+  });
+
+  it('reports different output, and ignores numbers only where the output varies', async () => {
+    const varies = '<!-- output varies -->';
+    expect(await problemsOf(block('console', '$ echo 2 keys\n1 keys'))).toEqual([expect.stringContaining('2 keys')]);
+    expect(await problemsOf(block('console', '$ echo 2 keys\n1 keys', varies))).toEqual([]);
+    expect(await problemsOf(block('console', '$ echo 2 locks\n1 keys', varies))).toHaveLength(1);
+  });
+
+  it('reports a command that fails or never ends', async () => {
+    const failed = [expect.stringContaining('failed or timed out')];
+    expect(await problemsOf(block('sh', 'false\ntrue'))).toEqual(failed);
+    expect(await problemsOf(block('sh', 'sleep 600'), 200)).toEqual(failed);
+  });
+
+  it('refuses a block without a language', () => {
+    expect(() => stepsIn('page.md', block('', 'ironkeel status'))).toThrow('give the block a language');
+  });
+});
