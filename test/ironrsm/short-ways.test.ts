@@ -1,7 +1,7 @@
-/** The short ways of Sets and Gets, held against the codec: host and judge share them, so no judge sees one err. */
+/** The host's in-place reader of Sets agrees with the codec. */
 import { expect, test } from 'vitest';
-import { commandCodec, encodeCommand, kv, replyCodec } from '../../src/replication/shared/applications/kv.js';
-import { shortGetIn, shortSetIn } from '../../src/replication/shared/applications/kv-short-ways.js';
+import { commandCodec, encodeCommand, kv } from '../../src/replication/shared/applications/kv.js';
+import { shortSetIn } from '../../src/replication/shared/applications/kv-short-ways.js';
 import { E } from '../../src/spec/prelude.js';
 
 const text = (bytes: Uint8Array): string => Buffer.from(bytes).toString('latin1');
@@ -56,26 +56,4 @@ test('a Set with any byte changed, added or cut off is one only where the codec 
   for (const operations of [setOf(0, 0), setOf(2, 3), setOf(1, 256)].map(variantsOf)) {
     expect(operations.map(byShortWay)).toEqual(operations.map(byCodec));
   }
-});
-
-const getOf = (keyLength: number): Uint8Array => encodeCommand({ tag: 'get', key: bytesOf(keyLength) });
-
-test('and so is a Get', () => {
-  const keyByCodec = (operation: Uint8Array): string | undefined => {
-    const command = commandCodec.decode(operation);
-    const key = E.isRight(command) && command.right.tag === 'get' ? command.right.key : undefined;
-    return key !== undefined && key.length < 256 ? text(key) : undefined;
-  };
-  for (const operations of [0, 2, 255, 256].map(getOf).map(variantsOf))
-    expect(operations.map(shortGetIn)).toEqual(operations.map(keyByCodec));
-});
-
-test.each([0, 1, 255, 256, 1021, 65_535, 65_536])('a Get of %i bytes has the reply that the codec writes', (length) => {
-  const { state } = kv.apply(kv.initial, setOf(2, length), 0);
-  const expected = replyCodec.encode({ tag: 'value', value: bytesOf(length) });
-  const got = kv.apply(state, getOf(2), 0);
-  expect([got.state === state, got.timeless, text(got.reply)]).toEqual([true, true, text(expected)]);
-  got.reply.fill(0);
-  expect(text(kv.apply(state, getOf(2), 0).reply)).toBe(text(expected));
-  expect(kv.apply(state, getOf(3), 0).reply).toEqual(replyCodec.encode({ tag: 'value', value: null }));
 });

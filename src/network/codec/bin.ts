@@ -20,10 +20,10 @@ type Allocate = (bytes: number) => { readonly target: Uint8Array; readonly posit
 const lengthBytesOf = (length: number): number => (length < 0x100 ? 1 : length < 0x1_0000 ? 2 : 4);
 
 /** Bytes that `bytes` take as a `bin`, with its header. */
-export const binLength = ({ length }: Uint8Array): number => 1 + lengthBytesOf(length) + length;
+const binLength = ({ length }: Uint8Array): number => 1 + lengthBytesOf(length) + length;
 
 /** Writes `bytes` as a `bin` into `target`, which has room for it from `position` on. */
-export const writeBin = (bytes: Uint8Array, target: Uint8Array, position: number): void => {
+const writeBin = (bytes: Uint8Array, target: Uint8Array, position: number): void => {
   const { length } = bytes;
   const lengthBytes = lengthBytesOf(length);
   target[position] = 0xc4 + (lengthBytes >> 1);

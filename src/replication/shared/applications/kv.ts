@@ -23,7 +23,7 @@ import {
   replyCodec,
   valueBytesMax,
 } from './kv-commands.js';
-import { replyWith, shortGetIn, shortSetIn } from './kv-short-ways.js';
+import { shortSetIn } from './kv-short-ways.js';
 
 export * from './kv-commands.js';
 
@@ -51,6 +51,9 @@ const shortBytesMax = 256;
 const kept = (value: Uint8Array): Uint8Array =>
   value.length <= shortBytesMax || value.buffer.byteLength > 2 * value.length ? pool.copy(value) : value;
 
+/** A draft keeps up to 1,024 replaced values in memory, so longer values are written at once. */
+const draftedBytesMax = 1024;
+
 /** The reply to every `set` that took place, encoded once. */
 const stored = replyCodec.encode({ tag: 'done', done: true });
 
@@ -76,19 +79,12 @@ const storedAt = (state: KvState, key: string, endsBefore: number, made: Applied
 /** Whether a command does and tells the same whatever its key holds, which then need not be looked up. */
 const isBlind = (command: KvCommand): boolean => command.tag === 'set' && command.when === 'always';
 
-/** The most common request, the short way: where no key has a TTL, such Sets share one draft of the map. */
-const afterShortSet = (state: KvState, request: Uint8Array): KvState | undefined => {
-  const set = state.ends.size === 0 ? shortSetIn(request) : undefined;
-  if (set === undefined) return undefined;
-  const values = state.values.put(set.key, pool.copy(request, set.valueFrom, set.valueTo));
-  return { values, ends: state.ends, swept: state.swept };
-};
-
-/** The value that a Get finds, the short way: where no key has a TTL, and this one is there. */
-const foundByShortGet = (state: KvState, request: Uint8Array): Uint8Array | undefined => {
-  const key = state.ends.size === 0 ? shortGetIn(request) : undefined;
-  return key === undefined ? undefined : state.values.get(key);
-};
+/** The state after an unconditional Set while no key has a TTL. Consecutive Sets share one draft of the map. */
+const afterPlainSet = ({ values, ends, swept }: KvState, key: string, value: Uint8Array): KvState => ({
+  values: values.put(key, value),
+  ends,
+  swept,
+});
 
 const applyToKey = (state: KvState, command: KvKeyCommand, timeMs: number): Told & { readonly reply: KvKeyReply } => {
   const key = stateKey(command.key);
@@ -182,9 +178,9 @@ const applyMany = (before: KvState, requests: readonly Uint8Array[], timeMs: num
   let state = before;
   // These share their draft with those of other requests too.
   for (const request of requests) {
-    const after = afterShortSet(state, request);
-    if (after === undefined) break;
-    state = after;
+    const set = state.ends.size === 0 ? shortSetIn(request) : undefined;
+    if (set === undefined) break;
+    state = afterPlainSet(state, set.key, pool.copy(request, set.valueFrom, set.valueTo));
     replies.push(stored);
   }
   if (state.ends.size > 0 || replies.length === requests.length) return { state, replies };
@@ -283,13 +279,15 @@ export const kv = {
   version: 2,
   initial,
   apply: (state, request, timeMs) => {
-    const after = afterShortSet(state, request);
-    if (after !== undefined) return { state: after, reply: stored, timeless: true };
-    const found = foundByShortGet(state, request);
-    if (found !== undefined) return { state, reply: replyWith(found), timeless: true };
     const command = commandCodec.decode(request);
     if (E.isLeft(command)) return answer({ state, reply: { tag: 'refused', error: 'MALFORMED' }, timeless: true });
     const { right } = command;
+    if (right.tag === 'set' && isBlind(right) && state.ends.size === 0 && right.value.length <= draftedBytesMax)
+      return {
+        state: afterPlainSet(state, stateKey(right.key), kept(right.value)),
+        reply: stored,
+        timeless: true,
+      };
     return answer(applyCommand(isReading(right) ? state : swept(state, timeMs), right, timeMs));
   },
   applyMany,
