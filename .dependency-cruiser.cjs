@@ -20,7 +20,7 @@ const tables = '^src/cli/(systems/|plants/plants\\.ts$|commands/demo\\.ts$|demo/
 const door = (names) =>
   `^(systems/[^/]+|systems/[^/]+/public|src/transformers/[^/]+|src/birth|src/replication)/(${names})(\\.ts$|/)`;
 
-const judged = ['src/refinement', 'src/host', 'src/network', 'src/protocol', 'src/spec'];
+const judged = ['src/refinement', 'src/host', 'src/network', 'src/protocol', 'src/spec', 'src/text'];
 
 /** `src/system` and everything that it may import. */
 const belowTools = [
@@ -60,13 +60,18 @@ const layerEntryPointsOf = (system) =>
 module.exports = {
   forbidden: [
     layer('spec-stands-alone', 'src/spec', ['src/spec']),
+    layer('text-stands-alone', 'src/text', ['src/text']),
     layer('protocol-knows-spec', 'src/protocol', ['src/protocol', 'src/spec']),
     layer('network-knows-spec', 'src/network', ['src/network', 'src/spec']),
     layer('host-knows-network-and-spec', 'src/host', ['src/host', 'src/network', 'src/spec']),
     layer('storage-stands-on-the-judge', 'src/storage', ['src/storage', 'src/birth', ...judged]),
     layer('client-knows-host-network-and-spec', 'src/client', ['src/client', 'src/host', 'src/network', 'src/spec']),
     layer('refinement-knows-what-it-judges', 'src/refinement', judged),
-    layer('linearizability-stands-alone', 'src/checks/linearizability', ['src/checks/linearizability', 'src/spec']),
+    layer('linearizability-stands-alone', 'src/checks/linearizability', [
+      'src/checks/linearizability',
+      'src/spec',
+      'src/text',
+    ]),
     layer('explorer-knows-the-judges', 'src/checks/explorer', [
       'src/checks/explorer',
       'src/checks/simulator/random',

@@ -1,7 +1,13 @@
 /** From the flag `--config` to a checked cluster, for every command that takes one. */
 import { dirname, join } from 'node:path';
 import { E } from '../spec/prelude.js';
-import { type ClusterConfig, parseConfig, readConfig, systemIn } from '../system/cluster-file/cluster-file.js';
+import {
+  type ClusterConfig,
+  locateMistake,
+  parseConfig,
+  readConfig,
+  systemIn,
+} from '../system/cluster-file/cluster-file.js';
 import type { System } from '../system/define-system.js';
 import { UsageError } from '../system/tools/outcome.js';
 import { loadSystem, moduleOf, systemNames } from './systems/systems.js';
@@ -12,20 +18,29 @@ export interface LoadedCluster {
   readonly system: System;
 }
 
-/** Reads and checks the file at `path`; every mistake in it is a `UsageError`. */
-export const loadCluster = async (path: string): Promise<LoadedCluster> => {
+/** The text of the configuration at `path`. Throws a `UsageError`. */
+export const configText = (path: string): string => {
   const text = readConfig(path);
   if (E.isLeft(text)) throw new UsageError(...text.left);
+  return text.right;
+};
+
+/** Reads and checks the file at `path`; every mistake in it is a `UsageError`. */
+export const loadCluster = async (path: string): Promise<LoadedCluster> => clusterFrom(configText(path), path);
+
+/** Like `loadCluster`, for a file that has been read. */
+export const clusterFrom = async (text: string, path: string): Promise<LoadedCluster> => {
   // A file that names none is told of its other mistakes as one of the first system.
   const names = systemNames();
-  const name = systemIn(text.right) ?? (names[0] as string);
+  const name = systemIn(text) ?? (names[0] as string);
   const system = await loadSystem(name, dirname(path));
   const known = moduleOf(name, dirname(path)) === undefined ? names : [...names, name];
-  const read = parseConfig(text.right, path, system === undefined ? [] : [system], known);
+  const read = parseConfig(text, path, system === undefined ? [] : [system], known);
   if (E.isLeft(read)) throw new UsageError(...read.left);
   if (system === undefined) throw new Error(`a configuration named the unknown system ${read.right.system}`);
   const checked = system.check(read.right);
-  if (E.isLeft(checked)) throw new UsageError(...checked.left.map((sentence) => `${path}: ${sentence}`));
+  if (E.isLeft(checked))
+    throw new UsageError(...checked.left.map((mistake) => locateMistake(mistake, text, path, system)));
   return { config: read.right, system };
 };
 

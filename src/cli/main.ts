@@ -4,6 +4,7 @@ import { packageVersion } from '../harness/package-root.js';
 import { PlantNeeded, runPlanted } from '../harness/processes/planted-process.js';
 import { ModuleFault } from '../system/modules.js';
 import { exitCodes, UsageError } from '../system/tools/outcome.js';
+import { printable } from '../text/printable.js';
 import { listenForInterrupts } from './output/interrupt.js';
 import { addSystems } from './systems/systems.js';
 
@@ -43,7 +44,7 @@ const newProgram = async (argv: readonly string[]): Promise<Command> => {
     .description('Distributed systems that check themselves.')
     .version(packageVersion())
     .showSuggestionAfterError(true)
-    .configureOutput({ outputError: (text, write) => write(`ironkeel: ${oneLine(text)}`) })
+    .configureOutput({ outputError: (text, write) => write(`ironkeel: ${printable(oneLine(text).trimEnd())}\n`) })
     .exitOverride();
   const [called = ''] = argv;
   if (Object.hasOwn(commands, called)) {
@@ -87,7 +88,7 @@ export const runCommand = async (argv: readonly string[], planted = runPlanted):
     if (error instanceof CommanderError) return error.exitCode === 0 ? exitCodes.ok : exitCodes.usage;
     const mistakes = mistakesIn(error);
     if (mistakes === undefined) throw error;
-    for (const sentence of mistakes) process.stderr.write(`ironkeel: ${sentence}\n`);
+    for (const sentence of mistakes) process.stderr.write(`ironkeel: ${printable(sentence)}\n`);
     return exitCodes.usage;
   }
 };

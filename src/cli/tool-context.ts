@@ -1,4 +1,5 @@
 /** Runs the tools of a system: what they are given, and how their results are printed. */
+
 import { E } from '../spec/prelude.js';
 import { askConditions, type Condition } from '../system/ask-conditions.js';
 import { clientSocketFor } from '../system/cluster-file/cluster-file.js';
@@ -7,6 +8,7 @@ import type { ToolResult } from '../system/tools/answer.js';
 import type { ToolContext } from '../system/tools/context.js';
 import { type Conclusion, exitCodes, UsageError } from '../system/tools/outcome.js';
 import type { SystemTools } from '../system/tools/tools.js';
+import { printableLines } from '../text/printable.js';
 import type { LoadedCluster } from './cluster-config.js';
 
 /** The tools of `system`. */
@@ -46,7 +48,8 @@ export const printResult = (
   json: boolean,
 ): Pick<Conclusion, 'exitCode' | 'fields'> => {
   if (exitCode === exitCodes.usage) throw new UsageError(text ?? 'The request was refused.');
-  if (text !== undefined && exitCode !== exitCodes.ok) process.stderr.write(`ironkeel: ${text}\n`);
-  else if (text !== undefined && !json) process.stdout.write(`${text}\n`);
+  if (text !== undefined && exitCode !== exitCodes.ok) process.stderr.write(`ironkeel: ${printableLines(text)}\n`);
+  // A stored value that is piped to another program stays as it is.
+  else if (text !== undefined && !json) process.stdout.write(`${process.stdout.isTTY ? printableLines(text) : text}\n`);
   return { exitCode, fields };
 };

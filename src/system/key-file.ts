@@ -1,9 +1,12 @@
 /** The file of a secret key: base64 of 32 bytes, for its owner's eyes only. */
 import { randomBytes } from 'node:crypto';
-import { readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import { rmSync, statSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { type KeyPair, keyPairOf, loadNoise } from '../network/sealed/noise.js';
 import { E } from '../spec/prelude.js';
+import { readTextFile } from '../text/file.js';
+import { fileKinds } from '../text/limits.js';
+import { TextError } from '../text/text-error.js';
 
 /** Where the node `id` has its secret key unless told: beside the cluster's file. */
 export const nodeKeyFile = (file: string, id: string): string => join(dirname(file), `${id}.key`);
@@ -14,11 +17,10 @@ export const readKeyFile = (path: string): E.Either<string, KeyPair> => {
   if (E.isLeft(noise)) return noise;
   let text: string;
   try {
-    text = readFileSync(path, 'utf8').trim();
+    text = readTextFile(path, fileKinds.key).text.trim();
   } catch (error) {
-    const { code } = error as NodeJS.ErrnoException;
-    const why = code === 'ENOENT' ? 'there is no such file' : `it cannot be read (${code ?? String(error)})`;
-    return E.left(`${path}: ${why}; ironkeel keys new makes a key, and --key names its file`);
+    if (!(error instanceof TextError)) throw error;
+    return E.left(`${error.in(path)}; ironkeel keys new makes a key, and --key names its file`);
   }
   const secret = Buffer.from(text, 'base64');
   if (secret.length === 32 && secret.toString('base64') === text) return E.right(keyPairOf(secret));

@@ -1,15 +1,19 @@
 /** `ironkeel/vitest`: a system's refinement suite in a test file, and matchers. The only door that loads vitest. */
-import { readdirSync, readFileSync } from 'node:fs';
+import { readdirSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { readCounterexample } from '../checks/counterexamples/counterexample.js';
 import type { Counterexamples } from '../checks/counterexamples/counterexamples.js';
+import { normalScenario } from '../checks/scenarios/script.js';
 import type { SimulatedSystem } from '../checks/simulator/simulated-system.js';
 import { type SuiteOptions, suiteOf } from '../checks/suite/suite.js';
 import type { HostRefinement } from '../refinement/host/host-refinement.js';
 import type { Packet } from '../spec/packet.js';
 import { E } from '../spec/prelude.js';
 import type { Service } from '../spec/service.js';
+import { readTextFile } from '../text/file.js';
+import { readJsonFile } from '../text/json.js';
+import { fileKinds } from '../text/limits.js';
 import { toBeJustifiedBy, toHold, toRefine } from './matchers.js';
 
 export { arbitraryOf } from '../checks/simulator/arbitrary.js';
@@ -88,7 +92,7 @@ export const counterexampleSuite = (
   describe(`counterexamples of ${system.name}`, () => {
     for (const file of readdirSync(folder).filter((name) => name.endsWith('.json'))) {
       it(`${file.slice(0, -'.json'.length)} is mended`, async () => {
-        const read = readCounterexample(JSON.parse(readFileSync(join(folder, file), 'utf8')));
+        const read = readCounterexample(readJsonFile(join(folder, file)));
         if (E.isLeft(read)) throw new Error(`${file} ${read.left}`);
         const replayed = await (await system.counterexamples()).replay(read.right);
         if (E.isLeft(replayed)) throw new Error(`${file}: ${replayed.left}`);
@@ -110,7 +114,10 @@ export const scenarioSuite = (
     for (const file of readdirSync(folder).filter((name) => name.endsWith('.txt'))) {
       const path = resolve(join(folder, file));
       it(file.slice(0, -'.txt'.length), async () => {
-        await expect(await system.scenario(readFileSync(path, 'utf8'))).toMatchFileSnapshot(path);
+        const { text } = readTextFile(path, fileKinds.scenario);
+        const [written, actual] = [normalScenario(text), await system.scenario(text)];
+        // A file snapshot is compared as saved, so it would fail on line endings, encoding or blanks alone.
+        if (written !== actual) await expect(actual).toMatchFileSnapshot(path);
       });
     }
   });

@@ -41,7 +41,9 @@ describe('ironkeel explore', () => {
     const traces = join(bench.folder, 'traces');
     const { stdout } = await explored(bench, 'paxos', '--traces', traces);
     expect(stdout).toContain('reached: a value is chosen: in 2432 states, first after 6 steps');
-    expect(JSON.parse(readFileSync(join(traces, 'reached-1.itf.json'), 'utf8'))).toMatchObject({ vars: ['state'] });
+    expect(JSON.parse(readFileSync(join(traces, 'reached-1.itf.json'), 'utf8'))).toMatchObject({
+      vars: ['mbt::actionTaken', 'mbt::nondetPicks', 'state'],
+    });
     const random = await explored(bench, 'paxos', '--bound', '5', '--random', '20', '--seed', '4');
     expect(random).toMatchObject({ code: 0, json: { random: true, seed: 4, walks: 20, violations: 0 } });
   });

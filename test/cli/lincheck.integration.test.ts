@@ -114,6 +114,6 @@ describe('ironkeel lincheck', () => {
     await refused(good.join('\n'), /does not know the model "set"/, '--model', 'set');
     await refused(good.join('\n'), /--time-limit takes seconds/, ...model, '--time-limit', 'soon');
     const missing = await bench.run('lincheck', join(dir, 'nothing'), ...model);
-    expect([missing.code, missing.stderr]).toEqual([2, expect.stringContaining('cannot be read (ENOENT)')]);
+    expect([missing.code, missing.stderr]).toEqual([2, expect.stringContaining('there is no such file')]);
   });
 });

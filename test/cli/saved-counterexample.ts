@@ -74,7 +74,7 @@ export const describeSaved = ({ kind, system, plant, check, seed = '1', args }: 
     });
 
     it.each([
-      ['is truncated', () => text.slice(0, text.length / 2), /is no trace: it is truncated or not JSON/],
+      ['is truncated', () => text.slice(0, text.length / 2), /:\d+: found the end of the file; .* truncated/],
       ['is foreign', () => '{"#meta": {}, "vars": [], "states": []}', /is neither a counterexample nor a node's trace/],
       ['has another version', () => text.replace('"version": 2', '"version": 7'), /is a counterexample of version 7/],
       ['is damaged', () => text.replace('"faults":', '"fault":'), /is a damaged counterexample: .*run/],

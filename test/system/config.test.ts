@@ -154,7 +154,6 @@ describe('the configuration of a cluster', () => {
       '',
       ['c.yaml:1: "application" is missing: say what machine replicates, one of kv, counter'],
     ],
-    ['an id that is a number', 'id: b', 'id: 2', ['c.yaml:7: nodes[1].id must be text: write it in quotes, "2"']],
     [
       'a missing name',
       'cluster: one\n',

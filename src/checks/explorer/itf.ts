@@ -27,7 +27,8 @@ export const traceItf = (trace: readonly ShownStep[], { model, property, isViola
     'mbt::nondetPicks': { action: toItf(taken) },
     state: toItf(value),
   }));
-  return `${JSON.stringify({ '#meta': meta, vars: ['state'], ...(loopFrom !== undefined && { loop: loopFrom }), states }, null, 1)}\n`;
+  const vars = ['mbt::actionTaken', 'mbt::nondetPicks', 'state'];
+  return `${JSON.stringify({ '#meta': meta, vars, ...(loopFrom !== undefined && { loop: loopFrom }), states }, null, 1)}\n`;
 };
 
 const nameOf = (action: unknown): string => {

@@ -1,7 +1,7 @@
 /** Events of Jepsen's histories, put together to operations. The order of events is that of the file. */
+import { TextError } from '../../text/text-error.js';
 import { type Edn, ednText, plainOf } from './edn.js';
 import type { RecordedHistory, RecordedOperation } from './history.js';
-import { Unreadable } from './unreadable.js';
 import { askingOps, type Call } from './value.js';
 
 /** What an event may be. */
@@ -44,30 +44,17 @@ const mayNameKey = ({ f, value }: Event): boolean => {
   return pair !== undefined && (f !== 'cas' || pairOf(pair[1]) !== undefined);
 };
 
-/** Whether values are pairs of a key and a value (docs/linearizability.md, "Keys"); throws where that is not clear. */
-const isKeyed = (events: readonly Event[], told: boolean | undefined): boolean => {
-  if (events.some(({ key }) => key !== undefined)) return false;
-  if (told !== undefined) return told;
-  const calls = events.filter(({ type }) => type === 'invoke');
-  if (calls.some(namesKey)) return true;
-  // Writes alone are linearizable either way.
-  const other = calls.find(({ f }) => f !== 'write');
-  if (other !== undefined && calls.every(mayNameKey))
-    throw new Unreadable(
-      other.line,
-      'every value is a vector of two, and may be a key and a value or a value alone: say --keyed or --no-keyed',
-    );
-  return false;
-};
-
-const unkeyed = ({ key, value, line }: Event, keyed: boolean): Told => {
-  if (!keyed) return { key, value };
-  const pair = pairOf(value);
-  if (pair !== undefined) return { key: String(plainOf(pair[0])), value: pair[1] };
-  throw new Unreadable(
+const notKeyed = ({ value, line }: Event): TextError =>
+  new TextError(
     line,
     `the value ${ednText(value)} is no [key value], as others are; say --no-keyed where vectors are values`,
   );
+
+const unkeyed = (event: Event, keyed: boolean): Told => {
+  if (!keyed) return { key: event.key, value: event.value };
+  const pair = pairOf(event.value);
+  if (pair === undefined) throw notKeyed(event);
+  return { key: String(plainOf(pair[0])), value: pair[1] };
 };
 
 /** The call of an invocation. Its value is the argument, a pair of arguments, or nil for none. */
@@ -105,19 +92,18 @@ class Assembly {
     this.#time++;
     if (type === 'invoke') {
       if (open !== undefined)
-        throw new Unreadable(
-          line,
-          `process ${process} calls again before its call of line ${open.event.line} returned`,
-        );
+        throw new TextError(line, `process ${process} calls again before its call of line ${open.event.line} returned`);
       const asked = unkeyed(event, this.#keyed);
       this.#open.set(process, { index: this.#operations.length, event, asked });
       const call = callOf(f, asked);
       this.#operations.push({ client: process, call, calledAt: this.#time, answer: undefined, line });
       return;
     }
-    if (open === undefined) throw new Unreadable(line, `process ${process} returns without a call`);
+    // Jepsen records the faults that it injects as :info events of processes that have a name instead of a number.
+    if (open === undefined && type === 'info' && !/^-?\d+$/.test(process)) return;
+    if (open === undefined) throw new TextError(line, `process ${process} returns without a call`);
     if (open.event.f !== f)
-      throw new Unreadable(line, `process ${process} returns from ${f}, and had called ${open.event.f}`);
+      throw new TextError(line, `process ${process} returns from ${f}, and had called ${open.event.f}`);
     this.#open.delete(process);
     if (type === 'fail') this.#operations[open.index] = undefined;
     if (type === 'ok') this.#answer(open, event);
@@ -133,20 +119,67 @@ class Assembly {
     const operation = this.#operations[index] as RecordedOperation;
     const told = unkeyed(event, this.#keyed);
     if (asked.key !== told.key)
-      throw new Unreadable(event.line, `the answer is about key ${told.key}, and the call about ${asked.key}`);
+      throw new TextError(event.line, `the answer is about key ${told.key}, and the call about ${asked.key}`);
     // What merely repeats the arguments says that the call was done.
     const echo = !askingOps.has(event.f) && asked.value.tag !== 'nil' && ednText(asked.value) === ednText(told.value);
     const result = echo ? null : plainOf(told.value);
-    this.#operations[index] = { ...operation, answer: { time: this.#time, result } };
+    const { client, call, calledAt, line } = operation;
+    this.#operations[index] = { client, call, calledAt, answer: { time: this.#time, result }, line };
   }
 }
 
-/**
- * The history that `events` tell. `keyed` says whether every value is a pair of a key and a value; undefined: find out.
- * Throws `Unreadable`.
- */
-export const historyOfEvents = (events: readonly Event[], keyed: boolean | undefined): RecordedHistory => {
-  const assembly = new Assembly(isKeyed(events, keyed));
-  for (const event of events) assembly.add(event);
-  return assembly.end();
+/** Whether `event` shows that values are [key value] pairs, or that they are not (docs/linearizability.md, "Keys"). */
+const keyedBy = (event: Event, stated: boolean | undefined): boolean | undefined => {
+  if (event.key !== undefined) return false;
+  if (stated !== undefined || event.type !== 'invoke') return stated;
+  if (namesKey(event)) return true;
+  return mayNameKey(event) ? undefined : false;
 };
+
+/** Builds a history from a stream of events. Events are held back only until it is known whether they name keys. */
+export class EventHistory {
+  readonly #stated: boolean | undefined;
+  readonly #heldBack: Event[] = [];
+  #assembly: Assembly | undefined;
+  /** The call from which it was concluded that the values name no keys. */
+  #unkeyedCall: Event | undefined;
+
+  /** `keyed` says whether every value is a [key value] pair; `undefined` detects it. */
+  constructor(keyed: boolean | undefined) {
+    this.#stated = keyed;
+  }
+
+  /** Throws a `TextError` if the event does not fit the earlier ones. */
+  add(event: Event): void {
+    if (this.#assembly === undefined) {
+      this.#heldBack.push(event);
+      const keyed = keyedBy(event, this.#stated);
+      if (keyed === undefined) return;
+      if (!keyed && this.#stated === undefined && event.key === undefined) this.#unkeyedCall = event;
+      this.#start(keyed);
+      return;
+    }
+    // If a later call names a key after all, the earlier call lacks one.
+    if (this.#unkeyedCall !== undefined && keyedBy(event, undefined) === true) throw notKeyed(this.#unkeyedCall);
+    this.#assembly.add(event);
+  }
+
+  /** Throws a `TextError` if it is still unclear whether the values name keys. */
+  end(): RecordedHistory {
+    // Writes alone are linearizable either way.
+    const other = this.#heldBack.find(({ type, f }) => type === 'invoke' && f !== 'write');
+    if (other !== undefined)
+      throw new TextError(
+        other.line,
+        'every value is a vector of two, and may be a key and a value or a value alone: say --keyed or --no-keyed',
+      );
+    return (this.#assembly ?? this.#start(false)).end();
+  }
+
+  #start(keyed: boolean): Assembly {
+    const assembly = new Assembly(keyed);
+    this.#assembly = assembly;
+    for (const event of this.#heldBack.splice(0)) assembly.add(event);
+    return assembly;
+  }
+}

@@ -88,7 +88,15 @@ export const judgeHistory = <S, Op extends Call, Out extends Result>(
     operations.push({ client, op, call: calledAt, answer: known, ...ended });
   }
   const result = checkLinearizability(model, operations, limits, guessedOrder(history));
-  return E.right({ result, words: operations.map((o) => model.describe(o.op, o.answer?.output)) });
+  let words: readonly string[] | undefined;
+  return E.right({
+    result,
+    // Only a violation needs the descriptions, and a large history would spend much of its memory on them.
+    get words(): readonly string[] {
+      words ??= operations.map((o) => model.describe(o.op, o.answer?.output));
+      return words;
+    },
+  });
 };
 
 /** The first operation without a key in a history of keys: it is not known whose it is. */

@@ -1,99 +1,79 @@
-/**
- * Histories of Jepsen (maps of extensible data notation or of JSON, the lines of its `history.txt`, or those that
- * `jepsen.util` logs) and Porcupine (such maps with a `:key`).
- */
-import { type Edn, ednText, plainOf, readEdn } from './edn.js';
-import { type Event, eventTypes, historyOfEvents } from './events.js';
+/** Histories whose events are maps: Jepsen's, in EDN or JSON, and Porcupine's, whose maps have a `:key`. */
+import type { Scanner } from '../../text/scanner.js';
+import { TextError } from '../../text/text-error.js';
+import { type Edn, ednText, plainOf } from './edn.js';
+import { EdnReader } from './edn-reader.js';
+import { type Event, EventHistory, eventTypes } from './events.js';
 import type { RecordedHistory } from './history.js';
-import { Unreadable } from './unreadable.js';
+import { askingOps } from './value.js';
 
-const fieldsOf = (form: Edn): ReadonlyMap<string, Edn> => {
-  if (form.tag !== 'map') throw new Unreadable(form.line, 'a history is made of maps, and this is none');
-  const fields = new Map<string, Edn>();
-  for (const [key, value] of form.entries) {
-    const name = nameIn(key);
-    if (name !== undefined) fields.set(name, value);
-  }
-  return fields;
-};
-
-/** JSON has no keywords: there a string stands for one. */
+/** JSON has no keywords, so a string stands for one. */
 const nameIn = (form: Edn): string | undefined => {
   if (form.tag === 'keyword') return form.name;
   return form.tag === 'string' ? form.value : undefined;
 };
 
+const fieldsOf = (form: Edn): ReadonlyMap<string, Edn> => {
+  if (form.tag !== 'map') throw new TextError(form.line, `found a ${form.tag}; expected an event, which is a map`);
+  const fields = new Map<string, Edn>();
+  for (const [key, value] of form.entries) {
+    const name = nameIn(key);
+    if (name === undefined) continue;
+    if (fields.has(name)) throw new TextError(key.line, `found :${name} twice in one map; remove one`);
+    fields.set(name, value);
+  }
+  return fields;
+};
+
 const isType = (name: string | undefined): name is Event['type'] =>
   (eventTypes as readonly (string | undefined)[]).includes(name);
 
-/** The event in a map; undefined for one of the nemesis, which is no client. */
-const eventOf = (form: Edn): Event | undefined => {
+/** The fields that Jepsen and its usual clients put into an event. */
+const knownFields = new Set(['process', 'type', 'f', 'key', 'time', 'index', 'node', 'error', 'exception', 'final?']);
+
+/** A missing `:value` means nil. If the event needs one and has an unknown field, that field probably holds it. */
+const missingValue = (fields: ReadonlyMap<string, Edn>, type: Event['type'], f: string, line: number): Edn => {
+  const isNeeded = type === 'ok' ? askingOps.has(f) : type === 'invoke' && f === 'write';
+  const unknown = [...fields.keys()].find((name) => !knownFields.has(name));
+  if (!isNeeded || unknown === undefined) return { tag: 'nil', line };
+  throw new TextError(line, `found the unknown field :${unknown} and no :value; rename the field, or add :value nil`);
+};
+
+/** Adds the event in a map to `history`, unless it belongs to the nemesis. Throws a `TextError`. */
+export const addEventMap = (history: EventHistory, form: Edn): void => {
   const fields = fieldsOf(form);
   const { line } = form;
   const field = (name: string): Edn => {
     const value = fields.get(name);
-    if (value === undefined) throw new Unreadable(line, `the map has no :${name}`);
+    if (value === undefined) throw new TextError(line, `the map has no :${name}`);
     return value;
   };
-  const process = field('process');
-  if (process.tag === 'keyword' || nameIn(process) === 'nemesis') return undefined;
-  if (process.tag !== 'number') throw new Unreadable(line, `:process is a number, and not ${ednText(process)}`);
+  const processForm = field('process');
+  const process = processForm.tag === 'number' ? String(processForm.value) : nameIn(processForm);
+  if (process === 'nemesis') return;
+  if (process === undefined) throw new TextError(line, `:process is a number, and not ${ednText(processForm)}`);
   const type = nameIn(field('type'));
   if (!isType(type))
-    throw new Unreadable(line, `:type is :invoke, :ok, :fail or :info, and not ${ednText(field('type'))}`);
+    throw new TextError(line, `:type is :invoke, :ok, :fail or :info, and not ${ednText(field('type'))}`);
   const f = nameIn(field('f'));
-  if (f === undefined) throw new Unreadable(line, `:f is a keyword, and not ${ednText(field('f'))}`);
+  if (f === undefined) throw new TextError(line, `:f is a keyword, and not ${ednText(field('f'))}`);
   const key = fields.get('key');
-  return {
-    process: String(process.value),
-    type,
-    f,
-    key: key === undefined ? undefined : String(plainOf(key)),
-    value: fields.get('value') ?? { tag: 'nil', line },
-    line,
-  };
+  const value = fields.get('value') ?? missingValue(fields, type, f, line);
+  history.add({ process, type, f, key: key === undefined ? undefined : String(plainOf(key)), value, line });
 };
 
-/** The history in maps that stand for events; `keyed` as in `historyOfEvents`. Throws `Unreadable`. */
-export const historyOfMaps = (forms: readonly Edn[], keyed: boolean | undefined): RecordedHistory =>
-  historyOfEvents(
-    forms.map(eventOf).filter((event) => event !== undefined),
-    keyed,
-  );
-
-/** Reads maps, one after the other or all in one vector; throws `Unreadable`. */
-export const readEdnHistory = (text: string, keyed: boolean | undefined): RecordedHistory => {
-  const forms = readEdn(text);
-  const [first] = forms;
-  const isSequence = forms.length === 1 && (first?.tag === 'vector' || first?.tag === 'list');
-  return historyOfMaps(isSequence ? first.items : forms, keyed);
-};
-
-/** An event in a line of its own, as `jepsen.util` logs it and `history.txt` holds it. */
-const eventLine = /^(?:.*\bjepsen\.util\s+-\s+)?(\S+)\s+:(invoke|ok|fail|info)\s+:(\S+)(?:\s+(.*))?$/;
-
-/** Any line that begins as one. */
-const eventLike = /\bjepsen\.util\s+-\s+\d|^\d+\s+:/;
-
-/** Whether `text` looks like lines of events, among others perhaps. */
-export const isEventLines = (text: string): boolean => /\bjepsen\.util\s+-\s/.test(text) || /^\s*\d+\s+:/.test(text);
-
-/** Reads the lines that hold events, and over all others; throws `Unreadable`. */
-export const readEventLines = (text: string, keyed: boolean | undefined): RecordedHistory => {
-  const events: Event[] = [];
-  const lines = text.split(/\r?\n/);
-  for (const [i, content] of lines.entries()) {
-    const line = i + 1;
-    const match = eventLine.exec(content);
-    if (match === null) {
-      if (eventLike.test(content) || (line === lines.length && content.trim() !== ''))
-        throw new Unreadable(line, 'the line is no event of Jepsen; the file may be truncated');
-      continue;
+/** Reads maps in EDN, one after the other or in a vector. Throws a `TextError`. */
+export const readEdnHistory = (scanner: Scanner, keyed: boolean | undefined): RecordedHistory => {
+  const reader = new EdnReader(scanner);
+  const history = new EventHistory(keyed);
+  const add = (form: Edn): void => addEventMap(history, form);
+  for (let char = reader.peek(); char !== ''; char = reader.peek()) {
+    if (char === '[' || char === '(') reader.forEachItem(add);
+    else {
+      // A vector with a tag is read whole.
+      const form = reader.form();
+      for (const event of form.tag === 'vector' || form.tag === 'list' ? form.items : [form]) add(event);
     }
-    const [, process, type, f, rest] = match as unknown as [string, string, Event['type'], string, string | undefined];
-    if (!/^\d+$/.test(process)) continue;
-    const value = readEdn(rest ?? 'nil', line)[0] ?? { tag: 'nil', line };
-    events.push({ process, type, f, key: undefined, value, line });
   }
-  return historyOfEvents(events, keyed);
+  return history.end();
 };

@@ -1,4 +1,5 @@
 /** What shows a person that a history is not linearizable: sentences, and a picture of the operations in time. */
+import { printable } from '../../text/printable.js';
 import type { Explanation, PartialLinearization } from './explain.js';
 
 /** An operation as a person sees it. */
@@ -21,10 +22,10 @@ const wordsMax = 60;
 const columnWidth = 3;
 
 const short = (words: string): string =>
-  words.length <= wordsMax ? words : `${words.slice(0, wordsMax / 2 - 1)}…${words.slice(-wordsMax / 2)}`;
+  printable(words.length <= wordsMax ? words : `${words.slice(0, wordsMax / 2 - 1)}…${words.slice(-wordsMax / 2)}`);
 
 const named = ({ client, words, line }: ShownOperation): string =>
-  `${short(words)} of client ${client}${line === undefined ? '' : ` (line ${line})`}`;
+  `${short(words)} of client ${printable(client)}${line === undefined ? '' : ` (line ${line})`}`;
 
 /** The operations of the prefix that matter, in the order of their calls. */
 const shownOf = (operations: readonly ShownOperation[], e: Explanation): readonly number[] => {
@@ -87,7 +88,7 @@ const rowsOf = (operations: readonly ShownOperation[], e: Explanation, shown: re
   };
   const columns = shown.map((i) => {
     const { client, words } = operations[i] as ShownOperation;
-    return [placeOf(i), client, short(words)] as const;
+    return [placeOf(i), printable(client), short(words)] as const;
   });
   const widest = (k: 0 | 1 | 2): number => Math.max(...columns.map((c) => c[k].length));
   return shown.map((i, row) => {

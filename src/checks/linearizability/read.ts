@@ -1,9 +1,13 @@
-/** Reads a history in whatever form it is. */
+/** Reads a history as a stream, and detects its format. */
 import { E } from '../../spec/prelude.js';
+import { decodeChunks } from '../../text/decode.js';
+import { fileChunks } from '../../text/file.js';
+import { Scanner } from '../../text/scanner.js';
+import { excerpt, TextError } from '../../text/text-error.js';
 import type { RecordedHistory } from './history.js';
-import { isEventLines, readEdnHistory, readEventLines } from './jepsen.js';
-import { readJsonHistory } from './json.js';
-import { Unreadable } from './unreadable.js';
+import { readEdnHistory } from './jepsen.js';
+import { readEventLines } from './jepsen-log.js';
+import { readJsonHistory } from './json-reader.js';
 
 /** Why a history cannot be read: one sentence, and the line that it is about, from 1. */
 export interface UnreadableHistory {
@@ -20,35 +24,59 @@ export interface ReadOptions {
   readonly keyed?: boolean | undefined;
 }
 
-const read = (bytes: Uint8Array, { keyed }: ReadOptions): RecordedHistory => {
-  let text: string;
-  try {
-    text = new TextDecoder('utf-8', { fatal: true }).decode(bytes);
-  } catch {
-    throw new Unreadable(undefined, 'the file is no text');
+const blanks = /\s*/y;
+
+/** The format is detected from this many characters. */
+const headLength = 4096;
+
+const jsonStart = /^(?:\{\s*["}]|\[\s*(?:\{\s*"|[^\s{#;^\]]))/;
+
+/** A log line may start with a bracket too, as in `[main] INFO` or `[2026-01-01 10:00:00]`. */
+const logStart = /^\[[\w :.,/+-]+\][ \t]*\S/;
+
+const read = (scanner: Scanner, { keyed }: ReadOptions): RecordedHistory => {
+  scanner.take(blanks);
+  const { line } = scanner;
+  const head = scanner.lookAhead(headLength);
+  if (head === '') throw new TextError(undefined, 'the file is empty');
+  if (!logStart.test(head)) {
+    if (jsonStart.test(head)) return readJsonHistory(scanner, keyed);
+    if (/^[[{(#;^]/.test(head)) return readEdnHistory(scanner, keyed);
   }
-  const start = /\S/.exec(text)?.[0];
-  if (start === undefined) throw new Unreadable(undefined, 'the file is empty');
-  if (/^\s*(?:\{\s*["}]|\[\s*(?:\{\s*"|[^\s{#;\]]))/.test(text)) return readJsonHistory(text, keyed);
-  if (/^[[{(#;]$/.test(start)) return readEdnHistory(text, keyed);
-  if (isEventLines(text)) return readEventLines(text, keyed);
-  throw new Unreadable(1, "the file is neither a history of Jepsen's, nor of Porcupine's, nor of Ironkeel's");
+  const history = readEventLines(scanner, keyed);
+  if (history !== undefined) return history;
+  const found = excerpt(head.split('\n')[0] as string);
+  throw new TextError(line, `found ${found} and no events; expected a Jepsen, Porcupine or Ironkeel history`);
+};
+
+const readChunks = (
+  bytes: Iterable<Uint8Array>,
+  options: ReadOptions,
+): E.Either<UnreadableHistory, RecordedHistory> => {
+  const chunks = decodeChunks(bytes);
+  try {
+    const history = read(new Scanner(chunks), options);
+    if (history.operations.length + history.failed > 0) return E.right(history);
+    return E.left({ line: undefined, why: 'the history holds no operations' });
+  } catch (error) {
+    if (error instanceof TextError) return E.left({ line: error.line, why: error.message });
+    throw error;
+  } finally {
+    chunks.return(undefined);
+  }
 };
 
 /**
- * Reads a history: Jepsen's maps or lines, Porcupine's key-value files, or Ironkeel's JSON. One without operations is
- * refused: it would show nothing.
+ * Reads a history: Jepsen's maps or log lines, Porcupine's key-value files, or Ironkeel's JSON. A history without
+ * operations is refused.
  */
 export const readHistory = (
   bytes: Uint8Array,
   options: ReadOptions = {},
-): E.Either<UnreadableHistory, RecordedHistory> => {
-  try {
-    const history = read(bytes, options);
-    if (history.operations.length + history.failed > 0) return E.right(history);
-    return E.left({ line: undefined, why: 'the history holds no operations' });
-  } catch (error) {
-    if (error instanceof Unreadable) return E.left({ line: error.line, why: error.message });
-    throw error;
-  }
-};
+): E.Either<UnreadableHistory, RecordedHistory> => readChunks([bytes], options);
+
+/** Like `readHistory`, but streams a file, given by path or descriptor, so that its text is never held whole. */
+export const readHistoryFile = (
+  file: string | number,
+  options: ReadOptions = {},
+): E.Either<UnreadableHistory, RecordedHistory> => readChunks(fileChunks(file), options);

@@ -2,6 +2,8 @@
  * The text of a scenario: commands after `> `, remarks after `#`, and below each command what it led to; of those after
  * `>> ` nothing is told. After the interaction tests of etcd's raft.
  */
+import { withLineFeeds } from '../../text/decode.js';
+import { excerpt } from '../../text/text-error.js';
 
 /** A way from one to another: `a -> b`, perhaps with a kind of message. */
 export interface Way {
@@ -79,20 +81,63 @@ const patterns: readonly (readonly [RegExp, (match: readonly (string | undefined
   [/^hide((?: [\w.]+)+)$/, ([, names = '']) => ({ do: 'hide', names: names.trim().split(' ') })],
 ];
 
-const orderOf = (text: string, line: number): Order => {
+/** Nodes get the addresses 10.0.0.1 and up. */
+const nodesMax = 250;
+
+/** The schedule is executed again after every step, so the cost of `run` grows with the square of its steps. */
+const runStepsMax = 10_000;
+
+/** About 30 years: sums of times stay exact. */
+const tickMsMax = 1e12;
+
+const checkLimits = (order: Order, line: number): void => {
+  const check = (found: number, max: number, what: string): void => {
+    if (found > max) throw new ScenarioFault(`line ${line}: found ${found} ${what}; the limit is ${max}`);
+  };
+  if (order.do === 'cluster') check(order.nodes, nodesMax, 'nodes');
+  if (order.do === 'run') check(order.steps, runStepsMax, 'steps');
+  if (order.do === 'tick') check(order.ms, tickMsMax, 'milliseconds');
+};
+
+/** Single blanks between the words. The message of `send` stays as typed, because it may hold text. */
+const spaced = (command: string): string => {
+  const [, words = command, message = ''] = /^(send\s+\w+\s*->\s*\w+\s+)(.*)$/s.exec(command) ?? [];
+  return words.replace(/\s*->\s*/, ' -> ').replace(/\s+/g, ' ') + message;
+};
+
+const orderIn = (command: string): Order | undefined => {
   for (const [pattern, order] of patterns) {
-    const match = pattern.exec(text);
+    const match = pattern.exec(command);
     if (match !== null) return order(match);
   }
-  throw new ScenarioFault(`line ${line} is no command: ${text}; commands are ${commands.join('; ')}`);
+  return undefined;
+};
+
+/** The comment or command on a line; `undefined` for a line of output. Throws a `ScenarioFault`. */
+const lineIn = (raw: string, line: number): Line | undefined => {
+  const typed = raw.trim();
+  if (typed.startsWith('#')) return { line, text: raw.trimEnd(), order: undefined, isTold: true };
+  const sign = /^>{0,2}/.exec(typed)?.[0] ?? '';
+  const command = spaced(typed.slice(sign.length).trim());
+  const order = orderIn(command);
+  if (sign === '' && order === undefined) return undefined;
+  // An update replaces all output, so it would delete a command that was taken for output.
+  if (sign === '') throw new ScenarioFault(`line ${line}: found the command ${excerpt(command)} without "> "; add it`);
+  if (order === undefined)
+    throw new ScenarioFault(`line ${line} is no command: ${command}; commands are ${commands.join('; ')}`);
+  checkLimits(order, line);
+  return { line, text: `${sign} ${command}`, order, isTold: sign === '>' };
+};
+
+/** Library callers may pass the text of a file as it was saved. */
+const linesOf = (text: string): readonly string[] => withLineFeeds(text.replace(/^\ufeff/, '')).split('\n');
+
+/** `text` with the blanks that `tellScenario` writes, to be compared with its result. Throws a `ScenarioFault`. */
+export const normalScenario = (text: string): string => {
+  const lines = linesOf(text).map((raw, i) => lineIn(raw, i + 1)?.text ?? raw.trimEnd());
+  return `${lines.join('\n').trimEnd()}\n`;
 };
 
 /** The lines that count: what commands led to is left out. Throws a `ScenarioFault`. */
 export const readScenario = (text: string): readonly Line[] =>
-  text.split('\n').flatMap((raw, i): readonly Line[] => {
-    const line = i + 1;
-    if (raw.startsWith('#')) return [{ line, text: raw.trimEnd(), order: undefined, isTold: true }];
-    const [, sign = '', order = ''] = /^(>>?) (.*)$/.exec(raw) ?? [];
-    if (sign === '') return [];
-    return [{ line, text: `${sign} ${order.trim()}`, order: orderOf(order.trim(), line), isTold: sign === '>' }];
-  });
+  linesOf(text).flatMap((raw, i) => lineIn(raw, i + 1) ?? []);

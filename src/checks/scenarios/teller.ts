@@ -2,12 +2,12 @@
  * Acts a scenario out: the real hosts, judged in each step as in a simulated run, with every choice in the hands of the
  * text. Each order makes the schedule longer, and the whole of it is executed again: a scenario is short.
  */
-import { parse } from 'yaml';
 import type { ClusterDescription } from '../../refinement/definition.js';
 import type { SystemTypes } from '../../refinement/system-types.js';
 import { showValue } from '../../refinement/values/index.js';
 import { type EndPoint, endPoint } from '../../spec/endpoint.js';
 import { E } from '../../spec/prelude.js';
+import { parseYaml } from '../../text/yaml.js';
 import type { DrawnCluster } from '../counterexamples/recorder.js';
 import type { Received, ScheduledStep } from '../counterexamples/schedule.js';
 import { type ExecutedStep, execute } from '../counterexamples/scheduled-run.js';
@@ -173,7 +173,7 @@ class Teller<T extends SystemTypes> {
     const { codec } = this.#told.system.definition.refinement;
     let bytes: Uint8Array | undefined;
     try {
-      bytes = codec.encode(said ?? (parse(this.#addressed(words)) as T['message']));
+      bytes = codec.encode(said ?? (parseYaml(this.#addressed(words)).value as T['message']));
     } catch {
       // What is no message cannot be read, or not be written down.
     }
@@ -314,7 +314,10 @@ class Teller<T extends SystemTypes> {
 export const tellScenario = <T extends SystemTypes>(system: ToldSystem<T>, text: string): string => {
   const teller = new Teller(system);
   const told: string[] = [];
-  for (const line of readScenario(text)) {
+  const lines = readScenario(text);
+  if (lines.every(({ order }) => order === undefined))
+    throw new ScenarioFault('found no commands; expected lines that start with "> ", first "> cluster N"');
+  for (const line of lines) {
     // After orders of which nothing is told, a remark or another order begins a paragraph.
     const isPlain = line.isTold && line.order?.do !== 'hide';
     if (isPlain && /^>/.test(told.at(-1) ?? '')) told.push('');

@@ -1,7 +1,9 @@
 /** The file of runs that once failed: they run first, for ever. */
-import { existsSync, readFileSync, writeFileSync } from 'node:fs';
+import { existsSync, writeFileSync } from 'node:fs';
 import * as t from 'io-ts';
 import { E } from '../../spec/prelude.js';
+import { readJsonFile } from '../../text/json.js';
+import { TextError } from '../../text/text-error.js';
 import { type FaultName, faultNames } from '../simulator/faults/faults.js';
 import type { RunOptions } from '../simulator/run-result.js';
 
@@ -35,9 +37,9 @@ const readFile = (path: string): File => {
   if (!existsSync(path)) return empty;
   let parsed: unknown;
   try {
-    parsed = JSON.parse(readFileSync(path, 'utf8'));
+    parsed = readJsonFile(path);
   } catch (error) {
-    throw new Error(`${path} is no list of regressions: ${(error as Error).message}`);
+    throw error instanceof TextError ? new Error(`${error.in(path)}. This is no list of regressions`) : error;
   }
   const file = fileForm.decode(parsed);
   if (E.isRight(file)) return file.right;

@@ -3,9 +3,10 @@
  */
 
 import type { Command } from 'commander';
+import { pastedSecrets } from '../../system/cluster-file/pasted-secrets.js';
 import { nodeKeyFile, readersOf } from '../../system/key-file.js';
-import { conclude, exitCodes } from '../../system/tools/outcome.js';
-import { loadCluster } from '../cluster-config.js';
+import { conclude, exitCodes, UsageError } from '../../system/tools/outcome.js';
+import { clusterFrom, configText } from '../cluster-config.js';
 
 interface ConfigFlags {
   readonly json?: boolean;
@@ -20,7 +21,10 @@ export const registerConfig = (program: Command): void => {
     .argument('<file>', "the cluster's YAML file")
     .option('--json', 'print one JSON object as the last line')
     .action(async (file: string, flags: ConfigFlags) => {
-      const { cluster, system, application, nodes, keys } = (await loadCluster(file)).config;
+      const text = configText(file);
+      const { cluster, system, application, nodes, keys } = (await clusterFrom(text, file)).config;
+      const pasted = keys === undefined ? [] : pastedSecrets(text, file);
+      if (pasted.length > 0) throw new UsageError(...pasted);
       const readable = nodes.flatMap(({ id }) => (keys && readersOf(nodeKeyFile(file, id))) ?? []);
       for (const sentence of readable) process.stderr.write(`ironkeel: ${sentence}.\n`);
       const json = flags.json === true;

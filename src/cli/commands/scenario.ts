@@ -1,22 +1,19 @@
 /** `ironkeel scenario`: acts out the stories of a system, and says where one is not what its file tells. */
-import { readFileSync, writeFileSync } from 'node:fs';
+import { writeFileSync } from 'node:fs';
 import type { Command } from 'commander';
-import { ScenarioFault } from '../../checks/scenarios/script.js';
+import { normalScenario, ScenarioFault } from '../../checks/scenarios/script.js';
 import { conclude, exitCodes, UsageError } from '../../system/tools/outcome.js';
+import { encodeText } from '../../text/decode.js';
+import { readTextFile } from '../../text/file.js';
+import { fileKinds } from '../../text/limits.js';
+import { printable } from '../../text/printable.js';
+import { fromFile } from '../input-file.js';
 import { systemNamed, systemNames } from '../systems/systems.js';
 
 interface ScenarioFlags {
   readonly update: boolean | undefined;
   readonly json: boolean | undefined;
 }
-
-const read = (file: string): string => {
-  try {
-    return readFileSync(file, 'utf8');
-  } catch (error) {
-    throw new UsageError(`${file} cannot be read: ${(error as Error).message}.`);
-  }
-};
 
 /** The first line that differs, from 1, as the file has it and as it is; none where all are the same. */
 const firstDifference = (file: string, told: string) => {
@@ -31,16 +28,18 @@ const runScenarios = async (name: string, files: readonly string[], flags: Scena
   const system = await systemNamed(name);
   const rows: { file: string; same: boolean }[] = [];
   for (const file of files) {
-    const text = read(file);
+    const { text, style } = fromFile(file, (path) => readTextFile(path, fileKinds.scenario));
     const told = await system.scenario(text).catch((error: unknown) => {
       throw error instanceof ScenarioFault ? new UsageError(`${file}: ${error.message}.`) : error;
     });
-    const different = firstDifference(text, told);
-    if (different !== undefined && flags.update === true) writeFileSync(file, told);
+    const different = firstDifference(normalScenario(text), told);
+    if (different !== undefined && flags.update === true) writeFileSync(file, encodeText(told, style));
     const what = different === undefined ? 'as it says' : flags.update === true ? 'written anew' : 'DIFFERS';
-    process.stdout.write(`${file}: ${what}\n`);
+    process.stdout.write(`${printable(file)}: ${what}\n`);
     if (different !== undefined && flags.update !== true)
-      process.stdout.write(`  line ${different.line}: ${different.written}\n  now: ${different.told}\n`);
+      process.stdout.write(
+        `  line ${different.line}: ${printable(different.written)}\n  now: ${printable(different.told)}\n`,
+      );
     rows.push({ file, same: different === undefined || flags.update === true });
   }
   const exitCode = rows.every(({ same }) => same) ? exitCodes.ok : exitCodes.violation;

@@ -2,15 +2,17 @@
  * Reads the YAML file that describes a cluster. Every mistake is told in one sentence that says where it is and what to
  * mend.
  */
-import { readFileSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
 import * as t from 'io-ts';
-import { isMap, isPair, isScalar, isSeq, LineCounter, type Node, parseDocument } from 'yaml';
 import type { ClientSocketOptions } from '../../client/session-port.js';
 import type { ClientKeys, KeyRing } from '../../network/sealed/key-ring.js';
 import { type ClusterDescription, type ClusterNode, foundersOf } from '../../refinement/definition.js';
 import { addressOf, type EndPoint } from '../../spec/endpoint.js';
 import { E } from '../../spec/prelude.js';
+import { readTextFile } from '../../text/file.js';
+import { fileKinds } from '../../text/limits.js';
+import { placeIn, TextError } from '../../text/text-error.js';
+import { type Path, parseYaml, type YamlDocument } from '../../text/yaml.js';
 import { keyRingOf } from './keys.js';
 import { clusterFileOf, isPath, oneOf, type SystemShape } from './schema.js';
 
@@ -52,38 +54,22 @@ export const clientSocketFor = (config: ClusterConfig): ClientSocketOptions => (
 
 const inboxMessagesMaxDefault = 65_536;
 
-type Path = readonly (string | number)[];
+/** Names and password hashes are text even if YAML would read them as numbers. */
+const isText = ([section, field]: readonly string[]): boolean =>
+  section === 'cluster' || (section === 'nodes' && field === 'id') || (section === 'users' && field !== undefined);
 
-/** Finds the lines of a file's values. */
-class Places {
-  readonly #root: unknown;
-  readonly #lines: LineCounter;
-
-  constructor(root: unknown, lines: LineCounter) {
-    this.#root = root;
-    this.#lines = lines;
+/** The result of `read`, or the error in the file `name` as one sentence. */
+const attempt = <A>(name: string, read: () => A): E.Either<readonly string[], A> => {
+  try {
+    return E.right(read());
+  } catch (error) {
+    if (error instanceof TextError) return E.left([error.in(name)]);
+    throw error;
   }
+};
 
-  /** The line of the value at `path`, or of the deepest part of it that exists; from 1. */
-  lineOf(path: Path): number {
-    let at: unknown = this.#root;
-    let offset = offsetOf(at) ?? 0;
-    for (const key of path) {
-      if (isMap(at)) {
-        const pair = at.items.find((p) => isScalar(p.key) && p.key.value === key);
-        if (!isPair(pair)) break;
-        offset = offsetOf(pair.key) ?? offset;
-        at = pair.value;
-      } else if (isSeq(at)) {
-        at = at.items[Number(key)];
-        offset = offsetOf(at) ?? offset;
-      } else break;
-    }
-    return this.#lines.linePos(offset).line;
-  }
-}
-
-const offsetOf = (node: unknown): number | undefined => (node as Node | null | undefined)?.range?.[0];
+const documentIn = (text: string, name: string): E.Either<readonly string[], YamlDocument> =>
+  attempt(name, () => parseYaml(text, isText));
 
 const pathText = (path: Path): string =>
   path.reduce<string>((text, key) => {
@@ -110,8 +96,8 @@ const sentencesOf = (errors: t.Errors, where: (path: Path) => string): readonly 
 
 /** Those that joined stand behind all others, wherever the file names them. */
 const inOrder = (nodes: readonly ClusterNode[]): readonly ClusterNode[] => [
-  ...foundersOf(nodes).map(({ id, address }) => ({ id, address })),
-  ...nodes.filter(({ joined }) => joined === true).map(({ id, address }) => ({ id, address, joined: true })),
+  ...foundersOf(nodes),
+  ...nodes.filter(({ joined }) => joined === true),
 ];
 
 const nodeMistakes = (nodes: readonly ClusterNode[], where: (path: Path) => string): readonly string[] => {
@@ -142,7 +128,8 @@ const placeOf = (application: string, file: string): string =>
 
 /** The system that a file's text names; `undefined` where it is no text, or names none. */
 export const systemIn = (text: string): string | undefined => {
-  const value: unknown = parseDocument(text, { prettyErrors: false }).toJS();
+  const document = documentIn(text, '');
+  const value = E.isRight(document) ? document.right.value : undefined;
   const system = (value as { readonly system?: unknown } | null | undefined)?.system;
   return typeof system === 'string' ? system : undefined;
 };
@@ -157,16 +144,10 @@ export const parseConfig = (
   systems: readonly SystemShape[],
   names: readonly string[] = systems.map((s) => s.name),
 ): E.Either<readonly string[], ClusterConfig> => {
-  const lines = new LineCounter();
-  const document = parseDocument(text, { lineCounter: lines, prettyErrors: false });
-  const wrong = document.errors[0];
-  if (wrong !== undefined) {
-    const { line } = lines.linePos(wrong.pos[0]);
-    return E.left([`${name}:${line}: not YAML: ${wrong.message.split('\n')[0]}`]);
-  }
-  const places = new Places(document.contents, lines);
-  const where = (path: Path): string => `${name}:${places.lineOf(path)}: `;
-  const value: unknown = document.toJS();
+  const document = documentIn(text, name);
+  if (E.isLeft(document)) return document;
+  const { value, lineOf } = document.right;
+  const where = (path: Path): string => `${name}:${lineOf(path)}: `;
   const system = (value as { readonly system?: unknown } | null | undefined)?.system;
   // Of a system that is not known nothing else can be judged.
   const systemName =
@@ -177,18 +158,21 @@ export const parseConfig = (
   const decoded = clusterFileOf(shape, names).decode(value);
   if (E.isLeft(decoded)) return E.left(sentencesOf(decoded.left, where));
   const file = decoded.right;
-  const mistakes = nodeMistakes(file.nodes, where);
+  const nodes = file.nodes.map(
+    ({ id, address, joined }): ClusterNode => (joined === true ? { id, address, joined } : { id, address }),
+  );
+  const mistakes = nodeMistakes(nodes, where);
   if (mistakes.length > 0) return E.left(mistakes);
   const config: ClusterConfig = {
     cluster: file.cluster,
     system: shape.name,
     application: 'application' in file ? placeOf(file.application as string, name) : undefined,
-    nodes: inOrder(file.nodes),
+    nodes: inOrder(nodes),
     ...('administrators' in file ? { administrators: file.administrators as readonly EndPoint[] } : {}),
     ...(file.users && { users: new Map(Object.entries(file.users)) }),
     parameters: (file.parameters ?? {}) as Readonly<Record<string, number>>,
     network: {
-      datagramBytesMax: file.network?.datagramBytesMax ?? datagramBytesMaxOf(file),
+      datagramBytesMax: file.network?.datagramBytesMax ?? datagramBytesMaxOf({ nodes }),
       inboxMessagesMax: file.network?.inboxMessagesMax ?? inboxMessagesMaxDefault,
     },
   };
@@ -197,13 +181,23 @@ export const parseConfig = (
   return E.right(keys.right === undefined ? config : { ...config, keys: keys.right });
 };
 
+/**
+ * Adds the location to a system's objection to a configuration that `parseConfig` accepted. If the objection is about
+ * parameters, it gets the line of the first one that the file sets, and says which of the others are defaults.
+ */
+export const locateMistake = (mistake: string, text: string, name: string, { parameters }: SystemShape): string => {
+  const { value, lineOf } = parseYaml(text, isText);
+  const written = (value as { readonly parameters?: object | null }).parameters ?? {};
+  const named = [...new Set(mistake.match(/\w+/g))].filter((word) => Object.hasOwn(parameters, word));
+  const first = named.find((parameter) => Object.hasOwn(written, parameter));
+  const defaults = named
+    .filter((parameter) => !Object.hasOwn(written, parameter))
+    .map((parameter) => `; ${parameter} is not set and has its default, ${parameters[parameter]?.[0]}`);
+  return `${placeIn(name, first === undefined ? undefined : lineOf(['parameters', first]))}: ${mistake}${defaults.join('')}`;
+};
+
 /** The text of the file at `path`. */
 export const readConfig = (path: string): E.Either<readonly string[], string> => {
-  try {
-    return E.right(readFileSync(path, 'utf8'));
-  } catch (error) {
-    const code = (error as NodeJS.ErrnoException).code;
-    const why = code === 'ENOENT' ? 'there is no such file' : `it cannot be read (${code ?? String(error)})`;
-    return E.left([`${path}: ${why}; name the cluster's YAML file with --config`]);
-  }
+  const text = attempt(path, () => readTextFile(path, fileKinds.configuration).text);
+  return E.isRight(text) ? text : E.left([`${text.left[0]}; name the cluster's YAML file with --config`]);
 };

@@ -3,6 +3,7 @@ import { createPublicKey, diffieHellman, generateKeyPairSync } from 'node:crypto
 import type { KeyRing, PublicKey } from '../../network/sealed/key-ring.js';
 import type { EndPoint } from '../../spec/endpoint.js';
 import { E } from '../../spec/prelude.js';
+import type { Path } from '../../text/yaml.js';
 
 /** What the file says of keys. */
 export interface WrittenKeys {
@@ -15,8 +16,6 @@ export interface WrittenKeys {
     | undefined;
   readonly administrators?: readonly EndPoint[] | undefined;
 }
-
-type Path = readonly (string | number)[];
 
 const setOf = (named: Readonly<Record<string, PublicKey>> = {}): ReadonlySet<PublicKey> =>
   new Set(Object.values(named));
@@ -38,7 +37,7 @@ export const keyRingOf = (
   const lacks = nodes.findIndex(({ key }) => key === undefined);
   const has = nodes.findIndex(({ key }) => key !== undefined);
   if (has === -1) {
-    if (keys === undefined) return E.right(undefined);
+    if (keys?.administrators === undefined && keys?.clients === undefined) return E.right(undefined);
     return E.left(
       `${where(['keys'])}keys mean something only where each node has a "key": ironkeel keys new makes one`,
     );

@@ -5,7 +5,9 @@ import * as t from 'io-ts';
 import type { ParameterTable } from '../../spec/constants.js';
 import { type EndPoint, namelessProblem, parseEndPoint } from '../../spec/endpoint.js';
 import { E } from '../../spec/prelude.js';
+import { excerpt } from '../../text/text-error.js';
 import { nearest } from './nearest.js';
+import { quantityIn } from './units.js';
 
 /** A named value that may be left out, or not. */
 type Fields = Readonly<Record<string, t.Mixed>>;
@@ -20,7 +22,7 @@ const kindOf = (u: unknown): string => {
   if (u === null || u === undefined) return 'nothing';
   if (Array.isArray(u)) return 'a list';
   if (isMap(u)) return 'a map';
-  if (typeof u === 'string') return `the text "${u}"`;
+  if (typeof u === 'string') return `the text ${excerpt(u)}`;
   return `the ${typeof u} ${String(u)}`;
 };
 
@@ -87,12 +89,26 @@ export const wholeNumber = (min: number, max: number): t.Type<number, number, un
     t.identity,
   );
 
-/** A name of letters, digits, `-`, `_` and `.`; what YAML reads as a number is a name only in quotes. */
+/** `type` after `convert`, which turns other spellings of a value into the one that `type` expects. */
+const spelled = <A, O>(type: t.Type<A, O, unknown>, convert: (u: unknown) => unknown): t.Type<A, O, unknown> =>
+  new t.Type<A, O, unknown>(type.name, type.is, (u, c) => type.validate(convert(u), c), type.encode);
+
+/**
+ * A section whose entries may all be commented out, which YAML reads as null. It is then empty, not absent: an empty
+ * list of users or client keys admits nobody, and an absent one admits everybody.
+ */
+const section = <A, O>(type: t.Type<A, O, unknown>, empty: object = {}): t.Type<A, O, unknown> =>
+  spelled(type, (u) => u ?? empty);
+
+/** The setting `name`: a whole number, which may be written with a unit if `name` has one. */
+const setting = (name: string, min: number, max: number): t.Type<number, number, unknown> =>
+  spelled(wholeNumber(min, max), (u) => (typeof u === 'string' ? (quantityIn(name, u) ?? u) : u));
+
+/** A name of letters, digits, `-`, `_` and `.`. */
 export const nameText = new t.Type<string, string, unknown>(
   'name',
   (u): u is string => typeof u === 'string' && /^[A-Za-z0-9._-]{1,64}$/.test(u),
   (u, c) => {
-    if (typeof u === 'number') return fail(u, c, `must be text: write it in quotes, "${u}"`);
     if (typeof u !== 'string') return fail(u, c, `must be a name, and is ${kindOf(u)}`);
     if (!/^[A-Za-z0-9._-]{1,64}$/.test(u)) {
       return fail(u, c, `must be a name of 1 to 64 letters, digits, "-", "_" or ".", and is ${kindOf(u)}`);
@@ -158,7 +174,10 @@ const textOf = (pattern: RegExp, expected: string): t.Type<string, string, unkno
 
 const publicKey = textOf(/^[A-Za-z0-9+/]{42}[AEIMQUYcgkosw048]=$/, 'a public key as ironkeel keys new prints it');
 
-const passwordHash = textOf(/^[0-9a-f]{64}$/, 'the SHA-256 of a password as ironkeel keys password prints it');
+const passwordHash = spelled(
+  textOf(/^[0-9a-f]{64}$/, 'the SHA-256 of a password as ironkeel keys password prints it'),
+  (u) => (typeof u === 'string' ? u.toLowerCase() : u),
+);
 
 /** Values by the names of who has them. */
 const byName = (value: t.Type<string, string, unknown>, what: string) =>
@@ -172,17 +191,17 @@ const byName = (value: t.Type<string, string, unknown>, what: string) =>
     t.identity,
   );
 
-const namedKeys = byName(publicKey, 'public keys');
+const namedKeys = section(byName(publicKey, 'public keys'));
 
 /** Who else has a key: where there are `clients`, nobody but them may ask. */
-const keys = exactly('keys', {}, { administrators: namedKeys, clients: namedKeys }, {});
+const keys = section(exactly('keys', {}, { administrators: namedKeys, clients: namedKeys }, {}));
 
-const users = byName(passwordHash, 'SHA-256s of passwords');
+const users = section(byName(passwordHash, 'SHA-256s of passwords'));
 
-const yes = new t.Type<true, unknown, unknown>(
-  'yes',
-  (u): u is true => u === true,
-  (u, c) => (u === true ? t.success(u) : fail(u, c, `must be true, or left out, and is ${kindOf(u)}`)),
+const trueOrFalse = new t.Type<boolean, unknown, unknown>(
+  'trueOrFalse',
+  t.boolean.is,
+  (u, c) => (typeof u === 'boolean' ? t.success(u) : fail(u, c, `must be true or false, and is ${kindOf(u)}`)),
   t.identity,
 );
 
@@ -192,14 +211,14 @@ interface WrittenNode {
   readonly address: EndPoint;
   readonly key?: string | undefined;
   /** Whether it came after the cluster had begun. */
-  readonly joined?: true;
+  readonly joined?: boolean;
 }
 
 const nodesOf = ({ joins }: SystemShape): t.Type<readonly WrittenNode[], unknown, unknown> => {
   const node = exactly(
     'node',
     { id: nameText, address: addressOf('node') },
-    { key: publicKey, ...(joins === true ? { joined: yes } : {}) },
+    { key: publicKey, ...(joins === true ? { joined: trueOrFalse } : {}) },
     { id: 'give the node a name', address: 'say where the node listens, such as 127.0.0.1:7001' },
   ) as t.Type<WrittenNode, unknown, unknown>;
   return new t.Type<readonly WrittenNode[], unknown, unknown>(
@@ -231,7 +250,10 @@ const administrators = new t.Type<readonly EndPoint[], unknown, unknown>(
 const network = exactly(
   'network',
   {},
-  { datagramBytesMax: wholeNumber(512, 65_507), inboxMessagesMax: wholeNumber(64, 1_048_576) },
+  {
+    datagramBytesMax: setting('datagramBytesMax', 512, 65_507),
+    inboxMessagesMax: setting('inboxMessagesMax', 64, 1_048_576),
+  },
   {},
 );
 
@@ -254,7 +276,7 @@ const parametersOf = (shape: SystemShape) =>
     'parameters',
     {},
     Object.fromEntries(
-      Object.entries(shape.parameters).map(([key, [, min, max]]): [string, t.Mixed] => [key, wholeNumber(min, max)]),
+      Object.entries(shape.parameters).map(([key, [, min, max]]): [string, t.Mixed] => [key, setting(key, min, max)]),
     ),
     {},
   );
@@ -267,11 +289,11 @@ export const clusterFileOf = (shape: SystemShape, systems: readonly string[]) =>
     'cluster',
     { cluster: nameText, system: oneOf(systems), nodes: nodesOf(shape), ...(hasApplication ? application : {}) },
     {
-      parameters: parametersOf(shape),
-      network,
+      parameters: section(parametersOf(shape)),
+      network: section(network),
       keys,
       users,
-      ...((shape.administrators ?? false) === false ? {} : { administrators }),
+      ...((shape.administrators ?? false) === false ? {} : { administrators: section(administrators, []) }),
     },
     {
       cluster: 'give the cluster a name, which its datagrams carry',

@@ -36,7 +36,7 @@ describe('an ITF export', () => {
     expect(states.length).toBe(execution.steps.length + 1);
     for (const [index, state] of states.entries()) {
       expect(state['#meta']).toEqual({ index });
-      expect(Object.keys(state)).toEqual(['#meta', 'mbt::actionTaken', 'mbt::nondetPicks', ...vars]);
+      expect(Object.keys(state)).toEqual(['#meta', ...vars]);
     }
     expect(states.map((state) => state['mbt::actionTaken'])).toContain('grant');
   });

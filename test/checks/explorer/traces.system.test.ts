@@ -64,7 +64,7 @@ describe('an exploration', () => {
     const text = traceItf(found[0]?.trace ?? [], { model: 'shelf', property: 'fewer than 2', isViolation: true });
     expect(JSON.parse(text)).toMatchObject({
       '#meta': { format: 'ITF', source: 'shelf', description: 'fewer than 2', status: 'violation' },
-      vars: ['state'],
+      vars: ['mbt::actionTaken', 'mbt::nondetPicks', 'state'],
       states: [
         { 'mbt::actionTaken': 'init', state: { things: { '#bigint': '0' } } },
         { 'mbt::actionTaken': 'put', 'mbt::nondetPicks': { action: 'put' } },

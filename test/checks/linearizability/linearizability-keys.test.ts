@@ -139,15 +139,15 @@ describe('a history without anything around it', () => {
   });
 
   it('is refused with the line of what is wrong', () => {
-    expect(answerOf([...own, '{"client":"a"'], 'register')).toMatch(/^4: the line is truncated or not JSON/);
+    expect(answerOf([...own, '{"client":"a"'], 'register')).toMatch(/^4: found the end of the file; .* truncated/);
     expect(answerOf([...own, '{"client":"a"}'], 'register')).toBe('4: an operation has a name, "op"');
     expect(answerOf(`[${[...own, '{"client":"a"}'].join(',\n')}]`, 'register')).toBe(
       '4: an operation has a name, "op"',
     );
     expect(answerOf([...jepsen, '{"process":0}'], 'register')).toBe('8: the map has no :type');
-    expect(answerOf([...jepsen, told('ok', 'read', 1, '0')], 'register')).toBe('8: :process is a number, and not "0"');
+    expect(answerOf([...jepsen, told('ok', 'read', 1, '0')], 'register')).toBe('8: process 0 returns without a call');
     const deep = `{"f":"read","process":0,"type":"invoke","value":${'['.repeat(1e5)}${']'.repeat(1e5)}}`;
-    expect(answerOf(deep, 'register')).toBe('1: brackets are nested more than 64 deep');
+    expect(answerOf(deep, 'register')).toBe('1: lists and maps are nested more than 256 deep');
   });
 
   it("is read from the lines of Jepsen's history.txt", () => {
@@ -155,7 +155,7 @@ describe('a history without anything around it', () => {
     const read = ['1\t:invoke\t:read\t[0 nil]', '1\t:ok\t:read\t[0 1]'];
     expect(answerOf([...lines, ...read], 'register')).toBe('linearizable');
     expect(answerOf([...lines, read[0] as string, '1\t:ok\t:read\t[0 2]'], 'register')).toBe('not');
-    expect(answerOf([...lines, '1 :inv', ...read], 'register')).toMatch(/^4: the line is no event/);
+    expect(answerOf([...lines, '1 :inv', ...read], 'register')).toMatch(/^4: found "1 :inv"; expected an event/);
   });
 });
 

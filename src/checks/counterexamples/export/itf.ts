@@ -8,7 +8,17 @@ import type { Packet } from '../../../spec/packet.js';
 import type { ShownExecutedStep, ShownExecution } from '../counterexamples.js';
 
 /** The variables of every state, in the order of the file. */
-const vars = ['hosts', 'spec', 'sent', 'received', 'node', 'clock', 'violation'] as const;
+const vars = [
+  'mbt::actionTaken',
+  'mbt::nondetPicks',
+  'hosts',
+  'spec',
+  'sent',
+  'received',
+  'node',
+  'clock',
+  'violation',
+] as const;
 
 /** Only an execution gives these their values. */
 const executedVars: readonly string[] = ['hosts', 'spec', 'sent'];

@@ -1,16 +1,12 @@
 /** The histories that clients recorded beside the journals of an audit, judged for linearizability. */
-import { readFileSync } from 'node:fs';
-import {
-  explanationLines,
-  judgeByName,
-  type ModelName,
-  modelNames,
-  readHistory,
-} from '../../../checks/linearizability/index.js';
+
+import { explanationLines, judgeByName, type ModelName, modelNames } from '../../../checks/linearizability/index.js';
+import { readHistoryFile } from '../../../checks/linearizability/read.js';
 import { monotonicNowMs } from '../../../host/real-time.js';
 import type { Violation } from '../../../spec/check.js';
 import { E } from '../../../spec/prelude.js';
 import { UsageError } from '../../../system/tools/outcome.js';
+import { placeIn } from '../../../text/text-error.js';
 
 /** What a history shows. */
 export interface HistoryAnswer {
@@ -34,17 +30,8 @@ const unknown = (operations: number, why: string): HistoryAnswer => ({
 });
 
 const read = (path: string) => {
-  let bytes: Uint8Array;
-  try {
-    bytes = readFileSync(path);
-  } catch (error) {
-    throw new UsageError(`${path} cannot be read (${(error as NodeJS.ErrnoException).code ?? String(error)}).`);
-  }
-  const history = readHistory(bytes);
-  if (E.isLeft(history))
-    throw new UsageError(
-      `${path}${history.left.line === undefined ? '' : `:${history.left.line}`}: ${history.left.why}.`,
-    );
+  const history = readHistoryFile(path);
+  if (E.isLeft(history)) throw new UsageError(`${placeIn(path, history.left.line)}: ${history.left.why}.`);
   const model = modelNames.find((name) => name === history.right.model);
   if (model === undefined)
     throw new UsageError(`${path} does not name a model that is known: ${modelNames.join(', ')}.`);
@@ -64,8 +51,10 @@ export const auditHistory = (paths: readonly string[], requests: number): Histor
   const { history, model } = read(path);
   const judged = judgeByName(model, history, { time: { limitMs, nowMs: monotonicNowMs } });
   if (E.isLeft(judged)) throw new UsageError(`${path}: operation ${judged.left.index + 1}: ${judged.left.why}.`);
-  const { result, words } = judged.right;
+  const { result } = judged.right;
   const { operations } = result;
+  if (history.operations.every(({ answer }) => answer === undefined))
+    return unknown(operations, `No operation of ${path} completed, so there is nothing to check.`);
   if (result.answer === 'linearizable') return { answer: 'linearizable', operations, violation: undefined, open: [] };
   if (result.answer === 'unknown') return unknown(operations, `The check of ${path} ran out of ${result.limit}.`);
   if (operations < requests)
@@ -73,6 +62,7 @@ export const auditHistory = (paths: readonly string[], requests: number): Histor
       operations,
       `${path} is not linearizable by itself, but holds ${operations} operations, and the service answered ${requests}.`,
     );
+  const { words } = judged.right;
   const shown = history.operations.map(({ client, calledAt, answer, line }, i) => {
     return { client, words: words[i] ?? '', call: calledAt, return: answer?.time, line };
   });

@@ -1,30 +1,20 @@
 /** Counterexamples on disk: read, written, and opened with the bug that was planted when they were found. */
-import { readFileSync, writeFileSync } from 'node:fs';
+import { writeFileSync } from 'node:fs';
 import { type Counterexample, readCounterexample } from '../../../checks/counterexamples/counterexample.js';
 import type { Counterexamples } from '../../../checks/counterexamples/counterexamples.js';
 import { PlantNeeded } from '../../../harness/processes/planted-process.js';
 import { E } from '../../../spec/prelude.js';
 import { isModulePath } from '../../../system/modules.js';
 import { UsageError } from '../../../system/tools/outcome.js';
+import { readJsonFile } from '../../../text/json.js';
+import { fromFile } from '../../input-file.js';
 import { plantNamed } from '../../plants/plants.js';
 import { systemOf } from '../../systems/systems.js';
 
 const codeOf = (error: unknown): string => (error as NodeJS.ErrnoException).code ?? String(error);
 
 /** The JSON in a file; throws `UsageError` where there is none. */
-export const readJson = (path: string): unknown => {
-  let text: string;
-  try {
-    text = readFileSync(path, 'utf8');
-  } catch (error) {
-    throw new UsageError(`${path} cannot be read (${codeOf(error)}).`);
-  }
-  try {
-    return JSON.parse(text) as unknown;
-  } catch (error) {
-    throw new UsageError(`${path} is no trace: it is truncated or not JSON (${(error as Error).message}).`);
-  }
-};
+export const readJson = (path: string): unknown => fromFile(path, readJsonFile);
 
 /** Writes a file; throws `UsageError` where that is not possible. */
 export const writeText = (path: string, text: string): void => {

@@ -1,0 +1,139 @@
+/** Reads and checks a history, and describes the result for `ironkeel lincheck`. */
+import { getHeapStatistics } from 'node:v8';
+import {
+  explanationLines,
+  type JudgedHistory,
+  judgeByName,
+  type Linearizability,
+  type ModelName,
+  memoryBytesMaxDefault,
+  modelNames,
+  type RecordedHistory,
+  type ShownOperation,
+} from '../../../checks/linearizability/index.js';
+import { readHistoryFile } from '../../../checks/linearizability/read.js';
+import { monotonicNowMs } from '../../../host/real-time.js';
+import { E } from '../../../spec/prelude.js';
+import { UsageError } from '../../../system/tools/outcome.js';
+import { placeIn } from '../../../text/text-error.js';
+
+/** What is to be checked. */
+export interface LincheckRequest {
+  readonly path: string;
+  readonly model: string | undefined;
+  readonly timeLimit: number;
+  readonly keyed: boolean | undefined;
+}
+
+const modelNamed = (path: string, history: RecordedHistory, flag: string | undefined): ModelName => {
+  const name = flag ?? history.model;
+  const isModel = (text: string): text is ModelName => (modelNames as readonly string[]).includes(text);
+  if (name === undefined) throw new UsageError(`lincheck needs --model: choose from ${modelNames.join(', ')}.`);
+  if (isModel(name)) return name;
+  const source = flag === undefined ? `${path} names` : '--model does not know';
+  const ending = flag === undefined ? ', which is not known here' : '';
+  throw new UsageError(`${source} the model "${name}"${ending}: choose from ${modelNames.join(', ')}.`);
+};
+
+const shownOf = ({ operations }: RecordedHistory, words: readonly string[]): readonly ShownOperation[] =>
+  operations.map(({ client, calledAt, answer, line }, i) => ({
+    client,
+    words: words[i] ?? '',
+    call: calledAt,
+    return: answer?.time,
+    line,
+  }));
+
+const limitWords = { time: 'out of time', memory: 'out of memory', steps: 'out of steps' } as const;
+
+const verdictLines = (result: Linearizability, shown: readonly ShownOperation[]): readonly string[] => {
+  switch (result.answer) {
+    case 'linearizable':
+      return ['linearizable'];
+    case 'not':
+      return ['NOT linearizable', ...explanationLines(shown, result.explanation)];
+    default: {
+      const parts = result.unknownParts.flatMap((part) => (part === undefined ? [] : [JSON.stringify(part)]));
+      const about =
+        parts.length === 0 ? '' : ` about ${parts.slice(0, 5).join(', ')}${parts.length > 5 ? ', ...' : ''}`;
+      return [`unknown${about}: ${limitWords[result.limit]}; nothing is known to be wrong`];
+    }
+  }
+};
+
+/** The violation for `--json`, with its operations in words. */
+const foundIn = (
+  judged: JudgedHistory,
+  shown: readonly ShownOperation[],
+  replay: string,
+): readonly Readonly<Record<string, unknown>>[] => {
+  const { result } = judged;
+  if (result.answer !== 'not') return [];
+  const { words } = judged;
+  const { part, culprit, prefix, smallest, partials, unplaced } = result.explanation;
+  const wordsOf = (indices: readonly number[]): readonly string[] => indices.map((i) => words[i] ?? '');
+  const evidence = {
+    part,
+    prefix: prefix.length,
+    smallest,
+    culprit: words[culprit],
+    line: shown[culprit]?.line,
+    unplaced: wordsOf(unplaced),
+    partials: partials.map((p) => ({ order: wordsOf(p.order), state: p.state, missing: wordsOf(p.missing) })),
+  };
+  const rule = 'every operation takes effect at one moment between its call and its return';
+  return [{ code: 'NOT_LINEARIZABLE', rule, evidence, trace: explanationLines(shown, result.explanation), replay }];
+};
+
+/** The result of a check: lines for people, and the fields of `--json`. */
+export interface LincheckReport {
+  readonly lines: readonly string[];
+  readonly fields: {
+    readonly model: ModelName;
+    readonly answer: Linearizability['answer'];
+    /** The limit that made the answer `unknown`. */
+    readonly limit?: keyof typeof limitWords;
+    readonly operations: number;
+    readonly open: number;
+    readonly failed: number;
+    readonly parts: number;
+    readonly steps: number;
+    readonly seconds: number;
+    readonly violations: number;
+    readonly found: readonly Readonly<Record<string, unknown>>[];
+  };
+}
+
+/** Checks the history in the open file `fd`, and closes it. Throws a `UsageError` if the history is unreadable. */
+export const lincheckReport = (
+  fd: number,
+  { path, model: flag, timeLimit, keyed }: LincheckRequest,
+): LincheckReport => {
+  const read = readHistoryFile(fd, { keyed });
+  if (E.isLeft(read)) throw new UsageError(`${placeIn(path, read.left.line)}: ${read.left.why}.`);
+  const history = read.right;
+  const model = modelNamed(path, history, flag);
+  const startMs = monotonicNowMs();
+  const time = { limitMs: timeLimit * 1000, nowMs: monotonicNowMs };
+  const memoryBytesMax = Math.min(memoryBytesMaxDefault, getHeapStatistics().heap_size_limit / 2);
+  const judged = judgeByName(model, history, { time, memoryBytesMax });
+  const seconds = (monotonicNowMs() - startMs) / 1000;
+  if (E.isLeft(judged)) {
+    const { line, index, why } = judged.left;
+    throw new UsageError(`${placeIn(path, line)}: ${line === undefined ? `operation ${index + 1}: ` : ''}${why}.`);
+  }
+  const { result } = judged.right;
+  const shown = result.answer === 'not' ? shownOf(history, judged.right.words) : [];
+  const { operations, parts, steps } = result;
+  const open = history.operations.filter((o) => o.answer === undefined).length;
+  // A history without a single result is linearizable whatever the system did, so it is evidence of nothing.
+  const isVacuous = open === operations;
+  const lines = [
+    `${path}: ${operations} operations, ${open} of unknown outcome, ${parts} part${parts === 1 ? '' : 's'}, model ${model}`,
+    ...(isVacuous ? ['unknown: no operation completed, so there is nothing to check'] : verdictLines(result, shown)),
+  ];
+  const found = foundIn(judged.right, shown, `ironkeel lincheck ${path} --model ${model}`);
+  const limit = result.answer === 'unknown' ? { limit: result.limit } : {};
+  const counts = { operations, open, failed: history.failed, parts, steps, seconds, violations: found.length };
+  return { lines, fields: { model, answer: isVacuous ? 'unknown' : result.answer, ...limit, ...counts, found } };
+};

@@ -1,0 +1,115 @@
+/** Reads one YAML document, with bounded nesting and the line of every value. */
+import {
+  type Document,
+  isMap,
+  isPair,
+  isScalar,
+  isSeq,
+  Lexer,
+  LineCounter,
+  type Node,
+  Parser,
+  parseAllDocuments,
+  visit,
+} from 'yaml';
+import { checkDepth } from './limits.js';
+import { excerpt, TextError } from './text-error.js';
+
+/** The keys and indices that lead from the root of a document to a value. */
+export type Path = readonly (string | number)[];
+
+/** A parsed document. */
+export interface YamlDocument {
+  readonly value: unknown;
+  /** The line of the value at `path`, or of the deepest part of the path that exists. */
+  lineOf(path: Path): number;
+}
+
+/** Parsing time and memory follow the number of tokens. A line such as `name: value` has up to eight. */
+const tokensMax = 200_000;
+
+/** The library builds a document recursively, so the limits are checked first, on its iterative parser. */
+const checkLimits = (text: string): void => {
+  const lines = new LineCounter();
+  lines.addNewLine(0);
+  const parser = new Parser(lines.addNewLine);
+  let tokens = 0;
+  for (const lexeme of new Lexer().lex(text)) {
+    if (++tokens > tokensMax)
+      throw new TextError(lines.lineStarts.length, `found more than ${tokensMax} YAML tokens, which is the limit`);
+    Array.from(parser.next(lexeme));
+    // The stack also holds the document and the current scalar.
+    checkDepth(parser.stack.length - 2, lines.lineStarts.length);
+  }
+};
+
+const offsetOf = (node: unknown): number | undefined => (node as Node | null | undefined)?.range?.[0];
+
+const offsetAt = (root: unknown, path: Path): number => {
+  let at = root;
+  let offset = offsetOf(at) ?? 0;
+  for (const key of path) {
+    if (isMap(at)) {
+      const pair = at.items.find((item) => isScalar(item.key) && item.key.value === String(key));
+      if (pair === undefined) break;
+      offset = offsetOf(pair.key) ?? offset;
+      at = pair.value;
+    } else if (isSeq(at)) {
+      at = at.items[Number(key)];
+      offset = offsetOf(at) ?? offset;
+    } else break;
+  }
+  return offset;
+};
+
+const isEmpty = ({ contents }: Document.Parsed): boolean =>
+  contents === null || (isScalar(contents) && contents.value === null);
+
+const valueIn = (
+  document: Document.Parsed,
+  lineAt: (offset: number) => number,
+  isText: (keys: readonly string[]) => boolean,
+): unknown => {
+  const anchors = new Set<string>();
+  let firstAliasLine: number | undefined;
+  visit(document, {
+    Alias: (_, alias) => {
+      const line = lineAt(offsetOf(alias) ?? 0);
+      firstAliasLine ??= line;
+      if (anchors.has(alias.source)) return;
+      const advice = `define &${alias.source} on an earlier line, or quote the text`;
+      throw new TextError(line, `the alias ${excerpt(`*${alias.source}`)} has no anchor; ${advice}`);
+    },
+    Value: (role, node, ancestors) => {
+      if (node.anchor !== undefined) anchors.add(node.anchor);
+      if (role === 'key' || !isScalar(node) || node.value === null || typeof node.value === 'string') return;
+      if (isText(ancestors.filter(isPair).map(({ key }) => String(key)))) node.value = node.source;
+    },
+  });
+  try {
+    return document.toJS() as unknown;
+  } catch (error) {
+    if (!(error instanceof ReferenceError)) throw error;
+    throw new TextError(firstAliasLine, 'the aliases expand to too many values; write the values out');
+  }
+};
+
+/**
+ * Parses `text`, which may have empty documents around its one document. `isText` gets the map keys that lead to a
+ * scalar, and says whether that scalar is text as typed: then `007` stays "007". Throws a `TextError`.
+ */
+export const parseYaml = (text: string, isText: (keys: readonly string[]) => boolean = () => false): YamlDocument => {
+  checkLimits(text);
+  const lineCounter = new LineCounter();
+  const lineAt = (offset: number): number => Math.max(1, lineCounter.linePos(offset).line);
+  const documents = parseAllDocuments(text, { lineCounter, prettyErrors: false, stringKeys: true });
+  const [error] = documents.flatMap(({ errors }) => errors);
+  if (error !== undefined) throw new TextError(lineAt(error.pos[0]), `not YAML: ${error.message.split('\n')[0]}`);
+  const [document, second] = documents.filter((one) => !isEmpty(one));
+  if (second !== undefined)
+    throw new TextError(lineAt(second.range[0]), 'found a second YAML document; expected one. Remove the "---"');
+  return {
+    value: document === undefined ? null : valueIn(document, lineAt, isText),
+    lineOf: (path) => lineAt(offsetAt(document?.contents, path)),
+  };
+};
