@@ -29,10 +29,12 @@ test('Sets of all lengths are read as the codec reads them, and short values are
     for (const valueLength of lengths) {
       const operation = setOf(keyLength, valueLength);
       expect(byShortWay(operation)).toEqual(byCodec(operation));
-      const states = [kv.apply(kv.initial, operation, 0).state, kv.applyMany(kv.initial, [operation], 0).state];
+      const expected = [[text(bytesOf(keyLength)), bytesOf(valueLength)]];
+      expect([...kv.apply(kv.initial, operation, 0).state.values]).toEqual(expected);
+      const { values } = kv.applyMany(kv.initial, [operation], 0).state;
       // A long value that is most of its buffer stays a view.
       if (byCodec(operation) !== undefined) operation.fill(0);
-      for (const { values } of states) expect([...values]).toEqual([[text(bytesOf(keyLength)), bytesOf(valueLength)]]);
+      expect([...values]).toEqual(expected);
     }
 });
 

@@ -5,7 +5,7 @@
 import { createRequire } from 'node:module';
 import { isMainThread } from 'node:worker_threads';
 
-/** Called when a descriptor is ready. A `status` other than 0 reports an error, and the descriptor is no longer polled. */
+/** Called when a descriptor is ready. A `status` other than 0 reports an error, which ends the polling. */
 export type Ready = (status: number) => void;
 
 /** The event loop's watch on one descriptor. */
