@@ -1,5 +1,5 @@
 /**
- * The import rules of the project (ARCHITECTURE.md, "Layers"), type-only imports included. `test/imports.package.test.ts`
+ * The import rules of the project (ARCHITECTURE.md), type-only imports included. `test/imports.package.test.ts`
  * shows that each of them can fail.
  */
 const { entryPoints, systemGraph } = require('./scripts/system-graph.cjs');
