@@ -78,7 +78,7 @@ module.exports = {
       'src/checks/simulator/ends-within',
       ...judged,
     ]),
-    layer('plants-know-the-judges', 'src/checks/plants', ['src/checks/plants', ...judged]),
+    layer('plants-know-the-judges', 'src/checks/plants', ['src/checks/plants', 'src/checks/simulator', ...judged]),
     layer('simulator-knows-the-judges', 'src/checks/simulator', [
       'src/checks/simulator',
       'src/birth',

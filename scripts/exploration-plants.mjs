@@ -27,6 +27,9 @@ const models = {
   },
 };
 
+/** Bounds a search by states, so that its result does not depend on the speed of the machine. */
+const statesMax = 1_000_000;
+
 /** The last line of `ironkeel explore ... --json`. */
 const explored = (args) => {
   const { stdout } = spawnSync(process.execPath, [`${root}bin/ironkeel.js`, 'explore', ...args, '--json'], {
@@ -40,7 +43,7 @@ const explored = (args) => {
 const stepsUntil = (args, { property }) => {
   const alone = explored([...args, '--property', property]);
   if (alone.found.length > 0) return alone.found[0].trace.length - 1;
-  return alone.complete ? 'never within these bounds' : 'none found in 120 s';
+  return alone.complete ? 'never within these bounds' : `none in ${statesMax} states`;
 };
 
 const line = (cells) => console.log(`| ${cells.join(' | ')} |`);
@@ -54,7 +57,7 @@ for (const [model, plants] of Object.entries(explorationPlants)) {
   line(head);
   line(head.map(() => '---'));
   for (const { id, title, size, bound, operations } of plants) {
-    const args = [model, '--plant', id, '--time-limit', '120'];
+    const args = [model, '--plant', id, '--max-states', String(statesMax)];
     const { found, distinct, seconds } = explored(args);
     if (found.length === 0) missed++;
     const caught = found.length === 0 ? 'NOT CAUGHT' : `${found[0].code}: ${found[0].rule}`;

@@ -175,6 +175,7 @@ export {
 export type { Conduct, PassedStep } from './simulator/conduct.js';
 export type { Detours, Fork, Leg } from './simulator/detours.js';
 export { type DrivenClient, DrivenClients } from './simulator/driven-clients.js';
+export type { FaultSteering } from './simulator/faults/faults.js';
 export { type FaultName, type FaultsFired, faultNames } from './simulator/faults/faults.js';
 export type { Healed, Progress } from './simulator/progress.js';
 export type { Random } from './simulator/random.js';
@@ -202,6 +203,13 @@ export {
   type UsersParts,
 } from './simulator/simulated-users.js';
 export { type Found, OutOfTime, type RunOptions, type RunResult, simulate } from './simulator/simulator.js';
+export {
+  drawNumbers,
+  type NumberChoice,
+  type OptionalCheck,
+  type ParameterChoices,
+  type Steering,
+} from './simulator/steering.js';
 export {
   handOversOption,
   type SimulationOption,

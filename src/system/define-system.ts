@@ -7,6 +7,7 @@ import type { Counterexamples } from '../checks/counterexamples/counterexamples.
 import type { PlainConstants } from '../checks/counterexamples/plain-constants.js';
 import type { Simulation } from '../checks/simulator/campaign/simulation.js';
 import type { SimulatedSystem } from '../checks/simulator/simulated-system.js';
+import type { Steering } from '../checks/simulator/steering.js';
 import type { SimulationOptions } from '../checks/simulator/system-options.js';
 import type { ActionRecord } from '../host/action-record.js';
 import { codecOf } from '../network/codec/message-codec.js';
@@ -146,10 +147,10 @@ export interface System extends SystemShape {
    * `application`: the absolute path of a module that the cluster replicates, for systems that take one. Throws a
    * `ModuleFault` where it has none.
    */
-  simulation(runner: Runner, application?: string): Promise<Simulation>;
+  simulation(runner: Runner, application?: string, steering?: Steering): Promise<Simulation>;
   /** The options that its simulation declares. */
   readonly simulationOptions?: SimulationOptions;
-  counterexamples(application?: string): Promise<Counterexamples>;
+  counterexamples(application?: string, steering?: Steering): Promise<Counterexamples>;
   /** The text of a scenario with what its commands lead to. Throws a `ScenarioFault`. */
   scenario(text: string): Promise<string>;
   /** The audits of a cluster as its journals name it: all together, and `each` by itself, with fewer nodes perhaps. */
@@ -279,18 +280,20 @@ class DefinedSystem<T extends ActionTypes & SystemTypes> implements TypedSystem<
     return replayNodeTrace(alone(this.#nodes), trace);
   }
 
-  async simulation(runner: Runner, application?: string): Promise<Simulation> {
+  async simulation(runner: Runner, application?: string, steering?: Steering): Promise<Simulation> {
     const { simulationOf } = await import('../checks/simulator/campaign/simulation.js');
-    const simulated = await this.simulated(application);
+    const { steered } = await import('../checks/simulator/steered.js');
+    const simulated = steered(await this.simulated(application), steering);
     if (runner === 'host') return simulationOf(simulated);
     // Of all parts, the definition alone knows whose steps are taken.
     return simulationOf({ ...simulated, definition: alone(this.#nodes) } as unknown as SimulatedSystem<T>);
   }
 
-  async counterexamples(application?: string): Promise<Counterexamples> {
+  async counterexamples(application?: string, steering?: Steering): Promise<Counterexamples> {
     const { counterexamplesOf } = await import('../checks/counterexamples/counterexamples.js');
+    const { steered } = await import('../checks/simulator/steered.js');
     const { plain = this.parts.plain, ...simulated } = await this.simulated(application);
-    return counterexamplesOf(simulated, plain);
+    return counterexamplesOf(steered(simulated, steering), plain);
   }
 
   async scenario(text: string): Promise<string> {

@@ -3,6 +3,7 @@ import { askingUsers } from '../checks/simulator/asking-users.js';
 import type { Healed, Progress } from '../checks/simulator/progress.js';
 import type { Random } from '../checks/simulator/random.js';
 import { type DrawOptions, drawNodes, type SimulatedSystem } from '../checks/simulator/simulated-system.js';
+import { drawNumbers } from '../checks/simulator/steering.js';
 import { type SystemOptions, systemOptionsOf } from '../checks/simulator/system-options.js';
 import { type NetworkSemantics, networks } from '../protocol/network.js';
 import type { ClusterDescription } from '../refinement/definition.js';
@@ -45,7 +46,7 @@ export const shortSimulation = <T extends SystemTypes>(
     const constants = constantsOf({
       nodes,
       application: undefined,
-      parameters: parameters(random, systemOptionsOf(options)),
+      parameters: { ...parameters(random, systemOptionsOf(options)), ...drawNumbers(random, options.parameters) },
     });
     if (E.isLeft(constants)) throw new Error(constants.left.join('; '));
     const own = (healed: Healed<T['state']>): Progress | undefined => progress?.(constants.right, healed);

@@ -3,6 +3,8 @@
  * for them (docs/adr/0004-plants-are-source-patches.md). A check that none of them trips is not trusted.
  */
 import type { CheckKind } from '../../spec/check.js';
+import type { Steering } from '../simulator/steering.js';
+import type { SystemOptions } from '../simulator/system-options.js';
 
 /** One change of one built file: `find` must occur exactly once, blanks counting as equal, or the plant has failed. */
 export interface Patch {
@@ -12,8 +14,11 @@ export interface Patch {
   readonly replace: string;
 }
 
-/** How a plant is looked for: options of `simulate`. */
-export interface Hunt {
+/**
+ * How a plant is searched for: the options of `simulate`, and the steering that applies wherever the plant is
+ * simulated. `P` are the system's parameters, and `O` its own simulation options.
+ */
+export interface Hunt<P = Record<string, number>, O = SystemOptions> extends Steering<P, O> {
   /** Seeds tried for one search, at most. */
   readonly runs: number;
   readonly steps: number;
@@ -27,7 +32,7 @@ export interface Hunt {
 }
 
 /** A known bug; or a control, an equivalent change that must stay green; or a fault of a check. */
-export interface Plant {
+export interface Plant<H extends Hunt = Hunt> {
   readonly id: string;
   readonly title: string;
   /** Systems or texts in which the bug was seen. */
@@ -47,7 +52,7 @@ export interface Plant {
   readonly breaks?: string;
   /** No node of a real cluster shows it soon, or its own judge does not see it. */
   readonly simulatedOnly?: boolean;
-  readonly hunt: Hunt;
+  readonly hunt: H;
 }
 
 /** A bug of the protocol, and where the explorer must find it: `ironkeel explore MODEL --plant ID`. */

@@ -12,6 +12,7 @@ import type { Packet } from '../../spec/packet.js';
 import type { ConductJudge } from './conduct.js';
 import type { Random } from './random.js';
 import type { SimulatedNetwork } from './simulated-network.js';
+import type { Steering } from './steering.js';
 import type { VirtualTime } from './virtual-time.js';
 
 /** What a node is made of. */
@@ -24,6 +25,7 @@ export interface NodeParts<T extends HostTypes> {
   readonly random: Random;
   /** Of its transport. */
   readonly sizes: TransportSizes;
+  readonly steering: Steering;
   /**
    * The members of the cluster, where its nodes first ask each other who takes part. Otherwise the cluster is born
    * already, and the node begins at once.

@@ -69,7 +69,17 @@ export class SimulatedNode<T extends HostTypes> {
     this.gate = gate;
     // Clocks of different machines do not agree: each has its own offset.
     const clock = past?.clock ?? new SimulatedClock(time, random.int(0, 10_000));
-    const storeParts = { definition, constants, me, onTransition, isJustified, crashPoints, wallMs: clock.nowMs };
+    const { withoutChecks = [] } = parts.steering;
+    const storeParts = {
+      definition,
+      constants,
+      me,
+      onTransition,
+      isJustified,
+      crashPoints,
+      withoutChecks,
+      wallMs: clock.nowMs,
+    };
     this.clock = clock;
     this.#store =
       past?.store ??
@@ -87,7 +97,7 @@ export class SimulatedNode<T extends HostTypes> {
       bind: parts.me,
       clusterName: 'simulation',
       codec: parts.definition.refinement.codec,
-      datagramBytesMax: limits.datagramBytesMax,
+      datagramBytesMax: parts.steering.datagramBytesMax ?? limits.datagramBytesMax,
       inboxMessagesMax: limits.inboxMessagesMax,
       messageIdBase: 0,
       sizes: parts.sizes,

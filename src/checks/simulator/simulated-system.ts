@@ -17,6 +17,7 @@ import type { Detours } from './detours.js';
 import type { FaultName } from './faults/faults.js';
 import type { Healed, Progress } from './progress.js';
 import type { Random } from './random.js';
+import type { ParameterChoices, Steering } from './steering.js';
 import type { WithSystemOptions } from './system-options.js';
 
 /** What a client of the simulation may do. */
@@ -112,6 +113,8 @@ export interface DrawOptions extends WithSystemOptions {
   readonly requests?: number | undefined;
   /** Whether nodes lose their memory in this run. */
   readonly forgets?: boolean | undefined;
+  /** A plant's choices for cluster parameters, which replace those that the seed draws; see `drawNumbers`. */
+  readonly parameters?: ParameterChoices | undefined;
 }
 
 /** The addresses of a simulated cluster: as many as `options` say, or from `least` to `most`. */
@@ -139,6 +142,8 @@ export interface SimulatedSystem<T extends SystemTypes> {
   readonly conduct?: Conduct<T> | undefined;
   /** What host code is handed beside a run, to be compared with its protocol over packets that no right peer sends. */
   readonly detours?: Detours<T> | undefined;
+  /** How a plant steers the simulator itself; set by `steered`. */
+  readonly steering?: Steering | undefined;
   /** Messages that someone who is no host may send. */
   readonly strangers: fc.Arbitrary<T['message']>;
   /** Names of what a campaign must reach, or it was vacuous. */

@@ -19,7 +19,7 @@ import { ConductJudge } from './conduct.js';
 import { DetoursOfRun } from './detours.js';
 import { endless, whereItWas } from './endless.js';
 import { Environment, stranger } from './environment.js';
-import { drawStrengths, type FaultName, Faults, storageFaults } from './faults/faults.js';
+import { drawStrengths, type FaultName, Faults, steerStrengths, storageFaults } from './faults/faults.js';
 import { claimsLiveness } from './faults/faults-of-network.js';
 import { controlOf } from './host-gate.js';
 import { type Healed, noProgress, type Progress } from './progress.js';
@@ -29,7 +29,9 @@ import { describeStep } from './shown-step.js';
 import { type SimulatedDatagram, SimulatedNetwork } from './simulated-network.js';
 import { SimulatedNode } from './simulated-node.js';
 import type { SimulatedCluster, SimulatedSystem } from './simulated-system.js';
+import type { Steering } from './steering.js';
 import type { DiskFault } from './storage/simulated-store.js';
+import { systemOptionsOf } from './system-options.js';
 import { TraceHash } from './trace-hash.js';
 import { drawTransportSizes } from './transport-sizes.js';
 import { VersionOffers } from './version-offers.js';
@@ -74,6 +76,7 @@ export const simulate = async <T extends SystemTypes>(
 class Run<T extends SystemTypes> {
   readonly #system: SimulatedSystem<T>;
   readonly #options: RunOptions;
+  readonly #steering: Steering;
   readonly #random: Random;
   readonly #time = new VirtualTime();
   readonly #cluster: SimulatedCluster<T>;
@@ -106,10 +109,12 @@ class Run<T extends SystemTypes> {
   constructor(system: SimulatedSystem<T>, options: RunOptions) {
     this.#system = system;
     this.#options = options;
+    this.#steering = system.steering ?? {};
     this.#watchdog = new Watchdog(options);
     this.#random = new Random(options.seed);
     const ofCluster = this.#random.fork();
-    const strengths = { ...drawStrengths(this.#random.fork(), options.faults), ...options.strengths };
+    const drawn = drawStrengths(this.#random.fork(), options.faults);
+    const strengths = { ...steerStrengths(drawn, options.faults, this.#steering), ...options.strengths };
     this.#cluster = system.draw(ofCluster, { ...options, forgets: strengths.forget > 0 });
     const { constants, hosts } = this.#cluster;
     const { protocol, codec } = system.definition.refinement;
@@ -138,6 +143,7 @@ class Run<T extends SystemTypes> {
     this.#births = new Births(hosts, livingAt, letsForgottenIn(system.definition));
     this.#faults = new Faults({
       strengths,
+      alwaysCorruptsDisks: this.#steering.alwaysCorruptsDisks,
       random: this.#random.fork(),
       time: this.#time,
       hosts,
@@ -161,6 +167,7 @@ class Run<T extends SystemTypes> {
 
   async open(): Promise<void> {
     const sizes = drawTransportSizes(this.#options.seed);
+    const { handOvers } = { ...this.#steering.systemOptions, ...systemOptionsOf(this.#options) };
     for (const me of this.#cluster.hosts) {
       const node = await SimulatedNode.open<T>({
         definition: this.#system.definition,
@@ -171,6 +178,7 @@ class Run<T extends SystemTypes> {
         random: this.#random.fork(),
         sizes,
         members: this.#faults.strengths.forget > 0 ? this.#cluster.hosts : undefined,
+        steering: this.#steering,
         durable: this.#isDurable,
         crashPoints: this.#options.everyCrashPoint === true ? 'all' : 'some',
         agreedVersion: this.#versions?.agreedVersion,
@@ -182,7 +190,7 @@ class Run<T extends SystemTypes> {
         conductOf: (host) => this.#conductOf(host),
         isJustified: (packet) => this.#isJustified(packet),
         understudies: this.#options.understudies === true,
-        handsOver: () => this.#options.handOvers === true && !this.#faults.healed,
+        handsOver: () => handOvers === true && !this.#faults.healed,
         onViolation: (host, violation, record) => this.#onViolation(host, violation, record),
       });
       this.#nodes.set(me, node);
@@ -438,7 +446,8 @@ class Run<T extends SystemTypes> {
   }
 
   #isJustified(packet: Packet<T['message']>): Check {
-    if (!this.#nodes.has(packet.target)) return this.#judge.justifies(packet);
+    if (!this.#nodes.has(packet.target))
+      return this.#steering.withoutChecks?.includes('early replies') ? holds : this.#judge.justifies(packet);
     return violated('LEFT_TOO_EARLY', 'what hosts tell each other waits for the disk', { to: packet.target });
   }
 

@@ -12,7 +12,7 @@ import type { RunOptions } from '../../checks/simulator/simulator.js';
 import { PlantNeeded } from '../../harness/processes/planted-process.js';
 import { conclude, type ExitCode, exitCodes, UsageError, wholeFlag } from '../../system/tools/outcome.js';
 import { violationWords } from '../output/violation-words.js';
-import { plantNamed } from '../plants/plants.js';
+import { plantNamed, steeringOf } from '../plants/plants.js';
 import { simulationNamed, systemNamed } from '../systems/systems.js';
 import { type Saved, saveCounterexample, shrinkSecondsDefault } from './counterexamples/save-counterexample.js';
 import { runHelp, runnerOf } from './run-flag.js';
@@ -156,7 +156,8 @@ const orFailure = async (
 /** Runs a campaign and concludes the command; also what `replay` does with a seed. */
 export const runSimulation = async (command: string, system: string, flags: SimulateFlags): Promise<void> => {
   const runner = runnerOf(flags.run);
-  const named: Parameters<typeof simulationNamed> = [system, runner, flags.application];
+  const steering = await steeringOf(system, flags.plant);
+  const named: Parameters<typeof simulationNamed> = [system, runner, flags.application, steering];
   const simulation = await simulationNamed(...named);
   const seed = flags.seed ?? Math.floor(Math.random() * 2 ** 31);
   const systemOptions = parseSystemOptions(await systemNamed(system), flags);

@@ -3,10 +3,12 @@
  * since a plant must be known before these are.
  */
 import { existsSync, readdirSync } from 'node:fs';
-import { extname } from 'node:path';
+import { dirname, extname, join, relative } from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
 import { birthPlants } from '../../birth/checks/plants.js';
 import type { ExplorationPlant, Patch, Plant } from '../../checks/plants/plant.js';
+import type { Steering } from '../../checks/simulator/steering.js';
+import { packageRoot } from '../../harness/package-root.js';
 import { E } from '../../spec/prelude.js';
 import { importModule } from '../../system/modules.js';
 import { UsageError } from '../../system/tools/outcome.js';
@@ -35,9 +37,11 @@ const plantsOf = async (system: string): Promise<PlantsOfSystem> => {
 
 const found = await Promise.all(systems.map(plantsOf));
 
+const moduleUrl = (module: string): URL => pathToFileURL(module.split('#')[0] as string);
+
 /** Those beside a module of the user's. Their patches name files as seen from there. */
 const plantsBeside = async (module: string): Promise<PlantsOfSystem> => {
-  const system = pathToFileURL(module.split('#')[0] as string);
+  const system = moduleUrl(module);
   const file = fileIn(system, extname(system.pathname));
   if (file === undefined) return {};
   const loaded = await importModule(fileURLToPath(file));
@@ -106,4 +110,70 @@ export const patchesOf = async (name: string): Promise<readonly Patch[]> => {
   if (plant === undefined) throw new Error(`there is no planted bug "${name}"`);
   if (plant.breaks === undefined) return plant.patches;
   return [...plant.patches, ...(await patchesOf(`${system}/${plant.breaks}`))];
+};
+
+/** The steering of the plant `id`, if one is given. A check fault is steered like the bug that it must miss. */
+export const steeringOf = async (system: string, id: string | null | undefined): Promise<Steering | undefined> => {
+  if (id === undefined || id === null) return undefined;
+  return (await locatedPlants(system))?.find(({ plant }) => plant.id === id)?.bug.hunt;
+};
+
+/** A plant with everything that a hunt for it needs. */
+export interface LocatedPlant {
+  readonly system: string;
+  readonly plant: Plant;
+  /** For a check fault, the bug that it must miss; otherwise the plant itself. */
+  readonly bug: Plant;
+  /** The patches of both. */
+  readonly patches: readonly Patch[];
+  /** Absolute paths of the files that the patches name. */
+  readonly patchedFiles: readonly string[];
+  readonly seedsFile: string;
+  /** The ids of all plants that share the seeds file. */
+  readonly siblingIds: readonly string[];
+}
+
+const seedsName = 'plant-seeds.json';
+
+/** Where a system's seeds are, and which file a patch names. */
+interface Places {
+  readonly seedsFile: string;
+  readonly pathOf: (patch: Patch) => string;
+}
+
+/** Patches apply to the built files, but the seeds are checked in beside the sources. */
+const placesOfBuiltIn = (system: string): Places => {
+  const file = fileURLToPath(fileIn(new URL(`${system}/`, folder), extname(import.meta.url)) as URL);
+  return {
+    seedsFile: join(packageRoot, 'systems', relative(fileURLToPath(folder), dirname(file)), seedsName),
+    pathOf: (patch) => join(packageRoot, 'dist', patch.file),
+  };
+};
+
+const placesBeside = (module: string): Places => {
+  const system = moduleUrl(module);
+  return {
+    seedsFile: fileURLToPath(new URL(seedsName, fileIn(system, extname(system.pathname)))),
+    pathOf: (patch) => {
+      const path = fileURLToPath(`file:///${patch.file}`);
+      // The loader lets a patch name a TypeScript file with either ending.
+      return [path, path.replace(/js$/, 'ts'), path.replace(/ts$/, 'js')].find((one) => existsSync(one)) ?? path;
+    },
+  };
+};
+
+/** The plants of the system with that name, or in that module; `undefined` if it has none. */
+export const locatedPlants = async (system: string): Promise<readonly LocatedPlant[] | undefined> => {
+  const list = await plantsFor(system);
+  if (list === undefined) return undefined;
+  const module = Object.hasOwn(plants, system) ? undefined : moduleOf(system);
+  const { seedsFile, pathOf } = module === undefined ? placesOfBuiltIn(system) : placesBeside(module);
+  const siblingIds = list.map(({ id }) => id);
+  return list.map((plant) => {
+    const bug = plant.breaks === undefined ? plant : list.find(({ id }) => id === plant.breaks);
+    if (bug === undefined)
+      throw new UsageError(`The plant ${plant.id} breaks "${plant.breaks}", but ${system} has no plant with that id.`);
+    const patches = bug === plant ? plant.patches : [...plant.patches, ...bug.patches];
+    return { system, plant, bug, patches, patchedFiles: [...new Set(patches.map(pathOf))], seedsFile, siblingIds };
+  });
 };

@@ -4,6 +4,7 @@
  */
 import { isAbsolute } from 'node:path';
 import type { Simulation } from '../../checks/simulator/campaign/simulation.js';
+import type { Steering } from '../../checks/simulator/steering.js';
 import { E } from '../../spec/prelude.js';
 import type { Runner, System } from '../../system/define-system.js';
 import { type Exports, importModule, isModulePath, packageFile, placeFrom } from '../../system/modules.js';
@@ -124,10 +125,15 @@ export const systemOf = async (recorded: string, module: string | undefined, wha
 };
 
 /** A simulation by the words of a command line, also where threads of a campaign ask for one. */
-export const simulationNamed = async (name: string, runner: Runner, application?: string): Promise<Simulation> => {
+export const simulationNamed = async (
+  name: string,
+  runner: Runner,
+  application?: string,
+  steering?: Steering,
+): Promise<Simulation> => {
   const system = await systemNamed(name);
-  if (application === undefined) return system.simulation(runner);
+  if (application === undefined) return system.simulation(runner, undefined, steering);
   if (!system.applicationFiles || !isModulePath(application))
     throw new UsageError('--application names a module such as ./application.ts, and is for ironrsm.');
-  return system.simulation(runner, placeFrom(process.cwd(), application));
+  return system.simulation(runner, placeFrom(process.cwd(), application), steering);
 };

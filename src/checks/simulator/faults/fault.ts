@@ -49,6 +49,8 @@ export interface FaultWorld {
   readonly random: Random;
   /** How strong this seed drew the fault: above 0, at most 1. */
   readonly strength: number;
+  /** Whether every disk fault corrupts stored data. */
+  readonly alwaysCorruptsDisks?: boolean | undefined;
   /** Sends a datagram on that the fault had taken out. */
   readonly release: (datagram: SimulatedDatagram) => void;
   /** Counts that the fault really did something. */

@@ -85,8 +85,36 @@ export const drawStrengths = (random: Random, allowed: readonly FaultName[]): Fa
   return strengths;
 };
 
+/** How a plant steers the faults of its runs. */
+export interface FaultSteering {
+  /**
+   * Fault strengths for every run: one number for all faults, or one per fault. Seeds draw 0 (off) or 0.1 to 1; more
+   * than 1 is allowed. A fault that the run does not allow stays off.
+   */
+  readonly strengths?: number | Partial<FaultStrengths>;
+  /** Factors for the strengths that the seed draws. A fault that the seed turned off stays off. */
+  readonly strengthFactors?: Partial<FaultStrengths>;
+  /** Every `disk` fault corrupts stored data. By default one in ten does, and the others fail or stall calls. */
+  readonly alwaysCorruptsDisks?: boolean;
+}
+
+/** The drawn strengths as the steering changes them. Faults that are not `allowed` stay off. */
+export const steerStrengths = (
+  drawn: FaultStrengths,
+  allowed: readonly FaultName[],
+  { strengths, strengthFactors }: FaultSteering,
+): FaultStrengths => {
+  const steered = { ...drawn };
+  for (const name of allowed) {
+    const fixed = typeof strengths === 'number' ? strengths : strengths?.[name];
+    steered[name] = fixed ?? drawn[name] * (strengthFactors?.[name] ?? 1);
+  }
+  return steered;
+};
+
 /** What the faults of a run act on. */
 export interface FaultParts {
+  readonly alwaysCorruptsDisks?: boolean | undefined;
   readonly strengths: FaultStrengths;
   readonly random: Random;
   readonly time: VirtualTime;
@@ -111,7 +139,7 @@ export class Faults {
   #alters: readonly NonNullable<ActiveFault['alters']>[] = [];
   #healed = false;
 
-  constructor({ strengths, random, time, hosts, control, deliver }: FaultParts) {
+  constructor({ strengths, random, time, hosts, control, deliver, alwaysCorruptsDisks }: FaultParts) {
     this.strengths = strengths;
     this.#time = time;
     this.#deliver = deliver;
@@ -124,6 +152,7 @@ export class Faults {
         time,
         random: own,
         strength: strengths[name],
+        alwaysCorruptsDisks,
         release: (datagram) => this.#schedule(datagram),
         fired: () => {
           this.fired[name]++;

@@ -101,7 +101,7 @@ export const disk: Fault = {
     heal: onSchedule(world, { wait: { minMs: 0, maxMs: 800 }, spell: { minMs: 1, maxMs: 400 } }, () => {
       const { control, random, hosts, fired } = world;
       const host = random.pick(hosts);
-      if (random.chance(0.1)) return startedDamaged(world, host);
+      if (world.alwaysCorruptsDisks === true || random.chance(0.1)) return startedDamaged(world, host);
       const mend = control.spoil(host, random.pick(diskFaults));
       if (mend === undefined) return () => undefined;
       fired();

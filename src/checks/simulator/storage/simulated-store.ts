@@ -20,6 +20,7 @@ import { isMissing } from '../../../storage/node-records.js';
 import { NodeStore } from '../../../storage/node-store.js';
 import { currentReplay } from '../../../storage/replay.js';
 import type { Random } from '../random.js';
+import type { OptionalCheck } from '../steering.js';
 import { type DiskManners, SimulatedDisk } from './simulated-disk.js';
 
 /** A step that passed its judge, and whose records may not be on the disk. */
@@ -44,6 +45,7 @@ export interface SimulatedStoreParts<T extends HostTypes> {
   readonly crashPoints: 'all' | 'some';
   /** The protocol version that the members have agreed on by now; absent where it stays 1. */
   readonly agreedVersion?: (() => number) | undefined;
+  readonly withoutChecks: readonly OptionalCheck[];
 }
 
 /** What one process lends to its store. */
@@ -168,7 +170,9 @@ export class SimulatedStore<T extends HostTypes> {
   }
 
   #manners(after: ProcessParts<T['state']>['after']): DiskManners {
-    const { random, crashPoints } = this.#parts;
+    const { random, crashPoints, withoutChecks } = this.#parts;
+    const afterPowerLoss = (): SimulatedDisk =>
+      withoutChecks.includes('torn writes') ? cleared(this.#disk) : this.#disk.afterPowerLoss(random);
     return {
       afterSync: (callback) => {
         const { from, to } = this.fault === 'stall' ? syncMs.stalled : syncMs.good;
@@ -177,7 +181,7 @@ export class SimulatedStore<T extends HostTypes> {
       refusal: (call) => (this.fault === (call === 'sync' ? 'EIO' : 'ENOSPC') ? this.fault : undefined),
       onCall: (_, when) => {
         if (this.isSpoiled || !(crashPoints === 'all' || random.chance(sampledCalls))) return;
-        if (when === 'after') this.#crashOn(this.#disk, this.#disk.afterPowerLoss(random));
+        if (when === 'after') this.#crashOn(this.#disk, afterPowerLoss());
         else for (const left of [this.#disk.afterProcessEnd(), cleared(this.#disk)]) this.#crashOn(this.#disk, left);
       },
     };
@@ -290,7 +294,7 @@ export class SimulatedStore<T extends HostTypes> {
   }
 
   #isAllowed(resumed: T['state'] | undefined): Check {
-    if (this.#placeOf(resumed) >= 0) return holds;
+    if (this.#parts.withoutChecks.includes('recovered state') || this.#placeOf(resumed) >= 0) return holds;
     const { strip } = this.#parts.definition.refinement.trace;
     const difference = firstDifference(resumed === undefined ? undefined : strip(resumed), strip(this.#state));
     return notRecovered({

@@ -8,7 +8,7 @@ import { isModulePath } from '../../../system/modules.js';
 import { UsageError } from '../../../system/tools/outcome.js';
 import { readJsonFile } from '../../../text/json.js';
 import { fromFile } from '../../input-file.js';
-import { plantNamed } from '../../plants/plants.js';
+import { plantNamed, steeringOf } from '../../plants/plants.js';
 import { systemOf } from '../../systems/systems.js';
 
 const codeOf = (error: unknown): string => (error as NodeJS.ErrnoException).code ?? String(error);
@@ -70,5 +70,6 @@ export const openCounterexample = async (
     throw new PlantNeeded(name);
   }
   const application = file.cluster?.application ?? '';
-  return { file, of: await of.counterexamples(isModulePath(application) ? application : undefined) };
+  const steering = await steeringOf(module ?? system, plant);
+  return { file, of: await of.counterexamples(isModulePath(application) ? application : undefined, steering) };
 };

@@ -4,6 +4,7 @@ import type { Made } from '../../../checks/counterexamples/counterexamples.js';
 import type { RunOptions } from '../../../checks/simulator/simulator.js';
 import { E } from '../../../spec/prelude.js';
 import { placeFrom } from '../../../system/modules.js';
+import { steeringOf } from '../../plants/plants.js';
 import { moduleOf, systemNamed } from '../../systems/systems.js';
 import { writeText } from './counterexample-file.js';
 
@@ -50,6 +51,7 @@ export const saveCounterexample = async (options: SaveOptions): Promise<Saved | 
   const shrink = shrinkSeconds === undefined ? undefined : { stepsMax, msMax: 1000 * shrinkSeconds, nowMs: cpuMs };
   const counterexamples = await (await systemNamed(system)).counterexamples(
     application && placeFrom(process.cwd(), application),
+    await steeringOf(system, plant),
   );
   const made = await counterexamples.make(run, { plant, shrink });
   if (E.isLeft(made)) {

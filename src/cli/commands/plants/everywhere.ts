@@ -3,12 +3,13 @@ import { isOfHostAlone, type Plant } from '../../../checks/plants/plant.js';
 import { conclude, type ExitCode, exitCodes, UsageError } from '../../../system/tools/outcome.js';
 import { table } from '../../../system/tools/table.js';
 import { type EverywhereRow, type LoadTime, plantEverywhere } from '../../plants/everywhere/everywhere.js';
-import { twoAtATime } from './two-at-a-time.js';
+import { inParallel } from './in-parallel.js';
 
 /** How long the load on each cluster lasts, unless told. */
 export const loadTimeDefault: LoadTime = { seconds: 6, patience: 240 };
 
 interface EverywhereFlags extends LoadTime {
+  readonly jobs: number;
   readonly json: boolean | undefined;
 }
 
@@ -32,7 +33,7 @@ const shown = (rows: readonly EverywhereRow[]): string =>
 /** Runs a cluster for each of the plants that are bugs of host code alone. */
 export const runEverywhere = async (
   plants: readonly (readonly [string, Plant])[],
-  { seconds, patience, json }: EverywhereFlags,
+  { seconds, patience, jobs: width, json }: EverywhereFlags,
 ): Promise<void> => {
   const some = plants.filter(([, plant]) => isOfHostAlone(plant));
   if (some.length === 0) throw new UsageError('--everywhere is for bugs of host code alone, and this is none.');
@@ -41,7 +42,9 @@ export const runEverywhere = async (
       () =>
         plantEverywhere(system, plant, { seconds, patience }),
   );
-  const rows = await twoAtATime(jobs, (row) => process.stderr.write(`${row.id} ${verdict(row)} (${row.seconds} s)\n`));
+  const rows = await inParallel(jobs, width, (row) =>
+    process.stderr.write(`${row.id} ${verdict(row)} (${row.seconds} s)\n`),
+  );
   const count = (is: (row: EverywhereRow) => boolean): number => rows.filter(is).length;
   const fields = { planted: rows.length, shown: count(hasShown), broken: count(isBroken), rows };
   process.stdout.write(

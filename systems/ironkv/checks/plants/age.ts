@@ -1,31 +1,27 @@
 /** Bugs of the age of requests (README.md, "What was given up happened before that, or never"). */
-import type { Hunt, Plant } from '../../../../src/checks/plants/plant.js';
-import { control, hostFile, hunt, invariantsFile, protocol } from './places.js';
+import { control, hostFile, hunt, type KvHunt, type KvPlant, protocol } from './places.js';
 
-const drawFile = 'systems/ironkv/checks/simulation/draw.js';
-const simulationFile = 'systems/ironkv/checks/simulation/simulation.js';
-
-/** Clusters whose clients soon give up, and ask for few keys over a slow network. */
-const impatient: Plant['patches'] = [
-  { file: drawFile, find: 'timeoutMs: random.pick([50, 150, 600, Infinity])', replace: 'timeoutMs: 20' },
-  { file: drawFile, find: 'const keys = random.pick(keySets);', replace: 'const keys = keySets[0];' },
-  { file: drawFile, find: 'unknownMax: 12', replace: 'unknownMax: 40' },
-  // A session that ends takes its late requests with it.
-  { file: drawFile, find: 'sessionsMax: random.pick([2, 4, 8, 64, 64])', replace: 'sessionsMax: 64' },
-  { file: drawFile, find: 'ordered: random.chance(0.4)', replace: 'ordered: false' },
-  { file: simulationFile, find: 'gatewayShare = 0.3', replace: 'gatewayShare = 0' },
-  // What a session asks next has a floor above its late request: so it asks seldom.
-  { file: drawFile, find: 'startMsMax: 30, thinkMsMax,', replace: 'startMsMax: 30, thinkMsMax: 150,' },
-  { file: drawFile, find: 'users: random.pick([1, 1, 2, 4])', replace: 'users: 1' },
-  { file: simulationFile, find: 'length: random.int(1, 3)', replace: 'length: 3' },
-  { file: 'src/checks/simulator/faults/datagrams.js', find: 'delayMax = 0.1', replace: 'delayMax = 0.3' },
-];
-
-/** A history knows when a request is too old only where clocks run equally fast. */
-const lateHunt: Hunt = { ...hunt, nodes: 2, faults: ['delay'] };
+/** Clients that soon give up, and use few keys over a slow network. */
+const lateHunt: KvHunt = {
+  ...hunt,
+  nodes: 2,
+  // A history can only tell that a request is too old if all clocks run at the same rate.
+  faults: ['delay'],
+  strengthFactors: { delay: 3 },
+  // A session that expires takes its late requests with it.
+  parameters: { sessionsMax: 64 },
+  systemOptions: {
+    machines: 3,
+    gatewayShare: 0,
+    keys: ['a', 'b', 'c'],
+    habits: { timeoutMs: 20, unknownMax: 40, ordered: false, users: 1 },
+    // A session's next request raises its floor above the late one, so sessions must ask seldom.
+    thinkMsMax: { oneOf: [150] },
+  },
+};
 
 /** In the order of their numbers. */
-export const agePlants: readonly Plant[] = [
+export const agePlants: readonly KvPlant[] = [
   {
     id: 'K21',
     title: 'a request is executed whatever its age, long after its client gave it up',
@@ -35,10 +31,8 @@ export const agePlants: readonly Plant[] = [
     patches: [
       { file: protocol('requests'), find: 'if (now >= m.until)', replace: 'if (false)' },
       { file: hostFile, find: 'else if (until <= this.#scope.now) {', replace: 'else if (false) {' },
-      { file: invariantsFile, find: 'nothingTooLate, nextIsTrue,', replace: 'nextIsTrue,' },
-      ...impatient,
     ],
-    hunt: lateHunt,
+    hunt: { ...lateHunt, withoutInvariants: ['NothingTooLate'] },
   },
   {
     id: 'KL7',
@@ -53,14 +47,13 @@ export const agePlants: readonly Plant[] = [
         replace: 'heard(_, time, nowMs) { const host = 0;',
       },
       { file: 'systems/ironkv/client/host-times.js', find: 'at(host, ms) {', replace: 'at(_, ms) { const host = 0;' },
-      ...impatient,
     ],
     hunt: lateHunt,
   },
 ];
 
 /** The clusters of the bugs above, unharmed. */
-export const ageControls: readonly Plant[] = [
+export const ageControls: readonly KvPlant[] = [
   {
     id: 'KC7',
     title: 'the same guard of the age of requests, written otherwise, where clients soon give up',
@@ -74,7 +67,6 @@ export const ageControls: readonly Plant[] = [
         find: 'else if (until <= this.#scope.now) {',
         replace: 'else if (!(until > this.#scope.now)) {',
       },
-      ...impatient,
     ],
     hunt: { ...lateHunt, runs: 2 * control.runs },
   },

@@ -2,64 +2,41 @@
  * Bugs of the client, which the simulation drives: no host does anything wrong, and only what clients saw, or did not
  * get, tells.
  */
-import type { Hunt, Plant } from '../../../../src/checks/plants/plant.js';
-import { control, hunt, live } from './places.js';
+import { control, hunt, type KvHunt, type KvPlant, live } from './places.js';
 
 const core = 'systems/ironkv/client/core.js';
-const drawFile = 'systems/ironkv/checks/simulation/draw.js';
-const simulationFile = 'systems/ironkv/checks/simulation/simulation.js';
 const sessionWindow = 'src/client/session-window.js';
 
 /**
  * Clusters with nothing but gateways, between ranges that move all the time: connections that last, with many requests
  * under way, and hosts that forget no session.
  */
-const gateways: Plant['patches'] = [
-  {
-    file: simulationFile,
-    find: 'const gatewayShare = 0.3;',
-    replace: 'const gatewayShare = 1;',
+const gateways = {
+  ...hunt,
+  steps: 1200,
+  nodes: 2,
+  faults: ['loss'],
+  parameters: { sessionWindowMax: 16, sessionsMax: 64, sessionsAnnounced: 1 << 20 },
+  systemOptions: {
+    gatewayShare: 1,
+    patientGateways: true,
+    busyAdministrators: true,
+    thinkMsMax: 5,
+    habits: { users: 4, retryMs: 10, changeShare: 0 },
   },
-  { file: simulationFile, find: 'random.pick([5, 15, 60])', replace: '5' },
-  {
-    file: simulationFile,
-    find: 'pauseMsMax: random.pick([10, 50, 200]), triesMax: random.pick([3, 20, 1000])',
-    replace: 'pauseMsMax: 10, triesMax: 1000',
-  },
-  { file: drawFile, find: 'sessionWindowMax: random.pick([1, 2, 4, 16])', replace: 'sessionWindowMax: 16' },
-  { file: drawFile, find: 'sessionsMax: random.pick([2, 4, 8, 64, 64])', replace: 'sessionsMax: 64' },
-  { file: drawFile, find: 'sessionsAnnounced: random.pick([1, 2, 8, 1 << 20])', replace: 'sessionsAnnounced: 1 << 20' },
-  { file: drawFile, find: 'users: random.pick([1, 1, 2, 4])', replace: 'users: 4' },
-  { file: drawFile, find: 'retryMs: random.int(10, 60)', replace: 'retryMs: 10' },
-  { file: drawFile, find: 'changeShare: random.pick([0, 0, 0.05])', replace: 'changeShare: 0' },
-  {
-    file: drawFile,
-    find: 'timeoutMs: random.chance(1 / 3) ? habits.timeoutMs : Infinity',
-    replace: 'timeoutMs: Infinity',
-  },
-];
+} satisfies KvHunt;
 
-/** As many Gets as Sets and nothing else, among hosts that stay, and nobody who invents sessions. */
-const getsAndSets: Plant['patches'] = [
-  { file: drawFile, find: 'switch (random.int(0, 17))', replace: 'switch (random.int(0, 1) * 8)' },
-  { file: simulationFile, find: 'const changingShare = 0.6;', replace: 'const changingShare = 0;' },
-  { file: simulationFile, find: 'const attackedShare = 0.3;', replace: 'const attackedShare = 0;' },
-];
+/** As many Gets as Sets and nothing else, with fixed members and no client that invents sessions. */
+const getsAndSets = { workload: 'gets and sets', changingShare: 0, attackedShare: 0 } satisfies KvHunt['systemOptions'];
 
-/** Clusters of ordered sessions with many requests under way. */
-const inOrder: Plant['patches'] = [
-  { file: simulationFile, find: 'random.pick([5, 15, 60])', replace: '5' },
-  { file: drawFile, find: 'sessionWindowMax: random.pick([1, 2, 4, 16])', replace: 'sessionWindowMax: 16' },
-  { file: drawFile, find: 'sessionsMax: random.pick([2, 4, 8, 64, 64])', replace: 'sessionsMax: 64' },
-  { file: drawFile, find: 'ordered: random.chance(0.4)', replace: 'ordered: true' },
-  { file: drawFile, find: 'window: random.int(1, sessionWindowMax)', replace: 'window: sessionWindowMax' },
-  { file: drawFile, find: 'users: random.pick([1, 1, 2, 4])', replace: 'users: 4' },
-];
-
-const gatewayHunt: Hunt = { ...hunt, steps: 1200, nodes: 2, faults: ['loss'] };
+/** Clusters of ordered sessions with many requests in flight. */
+const inOrder = {
+  parameters: { sessionWindowMax: 16, sessionsMax: 64 },
+  systemOptions: { thinkMsMax: 5, habits: { ordered: true, window: 16, users: 4 } },
+} satisfies Partial<KvHunt>;
 
 /** In the order of their numbers. */
-export const clientPlants: readonly Plant[] = [
+export const clientPlants: readonly KvPlant[] = [
   {
     id: 'KL1',
     title: 'the client uses the seqno of a request that it gave up for the next one',
@@ -144,11 +121,9 @@ export const clientPlants: readonly Plant[] = [
         find: 'if (host !== reliableHost) pending.maybeUnheard = true;',
         replace: 'pending.maybeUnheard = host !== reliableHost;',
       },
-      ...gateways,
-      ...getsAndSets,
     ],
     // What is outstanding when the faults heal shows it: many short runs see more of that.
-    hunt: { ...gatewayHunt, runs: 600, steps: 300 },
+    hunt: { ...gateways, runs: 600, steps: 300, systemOptions: { ...gateways.systemOptions, ...getsAndSets } },
   },
   {
     id: 'KL6',
@@ -162,14 +137,13 @@ export const clientPlants: readonly Plant[] = [
         find: "this.effects.send(target, { tag: 'request', session, seqno, floor, until, ordered, command })",
         replace: "this.effects.send(target, { tag: 'request', session, seqno, floor, until, ordered: false, command })",
       },
-      ...inOrder,
     ],
-    hunt: { ...hunt, nodes: 2 },
+    hunt: { ...hunt, nodes: 2, ...inOrder },
   },
 ];
 
 /** The clusters of the bugs above, unharmed. */
-export const clientControls: readonly Plant[] = [
+export const clientControls: readonly KvPlant[] = [
   {
     id: 'KC5',
     title: 'a gateway notes in other words that a reply may have been lost',
@@ -182,9 +156,8 @@ export const clientControls: readonly Plant[] = [
         find: 'if (host !== reliableHost) pending.maybeUnheard = true;',
         replace: 'pending.maybeUnheard ||= !(host === reliableHost);',
       },
-      ...gateways,
     ],
-    hunt: { ...gatewayHunt, runs: control.runs },
+    hunt: { ...gateways, runs: control.runs },
   },
   {
     id: 'KC6',
@@ -199,8 +172,7 @@ export const clientControls: readonly Plant[] = [
         replace:
           "this.effects.send(target, { tag: 'request', session, seqno, floor, until, ordered: !!ordered, command })",
       },
-      ...inOrder,
     ],
-    hunt: { ...control, nodes: 2 },
+    hunt: { ...control, nodes: 2, ...inOrder },
   },
 ];

@@ -125,14 +125,9 @@ export const deliveryPlants: readonly Plant[] = [
         replace: `const sender = this.#cluster.indexOf.get(source) ??
           (message.tag === 'deliver' ? (this.#cluster.myIndex === 0 ? 1 : 0) : undefined);`,
       },
-      // These two often tell of it first, as RC: of a refusal that was not counted, or after the run.
-      ...['conduct: ironkvConduct,', 'detours: ironkvDetours,'].map((find) => ({
-        file: 'systems/ironkv/checks/simulation/simulation.js',
-        find,
-        replace: '',
-      })),
     ],
-    hunt,
+    // These two checks often report it first, as RC: for an uncounted refusal, or after the run.
+    hunt: { ...hunt, withoutChecks: ['conduct', 'detours'] },
   },
   {
     id: 'K8',

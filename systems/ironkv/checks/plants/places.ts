@@ -1,5 +1,12 @@
 /** Where plants are planted, and how long they are looked for. */
-import type { Hunt } from '../../../../src/checks/plants/plant.js';
+import type { Hunt, Plant } from '../../../../src/checks/plants/plant.js';
+import type { Parameters } from '../../shared/configuration.js';
+import type { KvSteering } from '../simulation/steering.js';
+
+/** A hunt whose parameters and options are IronKV's. */
+export type KvHunt = Hunt<Parameters, KvSteering>;
+/** A plant with such a hunt. */
+export type KvPlant = Plant<KvHunt>;
 
 /** A file of the host's parts. */
 export const host = (part: string): string => `systems/ironkv/host/${part}.js`;
@@ -27,12 +34,12 @@ const lastingFaults: readonly string[] = [
 ];
 
 /** For most bugs. */
-export const hunt: Hunt = { runs: 150, steps: 800, faults: lastingFaults };
+export const hunt: KvHunt = { runs: 150, steps: 800, faults: lastingFaults };
 /**
  * For bugs of the host over packets of other hosts: strangers are away, who would be blamed for what they did not do.
  */
-export const amongHosts: Hunt = { ...hunt, faults: lastingFaults.filter((name) => name !== 'stranger') };
+export const amongHosts: KvHunt = { ...hunt, faults: lastingFaults.filter((name) => name !== 'stranger') };
 /** For bugs that stop progress: short safety phases, since what counts comes after the faults heal. */
-export const live: Hunt = { ...hunt, steps: 400 };
+export const live: KvHunt = { ...hunt, steps: 400 };
 /** Controls must stay green over this much. */
-export const control: Hunt = { runs: 20, steps: 600, faults: lastingFaults };
+export const control: KvHunt = { runs: 20, steps: 600, faults: lastingFaults };

@@ -1,6 +1,5 @@
 /** Bugs of ranges on the move. */
-import type { Plant } from '../../../../src/checks/plants/plant.js';
-import { host, hunt, invariantsFile, live, protocol, specFile } from './places.js';
+import { host, hunt, type KvPlant, live, protocol, specFile } from './places.js';
 
 /** As the protocol: what is to go to nobody waits for ever. */
 const peersAlone = {
@@ -9,7 +8,7 @@ const peersAlone = {
   replace: 'return this.peers.has(index) && this.peer(index).unacked.length <',
 };
 
-const ownership: readonly Plant[] = [
+const ownership: readonly KvPlant[] = [
   {
     id: 'K2',
     title: 'the sender still serves after delegating',
@@ -80,7 +79,8 @@ const ownership: readonly Plant[] = [
       },
       peersAlone,
     ],
-    hunt,
+    // A differential test may send such an order first. The patched protocol then throws, which counts as RC.
+    hunt: { ...hunt, withoutChecks: ['detours'] },
   },
   {
     id: 'K13',
@@ -105,7 +105,7 @@ const ownership: readonly Plant[] = [
   },
 ];
 
-const contents: readonly Plant[] = [
+const contents: readonly KvPlant[] = [
   {
     id: 'K10',
     title: 'range boundary off by one: the key equal to the lower bound of a piece is left out of it',
@@ -220,19 +220,14 @@ const contents: readonly Plant[] = [
         replace: 'horizons: sessions.horizons.slice(), sessions: [],',
       },
       {
-        file: invariantsFile,
-        find: 'orderIsKept, recordsAreTrue, toldIsTold, executedIsKnown, ];',
-        replace: 'recordsAreTrue, ];',
-      },
-      {
         file: specFile,
         find: 'if (isWrite(command) && state.executed.has(write)) return O.none;',
         replace: '',
       },
     ],
-    hunt,
+    hunt: { ...hunt, withoutInvariants: ['OrderIsKept', 'ToldIsTold', 'ExecutedIsKnown'] },
   },
 ];
 
 /** In the order of topics. */
-export const rangePlants: readonly Plant[] = [...ownership, ...contents];
+export const rangePlants: readonly KvPlant[] = [...ownership, ...contents];

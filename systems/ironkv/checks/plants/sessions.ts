@@ -1,35 +1,18 @@
 /** Bugs of sessions: used without being announced, opened expired. */
-import type { Hunt, Plant } from '../../../../src/checks/plants/plant.js';
-import { control, host, hostFile, hunt, live, protocol } from './places.js';
-
-const drawFile = 'systems/ironkv/checks/simulation/draw.js';
+import { control, host, hostFile, hunt, type KvHunt, type KvPlant, live, protocol } from './places.js';
 
 /**
  * Clusters that are attacked without a pause, with blocks that nobody uses up and hosts that remember two sessions.
  * Commands are writes within the limits, since others are answered whatever their session.
  */
-const attacked: Plant['patches'] = [
-  { file: drawFile, find: 'random.pick([1, 2, 8, 1 << 20])', replace: '1 << 20' },
-  { file: drawFile, find: 'random.pick([2, 4, 8, 64, 64])', replace: '2' },
-  { file: drawFile, find: 'switch (random.int(0, 17)) {', replace: 'switch (random.int(4, 11)) {' },
-  { file: drawFile, find: 'if (random.chance(0.01)) return', replace: 'if (false) return' },
-  { file: drawFile, find: 'bytesOfKey(random.chance(0.01) ?', replace: 'bytesOfKey(false ?' },
-  {
-    file: 'systems/ironkv/checks/simulation/simulation.js',
-    find: 'const attackedShare = 0.3;',
-    replace: 'const attackedShare = 1;',
-  },
-  {
-    file: 'systems/ironkv/checks/simulation/inventor.js',
-    find: 'switch (random.int(0, 3)) {',
-    replace: 'switch (random.int(0, 1)) {',
-  },
-];
-
-const attackedHunt: Hunt = { ...live, nodes: 2 };
+const attacked = {
+  nodes: 2,
+  parameters: { sessionsAnnounced: 1 << 20, sessionsMax: 2 },
+  systemOptions: { attackedShare: 1, inventsHighest: true, workload: 'valid writes' },
+} satisfies Partial<KvHunt>;
 
 /** In the order of their numbers. */
-export const sessionPlants: readonly Plant[] = [
+export const sessionPlants: readonly KvPlant[] = [
   {
     id: 'K15',
     title: 'takes any session: one invented number expires all that its opener gives out later',
@@ -67,9 +50,8 @@ export const sessionPlants: readonly Plant[] = [
         find: 'let count = Math.max(this.opened, Math.floor(horizon / hostsMax)); if (count * hostsMax + myIndex < horizon)',
         replace: 'let count = this.opened; if (false)',
       },
-      ...attacked,
     ],
-    hunt: attackedHunt,
+    hunt: { ...live, ...attacked },
   },
   {
     id: 'K17',
@@ -106,7 +88,7 @@ export const sessionPlants: readonly Plant[] = [
 ];
 
 /** The clusters of the bugs above, unharmed. */
-export const sessionControls: readonly Plant[] = [
+export const sessionControls: readonly KvPlant[] = [
   {
     id: 'KC4',
     title: 'the same guard of announce, written otherwise, in clusters under attack',
@@ -124,8 +106,7 @@ export const sessionControls: readonly Plant[] = [
         find: 'if (peer.announced >= bound && peer.warned >= horizon)',
         replace: 'if (!(peer.announced < bound || peer.warned < horizon))',
       },
-      ...attacked,
     ],
-    hunt: { ...control, nodes: 2 },
+    hunt: { ...control, ...attacked },
   },
 ];

@@ -1,33 +1,40 @@
 /** What a seed draws for an IronKV cluster: small bounds, keys that meet bounds, commands of every kind. */
 import type { Random } from '../../../../src/checks/simulator/random.js';
+import { drawNumbers, type ParameterChoices } from '../../../../src/checks/simulator/steering.js';
 import { bytesOfKey, type Command } from '../../shared/commands.js';
 import { defaultParameters, type Parameters } from '../../shared/configuration.js';
 import type { Sizes } from '../../shared/sizes.js';
 import type { SessionHabits } from './client.js';
+import type { KvSteering } from './steering.js';
 
 /** Small windows, pieces and memories, so that rare things happen within a short run. */
-export const drawParameters = (random: Random): Parameters => ({
-  ...defaultParameters,
+const parameterChoices: ParameterChoices<Parameters> = {
   keyBytesMax: 8,
-  valueBytesMax: random.pick([32, 40, 64]),
-  sessionWindowMax: random.pick([1, 2, 4, 16]),
-  sessionsMax: random.pick([2, 4, 8, 64, 64]),
-  sessionsAnnounced: random.pick([1, 2, 8, 1 << 20]),
-  sessionsPerMessageMax: random.pick([1, 2, 8, 64]),
-  delegateBytesMax: random.pick([1, 50, 400, 32_768]),
-  delegateKeysMax: random.pick([1, 2, 8, 256]),
-  deliveriesMax: random.pick([1, 2, 8]),
-  movesMax: random.pick([1, 2, 64]),
-  resendMs: random.int(5, 60),
-  resendMsMax: random.pick([60, 200, 400]),
-  resendMax: random.pick([1, 4]),
-  rangesPerStatusMax: random.pick([1, 4, 256]),
-  loadPeriodMs: random.pick([10, 100, 1000]),
-  receiveMax: random.pick([1, 4, 64]),
-  delegateRestMs: random.pick([0, 2, 5]),
-  deliveryBytesMax: random.pick([1, 60, 400, 32_768]),
-  deliveryBytesPerMs: random.pick([4, 32, 4096]),
-  stepBytesMax: random.pick([1, 16, 64, 1 << 20, 1 << 20]),
+  valueBytesMax: { oneOf: [32, 40, 64] },
+  sessionWindowMax: { oneOf: [1, 2, 4, 16] },
+  sessionsMax: { oneOf: [2, 4, 8, 64, 64] },
+  sessionsAnnounced: { oneOf: [1, 2, 8, 1 << 20] },
+  sessionsPerMessageMax: { oneOf: [1, 2, 8, 64] },
+  delegateBytesMax: { oneOf: [1, 50, 400, 32_768] },
+  delegateKeysMax: { oneOf: [1, 2, 8, 256] },
+  deliveriesMax: { oneOf: [1, 2, 8] },
+  movesMax: { oneOf: [1, 2, 64] },
+  resendMs: { from: 5, to: 60 },
+  resendMsMax: { oneOf: [60, 200, 400] },
+  resendMax: { oneOf: [1, 4] },
+  rangesPerStatusMax: { oneOf: [1, 4, 256] },
+  loadPeriodMs: { oneOf: [10, 100, 1000] },
+  receiveMax: { oneOf: [1, 4, 64] },
+  delegateRestMs: { oneOf: [0, 2, 5] },
+  deliveryBytesMax: { oneOf: [1, 60, 400, 32_768] },
+  deliveryBytesPerMs: { oneOf: [4, 32, 4096] },
+  stepBytesMax: { oneOf: [1, 16, 64, 1 << 20, 1 << 20] },
+};
+
+/** The parameters of a run. A plant's `steered` choices replace the usual ones. */
+export const drawParameters = (random: Random, steered?: ParameterChoices): Parameters => ({
+  ...defaultParameters,
+  ...drawNumbers(random, { ...parameterChoices, ...steered }),
 });
 
 /** Small ones, so that chunks are cut and joined, and slabs and samples full, within a short run. */
@@ -45,19 +52,24 @@ export const drawSizes = (random: Random): Sizes => {
 };
 
 /** Of a session's users; more of them than the window has places, and timeouts that come, now and then. */
-export const drawHabits = (random: Random, { sessionWindowMax }: Parameters, thinkMsMax: number): SessionHabits => ({
-  ordered: random.chance(0.4),
-  window: random.int(1, sessionWindowMax),
-  users: random.pick([1, 1, 2, 4]),
-  startMsMax: 30,
+export const drawHabits = (
+  random: Random,
+  { sessionWindowMax }: Parameters,
+  thinkMsMax: number,
+  { habits = {} }: KvSteering = {},
+): SessionHabits => ({
+  ordered: habits.ordered ?? random.chance(0.4),
+  window: habits.window ?? random.int(1, sessionWindowMax),
+  users: habits.users ?? random.pick([1, 1, 2, 4]),
+  startMsMax: habits.startMsMax ?? 30,
   thinkMsMax,
-  unknownMax: 12,
-  requestsMax: Infinity,
-  retryMs: random.int(10, 60),
-  retryMsMax: random.int(60, 200),
-  renewMs: random.pick([100, 500, 2_000, 60_000]),
-  timeoutMs: random.pick([50, 150, 600, Infinity]),
-  changeShare: random.pick([0, 0, 0.05]),
+  unknownMax: habits.unknownMax ?? 12,
+  requestsMax: habits.requestsMax ?? Infinity,
+  retryMs: habits.retryMs ?? random.int(10, 60),
+  retryMsMax: habits.retryMsMax ?? random.int(60, 200),
+  renewMs: habits.renewMs ?? random.pick([100, 500, 2_000, 60_000]),
+  timeoutMs: habits.timeoutMs ?? random.pick([50, 150, 600, Infinity]),
+  changeShare: habits.changeShare ?? random.pick([0, 0, 0.05]),
 });
 
 /** Of a connection to a gateway: in order, several requests at once, and some given up in one of three. */
@@ -65,12 +77,13 @@ export const ofConnection = (
   habits: SessionHabits,
   { sessionWindowMax }: Parameters,
   random: Random,
+  { patientGateways = false }: KvSteering = {},
 ): SessionHabits => ({
   ...habits,
   ordered: true,
   window: sessionWindowMax,
   users: 2 * habits.users,
-  timeoutMs: random.chance(1 / 3) ? habits.timeoutMs : Infinity,
+  timeoutMs: !patientGateways && random.chance(1 / 3) ? habits.timeoutMs : Infinity,
 });
 
 const numbered = (count: number): readonly string[] =>
@@ -91,8 +104,8 @@ export interface Keys {
   readonly bounds: readonly string[];
 }
 
-export const drawKeys = (random: Random): Keys => {
-  const keys = random.pick(keySets);
+export const drawKeys = (random: Random, steering: KvSteering = {}): Keys => {
+  const keys = steering.keys ?? random.pick(keySets);
   const few = keys.length > 20 ? keys.filter((_, i) => i % 7 === 0) : keys;
   const bounds = random.chance(0.7) ? [...few, ...few.map((key) => `${key}\x00`)] : few;
   return { keys, bounds: [...new Set(['', ...bounds])].filter((b) => b.length <= 8).sort() };
@@ -102,8 +115,8 @@ export const drawKeys = (random: Random): Keys => {
 const oddValues = ['', 'x', '-', '-0', '01', '-19', '1.5', '1:', '9007199254740991', '9007199254740992'];
 
 /** Mostly a digit; some are as long as may be, and a few longer. */
-const drawValue = (random: Random, valueBytesMax: number): Uint8Array => {
-  if (random.chance(0.01)) return Buffer.alloc(valueBytesMax + 1, 'x');
+const drawValue = (random: Random, valueBytesMax: number, mayBeTooLong: boolean): Uint8Array => {
+  if (mayBeTooLong && random.chance(0.01)) return Buffer.alloc(valueBytesMax + 1, 'x');
   if (random.chance(0.2)) return Buffer.from(random.pick([...oddValues, '7'.repeat(valueBytesMax)]));
   return Buffer.from(String(random.int(0, 9)));
 };
@@ -125,19 +138,30 @@ const together = (
   const other = bytesOfKey(random.pick(keys));
   const expected = random
     .pick([[], [other], [other, key]])
-    .map((one) => ({ key: one, value: random.chance(0.5) ? null : drawValue(random, 8) }));
+    .map((one) => ({ key: one, value: random.chance(0.5) ? null : drawValue(random, 8, true) }));
   const set = (one: Uint8Array) => ({ tag: 'set', key: one, value, when: 'always' }) as const;
   return { tag: 'together', key, expected, commands: [set(key), set(other)] };
 };
 
+/** The case of `commandsOn` for the next command. */
+const drawCase = (random: Random, workload: KvSteering['workload']): number => {
+  if (workload === 'gets and sets') return random.pick([0, 8]);
+  return workload === 'valid writes' ? random.int(4, 11) : random.int(0, 17);
+};
+
 /** A source of commands on the keys. */
-export const commandsOn = (keys: readonly string[], { valueBytesMax, keyBytesMax }: Parameters) => {
+export const commandsOn = (
+  keys: readonly string[],
+  { valueBytesMax, keyBytesMax }: Parameters,
+  { workload }: KvSteering = {},
+) => {
+  const mayBeTooLong = workload !== 'valid writes';
   const tooLong = 'x'.repeat(keyBytesMax + 1);
   return (random: Random): Command => {
-    const key = bytesOfKey(random.chance(0.01) ? tooLong : random.pick(keys));
-    const value = drawValue(random, valueBytesMax);
+    const key = bytesOfKey(mayBeTooLong && random.chance(0.01) ? tooLong : random.pick(keys));
+    const value = drawValue(random, valueBytesMax, mayBeTooLong);
     const ttlMs = random.pick(ttlsMs);
-    switch (random.int(0, 17)) {
+    switch (drawCase(random, workload)) {
       case 0:
       case 1:
       case 2:
@@ -147,7 +171,12 @@ export const commandsOn = (keys: readonly string[], { valueBytesMax, keyBytesMax
       case 4:
         return { tag: 'delete', key };
       case 5:
-        return { tag: 'compareAndSet', key, old: random.chance(0.5) ? null : drawValue(random, 8), value };
+        return {
+          tag: 'compareAndSet',
+          key,
+          old: random.chance(0.5) ? null : drawValue(random, 8, mayBeTooLong),
+          value,
+        };
       case 6:
         return { tag: 'append', key, value };
       case 7:

@@ -19,6 +19,8 @@ export interface InventorHabits {
   readonly parameters: Pick<Parameters, 'sessionsMax' | 'sessionsAnnounced'>;
   /** The time between two bursts, at most. */
   readonly pauseMsMax: number;
+  /** It invents only the highest session numbers: of all, or of the first announced block. */
+  readonly inventsHighest?: boolean | undefined;
 }
 
 /** No client's key, and short enough for every cluster. */
@@ -100,7 +102,7 @@ export class SessionInventor implements ClientProgram<KvMessage> {
   #invent(random: Random, opener: number): number {
     const { sessionsAnnounced } = this.#habits.parameters;
     const seen = this.#seen[opener] ?? 0;
-    switch (random.int(0, 3)) {
+    switch (random.int(0, this.#habits.inventsHighest === true ? 1 : 3)) {
       case 0:
         return opensMax - random.int(1, 3);
       case 1:

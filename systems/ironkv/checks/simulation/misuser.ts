@@ -10,6 +10,7 @@ import { type Command, isRead } from '../../shared/commands.js';
 import type { Parameters } from '../../shared/configuration.js';
 import { type KvMessage, type Message, type Session, wireMax } from '../../shared/messages.js';
 import type { MachineParts } from './client.js';
+import type { MisuserHabits } from './steering.js';
 
 /**
  * What it does in a run, at most: each write may be executed without anybody knowing, which costs the checks of what
@@ -29,11 +30,14 @@ export class Misuser implements ClientProgram<KvMessage> {
   readonly #window: number;
   readonly #valueBytesMax: number;
   readonly #sessions: Session[] = [];
-  #left = requestsMax;
+  readonly #ordered: boolean | undefined;
+  #left: number;
   /** The writes that it may have had executed. */
   readonly #writes: Message<'request'>[] = [];
 
-  constructor(parts: MachineParts, { sessionWindowMax, valueBytesMax }: Parameters) {
+  constructor(parts: MachineParts, { sessionWindowMax, valueBytesMax }: Parameters, habits: MisuserHabits = {}) {
+    this.#ordered = habits.ordered;
+    this.#left = habits.requestsMax ?? requestsMax;
     this.#parts = parts;
     this.#window = sessionWindowMax;
     this.#valueBytesMax = valueBytesMax;
@@ -87,7 +91,7 @@ export class Misuser implements ClientProgram<KvMessage> {
     const seqno = random.pick([0, 0, 0, 1, 1, 2, 3, this.#window, 2 * this.#window]);
     const [session, floor] = [random.pick(this.#sessions), this.#floorFor(seqno, random)];
     const until = random.pick([0, natMax, natMax, natMax]);
-    return { tag: 'request', session, seqno, floor, until, ordered: random.chance(0.4), command };
+    return { tag: 'request', session, seqno, floor, until, ordered: this.#ordered ?? random.chance(0.4), command };
   }
 
   #floorFor(seqno: number, random: Random): number {

@@ -11,6 +11,7 @@ import type {
   SimulatedCluster,
   SimulatedSystem,
 } from '../../../../src/checks/simulator/simulated-system.js';
+import { drawNumber } from '../../../../src/checks/simulator/steering.js';
 import { crash, networks } from '../../../../src/protocol/network.js';
 import type { Transition } from '../../../../src/refinement/host/transition.js';
 import { endPoint } from '../../../../src/spec/endpoint.js';
@@ -29,6 +30,7 @@ import { SessionInventor } from './inventor.js';
 import { Misuser } from './misuser.js';
 import { answersAndDeliveries } from './progress.js';
 import { SimulatedRegistrar } from './registrar.js';
+import type { KvSteering } from './steering.js';
 
 const goals = [
   'executed write',
@@ -148,9 +150,14 @@ const reached = (t: Transition<KvTypes>): Goal | undefined => {
 };
 
 /** With a rate given, users think as long as makes it so. */
-const thinkMsMaxOf = (machines: readonly number[], { rate }: DrawOptions, random: Random): number => {
+const thinkMsMaxOf = (
+  machines: readonly number[],
+  { rate }: DrawOptions,
+  random: Random,
+  { thinkMsMax = { oneOf: [5, 15, 60] } }: KvSteering,
+): number => {
   const sessions = machines.reduce((sum, count) => sum + count, 0);
-  return rate === undefined ? random.pick([5, 15, 60]) : (2 * 1000 * sessions) / rate;
+  return rate === undefined ? drawNumber(random, thinkMsMax) : (2 * 1000 * sessions) / rate;
 };
 
 /** Clusters in which one client invents sessions, as a part of all. */
@@ -163,48 +170,63 @@ const changingShare = 0.6;
 const gatewayShare = 0.3;
 
 const draw = (random: Random, options: DrawOptions): SimulatedCluster<KvTypes> => {
+  const steering: KvSteering = (options.systemOptions ?? {}) as KvSteering;
   const size = options.nodes ?? random.pick([2, 2, 3, 3, 4]);
   const hosts = Array.from({ length: size }, (_, i) => endPoint(`10.0.0.${i + 1}:7000`));
   const administrators = Array.from({ length: random.int(1, 2) }, (_, i) => endPoint(`10.9.9.8:${9001 + i}`));
-  const changes = random.chance(changingShare);
+  const changes = random.chance(steering.changingShare ?? changingShare);
   const spares = Array.from({ length: changes ? random.int(0, 2) : 0 }, (_, i) => endPoint(`10.0.1.${i + 1}:7000`));
   const registrar = endPoint('10.9.9.7:9001');
   const constants: Configuration = {
     hosts,
     ...(spares.length > 0 && { joined: spares }),
     administrators: changes ? [...administrators, registrar] : administrators,
-    parameters: drawParameters(random),
+    parameters: drawParameters(random, options.parameters),
   };
-  const { keys, bounds } = drawKeys(random);
+  const { keys, bounds } = drawKeys(random, steering);
   const { parameters } = constants;
   const history = new KvClientHistory(parameters.valueBytesMax);
   // Where there are as many others, all founders may leave, and one join after that: clients know one that stays.
   const heirs = spares.length >= size ? spares.slice(0, 1) : [];
-  const parts: MachineParts = { hosts: [...hosts, ...heirs], nextCommand: commandsOn(keys, parameters), history };
-  const clients = Array.from({ length: random.int(1, 3) }, () => random.int(1, parameters.sessionsMax < 8 ? 1 : 2)).map(
+  const parts: MachineParts = {
+    hosts: [...hosts, ...heirs],
+    nextCommand: commandsOn(keys, parameters, steering),
+    history,
+  };
+  const length = steering.machines ?? random.int(1, 3);
+  const clients = Array.from({ length }, () => random.int(1, parameters.sessionsMax < 8 ? 1 : 2)).map(
     (sessions, _, machines) => {
-      const beside = random.chance(gatewayShare) ? random.pick(hosts) : undefined;
+      const beside = random.chance(steering.gatewayShare ?? gatewayShare) ? random.pick(hosts) : undefined;
       const habits = Array.from({ length: sessions }, () =>
-        drawHabits(random, parameters, thinkMsMaxOf(machines, options, random)),
+        drawHabits(random, parameters, thinkMsMaxOf(machines, options, random, steering), steering),
       );
       if (beside === undefined) return clientMachine(parts, habits);
-      const connections = habits.map((one) => ofConnection(one, parameters, random));
+      const connections = habits.map((one) => ofConnection(one, parameters, random, steering));
       return clientMachine({ ...parts, beside }, connections);
     },
   );
-  const misusers = random.chance(0.6) ? [new Misuser(parts, parameters)] : [];
+  const isMisused = steering.misuser !== undefined || random.chance(0.6);
+  const misusers = isMisused ? [new Misuser(parts, parameters, steering.misuser)] : [];
   const orderers = administrators.map(
     (bind) =>
       new SimulatedAdministrator({
         bind,
         hosts: [...hosts, ...spares],
         bounds,
-        pauseMsMax: random.pick([10, 50, 200]),
-        triesMax: random.pick([3, 20, 1000]),
+        pauseMsMax: steering.busyAdministrators === true ? 10 : random.pick([10, 50, 200]),
+        triesMax: steering.busyAdministrators === true ? 1000 : random.pick([3, 20, 1000]),
       }),
   );
-  const inventors = random.chance(attackedShare)
-    ? [new SessionInventor({ hosts, keys, parameters, pauseMsMax: random.pick([10, 50, 200]) })]
+  const inventors = random.chance(steering.attackedShare ?? attackedShare)
+    ? [
+        new SessionInventor({
+          hosts,
+          keys,
+          parameters,
+          pauseMsMax: random.pick([10, 50, 200]),
+          inventsHighest: steering.inventsHighest,
+        }),
+      ]
     : [];
   const all = [...hosts, ...spares];
   // A client that rests while all hosts that it knows leave finds nobody: it is told of others where it asks.

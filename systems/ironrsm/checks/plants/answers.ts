@@ -1,9 +1,8 @@
 /** Bugs of what a replica answers without the log. */
-import type { Plant } from '../../../../src/checks/plants/plant.js';
-import { counterOnly, drawing, host, hostFile, protocol, protocolFile, quick } from './places.js';
+import { counterOnly, host, hostFile, protocol, protocolFile, quick, type RsmPlant } from './places.js';
 
 /** In the order of their numbers. */
-export const answerPlants: readonly Plant[] = [
+export const answerPlants: readonly RsmPlant[] = [
   {
     id: 'R69',
     title: 'a request under a seqno that was used for another one gets the reply to that: digests are over a few bytes',
@@ -17,14 +16,8 @@ export const answerPlants: readonly Plant[] = [
         find: 'for (; i < length; i += 2) {',
         replace: 'for (; i + 2 <= Math.min(4, length); i += 2) {',
       },
-      counterOnly,
-      {
-        file: 'systems/ironrsm/checks/simulation/simulation.js',
-        find: 'random.chance(0.6) && scenario.wellBehaved !== true',
-        replace: 'true',
-      },
     ],
-    hunt: quick,
+    hunt: { ...quick, systemOptions: { ...counterOnly, alwaysMisused: true } },
   },
   {
     id: 'R70',
@@ -48,9 +41,11 @@ export const answerPlants: readonly Plant[] = [
     patches: [
       { file: protocol('transfer'), find: 'bytes > catchUpBytesMax', replace: 'false' },
       { file: host('transfer'), find: 'bytes > catchUpBytesMax', replace: 'false' },
-      drawing('catchUpBytesMax: 200, catchUpOpsMax: 64, retainOpsMax: 1024, retainBytesMax: 1 << 25'),
     ],
-    hunt: quick,
+    hunt: {
+      ...quick,
+      parameters: { catchUpBytesMax: 200, catchUpOpsMax: 64, retainOpsMax: 1024, retainBytesMax: 1 << 25 },
+    },
   },
   {
     id: 'R79',

@@ -1,23 +1,29 @@
 /** Bugs of ballots, votes and quorums. */
-import type { Plant } from '../../../../src/checks/plants/plant.js';
 import {
-  drawing,
   host,
   long,
-  manyClients,
   manyDelays,
   manyLosses,
-  manyOperations,
   messagesFile,
   protocol,
   quick,
+  type RsmHunt,
+  type RsmPlant,
   shortEpochs,
 } from './places.js';
+
+/** One operation per request, several at a time, and no 2a is resent: views end with several operations half done. */
+const manyOperations = {
+  batchRequestsMax: 1,
+  pipelineMax: 4,
+  retransmitPeriodMs: 1000,
+  retransmitPeriodMsMax: 1000,
+} satisfies RsmHunt['parameters'];
 
 const hostAlone = 'host';
 const bothSides = 'protocol and host';
 
-const quorums: readonly Plant[] = [
+const quorums: readonly RsmPlant[] = [
   {
     id: 'R15',
     title: 'quorum off by one for an even number of replicas',
@@ -57,11 +63,16 @@ const quorums: readonly Plant[] = [
         find: '!ballotOrd.equals(message.ballot, this.ballot) || this.promises',
         replace: 'this.promises',
       },
-      drawing(shortEpochs),
-      manyDelays,
     ],
     // Of two replicas each must hear the other's 1b, so that phase 1 lasts.
-    hunt: { runs: 400, steps: 1500, nodes: 2, faults: ['delay', 'loss', 'reorder'] },
+    hunt: {
+      runs: 400,
+      steps: 1500,
+      nodes: 2,
+      faults: ['delay', 'loss', 'reorder'],
+      parameters: shortEpochs,
+      ...manyDelays,
+    },
   },
   {
     id: 'R23',
@@ -74,7 +85,7 @@ const quorums: readonly Plant[] = [
   },
 ];
 
-const acceptors: readonly Plant[] = [
+const acceptors: readonly RsmPlant[] = [
   {
     id: 'R19',
     title: 'an acceptor accepts a 2a below maxBal',
@@ -123,7 +134,7 @@ const acceptors: readonly Plant[] = [
   },
 ];
 
-const ballots: readonly Plant[] = [
+const ballots: readonly RsmPlant[] = [
   {
     id: 'R22',
     title: 'a new leader picks the vote of the lowest ballot instead of the highest',
@@ -141,11 +152,16 @@ const ballots: readonly Plant[] = [
         find: 'ballotOrd.compare(vote.ballot, other.ballot) > 0',
         replace: 'ballotOrd.compare(vote.ballot, other.ballot) < 0',
       },
-      drawing(`${shortEpochs}, ${manyOperations}`),
-      manyClients,
-      ...manyLosses,
     ],
-    hunt: { runs: 400, steps: 1000, nodes: 3, faults: ['loss'] },
+    hunt: {
+      runs: 400,
+      steps: 1000,
+      nodes: 3,
+      faults: ['loss'],
+      parameters: { ...shortEpochs, ...manyOperations },
+      clients: 5,
+      ...manyLosses,
+    },
   },
   {
     id: 'R24',
@@ -215,4 +231,4 @@ const ballots: readonly Plant[] = [
 ];
 
 /** By topic, in the order of their numbers within each. */
-export const ballotPlants: readonly Plant[] = [...quorums, ...acceptors, ...ballots];
+export const ballotPlants: readonly RsmPlant[] = [...quorums, ...acceptors, ...ballots];

@@ -1,9 +1,8 @@
 /** Bugs of what is bounded or shared, which no comparison of host and protocol shows: both do the same. */
-import type { Plant } from '../../../../src/checks/plants/plant.js';
-import { drawing, host, hostFile, protocol, quick } from './places.js';
+import { host, hostFile, protocol, quick, type RsmPlant } from './places.js';
 
 /** In the order of their numbers. */
-export const boundPlants: readonly Plant[] = [
+export const boundPlants: readonly RsmPlant[] = [
   {
     id: 'R62',
     title: 'an acceptor that lags keeps its votes, though its leader went on by a whole log',
@@ -116,8 +115,10 @@ export const boundPlants: readonly Plant[] = [
     patches: [
       { file: protocol('room'), find: 'bytesOf(s) >= heldBytesMax', replace: 'false' },
       { file: host('room'), find: 'bytes < heldBytesMax ||', replace: 'true ||' },
-      drawing('requestsHeldMax: 64, heldBytesMax: 64, requestBytesMax: 64, pipelineMax: 1, batchRequestsMax: 1'),
     ],
-    hunt: quick,
+    hunt: {
+      ...quick,
+      parameters: { requestsHeldMax: 64, heldBytesMax: 64, requestBytesMax: 64, pipelineMax: 1, batchRequestsMax: 1 },
+    },
   },
 ];

@@ -1,16 +1,6 @@
 /** Bugs of replies and execution. */
-import type { Patch, Plant } from '../../../../src/checks/plants/plant.js';
-import {
-  counterOnly,
-  drawing,
-  host,
-  manyClients,
-  manyLosses,
-  protocol,
-  quick,
-  shortEpochs,
-  withoutFolds,
-} from './places.js';
+import type { Patch } from '../../../../src/checks/plants/plant.js';
+import { counterOnly, host, manyLosses, protocol, quick, type RsmPlant, shortEpochs, withoutFolds } from './places.js';
 
 /**
  * What a value would be answered with now, and the state after it: of the protocol's machine, of the host's executor.
@@ -51,7 +41,7 @@ const guesses: readonly Patch[] = [
   },
 ];
 
-const answers: readonly Plant[] = [
+const answers: readonly RsmPlant[] = [
   {
     id: 'R39',
     title: 'the leader answers when it proposes, before a quorum has voted',
@@ -81,7 +71,7 @@ const answers: readonly Plant[] = [
   },
 ];
 
-const execution: readonly Plant[] = [
+const execution: readonly RsmPlant[] = [
   {
     id: 'R40',
     title: 'half of a batch is executed',
@@ -100,12 +90,14 @@ const execution: readonly Plant[] = [
         replace:
           "if (i >= Math.ceil(requests.length / 2)) {} else if (request.tag === 'open') this.#open(request, answering);",
       },
-      drawing('batchRequestsMax: 8, pipelineMax: 1, requestsHeldMax: 64'),
-      manyClients,
-      counterOnly,
-      ...withoutFolds,
     ],
-    hunt: quick,
+    hunt: {
+      ...quick,
+      parameters: { batchRequestsMax: 8, pipelineMax: 1, requestsHeldMax: 64 },
+      clients: 5,
+      systemOptions: counterOnly,
+      ...withoutFolds,
+    },
   },
   {
     id: 'R41',
@@ -144,10 +136,15 @@ const execution: readonly Plant[] = [
         find: 'return mine ? vote.batch',
         replace: 'return vote !== undefined ? vote.batch',
       },
-      drawing(shortEpochs),
-      ...manyLosses,
     ],
-    hunt: { runs: 400, steps: 1000, nodes: 5, faults: ['loss', 'reorder', 'duplicate', 'delay'] },
+    hunt: {
+      runs: 400,
+      steps: 1000,
+      nodes: 5,
+      faults: ['loss', 'reorder', 'duplicate', 'delay'],
+      parameters: shortEpochs,
+      ...manyLosses,
+    },
   },
   {
     id: 'R59',
@@ -182,4 +179,4 @@ const execution: readonly Plant[] = [
 ];
 
 /** In the order of their numbers. */
-export const executionPlants: readonly Plant[] = [...answers, ...execution];
+export const executionPlants: readonly RsmPlant[] = [...answers, ...execution];

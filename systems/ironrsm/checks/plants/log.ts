@@ -1,8 +1,6 @@
 /** Bugs of the log, its truncation and state transfer. */
-import type { Plant } from '../../../../src/checks/plants/plant.js';
 import {
   counterOnly,
-  drawing,
   host,
   hostFile,
   live,
@@ -10,11 +8,12 @@ import {
   manyDelays,
   protocol,
   quick,
+  type RsmPlant,
   smallPieces,
   withoutFolds,
 } from './places.js';
 
-const truncation: readonly Plant[] = [
+const truncation: readonly RsmPlant[] = [
   {
     id: 'R27',
     title: 'gaps are never filled: a new leader proposes only above the highest vote that it hears of',
@@ -79,7 +78,7 @@ const truncation: readonly Plant[] = [
   },
 ];
 
-const stateTransfer: readonly Plant[] = [
+const stateTransfer: readonly RsmPlant[] = [
   {
     id: 'R29',
     title: 'an old state overwrites a newer one: whether it is older is not looked at',
@@ -93,9 +92,8 @@ const stateTransfer: readonly Plant[] = [
         find: 'this.inbound !== undefined && this.inbound.opn <= opsComplete',
         replace: 'false',
       },
-      drawing(smallPieces),
     ],
-    hunt: long,
+    hunt: { ...long, parameters: smallPieces },
   },
   {
     id: 'R31',
@@ -139,10 +137,15 @@ const stateTransfer: readonly Plant[] = [
           } else this.#refresh(sender, outbound);
           this.#send(sender, piece);`,
       },
-      drawing(smallPieces),
     ],
     // No disks: a state with a field more is refused there.
-    hunt: { runs: 200, steps: 1000, nodes: 3, faults: ['loss', 'delay', 'reorder', 'partition', 'pause'] },
+    hunt: {
+      runs: 200,
+      steps: 1000,
+      nodes: 3,
+      faults: ['loss', 'delay', 'reorder', 'partition', 'pause'],
+      parameters: smallPieces,
+    },
   },
   {
     id: 'R32',
@@ -161,9 +164,8 @@ const stateTransfer: readonly Plant[] = [
         find: 'if (opn <= this.#executor.opsComplete)',
         replace: 'if (opn !== this.#executor.opsComplete + 1)',
       },
-      drawing(smallPieces),
     ],
-    hunt: live,
+    hunt: { ...live, parameters: smallPieces },
   },
   {
     id: 'R34',
@@ -178,11 +180,8 @@ const stateTransfer: readonly Plant[] = [
         replace: 'const done = [];',
       },
       { file: host('sessions'), find: 'done.push(this.done.get(key));', replace: '{}' },
-      drawing(smallPieces),
-      counterOnly,
-      ...withoutFolds,
     ],
-    hunt: long,
+    hunt: { ...long, parameters: smallPieces, systemOptions: counterOnly, ...withoutFolds },
   },
   {
     id: 'R48',
@@ -201,12 +200,20 @@ const stateTransfer: readonly Plant[] = [
         find: 'inbound === undefined || inbound.supplier !== sender || inbound.opn !== opn',
         replace: 'inbound === undefined',
       },
-      manyDelays,
-      drawing(
-        'retainOpsMax: 1, pieceBytesMax: 1 << 17, transferTriesMax: 0, retransmitPeriodMs: 30, retransmitPeriodMsMax: 30',
-      ),
     ],
-    hunt: { ...long, steps: 1000, faults: ['loss', 'delay', 'reorder', 'pause', 'partition'] },
+    hunt: {
+      ...long,
+      steps: 1000,
+      faults: ['loss', 'delay', 'reorder', 'pause', 'partition'],
+      parameters: {
+        retainOpsMax: 1,
+        pieceBytesMax: 1 << 17,
+        transferTriesMax: 0,
+        retransmitPeriodMs: 30,
+        retransmitPeriodMsMax: 30,
+      },
+      ...manyDelays,
+    },
   },
   {
     id: 'R49',
@@ -240,4 +247,4 @@ const stateTransfer: readonly Plant[] = [
 ];
 
 /** In the order of topics. */
-export const logPlants: readonly Plant[] = [...truncation, ...stateTransfer];
+export const logPlants: readonly RsmPlant[] = [...truncation, ...stateTransfer];

@@ -1,23 +1,23 @@
 /** Bugs of configurations: which replicas count, in which lives, and from when on. */
-import type { Hunt, Patch, Plant } from '../../../../src/checks/plants/plant.js';
-import { drawing, host, hostFile, protocol, protocolFile, withoutFolds } from './places.js';
+import { host, hostFile, protocol, protocolFile, type RsmHunt, type RsmPlant, withoutFolds } from './places.js';
 
 const planted = 'protocol and host';
 
 /** Replicas lose their memory, and are let in again. */
-const hunt: Hunt = { runs: 200, steps: 1000, faults: ['forget', 'loss', 'delay', 'reorder'] };
+const hunt: RsmHunt = { runs: 200, steps: 1000, faults: ['forget', 'loss', 'delay', 'reorder'] };
 
 /** Members are added, removed and replaced. */
-const changing: Hunt = { runs: 200, steps: 1000, changes: true, faults: ['loss', 'delay', 'reorder', 'partition'] };
+const changing: RsmHunt = { runs: 200, steps: 1000, changes: true, faults: ['loss', 'delay', 'reorder', 'partition'] };
 
 /** Limits that change all the time, and sessions that come up against them. */
-const limiting: readonly Patch[] = [
-  { file: 'systems/ironrsm/checks/simulation/operator.js', find: 'limitsShare = 0.15', replace: 'limitsShare = 0.9' },
-  drawing('sessionsMax: 2, sessionShare: 100, sessionIdleMs: 0, batchRequestsMax: 8, retainOpsMax: 1'),
-];
+const limiting: RsmHunt = {
+  ...changing,
+  parameters: { sessionsMax: 2, sessionShare: 100, sessionIdleMs: 0, batchRequestsMax: 8, retainOpsMax: 1 },
+  systemOptions: { limitsShare: 0.9 },
+};
 
 /** In the order of their numbers. */
-export const memberPlants: readonly Plant[] = [
+export const memberPlants: readonly RsmPlant[] = [
   {
     id: 'R10',
     title: 'a wiped node rejoins under its old identity, even after catching up',
@@ -104,9 +104,8 @@ export const memberPlants: readonly Plant[] = [
     patches: [
       { file: protocol('membership'), find: 'since: opn + 1', replace: 'since: opn' },
       { file: host('members'), find: 'since: opn + 1', replace: 'since: opn' },
-      ...withoutFolds,
     ],
-    hunt: changing,
+    hunt: { ...changing, ...withoutFolds },
   },
   {
     id: 'M4',
@@ -184,8 +183,7 @@ export const memberPlants: readonly Plant[] = [
         replace:
           '{ this.members.execute(request, this.opsComplete); this.sessions.limits = this.members.current.limits; }',
       },
-      ...limiting,
     ],
-    hunt: changing,
+    hunt: limiting,
   },
 ];

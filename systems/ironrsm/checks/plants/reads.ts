@@ -1,62 +1,35 @@
 /** Bugs of reads that the leader answers without the log. */
-import type { Hunt, Patch, Plant } from '../../../../src/checks/plants/plant.js';
-import { allFaultsAtOnce, drawing, host, protocol, quick, shortEpochs } from './places.js';
+import type { Patch } from '../../../../src/checks/plants/plant.js';
+import { host, protocol, quick, type RsmHunt, type RsmPlant, shortEpochs } from './places.js';
 
-/** Of the key-value application, three times out of four. */
-const mostlyReads: readonly Patch[] = [
-  {
-    file: 'systems/ironrsm/checks/simulation/simulation.js',
-    find: 'random.chance(0.3) || scenario.counts === true',
-    replace: 'false',
-  },
-  {
-    file: 'systems/ironrsm/checks/simulation/draw.js',
-    find: 'switch (random.int(0, 5)) {',
-    replace: 'switch (random.pick([0, 0, 0, 1])) {',
-  },
-];
+/** Three of four commands of the key-value application are reads. */
+const mostlyReads = { app: 'kv', workload: 'mostly reads' } satisfies RsmHunt['systemOptions'];
 
-/** Every other machine only reads, and so stays with a leader that is cut off. */
-const someOnlyRead: readonly Patch[] = [
-  ...mostlyReads,
-  {
-    file: 'systems/ironrsm/checks/simulation/draw.js',
-    find: 'random.pick([0, 0, 0, 1])',
-    replace: '(random.onlyReads ??= random.chance(0.5)) ? 0 : 1',
+/** About half of the machines only read, and so stay with a leader that is cut off. */
+const someOnlyRead = {
+  parameters: { sessionsMax: 64, ...shortEpochs },
+  systemOptions: {
+    app: 'kv',
+    workload: 'readers and writers',
+    changes: false,
+    // Few concurrent requests, and none with an unknown outcome: refuting a history tries all of its orders.
+    machines: 4,
+    sessions: 4,
+    users: 1,
+    wellBehaved: true,
   },
-  // Few requests at a time, and none that nobody knows of: to refute a history all of its orders are tried.
-  {
-    file: 'systems/ironrsm/checks/simulation/simulation.js',
-    find: 'ironrsmSimulationOf({})',
-    replace: 'ironrsmSimulationOf({ machines: 4, sessions: 4, wellBehaved: true, parameters: { sessionsMax: 64 } })',
-  },
-  {
-    file: 'systems/ironrsm/checks/simulation/simulation.js',
-    find: 'random.int(1, slowness > 1 ? 2 : 4)',
-    replace: '1',
-  },
-  {
-    file: 'systems/ironrsm/checks/simulation/simulation.js',
-    find: 'wanted.changes ?? random.chance(0.4)',
-    replace: 'false',
-  },
-  allFaultsAtOnce,
-];
+  strengths: 1,
+} satisfies Partial<RsmHunt>;
 
-const cutOff: Hunt = { runs: 300, steps: 1500, nodes: 3, faults: ['partition'] };
-
-/** What one client writes others soon read. */
-const oneKey: Patch = {
-  file: 'systems/ironrsm/checks/simulation/draw.js',
-  find: 'random.pick(keys)',
-  replace: 'keys[0]',
-};
-
-/** Whoever overlooked the bug had not stated what it breaks; the service must still report it. */
-const withoutInvariant: Patch = {
-  file: 'systems/ironrsm/refinement/invariants/reads.js',
-  find: '    answersHoldWhatWasChosen,',
-  replace: '',
+/** Clients soon read what others wrote. The invariant on reads is off, so a later check must catch the bug. */
+const cutOff: RsmHunt = {
+  runs: 300,
+  steps: 1500,
+  nodes: 3,
+  faults: ['partition'],
+  ...someOnlyRead,
+  systemOptions: { ...someOnlyRead.systemOptions, oneKey: true },
+  withoutInvariants: ['a read is answered by who has executed all that was chosen when it was asked'],
 };
 
 /** The service says nothing about reads any more: only the clients' history can tell. */
@@ -66,7 +39,7 @@ const silentSpec: Patch = {
   replace: "const why = m.tag === 'answer' ? undefined :",
 };
 
-const deposed: Hunt = { runs: 300, steps: 1500, faults: ['partition', 'one-way', 'delay'] };
+const deposed: RsmHunt = { runs: 300, steps: 1500, faults: ['partition', 'one-way', 'delay'] };
 
 /** Reads are answered as soon as their operations are executed. */
 const unconfirmed: readonly Patch[] = ['protocol', 'host'].map((side) => ({
@@ -78,14 +51,14 @@ const unconfirmed: readonly Patch[] = ['protocol', 'host'].map((side) => ({
 const bothSides = 'protocol and host; clients that mostly read';
 
 /** R38 first. */
-export const readPlants: readonly Plant[] = [
+export const readPlants: readonly RsmPlant[] = [
   {
     id: 'R38',
     title: 'a leader answers reads from its own state, and a deposed one still does',
     seenIn: 'etcd 20418, Xraft 40',
     planted: `${bothSides}, with a spec that allows any answer, and without the invariant`,
     checks: ['LIN'],
-    patches: [...unconfirmed, ...someOnlyRead, oneKey, drawing(shortEpochs), withoutInvariant, silentSpec],
+    patches: [...unconfirmed, silentSpec],
     hunt: cutOff,
   },
   {
@@ -94,7 +67,7 @@ export const readPlants: readonly Plant[] = [
     seenIn: 'etcd 20418, Xraft 40',
     planted: `${bothSides}, without the invariant`,
     checks: ['REF'],
-    patches: [...unconfirmed, ...someOnlyRead, oneKey, drawing(shortEpochs), withoutInvariant],
+    patches: unconfirmed,
     hunt: cutOff,
   },
   {
@@ -106,9 +79,8 @@ export const readPlants: readonly Plant[] = [
     patches: [
       { file: protocol('reads'), find: 'round: successor(round), opn', replace: 'round: Math.max(round, 1), opn' },
       { file: host('reads'), find: 'round: this.round + 1, opn', replace: 'round: Math.max(this.round, 1), opn' },
-      ...mostlyReads,
     ],
-    hunt: deposed,
+    hunt: { ...deposed, systemOptions: mostlyReads },
   },
   {
     id: 'RD3',
@@ -119,10 +91,8 @@ export const readPlants: readonly Plant[] = [
     patches: [
       { file: protocol('reads'), find: 'Math.max(nextProposal(s), votedMax(s.proposer) + 1)', replace: '0' },
       { file: host('reads'), find: 'opn: proposer.decidedBelow()', replace: 'opn: 0' },
-      drawing(shortEpochs),
-      ...mostlyReads,
     ],
-    hunt: { runs: 400, steps: 1500 },
+    hunt: { runs: 400, steps: 1500, parameters: shortEpochs, systemOptions: mostlyReads },
   },
   {
     id: 'RD4',
@@ -136,10 +106,14 @@ export const readPlants: readonly Plant[] = [
         find: '!ballotOrd.equals(ballot, this.#roles.proposer.ballot) || round > this.round',
         replace: 'round > this.round',
       },
-      drawing(shortEpochs),
-      ...mostlyReads,
     ],
-    hunt: { runs: 400, steps: 1500, faults: ['delay', 'reorder', 'duplicate'] },
+    hunt: {
+      runs: 400,
+      steps: 1500,
+      faults: ['delay', 'reorder', 'duplicate'],
+      parameters: shortEpochs,
+      systemOptions: mostlyReads,
+    },
   },
   {
     id: 'RD5',
@@ -150,10 +124,8 @@ export const readPlants: readonly Plant[] = [
     patches: [
       { file: protocol('reads'), find: '!ballotOrd.equals(ballot, s.acceptor.maxBal)', replace: 'false' },
       { file: host('reads'), find: '!ballotOrd.equals(ballot, this.#roles.acceptor.maxBal)', replace: 'false' },
-      ...someOnlyRead,
-      drawing(shortEpochs),
     ],
-    hunt: { ...deposed, nodes: 3 },
+    hunt: { ...deposed, nodes: 3, ...someOnlyRead },
   },
   {
     id: 'RD6',

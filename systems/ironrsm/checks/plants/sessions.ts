@@ -1,16 +1,8 @@
 /** Bugs of sessions: what is executed, how often, and until when. */
-import type { Patch, Plant } from '../../../../src/checks/plants/plant.js';
-import { counterOnly, drawing, host, hostFile, long, protocol, quick, withoutFolds } from './places.js';
-
-/** Clients that mostly give up soon. */
-const impatient: Patch = {
-  file: 'systems/ironrsm/checks/simulation/simulation.js',
-  find: 'random.chance(0.2) ? random.int(30, 150)',
-  replace: 'random.chance(0.9) ? random.int(30, 150)',
-};
+import { counterOnly, host, hostFile, long, protocol, quick, type RsmPlant, withoutFolds } from './places.js';
 
 /** In the order of their numbers. */
-export const sessionPlants: readonly Plant[] = [
+export const sessionPlants: readonly RsmPlant[] = [
   {
     id: 'R35',
     title:
@@ -31,11 +23,8 @@ export const sessionPlants: readonly Plant[] = [
           this.done.delete(key);
           this.#scope.touch('executor.done', key);`,
       },
-      drawing('replyBytesMax: 40'),
-      counterOnly,
-      ...withoutFolds,
     ],
-    hunt: long,
+    hunt: { ...long, parameters: { replyBytesMax: 40 }, systemOptions: counterOnly, ...withoutFolds },
   },
   {
     id: 'R36',
@@ -50,10 +39,8 @@ export const sessionPlants: readonly Plant[] = [
         find: 'const known = sessions.outcomeOf(id, seqno);',
         replace: 'const known = undefined;',
       },
-      counterOnly,
-      ...withoutFolds,
     ],
-    hunt: long,
+    hunt: { ...long, systemOptions: counterOnly, ...withoutFolds },
   },
   {
     id: 'R37',
@@ -62,7 +49,6 @@ export const sessionPlants: readonly Plant[] = [
     planted: 'protocol and host; small windows; without the invariant on who asks again',
     checks: ['REF', 'LIN'],
     patches: [
-      { file: 'systems/ironrsm/refinement/invariants/answers.js', find: 'repliesAreToTheirRequests,', replace: '' },
       {
         file: protocol('sessions'),
         find: 'return entry?.seqno === seqno ? entry : undefined;',
@@ -84,9 +70,12 @@ export const sessionPlants: readonly Plant[] = [
         replace:
           'this.#answer(client, { ...known, seqno }, known.seqno === seqno ? requestDigest(value) : known.digest);',
       },
-      drawing('sessionWindow: random.pick([1, 2])'),
     ],
-    hunt: quick,
+    hunt: {
+      ...quick,
+      parameters: { sessionWindow: { oneOf: [1, 2] } },
+      withoutInvariants: ['who asks again is answered by what it asks, byte by byte'],
+    },
   },
   {
     id: 'R50',
@@ -104,7 +93,12 @@ export const sessionPlants: readonly Plant[] = [
       {
         file: protocol('machine'),
         find: 'if (this.#time - s.usedAt <= sessionIdleMs)',
-        replace: 'if (this.#parameters.clock - s.usedAt <= sessionIdleMs)',
+        replace: 'if ((this.clock ?? this.#time) - s.usedAt <= sessionIdleMs)',
+      },
+      {
+        file: protocol('machine'),
+        find: 'this.#window = parameters.sessionWindow;',
+        replace: 'this.#window = parameters.sessionWindow; this.clock = parameters.clock;',
       },
       {
         file: hostFile,
@@ -117,9 +111,8 @@ export const sessionPlants: readonly Plant[] = [
         find: 'const id = this.#idleAt(time);',
         replace: 'const id = this.#idleAt(this.clock);',
       },
-      drawing('sessionsMax: 2, sessionIdleMs: 100'),
     ],
-    hunt: quick,
+    hunt: { ...quick, parameters: { sessionsMax: 2, sessionIdleMs: 100 } },
   },
   {
     id: 'R51',
@@ -144,11 +137,8 @@ export const sessionPlants: readonly Plant[] = [
         replace: 'if (record?.seqno !== seqno) continue;',
       },
       // Replies below the floor are never dropped: making room among them would not end.
-      drawing('replyBytesMax: 1 << 26'),
-      counterOnly,
-      ...withoutFolds,
     ],
-    hunt: long,
+    hunt: { ...long, parameters: { replyBytesMax: 1 << 26 }, systemOptions: counterOnly, ...withoutFolds },
   },
   {
     id: 'R52',
@@ -205,9 +195,8 @@ export const sessionPlants: readonly Plant[] = [
       { file: host('executor'), find: 'if (until <= this.time) {', replace: 'if (false) {' },
       { file: host('executor'), find: 'request.until > this.time &&', replace: '' },
       { file: host('executor'), find: 'else if (until <= this.time)', replace: 'else if (false)' },
-      ...withoutFolds,
     ],
-    hunt: quick,
+    hunt: { ...quick, ...withoutFolds },
   },
   {
     id: 'R56',
@@ -222,9 +211,14 @@ export const sessionPlants: readonly Plant[] = [
         replace: '0',
       },
       { file: host('proposer'), find: 'this.ahead = Math.max(this.ahead, ahead);', replace: 'this.ahead = 0;' },
-      impatient,
     ],
-    hunt: { runs: 400, steps: 1500, nodes: 3, faults: ['partition', 'delay', 'jump'] },
+    hunt: {
+      runs: 400,
+      steps: 1500,
+      nodes: 3,
+      faults: ['partition', 'delay', 'jump'],
+      systemOptions: { impatientShare: 0.9 },
+    },
   },
   {
     id: 'R57',
@@ -235,10 +229,8 @@ export const sessionPlants: readonly Plant[] = [
     patches: [
       { file: protocol('machine'), find: 'if (this.#time - s.usedAt <= sessionIdleMs) return false;', replace: '' },
       { file: host('sessions'), find: 'const id = this.#idleAt(time);', replace: 'const id = this.#byUse.first();' },
-      drawing('sessionsMax: 2, sessionIdleMs: 100'),
-      ...withoutFolds,
     ],
-    hunt: quick,
+    hunt: { ...quick, parameters: { sessionsMax: 2, sessionIdleMs: 100 }, ...withoutFolds },
   },
   {
     id: 'R58',
@@ -266,10 +258,8 @@ export const sessionPlants: readonly Plant[] = [
         find: 'if (m.high !== null && m.high !== s.highs.get(m.session))',
         replace: 'if (false)',
       },
-      drawing('sessionsMax: 2, sessionIdleMs: random.pick([0, 10])'),
-      counterOnly,
     ],
-    hunt: long,
+    hunt: { ...long, parameters: { sessionsMax: 2, sessionIdleMs: { oneOf: [0, 10] } }, systemOptions: counterOnly },
   },
   {
     id: 'R61',
@@ -284,9 +274,7 @@ export const sessionPlants: readonly Plant[] = [
         replace: '?? 0) > this.#parameters.sessionShare',
       },
       { file: host('sessions'), find: 'own >= sessionShare', replace: 'own > sessionShare' },
-      drawing('sessionShare: 2'),
-      ...withoutFolds,
     ],
-    hunt: quick,
+    hunt: { ...quick, parameters: { sessionShare: 2 }, ...withoutFolds },
   },
 ];

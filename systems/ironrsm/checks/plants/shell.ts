@@ -1,8 +1,7 @@
 /** Bugs of elections and of the shell around the protocol. */
-import type { Plant } from '../../../../src/checks/plants/plant.js';
-import { drawing, host, hostFile, live, protocol, quick } from './places.js';
+import { host, hostFile, live, protocol, quick, type RsmPlant } from './places.js';
 
-const elections: readonly Plant[] = [
+const elections: readonly RsmPlant[] = [
   {
     id: 'R42',
     title: 'an election storm: one suspicion ends a view, and each view is shorter than the one before',
@@ -45,7 +44,7 @@ const elections: readonly Plant[] = [
         file: protocol('election'),
         find: 'return nothing(soonHeartbeat(s, epochStarted(suspecting(e, me, true), now), now));',
         replace: `const maxBal = { seqno: s.acceptor.maxBal.seqno + 1, proposer: me };
-          const inflated = { ...s, acceptor: { ...s.acceptor, maxBal } };
+          const inflated = me < 0 ? s : { ...s, acceptor: { ...s.acceptor, maxBal } };
           return nothing(soonHeartbeat(inflated, epochStarted(suspecting(e, me, true), now), now));`,
       },
       {
@@ -65,7 +64,7 @@ const elections: readonly Plant[] = [
   },
 ];
 
-const shell: readonly Plant[] = [
+const shell: readonly RsmPlant[] = [
   {
     id: 'R45',
     title: 'a message larger than a datagram is dropped instead of chunked',
@@ -79,19 +78,8 @@ const shell: readonly Plant[] = [
         find: 'this.#emitChunks(outbox, message);',
         replace: 'this.#parts.counters.sendsTooLarge++;',
       },
-      {
-        file: 'src/checks/simulator/simulated-node.js',
-        find: 'datagramBytesMax: 1400',
-        replace: 'datagramBytesMax: 256',
-      },
-      {
-        file: 'systems/ironrsm/checks/simulation/draw.js',
-        find: 'const digit = Buffer.from(String(random.int(0, 9)));',
-        replace: 'const digit = Buffer.from(String(random.int(0, 9)).repeat(150));',
-      },
-      drawing('requestBytesMax: 256'),
     ],
-    hunt: live,
+    hunt: { ...live, parameters: { requestBytesMax: 256 }, systemOptions: { valueBytes: 150 }, datagramBytesMax: 256 },
   },
   {
     id: 'R46',
@@ -132,4 +120,4 @@ const shell: readonly Plant[] = [
 ];
 
 /** In the order of their numbers. */
-export const shellPlants: readonly Plant[] = [...elections, ...shell];
+export const shellPlants: readonly RsmPlant[] = [...elections, ...shell];

@@ -1,24 +1,15 @@
 /** Bugs of a node that keeps its steps on a disk, and comes back by them. */
-import type { Patch, Plant } from '../../../../src/checks/plants/plant.js';
 import { crashes, leavesEarly } from '../../../../src/checks/plants/storage.js';
-import { allFaultsAtOnce } from './places.js';
+import type { RsmHunt, RsmPlant } from './places.js';
 
-/** Whoever overlooked the bug does not compare what came back with what was there. */
-const notCompared: Patch = {
-  file: 'src/checks/simulator/storage/simulated-store.js',
-  find: 'if (this.#placeOf(resumed) >= 0) return holds;',
-  replace: 'return holds;',
-};
+/** The recovered state is not compared with the state before the crash, so the bug must show in the cluster. */
+const notCompared: Partial<RsmHunt> = { withoutChecks: ['recovered state'] };
 
-/** Nothing is left of what was not synced. A hole there keeps the node from coming back, and may be told first. */
-const noHoles: Patch = {
-  file: 'src/checks/simulator/storage/simulated-store.js',
-  find: 'this.#crashOn(this.#disk, this.#disk.afterPowerLoss(random));',
-  replace: 'this.#crashOn(this.#disk, cleared(this.#disk));',
-};
+/** A hole in the unsynced writes keeps the node from recovering, which could be reported first. */
+const noHoles: Partial<RsmHunt> = { withoutChecks: ['torn writes'] };
 
 /** What a node promises and does must be on its disk before others hear of it. */
-const order: readonly Plant[] = [
+const order: readonly RsmPlant[] = [
   {
     id: 'R1',
     title: 'a 1b leaves before the promise is on the disk',
@@ -79,7 +70,7 @@ const order: readonly Plant[] = [
 ];
 
 /** Of answers only what others have on their disks may leave before its step is on this node's. */
-const settled: readonly Plant[] = [
+const settled: readonly RsmPlant[] = [
   {
     id: 'SA1',
     title: 'a replica that is alone answers before its own vote is on the disk',
@@ -97,7 +88,7 @@ const settled: readonly Plant[] = [
   },
 ];
 
-const failures: readonly Plant[] = [
+const failures: readonly RsmPlant[] = [
   {
     id: 'R8',
     title: 'a sync that failed is tried again, and believed',
@@ -110,9 +101,8 @@ const failures: readonly Plant[] = [
         find: 'else this.#fail(error);',
         replace: 'else this.#time.afterStep(() => this.#sync());',
       },
-      allFaultsAtOnce,
     ],
-    hunt: { ...crashes, faults: ['disk'] },
+    hunt: { ...crashes, faults: ['disk'], strengths: 1 },
   },
   {
     id: 'R12',
@@ -120,8 +110,8 @@ const failures: readonly Plant[] = [
     seenIn: 'ZooKeeper 5094, 3642',
     planted: 'the records of a node; power failures leave no holes',
     checks: ['DUR'],
-    patches: [{ file: 'src/host/journal/writer.js', find: 'error !== null && !isClosed', replace: 'false' }, noHoles],
-    hunt: { ...crashes, faults: ['restart', 'disk'] },
+    patches: [{ file: 'src/host/journal/writer.js', find: 'error !== null && !isClosed', replace: 'false' }],
+    hunt: { ...crashes, faults: ['restart', 'disk'], ...noHoles },
   },
   {
     id: 'R14',
@@ -141,7 +131,7 @@ const failures: readonly Plant[] = [
   },
 ];
 
-const recovery: readonly Plant[] = [
+const recovery: readonly RsmPlant[] = [
   {
     id: 'R5',
     title: 'records are removed before the name of the state that replaces them is on the disk',
@@ -178,15 +168,8 @@ const recovery: readonly Plant[] = [
         find: 'if (!reader.wasDurable) break;',
         replace: 'break;',
       },
-      notCompared,
-      allFaultsAtOnce,
-      {
-        file: 'src/checks/simulator/faults/hosts.js',
-        find: 'if (random.chance(0.1)) return started',
-        replace: 'if (true) return started',
-      },
     ],
-    hunt: { ...crashes, nodes: 3, faults: ['disk'] },
+    hunt: { ...crashes, nodes: 3, faults: ['disk'], strengths: 1, alwaysCorruptsDisks: true, ...notCompared },
   },
   {
     id: 'R13',
@@ -204,9 +187,8 @@ const recovery: readonly Plant[] = [
           parts.keeper.resume(recovered.right);
         }`,
       },
-      notCompared,
     ],
-    hunt: crashes,
+    hunt: { ...crashes, ...notCompared },
   },
   {
     id: 'R30',
@@ -226,4 +208,4 @@ const recovery: readonly Plant[] = [
 ];
 
 /** All of them. */
-export const storagePlants: readonly Plant[] = [...order, ...settled, ...failures, ...recovery];
+export const storagePlants: readonly RsmPlant[] = [...order, ...settled, ...failures, ...recovery];

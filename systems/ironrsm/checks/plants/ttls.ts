@@ -1,17 +1,12 @@
 /** Bugs of the key-value application with keys that end, and with several commands at one moment. */
-import type { Patch, Plant } from '../../../../src/checks/plants/plant.js';
-import { quick } from './places.js';
+import { quick, type RsmHunt, type RsmPlant } from './places.js';
 
 const application = 'src/replication/shared/applications/kv.js';
 
 /** No counters. */
-const keysAlone: Patch = {
-  file: 'systems/ironrsm/checks/simulation/simulation.js',
-  find: 'random.chance(0.3) || scenario.counts === true',
-  replace: 'false',
-};
+const keysAlone: RsmHunt = { ...quick, systemOptions: { app: 'kv' } };
 
-export const ttlPlants: readonly Plant[] = [
+export const ttlPlants: readonly RsmPlant[] = [
   {
     id: 'LV1',
     title: "a key ends by the machine's own clock, and not by the log's",
@@ -20,9 +15,8 @@ export const ttlPlants: readonly Plant[] = [
     checks: ['RC'],
     patches: [
       { file: application, find: 'swept(state, timeMs), right, timeMs)', replace: 'state, right, performance.now())' },
-      keysAlone,
     ],
-    hunt: quick,
+    hunt: keysAlone,
   },
   {
     id: 'LV2',
@@ -30,10 +24,7 @@ export const ttlPlants: readonly Plant[] = [
     seenIn: 'folklore',
     planted: 'the key-value application, which host and judge share',
     checks: ['LIN'],
-    patches: [
-      { file: application, find: 'state = one.state;', replace: 'if (replies.length < 1) state = one.state;' },
-      keysAlone,
-    ],
-    hunt: quick,
+    patches: [{ file: application, find: 'state = one.state;', replace: 'if (replies.length < 1) state = one.state;' }],
+    hunt: keysAlone,
   },
 ];

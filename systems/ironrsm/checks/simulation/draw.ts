@@ -7,6 +7,7 @@ import {
 } from '../../../../src/replication/shared/applications/kv-commands.js';
 import { defaultParameters, type Limits, type Parameters } from '../../shared/configuration.js';
 import type { Sizes } from '../../shared/sizes.js';
+import type { KvWorkload } from './steering.js';
 
 const keys = ['a', 'b', 'c'].map((key) => Buffer.from(key));
 
@@ -16,18 +17,29 @@ const zero = 0x30;
 /** Now and then a value takes several datagrams. */
 const largeShare = 0.03;
 
+/** Whether a machine only reads. Each machine has its own source of randomness, which identifies it here. */
+const onlyReads = new WeakMap<Random, boolean>();
+
+/** The case of `kvCommands` for the next command: 0 reads, and 1 stores. */
+const drawCase = (random: Random, workload: KvWorkload['workload']): number => {
+  if (workload === undefined) return random.int(0, 5);
+  if (workload === 'mostly reads') return random.pick([0, 0, 0, 1]);
+  if (!onlyReads.has(random)) onlyReads.set(random, random.chance(0.5));
+  return onlyReads.get(random) === true ? 0 : 1;
+};
+
 /**
  * Commands of the key-value application, of at most `requestBytesMax` bytes. The digit says which of several like ones
  * it is.
  */
 export const kvCommands =
-  (requestBytesMax: number) =>
+  (requestBytesMax: number, { workload, oneKey = false, valueBytes = 1 }: KvWorkload = {}) =>
   (random: Random): Uint8Array => {
-    const key = random.pick(keys);
-    const digit = Buffer.from(String(random.int(0, 9)));
+    const key = oneKey ? (keys[0] as Uint8Array) : random.pick(keys);
+    const digit = Buffer.from(String(random.int(0, 9)).repeat(valueBytes));
     const value = random.chance(largeShare) ? Buffer.alloc(Math.floor(requestBytesMax * 0.8), digit) : digit;
     const kind = (digit[0] as number) - zero;
-    switch (random.int(0, 5)) {
+    switch (drawCase(random, workload)) {
       case 0:
         return encodeCommand(reading(key, kind));
       case 1:

@@ -20,13 +20,15 @@ export interface OperatorParts {
   readonly pauseMsMax: number;
   /** What sessions may be bounded by. */
   readonly drawLimits: (random: Random) => Limits;
+  /** The share of commands that change limits instead of members. */
+  readonly limitsShare?: number | undefined;
 }
 
 /** Orders that make no sense, and orders that are given together with another one, as parts of all. */
 const senselessShare = 0.1;
 const doubleShare = 0.2;
 /** Orders of other limits. */
-const limitsShare = 0.15;
+const limitsShareDefault = 0.15;
 
 /** Who answered within this time is taken to run. */
 const lateMs = 400;
@@ -143,7 +145,8 @@ export class Operator implements ClientProgram<RsmMessage> {
   }
 
   #sensible(random: Random, latest: Message<'status'>): MemberChange | undefined {
-    if (random.chance(limitsShare)) return { add: null, remove: null, parameters: this.#parts.drawLimits(random) };
+    if (random.chance(this.#parts.limitsShare ?? limitsShareDefault))
+      return { add: null, remove: null, parameters: this.#parts.drawLimits(random) };
     const members = latest.members.map(({ address }) => address);
     if (latest.awaited !== null) return random.chance(0.1) ? { add: null, remove: latest.awaited.address } : undefined;
     const others = this.#parts.hosts.filter((host) => !members.includes(host) && this.#runs(host));

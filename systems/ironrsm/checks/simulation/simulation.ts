@@ -7,6 +7,7 @@ import type {
   SimulatedCluster,
   SimulatedSystem,
 } from '../../../../src/checks/simulator/simulated-system.js';
+import { drawNumbers } from '../../../../src/checks/simulator/steering.js';
 import { systemOptionsOf } from '../../../../src/checks/simulator/system-options.js';
 import { networks } from '../../../../src/protocol/network.js';
 import type { AnyApplication } from '../../../../src/replication/shared/application.js';
@@ -34,16 +35,12 @@ import { simulatedApplication } from './module-application.js';
 import { Operator } from './operator.js';
 import { answersAndAgreement } from './progress.js';
 import { RsmScheduledClients } from './scheduled-clients.js';
+import type { RsmSteering } from './steering.js';
 
 /** What a campaign fixes, where the seed would draw it otherwise. */
-export interface Scenario {
+export interface Scenario extends Omit<RsmSteering, 'changes' | 'handOvers'> {
   /** Only the counter, whose exactness is judged. */
   readonly counts?: boolean;
-  /** Sessions of all clients together, and how many machines they share. */
-  readonly sessions?: number;
-  readonly machines?: number;
-  /** Without those who misuse their sessions, so that the counter's bounds are tight. */
-  readonly wellBehaved?: boolean;
   /**
    * Clients begin, think and ask again this many times slower, and do not give up: many of them overload replicas
    * otherwise.
@@ -72,17 +69,17 @@ const drawHabits = (
   window: number,
   thinkMsMax: number,
   requestsMax: number,
-  { slowness = 1, unknownMax = Infinity }: Scenario,
+  { slowness = 1, unknownMax = Infinity, users, impatientShare = 0.2 }: Scenario,
 ): SessionHabits => ({
   ordered: random.chance(0.4),
   window: random.int(1, window),
-  users: random.int(1, slowness > 1 ? 2 : 4),
+  users: users ?? random.int(1, slowness > 1 ? 2 : 4),
   requestsMax,
   startMsMax: 20 * slowness,
   thinkMsMax: thinkMsMax * slowness,
   retryMs: random.int(40, 80) * slowness,
   retryMsMax: random.int(80, 400) * slowness,
-  timeoutMs: slowness > 1 ? Infinity : random.chance(0.2) ? random.int(30, 150) : random.int(800, 3_000),
+  timeoutMs: slowness > 1 ? Infinity : random.chance(impatientShare) ? random.int(30, 150) : random.int(800, 3_000),
   unknownMax,
   changeShare: 0.05,
 });
@@ -108,7 +105,7 @@ const clientsOf = (scenario: Scenario, c: Configuration, random: Random, parts: 
       i % 2 === 0 ? '' : `key ${i}`,
     );
   });
-  const misuses = random.chance(0.6) && scenario.wellBehaved !== true;
+  const misuses = scenario.alwaysMisused === true || (random.chance(0.6) && scenario.wellBehaved !== true);
   const misusers = misuses ? [new Misuser(parts, c.parameters, random.chance(0.5))] : [];
   return { clients, misusers };
 };
@@ -136,18 +133,25 @@ const administrator = endPoint('10.0.2.1:7000');
 type IronrsmSimulation = SimulatedSystem<RsmTypes>;
 
 /** Clusters and clients as a scenario wants them, the rest as the seed draws it. */
-export const ironrsmSimulationOf = (scenario: Scenario): IronrsmSimulation => ({
+export const ironrsmSimulationOf = (fixed: Scenario): IronrsmSimulation => ({
   definition: ironrsmDefinition,
   draw: (random, options): Cluster => {
-    const wanted = systemOptionsOf(options);
+    const wanted = systemOptionsOf(options) as RsmSteering;
+    const scenario: Scenario = { ...fixed, ...wanted };
     // Few runs are long enough to shrink to one member and grow again.
     const least = wanted.changes === true && options.forgets !== true ? 1 : 3;
     const size = options.nodes ?? random.pick([least, 3, 3, 4, 5]);
     const replicas = hostsFrom(0, size);
-    const counts = random.chance(0.3) || scenario.counts === true;
+    const counts =
+      scenario.app === undefined ? random.chance(0.3) || scenario.counts === true : scenario.app === 'counter';
     // No machine has more sessions at a time, but for those that it left behind.
     const share = scenario.sessions === undefined ? { sessionShare: sessionsOfMachineMax } : {};
-    const parameters = { ...drawParameters(random), ...share, ...scenario.parameters };
+    const parameters = {
+      ...drawParameters(random),
+      ...share,
+      ...scenario.parameters,
+      ...drawNumbers(random, options.parameters),
+    };
     const application: AnyApplication = scenario.application ?? (counts ? counter : kv);
     const founded: Configuration = { replicas, app: application, parameters };
     const history = new RsmClientHistory(founded);
@@ -155,7 +159,7 @@ export const ironrsmSimulationOf = (scenario: Scenario): IronrsmSimulation => ({
       ? requestsOf(application.requests)
       : counts
         ? increment
-        : kvCommands(parameters.requestBytesMax);
+        : kvCommands(parameters.requestBytesMax, scenario);
     const { requestBytesMax } = parameters;
     const file = { replicas, joined: () => joined, app: application, requestBytesMax };
     const parts: MachineParts = { ...file, nextValue, history, membersMs: 100 };
@@ -170,6 +174,7 @@ export const ironrsmSimulationOf = (scenario: Scenario): IronrsmSimulation => ({
       ? [
           new Operator({
             ...{ bind: administrator, hosts, losses, pauseMsMax: random.int(20, 400) },
+            limitsShare: scenario.limitsShare,
             drawLimits: (drawing) => drawLimits(drawing, parameters),
           }),
         ]

@@ -1,0 +1,38 @@
+/** Applies a plant's steering to a simulated system. */
+import type { ModelOf, SystemTypes } from '../../refinement/system-types.js';
+import type { SimulatedSystem } from './simulated-system.js';
+import type { Steering } from './steering.js';
+import { systemOptionsOf, withAliases } from './system-options.js';
+
+const withoutInvariants = <T extends SystemTypes>(model: ModelOf<T>, names: readonly string[]): ModelOf<T> => {
+  const known = model.invariants.map(({ name }) => name);
+  const unknown = names.find((name) => !known.includes(name));
+  if (unknown !== undefined)
+    throw new Error(
+      `withoutInvariants names "${unknown}", which is not an invariant of the system: choose from "${known.join('", "')}"`,
+    );
+  return { ...model, invariants: model.invariants.filter(({ name }) => !names.includes(name)) };
+};
+
+/** The system with the steering applied to all of its runs. Options given for a run take precedence. */
+export const steered = <T extends SystemTypes>(
+  system: SimulatedSystem<T>,
+  steering: Steering | undefined,
+): SimulatedSystem<T> => {
+  if (steering === undefined) return system;
+  const { parameters, clients, withoutInvariants: invariants = [], withoutChecks = [] } = steering;
+  return {
+    ...system,
+    steering,
+    draw: (random, run) =>
+      system.draw(random, {
+        ...run,
+        parameters,
+        clients: run.clients ?? clients,
+        ...withAliases({ systemOptions: { ...steering.systemOptions, ...systemOptionsOf(run) } }),
+      }),
+    model: (constants) => withoutInvariants<T>(system.model(constants), invariants),
+    conduct: withoutChecks.includes('conduct') ? undefined : system.conduct,
+    detours: withoutChecks.includes('detours') ? undefined : system.detours,
+  };
+};

@@ -1,0 +1,53 @@
+/** Steering: options that narrow a simulation, so that the situation a planted bug needs comes up often. */
+import type { FaultSteering } from './faults/faults.js';
+import type { Random } from './random.js';
+import type { SystemOptions } from './system-options.js';
+
+/** A fixed number, or one that each run draws from a list or from a range of integers (both ends included). */
+export type NumberChoice =
+  | number
+  | { readonly oneOf: readonly number[] }
+  | { readonly from: number; readonly to: number };
+
+/** A choice for some of the parameters `P`. */
+export type ParameterChoices<P = Record<string, number>> = { readonly [Name in keyof P]?: NumberChoice };
+
+/**
+ * A simulator check that can be turned off, so that it does not report a bug before the check under test does.
+ *
+ * - `conduct`: the host's obligations, such as waking in time.
+ * - `detours`: the differential tests after a run.
+ * - `early replies`: a reply that leaves before its step is on disk must be justified by what is on disk.
+ * - `recovered state`: a restarted node must recover a state that it was in.
+ * - `torn writes`: a node must recover from a power failure that keeps only some of its unsynced writes.
+ */
+export type OptionalCheck = 'conduct' | 'detours' | 'early replies' | 'recovered state' | 'torn writes';
+
+/** How a simulation is narrowed. `P` are the system's parameters, and `O` its own simulation options. */
+export interface Steering<P = Record<string, number>, O = SystemOptions> extends FaultSteering {
+  /** Cluster parameters that replace the ones that the seed draws. */
+  readonly parameters?: ParameterChoices<P>;
+  /** The system's own simulation options. */
+  readonly systemOptions?: O;
+  /** The number of clients, for a system that reads `DrawOptions.clients`. */
+  readonly clients?: number;
+  /** The size of a simulated datagram; 1400 by default. */
+  readonly datagramBytesMax?: number;
+  /** Names of cluster invariants that are not checked. */
+  readonly withoutInvariants?: readonly string[];
+  readonly withoutChecks?: readonly OptionalCheck[];
+}
+
+/** Draws a number. A fixed number consumes no randomness. */
+export const drawNumber = (random: Random, choice: NumberChoice): number => {
+  if (typeof choice === 'number') return choice;
+  return 'oneOf' in choice ? random.pick(choice.oneOf) : random.int(choice.from, choice.to);
+};
+
+/** Draws a number for each of the choices, in their order. */
+export const drawNumbers = (random: Random, choices: ParameterChoices = {}): Readonly<Record<string, number>> =>
+  Object.fromEntries(
+    Object.entries(choices).flatMap(([name, choice]) =>
+      choice === undefined ? [] : [[name, drawNumber(random, choice)]],
+    ),
+  );

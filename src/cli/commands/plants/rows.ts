@@ -1,0 +1,97 @@
+/** The rows that `ironkeel plants` reports, one per hunt. */
+import { kindOf, type Plant, type PlantKind } from '../../../checks/plants/plant.js';
+import { table } from '../../../system/tools/table.js';
+import type { Verdict } from '../../plants/hunts.js';
+import type { LocatedPlant } from '../../plants/plants.js';
+
+/** One hunt for one plant. */
+export interface Row {
+  readonly system: string;
+  readonly id: string;
+  readonly title: string;
+  readonly kind: PlantKind;
+  readonly expected: string;
+  /** The seed that was replayed or recorded, or the first seed of the search. */
+  readonly seed: number;
+  /** What the recorded seed did; `none` if no seed was replayed. */
+  readonly replay: 'caught' | 'missed' | 'none';
+  readonly searched: boolean;
+  /** A bug was caught by a named check, a control stayed green, or a check fault was noticed. */
+  readonly asExpected: boolean;
+  readonly caughtBy: string;
+  readonly rule: string;
+  readonly runs: number;
+  readonly steps: number;
+  readonly stoppedBeforeRelease: boolean | undefined;
+  readonly seconds: number;
+}
+
+const expectation = (plant: Plant): string => {
+  const checks = plant.checks.join(' or ');
+  return plant.breaks === undefined ? checks || 'nothing' : `${plant.breaks} without ${checks}`;
+};
+
+const caughtBy = ({ answer }: Verdict): string => {
+  if ('failure' in answer) return `FAILED: ${answer.failure}`;
+  return answer.found?.check ?? (answer.selfTestFailed ? 'canary' : 'nothing');
+};
+
+/** The row for a final verdict. `replayed` is the verdict of the recorded seed, if one was replayed. */
+export const rowOf = (
+  { system, plant }: LocatedPlant,
+  verdict: Verdict,
+  replayed: Verdict | undefined,
+  searched: boolean,
+  elapsedMs: number,
+): Row => {
+  const result = 'failure' in verdict.answer ? undefined : verdict.answer;
+  return {
+    system,
+    id: plant.id,
+    title: plant.title,
+    kind: kindOf(plant),
+    expected: expectation(plant),
+    seed: verdict.seed,
+    replay: replayed === undefined ? 'none' : replayed.asExpected ? 'caught' : 'missed',
+    searched,
+    asExpected: verdict.asExpected,
+    caughtBy: caughtBy(verdict),
+    rule: result?.found?.rule ?? '',
+    runs: result?.runs ?? 0,
+    steps: result?.steps ?? 0,
+    stoppedBeforeRelease: result?.found?.stoppedBeforeRelease,
+    seconds: Math.round(elapsedMs / 100) / 10,
+  };
+};
+
+const how = ({ replay, searched }: Row): string => {
+  if (replay === 'missed') return searched ? 'replay missed, searched' : 'replay missed';
+  if (replay === 'caught') return 'replayed';
+  return searched ? 'searched' : 'not run';
+};
+
+const status = (row: Row): string => (row.asExpected ? 'ok' : 'FAILED');
+
+/** The line that announces a finished hunt. */
+export const progressLine = (row: Row): string =>
+  `${row.id} ${status(row)} (${row.caughtBy}, ${how(row)}, ${row.seconds} s)`;
+
+/** The table of all hunts. */
+export const rowsTable = (rows: readonly Row[]): string =>
+  table(
+    ['id', 'bug', 'expected', 'caught by', 'rule', 'how', 'seed', 'runs', 'steps', 'nothing left', 's', ''],
+    rows.map((row) => [
+      row.id,
+      row.title,
+      row.expected,
+      row.caughtBy,
+      row.rule,
+      how(row),
+      String(row.seed),
+      String(row.runs),
+      String(row.steps),
+      row.stoppedBeforeRelease === undefined ? '' : row.stoppedBeforeRelease ? 'yes' : 'NO',
+      row.seconds.toFixed(1),
+      status(row),
+    ]),
+  );

@@ -1,0 +1,86 @@
+/** Hunts for one plant: replaying its recorded seed, searching, and finding a seed to record. */
+import { existsSync } from 'node:fs';
+import { kindOf, type Plant } from '../../checks/plants/plant.js';
+import type { LocatedPlant } from './plants.js';
+import { type Catch, isCaughtBy, type Trial, type TrialAnswer, tryInChild } from './trial.js';
+
+/** How a hunt ended. */
+export interface Verdict {
+  /** A bug was caught by a named check, a control stayed green, or a check fault was noticed. */
+  readonly asExpected: boolean;
+  readonly answer: TrialAnswer;
+  /** The first seed that was tried. */
+  readonly seed: number;
+  /** After a successful replay: the run in which the bug was caught, which can be recorded. */
+  readonly replayed?: Catch;
+}
+
+/** Seeds that a recording tries to confirm before it gives up. */
+const candidatesMax = 5;
+
+const foundIn = (answer: TrialAnswer): Catch | undefined => ('failure' in answer ? undefined : answer.found);
+
+const isAsExpected = (plant: Plant, answer: TrialAnswer): boolean => {
+  if ('failure' in answer) return false;
+  const { found, selfTestFailed } = answer;
+  switch (kindOf(plant)) {
+    case 'bug':
+      return isCaughtBy(plant.checks, found);
+    case 'control':
+      return found === undefined && !selfTestFailed;
+    case 'check fault':
+      // A checker that crashed has not missed the bug: it has shown nothing.
+      return selfTestFailed || (found?.check !== 'JUDGE' && !isCaughtBy(plant.checks, found));
+  }
+};
+
+type Seeds = Pick<Trial, 'patches' | 'hunt' | 'seed' | 'runs' | 'selfTests' | 'cheapestOf'>;
+
+const attempt = async (located: LocatedPlant, plant: Plant, seeds: Seeds): Promise<Verdict> => {
+  const missing = located.patchedFiles.find((file) => !existsSync(file));
+  const answer =
+    missing === undefined
+      ? await tryInChild({ system: located.system, steering: located.bug.hunt, ...seeds })
+      : { failure: `a patch names the file ${missing}, which does not exist` };
+  return { asExpected: isAsExpected(plant, answer), answer, seed: seeds.seed };
+};
+
+/** Tries the plant's number of seeds from `seed` on. The first violation decides, whichever check reports it. */
+export const search = (located: LocatedPlant, seed: number): Promise<Verdict> => {
+  const { plant, patches } = located;
+  // A bug that is reported proves that its checker works. A run without a report means little without the self-tests.
+  const selfTests = kindOf(plant) === 'bug' ? 'last' : 'first';
+  return attempt(located, plant, { patches, hunt: plant.hunt, seed, runs: plant.hunt.runs, selfTests });
+};
+
+/** Runs one seed. For a check fault, the seed must catch the bug alone, and must not once the fault is added. */
+export const replay = async (located: LocatedPlant, seed: number): Promise<Verdict> => {
+  const { plant, bug, patches } = located;
+  const run = { hunt: bug.hunt, seed, runs: 1 };
+  const alone = await attempt(located, bug, { ...run, patches: bug.patches, selfTests: 'never' });
+  const replayed = foundIn(alone.answer);
+  if (!alone.asExpected || replayed === undefined) return alone;
+  const verdict = plant === bug ? alone : await attempt(located, plant, { ...run, patches, selfTests: 'first' });
+  return verdict.asExpected ? { ...verdict, replayed } : verdict;
+};
+
+/**
+ * Searches for a short run that catches the plant, and replays it in a new process: a catch that depended on earlier
+ * runs of the search must not be recorded.
+ */
+export const findSeed = async (located: LocatedPlant, firstSeed: number): Promise<Verdict> => {
+  const { bug } = located;
+  const { patches, hunt, checks } = bug;
+  const end = firstSeed + hunt.runs;
+  for (let seed = firstSeed, candidates = 1; ; candidates++) {
+    const seeds: Seeds = { patches, hunt, seed, runs: end - seed, selfTests: 'never', cheapestOf: checks };
+    const searched = await attempt(located, bug, seeds);
+    const found = foundIn(searched.answer);
+    if (!searched.asExpected || found === undefined) return searched;
+    // The first run of a process needs no confirmation.
+    if (located.plant === bug && found.seed === seed) return { ...searched, replayed: found };
+    const confirmed = await replay(located, found.seed);
+    seed = found.seed + 1;
+    if (confirmed.asExpected || candidates === candidatesMax || seed === end) return confirmed;
+  }
+};

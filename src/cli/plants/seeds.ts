@@ -1,0 +1,81 @@
+/** The recorded seeds of a system's plants: the file `plant-seeds.json` beside its plants file. */
+import { createHash } from 'node:crypto';
+import { existsSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
+import { UsageError } from '../../system/tools/outcome.js';
+import type { LocatedPlant } from './plants.js';
+
+/** A seed with which a plant's named check caught it. */
+export interface RecordedSeed {
+  readonly seed: number;
+  /** Host steps of that run: an estimate of what a replay costs. */
+  readonly steps: number;
+  /** `digestOf` the plant when the seed last caught it. */
+  readonly digest: string;
+}
+
+const version = 1;
+
+const isObject = (value: unknown): value is Readonly<Record<string, unknown>> =>
+  typeof value === 'object' && value !== null && !Array.isArray(value);
+
+const isNatural = (value: unknown): boolean => typeof value === 'number' && Number.isSafeInteger(value) && value >= 0;
+
+const isRecordedSeed = (value: unknown): value is RecordedSeed =>
+  isObject(value) && isNatural(value.seed) && isNatural(value.steps) && typeof value.digest === 'string';
+
+/** The seeds in the file, by plant id; none if there is no such file. Throws a `UsageError` if it is malformed. */
+export const readSeeds = (file: string): Map<string, RecordedSeed> => {
+  const seeds = new Map<string, RecordedSeed>();
+  if (!existsSync(file)) return seeds;
+  const malformed = (problem: string): UsageError =>
+    new UsageError(`${file} ${problem}. Fix it, or delete it and run "ironkeel plants --record".`);
+  let parsed: unknown;
+  try {
+    parsed = JSON.parse(readFileSync(file, 'utf8'));
+  } catch (error) {
+    throw malformed(`cannot be read as JSON (${(error as Error).message})`);
+  }
+  if (!isObject(parsed) || !isNatural(parsed.version)) throw malformed('has no "version"');
+  if (parsed.version !== version)
+    throw new UsageError(`${file} has format version ${parsed.version}, but this release reads version ${version}.`);
+  if (!isObject(parsed.plants)) throw malformed('has no "plants" object');
+  for (const [id, entry] of Object.entries(parsed.plants)) {
+    if (!isRecordedSeed(entry)) throw malformed(`has no valid "seed", "steps" and "digest" for the plant "${id}"`);
+    seeds.set(id, entry);
+  }
+  return seeds;
+};
+
+/** Replaces the file. Each plant has one line, in the order of the ids, so that changes merge well. */
+export const writeSeeds = (file: string, seeds: ReadonlyMap<string, RecordedSeed>): void => {
+  const lines = [...seeds]
+    .sort(([a], [b]) => (a < b ? -1 : 1))
+    .map(
+      ([id, { seed, steps, digest }]) =>
+        `    ${JSON.stringify(id)}: { "seed": ${seed}, "steps": ${steps}, "digest": ${JSON.stringify(digest)} }`,
+    );
+  try {
+    writeFileSync(`${file}.new`, `{\n  "version": ${version},\n  "plants": {\n${lines.join(',\n')}\n  }\n}\n`);
+    renameSync(`${file}.new`, file);
+  } catch (error) {
+    throw new UsageError(`The seeds cannot be written to ${file} (${(error as NodeJS.ErrnoException).code}).`);
+  }
+};
+
+/** The plant's entry in the file of its system. */
+export const recordedSeedOf = ({ plant, seedsFile }: LocatedPlant): RecordedSeed | undefined =>
+  readSeeds(seedsFile).get(plant.id);
+
+/**
+ * A digest of the plant's definition and of the files that it patches. It leaves out paths and ignores whitespace, so
+ * that it is the same in every checkout.
+ */
+export const digestOf = ({ plant, bug, patches, patchedFiles }: LocatedPlant): string => {
+  const definition = [plant.checks, bug.hunt, patches.map(({ find, replace }) => [find, replace])];
+  const hash = createHash('sha256').update(JSON.stringify(definition));
+  for (const file of patchedFiles) hash.update(existsSync(file) ? readFileSync(file, 'utf8').replace(/\s+/g, ' ') : '');
+  return hash.digest('hex').slice(0, 12);
+};
+
+/** Whether the plant has no seed, or it or a file that it patches has changed since its seed last caught it. */
+export const hasChanged = (located: LocatedPlant): boolean => recordedSeedOf(located)?.digest !== digestOf(located);

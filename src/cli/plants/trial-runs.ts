@@ -1,0 +1,72 @@
+/** The simulations of a trial, inside its child process. */
+import type { Hunt } from '../../checks/plants/plant.js';
+import type { Simulation } from '../../checks/simulator/campaign/simulation.js';
+import { type FaultName, faultNames } from '../../checks/simulator/faults/faults.js';
+import { safeFaults } from '../../checks/simulator/faults/faults-of-network.js';
+import type { RunOptions, RunResult } from '../../checks/simulator/run-result.js';
+import { withAliases } from '../../checks/simulator/system-options.js';
+import { systemNamed } from '../systems/systems.js';
+import { type Catch, isCaughtBy, type Trial, type TrialResult } from './trial.js';
+
+/** A run of this many steps costs less than starting its process, so a shorter one is not worth looking for. */
+const cheapSteps = 1000;
+
+const faultNamed = (name: string): FaultName => {
+  const fault = faultNames.find((known) => known === name);
+  if (fault === undefined)
+    throw new Error(`hunt.faults names the unknown fault "${name}": choose from ${faultNames.join(', ')}`);
+  return fault;
+};
+
+const runOf = (hunt: Hunt, { claims }: Simulation): Omit<RunOptions, 'seed'> => ({
+  steps: hunt.steps,
+  nodes: hunt.nodes,
+  faults: hunt.faults?.map(faultNamed) ?? safeFaults(claims, faultNames),
+  ...withAliases(hunt),
+});
+
+const catchIn = ({ seed, steps, found }: RunResult): Catch | undefined =>
+  found && { seed, steps, check: found.check, rule: found.rule, stoppedBeforeRelease: found.stoppedBeforeRelease };
+
+const runSeeds = async (simulation: Simulation, trial: Trial): Promise<TrialResult> => {
+  const { cheapestOf } = trial;
+  const run = runOf(trial.hunt, simulation);
+  let first: Catch | undefined;
+  let best: Catch | undefined;
+  let runs = 0;
+  let steps = 0;
+  let stepsSinceCatch = 0;
+  while (runs < trial.runs) {
+    const result = await simulation.run({ ...run, seed: trial.seed + runs });
+    const found = catchIn(result);
+    runs++;
+    steps += result.steps;
+    first ??= found;
+    if (best !== undefined) stepsSinceCatch += result.steps;
+    if (cheapestOf === undefined) {
+      if (found !== undefined) break;
+    } else {
+      if (isCaughtBy(cheapestOf, found) && result.steps < (best?.steps ?? Infinity)) best = found;
+      if (best !== undefined && (best.steps <= cheapSteps || stepsSinceCatch >= best.steps)) break;
+    }
+    // Lets the process notice that its parent has gone.
+    await new Promise(setImmediate);
+  }
+  return { runs, steps, found: best ?? first, selfTestFailed: false };
+};
+
+/** The self-tests simulate clusters of their own, in which the planted bug may show too. */
+const runSelfTests = async (simulation: Simulation): Promise<Pick<TrialResult, 'found' | 'selfTestFailed'>> => {
+  const { silent, violating } = await simulation.tryCanaries();
+  return { found: violating && catchIn(violating.result), selfTestFailed: silent.length > 0 };
+};
+
+/** Runs the trial in this process, which must have the trial's patches applied. */
+export const runTrial = async (trial: Trial): Promise<TrialResult> => {
+  const simulation = await (await systemNamed(trial.system)).simulation('host', undefined, trial.steering);
+  const before = trial.selfTests === 'first' ? await runSelfTests(simulation) : undefined;
+  if (before?.selfTestFailed === true) return { runs: 0, steps: 0, ...before };
+  const result = await runSeeds(simulation, trial);
+  if (result.found !== undefined || trial.selfTests === 'never') return result;
+  return { ...result, ...(before ?? (await runSelfTests(simulation))) };
+};

@@ -1,0 +1,77 @@
+/** A trial: a range of seeds, simulated in a child process that has a plant's patches applied. */
+import { fork } from 'node:child_process';
+import type { Hunt, Patch } from '../../checks/plants/plant.js';
+import type { Steering } from '../../checks/simulator/steering.js';
+import type { CheckKind } from '../../spec/check.js';
+
+/** What a trial runs. Only counts bound it, so its result does not depend on the speed of the machine. */
+export interface Trial {
+  /** The system's name or module. */
+  readonly system: string;
+  readonly patches: readonly Patch[];
+  readonly hunt: Hunt;
+  readonly steering: Steering;
+  /** The first seed. */
+  readonly seed: number;
+  readonly runs: number;
+  /** When the checkers' self-tests run: before the seeds, only if no seed violates anything, or never. */
+  readonly selfTests: 'first' | 'last' | 'never';
+  /** Look for a short run that one of these checks reports. By default the first violation ends the trial. */
+  readonly cheapestOf?: readonly CheckKind[];
+}
+
+/** A violation that a trial found. */
+export interface Catch {
+  readonly seed: number;
+  /** Host steps of that run, which stand for the cost of replaying it. */
+  readonly steps: number;
+  readonly check: CheckKind;
+  readonly rule: string;
+  readonly stoppedBeforeRelease: boolean | undefined;
+}
+
+/** What the checks reported. */
+export interface TrialResult {
+  readonly runs: number;
+  readonly steps: number;
+  readonly found: Catch | undefined;
+  /** A self-test showed that some checker does not report what it should. */
+  readonly selfTestFailed: boolean;
+}
+
+/** A trial that crashed, or whose patches do not apply, has shown nothing. */
+export type TrialAnswer = TrialResult | { readonly failure: string };
+
+/** Whether one of the checks reported the violation, and did so before any packet of the step left the node. */
+export const isCaughtBy = (checks: readonly CheckKind[], found: Catch | undefined): boolean =>
+  found !== undefined && checks.includes(found.check) && found.stoppedBeforeRelease !== false;
+
+/** The line of a crashed process's output that says what went wrong; Node prints the location first. */
+const errorIn = (output: string): string | undefined => {
+  const lines = output.split('\n').filter((line) => line.trim() !== '');
+  return lines.find((line) => /error\b.*:/i.test(line)) ?? lines[0];
+};
+
+/** Runs the trial in a new process. */
+export const tryInChild = (trial: Trial): Promise<TrialAnswer> =>
+  new Promise((resolve) => {
+    const child = fork(new URL('./trial-process.js', import.meta.url), {
+      // A single run ends before the optimizing compiler has paid for itself.
+      execArgv: trial.runs === 1 ? ['--no-opt'] : [],
+      serialization: 'advanced',
+      stdio: ['ignore', 'ignore', 'pipe', 'ipc'],
+    });
+    let answer: TrialAnswer | undefined;
+    let output = '';
+    child.stderr?.on('data', (data: Buffer) => {
+      output += data.toString();
+    });
+    child.once('message', (message: TrialAnswer) => {
+      answer = message;
+    });
+    child.on('error', (error) => resolve({ failure: error.message }));
+    child.once('close', (code, signal) =>
+      resolve(answer ?? { failure: errorIn(output) ?? `the process ended with ${signal ?? `exit code ${code}`}` }),
+    );
+    child.send(trial);
+  });

@@ -1,0 +1,39 @@
+/** The options with which plants steer IronKV's simulation. The seed decides whatever they leave open. */
+import type { NumberChoice } from '../../../../src/checks/simulator/steering.js';
+import type { SessionHabits } from './client.js';
+
+/** What a plant's `hunt.systemOptions` may hold. */
+export type KvSteering = {
+  /** The number of client machines. */
+  readonly machines?: number;
+  /** The share of client machines that act as gateways; 0.3 by default. */
+  readonly gatewayShare?: number;
+  /** Gateways never give up on a request. */
+  readonly patientGateways?: boolean;
+  /** Fixed habits of every session. */
+  readonly habits?: Partial<Omit<SessionHabits, 'thinkMsMax'>>;
+  /** The longest pause of a user between two requests, drawn for each session. */
+  readonly thinkMsMax?: NumberChoice;
+  /** The keys that clients use. */
+  readonly keys?: readonly string[];
+  /** `valid writes`: only writes, with keys and values within the limits. By default all commands are drawn. */
+  readonly workload?: 'gets and sets' | 'valid writes';
+  /** Administrators move ranges almost without a pause, and do not give up. */
+  readonly busyAdministrators?: boolean;
+  /** The share of runs in which hosts join and leave; 0.6 by default. */
+  readonly changingShare?: number;
+  /** The share of runs in which a client invents sessions; 0.3 by default. */
+  readonly attackedShare?: number;
+  /** That client invents only the highest session numbers: of all, or of the first announced block. */
+  readonly inventsHighest?: boolean;
+  /** Every run has a client that misuses its sessions in this way. */
+  readonly misuser?: MisuserHabits;
+};
+
+/** How the client that misuses its sessions behaves. */
+export type MisuserHabits = {
+  /** Whether its new requests are ordered; drawn for each by default. */
+  readonly ordered?: boolean;
+  /** How many messages it sends in a run. */
+  readonly requestsMax?: number;
+};

@@ -1,0 +1,39 @@
+/** The options with which plants steer IronRSM's simulation. The seed decides whatever they leave open. */
+
+/** Which commands the clients of the key-value application send. */
+export type KvWorkload = {
+  /** `mostly reads`: three of four commands read. `readers and writers`: each machine only reads or only writes. */
+  readonly workload?: 'mostly reads' | 'readers and writers';
+  /** All commands use the same key. */
+  readonly oneKey?: boolean;
+  /** The length of an ordinary value; 1 by default. */
+  readonly valueBytes?: number;
+};
+
+/** The clients of a run. */
+export type ClientChoices = {
+  /** The number of sessions of all clients together. */
+  readonly sessions?: number;
+  /** The number of machines that share those sessions. */
+  readonly machines?: number;
+  /** The number of concurrent users of each session. */
+  readonly users?: number;
+  /** The share of sessions with short timeouts; 0.2 by default. */
+  readonly impatientShare?: number;
+  /** No client misuses its session, so that the counter's bounds are tight. */
+  readonly wellBehaved?: boolean;
+  /** Every run has a client that misuses its session. */
+  readonly alwaysMisused?: boolean;
+};
+
+/** What a plant's `hunt.systemOptions` may hold. */
+export type RsmSteering = KvWorkload &
+  ClientChoices & {
+    readonly app?: 'counter' | 'kv';
+    /** Whether members are added, removed and replaced throughout. */
+    readonly changes?: boolean;
+    /** Whether leaders transfer leadership now and then. */
+    readonly handOvers?: boolean;
+    /** The share of the operator's commands that change limits instead of members; 0.15 by default. */
+    readonly limitsShare?: number;
+  };
