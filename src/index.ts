@@ -6,6 +6,14 @@
 export * from './checks/index.js';
 export type { Healed, Progress } from './checks/simulator/progress.js';
 export * from './client/index.js';
+export {
+  configurationDigest,
+  judgeRecorded,
+  judgeRecordedBy,
+  type PortEffects,
+  seedsOf,
+  simulationOf,
+} from './deprecated.js';
 export * from './host/index.js';
 export {
   commonDigest,

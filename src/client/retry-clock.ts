@@ -60,10 +60,10 @@ export class RetryClock {
     this.#wakeAtMs = timeMs;
   }
 
-  /** An answer took `ms`. */
-  answeredAfter(ms: number, nowMs: number): void {
+  /** An answer took `ms`. Congestion control (`paced`) counts only answers that come with `nowMs`. */
+  answeredAfter(ms: number, nowMs?: number): void {
     this.#usualMs += (ms - this.#usualMs) * smoothing;
-    this.#pace?.answeredAfter(ms, nowMs);
+    if (nowMs !== undefined) this.#pace?.answeredAfter(ms, nowMs);
   }
 
   /** Whether one more request may be sent where `underWay` have no answer yet. */

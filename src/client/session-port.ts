@@ -139,7 +139,7 @@ export class SessionPort<M, A, O, C extends ClientMachine<M, A>> {
   constructor(
     on: Transport<M> | SharedSocket<M>,
     codec: Codec<M>,
-    coreOf: (effects: ClientEffects<M, O>) => C,
+    coreOf: (effects: Required<ClientEffects<M, O>>) => C,
     lookMs = lookMsDefault,
   ) {
     this.socket = on instanceof SharedSocket ? on : new SharedSocket(on);

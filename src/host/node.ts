@@ -61,7 +61,7 @@ export class RunningNode<M, W> {
   readonly #doors: DooredTransport<M>;
 
   /** Takes over `transport` and begins to step. */
-  constructor(parts: HostParts<M, W>, transport: Transport<M>) {
+  constructor(parts: HostParts<M, W> | NodeParts<M, W>, transport: Transport<M>) {
     this.me = parts.me;
     this.journal = new Journal(parts.journalStepsMax, parts.journalBytesMax);
     this.#transport = transport;

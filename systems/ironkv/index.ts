@@ -44,6 +44,7 @@ export {
   silentHosts,
 } from './client/client.js';
 export { RecordedKvStore } from './client/recorded.js';
+export { ironkv, ironkvRefinement, type OpenSession, parameterRanges } from './deprecated.js';
 export { type KvAction, KvHost } from './host/host.js';
 export { type HostState, ironkvProtocol, type KvStep } from './protocol/protocol.js';
 export { ironkvCluster, ironkvDefinition, type KvTypes } from './refinement/host.js';
@@ -98,4 +99,3 @@ export {
   textOfSession,
 } from './shared/messages.js';
 export { kvService } from './spec.js';
-export { ironkv } from './system.js';

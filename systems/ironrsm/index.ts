@@ -15,7 +15,6 @@ export {
   allValuesBytesMax,
   commandCodec,
   decodeReply,
-  encodeCommand,
   isReading,
   type KvCommand,
   type KvError,
@@ -47,7 +46,6 @@ export {
   type CommandError,
   CounterClient,
   type Known,
-  KvClient,
   type Outcome,
   operationIn,
   type ReplicaStatus,
@@ -58,6 +56,15 @@ export {
   refusedAsTooLarge,
   requestTimeoutMsDefault,
 } from './client/client.js';
+export {
+  encodeCommand,
+  ironrsm,
+  ironrsmRefinement,
+  KvClient,
+  type LegacyKvKeyCommand,
+  type LegacyKvKeyReply,
+  parameterRanges,
+} from './deprecated.js';
 export { ApplicationFailure, type ReplicaAction, ReplicaHost } from './host/host.js';
 export { ironrsmConstants, ironrsmNodes } from './nodes.js';
 export { ironrsmProtocol, type Replica, type ReplicaStep } from './protocol/protocol.js';
@@ -127,4 +134,3 @@ export {
   wireMax,
 } from './shared/messages.js';
 export { rsmService } from './spec.js';
-export { ironrsm } from './system.js';

@@ -1,5 +1,6 @@
 /** The lock: one lock that goes round between nodes. README.md says what it claims; each layer is a file. */
 export { defaultParameters, type LockConfiguration, type Parameters, parameterTable } from './configuration.js';
+export { lockConfiguration, lockRefinement, lockSteps, lockSystem, parameterRanges } from './deprecated.js';
 export { type LockAction, LockHost } from './host.js';
 export { type LockHistory, lockCluster, lockInvariants } from './invariants.js';
 export { type LockMessage, lockCodec, lockSchema } from './messages.js';

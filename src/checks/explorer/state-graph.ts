@@ -85,7 +85,7 @@ export function* stateGraph<S, A extends ActionValue>(
   const key = new StateKey(model, false);
   const { labelOf, strong } = labelling(model);
 
-  const markOf = ({ name, premise, goal, recurring }: LeadsTo<S, A>, state: S): number => {
+  const markOf = ({ name, premise, goal, recurring = () => true }: LeadsTo<S, A>, state: S): number => {
     try {
       running.question = `the property "${name}"`;
       running.judged = state;

@@ -3,10 +3,12 @@
  * before its packets leave, so that whatever a killed node sent is in its journal. A power failure may still take the
  * end of it.
  */
+
 import { randomBytes } from 'node:crypto';
 import { join } from 'node:path';
 import { checksumOf } from '../../network/checksum.js';
 import { packEndPoint } from '../../network/codec/packed-endpoint.js';
+import { firstConfiguration } from '../../network/membership.js';
 import { type Disk, systemDisk, writeAll } from '../disk.js';
 import { refusalWords } from '../folder.js';
 import type { StepEvent, StepRecord } from '../step/step-io.js';
@@ -40,7 +42,7 @@ export interface JournalWriterOptions<W> {
   readonly disk?: Disk;
   /** Made where it does not exist. */
   readonly directory: string;
-  readonly identity: Omit<JournalIdentity, 'incarnation'>;
+  readonly identity: Omit<JournalIdentity, 'incarnation' | 'configuration'> & { readonly configuration?: number };
   /** An action record as text; a record must not change afterwards. */
   readonly actionText: (action: W) => string;
   /** A file that has grown to this is followed by another. */
@@ -117,7 +119,12 @@ export class JournalWriter<W> {
     this.#preallocatedBytes = options.preallocatedBytes ?? preallocatedBytesDefault;
     try {
       this.#disk.makeFolder(directory);
-      this.#identity = { ...identity, incarnation: nextIncarnation(this.#disk, directory, identity.node) };
+      const { configuration = firstConfiguration } = identity;
+      this.#identity = {
+        ...identity,
+        configuration,
+        incarnation: nextIncarnation(this.#disk, directory, identity.node),
+      };
     } catch (error) {
       throw because(directory, error);
     }

@@ -48,7 +48,9 @@ export const naming: Naming<KvMessage> = {
 export class ClientPort extends SessionPort<KvMessage, Command, Settlement, ClientCore> {
   readonly #options: ClientOptions;
 
-  private constructor(socket: SharedSocket<KvMessage>, options: ClientOptions) {
+  /** Takes over a transport, or takes a place on a shared socket. */
+  constructor(on: Transport<KvMessage> | SharedSocket<KvMessage>, options: ClientOptions) {
+    const socket = on instanceof SharedSocket ? on : new SharedSocket(on, naming);
     const { hosts, ordered = false, window = defaultParameters.sessionWindowMax } = options;
     const { retryMs = 100, retryMsMax = 1000 } = options;
     const retries = {
@@ -71,9 +73,7 @@ export class ClientPort extends SessionPort<KvMessage, Command, Settlement, Clie
   /** Opens a client on a socket of its own. `Left` says in one sentence why that is not possible. */
   static async open(options: ClientOptions): Promise<E.Either<string, ClientPort>> {
     const transport = await openClientTransport(options);
-    return E.isLeft(transport)
-      ? transport
-      : E.right(new ClientPort(new SharedSocket(transport.right, naming), options));
+    return E.isLeft(transport) ? transport : E.right(new ClientPort(transport.right, options));
   }
 
   /** One more client on this one's socket, with its options but for `choices`. Throws where the socket is closed. */

@@ -67,7 +67,9 @@ export const naming: Naming<RsmMessage> = {
 export class ClientPort extends SessionPort<RsmMessage, Asked, Outcome, ClientCore> {
   readonly #options: ClientOptions;
 
-  private constructor(socket: SharedSocket<RsmMessage>, options: ClientOptions) {
+  /** Takes over a transport, or takes a place on a shared socket. */
+  constructor(on: Transport<RsmMessage> | SharedSocket<RsmMessage>, options: ClientOptions) {
+    const socket = on instanceof SharedSocket ? on : new SharedSocket(on, naming);
     const { replicas, ordered = false, requestBytesMax, retryMs = 150, retryMsMax = 1000 } = options;
     const { window = defaultParameters.sessionWindow } = options;
     const retries = {
@@ -88,9 +90,7 @@ export class ClientPort extends SessionPort<RsmMessage, Asked, Outcome, ClientCo
   /** Opens a client on a socket of its own. `Left` says in one sentence why that is not possible. */
   static async open(options: ClientOptions): Promise<E.Either<string, ClientPort>> {
     const transport = await openClientTransport(options);
-    return E.isLeft(transport)
-      ? transport
-      : E.right(new ClientPort(new SharedSocket(transport.right, naming), options));
+    return E.isLeft(transport) ? transport : E.right(new ClientPort(transport.right, options));
   }
 
   /** One more client on this one's socket, with its options but for `choices`. Throws where the socket is closed. */

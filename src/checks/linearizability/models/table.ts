@@ -35,7 +35,7 @@ interface Keyed {
 export type TableCall = Keyed &
   (
     | { readonly op: 'get' | 'length' | 'ttl' | 'delete'; readonly args: readonly [] }
-    | { readonly op: 'set' | 'setIfAbsent' | 'setIfPresent' | 'append'; readonly args: readonly [string] }
+    | { readonly op: 'set' | 'setIfAbsent' | 'setIfPresent' | 'swap' | 'append'; readonly args: readonly [string] }
     | { readonly op: 'compareAndSet'; readonly args: readonly [TableValue, string] }
     | { readonly op: 'increment'; readonly args: readonly [number] }
     | { readonly op: 'setWithTtl'; readonly args: readonly [string, string, number | null] }
@@ -52,6 +52,7 @@ const shapes: Readonly<Record<TableCall['op'], CallShape>> = {
   set: { keyed: true, args: [1, 1], result: 'done' },
   setIfAbsent: { keyed: true, args: [1, 1], result: 'done' },
   setIfPresent: { keyed: true, args: [1, 1], result: 'done' },
+  swap: { keyed: true, args: [1, 1], result: 'value' },
   append: { keyed: true, args: [1, 1], result: 'number', refusable: true },
   compareAndSet: { keyed: true, args: [2, 2], result: 'done' },
   increment: { keyed: true, args: [1, 1], result: 'number', refusable: true },
@@ -154,6 +155,8 @@ const answered = (held: Held, call: TableCall, lengthMax: number): readonly Told
       return [wrote(value !== null, held, null)];
     case 'set':
       return [wrote(true, held, call.args[0])];
+    case 'swap':
+      return [told(value, { value: call.args[0], ttlMs: null })];
     case 'setIfAbsent':
       return [wrote(value === null, held, call.args[0])];
     case 'setIfPresent':
@@ -242,6 +245,7 @@ const leadsTo = (needed: TableValue, call: TableCall): boolean => {
     case 'set':
     case 'setIfAbsent':
     case 'setIfPresent':
+    case 'swap':
       return needed?.startsWith(call.args[0]) === true;
     case 'compareAndSet':
       return needed?.startsWith(call.args[1]) === true;
@@ -252,7 +256,7 @@ const leadsTo = (needed: TableValue, call: TableCall): boolean => {
   }
 };
 
-/** A get and a successful compareAndSet need their value to be there, or to come about. */
+/** A get, a swap and a successful compareAndSet need their value to be there, or to come about. */
 const stillPossible = (
   state: TableState,
   call: TableCall,
@@ -260,7 +264,7 @@ const stillPossible = (
   others: () => Iterable<TableCall>,
 ): boolean => {
   let needed: Result;
-  if (call.op === 'get') needed = output;
+  if (call.op === 'get' || call.op === 'swap') needed = output;
   else if (call.op === 'compareAndSet' && output === true) needed = call.args[0];
   else return true;
   // What may end, or be written over, may come to anything.

@@ -26,7 +26,7 @@ export const decodeCount = (bytes: Uint8Array): E.Either<string, number> => {
 export const counter = {
   name: 'counter',
   initial: 0,
-  apply: (count) => {
+  apply: (count, _request?: Uint8Array) => {
     const state = successor(count);
     return { state, reply: encodeCount(state) };
   },

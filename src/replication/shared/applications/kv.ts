@@ -278,7 +278,7 @@ export const kv = {
   name: 'kv',
   version: 2,
   initial,
-  apply: (state, request, timeMs) => {
+  apply: (state, request, timeMs = 0) => {
     const command = commandCodec.decode(request);
     if (E.isLeft(command)) return answer({ state, reply: { tag: 'refused', error: 'MALFORMED' }, timeless: true });
     const { right } = command;
