@@ -51,7 +51,7 @@ export const commonParts = <M extends Tagged>() => {
         return { position: message.position, total: message.total };
       },
     },
-    audit: async () => ({ clientMessages: ['add', 'statusRequest'], requestsIn: () => 0 }),
+    audit: async () => ({ clientMessages: ['add', 'statusRequest'] as const, requestsIn: () => 0 }),
   };
 };
 

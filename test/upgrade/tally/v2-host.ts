@@ -14,7 +14,7 @@ import type { MessageV2, StateV2 } from './v2-protocol.js';
 
 type Io = StepIo<MessageV2, ActionRecord>;
 
-class TallyHost implements Host<MessageV2, ActionRecord> {
+export class TallyHost implements Host<MessageV2, ActionRecord> {
   readonly me: EndPoint;
   readonly constants: Constants;
   readonly seqnos = new Map<EndPoint, number>();

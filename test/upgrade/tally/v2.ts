@@ -10,7 +10,7 @@ import {
   networks,
   rulesOf,
 } from '../../../src/index.js';
-import { commonParts, modelWith } from './shared.js';
+import { type Constants, commonParts, modelWith } from './shared.js';
 import type { StateV1 } from './v1.js';
 import { type MessageV2, messages, protocolV2, type StateV2, type Variant } from './v2-protocol.js';
 
@@ -61,7 +61,7 @@ export const tallyV2 = (variant: Variant, first: EarlierVersion | undefined) =>
         active: ({ switchedAt }) => (switchedAt > 0 ? 2 : 1),
       },
     },
-    cluster: ({ nodes }) => modelWith([sameLog(nodes[0] as EndPoint)]),
+    cluster: ({ nodes }: Constants) => modelWith([sameLog(nodes[0] as EndPoint)]),
     snapshots: {
       holds: ({ sum }) => `a total of ${sum}`,
       restored: (initial, [first]) => E.right({ state: { ...initial, sum: first?.state.sum ?? 0 } }),
