@@ -10,6 +10,7 @@ import { wireName } from '../network/wire-name.js';
 import type { EndPoint } from '../spec/endpoint.js';
 import { E } from '../spec/prelude.js';
 import { lookMsDefault } from './lookout.js';
+import { otherWireWords, withOtherWire } from './other-wire.js';
 import { type Seat, SharedSocket } from './shared-socket.js';
 
 /** The socket of a client. */
@@ -48,8 +49,7 @@ const warnOfOtherBuild = (): ((source: EndPoint, version: number) => void) => {
   return (source, version) => {
     if (isTold || version === wireVersion) return;
     isTold = true;
-    const what = `the node at ${source} speaks version ${version} of Ironkeel's wire, this program ${wireVersion}`;
-    process.emitWarning(`${what}, and neither hears the other: let both be of one build`);
+    process.emitWarning(otherWireWords({ source, version }));
   };
 };
 
@@ -76,6 +76,8 @@ export const openClientSocket = async <M>(
     nowMs: monotonicNowMs,
     keys: keys && keysOfClient(keys),
     onOtherBuild: warnOfOtherBuild(),
+    // Clusters of wire version 2 had no keys.
+    probesWire2: keys === undefined,
     ...(dgram && { dgram }),
   });
 };
@@ -148,7 +150,10 @@ export class SessionPort<M, A, O, C extends ClientMachine<M, A>> {
       send: this.#send,
       defer: () => this.#seat.defer(),
       know: (server, key) => this.socket.transport.know(server, key),
-      settled: (id, outcome) => this.#onSettled(id, outcome),
+      settled: (id, outcome) => {
+        const { otherWire } = this.socket.transport;
+        this.#onSettled(id, otherWire === undefined ? outcome : withOtherWire(outcome, otherWire));
+      },
     });
     this.#seat = this.socket.seat({
       onPacket: (source, message, nowMs) => {

@@ -26,6 +26,7 @@ import { Reassembler, type ReassemblyLimits } from './large-messages/reassembly.
 import type { Membership } from './membership.js';
 import { type TransportSizes, transportSizes } from './sizes.js';
 import type { TransportTime } from './transport-time.js';
+import { isWire2Probe } from './wire-2-probe.js';
 
 /** A datagram that was found in order, and is no aside. */
 interface Heard {
@@ -122,7 +123,8 @@ export class Receiver<M> {
     if (otherVersion !== undefined) {
       counters.droppedVersion++;
       this.#parts.unopened?.(source);
-      this.#parts.otherBuild(source, otherVersion);
+      // A current client probes a node that is slow to answer. It must not be logged as an old client.
+      if (!isWire2Probe(received)) this.#parts.otherBuild(source, otherVersion);
       // A client hears nothing else from a node that does not understand it. What is answered is longer than the
       // answer, or two builds could answer each other for ever.
       const isClient = this.#parts.membership?.isAstray(source) === true;

@@ -9,7 +9,7 @@ import { E } from '../spec/prelude.js';
 import type { Codec } from './codec/codec.js';
 import { type NetworkCounters, newCounters } from './counters.js';
 import { type Corkable, corkableOf, machineDgram, shieldOf } from './direct/direct.js';
-import { outsider, type Speaker } from './frame.js';
+import { outsider, type Speaker, wireVersion } from './frame.js';
 import { Inbox } from './inbox.js';
 import type { Lane, PacingLimits } from './large-messages/lane.js';
 import type { ReassemblyLimits } from './large-messages/reassembly.js';
@@ -21,6 +21,7 @@ import { Sealing, type TransportKeys } from './sealed/sealing.js';
 import { Sender, type SenderParts } from './sender.js';
 import { type TransportSizes, transportSizes } from './sizes.js';
 import { type After, realAfter } from './transport-time.js';
+import { Wire2Prober } from './wire-2-probe.js';
 
 /** With the system's default a receiver that stalls for a moment keeps few packets. The system may grant less. */
 const recvBufferBytes = 4 * 1024 * 1024;
@@ -70,8 +71,16 @@ export interface TransportOptions<M> {
    * build's own, messages that this one does not know. Called for each such datagram, of whoever sent it.
    */
   readonly onOtherBuild?: ((source: EndPoint, version: number) => void) | undefined;
+  /** For clients: until anything arrives, each target gets one probe that a node of wire version 2 answers. */
+  readonly probesWire2?: boolean;
   /** Another dgram module than `machineDgram()`, such as the simulated network's. */
   readonly dgram?: typeof dgram;
+}
+
+/** A sender whose datagrams are of another wire version. */
+export interface OtherWire {
+  readonly source: EndPoint;
+  readonly version: number;
 }
 
 /** Messages per datagram where nothing else is said. */
@@ -130,6 +139,8 @@ export class Transport<M> {
   /** As whom a member speaks. */
   #speaker: Speaker | undefined;
   #silent = false;
+  #prober: Wire2Prober | undefined;
+  #otherWire: (OtherWire & { readonly messagesBefore: number }) | undefined;
   #closed: Promise<void> | undefined;
 
   /** Takes over `socket`, which is bound to `me`; `openTransport` is the way to make one. */
@@ -180,13 +191,29 @@ export class Transport<M> {
       membership: this.#membership,
       heardSpeaker: this.#heardSpeaker,
       correct: (source) => sender.sendAside(source, anything),
-      otherBuild: options.onOtherBuild ?? (() => undefined),
+      otherBuild: this.#heardOtherBuild,
       aside: (source, message) => this.#onAside(source, message),
       answer: (source, ack) => sender.answer(source, ack),
       acknowledge: (source, ack) => sender.acknowledge(source, ack),
     });
+    if (options.probesWire2 === true) this.#prober = new Wire2Prober(options.clusterName, time.after, this.#emit);
     socket.socket.on('message', this.receive);
     socket.socket.on('error', this.#onError);
+  }
+
+  /** The last sender of another wire version, unless a valid message has arrived since. */
+  get otherWire(): OtherWire | undefined {
+    return this.#otherWire?.messagesBefore === this.counters.messagesReceived ? this.#otherWire : undefined;
+  }
+
+  readonly #heardOtherBuild = (source: EndPoint, version: number): void => {
+    if (version !== wireVersion) this.#otherWire = { source, version, messagesBefore: this.counters.messagesReceived };
+    this.#options.onOtherBuild?.(source, version);
+  };
+
+  #stopProbing(): void {
+    this.#prober?.stop();
+    this.#prober = undefined;
   }
 
   /** This transport's public key, by which others know who opens something; empty where it has none. */
@@ -295,11 +322,13 @@ export class Transport<M> {
    */
   readonly receive = (datagram: Uint8Array, from: { readonly address: string; readonly port: number }): void => {
     if (this.#silent) return;
+    if (this.#prober !== undefined) this.#stopProbing();
     if (this.#receiver.take(datagram, from.address, from.port)) this.#onMessages();
   };
 
   /** Queues a message for `target` until `flush`; nobody may write to `bytes` any more. */
   send(target: EndPoint, bytes: Uint8Array): void {
+    this.#prober?.asked(target);
     if (this.#silent) this.counters.sendFailures++;
     else this.#sender.send(target, bytes);
   }
@@ -323,6 +352,7 @@ export class Transport<M> {
    */
   silence(): void {
     this.#silent = true;
+    this.#stopProbing();
     this.#sender.abandon();
     this.#receiver.clear();
     this.#sealing?.clear();

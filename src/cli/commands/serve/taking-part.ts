@@ -23,6 +23,14 @@ const patienceMs = 1000;
 /** Whoever runs another build may send without end. */
 const otherBuildTellMs = 60_000;
 
+/** What to do about a node, or the client at `client`, that speaks `version` of the wire. */
+const otherBuildAdvice = (client: EndPoint | undefined, version: number): string => {
+  if (version >= wireVersion) return 'let all run the same build, or one that reads both (docs/guides/upgrade.md)';
+  return client === undefined
+    ? 'a cluster of that release cannot be upgraded node by node: move its data to a new cluster (docs/compatibility.md)'
+    : `its requests will time out: upgrade the program at ${client} to this release (docs/compatibility.md)`;
+};
+
 /** What the node of `serve` is called. */
 export interface NodeName {
   readonly config: ClusterConfig;
@@ -148,10 +156,12 @@ export class TakingPart {
         ? `${who} sends messages that this build does not know, though both speak version ${version} of the wire`
         : `${who} speaks version ${version} of the wire, this build ${wireVersion}: neither hears the other`;
     const nowMs = monotonicNowMs();
-    const last = this.#otherBuilds.get(who);
+    // Clients share one entry per version: each has a port of its own, and their number has no bound.
+    const sender = id === undefined ? `clients of version ${version}` : who;
+    const last = this.#otherBuilds.get(sender);
     if (last?.words === words && nowMs - last.toldMs < otherBuildTellMs) return;
-    this.#otherBuilds.set(who, { words, toldMs: nowMs });
-    const message = `${words}; let all run the same build, or one that reads both (docs/guides/upgrade.md)`;
+    this.#otherBuilds.set(sender, { words, toldMs: nowMs });
+    const message = `${words}; ${otherBuildAdvice(id === undefined ? source : undefined, version)}`;
     this.#log('warn', 'otherBuild', { source, version, message });
   }
 

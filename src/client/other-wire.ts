@@ -1,0 +1,27 @@
+/** Tells the user of a client that a node speaks another wire version, which would otherwise look like an outage. */
+import { wireVersion } from '../network/frame.js';
+import type { OtherWire } from '../network/transport.js';
+import type { Timeout } from './failure.js';
+
+/** What was found and what to do, as one sentence without a full stop. */
+export const otherWireWords = ({ source, version }: OtherWire): string => {
+  const advice =
+    version < wireVersion
+      ? "use the client of the cluster's release, or move the data to a new cluster"
+      : "upgrade this program to the cluster's release";
+  return `the node at ${source} speaks version ${version} of Ironkeel's wire, this program ${wireVersion}, and neither hears the other: ${advice} (docs/compatibility.md)`;
+};
+
+const isTimeout = (value: unknown): value is Timeout =>
+  typeof value === 'object' && value !== null && 'tag' in value && value.tag === 'Timeout' && 'message' in value;
+
+/** Adds the cause to an outcome that is a timeout, as `{ error }` or as a `Left`. Any other outcome is unchanged. */
+export const withOtherWire = <O>(outcome: O, other: OtherWire): O => {
+  if (typeof outcome !== 'object' || outcome === null) return outcome;
+  for (const field of ['error', 'left']) {
+    const failure = (outcome as Readonly<Record<string, unknown>>)[field];
+    if (isTimeout(failure))
+      return { ...outcome, [field]: { ...failure, message: `${failure.message}; ${otherWireWords(other)}` } };
+  }
+  return outcome;
+};
