@@ -26,6 +26,7 @@ const commands: Readonly<Record<string, () => Promise<(program: Command) => void
   replay: async () => (await import('./commands/replay.js')).registerReplay,
   scenario: async () => (await import('./commands/scenario.js')).registerScenario,
   trace: async () => (await import('./commands/trace.js')).registerTrace,
+  inspect: async () => (await import('./commands/inspect.js')).registerInspect,
   audit: async () => (await import('./commands/audit.js')).registerAudit,
   lincheck: async () => (await import('./commands/lincheck.js')).registerLincheck,
   bench: async () => (await import('./commands/bench.js')).registerBench,

@@ -39,6 +39,7 @@ import {
 import { E } from '../spec/prelude.js';
 import { askOnceOf, type ClientParts, type Told } from './asked-system.js';
 import type { ClusterConfig, SystemShape } from './cluster-file/cluster-file.js';
+import { type MessageDecoder, refusingEarlier, type StoredMessages, whyNotJudged } from './earlier-files.js';
 import type { ExplorationEntry } from './exploration-entry.js';
 import type { MemberOffice } from './member-office.js';
 import type { ExploredHosts, ExploredProtocol, Models } from './models.js';
@@ -80,6 +81,11 @@ export interface SystemParts<T extends ActionTypes & SystemTypes>
     Partial<Omit<SystemShape, 'name' | 'parameters'>>,
     Pick<SystemShape, 'parameters'> {
   readonly schema: Schema<T['message']>;
+  /**
+   * For a system whose protocol has changed since wire version 2: loads the decoder of its messages at that time. Its
+   * journals and node traces of version 1 are then listed with that decoder, and are not judged.
+   */
+  readonly wire2?: StoredMessages['wire2'];
   /** Loads the host code; absent while it is not written: the protocol then runs by itself. */
   readonly host?: () => Promise<Hosted<T>>;
   /** What is stated over a whole cluster. */
@@ -109,7 +115,7 @@ export interface SystemParts<T extends ActionTypes & SystemTypes>
 }
 
 /** A system, its types hidden. */
-export interface System extends SystemShape {
+export interface System extends SystemShape, StoredMessages {
   /** Whether its host code is written. */
   readonly hosted: boolean;
   /** What the system itself asks of a cluster; `Left`: one sentence for each mistake. */
@@ -208,6 +214,8 @@ class DefinedSystem<T extends ActionTypes & SystemTypes> implements TypedSystem<
   readonly administrators: NonNullable<SystemShape['administrators']>;
   readonly joins: boolean;
   readonly hosted: boolean;
+  readonly decode: MessageDecoder;
+  readonly wire2?: NonNullable<System['wire2']>;
   readonly letsForgottenIn: boolean;
   readonly explorations: System['explorations'];
   readonly simulationOptions: SimulationOptions;
@@ -231,6 +239,8 @@ class DefinedSystem<T extends ActionTypes & SystemTypes> implements TypedSystem<
     this.joins = parts.joins ?? false;
     this.letsForgottenIn = letsForgottenIn(parts);
     this.hosted = parts.host !== undefined;
+    this.decode = this.#nodes.codec.decode;
+    if (parts.wire2 !== undefined) this.wire2 = parts.wire2;
     this.simulationOptions = parts.simulationOptions ?? {};
     this.asks = parts.clients === undefined ? [] : (parts.asks ?? []);
     this.explorations = this.explorationsOf(this);
@@ -276,8 +286,9 @@ class DefinedSystem<T extends ActionTypes & SystemTypes> implements TypedSystem<
   }
 
   /** Traces hold protocol states and packets alone: host code is needed for its records only. */
-  replay(trace: NodeTrace): Promise<E.Either<string, Replayed>> {
-    return replayNodeTrace(alone(this.#nodes), trace);
+  async replay(trace: NodeTrace): Promise<E.Either<string, Replayed>> {
+    const refusal = whyNotJudged(this, trace.version);
+    return refusal === undefined ? replayNodeTrace(alone(this.#nodes), trace) : E.left(refusal);
   }
 
   async simulation(runner: Runner, application?: string, steering?: Steering): Promise<Simulation> {
@@ -328,7 +339,8 @@ class DefinedSystem<T extends ActionTypes & SystemTypes> implements TypedSystem<
     for (const one of each.map(clusterIn))
       loaded.set(JSON.stringify(one.nodes), await definition.constantsFor(one, 'judge'));
     const constantsOf = ({ nodes }: ClusterDescription) => loaded.get(JSON.stringify(nodes)) ?? constants;
-    return auditsOf({ ...parts, definition: { ...definition, constants: constantsOf }, model });
+    const audits = auditsOf({ ...parts, definition: { ...definition, constants: constantsOf }, model });
+    return refusingEarlier(this, audits);
   }
 
   async definition(): Promise<SystemDefinition<T>> {

@@ -13,6 +13,7 @@ import { said } from './shared/said.js';
 export const ironkv = defineSystem({
   ...ironkvNodes,
   schema: kvSchema,
+  wire2: () => import('./earlier/wire-2.js'),
   parameters: parameterTable,
   administrators: true,
   joins: true,

@@ -17,6 +17,7 @@ import { said } from './shared/said.js';
 export const ironrsm = defineSystem({
   ...ironrsmNodes,
   schema: rsmSchema,
+  wire2: () => import('./earlier/wire-2.js'),
   parameters: parameterTable,
   applications: Object.keys(applications),
   applicationFiles: true,

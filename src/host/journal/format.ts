@@ -210,7 +210,7 @@ export const decodeHeader = (bytes: Buffer): E.Either<HeaderFault, ReadHeader> =
   if (found !== 1 && (found < oldestVersion || found > version))
     return noHeader(
       'foreign',
-      `it is of version ${found}, and only versions ${oldestVersion} to ${version} can be read`,
+      `it is of version ${found}, and this build reads versions 1 and ${oldestVersion} to ${version}: use the release that wrote it`,
     );
   const jsonEnd = preambleBytes + bytes.readUInt32BE(magic.length + 2);
   const end = jsonEnd + 2 * digestBytes;

@@ -392,7 +392,7 @@ describe('what cannot be audited', () => {
     const bytes = readFileSync(fileOf(folder, 'a'));
     bytes.writeUInt16BE(7, 6);
     writeFileSync(fileOf(folder, 'a'), bytes);
-    expect(mistakesIn(folder).join()).toContain('it is of version 7, and only versions 3 to 6 can be read');
+    expect(mistakesIn(folder).join()).toContain('it is of version 7, and this build reads versions 1 and 3 to 6');
   });
 
   it('is a mixture of two clusters or configurations', () => {
