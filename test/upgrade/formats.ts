@@ -139,7 +139,7 @@ export const unnoticedChange = (format: Format, kept: string): string | undefine
   const line = text.split('\n').find((other) => !lines.has(other)) ?? 'a line is gone';
   return (
     `The format "${name}" has changed, and its version ${version} has not, so nodes of two builds would misunderstand ` +
-    `each other (${line.trim()}). Raise the version (${versionIn}), go on reading the old format or refuse it by name, ` +
-    'write test/upgrade/earlier anew (scripts/earlier-formats.mjs), and then the texts: npx vitest run test/upgrade/formats.test.ts -u'
+    `each other (${line.trim()}). Raise the version (${versionIn}), go on reading the old format, ` +
+    'add a fixture of the new one (docs/compatibility.md), and update the texts: npx vitest run test/upgrade/formats.test.ts -u'
   );
 };

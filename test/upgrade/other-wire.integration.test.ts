@@ -2,10 +2,12 @@
  * Two builds that speak different versions of the wire: nobody waits in silence. The other build is this one, its
  * version one higher.
  */
+import { readFileSync } from 'node:fs';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import type { Patch } from '../../src/checks/plants/plant.js';
 import { wireVersion } from '../../src/network/frame.js';
 import { Bench, logLines, type Running } from '../cli/command-line.js';
+import { expectedOf, firstRelease } from './fixtures.js';
 
 const next = wireVersion + 1;
 const hooks = new URL('../../dist/src/cli/plants/plant-hooks.js', import.meta.url).href;
@@ -47,13 +49,31 @@ describe('a node of another wire', () => {
     const flags = ['serve', '--config', config, '--node', 'b', '--in-memory', '--trace-dir', bench.folder];
     const newer = bench.startWith(ofNext, flags);
     expect(await told(newer)).toMatch(
-      `node a speaks version ${wireVersion} of the wire, this build ${next}: neither hears the other; let all run`,
+      `node a speaks version ${wireVersion} of the wire, this build ${next}: neither hears the other; a cluster of`,
     );
     expect(await told(older)).toMatch(`node b speaks version ${next} of the wire, this build ${wireVersion}: neither`);
   });
 });
 
 describe('a client of another wire', () => {
+  it('is named once in the log of the node, however often it asks', async () => {
+    const { fromClient = '', probe = '' } = expectedOf[firstRelease]?.wire ?? {};
+    const config = await bench.cluster(1);
+    const node = await bench.serve(config, 'a');
+    const nodePort = Number(/127\.0\.0\.1:(\d+)/.exec(readFileSync(config, 'utf8'))?.[1]);
+    const [prober, first, second] = [await bench.socket(), await bench.socket(), await bench.socket()];
+    const send = ({ socket }: typeof first, datagram: string) =>
+      new Promise((sent) => socket.send(Buffer.from(datagram, 'base64'), nodePort, '127.0.0.1', sent));
+    await send(prober, probe);
+    for (const client of [first, first, second]) await send(client, fromClient);
+    // The node reads its datagrams in order, so it has seen all of them when it answers.
+    expect((await bench.run('client', '--config', config, '--timeout', '60000', 'get', 'greeting')).code).toBe(0);
+    node.child.kill('SIGTERM');
+    const lines = logLines((await node.ended).stderr).filter(({ event }) => event === 'otherBuild');
+    const advice = `upgrade the program at 127.0.0.1:${first.port} to this release`;
+    expect(lines).toMatchObject([{ version: 2, message: expect.stringContaining(advice) }]);
+  });
+
   it('is told why it waits in vain', async () => {
     const config = await bench.cluster(1);
     await bench.serve(config, 'a');
