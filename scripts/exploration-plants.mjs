@@ -50,8 +50,9 @@ const line = (cells) => console.log(`| ${cells.join(' | ')} |`);
 
 let missed = 0;
 for (const [model, plants] of Object.entries(explorationPlants)) {
-  if (process.argv[2] !== undefined && process.argv[2] !== model) continue;
-  const { bounds, alone } = models[model];
+  const bare = model.split('/').at(-1);
+  if (![undefined, model, bare].includes(process.argv[2])) continue;
+  const { bounds, alone } = models[bare];
   const head = ['plant', bounds, 'caught by', 'steps', 'states', 's'];
   if (alone !== undefined) head.push(`steps until ${alone.until}`);
   line(head);

@@ -62,7 +62,7 @@ const runOf = async (simulation, seed) => {
   for (let stepMsMax = 20_000; ; stepMsMax *= 4) {
     alive();
     const begunMs = cpuMs();
-    const result = await simulation.run({ ...options, stepMsMax, handOvers: seed % 3 === 0 });
+    const result = await simulation.run({ ...options, stepMsMax, systemOptions: { handOvers: seed % 3 === 0 } });
     if (result.endless !== true || cpuMs() - begunMs > cpuMsMax.step) return result;
   }
 };

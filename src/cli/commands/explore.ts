@@ -16,7 +16,14 @@ import { conclude, type ExitCode, exitCodes, UsageError, wholeFlag } from '../..
 import { table } from '../../system/tools/table.js';
 import { onInterrupt } from '../output/interrupt.js';
 import { explorationPlantNamed } from '../plants/plants.js';
-import { explorationNamed, loadExplorations, type ModelRequest, modelNamed } from '../systems/explorations.js';
+import {
+  explorationNamed,
+  fullModelName,
+  loadExplorations,
+  type ModelRequest,
+  modelNamed,
+  modelsCalled,
+} from '../systems/explorations.js';
 import { runInduction } from './explore/induction.js';
 import { runRandom } from './explore/random.js';
 import { plainTrace, tellTrace, tellViolations, writeTraces } from './explore/traces.js';
@@ -59,6 +66,16 @@ const entryOf = async (explorations: Explorations, model: string): Promise<Explo
   );
 };
 
+/** A pinned bare name is not refused if another system has such a model too, but the user must learn which one runs. */
+const noteNamesakes = async (name: string): Promise<void> => {
+  const full = await fullModelName(name);
+  const namesakes = (await modelsCalled(name)).filter((other) => other !== full);
+  if (namesakes.length > 0)
+    process.stderr.write(
+      `ironkeel: "${name}" means ${full}. For another system's model, write ${namesakes.join(' or ')}.\n`,
+    );
+};
+
 const numberOf = (flag: string, given: number | undefined, known: ModelNumber | undefined, model: string): number => {
   if (known === undefined) {
     if (given !== undefined) throw new UsageError(`${flag} means nothing to ${model}.`);
@@ -81,7 +98,8 @@ const requestOf = async (name: string, entry: ExplorationEntry, flags: ExploreFl
     const bound = numberOf('--bound', flags.bound, entry.hosts.bound, name);
     return { size, bound, operations: numberOf('--operations', flags.operations, undefined, name), hosts, property };
   }
-  const planted = flags.plant === undefined ? undefined : await explorationPlantNamed(name, flags.plant);
+  const planted =
+    flags.plant === undefined ? undefined : await explorationPlantNamed(await fullModelName(name), flags.plant);
   const asked = flags.bound ?? planted?.bound ?? (flags.inductive === true ? entry.induction?.bound : undefined);
   return {
     size: numberOf('--size', flags.size ?? planted?.size, entry.size, name),
@@ -203,7 +221,8 @@ const run = async (name: string, request: ModelRequest, flags: ExploreFlags): Pr
     say(`exploring ${hosts ? 'host code of ' : ''}${name} of size ${size}`);
     if (flags.workers === 1) return await explore(model, options);
     const module = new URL('../systems/explorations.js', import.meta.url).href;
-    const args = [name, JSON.stringify(request)];
+    // With the full name, each thread loads only one system.
+    const args = [await fullModelName(name), JSON.stringify(request)];
     return await exploreInParallel({ module, name: 'modelNamed', args }, flags.workers, options);
   } catch (error) {
     if (error instanceof ExploreRefusal) throw new UsageError(error.message);
@@ -215,10 +234,11 @@ const run = async (name: string, request: ModelRequest, flags: ExploreFlags): Pr
 
 const runExplore = async (explorations: Explorations, name: string, flags: ExploreFlags): Promise<void> => {
   const entry = await entryOf(explorations, name);
+  await noteNamesakes(name);
   if (flags.plant !== undefined && process.env.IRONKEEL_PLANT === undefined) {
-    if ((await explorationPlantNamed(name, flags.plant)) === undefined)
+    if ((await explorationPlantNamed(await fullModelName(name), flags.plant)) === undefined)
       throw new UsageError(`There is no planted bug "${flags.plant}" for the model ${name}.`);
-    throw new PlantNeeded(`explore/${name}/${flags.plant}`);
+    throw new PlantNeeded(`explore/${await fullModelName(name)}/${flags.plant}`);
   }
   const request = await requestOf(name, entry, flags);
   const { size, bound, operations, hosts } = request;
@@ -275,7 +295,9 @@ export const registerExplore = async (program: Command): Promise<void> => {
   const explorations = await loadExplorations();
   program
     .command('explore <system>')
-    .description(`explore all states of a model within bounds: ${Object.keys(explorations).join(', ')}`)
+    .description(
+      `explore all states of a model within bounds, named as SYSTEM/MODEL or as one of: ${Object.keys(explorations).join(', ')}`,
+    )
     .option('--size <n>', `how large the model is (${meanings(explorations, 'size')})`, wholeFlag('--size', 1))
     .option('--bound <n>', `how far it goes (${meanings(explorations, 'bound')})`, wholeFlag('--bound', 0))
     .option(

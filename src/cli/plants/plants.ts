@@ -12,6 +12,7 @@ import { packageRoot } from '../../harness/package-root.js';
 import { E } from '../../spec/prelude.js';
 import { importModule } from '../../system/modules.js';
 import { UsageError } from '../../system/tools/outcome.js';
+import { splitModelName, unpinned } from '../systems/model-names.js';
 import { moduleOf } from '../systems/systems.js';
 
 /** What a system's file of planted bugs exports. */
@@ -53,8 +54,7 @@ const plantsBeside = async (module: string): Promise<PlantsOfSystem> => {
   const { plants: own, explorationPlants: explored = {} } = loaded.right as PlantsOfSystem;
   return {
     ...(own && { plants: own.map(placed) }),
-    // Such a module has one model.
-    explorationPlants: { [module]: Object.values(explored).flat().map(placed) },
+    explorationPlants: Object.fromEntries(Object.entries(explored).map(([model, list]) => [model, list.map(placed)])),
   };
 };
 
@@ -63,19 +63,28 @@ export const plants: Readonly<Record<string, readonly Plant[]>> = Object.fromEnt
   found.flatMap(({ plants: planted }, i) => (planted === undefined ? [] : [[systems[i] as string, planted]])),
 );
 
-/** Those in protocols, for the explorer, by model. Their names are `explore/MODEL/ID`. */
-export const explorationPlants: Readonly<Record<string, readonly ExplorationPlant[]>> = Object.assign(
-  { birth: birthPlants },
-  ...found.map((of) => of.explorationPlants),
-);
+/** Those in protocols, for the explorer, by the full name of the model. Their names are `explore/MODEL/ID`. */
+export const explorationPlants: Readonly<Record<string, readonly ExplorationPlant[]>> = Object.fromEntries([
+  ['birth', birthPlants],
+  ...found.flatMap(({ explorationPlants: byModel = {} }, i) =>
+    Object.entries(byModel).map(([model, list]) => [`${systems[i]}/${model}`, list]),
+  ),
+]);
 
-/** The plant `id` of the model `model`. */
-export const explorationPlantNamed = async (model: string, id: string): Promise<ExplorationPlant | undefined> => {
-  const module = moduleOf(model);
-  const known = module === undefined ? explorationPlants : ((await plantsBeside(module)).explorationPlants ?? {});
-  const name = module ?? model;
-  return Object.hasOwn(known, name) ? known[name]?.find((plant) => plant.id === id) : undefined;
+const explorationPlantsOf = async (name: string): Promise<readonly ExplorationPlant[] | undefined> => {
+  if (Object.hasOwn(explorationPlants, name)) return explorationPlants[name];
+  const { system, model } = splitModelName(name) ?? { system: name, model: name };
+  const module = moduleOf(system);
+  if (module === undefined) return undefined;
+  const { explorationPlants: byModel = {} } = await plantsBeside(module);
+  // A module that is explored by its path or its system's name may list its plants under any key.
+  if (model === system) return Object.values(byModel).flat();
+  return Object.hasOwn(byModel, model) ? byModel[model] : undefined;
 };
+
+/** The plant `id` of a model, given by its full name, a pinned bare name or a module. */
+export const explorationPlantNamed = async (model: string, id: string): Promise<ExplorationPlant | undefined> =>
+  (await explorationPlantsOf(unpinned(model)))?.find((plant) => plant.id === id);
 
 /** Those of the system of that name, or in that module; `undefined` where it has none. */
 export const plantsFor = async (system: string): Promise<readonly Plant[] | undefined> => {

@@ -3,7 +3,9 @@ import type { ActionValue, ModelImport, StateModel } from '../../checks/explorer
 import { E } from '../../spec/prelude.js';
 import type { System } from '../../system/define-system.js';
 import { type ExplorationEntry, entry } from '../../system/exploration-entry.js';
-import { importModule } from '../../system/modules.js';
+import { importModule, isModulePath } from '../../system/modules.js';
+import { UsageError } from '../../system/tools/outcome.js';
+import { splitModelName, unpinned } from './model-names.js';
 import { exportOf, isSystem, loadSystem, moduleOf, systemNames } from './systems.js';
 
 const others: Readonly<Record<string, ExplorationEntry>> = {
@@ -24,10 +26,50 @@ const others: Readonly<Record<string, ExplorationEntry>> = {
   }),
 };
 
-/** By the name on the command line. */
+const modelsOf = async (system: string): Promise<Readonly<Record<string, ExplorationEntry>>> =>
+  (await loadSystem(system))?.explorations ?? {};
+
+/** The model with this full name, or the framework's model of this name. It loads at most one system. */
+const modelWithFullName = async (name: string): Promise<ExplorationEntry | undefined> => {
+  if (Object.hasOwn(others, name)) return others[name];
+  const parts = splitModelName(name);
+  if (parts === undefined) return undefined;
+  const models = await modelsOf(parts.system);
+  return Object.hasOwn(models, parts.model) ? models[parts.model] : undefined;
+};
+
+/** The full names of all the systems' models that have the bare name `name`. */
+export const modelsCalled = async (name: string): Promise<readonly string[]> => {
+  const systems = systemNames();
+  const models = await Promise.all(systems.map(modelsOf));
+  return systems.filter((_, i) => Object.hasOwn(models[i] ?? {}, name)).map((system) => `${system}/${name}`);
+};
+
+/** The full names that `name` may mean. A pinned name and a system's own name have one meaning. */
+const meaningsOf = async (name: string): Promise<readonly string[]> => {
+  for (const full of [unpinned(name), `${name}/${name}`])
+    if ((await modelWithFullName(full)) !== undefined) return [full];
+  return isModulePath(name) ? [] : modelsCalled(name);
+};
+
+/** The full name of the model `name`, or `name` if no named system has it. Throws a `UsageError` if it is ambiguous. */
+export const fullModelName = async (name: string): Promise<string> => {
+  const meanings = await meaningsOf(name);
+  if (meanings.length > 1)
+    throw new UsageError(`Several systems have a model "${name}": choose from ${meanings.join(', ')}.`);
+  return meanings[0] ?? name;
+};
+
+/** Every model that has a name here, by its bare name if that selects it, otherwise by its full name. */
 export const loadExplorations = async (): Promise<Readonly<Record<string, ExplorationEntry>>> => {
-  const systems = await Promise.all(systemNames().map((name) => loadSystem(name)));
-  return Object.assign({}, ...systems.map((system) => system?.explorations), others);
+  const found: Record<string, ExplorationEntry> = {};
+  for (const system of systemNames()) {
+    for (const [name, model] of Object.entries(await modelsOf(system))) {
+      const full = `${system}/${name}`;
+      found[(await meaningsOf(name)).join() === full ? name : full] = model;
+    }
+  }
+  return { ...found, ...others };
 };
 
 type Explored = System | ExplorationEntry | StateModel<never>;
@@ -42,7 +84,7 @@ const exploredIn = (module: string): Promise<Explored> =>
 
 /** The file and the export that are the model `name`; `undefined` unless a module exports it as it is. */
 export const importOf = async (name: string): Promise<ModelImport | undefined> => {
-  const module = Object.hasOwn(await loadExplorations(), name) ? undefined : moduleOf(name);
+  const module = (await meaningsOf(name)).length > 0 ? undefined : moduleOf(name);
   if (module === undefined) return undefined;
   const [from = ''] = module.split('#');
   const [explored, exports] = [await exploredIn(module), await importModule(from)];
@@ -62,12 +104,8 @@ const explorationIn = async (module: string): Promise<ExplorationEntry | undefin
 
 /** The exploration of that name, or in that module; `undefined` where there is none. */
 export const explorationNamed = async (name: string): Promise<ExplorationEntry | undefined> => {
-  if (Object.hasOwn(others, name)) return others[name];
-  // Each thread of an exploration comes here: no more is loaded than is needed. The last system of a name counts.
-  for (const systemName of [...systemNames()].reverse()) {
-    const system = await loadSystem(systemName);
-    if (system !== undefined && Object.hasOwn(system.explorations, name)) return system.explorations[name];
-  }
+  const named = await modelWithFullName(await fullModelName(name));
+  if (named !== undefined) return named;
   const module = moduleOf(name);
   return module === undefined ? undefined : explorationIn(module);
 };

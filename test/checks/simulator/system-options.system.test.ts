@@ -85,4 +85,13 @@ describe('a run', () => {
     expect(await hashOf({ changes: true })).toBe(changing);
     expect(await hashOf({ systemOptions: { changes: false } })).not.toBe(changing);
   });
+
+  it('transfers leadership if the option is set, as it does with the alias', async () => {
+    const system = await ironrsm.simulated();
+    const hashOf = async (options: Partial<RunOptions>) =>
+      (await simulate(system, { ...run, steps: 300, changes: false, ...options })).traceHash;
+    const transferring = await hashOf({ systemOptions: { handOvers: true } });
+    expect(await hashOf({ handOvers: true })).toBe(transferring);
+    expect(await hashOf({})).not.toBe(transferring);
+  });
 });
