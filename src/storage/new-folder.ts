@@ -10,7 +10,8 @@ import { writeSnapshot } from './snapshot.js';
 
 /**
  * Makes it: on the disk when this returns. `state` is a protocol's, without what constants give, in the form
- * that `stateVersion` and `protocolVersion` name. `Left`: one sentence; what is in a folder that is not empty stays as it is.
+ * that `stateVersion` and `protocolVersion` name. `Left`: one sentence; what is in a folder that is not empty stays as
+ * it is.
  */
 export const makeNodeFolder = (
   disk: Disk,

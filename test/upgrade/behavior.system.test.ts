@@ -27,7 +27,7 @@ describe.each(systemNames())('the protocol of %s', (name) => {
     const system = (await loadSystem(name)) as AnySystem;
     const current = currentVersion(await system.definition());
     if (!existsSync(fileOf(name, current)) && process.env.RECORD_BEHAVIOR === '1')
-      writeFileSync(fileOf(name, current), brotliCompressSync(JSON.stringify(await record(system, 8))));
+      writeFileSync(fileOf(name, current), brotliCompressSync(JSON.stringify(await record(system, 16))));
     expect(existsSync(fileOf(name, current)), `Run this test with RECORD_BEHAVIOR=1 to record version ${current}`).toBe(
       true,
     );

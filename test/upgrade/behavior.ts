@@ -61,8 +61,8 @@ const right = <A>(result: E.Either<unknown, A>): A => {
   return result.right;
 };
 
-/** The paths, two levels deep, at which a step changed the state. */
-const changedFields = (before: unknown, after: unknown, depth = 2): readonly string[] => {
+/** The paths, four levels deep, at which a step changed the state. */
+const changedFields = (before: unknown, after: unknown, depth = 4): readonly string[] => {
   if (before === after) return [];
   if (depth === 0 || after?.constructor !== Object || before?.constructor !== Object) return [''];
   const old = before as Readonly<Record<string, unknown>>;
