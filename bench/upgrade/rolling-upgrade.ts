@@ -1,7 +1,7 @@
 /**
- * A rolling upgrade under load. Three nodes of an earlier build are replaced one at a time by nodes of this build, while
- * clients of both builds increment one counter. The first node is killed with SIGKILL, so this build must replay its
- * WAL; it is also the first leader of IronRSM, and the first owner of the counter in IronKV.
+ * A rolling upgrade under load. Three nodes of an earlier build are replaced one at a time by nodes of this build,
+ * while clients of both builds increment one counter. The first node is killed with SIGKILL, so this build must replay
+ * its WAL; it is also the first leader of IronRSM, and the first owner of the counter in IronKV.
  */
 import { packageRoot } from '../../src/harness/package-root.js';
 import { ProcessCluster } from '../../src/harness/processes/process-cluster.js';
@@ -13,7 +13,7 @@ import { type Increment, Load, longestPauseMs, mistakeIn } from '../restarts/loa
 import { earlierBuild } from './earlier-build.js';
 import { processorWaitMs } from './processor-time.js';
 
-/** Keys of IronKV wait for their host, which can take a minute to start on a busy machine. A late answer is not lost. */
+/** Keys of IronKV wait for their host, which can take a minute to start on a busy machine. */
 const patience = { timeoutMs: 600_000 };
 
 /** What to upgrade. */

@@ -1,6 +1,6 @@
 /**
- * Recordings of what a protocol does: steps from simulations, each with the packets and states that it led to. Replaying
- * one needs neither the simulator nor host code, so only a change of the protocol or its messages can make it differ.
+ * Recordings of what a protocol does: steps from simulations, each with the packets and states that it led to.
+ * A replay needs neither the simulator nor host code, so only a change of the protocol or its messages can fail it.
  */
 import { crc32 } from 'node:zlib';
 import { faultNames, storageFaults } from '../../src/checks/simulator/faults/faults.js';
