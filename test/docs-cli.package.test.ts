@@ -24,6 +24,6 @@ describe('the CLI reference', () => {
     onTestFinished(() => rmSync(directory, { recursive: true }));
     const stale = join(directory, 'cli.md');
     writeFileSync(stale, readFileSync(reference, 'utf8').replace(/^\| `--data-dir .*\n/m, ''));
-    expect(check(stale)).toEqual({ status: 1, stderr: expect.stringContaining('npm run docs:cli') });
+    expect(check(stale)).toEqual({ status: 1, stderr: expect.stringContaining('does not match the commands') });
   });
 });
