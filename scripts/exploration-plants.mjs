@@ -1,5 +1,5 @@
 /**
- * Plants every bug that is meant for the explorer, one at a time, and writes the tables of docs/exploration.md:
+ * Plants every bug that is meant for the explorer, one at a time, and prints a table for each model:
  * `npm run campaign:exploration`, or `node scripts/exploration-plants.mjs MODEL` for one model.
  */
 import { spawnSync } from 'node:child_process';

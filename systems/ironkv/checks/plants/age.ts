@@ -1,4 +1,4 @@
-/** Bugs of the age of requests (README.md, "What was given up happened before that, or never"). */
+/** Bugs of the age of requests (README.md, "An abandoned request never executes late"). */
 import { control, hostFile, hunt, type KvHunt, type KvPlant, protocol } from './places.js';
 
 /** Clients that soon give up, and use few keys over a slow network. */

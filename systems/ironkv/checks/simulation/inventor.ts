@@ -1,6 +1,6 @@
 /**
- * A client of IronKV that breaks the rules: it invents sessions, to let those of others expire (README.md, "A client
- * that breaks the rules").
+ * A client of IronKV that breaks the rules: it invents sessions, to let those of others expire (README.md,
+ * "Misbehaving clients").
  */
 import type { Random } from '../../../../src/checks/simulator/random.js';
 import type { ClientIo, ClientProgram } from '../../../../src/checks/simulator/simulated-system.js';
