@@ -1,8 +1,5 @@
-/**
- * A main loop that sends what was refused, once it has told of the refusal: the loop's word is not taken for it. A long
- * test for its process alone: no other may meet that loop.
- */
-import { expect, it, vi } from 'vitest';
+/** The simulator counts what leaves a node, so it notices a main loop that sends the packets of a refused step. */
+import { afterAll, expect, it, vi } from 'vitest';
 import { Recorder } from '../../../src/checks/counterexamples/recorder.js';
 import { execute } from '../../../src/checks/counterexamples/scheduled-run.js';
 import { simulate } from '../../../src/checks/simulator/simulator.js';
@@ -10,7 +7,15 @@ import type { LoopParts } from '../../../src/host/main-loop.js';
 import type { LockTypes } from '../../lock/lock.js';
 import { firstSeed, greedyLock, run } from '../../refinement/broken-systems.js';
 
-const late = vi.hoisted(() => ({ releases: false }));
+// Test files share a process: the simulator must be loaded again to see the mock, and once more to forget it.
+const late = vi.hoisted(() => {
+  vi.resetModules();
+  return { releases: false };
+});
+afterAll(() => {
+  vi.doUnmock('../../../src/host/main-loop.js');
+  vi.resetModules();
+});
 
 vi.mock('../../../src/host/main-loop.js', async (original) => {
   const { MainLoop } = await original<typeof import('../../../src/host/main-loop.js')>();
