@@ -1,6 +1,6 @@
 /** The parts that clients of sessions are made of. */
 import fc from 'fast-check';
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { drawToken } from '../../src/client/draw-token.js';
 import { RetryClock } from '../../src/client/retry-clock.js';
 import { SessionWindow } from '../../src/client/session-window.js';
@@ -110,17 +110,16 @@ describe('the clock of a client', () => {
 
 describe('a client with a timer', () => {
   it('is woken in time for what was sent after it was asked', async () => {
+    vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout', 'performance'] });
+    onTestFinished(() => void vi.useRealTimers());
     let onWake: () => void = () => undefined;
-    let woken: () => void = () => undefined;
-    const wakes = new Promise<void>((resolve) => {
-      woken = resolve;
-    });
+    let wakes = 0;
     const port = {
       wakeAtMs: Infinity,
       request: () => 1,
       onTime: () => {
         port.wakeAtMs = Infinity;
-        woken();
+        wakes++;
       },
       onSettled: () => undefined,
       onWake: (callback: () => void) => {
@@ -133,7 +132,10 @@ describe('a client with a timer', () => {
     client.ask('asked', 5000, () => undefined);
     port.wakeAtMs = performance.now() + 5;
     onWake();
-    await wakes;
+    vi.advanceTimersByTime(4);
+    expect(wakes).toBe(0);
+    vi.advanceTimersByTime(1);
+    expect(wakes).toBe(1);
     await client.close();
   });
 });

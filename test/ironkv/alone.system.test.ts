@@ -8,17 +8,18 @@ import { ironkvSimulation } from '../../systems/ironkv/checks/simulation/simulat
 import { ironkvNodes } from '../../systems/ironkv/refinement/nodes.js';
 import type { KvTypes } from '../../systems/ironkv/refinement/types.js';
 import type { KvMessage } from '../../systems/ironkv/shared/messages.js';
+import { sized } from '../campaign-size.js';
 import { administrator, bytes, clientAt, HostCluster, hostAt, RecordingIo, session, set } from './host-cluster.js';
 
 const definition = alone(ironkvNodes);
 
-test('under all faults they keep every promise, and answer and move ranges once these heal (seeds 1 to 12)', async () => {
+test('under all faults they keep every promise, and answer and move ranges once these heal', async () => {
   // Nothing of a simulation looks at the host but its definition.
   const simulation = { ...ironkvSimulation, definition } as unknown as SimulatedSystem<Alone<KvTypes>>;
   const faults = faultNames.filter((name) => name !== 'crash');
   const reached = new Set<string>();
   let livenessSteps = 0;
-  for (let seed = 1; seed <= 12; seed++) {
+  for (let seed = 1; seed <= sized(3, 12); seed++) {
     const result = await simulate(simulation, { seed, steps: 300, faults, nodes: undefined });
     expect(result.found, `seed ${seed}`).toBeUndefined();
     for (const [goal, times] of Object.entries(result.reached)) if (times > 0) reached.add(goal);

@@ -6,6 +6,7 @@ import type { Command } from '../../systems/ironkv/shared/commands.js';
 import { delegateOf } from '../../systems/ironkv/shared/delegate.js';
 import { kvCodec, kvSchema } from '../../systems/ironkv/shared/messages.js';
 import { defaultSizes } from '../../systems/ironkv/shared/sizes.js';
+import { sized } from '../campaign-size.js';
 import {
   administrator,
   bytes,
@@ -140,7 +141,7 @@ describe('commands', () => {
         expect(answer?.tag === 'reply' && answer.outcome).toMatchObject({ tag: 'value', value });
         expect(cluster.host().table.size).toBe(1);
       }),
-      { numRuns: 50 },
+      { numRuns: sized(15, 50) },
     );
   });
 
@@ -437,7 +438,7 @@ describe('a host', () => {
           cluster.step();
         }
       }),
-      { numRuns: 200 },
+      { numRuns: sized(60, 200) },
     );
   });
 });

@@ -5,6 +5,7 @@ import { LoadSample } from '../../systems/ironkv/host/load-sample.js';
 import { OrderedTable } from '../../systems/ironkv/host/ordered-table.js';
 import { wireMax } from '../../systems/ironkv/shared/messages.js';
 import { defaultSizes } from '../../systems/ironkv/shared/sizes.js';
+import { sized } from '../campaign-size.js';
 
 /** Few texts, so that operations meet; with the empty one, bytes at both ends and prefixes of each other. */
 const someKey = fc.string({ unit: fc.constantFrom('\0', 'a', 'b', 'ÿ'), maxLength: 3 });
@@ -46,7 +47,7 @@ describe('the ordered table', () => {
         }
         agrees(table, model, lo, hi);
       }),
-      { numRuns: 300 },
+      { numRuns: sized(60, 300) },
     );
   });
 
@@ -73,7 +74,7 @@ describe('the ordered table', () => {
         agrees(table, model, text(lo), null);
         for (const key of model.keys()) expect(table.get(key)).toBe(model.get(key));
       }),
-      { numRuns: 30 },
+      { numRuns: sized(6, 30) },
     );
   });
 
@@ -118,7 +119,7 @@ describe('the delegation map', () => {
           expect(entries[i - 1]?.host).not.toBe(entries[i]?.host);
         }
       }),
-      { numRuns: 1000 },
+      { numRuns: sized(200, 1000) },
     );
   });
 
@@ -137,7 +138,7 @@ describe('the delegation map', () => {
           expect(map.ownsAny(host, lo, hi)).toBe(met.some((e) => e.host === host));
         }
       }),
-      { numRuns: 500 },
+      { numRuns: sized(100, 500) },
     );
   });
 
@@ -251,7 +252,7 @@ describe('the load', () => {
           expect(cutsOfAll).toBeLessThanOrEqual(wireMax.cuts);
         },
       ),
-      { numRuns: 300 },
+      { numRuns: sized(60, 300) },
     );
   });
 });

@@ -16,6 +16,7 @@ import { ironkvProtocol } from '../../systems/ironkv/protocol/protocol.js';
 import { ironkvDefinition } from '../../systems/ironkv/refinement/host.js';
 import type { Outcome } from '../../systems/ironkv/shared/commands.js';
 import type { KvMessage } from '../../systems/ironkv/shared/messages.js';
+import { sized } from '../campaign-size.js';
 import { RandomWalk } from './random-walk.js';
 
 const faults = faultNames.filter((name) => name !== 'crash');
@@ -77,7 +78,7 @@ test('in an ordered session what was asked took effect before the answer to what
   expect(judged(new Sequence())).toBe('not');
 });
 
-test('some steps are cut short by long values (seeds 540 to 551)', async () => {
+test('some steps are cut short by long values', async () => {
   let cut = 0;
   const take = Intake.prototype.take;
   const spy = vi.spyOn(Intake.prototype, 'take').mockImplementation(function (this: Intake, io) {
@@ -87,7 +88,7 @@ test('some steps are cut short by long values (seeds 540 to 551)', async () => {
     return packets;
   });
   let [receiveMax, stepBytesMax] = [0, 0];
-  for (let seed = 540; seed < 552; seed++) {
+  for (let seed = 540; seed < 552 && cut === 0; seed++) {
     const drawn: typeof ironkvSimulation = {
       ...ironkvSimulation,
       draw: (random, options) => {
@@ -121,7 +122,7 @@ test('a seed gives the same run twice', async () => {
 });
 
 test('hosts that crash leave nothing wrong behind', async () => {
-  for (let seed = 700; seed < 706; seed++) {
+  for (let seed = 700; seed < sized(702, 706); seed++) {
     const result = await simulate(ironkvSimulation, { seed, steps: 300, faults: ['crash', 'loss'], nodes: undefined });
     expect(result.found, `seed ${seed}`).toBeUndefined();
   }
@@ -157,7 +158,7 @@ test('a host that takes orders from strangers is caught before it answers', asyn
     const { found } = await simulate({ ...ironkvSimulation, definition }, options);
     if (found === undefined) continue;
     expect(found).toMatchObject({ check: 'SEC', code: 'STRANGER_CHANGED_HOST', stoppedBeforeRelease: true });
-    if (++caught === 4) return;
+    if (++caught === sized(1, 4)) return;
   }
   throw new Error('too few strangers gave orders');
 });

@@ -7,6 +7,7 @@ import { commandSchemaOf, isRead } from '../../src/key-value/commands.js';
 import { resultOf } from '../../systems/ironkv/protocol/contents.js';
 import { initHost } from '../../systems/ironkv/protocol/state.js';
 import type { Command, KeyCommand } from '../../systems/ironkv/shared/commands.js';
+import { sized } from '../campaign-size.js';
 import { bytes, get, HostCluster, hostAt, set, short } from './host-cluster.js';
 
 const lend = (key: string, ttlMs: number | null, value = 'v'): Command => ({
@@ -158,6 +159,6 @@ test('a host does what the language says, for any command on any key', () => {
         expect(ask(command)).toBe(short(answer));
       }
     }),
-    { numRuns: 500 },
+    { numRuns: sized(150, 500) },
   );
 });

@@ -7,6 +7,7 @@ import { type Alone, alone } from '../../src/refinement/run/alone.js';
 import { ironrsmSimulation } from '../../systems/ironrsm/checks/simulation/simulation.js';
 import { ironrsmNodes } from '../../systems/ironrsm/nodes.js';
 import type { RsmTypes } from '../../systems/ironrsm/refinement/types.js';
+import { campaignOnly, sized } from '../campaign-size.js';
 
 // The rest of a simulation looks at clients and at protocol states, which are the same.
 const simulationOf = (nodes: typeof ironrsmNodes) =>
@@ -15,17 +16,20 @@ const simulationOf = (nodes: typeof ironrsmNodes) =>
 describe.each([
   ['as they are', simulationOf(ironrsmNodes)],
   // Batches of a simulation are short. And whatever a system says here must cost neither safety nor progress.
-  ['and put off whatever they can', simulationOf({ ...ironrsmNodes, answersFirst: () => true })],
+  ...campaignOnly(['and put off whatever they can', simulationOf({ ...ironrsmNodes, answersFirst: () => true })]),
 ])('replicas that run their protocol by themselves, %s', (_, simulation) => {
   const reached = new Map<string, number>();
 
   // Without progress after the faults a run finds something, too.
-  it.each(Array.from({ length: 8 }, (_, i) => i + 1))('are right and live in 600 steps of seed %i', async (seed) => {
-    const run = await simulate(simulation, { seed, steps: 600, faults: faultNames, nodes: undefined });
-    expect(run.found).toBeUndefined();
-    expect(run.livenessSteps).toBeGreaterThan(0);
-    for (const [goal, count] of Object.entries(run.reached)) reached.set(goal, (reached.get(goal) ?? 0) + count);
-  });
+  it.each(Array.from({ length: sized(3, 8) }, (_, i) => i + 1))(
+    'are right and live in 600 steps of seed %i',
+    async (seed) => {
+      const run = await simulate(simulation, { seed, steps: 600, faults: faultNames, nodes: undefined });
+      expect(run.found).toBeUndefined();
+      expect(run.livenessSteps).toBeGreaterThan(0);
+      for (const [goal, count] of Object.entries(run.reached)) reached.set(goal, (reached.get(goal) ?? 0) + count);
+    },
+  );
 
   it('executed, changed views, proposed again what an earlier ballot had, and caught up in both ways', () => {
     const goals = ['executed request', 'view change', 'inherited vote or filled gap', 'truncation'];

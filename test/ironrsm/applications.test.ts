@@ -23,6 +23,7 @@ import {
 import { heldToContract } from '../../src/replication/shared/contract.js';
 import { natMax } from '../../src/spec/nat.js';
 import { E } from '../../src/spec/prelude.js';
+import { sized } from '../campaign-size.js';
 
 const bytes = (text: string): Uint8Array => Buffer.from(text, 'latin1');
 
@@ -306,7 +307,7 @@ describe('the key-value application', () => {
           reached.add(reply.tag === 'failed' ? reply.error : reply.tag === 'done' ? `done ${reply.done}` : reply.tag);
         }
       }),
-      { numRuns: 500 },
+      { numRuns: sized(150, 500) },
     );
     const goals = [
       'NOT_AN_INTEGER',
@@ -345,7 +346,7 @@ describe('the key-value application', () => {
         expect(firstDifference(many.state, state)).toBeUndefined();
         expect(contents(before, 9)).toEqual(untouched);
       }),
-      { numRuns: 1000 },
+      { numRuns: sized(300, 1000) },
     );
     expect([...taken]).toEqual(expect.arrayContaining(['get', 'set', 'delete', 'increment', 'expire', 'setWithTtl']));
   });

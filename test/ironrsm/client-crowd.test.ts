@@ -2,6 +2,7 @@
 import { describe, expect, it } from 'vitest';
 import { ClientCore, type Outcome } from '../../systems/ironrsm/client/client.js';
 import type { RsmMessage } from '../../systems/ironrsm/shared/messages.js';
+import { sized } from '../campaign-size.js';
 import {
   type Faults,
   ModelRun,
@@ -106,7 +107,7 @@ describe('a client that believes that requests may be larger than they may', () 
     ['unordered', false],
     ['ordered', true],
   ])('has each operation executed once, in smaller requests (%s)', (_, ordered) => {
-    for (let seed = 1; seed <= 40; seed++) {
+    for (let seed = 1; seed <= sized(8, 40); seed++) {
       const run = new ModelRun(seed, lossy, { ordered, window: 4, requestBytesMax: 65_536 }, seed % 2 === 0);
       const texts = Array.from({ length: 60 }, (__, i) => `v${i}`.padEnd(150 + (i % 7) * 30, '.'));
       // One that no cluster of this kind takes, among others.

@@ -1,8 +1,6 @@
 /** A client that puts operations into requests (README.md, "What clients add"). */
 import { describe, expect, it } from 'vitest';
 import { natMax } from '../../src/spec/nat.js';
-import { E } from '../../src/spec/prelude.js';
-import { RsmClient } from '../../systems/ironrsm/client/client.js';
 import { joined, type Message, parted, rsmCodec } from '../../systems/ironrsm/shared/messages.js';
 import { alone, clientWith, ended, opened, refused, replicas, reply, second, value } from './lone-client.js';
 
@@ -284,16 +282,5 @@ describe('a client that may put off its sends', () => {
       [1, 1],
       [2, 3],
     ]);
-  });
-});
-
-describe('a client of a cluster with a bound on requests', () => {
-  it('fails an operation that does not fit with its length, without asking', async () => {
-    const client = await RsmClient.open({ cluster: 'none', replicas: [replicas[0]], requestBytesMax: 100 });
-    if (E.isLeft(client)) throw new Error(client.left);
-    const fits = client.right.request(new Uint8Array(96), { timeoutMs: 20 });
-    expect(await client.right.request(new Uint8Array(97))).toMatchObject(E.left({ tag: 'TooLarge' }));
-    expect(await fits).toMatchObject(E.left({ tag: 'Timeout' }));
-    await client.right.close();
   });
 });

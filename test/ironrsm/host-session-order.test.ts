@@ -6,6 +6,7 @@ import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { UseOrder } from '../../systems/ironrsm/host/use-order.js';
 import type { Request } from '../../systems/ironrsm/shared/messages.js';
+import { sized } from '../campaign-size.js';
 import { answers, close, execute, LoneReplica, open, valueWith } from './lone-replica.js';
 import { anyRecorder, recorder } from './recorder.js';
 
@@ -160,7 +161,7 @@ describe('the sessions of a replica', () => {
         for (const text of lone.executed) times.set(text, (times.get(text) ?? 0) + 1);
         for (const [text, count] of times) expect(count).toBe(Number(text.split('/')[1]) % 3);
       }),
-      { numRuns: 60 },
+      { numRuns: sized(25, 60) },
     );
     for (const tag of ['opened', 'noRoom', 'ended', 'reply', 'REPLY_GONE']) expect(met).toContain(tag);
   });

@@ -4,6 +4,7 @@ import { networks } from '../../src/protocol/network.js';
 import { O } from '../../src/spec/prelude.js';
 import { lockInvariants } from '../../systems/lock/invariants.js';
 import { lockProtocol, type Node, type NodeStep } from '../../systems/lock/protocol.js';
+import { sized } from '../campaign-size.js';
 import {
   a,
   b,
@@ -23,14 +24,14 @@ describe.each(networks)('a lock on a network that is $name', (network) => {
       fc.property(choices, fc.integer({ min: 1, max: 400 }), (choose, moves) => {
         expect(judgedBehavior(lockProtocol, network, choose, moves).violation).toBeUndefined();
       }),
-      { numRuns: 40 },
+      { numRuns: sized(12, 40) },
     );
   });
 
   test('goes round, and sometimes takes every kind of step that this network can bring about', () => {
     const reached = new Set<NodeStep['tag']>();
     let epochsMax = 0;
-    for (let seed = 1; seed <= 5; seed++) {
+    for (let seed = 1; seed <= sized(3, 5); seed++) {
       const { taken, epochs } = judgedBehavior(lockProtocol, network, seededChoices(seed), 1_500);
       for (const tag of taken.keys()) reached.add(tag);
       epochsMax = Math.max(epochsMax, epochs);
@@ -162,6 +163,6 @@ describe('a control, equivalent to the lock', () => {
     const slow = mutant((s, step) =>
       step.tag === 'grant' && s.role.tag === 'holding' && step.timeMs < s.role.grantAtMs + 30 ? O.none : undefined,
     );
-    for (const control of [patient, slow]) expect(caught(control)).toBeUndefined();
+    for (const control of [patient, slow]) expect(caught(control, sized(3, 20))).toBeUndefined();
   });
 });

@@ -5,6 +5,7 @@ import type { EndPoint } from '../../src/spec/endpoint.js';
 import { E } from '../../src/spec/prelude.js';
 import { type LockAction, LockHost } from '../../systems/lock/host.js';
 import { type LockMessage, lockCodec } from '../../systems/lock/messages.js';
+import { sized } from '../campaign-size.js';
 import { judgedHosts, TestNode } from './host-cluster.js';
 import { a, b, choices, configuration, seededChoices, stranger } from './sample.js';
 
@@ -59,7 +60,7 @@ describe('a host of the lock', () => {
       fc.property(choices, fc.integer({ min: 1, max: 200 }), (choose, moves) => {
         expect(judgedHosts(choose, moves).violation).toBeUndefined();
       }),
-      { numRuns: 40 },
+      { numRuns: sized(12, 40) },
     );
   });
 

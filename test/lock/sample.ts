@@ -112,8 +112,8 @@ export const seededChoices = (seed: number): Choose => {
 };
 
 /** The first violation of a mutant in a few seeded behaviors on each network. */
-export const caught = (protocol: LockProtocol): Violation | undefined => {
-  for (let seed = 1; seed <= 20; seed++) {
+export const caught = (protocol: LockProtocol, seeds = 20): Violation | undefined => {
+  for (let seed = 1; seed <= seeds; seed++) {
     for (const network of networks) {
       const { violation } = judgedBehavior(protocol, network, seededChoices(seed), 400);
       if (violation !== undefined) return violation;

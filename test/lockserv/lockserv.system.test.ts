@@ -11,13 +11,14 @@ import type { ExplorationEntry } from '../../src/system/exploration-entry.js';
 import { LockServHost } from '../../systems/lockserv/host.js';
 import { lockServService } from '../../systems/lockserv/spec.js';
 import { lockServ } from '../../systems/lockserv/system.js';
+import { sized } from '../campaign-size.js';
 import { made, run, shrunkFully } from '../refinement/broken-systems.js';
 
 const mutualExclusion = 'at most one agent holds the lock';
 
-const firstFound = async (faults: readonly FaultName[]) => {
+const firstFound = async (faults: readonly FaultName[], seeds = 30) => {
   const system = await lockServ.simulated();
-  for (let seed = 1; seed <= 30; seed++) {
+  for (let seed = 1; seed <= seeds; seed++) {
     const { found } = await simulate(system, run(seed, 500, faults));
     if (found !== undefined) return found;
   }
@@ -26,7 +27,7 @@ const firstFound = async (faults: readonly FaultName[]) => {
 
 describe('LockServ', () => {
   it.each([async, flaky])('keeps its lock to one agent on a network that is $name', async (network) => {
-    expect(await firstFound(faultsOf(network))).toBeUndefined();
+    expect(await firstFound(faultsOf(network), sized(6, 30))).toBeUndefined();
   });
 
   it('has two holders where packets come twice, in a counterexample of a few steps', async () => {

@@ -5,6 +5,7 @@ import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { clusterIdOf, type Frame, readFrame } from '../../src/network/frame.js';
 import { E } from '../../src/spec/prelude.js';
+import { sized } from '../campaign-size.js';
 import { messageOf } from './chunks.js';
 import { a, b, c, calm, LossyNetwork, sendBlob, takeBlobs } from './lossy-network.js';
 
@@ -47,7 +48,7 @@ describe('a large message', () => {
         expect(network.time.nextMs).toBe(Infinity);
         again += from.counters.chunksSentAgain;
       }),
-      { numRuns: 25, seed: 20_261_121 },
+      { numRuns: sized(8, 25), seed: 20_261_121 },
     );
     expect(again).toBeGreaterThan(0);
   });
@@ -80,7 +81,7 @@ describe('a large message', () => {
           gone += chunkedGivenUp;
         },
       ),
-      { numRuns: 40, seed: 20_261_121 },
+      { numRuns: sized(12, 40), seed: 20_261_121 },
     );
     expect(gone).toBeGreaterThan(0);
   });

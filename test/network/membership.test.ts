@@ -1,4 +1,5 @@
 import { describe, expect, test } from 'vitest';
+import { SimulatedNetwork } from '../../src/checks/simulator/simulated-network.js';
 import { codecOf } from '../../src/network/codec/message-codec.js';
 import { schema } from '../../src/network/codec/schema.js';
 import { clusterIdOf, frameHeadOf, outsider, type Speaker, writeBundle } from '../../src/network/frame.js';
@@ -89,7 +90,13 @@ describe('the transport of a member', () => {
   const codec = codecOf(schema((S) => S.struct({ n: S.nat })));
   const opened = async () => {
     const transport = await openTransport({
-      ...{ bind: { address: '127.0.0.1' }, clusterName: 'c', codec, member: true },
+      ...{
+        bind: endPoint('127.0.0.1:1'),
+        dgram: new SimulatedNetwork(() => undefined).dgram,
+        clusterName: 'c',
+        codec,
+        member: true,
+      },
       ...{ datagramBytesMax: 1200, inboxMessagesMax: 100, messageIdBase: 0, nowMs: () => 0 },
     });
     if (E.isLeft(transport)) throw new Error(transport.left);

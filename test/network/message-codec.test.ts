@@ -5,6 +5,7 @@ import { arbitraryOf } from '../../src/checks/simulator/arbitrary.js';
 import { codecOf } from '../../src/network/codec/message-codec.js';
 import { guardOf, schema } from '../../src/network/codec/schema.js';
 import { E } from '../../src/spec/prelude.js';
+import { sized } from '../campaign-size.js';
 import { type SampleMessage, sampleSchema } from './sample-messages.js';
 
 const codec = codecOf(sampleSchema);
@@ -81,7 +82,7 @@ describe('the codec', () => {
         expect(guard.is(result.right)).toBe(true);
         expect(Buffer.compare(codec.encode(result.right), bytes)).toBe(0);
       }),
-      { numRuns: 10_000 },
+      { numRuns: sized(2000, 10_000) },
     );
     expect(accepted).toBeGreaterThan(100);
   });
@@ -141,7 +142,7 @@ describe('the codec', () => {
 
   test('never writes again to bytes that it returned, and returns them exactly sized', () => {
     const made = fc
-      .sample(messages, { numRuns: 3_000, seed: 7 })
+      .sample(messages, { numRuns: sized(1000, 3_000), seed: 7 })
       .map((message) => ({ message, bytes: codec.encode(message) }));
     for (const { message, bytes } of made) {
       expect(Object.keys(bytes).length).toBe(bytes.length);

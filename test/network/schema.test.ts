@@ -6,6 +6,7 @@ import { codecOf } from '../../src/network/codec/message-codec.js';
 import { eqOf, guardOf, schema } from '../../src/network/codec/schema.js';
 import { WireError, wireOf } from '../../src/network/codec/wire.js';
 import { E } from '../../src/spec/prelude.js';
+import { sized } from '../campaign-size.js';
 import { type SampleMessage, sampleSchema } from './sample-messages.js';
 
 const guard = guardOf(sampleSchema);
@@ -79,7 +80,7 @@ describe('a schema', () => {
         expect(writes(value)).toBe(guard.is(value));
         if (guard.is(value)) accepted++;
       }),
-      { numRuns: 5_000 },
+      { numRuns: sized(1000, 5_000) },
     );
     expect(accepted).toBeGreaterThan(0);
   });
@@ -95,7 +96,7 @@ describe('a schema', () => {
         expect(guard.is(value.right)).toBe(true);
         expect(Buffer.compare(codec.encode(value.right), bytes)).toBe(0);
       }),
-      { numRuns: 5_000 },
+      { numRuns: sized(1000, 5_000) },
     );
     expect(accepted).toBeGreaterThan(0);
   });

@@ -5,6 +5,7 @@ import { fileURLToPath, pathToFileURL } from 'node:url';
 import { suiteOf } from 'ironkeel/vitest';
 import { afterAll, describe, expect, it } from 'vitest';
 import type { tickets } from '../../templates/project/system.js';
+import { isCampaign } from '../campaign-size.js';
 
 const root = fileURLToPath(new URL('../..', import.meta.url));
 const template = join(root, 'templates', 'project');
@@ -15,7 +16,7 @@ const folder = mkdtempSync(join(root, '.ironkeel', 'new-system-'));
 afterAll(() => rmSync(folder, { recursive: true, force: true }));
 
 /** The cases of the new project's suite that fail once `find` in `file` is `replace`, with what they say. */
-const failuresWith = async (name: string, file: string, find: string, replace: string) => {
+const failuresWith = async (name: string, file: string, find: string, replace: string, only = /./) => {
   const project = join(folder, name);
   mkdirSync(project);
   for (const one of readdirSync(template).filter((each) => each.endsWith('.ts') && !each.endsWith('.test.ts'))) {
@@ -26,6 +27,7 @@ const failuresWith = async (name: string, file: string, find: string, replace: s
   const made = (await import(pathToFileURL(join(project, 'system.ts')).href)) as { tickets: typeof tickets };
   const failures = new Map<string, string>();
   for (const { name: title, run } of suiteOf(await made.tickets.simulated(), { runs: 10, steps: 300 }).cases) {
+    if (!only.test(title)) continue;
     try {
       await run();
     } catch (error) {
@@ -36,19 +38,26 @@ const failuresWith = async (name: string, file: string, find: string, replace: s
 };
 
 describe('the suite of a new system', () => {
-  it('has nothing to say of it as it is', async () => {
-    expect([...(await failuresWith('whole', 'protocol.ts', '', ''))]).toEqual([]);
-  });
+  if (isCampaign)
+    it('has nothing to say of it as it is', async () => {
+      expect([...(await failuresWith('whole', 'protocol.ts', '', ''))]).toEqual([]);
+    });
 
   it('finds a component that was forgotten', async () => {
     const given = "  table(\n    'given',\n    (h) => h.given,\n    (s) => s.given,\n  ),\n";
-    const failures = await failuresWith('component', 'refinement.ts', given, '');
+    const failures = await failuresWith('component', 'refinement.ts', given, '', /sees every part/);
     expect(failures.get("the judge of a host sees every part of the protocol's state")).toContain('given');
   });
 
   it('finds an action that lets hosts ignore everything', async () => {
     const skip = "    skip: on('pass', (s) => ({ state: s, sends: [] })),\n";
-    const failures = await failuresWith('ignore', 'protocol.ts', '    note: on(', `${skip}    note: on(`);
+    const failures = await failuresWith(
+      'ignore',
+      'protocol.ts',
+      '    note: on(',
+      `${skip}    note: on(`,
+      /without effect/,
+    );
     expect(failures.get('no packet may be taken without effect that an action is for')).toContain(
       'skip may take a pass without effect that note is for',
     );

@@ -4,6 +4,7 @@ import { describe, expect, test } from 'vitest';
 import { leafKeysMax } from '../../src/protocol/maps/ordered-map/node.js';
 import { OrderedMap } from '../../src/protocol/maps/ordered-map.js';
 import { PersistentMap } from '../../src/protocol/maps/persistent-map.js';
+import { sized } from '../campaign-size.js';
 
 /** Short texts over few units, so that prefixes, neighbours and units of 16 bits occur. */
 const oddText = fc
@@ -83,7 +84,7 @@ describe('an ordered map', () => {
         expect([...map.keysFrom(from)]).toEqual([...map.keys()].filter((key) => key >= from));
         for (const key of [from, ...model.keys()]) expect(map.get(key)).toBe(model.get(key));
       }),
-      { numRuns: 300 },
+      { numRuns: sized(100, 300) },
     );
   });
 
@@ -109,7 +110,7 @@ describe('an ordered map', () => {
           expect(after.equals(PersistentMap.of(before), equal)).toBe(differing.length === 0);
         },
       ),
-      { numRuns: 300 },
+      { numRuns: sized(100, 300) },
     );
   });
 
@@ -124,7 +125,7 @@ describe('an ordered map', () => {
         expect(map.equals(made, equal)).toBe(true);
         expect(map.diff(made)).toEqual([]);
       }),
-      { numRuns: 300 },
+      { numRuns: sized(100, 300) },
     );
   });
 

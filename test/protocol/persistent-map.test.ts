@@ -2,6 +2,7 @@ import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { hashOf } from '../../src/protocol/maps/persistent-map/hash.js';
 import { type MapDraft, type MapKey, PersistentMap } from '../../src/protocol/maps/persistent-map.js';
+import { countReads } from '../count-reads.js';
 
 /** Numbers of one hash: 32 low bits that take back what each upper part adds. */
 const collidingNumbers = [0, 1, 2, 3, 500, 2 ** 20].map(
@@ -258,12 +259,14 @@ describe('a persistent map', () => {
   });
 
   test('finds the difference of big maps without walking what they share', () => {
-    const big = PersistentMap.of(Array.from({ length: 100_000 }, (_, i) => [i, i] as const));
-    const changed = big.set(5, 0).delete(77_777).set(1_000_000, 1);
-    expect(new Set(changed.diff(big))).toEqual(new Set([5, 77_777, 1_000_000]));
-    const start = performance.now();
-    for (let i = 0; i < 20_000; i++) changed.diff(big);
-    // About 0.03 s; walking everything would take a minute, so the bound tells them apart on the slowest machine.
-    expect(performance.now() - start).toBeLessThan(10_000);
+    const entries = Array.from({ length: 10_000 }, (_, i) => [i, i] as const);
+    const big = PersistentMap.of(entries);
+    const changed = big.set(5, 0).delete(7_777).set(1_000_000, 1);
+    const reads = countReads(big);
+    expect(new Set(changed.diff(big))).toEqual(new Set([5, 7_777, 1_000_000]));
+    expect(reads()).toBeLessThan(entries.length / 10);
+    // The counter does see a full walk: an equal map that shares no node needs one.
+    expect(PersistentMap.of(entries).diff(big)).toEqual([]);
+    expect(reads()).toBeGreaterThan(entries.length);
   });
 });

@@ -35,6 +35,7 @@ describe('the clock under which the judge runs the protocol', () => {
 
   it('is put back after a result and after an exception alike', () => {
     const { Date: date } = globalThis;
+    const { now: dateNow } = Date;
     const { random } = Math;
     const { now } = performance;
     underOtherClock(() => undefined);
@@ -46,7 +47,7 @@ describe('the clock under which the judge runs the protocol', () => {
     expect(globalThis.Date).toBe(date);
     expect(Math.random).toBe(random);
     expect(performance.now).toBe(now);
-    expect(Math.abs(Date.now() - date.now())).toBeLessThan(1000);
+    expect(Date.now).toBe(dateNow);
   });
 });
 

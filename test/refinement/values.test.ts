@@ -16,6 +16,8 @@ import {
   UnsupportedValue,
 } from '../../src/refinement/values/index.js';
 import { E } from '../../src/spec/prelude.js';
+import { sized } from '../campaign-size.js';
+import { countReads } from '../count-reads.js';
 
 const { value: values } = fc.letrec<{ value: unknown }>((tie) => ({
   value: fc.oneof(
@@ -240,7 +242,7 @@ describe('a change on one side', () => {
         expect(equalChanges(aBefore, a, bBefore, b)).toBe(equalValues(a, b));
         verdicts.add(equalValues(a, b));
       }),
-      { numRuns: 5000 },
+      { numRuns: sized(1000, 5000) },
     );
     expect(verdicts.size).toBe(2);
   });
@@ -257,13 +259,16 @@ describe('a change on one side', () => {
   });
 
   test('costs what the change costs, not what the state does', () => {
-    const before = { log: table(50_000) };
+    const size = 10_000;
+    const before = { log: table(size) };
     const after = { log: before.log.set(7, { n: 70, log: Uint8Array.of() }) };
     const other = copy(after);
-    const start = performance.now();
-    for (let i = 0; i < 10_000; i++) changedEqual(before, after, other);
-    // About 0.02 s; comparing everything each time would take minutes.
-    expect(performance.now() - start).toBeLessThan(10_000);
+    const reads = countReads(other as object);
+    expect(changedEqual(before, after, other)).toBeUndefined();
+    expect(reads()).toBeLessThan(size / 10);
+    // The counter does see a full comparison.
+    expect(equalValues(after, other)).toBe(true);
+    expect(reads()).toBeGreaterThan(size);
   });
 });
 

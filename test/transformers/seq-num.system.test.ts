@@ -16,6 +16,7 @@ import { claimsWithNumbers } from '../../src/transformers/seq-num/simulation.js'
 import { seqNum } from '../../src/transformers/seq-num.js';
 import { lock } from '../../systems/lock/system.js';
 import { lockServSeqNum } from '../../systems/lockserv/system.js';
+import { sized } from '../campaign-size.js';
 import { expectGood } from '../checks/explorer/good-exploration.js';
 import { firstSeed, run } from '../refinement/broken-systems.js';
 import { tally } from './tally.js';
@@ -75,7 +76,7 @@ describe('the numbers that a node has seen', () => {
 
 describe('LockServ with numbers', () => {
   it('lends its lock to one agent at a time, and to each, where packets come twice', async () => {
-    const reached = await goodRuns(await lockServSeqNum.simulated(), 25, faultsOf(repeating));
+    const reached = await goodRuns(await lockServSeqNum.simulated(), sized(8, 25), faultsOf(repeating));
     for (const action of lockServSeqNum.parts.protocol.names)
       expect([action, reached[action]]).not.toEqual([action, 0]);
   });
@@ -116,13 +117,13 @@ describe('a system with clients and a history', () => {
     const bare = await tally.simulated();
     const seed = await firstSeed((options) => simulate(bare, { ...options, faults: ['duplicate'] }));
     expect((await simulate(bare, run(seed, 300, ['duplicate']))).found?.code).toBe('NOT_LINEARIZABLE');
-    const reached = await goodRuns(await seqNum(tally).simulated(), 15, ['duplicate', 'reorder', 'delay']);
+    const reached = await goodRuns(await seqNum(tally).simulated(), sized(5, 15), ['duplicate', 'reorder', 'delay']);
     expect(Math.min(reached.add ?? 0, reached.repeat ?? 0)).toBeGreaterThan(0);
   });
 
   it('that sends a message again has sent it once, as its own model sees it', async () => {
     const numbered = await seqNum(lock).simulated();
-    const { resend = 0, repeat = 0 } = await goodRuns(numbered, 10, faultsOf(busy));
+    const { resend = 0, repeat = 0 } = await goodRuns(numbered, sized(4, 10), faultsOf(busy));
     expect(Math.min(resend, repeat)).toBeGreaterThan(0);
   });
 

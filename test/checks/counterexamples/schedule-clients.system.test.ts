@@ -32,6 +32,7 @@ import type { RsmTypes } from '../../../systems/ironrsm/refinement/types.js';
 import type { Configuration } from '../../../systems/ironrsm/shared/configuration.js';
 import { defaultParameters } from '../../../systems/ironrsm/shared/configuration.js';
 import { joined, type RsmMessage } from '../../../systems/ironrsm/shared/messages.js';
+import { isCampaign, sized } from '../../campaign-size.js';
 import { lockSimulation } from '../../lock/lock.js';
 import { firstSeed, made, rsmCounterexamples, run, shrunkFully, unshrunk } from '../../refinement/broken-systems.js';
 
@@ -171,7 +172,7 @@ describe('a schedule of which parts were taken out', () => {
           told += happened.filter((step) => !recorder.cluster.hosts.includes(step.node)).length;
         },
       ),
-      { numRuns: 15 },
+      { numRuns: sized(1, 15) },
     );
     expect(told).toBeGreaterThan(0);
   });
@@ -277,27 +278,28 @@ describe('a run without progress', () => {
     expect(states.length).toBe(shown.steps.length + 1);
   });
 
-  it('shows no more than its last steps, which begin in the states that they really begin in', async () => {
-    const longer = made(await rsmWithoutAgreement.make(run(5, 400, []), unshrunk)).counterexample;
-    const shown = shownOf(await rsmWithoutAgreement.show(longer));
-    expect(shown.steps.length).toBe(200);
-    expect(shown.window?.leftOut).toBeGreaterThan(200);
-    for (const host of shown.hosts) {
-      const first = shown.steps.find((step) => step.scheduled.node === host);
-      expect(first?.before).toEqual(shown.initial.get(host));
-    }
-    // Nearly every packet that is received was sent within the window, though an equal one may have been sent before.
-    const { events } = spaceTimeOf(shown);
-    const earlier = events.filter((event) => event.tag === 'send' && shown.hosts.includes(event.on));
-    expect(earlier.length).toBeLessThan(10);
-    // The others were on their way when it began.
-    const firstId = shown.steps[0]?.scheduled.id ?? 0;
-    const received = shown.steps.flatMap(({ scheduled }) => scheduled.receives);
-    const onTheirWay = received.filter(
-      ({ source, origin }) => shown.hosts.includes(source) && (origin?.step ?? firstId) < firstId,
-    );
-    expect(earlier.length).toBe(onTheirWay.length);
-  });
+  if (isCampaign)
+    it('shows no more than its last steps, which begin in the states that they really begin in', async () => {
+      const longer = made(await rsmWithoutAgreement.make(run(5, 400, []), unshrunk)).counterexample;
+      const shown = shownOf(await rsmWithoutAgreement.show(longer));
+      expect(shown.steps.length).toBe(200);
+      expect(shown.window?.leftOut).toBeGreaterThan(200);
+      for (const host of shown.hosts) {
+        const first = shown.steps.find((step) => step.scheduled.node === host);
+        expect(first?.before).toEqual(shown.initial.get(host));
+      }
+      // Nearly every packet that is received was sent within the window, though an equal one may have been sent before.
+      const { events } = spaceTimeOf(shown);
+      const earlier = events.filter((event) => event.tag === 'send' && shown.hosts.includes(event.on));
+      expect(earlier.length).toBeLessThan(10);
+      // The others were on their way when it began.
+      const firstId = shown.steps[0]?.scheduled.id ?? 0;
+      const received = shown.steps.flatMap(({ scheduled }) => scheduled.receives);
+      const onTheirWay = received.filter(
+        ({ source, origin }) => shown.hosts.includes(source) && (origin?.step ?? firstId) < firstId,
+      );
+      expect(earlier.length).toBe(onTheirWay.length);
+    });
 });
 
 /** IronRSM, of which more is demanded than it can do. */

@@ -15,6 +15,7 @@ import { E } from '../../../src/spec/prelude.js';
 import { plainIronrsm } from '../../../systems/ironrsm/checks/plain-constants.js';
 import { ironrsmSimulation } from '../../../systems/ironrsm/checks/simulation/simulation.js';
 import type { RsmTypes } from '../../../systems/ironrsm/refinement/types.js';
+import { sized } from '../../campaign-size.js';
 import type { LockTypes } from '../../lock/lock.js';
 import { lockSimulation, plainLock } from '../../lock/lock.js';
 import {
@@ -42,7 +43,7 @@ describe('a schedule', () => {
         expect(again.traceHash).toBe(recorder.traceHash);
         expect(again.found?.code).toBe(found?.code);
       }),
-      { numRuns: 20 },
+      { numRuns: sized(6, 20) },
     );
   });
 

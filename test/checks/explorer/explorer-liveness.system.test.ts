@@ -10,6 +10,7 @@ import {
   leadsTo,
   type StateModel,
 } from '../../../src/checks/explorer/index.js';
+import { sized } from '../../campaign-size.js';
 
 /** Fair action instances of small graphs. */
 const labels = ['a', 'b', 'c'];
@@ -50,8 +51,10 @@ describe('leads-to', () => {
   it('is incomplete where a limit ends its second pass', async () => {
     const states = 1_000;
     let judged = 0;
+    let onJudged = (): void => undefined;
     const slow = (): boolean => {
       judged++;
+      onJudged();
       for (const until = performance.now() + 1; performance.now() < until; );
       return true;
     };
@@ -68,8 +71,7 @@ describe('leads-to', () => {
     expect(limited).toMatchObject({ complete: false, stopped: 'time', found: [], distinct: states + 1 });
     expect(judged).toBeLessThan(states);
     const stop = new AbortController();
-    judged = 0;
-    setTimeout(() => stop.abort(), 20);
+    onJudged = () => stop.abort();
     expect(await explore(line, { signal: stop.signal })).toMatchObject({ complete: false, stopped: 'interrupted' });
   });
 
@@ -340,7 +342,7 @@ describe('leads-to', () => {
           expect(round.includes(goal)).toBe(lasts);
         }
       }),
-      { numRuns: 1_500 },
+      { numRuns: sized(300, 1_500) },
     );
   });
 });

@@ -1,4 +1,6 @@
-/** A tenth of the histories of linearizability-brute-force.campaign.test.ts. */
+/** The search agrees with a checker that tries every order. */
+
+import { sized } from '../../campaign-size.js';
 import { describeComparison } from './comparison.js';
 
-describeComparison(1_000);
+describeComparison(sized(500, 10_000));

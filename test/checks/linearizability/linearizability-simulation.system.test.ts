@@ -15,6 +15,7 @@ import { ironrsmSimulation } from '../../../systems/ironrsm/checks/simulation/si
 import { failed, type Outcome, seqnoReused, tooLarge } from '../../../systems/ironrsm/client/outcome.js';
 import { type Configuration, defaultParameters } from '../../../systems/ironrsm/shared/configuration.js';
 import { joined, type RsmMessage } from '../../../systems/ironrsm/shared/messages.js';
+import { sized } from '../../campaign-size.js';
 
 const configurationOf = (app: AnyApplication): Configuration => ({ replicas: [], app, parameters: defaultParameters });
 
@@ -42,7 +43,7 @@ const judgedBy = (
 
 describe('a simulated run', () => {
   it('judges the history of its clients at its end, and finds it linearizable', async () => {
-    for (let seed = 1; seed <= 10; seed++) {
+    for (let seed = 1; seed <= sized(2, 10); seed++) {
       const verdicts: string[] = [];
       const system = judgedBy((own, evenClocks) => {
         const verdict = own.judge(evenClocks);

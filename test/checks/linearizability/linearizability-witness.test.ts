@@ -12,6 +12,7 @@ import {
   registerModel,
 } from '../../../src/checks/linearizability/index.js';
 import { isLinearization } from '../../../src/checks/linearizability/witness.js';
+import { sized } from '../../campaign-size.js';
 
 const read = { op: 'read', args: [] } as const;
 const write = (value: string) => ({ op: 'write', args: [value] }) as const;
@@ -92,7 +93,7 @@ describe('a proposed order', () => {
         if (holds(order, operations))
           expect(checkLinearizability(registerModel, operations).answer).toBe('linearizable');
       }),
-      { numRuns: 3000 },
+      { numRuns: sized(600, 3000) },
     );
   });
 

@@ -15,6 +15,7 @@ import {
   type Value,
 } from '../../../src/checks/linearizability/index.js';
 import { O } from '../../../src/spec/prelude.js';
+import { sized } from '../../campaign-size.js';
 
 /** An operation of `client` from `call` until `until`; without an output its outcome is unknown. */
 const during = <Op, Out>(client: string, call: number, until: number, op: Op, output?: Out): Operation<Op, Out> => ({
@@ -187,14 +188,15 @@ describe('a check', () => {
     expect(result).toMatchObject({ answer: 'not', parts: 3, explanation: { part: 'y', culprit: 1 } });
   });
 
-  it('walks over a hundred thousand operations without recursion', () => {
-    const history = Array.from({ length: 100_000 }, (_, i) =>
+  it('walks over more operations than a recursion could', () => {
+    const length = sized(20_000, 100_000);
+    const history = Array.from({ length }, (_, i) =>
       i % 2 === 0 ? during('a', i, i + 0.5, write(i), null) : during('a', i, i + 0.5, read, i - 1),
     );
     expect(answerOf(registerModel, history)).toBe('linearizable');
-    const stale = during('a', 100_000, 100_001, read, 0);
+    const stale = during('a', length, length + 1, read, 0);
     const result = checkLinearizability(registerModel, [...history, stale]);
-    expect(result).toMatchObject({ answer: 'not', explanation: { culprit: 100_000, smallest: true } });
+    expect(result).toMatchObject({ answer: 'not', explanation: { culprit: length, smallest: true } });
   });
 
   it('refuses an operation that returns before it is called', () => {

@@ -12,6 +12,7 @@ import {
 import { sumOfDecimals } from '../../../src/checks/linearizability/models/decimals.js';
 import { decimalSum } from '../../../src/key-value/numbers.js';
 import { E } from '../../../src/spec/prelude.js';
+import { sized } from '../../campaign-size.js';
 
 const model = tableModelOf(4);
 
@@ -145,6 +146,6 @@ it('the model adds decimals as the stores do, by other code', () => {
     fc.property(text, text, (a, b) => {
       expect(sumOfDecimals(a, b)).toEqual(decimalSum(a, b));
     }),
-    { numRuns: 2_000 },
+    { numRuns: sized(400, 2_000) },
   );
 });

@@ -5,6 +5,7 @@ import { noFaults } from '../../../src/checks/simulator/faults/faults.js';
 import { simulate } from '../../../src/checks/simulator/simulator.js';
 import { endPoint } from '../../../src/spec/endpoint.js';
 import { E } from '../../../src/spec/prelude.js';
+import { sized } from '../../campaign-size.js';
 import { lockSimulation } from '../../lock/lock.js';
 
 const hosts = [1, 2, 3].map((i) => endPoint(`10.0.0.${i}:7000`));
@@ -50,9 +51,9 @@ describe('the births of a simulated cluster', () => {
   });
 });
 
-test('nodes that are started again without their memory do no harm (seeds 1 to 20)', async () => {
+test('nodes that are started again without their memory do no harm', async () => {
   let forgotten = 0;
-  for (let seed = 1; seed <= 20; seed++) {
+  for (let seed = 1; seed <= sized(6, 20); seed++) {
     const strengths = { ...noFaults(), forget: 1 };
     const { found, faultsFired } = await simulate(lockSimulation, {
       seed,
@@ -64,5 +65,5 @@ test('nodes that are started again without their memory do no harm (seeds 1 to 2
     expect(found).toBeUndefined();
     forgotten += faultsFired.forget;
   }
-  expect(forgotten).toBeGreaterThan(20);
+  expect(forgotten).toBeGreaterThan(sized(6, 20));
 });

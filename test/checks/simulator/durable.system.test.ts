@@ -6,6 +6,7 @@ import { simulate } from '../../../src/checks/simulator/simulator.js';
 import { SimulatedDisk } from '../../../src/checks/simulator/storage/simulated-disk.js';
 import { JournalReader, JournalWriter } from '../../../src/host/journal/index.js';
 import { SyncGate } from '../../../src/storage/sync-gate.js';
+import { sized } from '../../campaign-size.js';
 import { lockSimulation } from '../../lock/lock.js';
 
 const options = {
@@ -19,11 +20,11 @@ describe('a cluster whose nodes lose their power, and whose disks fail', () => {
   it('goes on, and would come back from a crash at every call to a disk', async () => {
     const { found, faultsFired, crashPoints } = await simulate(lockSimulation, {
       ...options,
-      steps: 500,
+      steps: sized(200, 500),
       everyCrashPoint: true,
     });
     expect(found).toBeUndefined();
-    expect(crashPoints).toBeGreaterThan(1_000);
+    expect(crashPoints).toBeGreaterThan(sized(300, 1_000));
     for (const name of ['restart', 'power', 'disk'] as const) expect(faultsFired[name]).toBeGreaterThan(0);
   });
 

@@ -19,6 +19,7 @@ import { type RunResult, simulate } from '../../../src/checks/simulator/simulato
 import { shardFlag } from '../../../src/cli/commands/simulate/flags.js';
 import { type CheckKind, holds } from '../../../src/spec/check.js';
 import { ironrsmSimulation } from '../../../systems/ironrsm/checks/simulation/simulation.js';
+import { primaryBackup } from '../../../systems/primary-backup/system.js';
 import { lockSimulation } from '../../lock/lock.js';
 
 const lock = simulationOf(lockSimulation);
@@ -169,10 +170,11 @@ describe('canaries', () => {
 
   it('are missed by a check of linearizability that always says yes', async () => {
     const yes: HistoryVerdict = { answer: 'linearizable' };
+    const counter = await primaryBackup.simulated();
     const agreeing = simulationOf({
-      ...ironrsmSimulation,
+      ...counter,
       draw: (random, draw) => {
-        const cluster = ironrsmSimulation.draw(random, draw);
+        const cluster = counter.draw(random, draw);
         const deaf = { strangerSent: () => undefined, spoil: () => undefined, judge: () => yes };
         return { ...cluster, history: deaf };
       },

@@ -1,6 +1,6 @@
 /**
  * Steps without an end: each is stopped and told with its seed and its node, whoever does not come to an end, and in
- * whatever runs it. The loops of these tests are real: a limit of a second is far above any other step.
+ * whatever runs it. The loops of these tests are real: their limit is far above any other step.
  */
 import { describe, expect, it } from 'vitest';
 import { execute } from '../../../src/checks/counterexamples/scheduled-run.js';
@@ -9,10 +9,11 @@ import { simulate } from '../../../src/checks/simulator/simulator.js';
 import { suiteOf } from '../../../src/checks/suite/suite.js';
 import { holds } from '../../../src/spec/check.js';
 import { endPoint } from '../../../src/spec/endpoint.js';
+import { campaignOnly, isCampaign } from '../../campaign-size.js';
 import { CounterHost, type CounterSystem, counterSystem } from './counter.js';
 
 const node = '10.0.0.1:7000';
-const run = { seed: 7, steps: 300, faults: [], nodes: undefined, stepMsMax: 1_000 };
+const run = { seed: 7, steps: 300, faults: [], nodes: undefined, stepMsMax: 400 };
 
 const forever = (): never => {
   for (;;);
@@ -37,12 +38,15 @@ describe('a step without an end', () => {
     expect(found[0]?.step).toBe((found[0]?.trace.at(-1)?.step ?? 0) + 1);
   });
 
-  it('does not outlast the time limit of the campaign, which says where it was', async () => {
-    const patient = { ...run, runs: 3, stepMsMax: 600_000, timeLimitMs: 2_500 };
-    const { complete, givenUpIn } = await campaign(simulationOf(stuck), patient);
-    expect(complete).toBe(false);
-    expect(givenUpIn).toEqual([expect.stringMatching(/^seed \d+, where step \d+ of 10\.0\.0\.1:7000 had gone on for/)]);
-  });
+  if (isCampaign)
+    it('does not outlast the time limit of the campaign, which says where it was', async () => {
+      const patient = { ...run, runs: 3, stepMsMax: 600_000, timeLimitMs: 2_500 };
+      const { complete, givenUpIn } = await campaign(simulationOf(stuck), patient);
+      expect(complete).toBe(false);
+      expect(givenUpIn).toEqual([
+        expect.stringMatching(/^seed \d+, where step \d+ of 10\.0\.0\.1:7000 had gone on for/),
+      ]);
+    });
 
   it('is not believed at once: a machine that slept looks the same', async () => {
     let slept = false;
@@ -59,15 +63,19 @@ describe('a step without an end', () => {
     expect(slept).toBe(true);
   });
 
-  it.each<[string, CounterSystem, object]>([
-    ['a host that is not even made', counterSystem({ createHost: forever }), { code: 'HOST_ENDLESS', node, step: 0 }],
-    [
+  it.each<readonly [string, CounterSystem, object]>([
+    ...campaignOnly([
+      'a host that is not even made',
+      counterSystem({ createHost: forever }),
+      { code: 'HOST_ENDLESS', node, step: 0 },
+    ]),
+    ...campaignOnly([
       'a judge',
       counterSystem({
         invariants: [{ ...invariant, checkChange: ({ hosts }, { host }) => (host && hosts ? forever() : holds) }],
       }),
       { code: 'JUDGE_THREW', check: 'JUDGE', node },
-    ],
+    ]),
     [
       'a judge of the whole cluster',
       counterSystem({ invariants: [{ ...invariant, check: forever }] }),
@@ -82,9 +90,9 @@ describe('a step without an end', () => {
     const protocol = { ...definition.refinement.protocol, step: forever };
     const refinement = { ...definition.refinement, protocol };
     const system = { ...counterSystem(), definition: { ...definition, refinement } };
-    const beforeMs = Date.now();
+    const { now } = Date;
     expect((await simulate(system, run)).found).toMatchObject({ code: 'JUDGE_THREW', node });
-    expect(Date.now()).toBeGreaterThanOrEqual(beforeMs);
+    expect(Date.now).toBe(now);
   });
 
   it('is told of a schedule', () => {
@@ -98,32 +106,36 @@ describe('a step without an end', () => {
       receives: [{ source, bytes }],
     }));
     const cluster = { constants: { ahead: 0 }, hosts: [endPoint(node)] };
-    const { found, happened } = execute(stuck, cluster, schedule, { stepMsMax: 1_000 });
+    const { found, happened } = execute(stuck, cluster, schedule, { stepMsMax: run.stepMsMax });
     expect(found).toMatchObject({ code: 'HOST_ENDLESS', check: 'HOST', node, at: 2 });
     expect(happened).toHaveLength(3);
   });
 
-  it('fails a suite whose codec or hosts are not even done with nothing', async () => {
-    const { codec } = stuck.definition.refinement;
-    const refinement = { ...stuck.definition.refinement, codec: { ...codec, decode: forever } };
-    const system = { ...stuck, definition: { ...stuck.definition, refinement, createHost: forever } };
-    const { cases } = suiteOf(system, { codecRuns: 10, stepMsMax: 1_000 });
-    const failure = (name: string) => Promise.resolve().then(cases.find((one) => one.name.startsWith(name))?.run);
-    await expect(failure('every host starts')).rejects.toThrow('10.0.0.1:7000 of cluster 1 is not in its first state');
-    await expect(failure('every message')).rejects.toThrow('the codec of counter is still at work after 1 s');
-  });
+  if (isCampaign)
+    it('fails a suite whose codec or hosts are not even done with nothing', async () => {
+      const { codec } = stuck.definition.refinement;
+      const refinement = { ...stuck.definition.refinement, codec: { ...codec, decode: forever } };
+      const system = { ...stuck, definition: { ...stuck.definition, refinement, createHost: forever } };
+      const { cases } = suiteOf(system, { codecRuns: 10, stepMsMax: 1_000 });
+      const failure = (name: string) => Promise.resolve().then(cases.find((one) => one.name.startsWith(name))?.run);
+      await expect(failure('every host starts')).rejects.toThrow(
+        '10.0.0.1:7000 of cluster 1 is not in its first state',
+      );
+      await expect(failure('every message')).rejects.toThrow('the codec of counter is still at work after 1 s');
+    });
 
-  it('fails the cases of a suite, and does not keep the others waiting', async () => {
-    const { cases } = suiteOf(stuck, { runs: 1_000, steps: 300, codecRuns: 10, scheduleRuns: 2, stepMsMax: 1_000 });
-    const failures = new Map<string, string>();
-    for (const { name, run: runCase } of cases) {
-      await Promise.resolve()
-        .then(runCase)
-        .catch((error: Error) => failures.set(name, error.message));
-    }
-    const told = /^HOST HOST_ENDLESS in seed 1, step \d+ of 10\.0\.0\.1:7000/;
-    expect(failures.get('the checks report what is planted for them')).toMatch(told);
-    const steps = 'every step of every host is one that the protocol allows, and can be reduced to an atomic one';
-    expect(failures.get(steps)).toMatch(told);
-  });
+  if (isCampaign)
+    it('fails the cases of a suite, and does not keep the others waiting', async () => {
+      const { cases } = suiteOf(stuck, { runs: 1_000, steps: 300, codecRuns: 10, scheduleRuns: 2, stepMsMax: 1_000 });
+      const failures = new Map<string, string>();
+      for (const { name, run: runCase } of cases) {
+        await Promise.resolve()
+          .then(runCase)
+          .catch((error: Error) => failures.set(name, error.message));
+      }
+      const told = /^HOST HOST_ENDLESS in seed 1, step \d+ of 10\.0\.0\.1:7000/;
+      expect(failures.get('the checks report what is planted for them')).toMatch(told);
+      const steps = 'every step of every host is one that the protocol allows, and can be reduced to an atomic one';
+      expect(failures.get(steps)).toMatch(told);
+    });
 });

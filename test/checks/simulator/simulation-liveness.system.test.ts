@@ -14,6 +14,7 @@ import { ironrsmSimulation } from '../../../systems/ironrsm/checks/simulation/si
 import { ironrsmProtocol } from '../../../systems/ironrsm/protocol/protocol.js';
 import { parted, type RsmMessage } from '../../../systems/ironrsm/shared/messages.js';
 import type { LockConfiguration } from '../../../systems/lock/configuration.js';
+import { sized } from '../../campaign-size.js';
 import { lockSimulation } from '../../lock/lock.js';
 
 const options = (seed: number, more: Partial<RunOptions> = {}): RunOptions => ({
@@ -78,7 +79,7 @@ describe('once the faults have healed', () => {
       };
     };
     let all = 0;
-    for (let seed = 1; seed <= 5; seed++) {
+    for (let seed = 1; seed <= sized(2, 5); seed++) {
       const { users, sessions, operations } = await answered(seed, 0, 200);
       expect(operations).toBe(users);
       expect((await answered(seed, 0, 0)).operations).toBe(users);
@@ -86,7 +87,7 @@ describe('once the faults have healed', () => {
       expect((await answered(seed, 2, 200)).operations).toBe(2 * sessions + users);
       all += sessions;
     }
-    expect(all).toBeGreaterThan(5);
+    expect(all).toBeGreaterThan(sized(1, 5));
   });
 
   it('a lock that does not send a lost grant again makes no progress', async () => {

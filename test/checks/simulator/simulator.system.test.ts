@@ -8,11 +8,13 @@ import { ironrsmSimulation } from '../../../systems/ironrsm/checks/simulation/si
 import { type ReplicaAction, ReplicaHost } from '../../../systems/ironrsm/host/host.js';
 import type { Configuration } from '../../../systems/ironrsm/shared/configuration.js';
 import type { RsmMessage } from '../../../systems/ironrsm/shared/messages.js';
+import { sized } from '../../campaign-size.js';
 
 type Io = StepIo<RsmMessage, ReplicaAction>;
 
 const options = (seed: number, steps = 600): RunOptions => ({ seed, steps, faults: faultNames, nodes: undefined });
 
+const shortSteps = sized(150, 600);
 const seeds = Array.from({ length: 20 }, (_, i) => i + 1);
 
 /** A run in which every replica is what `createHost` makes. */
@@ -62,26 +64,26 @@ const made =
 describe('a simulated run', () => {
   it('is the same again with the same seed, and another with another seed', async () => {
     const [one, again, other] = [
-      await simulate(ironrsmSimulation, options(7)),
-      await simulate(ironrsmSimulation, options(7)),
-      await simulate(ironrsmSimulation, options(8)),
+      await simulate(ironrsmSimulation, options(7, shortSteps)),
+      await simulate(ironrsmSimulation, options(7, shortSteps)),
+      await simulate(ironrsmSimulation, options(8, shortSteps)),
     ];
     expect(again).toEqual(one);
     expect(other.traceHash).not.toBe(one.traceHash);
   });
 
   it('differs where a fault is switched off', async () => {
-    const all = await simulate(ironrsmSimulation, options(7));
-    const none = await simulate(ironrsmSimulation, { ...options(7), faults: [] });
+    const all = await simulate(ironrsmSimulation, options(7, shortSteps));
+    const none = await simulate(ironrsmSimulation, { ...options(7, shortSteps), faults: [] });
     expect(none.traceHash).not.toBe(all.traceHash);
     expect(Object.values(none.faultsFired).every((count) => count === 0)).toBe(true);
   });
 
   it('checks every step that it takes', async () => {
-    const { steps, stepsChecked, livenessSteps, found } = await simulate(ironrsmSimulation, options(7));
+    const { steps, stepsChecked, livenessSteps, found } = await simulate(ironrsmSimulation, options(7, shortSteps));
     expect(found).toBeUndefined();
     expect(stepsChecked).toBe(steps);
-    expect(steps - livenessSteps).toBe(600);
+    expect(steps - livenessSteps).toBe(shortSteps);
   });
 });
 
@@ -166,7 +168,7 @@ describe('a replica that changes what it should and does not say so', () => {
         if (component !== 'election.fresh') io.touch(component, key);
       },
     }));
-    for (const seed of seeds.slice(0, 3)) {
+    for (const seed of seeds.slice(0, sized(1, 3))) {
       expect((await simulateWith(made(secretive), options(seed, 200))).found).toBeUndefined();
     }
   });

@@ -6,6 +6,7 @@ import { simulate } from '../../../src/checks/simulator/simulator.js';
 import type { SystemTypes } from '../../../src/refinement/system-types.js';
 import { ironkvSimulation } from '../../../systems/ironkv/checks/simulation/simulation.js';
 import { ironrsmSimulation } from '../../../systems/ironrsm/checks/simulation/simulation.js';
+import { isCampaign, sized } from '../../campaign-size.js';
 
 /** The system with hosts in whose step `step` something goes wrong. */
 const withBug = <T extends SystemTypes>(
@@ -41,17 +42,23 @@ const cases = [
   ],
 ] as const;
 
-const run = (seed: number) => ({ seed, steps: 600, faults: faultNames, nodes: undefined, understudies: true });
+const run = (seed: number) => ({
+  seed,
+  steps: sized(300, 600),
+  faults: faultNames,
+  nodes: undefined,
+  understudies: true,
+});
 
 describe('a bug that every host has', () => {
   it.each(cases)('costs %s, nothing but their host code', async (_, system) => {
     let understudies = 0;
-    for (let seed = 1; seed <= 6; seed++) {
+    for (let seed = 1; seed <= sized(1, 6); seed++) {
       const result = await simulate(system, run(seed));
       expect(result.found).toBeUndefined();
       understudies += result.understudies;
     }
-    expect(understudies).toBeGreaterThan(10);
+    expect(understudies).toBeGreaterThan(sized(0, 10));
   });
 
   it('costs IronKV, whose hosts lose a key, nothing but their host code', async () => {
@@ -63,20 +70,21 @@ describe('a bug that every host has', () => {
       thrown();
     });
     let understudies = 0;
-    for (let seed = 1; seed <= 6; seed++) {
+    for (let seed = 1; seed <= sized(1, 6); seed++) {
       const result = await simulate(system, run(seed));
       expect(result.found).toBeUndefined();
       understudies += result.understudies;
     }
-    expect(understudies).toBeGreaterThan(5);
+    expect(understudies).toBeGreaterThan(sized(0, 5));
   });
 
-  it.each([
-    ['IronRSM', (seed: number) => simulate(ironrsmSimulation, run(seed))],
-    ['IronKV', (seed: number) => simulate(ironkvSimulation, run(seed))],
-  ])('is none of %s, whose every step the spec allows', async (_, simulated) => {
-    for (let seed = 1; seed <= 12; seed++) expect((await simulated(seed)).found).toBeUndefined();
-  });
+  if (isCampaign)
+    it.each([
+      ['IronRSM', (seed: number) => simulate(ironrsmSimulation, run(seed))],
+      ['IronKV', (seed: number) => simulate(ironkvSimulation, run(seed))],
+    ])('is none of %s, whose every step the spec allows', async (_, simulated) => {
+      for (let seed = 1; seed <= 12; seed++) expect((await simulated(seed)).found).toBeUndefined();
+    });
 
   it('ends a run where nobody goes on in their place', async () => {
     const [[, system]] = cases;

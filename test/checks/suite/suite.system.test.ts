@@ -6,6 +6,7 @@ import { join } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
 import { type SuiteOptions, suiteOf } from '../../../src/checks/suite/suite.js';
 import { LockHost } from '../../../systems/lock/index.js';
+import { isCampaign } from '../../campaign-size.js';
 import { lockSimulation } from '../../lock/lock.js';
 
 const folder = mkdtempSync(join(tmpdir(), 'ironkeel-suite-'));
@@ -15,10 +16,18 @@ type LockSimulation = typeof lockSimulation;
 
 const budget: SuiteOptions = { seed: 7, runs: 4, steps: 200, codecRuns: 50, scheduleRuns: 3 };
 
-/** Runs the suite as a test runner would: the message of each case that failed, by name. */
-const failuresOf = async (system: LockSimulation, options: SuiteOptions = {}): Promise<ReadonlyMap<string, string>> => {
+/**
+ * Runs the suite as a test runner would: the message of each case that failed, by name.
+ * `only` selects the cases.
+ */
+const failuresOf = async (
+  system: LockSimulation,
+  options: SuiteOptions = {},
+  only = /./,
+): Promise<ReadonlyMap<string, string>> => {
   const failures = new Map<string, string>();
   for (const { name, run } of suiteOf(system, { ...budget, ...options }).cases) {
+    if (!only.test(name)) continue;
     try {
       await run();
     } catch (error) {
@@ -48,9 +57,10 @@ describe('the refinement suite', () => {
     expect(suiteOf(lockSimulation, { seed: 42 }).title).toContain('seed 42');
   });
 
-  it('passes the lock', async () => {
-    expect([...(await failuresOf(lockSimulation, { runs: 20, steps: 500 })).keys()]).toEqual([]);
-  });
+  if (isCampaign)
+    it('passes the lock', async () => {
+      expect([...(await failuresOf(lockSimulation, { runs: 20, steps: 500 })).keys()]).toEqual([]);
+    });
 
   it('fails on a broken host, and says which seed and command show it again', async () => {
     const failures = await failuresOf(neverGrants);
@@ -66,7 +76,7 @@ describe('the refinement suite', () => {
 
   it('fails on a host that starts in another state', async () => {
     const wrongStart = withHost((host) => Object.assign(host, { epoch: 5 }));
-    expect((await failuresOf(wrongStart)).get(init)).toContain('STATE_MISMATCH');
+    expect((await failuresOf(wrongStart, {}, /first state/)).get(init)).toContain('STATE_MISMATCH');
   });
 
   it('fails on a codec that loses something', async () => {
@@ -81,7 +91,7 @@ describe('the refinement suite', () => {
         },
       },
     };
-    const failed = [...(await failuresOf(forgetful)).keys()];
+    const failed = [...(await failuresOf(forgetful, {}, /messages? of lock/)).keys()];
     expect(failed).toContain('every message of lock comes back from its bytes');
     expect(failed).toContain('two messages of lock have the same bytes only if they are equal');
   });
@@ -100,7 +110,7 @@ describe('the refinement suite', () => {
     };
     const throwing: LockSimulation = { ...lockSimulation, definition: { ...lockSimulation.definition, refinement } };
     const name = 'bytes that are no message of lock are refused without an exception, and others have one form';
-    expect((await failuresOf(throwing, { codecRuns: 500 })).get(name)).toContain('no bytes');
+    expect((await failuresOf(throwing, { codecRuns: 500 }, /no message of lock/)).get(name)).toContain('no bytes');
   });
 
   it('fails on a part of the state that no component compares', async () => {
@@ -117,8 +127,8 @@ describe('the refinement suite', () => {
 
   it('fails on a goal that no run reached', async () => {
     const vacuous: LockSimulation = { ...lockSimulation, goals: [...lockSimulation.goals, 'a blue moon'] };
-    const failures = await failuresOf(vacuous, { runs: 20, steps: 500 });
-    expect(failures.get('the runs reach what makes them worth something')).toContain('never reached: a blue moon');
+    const failures = await failuresOf(vacuous, {}, /worth something/);
+    expect(failures.get('the runs reach what makes them worth something')).toMatch(/never reached: .*a blue moon/);
   });
 
   it('fails on a system that stops after the faults heal', async () => {
@@ -129,7 +139,9 @@ describe('the refinement suite', () => {
         progress: () => ({ withinSteps: 5, withinMs: 100, reached: () => false, waitingFor: () => ['a miracle'] }),
       }),
     };
-    expect((await failuresOf(waits)).get('after the faults heal, what was asked for happens')).toContain('a miracle');
+    expect(
+      (await failuresOf(waits, {}, /faults heal/)).get('after the faults heal, what was asked for happens'),
+    ).toContain('a miracle');
   });
 });
 

@@ -2,10 +2,11 @@
 import { expect, test } from 'vitest';
 import type { SimulatedDatagram } from '../../../src/checks/simulator/simulated-network.js';
 import { endPoint } from '../../../src/spec/endpoint.js';
+import { sized } from '../../campaign-size.js';
 import { blobCodec, calm, LossyNetwork } from '../lossy-network.js';
 import { keysOf } from './keys.js';
 
-const datagramsCount = 1_000_000;
+const datagramsCount = sized(50_000, 1_000_000);
 const seed = 17;
 
 /** Marsaglia's xorshift: fast, and the same in every run. */
@@ -19,7 +20,7 @@ const randomFrom = (start: number) => {
   };
 };
 
-test(`a million random, mutated, replayed and reflected datagrams (seed ${seed}) change nothing`, async () => {
+test(`${datagramsCount} random, mutated, replayed and reflected datagrams (seed ${seed}) change nothing`, async () => {
   const network = new LossyNetwork(seed, calm);
   const random = randomFrom(seed);
   const members = ['10.0.0.1:1', '10.0.0.2:1'].map(endPoint);

@@ -1,11 +1,12 @@
 import { describe, expect, it } from 'vitest';
 import { measureKvJudge } from '../../systems/ironkv/tools/bench-judge.js';
 import { measureJudge } from '../../systems/ironrsm/tools/bench-judge.js';
+import { campaignOnly } from '../campaign-size.js';
 
 describe('the benchmark of the judge', () => {
   it.each([
     { logLength: 20, sessions: 3, stateBytes: 20_000 },
-    { logLength: 150, sessions: 200, stateBytes: 500_000 },
+    ...campaignOnly({ logLength: 150, sessions: 200, stateBytes: 500_000 }),
   ])('brings a leader to the size that it measures: $logLength operations, $sessions sessions', (size) => {
     const row = measureJudge(size, 40);
     expect(row).toMatchObject({ ...size, steps: 40, sessionsAtEnd: size.sessions });

@@ -4,6 +4,7 @@ import { ironkv } from '../../../systems/ironkv/system.js';
 import { ironrsm } from '../../../systems/ironrsm/system.js';
 import { lockServ, lockServSeqNum } from '../../../systems/lockserv/system.js';
 import { primaryBackup } from '../../../systems/primary-backup/system.js';
+import { isCampaign } from '../../campaign-size.js';
 import { lockSimulation } from '../../lock/lock.js';
 import { restoredIn } from './restoring.js';
 
@@ -35,10 +36,11 @@ const cases = [
   ['IronKV', async () => restoredIn(await ironkv.simulated(), seeds, strengths)],
 ] as const;
 
-describe('a host goes on from a state of its protocol, whatever the network does', () => {
-  it.each(cases)('%s', { timeout: 300_000 }, async (_, runs) => {
-    const { restored, restarts } = await runs();
-    expect(restored).toBeGreaterThan(2_000);
-    expect(restarts).toBeGreaterThan(40);
+if (isCampaign)
+  describe('a host goes on from a state of its protocol, whatever the network does', () => {
+    it.each(cases)('%s', { timeout: 300_000 }, async (_, runs) => {
+      const { restored, restarts } = await runs();
+      expect(restored).toBeGreaterThan(2_000);
+      expect(restarts).toBeGreaterThan(40);
+    });
   });
-});

@@ -4,6 +4,7 @@ import { describe, expect, it } from 'vitest';
 import { faultNames } from '../../../src/checks/simulator/faults/faults.js';
 import { type RunOptions, simulate } from '../../../src/checks/simulator/simulator.js';
 import { ironrsmSimulation } from '../../../systems/ironrsm/checks/simulation/simulation.js';
+import { isCampaign } from '../../campaign-size.js';
 import { lockSimulation } from '../../lock/lock.js';
 
 const options = (seed: number, more: Partial<RunOptions> = {}): RunOptions => ({
@@ -15,18 +16,19 @@ const options = (seed: number, more: Partial<RunOptions> = {}): RunOptions => ({
 });
 
 describe('once the faults have healed', () => {
-  it('the lock goes round the whole ring, and IronRSM answers and agrees, also without the minority that crashed', async () => {
-    let crashed = 0;
-    for (let seed = 1; seed <= 12; seed++) {
-      const lock = await simulate(lockSimulation, options(seed));
-      const rsm = await simulate(ironrsmSimulation, options(seed, { steps: 800, faults: ['loss', 'crash'] }));
-      expect([lock.found, rsm.found]).toEqual([undefined, undefined]);
-      expect(lock.livenessSteps > 0 || lock.faultsFired.crash > 0).toBe(true);
-      expect(rsm.livenessMs).toBeGreaterThan(0);
-      crashed += rsm.faultsFired.crash;
-    }
-    expect(crashed).toBeGreaterThan(0);
-  });
+  if (isCampaign)
+    it('the lock goes round the whole ring, and IronRSM answers and agrees, also without the minority that crashed', async () => {
+      let crashed = 0;
+      for (let seed = 1; seed <= 12; seed++) {
+        const lock = await simulate(lockSimulation, options(seed));
+        const rsm = await simulate(ironrsmSimulation, options(seed, { steps: 800, faults: ['loss', 'crash'] }));
+        expect([lock.found, rsm.found]).toEqual([undefined, undefined]);
+        expect(lock.livenessSteps > 0 || lock.faultsFired.crash > 0).toBe(true);
+        expect(rsm.livenessMs).toBeGreaterThan(0);
+        crashed += rsm.faultsFired.crash;
+      }
+      expect(crashed).toBeGreaterThan(0);
+    });
 
   it('an order to change the members must be carried out', async () => {
     const deaf: typeof ironrsmSimulation = {

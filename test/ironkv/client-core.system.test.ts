@@ -3,58 +3,65 @@ import { describe, expect, it } from 'vitest';
 import { Random } from '../../src/checks/simulator/random.js';
 import { RangeCache } from '../../systems/ironkv/client/range-cache.js';
 import type { KvMessage, Message } from '../../systems/ironkv/shared/messages.js';
+import { campaignOnly, sized } from '../campaign-size.js';
 import { bad, good, increment, World } from './client-world.js';
 import { administrator, bytes, clientAt, get, hostAt, set } from './host-cluster.js';
 
 const letters = [...'abcdefgh'];
 
 describe('clients of IronKV on a bad network', () => {
-  it.each([1, 2, 3, 4, 5, 6, 7, 8])('have each increment executed once while ranges move (seed %i)', (seed) => {
-    const world = new World(seed, bad);
-    const clients = [world.client(), world.client({ renewMs: 300 }), world.client({ ordered: true })];
-    for (const client of clients) for (let n = 0; n < 60; n++) client.ask(increment(letters[n % 8] as string));
-    world.run(() => {
-      if (!world.random.chance(0.02)) return;
-      const [from, to] = [world.random.int(0, 2), world.random.int(0, 2)];
-      world.shard(letters[world.random.int(0, 7)] as string, null, from, to);
-    });
-    for (const client of clients) {
-      expect(client.settled).toHaveLength(60);
-      expect(new Set(client.settled.map(({ id }) => id)).size).toBe(60);
-      expect(client.settled.every(({ settlement }) => settlement.tag === 'outcome')).toBe(true);
-    }
-    const reader = world.client();
-    const reads = letters.map((key) => reader.ask(get(key)));
-    world.run();
-    expect(reads.reduce((sum, id) => sum + Number(reader.told(id)), 0)).toBe(180);
-    expect(world.hosts.hosts.filter((host) => host.counters.requestsRedirected > 0).length).toBeGreaterThan(0);
-  });
-
-  it.each([11, 12, 13, 14, 15, 16])('keep the order of an ordered session over hosts (seed %i)', (seed) => {
-    const world = new World(seed, bad);
-    world.shard('c', 'f', 0, 1);
-    world.shard('f', null, 0, 2);
-    const client = world.client({ ordered: true, renewMs: seed % 2 === 0 ? 300 : 60_000 });
-    const counts = new Map<string, number>();
-    const expected: string[] = [];
-    const ids: number[] = [];
-    for (let n = 0; n < 120; n++) {
-      const key = letters[world.random.int(0, 7)] as string;
-      counts.set(key, (counts.get(key) ?? 0) + 1);
-      ids.push(client.ask(increment(key)));
-      expected.push(String(counts.get(key)));
-      // A read right behind a write of the same key, with others at other hosts around it.
-      if (!world.random.chance(0.3)) continue;
-      ids.push(client.ask(get(key)));
-      expected.push(String(counts.get(key)));
-    }
-    world.run(() => {
-      if (world.random.chance(0.02)) {
-        world.shard(letters[world.random.int(0, 7)] as string, null, world.random.int(0, 2), world.random.int(0, 2));
+  it.each([1, 2, ...campaignOnly(3, 4, 5, 6, 7, 8)])(
+    'have each increment executed once while ranges move (seed %i)',
+    (seed) => {
+      const world = new World(seed, bad);
+      const clients = [world.client(), world.client({ renewMs: 300 }), world.client({ ordered: true })];
+      for (const client of clients) for (let n = 0; n < 60; n++) client.ask(increment(letters[n % 8] as string));
+      world.run(() => {
+        if (!world.random.chance(0.02)) return;
+        const [from, to] = [world.random.int(0, 2), world.random.int(0, 2)];
+        world.shard(letters[world.random.int(0, 7)] as string, null, from, to);
+      });
+      for (const client of clients) {
+        expect(client.settled).toHaveLength(60);
+        expect(new Set(client.settled.map(({ id }) => id)).size).toBe(60);
+        expect(client.settled.every(({ settlement }) => settlement.tag === 'outcome')).toBe(true);
       }
-    });
-    expect(ids.map((id) => client.told(id))).toEqual(expected);
-  });
+      const reader = world.client();
+      const reads = letters.map((key) => reader.ask(get(key)));
+      world.run();
+      expect(reads.reduce((sum, id) => sum + Number(reader.told(id)), 0)).toBe(180);
+      expect(world.hosts.hosts.filter((host) => host.counters.requestsRedirected > 0).length).toBeGreaterThan(0);
+    },
+  );
+
+  it.each([11, 12, ...campaignOnly(13, 14, 15, 16)])(
+    'keep the order of an ordered session over hosts (seed %i)',
+    (seed) => {
+      const world = new World(seed, bad);
+      world.shard('c', 'f', 0, 1);
+      world.shard('f', null, 0, 2);
+      const client = world.client({ ordered: true, renewMs: seed % 2 === 0 ? 300 : 60_000 });
+      const counts = new Map<string, number>();
+      const expected: string[] = [];
+      const ids: number[] = [];
+      for (let n = 0; n < 120; n++) {
+        const key = letters[world.random.int(0, 7)] as string;
+        counts.set(key, (counts.get(key) ?? 0) + 1);
+        ids.push(client.ask(increment(key)));
+        expected.push(String(counts.get(key)));
+        // A read right behind a write of the same key, with others at other hosts around it.
+        if (!world.random.chance(0.3)) continue;
+        ids.push(client.ask(get(key)));
+        expected.push(String(counts.get(key)));
+      }
+      world.run(() => {
+        if (world.random.chance(0.02)) {
+          world.shard(letters[world.random.int(0, 7)] as string, null, world.random.int(0, 2), world.random.int(0, 2));
+        }
+      });
+      expect(ids.map((id) => client.told(id))).toEqual(expected);
+    },
+  );
 });
 
 describe('a client of IronKV', () => {
@@ -211,7 +218,7 @@ describe('a client of IronKV in the process of a host', () => {
     expect([client.told(read), client.told(write)]).toEqual(['null', '1']);
   });
 
-  it.each([31, 32, 33, 34])('keeps the order of its session over hosts (seed %i)', (seed) => {
+  it.each([31, ...campaignOnly(32, 33, 34)])('keeps the order of its session over hosts (seed %i)', (seed) => {
     const world = new World(seed, bad);
     const ranges = new RangeCache();
     const clients = [0, 1].map(() => world.client({ ordered: true, reliableHost: 0, ranges }));
@@ -243,7 +250,7 @@ describe('the ranges that a client knows', () => {
     const random = new Random(8);
     const cache = new RangeCache();
     const model = new Map<string, number>();
-    for (let n = 0; n < 2000; n++) {
+    for (let n = 0; n < sized(200, 2000); n++) {
       const [lo, length, host] = [random.int(0, 25), random.int(0, 9), random.int(0, 4)];
       const hi = lo + length > 25 ? null : String.fromCharCode(97 + lo + length);
       cache.learn(String.fromCharCode(97 + lo), hi, host);
@@ -258,9 +265,9 @@ describe('the ranges that a client knows', () => {
 });
 
 describe('a client whose session is not known where it writes', () => {
-  it('is answered once its session is announced there (seeds 21 to 25)', () => {
+  it('is answered once its session is announced there', () => {
     let ignored = 0;
-    for (const seed of [21, 22, 23, 24, 25]) {
+    for (const seed of [21, 22, ...campaignOnly(23, 24, 25)]) {
       const world = new World(seed, bad, 3, { sessionsAnnounced: 1 });
       const clients = [world.client({ renewMs: 20 }), world.client({ renewMs: 20, ordered: true })];
       const ids = clients.map((client) => Array.from({ length: 40 }, () => client.ask(increment('a'))));

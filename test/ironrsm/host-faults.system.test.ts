@@ -4,6 +4,7 @@ import { describe, expect, test } from 'vitest';
 import type { Packet } from '../../src/spec/packet.js';
 import { defaultParameters } from '../../systems/ironrsm/shared/configuration.js';
 import type { RsmMessage } from '../../systems/ironrsm/shared/messages.js';
+import { sized } from '../campaign-size.js';
 import { firstView, ready, TestCluster } from './test-cluster.js';
 
 /** A small generator of numbers below `bound`, so that a seed fixes a run. */
@@ -219,7 +220,7 @@ describe('a cluster with faults', () => {
         for (const action of cluster.taken) reached.add(action);
         if (cluster.hosts.some((h) => h.acceptor.truncationPoint > 0)) reached.add('truncation');
       }),
-      { numRuns: 4 },
+      { numRuns: sized(1, 4) },
     );
     for (const goal of [
       'truncation',

@@ -1,6 +1,7 @@
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import type { RsmMessage } from '../../systems/ironrsm/shared/messages.js';
+import { sized } from '../campaign-size.js';
 import { type Faults, ModelRun, operationsOf, requestBytesMax } from './client-model.js';
 
 type Event =
@@ -225,8 +226,8 @@ describe('a client in front of a lossy service', () => {
         if (isPartlyGivenUp(run, texts)) reached.add('some operations of a request given up');
       });
       // The rarest comes about once in two hundred runs.
-      for (let batch = 0; batch === 0 || (batch < 8 && goals.some((goal) => !reached.has(goal))); batch++) {
-        fc.assert(property, { numRuns: 500, seed: firstSeed + batch, examples: found });
+      for (let batch = 0; batch === 0 || (batch < 24 && goals.some((goal) => !reached.has(goal))); batch++) {
+        fc.assert(property, { numRuns: sized(150, 500), seed: firstSeed + batch, examples: found });
       }
       expect([...reached]).toEqual(expect.arrayContaining([...goals]));
     });

@@ -9,6 +9,7 @@ import {
   planMoves,
   type RangeLoad,
 } from '../../systems/ironkv/client/client.js';
+import { sized } from '../campaign-size.js';
 import { bytes } from './host-cluster.js';
 import { hotKey, LoadModel, uniform } from './load-model.js';
 
@@ -208,7 +209,7 @@ describe('rebalancing, round by round, under a load that stays', () => {
           expect(seen.slice(10).reduce((sum, { moves }) => sum + moves, 0)).toBeLessThanOrEqual(hosts);
         }
       }),
-      { numRuns: 60 },
+      { numRuns: sized(12, 60) },
     );
   });
 });

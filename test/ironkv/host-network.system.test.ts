@@ -4,6 +4,7 @@ import { natMax } from '../../src/spec/nat.js';
 import type { Packet } from '../../src/spec/packet.js';
 import type { Delegate } from '../../systems/ironkv/shared/delegate.js';
 import type { Body, KvMessage, Message } from '../../systems/ironkv/shared/messages.js';
+import { sized } from '../campaign-size.js';
 import { administrator, bytes, clientAt, HostCluster, hostAt, session, textOf } from './host-cluster.js';
 
 /** What happens next in a run. Numbers pick among what there is. */
@@ -262,7 +263,7 @@ describe('hosts on a network that loses, repeats and reorders', () => {
           }
         }
       }),
-      { numRuns: 60 },
+      { numRuns: sized(15, 60) },
     );
     expect(reached.moved).toBeGreaterThan(0);
     expect(reached.resent).toBeGreaterThan(0);

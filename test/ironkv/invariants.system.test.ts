@@ -11,6 +11,7 @@ import { type KvCluster, remember } from '../../systems/ironkv/refinement/histor
 import { ironkvInvariants } from '../../systems/ironkv/refinement/invariants/invariants.js';
 import { delegateOf } from '../../systems/ironkv/shared/delegate.js';
 import { type KvMessage, kvCodec, textOfSession } from '../../systems/ironkv/shared/messages.js';
+import { sized } from '../campaign-size.js';
 import { RandomWalk } from './random-walk.js';
 import { counters } from './scripted-host.js';
 
@@ -303,7 +304,7 @@ const judged = (name: string, cluster: KvCluster, wrong: Wrong): readonly [fromS
 /** What breaks the invariant, in one of many random clusters. */
 const broken = (name: string): readonly (readonly [boolean, boolean])[] => {
   const verdicts: (readonly [boolean, boolean])[] = [];
-  for (let seed = 100; seed < 140 && verdicts.length < 3; seed++) {
+  for (let seed = 100; seed < 140 && verdicts.length < sized(1, 3); seed++) {
     const walk = new RandomWalk(seed);
     for (let i = 0; i < 5; i++) {
       walk.run(150);
