@@ -2,6 +2,7 @@
 import { appendFileSync, existsSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, it } from 'vitest';
+import { isCampaign } from '../campaign-size.js';
 import { Bench, type Running } from './command-line.js';
 
 let bench: Bench;
@@ -74,25 +75,27 @@ it('the only first replica, without its folder, begins no second cluster, and is
   expect(await run('client', 'get', 'k')).toBe('v');
 });
 
-it('hosts of IronKV start again and join when the first ones have left, and none without its folder', async () => {
-  const { add, remove, kill, wipe, start, run } = await clusterOf('ironkv', ['a', 'b']);
-  await remove('a');
-  await kill('b');
-  await start('b').printed(ready);
-  await add('c');
-  await remove('b');
-  await add('d');
-  await run('client', 'shard', '', '', 'd');
-  expect(await run('client', 'get', 'k')).toBe('v');
-  await wipe('c');
-  const { code, stderr } = await start('c', '--join').ended;
-  expect([code, stderr]).toEqual([2, expect.stringContaining('it is a member of cluster "test" already')]);
-});
+if (isCampaign)
+  it('hosts of IronKV start again and join when the first ones have left, and none without its folder', async () => {
+    const { add, remove, kill, wipe, start, run } = await clusterOf('ironkv', ['a', 'b']);
+    await remove('a');
+    await kill('b');
+    await start('b').printed(ready);
+    await add('c');
+    await remove('b');
+    await add('d');
+    await run('client', 'shard', '', '', 'd');
+    expect(await run('client', 'get', 'k')).toBe('v');
+    await wipe('c');
+    const { code, stderr } = await start('c', '--join').ended;
+    expect([code, stderr]).toEqual([2, expect.stringContaining('it is a member of cluster "test" already')]);
+  });
 
-it('a first replica without its folder is refused by others that have started again since', async () => {
-  const { kill, wipe, start } = await clusterOf('ironrsm\napplication: kv', ['a', 'b', 'c']);
-  await Promise.all([kill('a'), kill('b'), wipe('c')]);
-  await Promise.all(['a', 'b'].map((id) => start(id).printed(ready)));
-  const { code, stderr } = await start('c').ended;
-  expect([code, stderr]).toEqual([2, expect.stringContaining('start it with --join')]);
-});
+if (isCampaign)
+  it('a first replica without its folder is refused by others that have started again since', async () => {
+    const { kill, wipe, start } = await clusterOf('ironrsm\napplication: kv', ['a', 'b', 'c']);
+    await Promise.all([kill('a'), kill('b'), wipe('c')]);
+    await Promise.all(['a', 'b'].map((id) => start(id).printed(ready)));
+    const { code, stderr } = await start('c').ended;
+    expect([code, stderr]).toEqual([2, expect.stringContaining('start it with --join')]);
+  });

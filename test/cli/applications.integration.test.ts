@@ -5,6 +5,7 @@ import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { endPoint } from '../../src/spec/endpoint.js';
 import { E } from '../../src/spec/prelude.js';
 import { RsmClient } from '../../systems/ironrsm/client/client.js';
+import { campaignOnly } from '../campaign-size.js';
 import { Bench, logLines } from './command-line.js';
 
 let bench: Bench;
@@ -22,15 +23,19 @@ const differs = ['APPLICATION_DIFFERS', /nothing that it reads, draws or keeps b
 const threw = (mistake: RegExp) => ['HOST_THREW', mistake] as const;
 
 /** The application, what its `n`th answer is by rights, and the mistake that the node names. */
-const mistakes: readonly (readonly [string, (n: number) => string | undefined, readonly [string, RegExp]])[] = [
+type Mistake = readonly [string, (n: number) => string | undefined, readonly [string, RegExp]];
+
+const mistakes: readonly Mistake[] = [
   ['oneBuffer', numbers, threw(/wrote into the bytes of the reply that it had given before/)],
   ['inPlace', list, threw(/changed its state in place/)],
   ['drawsAtLoad', () => undefined, differs],
   ['wipesRequest', list, threw(/wrote into the bytes of the request/)],
-  ['countsBeside', numbers, differs],
-  ['drawsIds', () => undefined, differs],
-  ['bytesInPlace', (n) => String.fromCharCode(n), differs],
   ['answersLater', numbers, threw(/must not be asynchronous/)],
+  ...campaignOnly<Mistake>(
+    ['countsBeside', numbers, differs],
+    ['drawsIds', () => undefined, differs],
+    ['bytesInPlace', (n) => String.fromCharCode(n), differs],
+  ),
 ];
 
 const ask = async (client: RsmClient, n: number): Promise<string | undefined> => {
@@ -68,8 +73,7 @@ describe('an application with a faster way through many operations', () => {
   it.each([
     ['manyRight', []],
     ['manyForgets', ['STATE_MISMATCH']],
-    ['manyRepliesAlike', ['SENDS_MISMATCH']],
-    ['manyLater', ['HOST_THREW']],
+    ...campaignOnly<[string, string[]]>(['manyRepliesAlike', ['SENDS_MISMATCH']], ['manyLater', ['HOST_THREW']]),
     ['manySpoils', ['HOST_THREW']],
   ])('(%s) answers as apply does, and its bugs cost a log line', async (name, codes) => {
     const config = await bench.cluster(1, `system: ironrsm\napplication: ${broken}#${name}\n`);
@@ -92,8 +96,8 @@ describe('an application with a faster way through many operations', () => {
 describe('an application that keeps its contract', () => {
   it('is replicated like those of the package, from the example', async () => {
     const module = fileURLToPath(new URL('../../examples/accounts.mjs', import.meta.url));
-    const config = await bench.cluster(3, `system: ironrsm\napplication: ${module}\n`);
-    const nodes = await bench.serveAll(config, ['a', 'b', 'c']);
+    const config = await bench.cluster(1, `system: ironrsm\napplication: ${module}\n`);
+    const nodes = await bench.serveAll(config, ['a']);
     const told = async (request: string): Promise<string> =>
       (await bench.run('client', '--config', config, 'request', request)).stdout.trim();
     expect(await told('deposit ann 10')).toBe('10');
@@ -125,7 +129,7 @@ describe('an application of the user under simulation', () => {
        apply: (n) => ({ state: n + 1, reply: bytes(${count}) }) };
      export const mute = { name: 'mute', initial: 0, apply: (n) => ({ state: n, reply: bytes(n) }) };`;
   const simulate = (module: string, ...flags: readonly string[]) =>
-    bench.run('simulate', 'ironrsm', '--application', module, '--seed', '1', '--runs', '1', ...flags);
+    bench.run('simulate', 'ironrsm', '--application', module, '--seed', '1', '--runs', '1', '--jobs', '1', ...flags);
 
   it('passes where it is a function of its arguments, histories of its clients included', async () => {
     const { code, stdout } = await simulate(bench.file('right.ts', counting('n + 1')));

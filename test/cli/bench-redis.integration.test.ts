@@ -4,6 +4,7 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { redisPrograms } from '../../src/cli/commands/bench/redis-programs.js';
+import { campaignOnly, sized } from '../campaign-size.js';
 import { Bench, lastJson } from './command-line.js';
 
 const isInstalled = redisPrograms.every((program) => spawnSync(program, ['--version']).error === undefined);
@@ -15,9 +16,21 @@ describe.skipIf(!isInstalled)('ironkeel bench compare', () => {
   });
   afterEach(() => bench.clean());
 
-  it.each(['set', 'get'])('measures %s of all three, and draws them', async (op) => {
+  const counts = [...campaignOnly(1), 4];
+  const roundCount = sized(1, 2);
+
+  it.each(['set', ...campaignOnly('get')])('measures %s of all three, and draws them', async (op) => {
     const svg = join(bench.folder, 'plot.svg');
-    const short = ['--connections', '1,4', '--rounds', '2', '--seconds', '1', '--warm-up', '1'] as const;
+    const short = [
+      '--connections',
+      counts.join(),
+      '--rounds',
+      String(roundCount),
+      '--seconds',
+      '1',
+      '--warm-up',
+      '1',
+    ] as const;
     const flags = ['--op', op, ...short, '--svg', svg, '--profile', bench.folder, '--json'] as const;
     const { code, stdout } = await bench.start('bench', 'compare', ...flags).ended;
     expect(code).toBe(0);
@@ -31,17 +44,12 @@ describe.skipIf(!isInstalled)('ironkeel bench compare', () => {
       }[];
     };
     expect(violations).toBe(0);
-    expect(results.map(({ server, connections }) => [server, connections])).toEqual([
-      ['Redis', 1],
-      ['Redis', 4],
-      ['IronRSM, 3 replicas', 1],
-      ['IronRSM, 3 replicas', 4],
-      ['IronKV, 1 host', 1],
-      ['IronKV, 1 host', 4],
-    ]);
+    expect(results.map(({ server, connections }) => [server, connections])).toEqual(
+      ['Redis', 'IronRSM, 3 replicas', 'IronKV, 1 host'].flatMap((server) => counts.map((count) => [server, count])),
+    );
     for (const { requestsPerSecond, rounds } of results) {
       expect(requestsPerSecond).toBeGreaterThan(0);
-      expect(rounds).toHaveLength(2);
+      expect(rounds).toHaveLength(roundCount);
     }
     expect(readFileSync(svg, 'utf8')).toContain('IronKV, 1 host');
     expect(['ironrsm', 'ironkv'].map((system) => readdirSync(join(bench.folder, system)).length)).toEqual([3, 1]);

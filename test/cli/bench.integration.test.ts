@@ -1,4 +1,4 @@
-/** Loads that `ironkeel bench` puts on IronRSM, besides that of demo.integration.test.ts. */
+/** Loads that `ironkeel bench` puts on IronRSM. */
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { Bench, lastJson } from './command-line.js';
 
@@ -10,13 +10,14 @@ describe('ironkeel bench rsm', () => {
   afterEach(() => bench.clean());
 
   it('measures clients that keep several requests outstanding', async () => {
-    const flags = ['--clients', '2', '--bundle', '64', '--datagram-bytes', '1200', '--seconds', '3', '--json'] as const;
+    const flags = ['--clients', '2', '--bundle', '64', '--datagram-bytes', '1200', '--seconds', '2', '--json'] as const;
     const { code, stdout } = await bench.run('bench', 'rsm', ...flags, '--app', 'counter');
     expect(code).toBe(0);
     const result = lastJson(stdout);
     expect(result).toMatchObject({ ok: true, errors: 0, clients: 2, bundle: 64, app: 'counter', violations: 0 });
     expect(result.datagramBytesMax).toBe(1200);
     expect(Number(result.requests)).toBeGreaterThan(0);
+    expect(result).toMatchObject({ nodes: 3, check: 'inline', stepsChecked: result.steps });
   });
 
   it('measures reads of values that are there', async () => {

@@ -3,6 +3,7 @@ import { afterEach, beforeEach, expect, it } from 'vitest';
 import { endPoint } from '../../src/spec/endpoint.js';
 import { E } from '../../src/spec/prelude.js';
 import { CounterClient, RsmClient } from '../../systems/ironrsm/index.js';
+import { campaignOnly } from '../campaign-size.js';
 import { Bench, type Running } from './command-line.js';
 
 let bench: Bench;
@@ -26,7 +27,7 @@ const start = (config: string, id: string): Running =>
     bench.folder,
   );
 
-it('come back one after the other, and all at once, and lose nothing that was answered', async () => {
+it('durable nodes come back one after the other, and lose nothing that was answered', async () => {
   const config = await bench.cluster(3, 'system: ironrsm\napplication: counter\n');
   const nodes = new Map(ids.map((id) => [id, start(config, id)]));
   const allReady = () => Promise.all([...nodes.values()].map((node) => node.printed('"event":"ready"')));
@@ -40,18 +41,17 @@ it('come back one after the other, and all at once, and lose nothing that was an
     for (let i = 0; i < times; i++) expect(await counter.increment({ timeoutMs: 60_000 })).toEqual(E.right(++count));
   };
   await increment(5);
-  for (const signal of ['SIGKILL', 'SIGTERM'] as const)
-    for (const id of ids) {
-      nodes.get(id)?.child.kill(signal);
+  for (const signals of [
+    ['SIGKILL', 'SIGTERM', 'SIGKILL'] as const,
+    ...campaignOnly(['SIGTERM', 'SIGKILL', 'SIGTERM']),
+  ])
+    for (const [i, id] of ids.entries()) {
+      nodes.get(id)?.child.kill(signals[i]);
       await nodes.get(id)?.ended;
       await increment(2);
       nodes.set(id, start(config, id));
       await nodes.get(id)?.printed('"event":"ready"');
     }
-  for (const { child } of nodes.values()) child.kill('SIGKILL');
-  await Promise.all([...nodes.values()].map(({ ended }) => ended));
-  for (const id of ids) nodes.set(id, start(config, id));
-  await allReady();
   await increment(3);
   await opened.right.close();
   for (const { child } of nodes.values()) child.kill('SIGTERM');

@@ -3,6 +3,7 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import type { Patch } from '../../src/checks/plants/plant.js';
+import { campaignOnly } from '../campaign-size.js';
 import { Bench, lastJson } from './command-line.js';
 import { expectSameOnTwoThreads, expectShortestTrace, explored } from './exploring.js';
 
@@ -60,22 +61,25 @@ describe('ironkeel explore', () => {
     expect(json).toMatchObject({ distinct: 3_921, generated: 23_563, depth: 16, complete: true });
   });
 
-  it.each(['1', '2'])('judges by the rules of today what an earlier build explored, on %s threads', async (workers) => {
-    const file = join(bench.folder, 'checkpoint');
-    await explored(bench, 'two-phase-commit', '--size', '5', '--max-states', '5000', '--checkpoint', file);
-    const stricter: Patch = {
-      file: 'src/checks/explorer/models/two-phase-commit.js',
-      find: "always('no resource manager commits while another aborts', isConsistent)",
-      // State 2: the transaction manager has aborted.
-      replace: "always('no resource manager commits while another aborts', (state) => state !== 2)",
-    };
-    const args = ['two-phase-commit', '--size', '5', '--resume', file, '--workers', workers];
-    const { code, json } = await exploredWith(stricter, ...args);
-    expect(code).toBe(1);
-    const [found] = json.found as { rule: string; trace: unknown[] }[];
-    expect(found?.rule).toBe('no resource manager commits while another aborts');
-    expect(found?.trace).toHaveLength(2);
-  });
+  it.each([...campaignOnly('1'), '2'])(
+    'judges by the rules of today what an earlier build explored, on %s threads',
+    async (workers) => {
+      const file = join(bench.folder, 'checkpoint');
+      await explored(bench, 'two-phase-commit', '--size', '5', '--max-states', '5000', '--checkpoint', file);
+      const stricter: Patch = {
+        file: 'src/checks/explorer/models/two-phase-commit.js',
+        find: "always('no resource manager commits while another aborts', isConsistent)",
+        // State 2: the transaction manager has aborted.
+        replace: "always('no resource manager commits while another aborts', (state) => state !== 2)",
+      };
+      const args = ['two-phase-commit', '--size', '5', '--resume', file, '--workers', workers];
+      const { code, json } = await exploredWith(stricter, ...args);
+      expect(code).toBe(1);
+      const [found] = json.found as { rule: string; trace: unknown[] }[];
+      expect(found?.rule).toBe('no resource manager commits while another aborts');
+      expect(found?.trace).toHaveLength(2);
+    },
+  );
 
   it('exits with 4 where the bounds leave open whether a property holds, and says which', async () => {
     // The only step that fairness asks for after the first grant is to take it.
@@ -104,8 +108,10 @@ describe('ironkeel explore', () => {
 
   it.each([
     ['B2', 'only who lost its memory is refused', 6],
-    ['B6', 'nobody takes part twice in a birth', 9],
-    ['B7', 'nobody begins before a quorum takes part', 5],
+    ...campaignOnly<[string, string, number]>(
+      ['B6', 'nobody takes part twice in a birth', 9],
+      ['B7', 'nobody begins before a quorum takes part', 5],
+    ),
   ])("finds %s planted in the protocol of a cluster's birth with a shortest trace", async (plant, rule, states) => {
     await expectShortestTrace(bench, 'birth', plant, rule, states);
   });
@@ -116,26 +122,31 @@ describe('ironkeel explore', () => {
     expect(json.found).toMatchObject([{ code: 'LEADS_TO', rule: 'a bound that grew is heard' }]);
   });
 
-  it.each(['KA1', 'KA2', 'KA3'])('finds %s, a wrong way to give requests of IronKV an age', async (plant) => {
-    const { code, json } = await explored(bench, 'ironkv-age', '--plant', plant);
-    expect(code).toBe(1);
-    const rule = 'what a client gave up takes no effect after what was asked then';
-    expect(json.found).toMatchObject([{ code: 'INVARIANT', rule }]);
-  });
+  it.each(['KA1', ...campaignOnly('KA2', 'KA3')])(
+    'finds %s, a wrong way to give requests of IronKV an age',
+    async (plant) => {
+      const { code, json } = await explored(bench, 'ironkv-age', '--plant', plant);
+      expect(code).toBe(1);
+      const rule = 'what a client gave up takes no effect after what was asked then';
+      expect(json.found).toMatchObject([{ code: 'INVARIANT', rule }]);
+    },
+  );
 
-  it.each([
-    ['lock-crashes', '2', 1271],
-    ['acceptor-crashes', '1', 9331],
-  ])('finds nothing in %s, whose nodes let out only what is on their disks', async (model, bound, distinct) => {
-    const { code, json } = await explored(bench, model, '--bound', bound);
-    expect({ code, ...json }).toMatchObject({ code: 0, complete: true, violations: 0, distinct });
-  });
+  it.each([['lock-crashes', '2', 1271], ...campaignOnly<[string, string, number]>(['acceptor-crashes', '1', 9331])])(
+    'finds nothing in %s, whose nodes let out only what is on their disks',
+    async (model, bound, distinct) => {
+      const { code, json } = await explored(bench, model, '--bound', bound);
+      expect({ code, ...json }).toMatchObject({ code: 0, complete: true, violations: 0, distinct });
+    },
+  );
 
   it.each([
     ['lock-crashes', 'U1', ['--bound', '2'], 'at most one node holds the lock'],
-    ['lock-crashes', 'U2', ['--bound', '2'], 'at most one node holds the lock'],
-    // It lies so deep that a search by breadth takes minutes.
-    ['acceptor-crashes', 'U1', ['--bound', '1', '--random', '100'], 'at most one value is chosen'],
+    ...campaignOnly<[string, string, string[], string]>(
+      ['lock-crashes', 'U2', ['--bound', '2'], 'at most one node holds the lock'],
+      // It lies so deep that a search by breadth takes minutes.
+      ['acceptor-crashes', 'U1', ['--bound', '1', '--random', '100'], 'at most one value is chosen'],
+    ),
   ])('finds in %s %s, by which something leaves before it is on a disk', async (model, plant, flags, rule) => {
     const { code, json } = await explored(bench, model, '--plant', plant, ...flags);
     expect(code).toBe(1);

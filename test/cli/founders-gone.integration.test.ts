@@ -56,12 +56,14 @@ it('a simulated run in which the only first replica is replaced and lost makes p
     '900574',
     '--runs',
     '1',
+    '--jobs',
+    '1',
   );
   expect(ended).toMatchObject({ code: 0, stdout: expect.stringContaining('from 1 members to 3 1') });
 });
 
 it('so does one in which a host of IronKV joins after all first ones have left', async () => {
-  const ended = await bench.run('simulate', 'ironkv', '--nodes', '2', '--seed', '1030', '--runs', '1');
+  const ended = await bench.run('simulate', 'ironkv', '--nodes', '2', '--seed', '1030', '--runs', '1', '--jobs', '1');
   expect(ended).toMatchObject({ code: 0, stdout: expect.stringContaining('host joined 2') });
 });
 

@@ -1,6 +1,7 @@
 /** `ironkeel status` of IronKV where hosts have ended or were started again: real processes. */
 import { readFileSync } from 'node:fs';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { isCampaign } from '../campaign-size.js';
 import { Bench, lastJson, type Running } from './command-line.js';
 
 let bench: Bench;
@@ -55,25 +56,26 @@ describe('the status of a cluster of IronKV', () => {
     expect(shown.stdout).toMatch(/served by nobody from +to\s+d +m\n/);
   });
 
-  it('is in order where the silent host has no keys, and an order to it is refused by name', async () => {
-    const config = await cluster(2);
-    const [, b] = await start(config, 'a', 'b');
-    await kill(b);
-    expect(await status(config)).toMatchObject({
-      code: 0,
-      told: { ok: true, answered: 1, silent: ['b'], unserved: [] },
+  if (isCampaign)
+    it('is in order where the silent host has no keys, and an order to it is refused by name', async () => {
+      const config = await cluster(2);
+      const [, b] = await start(config, 'a', 'b');
+      await kill(b);
+      expect(await status(config)).toMatchObject({
+        code: 0,
+        told: { ok: true, answered: 1, silent: ['b'], unserved: [] },
+      });
+      const refused = await client(config, 'shard', 'd', 'm', 'b', '--timeout', '300', '--json');
+      expect(refused.code).toBe(4);
+      expect(refused.stderr).toMatch(
+        /^ironkeel: RECIPIENT_SILENT: b \([\d.:]+\) did not answer [^\n]* nothing was moved: /,
+      );
+      expect(lastJson(refused.stdout)).toMatchObject({ ok: false, command: 'client', error: 'RECIPIENT_SILENT' });
+      expect(await status(config)).toMatchObject({
+        code: 0,
+        told: { moves: [], ranges: [{ lo: '', hi: null, host: 'a' }] },
+      });
     });
-    const refused = await client(config, 'shard', 'd', 'm', 'b', '--timeout', '300', '--json');
-    expect(refused.code).toBe(4);
-    expect(refused.stderr).toMatch(
-      /^ironkeel: RECIPIENT_SILENT: b \([\d.:]+\) did not answer [^\n]* nothing was moved: /,
-    );
-    expect(lastJson(refused.stdout)).toMatchObject({ ok: false, command: 'client', error: 'RECIPIENT_SILENT' });
-    expect(await status(config)).toMatchObject({
-      code: 0,
-      told: { moves: [], ranges: [{ lo: '', hi: null, host: 'a' }] },
-    });
-  });
 
   it('names keys that two hosts claim since they began apart from each other', async () => {
     const config = await cluster(2);

@@ -10,6 +10,7 @@ import {
   type Operation,
 } from '../../src/checks/linearizability/index.js';
 import { Random } from '../../src/checks/simulator/random.js';
+import { campaignOnly } from '../campaign-size.js';
 
 const bin = new URL('../../bin/ironkeel.js', import.meta.url).pathname;
 
@@ -67,7 +68,7 @@ afterEach(() => driver?.end());
 const keys = ['x', 'y'] as const;
 
 describe('a cluster under Maelstrom', () => {
-  it.each(['ironrsm', 'ironkv'])('of %s answers lin-kv as one store would', async (system) => {
+  it.each(['ironrsm', ...campaignOnly('ironkv')])('of %s answers lin-kv as one store would', async (system) => {
     const names = ['n1', 'n2', 'n3'];
     const running = new Driver(system, names);
     driver = running;

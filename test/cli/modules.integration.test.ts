@@ -3,6 +3,7 @@ import { cpSync, mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { campaignOnly, isCampaign } from '../campaign-size.js';
 import { Bench, lastJson } from './command-line.js';
 
 const template = fileURLToPath(new URL('../../templates/project', import.meta.url));
@@ -19,16 +20,17 @@ beforeEach(() => {
 afterEach(() => bench.clean());
 
 describe('a system in a module', () => {
-  it('is simulated, with one thread and with two alike', async () => {
-    const flags = ['--runs', '6', '--steps', '300', '--seed', '1', '--json'];
-    const one = lastJson((await bench.run('simulate', system, ...flags, '--jobs', '1')).stdout);
-    const two = lastJson((await bench.run('simulate', system, ...flags, '--jobs', '2')).stdout);
-    expect(one).toMatchObject({ ok: true, system, runs: 6, violations: 0 });
-    expect(two).toEqual(one);
-  });
+  if (isCampaign)
+    it('is simulated, with one thread and with two alike', async () => {
+      const flags = ['--runs', '6', '--steps', '300', '--seed', '1', '--json'];
+      const one = lastJson((await bench.run('simulate', system, ...flags, '--jobs', '1')).stdout);
+      const two = lastJson((await bench.run('simulate', system, ...flags, '--jobs', '2')).stdout);
+      expect(one).toMatchObject({ ok: true, system, runs: 6, violations: 0 });
+      expect(two).toEqual(one);
+    });
 
   it('is explored, by two threads too', async () => {
-    for (const workers of ['1', '2']) {
+    for (const workers of [...campaignOnly('1'), '2']) {
       const { stdout } = await bench.run('explore', system, '--size', '2', '--workers', workers, '--json');
       expect(lastJson(stdout)).toMatchObject({ ok: true, complete: true, distinct: 913 });
     }

@@ -1,6 +1,7 @@
 /**
  * Far more than a service can do, asked of real processes. How much it still answers depends here on what else the
- * machine runs, to which its nodes give way: test/client/overload.test.ts counts that in virtual time.
+ * machine runs, to which its nodes give way: test/client/overload.system.test.ts counts that in
+ * virtual time.
  */
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { Bench, lastJson } from './command-line.js';

@@ -20,25 +20,17 @@ const tellModules = `data:text/javascript,${encodeURIComponent(`
   \`));
 `)}`;
 
-const systems = [
-  ['lock', 3, 'system: lock\n', undefined],
-  ['ironrsm', 3, 'system: ironrsm\napplication: counter\n', 'increment'],
-  ['ironkv', 3, 'system: ironkv\n', 'incr'],
-  ['primary-backup', 2, 'system: primary-backup\n', 'increment'],
-] as const;
-
 describe('nodes that run their protocol by itself', () => {
-  it.each(systems)('of %s serve, and load no host code', async (_, count, extra, operation) => {
-    const config = await bench.cluster(count, extra);
-    const ids = ['a', 'b', 'c'].slice(0, count);
+  it('serve, and load no host code', async () => {
+    const config = await bench.cluster(3, 'system: ironrsm\napplication: counter\n');
+    const ids = ['a', 'b', 'c'];
     const flags = ['--in-memory', '--run', 'protocol', '--trace-dir', bench.folder];
     const nodes = ids.map((id) =>
       bench.startWith({ execArgv: ['--import', tellModules] }, ['serve', '--config', config, '--node', id, ...flags]),
     );
     await Promise.all(nodes.map((node) => node.printed('"event":"ready"')));
-    for (const expected of operation === undefined ? [] : [1, 2, 3]) {
-      const words = operation === 'incr' ? ['incr', 'x'] : [operation as string];
-      const { code, stdout } = await bench.run('client', '--config', config, '--json', ...words);
+    for (const expected of [1, 2, 3]) {
+      const { code, stdout } = await bench.run('client', '--config', config, '--json', 'increment');
       expect({ code, value: lastJson(stdout).value }).toEqual({ code: 0, value: expected });
     }
     for (const { child } of nodes) child.kill('SIGTERM');

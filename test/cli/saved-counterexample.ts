@@ -2,6 +2,7 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { campaignOnly } from '../campaign-size.js';
 import { Bench, lastJson } from './command-line.js';
 
 /** A planted bug, the check that reports it, and the flags of a campaign that finds it. */
@@ -63,7 +64,7 @@ export const describeSaved = ({ kind, system, plant, check, seed = '1', args }: 
       });
     });
 
-    it.each(['itf', 'shiviz', 'html'])('is exported as %s', async (format) => {
+    it.each(['itf', ...campaignOnly('shiviz', 'html')])('is exported as %s', async (format) => {
       const out = join(bench.folder, `trace.${format}`);
       const ended = await bench.run('trace', 'export', '--format', format, saved, '--out', out);
       expect(ended).toMatchObject({ code: 0, stderr: '' });

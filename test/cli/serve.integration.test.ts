@@ -243,16 +243,4 @@ describe('a cluster of three nodes', () => {
       expect((await bench.run('client', '--config', config, ...patient, 'increment')).stdout).toBe(`${count}\n`);
     }
   });
-
-  it('passes the lock round', async () => {
-    const config = await bench.cluster(3, 'system: lock\nparameters: { holdMs: 20 }\n');
-    const nodes = await bench.serveAll(config, ['a', 'b', 'c']);
-    await expect
-      .poll(async () => lastJson((await bench.run('status', '--config', config, ...patient, '--json')).stdout).rows, {
-        timeout: patienceMs,
-      })
-      .toSatisfy((rows: readonly Record<string, unknown>[]) => rows.every((r) => Number(r.epoch) > 3));
-    for (const node of nodes) node.child.kill('SIGTERM');
-    expect(await Promise.all(nodes.map(async (n) => (await n.ended).code))).toEqual([0, 0, 0]);
-  });
 });

@@ -1,5 +1,6 @@
 /** `ironkeel simulate` and `replay` with a host of which a step never ends: they do, and say where. */
 import { afterEach, describe, expect, it } from 'vitest';
+import { campaignOnly, isCampaign } from '../campaign-size.js';
 import { Bench, lastJson } from './command-line.js';
 
 const benches: Bench[] = [];
@@ -27,7 +28,7 @@ const ended = async (...args: readonly string[]) => {
 };
 
 describe('a host of which a step never ends', () => {
-  it.each(['1', '2'])('is told with seed and node, by %s threads', async (jobs) => {
+  it.each([...campaignOnly('1'), '2'])('is told with seed and node, by %s threads', async (jobs) => {
     const { code, stdout, json } = await ended(...['simulate', 'lock', '--jobs', jobs, '--step-limit', '1']);
     expect(code).toBe(1);
     expect(stdout).toMatch(/^VIOLATION HOST in seed 1, without faults, step \d+ of 10\.0\.0\.\d:7000: .*HOST_ENDLESS/m);
@@ -35,7 +36,7 @@ describe('a host of which a step never ends', () => {
     expect(json.found).toMatchObject([{ code: 'HOST_ENDLESS', seed: 1, replay }]);
   });
 
-  it.each(['1', '2'])('keeps no time limit from being kept, by %s threads', async (jobs) => {
+  it.each(['1', ...campaignOnly('2')])('keeps no time limit from being kept, by %s threads', async (jobs) => {
     const { code, stdout, json } = await ended(...['simulate', 'lock', '--jobs', jobs, '--time-limit', '6']);
     expect([code, json.complete]).toEqual([4, false]);
     expect(stdout).toMatch(
@@ -43,9 +44,10 @@ describe('a host of which a step never ends', () => {
     );
   });
 
-  it('is told by a replay, within the limit that is there without a flag', async () => {
-    const { code, json } = await ended('replay', 'lock', '--seed', '5');
-    expect(code).toBe(1);
-    expect(json.found).toMatchObject([{ code: 'HOST_ENDLESS' }]);
-  });
+  if (isCampaign)
+    it('is told by a replay, within the limit that is there without a flag', async () => {
+      const { code, json } = await ended('replay', 'lock', '--seed', '5');
+      expect(code).toBe(1);
+      expect(json.found).toMatchObject([{ code: 'HOST_ENDLESS' }]);
+    });
 });

@@ -58,7 +58,7 @@ describe('simulate', () => {
   it('runs the faults of a network, for a stated simulated time, at a stated rate', async () => {
     const { stdout } = await bench.run(
       ...['simulate', 'ironrsm', '--seed', '1', '--runs', '2', '--network', 'ordered'],
-      ...['--simulated-ms', '2000', '--rate', '10', '--json'],
+      ...['--simulated-ms', '2000', '--rate', '10', '--jobs', '1', '--json'],
     );
     const { faultsFired, simulatedMs, reached } = json(stdout) as {
       faultsFired: Record<string, number>;

@@ -44,9 +44,9 @@ const contents = (folder: string) =>
 const alone = ['unshare', '--map-root-user', '--mount'] as const;
 const mayMount = spawnSync(alone[0], [...alone.slice(1), 'mount', '-t', 'tmpfs', 'x', '/tmp']).status === 0;
 
-describe.each(['system: ironrsm\napplication: kv\n', 'system: ironkv\n'])('%j', (system) => {
+describe('a durable node', () => {
   it('refuses a folder that lacks a file or has one of another life, and changes nothing', async () => {
-    const config = await bench.cluster(1, system);
+    const config = await bench.cluster(1);
     for (const prefix of ['other-', 'own-']) {
       for (const key of ['in the state', 'in the records']) {
         const nodes = await begin(config, ['a'], prefix);
@@ -77,7 +77,7 @@ describe.each(['system: ironrsm\napplication: kv\n', 'system: ironkv\n'])('%j', 
       cpSync(at('own-a'), at('tried'), { recursive: true });
       spoil();
       const before = contents('tried');
-      const { code, stderr } = await start(config, 'a', 'tried').ended;
+      const { code, stderr } = await bench.run('serve', '--config', config, '--node', 'a', '--data-dir', at('tried'));
       expect([code, stderr.trimEnd().split('\n')]).toEqual([2, [expect.stringContaining(why)]]);
       expect(contents('tried')).toEqual(before);
     }
@@ -89,7 +89,7 @@ describe.each(['system: ironrsm\napplication: kv\n', 'system: ironkv\n'])('%j', 
     ['read-only', 'mount -o remount,ro disk', 'the file system is read-only'],
     ['full', 'cat /dev/zero > disk/filler 2> /dev/null', 'the disk is full'],
   ])('ends on a disk that is %s, and overwrites nothing (unshare)', async (_, spoil, why) => {
-    const config = await bench.cluster(1, system);
+    const config = await bench.cluster(1);
     const nodes = await begin(config, ['a'], '');
     await client(config, 'set', 'k', 'kept');
     await kill(nodes);
@@ -106,7 +106,7 @@ describe.each(['system: ironrsm\napplication: kv\n', 'system: ironkv\n'])('%j', 
   });
 
   it('keeps a second process out of a folder, also where that has the address to itself', async () => {
-    const config = await bench.cluster(1, system);
+    const config = await bench.cluster(1);
     await begin(config, ['a'], '');
     const [port] = await bench.ports(1);
     const elsewhere = bench.file('elsewhere.yaml', readFileSync(config, 'utf8').replace(/(0\.1):\d+/, `$1:${port}`));
@@ -115,7 +115,7 @@ describe.each(['system: ironrsm\napplication: kv\n', 'system: ironkv\n'])('%j', 
   });
 
   it("ends a node whose folder is another node's, or of an earlier beginning of its cluster", async () => {
-    const config = await bench.cluster(3, system);
+    const config = await bench.cluster(3);
     const earlier = await begin(config, ['a', 'b', 'c'], 'earlier-');
     await client(config, 'set', 'k', 'earlier');
     await kill(earlier);

@@ -1,5 +1,6 @@
 /** What a gateway tells of pipelines, whose Gets IronKV guesses from its table, must outlive the node's process. */
 import { afterEach, beforeEach, describe, expect, it, onTestFinished } from 'vitest';
+import { campaignOnly, sized } from '../campaign-size.js';
 import { Bench, type Running } from '../cli/command-line.js';
 import { DurableClusters, end, ironkv } from '../cli/durable-clusters.js';
 import { command, RawClient } from './raw-client.js';
@@ -32,14 +33,14 @@ const connectTo = ({ stderr }: Running): RawClient => {
 
 describe.each([
   { name: 'IronKV', system: ironkv },
-  { name: 'IronRSM', system: 'system: ironrsm\napplication: kv\n' },
+  ...campaignOnly({ name: 'IronRSM', system: 'system: ironrsm\napplication: kv\n' }),
 ])('a durable node of $name that is killed under pipelines', ({ system }) => {
   it('comes back with all that a Get was told, and that a Set was answered for', async () => {
     const clusters = new DurableClusters(bench);
     await clusters.add('one', 1, system);
     const flags = ['--config', clusters.configOf('one'), '--node', 'a', '--data-dir', clusters.folderOf('one', 'a')];
     const told = keys.map(() => 0);
-    for (let life = 0; life < 6; life++) {
+    for (let life = 0; life < sized(3, 6); life++) {
       const node = bench.start('serve', ...flags, '--trace-dir', bench.folder, '--resp', '0');
       await node.printed('"event":"ready"');
       const writer = connectTo(node);

@@ -1,6 +1,6 @@
 /**
  * Programs and libraries for Redis against nodes in processes of their own: redis-cli, redis-benchmark and ioredis,
- * before both systems.
+ * against IronRSM. A campaign repeats them against IronKV.
  */
 import { execFile, spawn } from 'node:child_process';
 import { Redis } from 'ioredis';
@@ -9,6 +9,7 @@ import { releasePorts } from '../../src/harness/processes/free-ports.js';
 import { endPoint } from '../../src/spec/endpoint.js';
 import { E } from '../../src/spec/prelude.js';
 import { askStatus } from '../../systems/ironrsm/client/client.js';
+import { campaignOnly } from '../campaign-size.js';
 import { Bench, logLines, type Running } from '../cli/command-line.js';
 import { command, RawClient } from './raw-client.js';
 
@@ -76,7 +77,7 @@ const stopCleanly = async (nodes: readonly Running[]): Promise<void> => {
 };
 
 const systems = [
-  ['ironkv', 'system: ironkv\n'],
+  ...campaignOnly(['ironkv', 'system: ironkv\n']),
   ['ironrsm', 'system: ironrsm\napplication: kv\n'],
 ] as const;
 

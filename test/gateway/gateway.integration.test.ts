@@ -1,11 +1,11 @@
 /** The gateway of the Redis protocol before real, judged hosts of IronKV, over TCP. */
-import { setTimeout } from 'node:timers/promises';
-import { afterEach, describe, expect, it } from 'vitest';
+import { setImmediate } from 'node:timers/promises';
+import { afterEach, describe, expect, it, onTestFinished, vi } from 'vitest';
 import type { RespGateway } from '../../src/gateway/server.js';
 import type { EndPoint } from '../../src/spec/endpoint.js';
 import { E } from '../../src/spec/prelude.js';
 import { LoopbackCluster } from '../ironkv/loopback-cluster.js';
-import { openGateway } from './kv-gateway.js';
+import { listen, openGateway, openStore } from './kv-gateway.js';
 import { command, RawClient } from './raw-client.js';
 
 let cluster: LoopbackCluster | undefined;
@@ -331,17 +331,49 @@ describe('a search', () => {
 
 describe('a gateway of whose cluster a host is dead', () => {
   it('answers commands for its keys with an error, and those behind them for other keys as ever', async () => {
-    const { cluster: hosts, port } = await start(2, {}, 1500);
+    // Time passes only where this test says so. Packets still travel, between turns of the event loop.
+    vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout', 'performance'] });
+    onTestFinished(() => void vi.useRealTimers());
+    const pass = async (durationMs: number): Promise<void> => {
+      for (let passedMs = 0; passedMs < durationMs; passedMs += 10) {
+        vi.advanceTimersByTime(10);
+        await setImmediate();
+      }
+    };
+    const hosts = await LoopbackCluster.start(2);
+    cluster = hosts;
+    const store = await openStore(hosts, 0, 1500);
+    let taken = 0;
+    const gateway = await listen({
+      ...store,
+      session: () => {
+        const session = store.session();
+        return {
+          ...session,
+          request: (...asked) => {
+            taken++;
+            return session.request(...asked);
+          },
+        };
+      },
+    });
+    gateways.push(gateway);
     const administrator = await hosts.administrator();
     const order = { lo: Buffer.from('m'), hi: null, recipient: hosts.configuration.hosts[1] as EndPoint };
     expect(E.isRight(await administrator.shard(order, 10_000))).toBe(true);
-    const raw = client(port);
+    const raw = client(gateway.port);
+    const send = async (...commands: readonly string[]): Promise<void> => {
+      const expected = taken + commands.length;
+      raw.socket.write(commands.join(''));
+      while (taken < expected) await setImmediate();
+    };
     await raw.says(command('SET', 'z', '1') + command('SET', 'a', '1'), '+OK\r\n+OK\r\n');
     await hosts.started[1]?.node.close();
-    raw.socket.write(command('INCR', 'z') + command('INCR', 'a'));
+    await send(command('INCR', 'z'), command('INCR', 'a'));
     // Those that come later wait for it too, but their own time is not over then: they go on in another session.
-    await setTimeout(700);
-    raw.socket.write(command('INCR', 'a') + command('GET', 'a'));
+    await pass(700);
+    await send(command('INCR', 'a'), command('GET', 'a'));
+    await pass(1000);
     expect(await raw.line()).toMatch(/^-ERR no answer within 1500 ms; .* unknown$/);
     expect(await raw.line()).toMatch(/^-ERR no answer within 1500 ms; .* not be executed$/);
     await raw.says('', ':2\r\n$1\r\n2\r\n');

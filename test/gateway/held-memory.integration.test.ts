@@ -5,6 +5,7 @@ import { bulk, ReplyWriter } from '../../src/gateway/resp-reply.js';
 import type { RespGateway } from '../../src/gateway/server.js';
 import type { RespStore } from '../../src/gateway/store.js';
 import { Cursors } from '../../systems/ironkv/client/resp-session.js';
+import { sized } from '../campaign-size.js';
 import { keptBytes } from '../kept-bytes.js';
 import { listen } from './kv-gateway.js';
 import { command, RawClient } from './raw-client.js';
@@ -91,8 +92,8 @@ describe('a gateway counts all that it keeps in memory', () => {
     });
     await Promise.all(sockets.map((socket) => new Promise((resolve) => socket.write(input, resolve))));
     // Nothing tells when the gateway has read all; but what is claimed holds at every moment.
-    for (let look = 0; look < 3; look++) {
-      await setTimeout(80);
+    for (let look = 0; look < sized(1, 3); look++) {
+      await setTimeout(sized(240, 80));
       expect(keptBytes() - before).toBeLessThan(opened.heldBytes + besideBytes(connections));
     }
   });

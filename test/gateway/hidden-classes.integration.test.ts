@@ -8,38 +8,42 @@ import { join } from 'node:path';
 import { Redis } from 'ioredis';
 import { expect, it, onTestFinished } from 'vitest';
 import { ProcessCluster } from '../../src/harness/processes/process-cluster.js';
+import { campaignOnly } from '../campaign-size.js';
 
 const rounds = 400;
 
-it.each(['ironkv', 'ironrsm'])('durable nodes of %s make no hidden classes for each command', async (system) => {
-  const folder = mkdtempSync(join(tmpdir(), 'ironkeel-classes-'));
-  onTestFinished(() => rmSync(folder, { recursive: true, force: true }));
-  const cluster = await ProcessCluster.start({
-    ...{ name: 'classes', system, nodes: 3, check: 'inline', resp: true, durable: true, keys: true },
-    ...(system === 'ironrsm' && { application: 'kv' }),
-    execArgv: ['--log-maps', '--no-log-maps-details', '--no-logfile-per-isolate', `--logfile=${folder}/%p.log`],
-  });
-  const redis = new Redis(cluster.nodes[1]?.respPort ?? 0, '127.0.0.1');
-  onTestFinished(async () => {
-    redis.disconnect();
-    await cluster.stop();
-  });
-  /** By the field that led to it, each class that the nodes made by now, and by node. */
-  const madeAfterLoad = async (): Promise<readonly string[][]> => {
-    for (let i = 0; i < rounds; i++) {
-      const written = [redis.set('a', i), redis.set('b', Buffer.alloc(9000), 'EX', 600), redis.incr('c')];
-      await Promise.all([...written, redis.append('a', 'x'), redis.del('b')]);
-      await redis.get('a');
-    }
-    const fieldsIn = (log: string) => [...log.matchAll(/^map,(?:Transition|ReplaceDescriptors),.*,(.*)$/gm)];
-    return readdirSync(folder).map((name) =>
-      fieldsIn(readFileSync(join(folder, name), 'latin1')).map((m) => m[1] ?? ''),
-    );
-  };
-  const before = await madeAfterLoad();
-  expect(before.flat().length).toBeGreaterThan(rounds);
-  const counts = new Map<string, number>();
-  for (const [node, fields] of (await madeAfterLoad()).entries())
-    for (const field of fields.slice(before[node]?.length)) counts.set(field, (counts.get(field) ?? 0) + 1);
-  expect([...counts].filter(([, count]) => count >= rounds)).toEqual([]);
-});
+it.each(['ironrsm', ...campaignOnly('ironkv')])(
+  'durable nodes of %s make no hidden classes for each command',
+  async (system) => {
+    const folder = mkdtempSync(join(tmpdir(), 'ironkeel-classes-'));
+    onTestFinished(() => rmSync(folder, { recursive: true, force: true }));
+    const cluster = await ProcessCluster.start({
+      ...{ name: 'classes', system, nodes: 3, check: 'inline', resp: true, durable: true, keys: true },
+      ...(system === 'ironrsm' && { application: 'kv' }),
+      execArgv: ['--log-maps', '--no-log-maps-details', '--no-logfile-per-isolate', `--logfile=${folder}/%p.log`],
+    });
+    const redis = new Redis(cluster.nodes[1]?.respPort ?? 0, '127.0.0.1');
+    onTestFinished(async () => {
+      redis.disconnect();
+      await cluster.stop();
+    });
+    /** By the field that led to it, each class that the nodes made by now, and by node. */
+    const madeAfterLoad = async (): Promise<readonly string[][]> => {
+      for (let i = 0; i < rounds; i++) {
+        const written = [redis.set('a', i), redis.set('b', Buffer.alloc(9000), 'EX', 600), redis.incr('c')];
+        await Promise.all([...written, redis.append('a', 'x'), redis.del('b')]);
+        await redis.get('a');
+      }
+      const fieldsIn = (log: string) => [...log.matchAll(/^map,(?:Transition|ReplaceDescriptors),.*,(.*)$/gm)];
+      return readdirSync(folder).map((name) =>
+        fieldsIn(readFileSync(join(folder, name), 'latin1')).map((m) => m[1] ?? ''),
+      );
+    };
+    const before = await madeAfterLoad();
+    expect(before.flat().length).toBeGreaterThan(rounds);
+    const counts = new Map<string, number>();
+    for (const [node, fields] of (await madeAfterLoad()).entries())
+      for (const field of fields.slice(before[node]?.length)) counts.set(field, (counts.get(field) ?? 0) + 1);
+    expect([...counts].filter(([, count]) => count >= rounds)).toEqual([]);
+  },
+);

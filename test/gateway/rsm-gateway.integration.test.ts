@@ -274,9 +274,12 @@ describe('the gateway before IronRSM', () => {
       raw.socket.pause();
       raw.socket.write(command('GET', `k${i}`).repeat(60));
       await expect.poll(() => told, { timeout: 30_000 }).toBeGreaterThan(0);
-      for (let before = -1; before !== told; ) {
-        before = told;
-        await new Promise((resolve) => setTimeout(resolve, 500));
+      // Each write of another connection passes through the log, which gives the stalled one a turn to read more.
+      const other = client(port);
+      for (let quietWrites = 0; quietWrites < 20; quietWrites++) {
+        const before = told;
+        await other.says(command('SET', 'other', 'x'), '+OK\r\n');
+        if (told !== before) quietWrites = 0;
       }
       expect(told).toBeGreaterThan(0);
       // The system's own buffers take some megabytes.

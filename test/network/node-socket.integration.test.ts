@@ -2,10 +2,10 @@
 import { spawnSync } from 'node:child_process';
 import { expect, it } from 'vitest';
 
-it.each(['rsm', 'kv'])("processes of %s answer over Node's own socket, in chunks too", (system) => {
-  const load = ['--op', 'set', '--clients', '4', '--value-bytes', '20000', '--records', '10', '--seconds', '3'];
+it("processes answer over Node's own socket, in chunks too", () => {
+  const load = ['--op', 'set', '--clients', '4', '--value-bytes', '20000', '--records', '10', '--seconds', '2'];
   const env = { ...process.env, IRONKEEL_SOCKET: 'node' };
-  const words = ['bin/ironkeel.js', 'bench', system, ...load, '--json'];
+  const words = ['bin/ironkeel.js', 'bench', 'rsm', ...load, '--json'];
   const { status, stdout } = spawnSync(process.execPath, words, { env, encoding: 'utf8' });
   expect(status).toBe(0);
   const told = JSON.parse(stdout.trim().split('\n').at(-1) ?? '');

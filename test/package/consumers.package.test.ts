@@ -3,6 +3,7 @@ import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { freePorts, releasePorts } from '../../src/harness/processes/free-ports.js';
+import { sized } from '../campaign-size.js';
 import { Outside } from './outside.js';
 import { blocksIn } from './read-document.js';
 
@@ -88,7 +89,7 @@ it('an application of 30 lines: on three replicas, and simulated with every faul
     },
   );
   const simulated = await outside.run(
-    'npx ironkeel simulate ironrsm --application ./bank.ts --runs 30 --seed 1',
+    `npx ironkeel simulate ironrsm --application ./bank.ts --seed 1 ${sized('--runs 1 --jobs 1', '--runs 30')}`,
     'mine',
   );
   expect(simulated).toMatchObject({ code: 0, said: expect.stringContaining('\n0 violations') });

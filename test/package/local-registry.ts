@@ -41,6 +41,9 @@ const packed = (folder: string): Buffer => {
   }
 };
 
+/** Tarballs by name and version. All registries of a worker share them, because making one takes up to a second. */
+const tarballs = new Map<string, Buffer>();
+
 interface Published {
   readonly name: string;
   readonly version: string;
@@ -49,7 +52,6 @@ interface Published {
 export class LocalRegistry {
   readonly #server: Server;
   readonly #packages = new Map(installed());
-  readonly #tarballs = new Map<string, Buffer>();
 
   private constructor() {
     this.#server = createServer((request, response) => {
@@ -75,7 +77,7 @@ export class LocalRegistry {
   publish(file: string): void {
     const { name, version } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8')) as Published;
     this.#packages.set(name, [root]);
-    this.#tarballs.set(`${name}@${version}`, readFileSync(file));
+    tarballs.set(`${name}@${version}`, readFileSync(file));
   }
 
   close(): void {
@@ -101,8 +103,8 @@ export class LocalRegistry {
     const folder = this.#packages
       .get(name)
       ?.find((path) => readFileSync(join(path, 'package.json'), 'utf8').includes(`"version": "${version}"`));
-    const tarball = this.#tarballs.get(key) ?? (folder === undefined ? undefined : packed(folder));
-    if (tarball !== undefined) this.#tarballs.set(key, tarball);
+    const tarball = tarballs.get(key) ?? (folder === undefined ? undefined : packed(folder));
+    if (tarball !== undefined) tarballs.set(key, tarball);
     return tarball;
   }
 }

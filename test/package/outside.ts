@@ -44,6 +44,20 @@ class Terminal {
   }
 }
 
+interface Packed {
+  readonly name: string;
+  readonly bytes: Buffer;
+}
+
+const pack = (directory: string): Packed => {
+  const words = ['pack', '--ignore-scripts', '--silent', '--pack-destination', directory];
+  const name = execFileSync('npm', words, { cwd: root, encoding: 'utf8' }).trim();
+  return { name, bytes: readFileSync(join(directory, name)) };
+};
+
+/** `npm pack` takes seconds, so a worker runs it once for all its test files. */
+let packed: Packed | undefined;
+
 /** An empty folder, the package in a file beside it, and npm, which asks this machine alone. */
 export class Outside {
   readonly folder = mkdtempSync(join(tmpdir(), 'ironkeel-outside-'));
@@ -52,8 +66,9 @@ export class Outside {
 
   private constructor(registry: LocalRegistry) {
     this.#registry = registry;
-    const words = ['pack', '--ignore-scripts', '--silent', '--pack-destination', this.folder];
-    this.packageFile = join(this.folder, execFileSync('npm', words, { cwd: root, encoding: 'utf8' }).trim());
+    packed ??= pack(this.folder);
+    this.packageFile = join(this.folder, packed.name);
+    writeFileSync(this.packageFile, packed.bytes);
     registry.publish(this.packageFile);
   }
 
