@@ -9,7 +9,7 @@ import {
   planMoves,
   type RangeLoad,
 } from '../../systems/ironkv/client/client.js';
-import { sized } from '../campaign-size.js';
+import { campaignOnly, sized } from '../campaign-size.js';
 import { bytes } from './host-cluster.js';
 import { hotKey, LoadModel, uniform } from './load-model.js';
 
@@ -171,13 +171,16 @@ describe('rebalancing, round by round, under a load that stays', () => {
     for (const total of seen.at(-1)?.totals ?? []) expect(Math.abs(total - 0.5)).toBeLessThan(0.1);
   });
 
-  it.each([2, 3, 5, 8])('brings a uniform load to within a quarter of the mean, of %d hosts', (hosts) => {
-    const model = new LoadModel(uniform, hosts, 5000);
-    const seen = rounds(model, 12);
-    settles(seen);
-    for (const total of seen.at(-1)?.totals ?? []) expect(Math.abs(total * hosts - 1)).toBeLessThan(0.25);
-    expect(seen.reduce((sum, { moves }) => sum + moves, 0)).toBeLessThanOrEqual(2 * hosts);
-  });
+  it.each([3, ...campaignOnly(2, 5, 8)])(
+    'brings a uniform load to within a quarter of the mean, of %d hosts',
+    (hosts) => {
+      const model = new LoadModel(uniform, hosts, 5000);
+      const seen = rounds(model, 12);
+      settles(seen);
+      for (const total of seen.at(-1)?.totals ?? []) expect(Math.abs(total * hosts - 1)).toBeLessThan(0.25);
+      expect(seen.reduce((sum, { moves }) => sum + moves, 0)).toBeLessThanOrEqual(2 * hosts);
+    },
+  );
 
   it('does not move for noise, however long it watches', () => {
     const model = new LoadModel(uniform, 3, 300);

@@ -88,7 +88,8 @@ test('some steps are cut short by long values', async () => {
     return packets;
   });
   let [receiveMax, stepBytesMax] = [0, 0];
-  for (let seed = 540; seed < 552 && cut === 0; seed++) {
+  // Few runs have such values. Seed 547 does; the later ones are tried only if it stops doing so.
+  for (let seed = 547; seed < 580 && cut === 0; seed++) {
     const drawn: typeof ironkvSimulation = {
       ...ironkvSimulation,
       draw: (random, options) => {

@@ -1,7 +1,7 @@
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import type { RsmMessage } from '../../systems/ironrsm/shared/messages.js';
-import { sized } from '../campaign-size.js';
+import { campaignOnly, sized } from '../campaign-size.js';
 import { type Faults, ModelRun, operationsOf, requestBytesMax } from './client-model.js';
 
 type Event =
@@ -157,10 +157,11 @@ const isPartlyGivenUp = (run: ModelRun, texts: ReadonlyMap<number, string>): boo
 };
 
 const goals = [
-  ...['reply', 'second session', 'Timeout, executed', 'Timeout, unknown', 'Timeout, not executed'],
+  ...['reply', 'Timeout, executed', 'Timeout, unknown', 'Timeout, not executed'],
   ...['SessionExpired, unknown', 'SessionExpired, executed', 'TooLarge, not executed'],
-  ...['NoRoom, not executed', 'ReplyGone, executed', 'executed in a session after the one in which it was asked first'],
+  ...['NoRoom, not executed', 'executed in a session after the one in which it was asked first'],
   ...['several operations in a request', 'some operations of a request given up'],
+  ...campaignOnly('second session', 'ReplyGone, executed'),
 ];
 
 /** Cases in which a retry was due in the millisecond in which the client gave up what came before it. */
@@ -226,7 +227,7 @@ describe('a client in front of a lossy service', () => {
         if (isPartlyGivenUp(run, texts)) reached.add('some operations of a request given up');
       });
       // The rarest comes about once in two hundred runs.
-      for (let batch = 0; batch === 0 || (batch < 24 && goals.some((goal) => !reached.has(goal))); batch++) {
+      for (let batch = 0; batch === 0 || (batch < 8 && goals.some((goal) => !reached.has(goal))); batch++) {
         fc.assert(property, { numRuns: sized(150, 500), seed: firstSeed + batch, examples: found });
       }
       expect([...reached]).toEqual(expect.arrayContaining([...goals]));

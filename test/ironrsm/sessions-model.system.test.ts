@@ -2,6 +2,7 @@
 import { describe, expect, it } from 'vitest';
 import { explore } from '../../src/checks/explorer/index.js';
 import { exactlyOnce, type Rule, sessionsModel } from '../../systems/ironrsm/checks/models/sessions.js';
+import { campaignOnly } from '../campaign-size.js';
 
 const found = async (rule: Rule, sessions = 2, seqnos = 2, told?: (high: number) => number) => {
   const { found: violations } = await explore(sessionsModel(sessions, seqnos, rule, told));
@@ -11,20 +12,20 @@ const found = async (rule: Rule, sessions = 2, seqnos = 2, told?: (high: number)
 const twice = 'no seqno of a session is executed twice';
 
 describe('sessions', () => {
-  it.each([
-    [1, 3],
-    [2, 2],
-  ])('execute once in every state of %i sessions with %i seqnos', async (sessions, seqnos) => {
-    const result = await explore(sessionsModel(sessions, seqnos));
-    expect(result).toMatchObject({ complete: true, found: [], fault: undefined });
-    const happened = result.actions.filter(({ generated }) => generated > 0).map(({ action }) => action);
-    expect(happened).toEqual(
-      expect.arrayContaining([
-        ...['answerAgain', 'execute', 'ignore', 'refuseReused', 'tellEnded'],
-        ...['end', 'giveUp', 'hearOfEnd', 'learn'],
-      ]),
-    );
-  });
+  it.each([[1, 3], ...campaignOnly<number[]>([2, 2])])(
+    'execute once in every state of %i sessions with %i seqnos',
+    async (sessions, seqnos) => {
+      const result = await explore(sessionsModel(sessions, seqnos));
+      expect(result).toMatchObject({ complete: true, found: [], fault: undefined });
+      const happened = result.actions.filter(({ generated }) => generated > 0).map(({ action }) => action);
+      expect(happened).toEqual(
+        expect.arrayContaining([
+          ...['answerAgain', 'execute', 'ignore', 'refuseReused', 'tellEnded'],
+          ...['end', 'giveUp', 'hearOfEnd', 'learn'],
+        ]),
+      );
+    },
+  );
 
   it('execute twice where nobody looks at what is done', async () => {
     expect(await found((s, r, w) => (exactlyOnce(s, r, w) === 'answerAgain' ? 'execute' : exactlyOnce(s, r, w)))).toBe(

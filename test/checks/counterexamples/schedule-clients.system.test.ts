@@ -111,16 +111,17 @@ describe('a history that is not linearizable', () => {
     expect(file.violation).toMatchObject({ check: 'LIN', code: 'NOT_LINEARIZABLE' });
   });
 
-  it('runs again to the same hash and violation, also as it was recorded and after it was read from its file', async () => {
-    const whole = made(await forgetfulCounterexamples.make(run(seed), unshrunk)).counterexample;
-    expect(whole.schedule?.length).toBeGreaterThan(file.schedule?.length ?? 0);
-    for (const saved of [whole, file]) {
-      const read = readCounterexample(JSON.parse(writeCounterexample(saved)));
-      if (E.isLeft(read)) throw new Error(read.left);
-      const replayed = await forgetfulCounterexamples.replay(read.right);
-      expect(replayed).toMatchObject(E.right({ same: true, traceHash: saved.traceHash, partedAt: undefined }));
-    }
-  });
+  if (isCampaign)
+    it('runs again to the same hash and violation, also as it was recorded and after it was read from its file', async () => {
+      const whole = made(await forgetfulCounterexamples.make(run(seed), unshrunk)).counterexample;
+      expect(whole.schedule?.length).toBeGreaterThan(file.schedule?.length ?? 0);
+      for (const saved of [whole, file]) {
+        const read = readCounterexample(JSON.parse(writeCounterexample(saved)));
+        if (E.isLeft(read)) throw new Error(read.left);
+        const replayed = await forgetfulCounterexamples.replay(read.right);
+        expect(replayed).toMatchObject(E.right({ same: true, traceHash: saved.traceHash, partedAt: undefined }));
+      }
+    });
 
   it('does not show any more with an application that remembers', async () => {
     const replayed = await rsmCounterexamples.replay(file);
