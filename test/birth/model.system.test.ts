@@ -1,4 +1,4 @@
-/** Every state of a cluster's bootstrap within bounds. Completeness: model-reduction.system.test.ts. */
+/** Every state of a cluster's birth within bounds; that the model leaves nothing out is in model.campaign.test.ts. */
 import { expect, test } from 'vitest';
 import { birthModel } from '../../src/birth/checks/model.js';
 import { explore } from '../../src/checks/explorer/index.js';

@@ -4,7 +4,6 @@ import type { Cluster } from '../../src/birth/checks/cluster.js';
 import { birthModel } from '../../src/birth/checks/model.js';
 import { type ActionModel, type ActionValue, always, explore } from '../../src/checks/explorer/index.js';
 import { Random } from '../../src/checks/simulator/random.js';
-import { isCampaign } from '../campaign-size.js';
 import { expectGood } from '../checks/explorer/good-exploration.js';
 import { type FineState, fineGrained, projection } from './fine-grained.js';
 
@@ -31,27 +30,26 @@ describe('a cluster whose packets arrive one by one', () => {
     expect(single.size).toBeGreaterThan(15);
   });
 
-  if (isCampaign)
-    test('comes to be nothing else, with three members and two lost memories, on random ways (seed 1)', async () => {
-      const joined = await reachedIn(birthModel(3, 2), projection);
-      const model = fineGrained(3, 2, Number.POSITIVE_INFINITY);
-      const random = new Random(1);
-      const reached = new Set<string>();
-      for (let way = 0; way < 1_000; way++) {
-        let [s] = model.init() as [FineState];
-        for (let step = 0; step < 200; step++) {
-          const actions = [...model.actions(s)];
-          const packets = actions.filter(({ tag }) => tag === 'process');
-          const isForgetting = s.losses < 2 && random.chance(0.03);
-          const others = actions.filter(({ tag }) => tag !== 'process' && (tag === 'forget') === isForgetting);
-          const isDelivering = !isForgetting && packets.length > 0 && random.chance(0.6);
-          // Mostly what was sent last: otherwise hardly a cluster is born.
-          const inbox = random.chance(0.9) ? packets.slice(-4) : packets;
-          s = model.next(s, random.pick(isDelivering ? inbox : others)) ?? s;
-          reached.add(projection(s));
-        }
+  test('comes to be nothing else, with three members and two lost memories, on random ways (seed 1)', async () => {
+    const joined = await reachedIn(birthModel(3, 2), projection);
+    const model = fineGrained(3, 2, Number.POSITIVE_INFINITY);
+    const random = new Random(1);
+    const reached = new Set<string>();
+    for (let way = 0; way < 1_000; way++) {
+      let [s] = model.init() as [FineState];
+      for (let step = 0; step < 200; step++) {
+        const actions = [...model.actions(s)];
+        const packets = actions.filter(({ tag }) => tag === 'process');
+        const isForgetting = s.losses < 2 && random.chance(0.03);
+        const others = actions.filter(({ tag }) => tag !== 'process' && (tag === 'forget') === isForgetting);
+        const isDelivering = !isForgetting && packets.length > 0 && random.chance(0.6);
+        // Mostly what was sent last: otherwise hardly a cluster is born.
+        const inbox = random.chance(0.9) ? packets.slice(-4) : packets;
+        s = model.next(s, random.pick(isDelivering ? inbox : others)) ?? s;
+        reached.add(projection(s));
       }
-      expect([...reached].filter((one) => !joined.has(one))).toEqual([]);
-      expect(reached.size).toBeGreaterThan(100);
-    });
+    }
+    expect([...reached].filter((one) => !joined.has(one))).toEqual([]);
+    expect(reached.size).toBeGreaterThan(100);
+  });
 });
