@@ -1,9 +1,9 @@
-/** One whole run of the demo: what it reports, its journals, and the histories of its clients. */
+/** The journals of a whole demo, and the histories of its clients. */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { sized } from '../campaign-size.js';
-import { Bench, type Ended, lastJson } from './command-line.js';
+import { Bench, lastJson } from './command-line.js';
 
 let bench: Bench;
 beforeEach(() => {
@@ -16,28 +16,12 @@ const auditJson = async (...args: readonly string[]) => {
   return { code, result: lastJson(stdout) };
 };
 
-/** The demo kills the leader and moves a shard under load. */
-const expectNothingLost = ({ code, stdout, stderr }: Ended): void => {
-  expect({ code, stderr }).toMatchObject({ code: 0 });
-  const result = lastJson(stdout);
-  expect(result).toMatchObject({ ok: true, command: 'demo', violations: 0, lost: 0, contradictions: 0, nodes: 3 });
-  expect(Number(result.requestsAnswered)).toBeGreaterThan(100);
-  expect(result.stepsChecked).toBe(result.steps);
-  expect(result.bug).toMatchObject({ understudies: 3 });
-  expect(stderr).toContain('the node goes on without its host code');
-  expect(stderr).toContain('Killing the leader');
-  expect(stderr).toMatch(/cannot take part in cluster "demo"[^\n]* has forgotten what that one promised/);
-  expect(stderr).toMatch(/it is back after \d+ ms/);
-  expect(result.shard).toMatchObject({ lost: 0, contradictions: 0, violations: 0, failed: 0 });
-  expect((result.shard as { keysMoved: number }).keysMoved).toBeGreaterThan(0);
-};
-
 describe('the journals of a demo with a killed leader', () => {
   it('pass together with what its clients saw, and not with what they did not see; so do those of IronKV while a shard moves', async () => {
     const folder = join(bench.folder, 'journals');
     const demo = await bench.start('demo', '--seconds', '4', '--journal', folder, '--json').ended;
-    expectNothingLost(demo);
-    const table = await auditJson(join(folder, 'ironkv'), '--every', sized('100', '10'));
+    expect({ code: demo.code, stderr: demo.stderr }).toMatchObject({ code: 0 });
+    const table = await auditJson(join(folder, 'ironkv'), '--every', sized('30', '10'));
     expect(table).toMatchObject({
       code: 0,
       result: { ok: true, history: 'linearizable', violations: 0, notKnown: [], notes: [] },

@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { Ledger } from '../../src/harness/ledger.js';
-import { Bench } from './command-line.js';
+import { Bench, lastJson } from './command-line.js';
 
 describe('the ledger of acknowledged requests', () => {
   it('contradicts a counter below its acknowledged increments, and one above all that were sent', () => {
@@ -50,6 +50,22 @@ describe('the demo', () => {
     bench = new Bench();
   });
   afterEach(() => bench.clean());
+
+  it('kills the leader and moves a shard under load, loses nothing, and ends by itself', async () => {
+    const { code, stdout, stderr } = await bench.start('demo', '--seconds', '4', '--json').ended;
+    expect({ code, stderr }).toMatchObject({ code: 0 });
+    const result = lastJson(stdout);
+    expect(result).toMatchObject({ ok: true, command: 'demo', violations: 0, lost: 0, contradictions: 0, nodes: 3 });
+    expect(Number(result.requestsAnswered)).toBeGreaterThan(100);
+    expect(result.stepsChecked).toBe(result.steps);
+    expect(result.bug).toMatchObject({ understudies: 3 });
+    expect(stderr).toContain('the node goes on without its host code');
+    expect(stderr).toContain('Killing the leader');
+    expect(stderr).toMatch(/cannot take part in cluster "demo"[^\n]* has forgotten what that one promised/);
+    expect(stderr).toMatch(/it is back after \d+ ms/);
+    expect(result.shard).toMatchObject({ lost: 0, contradictions: 0, violations: 0, failed: 0 });
+    expect((result.shard as { keysMoved: number }).keysMoved).toBeGreaterThan(0);
+  });
 
   it('leaves no process behind when it is killed itself', async () => {
     const demo = bench.start('demo', '--seconds', '20');

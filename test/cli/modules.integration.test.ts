@@ -29,8 +29,8 @@ describe('a system in a module', () => {
       expect(two).toEqual(one);
     });
 
-  it('is explored, by two threads too', async () => {
-    for (const workers of [...campaignOnly('1'), '2']) {
+  it('is explored', async () => {
+    for (const workers of ['1', ...campaignOnly('2')]) {
       const { stdout } = await bench.run('explore', system, '--size', '2', '--workers', workers, '--json');
       expect(lastJson(stdout)).toMatchObject({ ok: true, complete: true, distinct: 913 });
     }

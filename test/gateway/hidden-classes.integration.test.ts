@@ -8,7 +8,7 @@ import { join } from 'node:path';
 import { Redis } from 'ioredis';
 import { expect, it, onTestFinished } from 'vitest';
 import { ProcessCluster } from '../../src/harness/processes/process-cluster.js';
-import { campaignOnly } from '../campaign-size.js';
+import { campaignOnly, sized } from '../campaign-size.js';
 
 const rounds = 400;
 
@@ -18,11 +18,11 @@ it.each(['ironrsm', ...campaignOnly('ironkv')])(
     const folder = mkdtempSync(join(tmpdir(), 'ironkeel-classes-'));
     onTestFinished(() => rmSync(folder, { recursive: true, force: true }));
     const cluster = await ProcessCluster.start({
-      ...{ name: 'classes', system, nodes: 3, check: 'inline', resp: true, durable: true, keys: true },
+      ...{ name: 'classes', system, nodes: sized(1, 3), check: 'inline', resp: true, durable: true, keys: true },
       ...(system === 'ironrsm' && { application: 'kv' }),
       execArgv: ['--log-maps', '--no-log-maps-details', '--no-logfile-per-isolate', `--logfile=${folder}/%p.log`],
     });
-    const redis = new Redis(cluster.nodes[1]?.respPort ?? 0, '127.0.0.1');
+    const redis = new Redis(cluster.nodes.at(-1)?.respPort ?? 0, '127.0.0.1');
     onTestFinished(async () => {
       redis.disconnect();
       await cluster.stop();
