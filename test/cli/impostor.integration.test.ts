@@ -8,7 +8,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import * as fc from 'fast-check';
-import { afterEach, expect, test } from 'vitest';
+import { afterEach, expect, onTestFinished, test } from 'vitest';
 import { birthSchema } from '../../src/birth/messages.js';
 import { arbitraryOf } from '../../src/checks/simulator/arbitrary.js';
 import { ProcessCluster } from '../../src/harness/processes/process-cluster.js';
@@ -144,6 +144,7 @@ const started = async (keys: boolean): Promise<Place & { readonly store: () => P
   const store = async (): Promise<KvClient> => {
     const client = await RsmClient.open({ cluster: made.name, replicas: made.replicas, keys: made.keys });
     if (E.isLeft(client)) throw new Error(client.left);
+    onTestFinished(() => client.right.close());
     return new KvClient(client.right);
   };
   const third = made.nodes[2];

@@ -123,7 +123,7 @@ describe('a system with clients and a history', () => {
 
   it('that sends a message again has sent it once, as its own model sees it', async () => {
     const numbered = await seqNum(lock).simulated();
-    const { resend = 0, repeat = 0 } = await goodRuns(numbered, sized(4, 10), faultsOf(busy));
+    const { resend = 0, repeat = 0 } = await goodRuns(numbered, sized(2, 10), faultsOf(busy));
     expect(Math.min(resend, repeat)).toBeGreaterThan(0);
   });
 

@@ -4,27 +4,27 @@ import { ironkv } from '../../../systems/ironkv/system.js';
 import { ironrsm } from '../../../systems/ironrsm/system.js';
 import { lockServ, lockServSeqNum } from '../../../systems/lockserv/system.js';
 import { primaryBackup } from '../../../systems/primary-backup/system.js';
-import { isCampaign } from '../../campaign-size.js';
+import { campaignOnly, isCampaign, sized } from '../../campaign-size.js';
 import { lockSimulation } from '../../lock/lock.js';
 import { restoredIn } from './restoring.js';
 
 const systems = [
-  ['the lock', async () => restoredIn(lockSimulation, [1, 2, 3])],
-  ['primary and backup', async () => restoredIn(await primaryBackup.simulated(), [1, 2, 3])],
-  ['LockServ', async () => restoredIn(await lockServ.simulated(), [1, 2, 3, 4, 5], {})],
+  ['the lock', async () => restoredIn(lockSimulation, [1, ...campaignOnly(2, 3)])],
+  ['primary and backup', async () => restoredIn(await primaryBackup.simulated(), [1, ...campaignOnly(2, 3)])],
+  ['LockServ', async () => restoredIn(await lockServ.simulated(), [1, 2, ...campaignOnly(3, 4, 5)], {})],
   [
     'LockServ with numbers on its packets',
-    async () => restoredIn(await lockServSeqNum.simulated(), [1, 2, 3, 4, 5, 6, 7, 8], {}),
+    async () => restoredIn(await lockServSeqNum.simulated(), [1, 2, ...campaignOnly(3, 4, 5, 6, 7, 8)], {}),
   ],
-  ['IronRSM', async () => restoredIn(await ironrsm.simulated(), [1, 2])],
-  ['IronKV', async () => restoredIn(await ironkv.simulated(), [1, 2, 3])],
+  ['IronRSM', async () => restoredIn(await ironrsm.simulated(), [1, ...campaignOnly(2)])],
+  ['IronKV', async () => restoredIn(await ironkv.simulated(), [1, ...campaignOnly(2, 3)])],
 ] as const;
 
 describe('a host goes on from a state of its protocol', () => {
   it.each(systems)('%s', async (_, runs) => {
     const { restored, restarts } = await runs();
-    expect(restored).toBeGreaterThan(100);
-    expect(restarts).toBeGreaterThan(1);
+    expect(restored).toBeGreaterThan(sized(10, 100));
+    expect(restarts).toBeGreaterThan(sized(0, 1));
   });
 });
 
