@@ -3,6 +3,7 @@ import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { freePorts, releasePorts } from '../../src/harness/processes/free-ports.js';
+import { isCampaign, sized } from '../campaign-size.js';
 import { type Ended, Outside } from './outside.js';
 import { applyDiff } from './read-document.js';
 import { fileOf, tutorial } from './tutorial.js';
@@ -21,15 +22,21 @@ afterAll(() => {
   outside.clean();
 });
 
+/** The tutorial's simulations take minutes of CPU time, so CI runs them with fewer seeds than a campaign. */
+const shortened = (text: string): string =>
+  isCampaign
+    ? text
+    : text.replace(/^npx ironkeel simulate .*/gm, '$& --runs 6 --seed 1').replace('{ runs: 30,', '{ runs: 6,');
+
 /** Does what stands under a heading, from top to bottom; how its commands ended. */
 const follow = async (heading: string, then?: () => Promise<void>): Promise<readonly Ended[]> => {
   const lines: string[] = [];
   for (const block of tutorial.filter((one) => one.heading === heading)) {
     const file = fileOf(block);
-    if (file !== undefined) writeFileSync(join(folder(), file), `${block.text}\n`);
+    if (file !== undefined) writeFileSync(join(folder(), file), `${shortened(block.text)}\n`);
     if (file === 'cluster.yaml') outside.usePorts(join(folder(), file), ports);
     if (block.language === 'diff') applyDiff(folder(), block.text);
-    if (block.language === '') lines.push(...block.text.split('\n'));
+    if (block.language === '') lines.push(...shortened(block.text).split('\n'));
   }
   return outside.follow(lines, 'tickets', then);
 };
@@ -44,7 +51,7 @@ it('leads from an empty folder to a system whose protocol runs, and then its hos
   const [first, explored, simulated] = await follow('Run the protocol');
   expect(first).toEqual({ code: 0, said: '1\n' });
   expect(explored).toMatchObject({ code: 0, said: expect.stringContaining('0 violations; complete') });
-  expect(simulated).toMatchObject({ code: 0, said: expect.stringContaining('100 runs') });
+  expect(simulated).toMatchObject({ code: 0, said: expect.stringContaining(sized('6 runs', '100 runs')) });
   const [again] = await follow('Write the host');
   expect(again).toMatchObject(fine);
   for (const ended of await follow('Add tests')) expect(ended).toMatchObject(fine);
