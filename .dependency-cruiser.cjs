@@ -16,7 +16,7 @@ const layer = (name, from, may, except = '') => ({
 /** The tables of the command line that name systems. */
 const tables = '^src/cli/(systems/|plants/plants\\.ts$|commands/demo\\.ts$|demo/)';
 
-/** A layer of a system, a transformer, the bootstrap or the replication library: a file, a directory or an entry point. */
+/** A layer of a system, a transformer, the bootstrap or the replication library, and its entry point if it has one. */
 const door = (names) =>
   `^(systems/[^/]+|systems/[^/]+/public|src/transformers/[^/]+|src/birth|src/replication)/(${names})(\\.ts$|/)`;
 

@@ -1,7 +1,7 @@
 /**
- * All of the framework's public doors in one. There is one for each layer besides: `ironkeel/host`,
- * `ironkeel/protocol`, `ironkeel/refinement`, `ironkeel/checks`, `ironkeel/client`, and `ironkeel/vitest`. Systems are
- * separate: `ironkeel/systems/lock`, `ironkeel/systems/ironrsm`.
+ * The whole framework in one entry point. Each layer also has its own: `ironkeel/host`, `ironkeel/protocol`,
+ * `ironkeel/refinement`, `ironkeel/checks`, `ironkeel/client` and `ironkeel/key-value`. `ironkeel/tools`,
+ * `ironkeel/vitest` and the systems, such as `ironkeel/systems/lock`, are separate.
  */
 export * from './checks/index.js';
 export type { Healed, Progress } from './checks/simulator/progress.js';
@@ -14,6 +14,14 @@ export {
   seedsOf,
   simulationOf,
 } from './deprecated.js';
+export type {
+  KeysFound as KeyPage,
+  RespStore,
+  StoreFailure as RespFailure,
+  StoreSession as RespSession,
+  StoreSettlement as RespResult,
+  StoreSettlements as RespTransactionResult,
+} from './gateway/store.js';
 export * from './host/index.js';
 export {
   commonDigest,
@@ -43,6 +51,8 @@ export {
 export { type HostParts, type LocalDoor, type NodeParts, RunningNode, startNode } from './host/node.js';
 export { monotonicNowMs, realTime, realTimeFrom } from './host/real-time.js';
 export { PhasedStepIo, type StepIoParts } from './host/step/phased-step-io.js';
+export * from './key-value/index.js';
+export { callOf as keyCommandCall, resultOf as keyReplyResult } from './key-value/recorded.js';
 export {
   type AckDrop,
   type ChunkDrop,
@@ -52,7 +62,7 @@ export {
   type SealDrop,
 } from './network/counters.js';
 export { type Datum, decodedBytesOf, Inbox } from './network/inbox.js';
-export type { ClientKeys, PublicKey } from './network/sealed/key-ring.js';
+export type { ClientKeys, KeyRing, PublicKey } from './network/sealed/key-ring.js';
 export type { KeyPair } from './network/sealed/noise.js';
 export type { KeyNews, TransportKeys } from './network/sealed/sealing.js';
 export {
@@ -66,6 +76,13 @@ export {
 export { wireName } from './network/wire-name.js';
 export * from './protocol/index.js';
 export * from './refinement/index.js';
+export type { ClientParts, Told as AskResult } from './system/asked-system.js';
+export {
+  type ClusterConfig,
+  clientSocketFor,
+  type NetworkLimits,
+  type SystemShape,
+} from './system/cluster-file/cluster-file.js';
 export {
   type Bundle,
   defineSystem,
@@ -77,7 +94,26 @@ export {
   type TypedSystem,
   type TypesOf,
 } from './system/define-system.js';
+export type { ModelNumber } from './system/exploration-entry.js';
 export { type ExplorationEntry, entry, hosts } from './system/exploration-entry.js';
+export type { HostGuard } from './system/host-guard.js';
 export { readKeyFile } from './system/key-file.js';
+export type {
+  ChangeEnd as MembershipChangeResult,
+  MemberChange as MembershipChange,
+  MemberOffice as MembershipAdmin,
+  MembersTold as MembershipView,
+} from './system/member-office.js';
 export { membersOf } from './system/members.js';
+export type { ExploredHosts, ExploredProtocol, Models, ProtocolModel } from './system/models.js';
+export type { GatewayParts, RespStoreParts } from './system/serve.js';
+export type { ShortExploration } from './system/short-exploration.js';
+export type { ShortSimulation } from './system/short-simulation.js';
+export type {
+  Beginning as RestoredState,
+  NodeThen as SnapshotNode,
+  SnapshotParts,
+} from './system/snapshots/snapshot-parts.js';
+export type { StatusFields, StatusWords as StatusMessages } from './system/status.js';
+export type { SystemTools } from './system/tools/tools.js';
 export { type SeqNumTypes, seqNum } from './transformers/seq-num.js';

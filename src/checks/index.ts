@@ -1,4 +1,5 @@
 /** `ironkeel/checks`: the simulator, the explorer, linearizability, audits, planted bugs. */
+
 export * from '../spec/index.js';
 export {
   type AuditedNode,
@@ -17,6 +18,14 @@ export {
 } from './audit/index.js';
 export { type Counterexamples, counterexamplesOf } from './counterexamples/counterexamples.js';
 export { type PlainConstants, plainConstants } from './counterexamples/plain-constants.js';
+export {
+  type CrashingCluster,
+  type CrashingNode,
+  type CrashModelParts,
+  crashModel,
+  inMemory as volatileState,
+  type NamedStep,
+} from './explorer/crash-model.js';
 export {
   type ActionCoverage,
   type ActionModel,

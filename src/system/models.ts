@@ -10,6 +10,7 @@ export type ExploredProtocol<T extends SystemTypes> = Omit<
   'protocol' | 'enabledSteps' | 'encode' | 'cluster'
 >;
 
+/** The parts of a model of host code that the system does not supply itself. */
 export type ExploredHosts<T extends SystemTypes> = Omit<HostModelParts<T>, 'definition'>;
 
 /** The protocol of a small cluster, explored. */
