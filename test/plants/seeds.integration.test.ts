@@ -90,7 +90,7 @@ it('fails a plant that has no seed to replay, or that names a file that does not
 });
 
 it.each([
-  ['<<<<<<<', 'cannot be read as JSON'],
+  ['<<<<<<<', 'plant-seeds.json:1'],
   ['{ "version": 2 }', 'has format version 2'],
   ['{ "version": 1, "plants": { "host": { "seed": -1 } } }', 'for the plant "host"'],
 ])('refuses the seeds file %s', async (text, problem) => {

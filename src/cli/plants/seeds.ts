@@ -2,6 +2,8 @@
 import { createHash } from 'node:crypto';
 import { existsSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { UsageError } from '../../system/tools/outcome.js';
+import { readJsonFile } from '../../text/json.js';
+import { fromFile } from '../input-file.js';
 import type { LocatedPlant } from './plants.js';
 
 /** A seed with which a plant's named check caught it. */
@@ -29,12 +31,7 @@ export const readSeeds = (file: string): Map<string, RecordedSeed> => {
   if (!existsSync(file)) return seeds;
   const malformed = (problem: string): UsageError =>
     new UsageError(`${file} ${problem}. Fix it, or delete it and run "ironkeel plants --record".`);
-  let parsed: unknown;
-  try {
-    parsed = JSON.parse(readFileSync(file, 'utf8'));
-  } catch (error) {
-    throw malformed(`cannot be read as JSON (${(error as Error).message})`);
-  }
+  const parsed = fromFile(file, readJsonFile);
   if (!isObject(parsed) || !isNatural(parsed.version)) throw malformed('has no "version"');
   if (parsed.version !== version)
     throw new UsageError(`${file} has format version ${parsed.version}, but this release reads version ${version}.`);
