@@ -1,7 +1,10 @@
 /** Steering: options that narrow a simulation, so that the situation a planted bug needs comes up often. */
 import type { FaultSteering } from './faults/faults.js';
+import type { OptionalCheck } from './optional-check.js';
 import type { Random } from './random.js';
 import type { SystemOptions } from './system-options.js';
+
+export type { OptionalCheck } from './optional-check.js';
 
 /** A fixed number, or one that each run draws from a list or from a range of integers (both ends included). */
 export type NumberChoice =
@@ -11,17 +14,6 @@ export type NumberChoice =
 
 /** A choice for some of the parameters `P`. */
 export type ParameterChoices<P = Record<string, number>> = { readonly [Name in keyof P]?: NumberChoice };
-
-/**
- * A simulator check that can be turned off, so that it does not report a bug before the check under test does.
- *
- * - `conduct`: the host's obligations, such as waking in time.
- * - `detours`: the differential tests after a run.
- * - `early replies`: a reply that leaves before its step is on disk must be justified by what is on disk.
- * - `recovered state`: a restarted node must recover a state that it was in.
- * - `torn writes`: a node must recover from a power failure that keeps only some of its unsynced writes.
- */
-export type OptionalCheck = 'conduct' | 'detours' | 'early replies' | 'recovered state' | 'torn writes';
 
 /** How a simulation is narrowed. `P` are the system's parameters, and `O` its own simulation options. */
 export interface Steering<P = Record<string, number>, O = SystemOptions> extends FaultSteering {

@@ -19,8 +19,8 @@ import { KeptNode, type KeptParts } from '../../../storage/kept-node.js';
 import { isMissing } from '../../../storage/node-records.js';
 import { NodeStore } from '../../../storage/node-store.js';
 import { currentReplay } from '../../../storage/replay.js';
+import type { OptionalCheck } from '../optional-check.js';
 import type { Random } from '../random.js';
-import type { OptionalCheck } from '../steering.js';
 import { type DiskManners, SimulatedDisk } from './simulated-disk.js';
 
 /** A step that passed its judge, and whose records may not be on the disk. */
