@@ -61,7 +61,9 @@ const runOperation = async (
       `The operation "${name}" is one of the application ${operation.application}, and this cluster replicates ${config.application}.`,
     );
   const withAbsent = names.filter((other) => operations[other]?.argsIfAbsent !== undefined);
-  if (absent && withAbsent.length > 0 && !withAbsent.includes(name))
+  // Ignoring the flag could overwrite a key. Operations without a key have always accepted it.
+  const hasKey = operation.args?.includes('KEY') === true;
+  if (absent && hasKey && withAbsent.length > 0 && !withAbsent.includes(name))
     throw new UsageError(`--absent goes with the operation ${withAbsent.join(', ')} only.`);
   if (!fitsArguments((absent ? operation.argsIfAbsent : undefined) ?? operation.args ?? [], args.length))
     throw new UsageError(`The operation "${name}" is written: ${syntaxOf(name, operation)}`);
