@@ -45,6 +45,11 @@ describe('a program written for the first release', () => {
     expect(await failureOf(join(built, program))).toBeUndefined();
   });
 
+  it('is told by the command line that a bare definition needs migrating', async () => {
+    const failure = await failureOf('bin/ironkeel.js', 'simulate', join(built, 'lock/index.js'));
+    expect(failure).toMatch(/"lockSystem" is a SystemDefinition.*"Migrate type parameters" in docs\/compatibility.md/);
+  });
+
   it('talks to running nodes of IronRSM and IronKV', async () => {
     const rsm = await ProcessCluster.start({
       name: 'example',

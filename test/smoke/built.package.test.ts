@@ -1,6 +1,6 @@
 /** What is published loads under plain Node: neither a bundler nor a test runner stands between. */
 import { execFileSync } from 'node:child_process';
-import { existsSync, statSync } from 'node:fs';
+import { existsSync, readFileSync, statSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { describe, expect, it } from 'vitest';
 
@@ -9,9 +9,6 @@ const root = fileURLToPath(new URL('../..', import.meta.url));
 /** Runs `code` as a module in a Node of its own, in the package's folder; what it printed. */
 const run = (code: string): string =>
   execFileSync(process.execPath, ['--input-type=module', '--eval', code], { cwd: root, encoding: 'utf8' });
-
-const exportsOf = (specifier: string): readonly string[] =>
-  JSON.parse(run(`console.log(JSON.stringify(Object.keys(await import('${specifier}'))))`)) as readonly string[];
 
 interface Packed {
   readonly files: readonly { readonly path: string; readonly mode: number }[];
@@ -31,12 +28,21 @@ describe('the built package', () => {
     expect(existsSync(`${root}dist/src/index.js`)).toBe(true);
   });
 
-  it('loads by its file under plain Node', () => {
-    expect(exportsOf('./dist/src/index.js').length).toBeGreaterThan(0);
-  });
-
-  it.each(['ironkeel', 'ironkeel/systems/lock', 'ironkeel/systems/ironrsm'])('resolves %s by its exports', (name) => {
-    expect(exportsOf(name).length).toBeGreaterThan(0);
+  it('exports at run time exactly the values that the API report lists', () => {
+    const report = readFileSync(`${root}api/current/exports.d.ts`, 'utf8');
+    const entries = [
+      ...report.matchAll(/^declare namespace entry_\w+ \{\n([\s\S]*?)^\}\nexport \{ \w+ as "(.*)" \};/gm),
+    ]
+      .map(([, body = '', specifier]) => ({
+        specifier,
+        names: body.match(/(?<=^ {2}export \{ (\S+ as )?)\S+(?= \};)/gm),
+      }))
+      .filter(({ names }) => names !== null);
+    const specifiers = entries.map(({ specifier }) => specifier);
+    expect(specifiers).toEqual(expect.arrayContaining(['ironkeel', 'ironkeel/host', 'ironkeel/systems/lock']));
+    const loaded = run(`for (const name of ${JSON.stringify(specifiers)})
+      console.log(Object.keys(await import(name)).join());`);
+    expect(loaded.trimEnd().split('\n')).toEqual(entries.map(({ names }) => names?.join()));
   });
 
   it('has a command that runs as it stands in the checkout', () => {

@@ -70,22 +70,33 @@ export const exportOf = async <A>(
   module: string,
   is: (value: unknown) => value is A,
   what: string,
-  mend: string,
+  mend: string | ((exports: Exports) => string),
 ): Promise<A> => {
   const [file = '', name] = module.split('#');
   const loaded = await importModule(file);
   if (E.isLeft(loaded)) throw new UsageError(`${loaded.left}.`);
   const [found, ...others] = pick(loaded.right, name, is);
-  if (found === undefined)
-    throw new UsageError(`${file} exports no ${what}${name === undefined ? '' : ` "${name}"`}: ${mend}.`);
+  if (found === undefined) {
+    const advice = typeof mend === 'string' ? mend : mend(loaded.right);
+    throw new UsageError(`${file} exports no ${what}${name === undefined ? '' : ` "${name}"`}: ${advice}.`);
+  }
   if (others.length > 0)
     throw new UsageError(`${file} exports more than one ${what}: say which, as in ${file}#NAME, or export a default.`);
   return found;
 };
 
+/** In the first release a system was a bare `SystemDefinition`, which lacks most of what commands need. */
+const adviceFor = (exports: Exports): string => {
+  const isDefinition = (value: unknown): boolean =>
+    typeof value === 'object' && value !== null && 'refinement' in value && 'createHost' in value;
+  const [name] = Object.entries(exports).find(([, value]) => isDefinition(value)) ?? [];
+  return name === undefined
+    ? 'export what defineSystem gives'
+    : `"${name}" is a SystemDefinition, which only the library takes. Export what defineSystem gives, and see "Migrate type parameters" in docs/compatibility.md`;
+};
+
 /** The system in a module. */
-export const systemIn = (module: string): Promise<System> =>
-  exportOf(module, isSystem, 'system', 'export what defineSystem gives');
+export const systemIn = (module: string): Promise<System> => exportOf(module, isSystem, 'system', adviceFor);
 
 /**
  * The system of that name, or in the module of that path or package, seen from `folder`; `undefined` where there is
