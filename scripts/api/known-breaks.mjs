@@ -1,6 +1,6 @@
 /**
  * The list of breaking changes that cannot be repaired. The file is a series of groups: a line `since RELEASE...`,
- * lines that start with `#` and give the reason, and one indented line for each finding, exactly as the check prints it.
+ * lines that start with `#` and give the reason, and one indented line for each finding, as the check prints it.
  */
 import { readFileSync } from 'node:fs';
 

@@ -89,7 +89,7 @@ export class ValueFlow {
     return this.#origins.get(node);
   }
 
-  /** The expressions that give a value its member `name`; undefined unless the value comes from object literals only. */
+  /** The expressions that give a value its member `name`; undefined unless object literals alone make it. */
   memberOf(node, name, stack = []) {
     if (stack.includes(node) || this.#isNothing(node)) return [];
     const deeper = [...stack, node];

@@ -1,4 +1,7 @@
-/** Names of earlier releases of `ironkeel/systems/ironkv`. Each forwards to its successor. Only `index.ts` imports this file. */
+/**
+ * Names of earlier releases of `ironkeel/systems/ironkv`. Each forwards to its successor. Only `index.ts` imports this
+ * file.
+ */
 import type { OpenSession as AnyOpenSession } from '../../src/client/session-window.js';
 import type { HostRefinement } from '../../src/refinement/host/host-refinement.js';
 import {

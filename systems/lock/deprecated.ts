@@ -1,4 +1,7 @@
-/** Names of earlier releases of `ironkeel/systems/lock`. Each forwards to its successor. Only `index.ts` imports this file. */
+/**
+ * Names of earlier releases of `ironkeel/systems/lock`. Each forwards to its successor. Only `index.ts` imports this
+ * file.
+ */
 import type { EnabledSteps } from '../../src/protocol/behavior.js';
 import { hostedBy, type SystemDefinition } from '../../src/refinement/definition.js';
 import type { HostRefinement } from '../../src/refinement/host/host-refinement.js';

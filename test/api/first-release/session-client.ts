@@ -1,8 +1,4 @@
-/**
- * A client of sessions in a page and a half, over what `src/client` supplies: a service that counts, each increment executed at
- * most once. It opens a session, keeps several requests outstanding, asks again, and gives up at their deadlines.
- */
-
+/** A copy of the first release's example of a session client. */
 import type { EndPoint } from 'ironkeel';
 import {
   closedError,
@@ -17,7 +13,6 @@ import {
   WaitingQueue,
 } from 'ironkeel';
 
-/** Clients send `open` and `increment`; the server answers. `floor`: every seqno below is settled, and its reply can be forgotten. */
 export type CountMessage =
   | { readonly tag: 'open'; readonly nonce: number }
   | { readonly tag: 'opened'; readonly nonce: number; readonly session: number }
@@ -31,19 +26,16 @@ export type CountMessage =
   | { readonly tag: 'count'; readonly session: number; readonly seqno: number; readonly count: number }
   | { readonly tag: 'expired'; readonly session: number };
 
-/** How an increment ends. */
 export type CountOutcome =
   | { readonly tag: 'count'; readonly count: number }
   | { readonly tag: 'failed'; readonly error: SessionFailure };
 
-/** What a client is made of. `window`: how many seqnos from its floor on the server accepts of a session. */
 export interface CountClientOptions extends RetryOptions {
   readonly server: EndPoint;
   readonly window: number;
   readonly nonce: () => number;
 }
 
-/** What a client does to the world. */
 export interface CountClientEffects {
   send(message: CountMessage): void;
   settled(id: number, outcome: CountOutcome): void;
@@ -58,7 +50,6 @@ interface Pending extends Retry {
   sentAtMs: number;
 }
 
-/** A client and its session; a `ClientMachine`, so that a `SessionPort` and the simulator can drive it. */
 export class CountClient {
   readonly #options: CountClientOptions;
   readonly #effects: CountClientEffects;
@@ -84,7 +75,6 @@ export class CountClient {
     return this.busy ? this.#clock.wakeAtMs : Infinity;
   }
 
-  /** Asks for an increment; its id. */
   request(nowMs: number, by: number, timeoutMs: number): number {
     const id = this.#nextId++;
     const deadlineMs = nowMs + timeoutMs;
@@ -132,7 +122,6 @@ export class CountClient {
       this.#clock.backOff(pending, nowMs);
       this.#send(pending);
     }
-    // All there is was looked at, so that the clock may be moved up.
     const outstanding = window?.all() ?? [];
     const times = outstanding.flatMap(({ deadlineMs, retryAtMs }) => [deadlineMs, retryAtMs]);
     this.#clock.sleepUntil(Math.min(this.#waiting.deadlineMs, this.#opener.retryAtMs, ...times));
@@ -150,7 +139,6 @@ export class CountClient {
     for (const pending of unsent) this.#settle(pending, { tag: 'failed', error: closedError(false) });
   }
 
-  /** Sends what the window has room for; asks for a session where there is none. */
   #advance(nowMs: number): void {
     if (this.#waiting.empty) return;
     const window = this.#window;

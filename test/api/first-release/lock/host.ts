@@ -1,13 +1,9 @@
-/**
- * A node of the lock as a machine runs it: imperative, in step with the clock (IronFleet, SOSP 2015, section 3.4). It is
- * written from README.md alone; `refinement.ts` ties it to the protocol, step by step.
- */
+/** Part of the first release's lock, copied as a user's system. */
 import type { EndPoint, Host, Packet, StepIo } from 'ironkeel';
 import { add, successor } from 'ironkeel';
 import type { LockConfiguration, Parameters } from './configuration.js';
 import type { LockMessage, Message } from './messages.js';
 
-/** What a node did, for the judge. `index` says which packet of the step it consumed, from 0. */
 export type LockAction =
   | { readonly action: 'grant' }
   | { readonly action: 'resend' }
@@ -19,23 +15,16 @@ export type LockAction =
 
 type Io = StepIo<LockMessage, LockAction>;
 
-/** The parts of a node's state in which it declares changes. */
 type Component = 'epoch' | 'role';
 
-/** The host of one node. Others may look at its state, and must not change it. */
 export class LockHost implements Host<LockMessage, LockAction> {
   readonly ring: { readonly me: EndPoint; readonly before: EndPoint; readonly after: EndPoint };
   readonly parameters: Parameters;
-  /** Whether this node holds the lock. */
   holds: boolean;
-  /** Whether this node granted the lock and does not know yet that the grant arrived. */
   awaitsAnswer = false;
-  /** The last epoch in which this node held the lock; 0 before the first. */
   epoch: number;
-  /** When a holder may grant, or a granter sends again; without meaning for others. */
   dueMs = 0;
 
-  /** The node at `me` as it starts; throws where the configuration does not name it. */
   constructor({ nodes, parameters }: LockConfiguration, me: EndPoint) {
     const index = nodes.indexOf(me);
     if (index < 0) throw new Error(`${me} is no node of this lock`);
@@ -46,7 +35,6 @@ export class LockHost implements Host<LockMessage, LockAction> {
     this.epoch = this.holds ? 1 : 0;
   }
 
-  /** One macro step: takes what came, then does what is due. */
   next(io: Io): void {
     const packets = io.receiveAll(this.parameters.receiveMax);
     const now = io.clock();
@@ -56,7 +44,6 @@ export class LockHost implements Host<LockMessage, LockAction> {
     else if (this.awaitsAnswer) this.#resend(io, now);
   }
 
-  /** A node that neither holds nor waits for an answer sleeps until a packet comes. */
   wakeAtMs(): number {
     return this.holds || this.awaitsAnswer ? this.dueMs : Number.POSITIVE_INFINITY;
   }
@@ -76,7 +63,6 @@ export class LockHost implements Host<LockMessage, LockAction> {
       this.#become(io, 'holder', add(now, this.parameters.holdMs));
       io.send(this.ring.before, { tag: 'locked', epoch });
     } else if (epoch === this.epoch) {
-      // The granter sends again because the answer was lost; without another one it would go on for ever.
       io.record({ action: 'answerAgain', index });
       io.send(this.ring.before, { tag: 'locked', epoch });
     } else io.record({ action: 'ignore', index });

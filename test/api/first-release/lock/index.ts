@@ -1,5 +1,4 @@
-/** The lock: one lock that goes round between nodes. README.md says what it claims; each layer is a file. */
-
+/** Part of the first release's lock, copied as a user's system. */
 import type { SystemDefinition } from 'ironkeel';
 import { lockConfiguration } from './configuration.js';
 import { LockHost } from './host.js';
@@ -14,7 +13,6 @@ export { lockProtocol, type Node, type NodeStep } from './protocol.js';
 export { lockCluster, lockRefinement } from './refinement.js';
 export { type Grant, type LockSpec, lockService } from './spec.js';
 
-/** The lock, as the node, the simulator and the command line take it. */
 export const lockSystem: SystemDefinition<LockTypes> = {
   name: 'lock',
   refinement: lockRefinement,

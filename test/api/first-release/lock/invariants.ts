@@ -1,8 +1,4 @@
-/**
- * Why the lock is safe: what is true of every reachable state of a cluster, weakest first, after the proof of IronFleet's
- * lock (SOSP 2015, section 3.3).
- */
-
+/** Part of the first release's lock, copied as a user's system. */
 import type { EndPoint, Packet } from 'ironkeel';
 import {
   type Change,
@@ -17,7 +13,6 @@ import {
 import type { LockMessage } from './messages.js';
 import type { Node } from './protocol.js';
 
-/** Ghost: to whom the lock was granted, in order; in epoch `e` it was `holders[e - 1]`. A grant in flight counts. */
 export interface LockHistory {
   readonly holders: EndPoint[];
 }
@@ -27,7 +22,6 @@ type LockInvariant = ClusterInvariant<Node, LockMessage, LockHistory>;
 
 const source = 'IronFleet, SOSP 2015: the invariants of the lock';
 
-/** The grants among `packets`, without those that strangers may have sent. */
 export const grantsIn = (
   packets: readonly Packet<LockMessage>[],
   nodes: { has(host: EndPoint): boolean },
@@ -36,7 +30,6 @@ export const grantsIn = (
     message.tag === 'transfer' && nodes.has(granter) ? [{ epoch: message.epoch, holder: target }] : [],
   );
 
-/** Extends the history by the grants of a change. A grant of any other epoch than the next one is left to the invariants. */
 export const remember = ({ holders }: LockHistory, change: Change<Node, LockMessage>, { hosts }: LockCluster): void => {
   for (const { epoch, holder } of grantsIn(change.sends, hosts)) if (epoch === holders.length + 1) holders.push(holder);
 };
@@ -84,7 +77,6 @@ const lastMayHold: LockInvariant = everyHost(
       : { node, epoch, holders: holders.length, last: holders.at(-1) },
 );
 
-/** The property that gives the lock its name. A grant in flight counts as no holder. */
 const atMostOneHolder: LockInvariant = ofHistory(
   'at most one node holds the lock',
   'IronFleet, SOSP 2015, section 2',
@@ -94,7 +86,6 @@ const atMostOneHolder: LockInvariant = ofHistory(
   },
 );
 
-/** What retransmission adds. IronFleet's lock has no such invariant: there, a lost grant is the end. */
 const lockIsNeverLost: LockInvariant = ofHistory(
   'the last node of the history holds the lock, or its granter still sends the grant',
   'retransmission (README.md)',
@@ -107,7 +98,6 @@ const lockIsNeverLost: LockInvariant = ofHistory(
   },
 );
 
-/** All of them. */
 export const lockInvariants: readonly LockInvariant[] = [
   epochsGrow,
   epochsWereGranted,

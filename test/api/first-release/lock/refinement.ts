@@ -1,8 +1,4 @@
-/**
- * How the lock's three layers meet: the witnesses and the abstraction function of a node, and the refinement of the service
- * by a cluster. The only file that knows both the host and the protocol.
- */
-
+/** Part of the first release's lock, copied as a user's system. */
 import type { ClusterModel, Component, EndPoint, HostRefinement, StepContext } from 'ironkeel';
 import type { LockConfiguration } from './configuration.js';
 import type { LockAction, LockHost } from './host.js';
@@ -12,7 +8,6 @@ import { lockProtocol, type Node, type NodeStep, type Place, type Role } from '.
 import { type Grant, type LockSpec, lockService } from './spec.js';
 import type { LockTypes } from './types.js';
 
-/** The protocol step that a host claims to have made. */
 const witness = (action: LockAction, { received, timeMs }: StepContext<LockMessage>): NodeStep | undefined => {
   if (action.action === 'grant' || action.action === 'resend') {
     return timeMs === undefined ? undefined : { tag: action.action, timeMs };
@@ -30,20 +25,17 @@ const placeOf = ({ ring, parameters }: LockHost): Place => ({
   parameters,
 });
 
-/** The host keeps two flags and one time where the protocol has a role; both flags at once are no role. */
 const roleOf = ({ holds, awaitsAnswer, dueMs }: LockHost): Role | undefined => {
   if (holds) return awaitsAnswer ? undefined : { tag: 'holding', grantAtMs: dueMs };
   return awaitsAnswer ? { tag: 'granting', resendAtMs: dueMs } : { tag: 'waiting' };
 };
 
-/** The abstraction function, in parts: together they are the whole state of a node. */
 const components: readonly Component<LockHost, Node>[] = [
   { kind: 'whole', name: 'place', host: placeOf, protocol: (s) => s.place },
   { kind: 'whole', name: 'role', host: roleOf, protocol: (s) => s.role },
   { kind: 'whole', name: 'epoch', host: (h) => h.epoch, protocol: (s) => s.epoch },
 ];
 
-/** What the judge of a node knows. */
 export const lockRefinement: HostRefinement<LockTypes> = {
   protocol: lockProtocol,
   codec: lockCodec,
@@ -56,7 +48,6 @@ export const lockRefinement: HostRefinement<LockTypes> = {
   },
 };
 
-/** What is stated over a whole cluster. */
 export const lockCluster = ({
   nodes,
 }: LockConfiguration): ClusterModel<Node, LockMessage, LockHistory, LockSpec, Grant> => ({
@@ -65,7 +56,6 @@ export const lockCluster = ({
   invariants: lockInvariants,
   refinement: {
     service: lockService(nodes),
-    // The lock changes hands when a grant is first sent; every other step is a stutter.
     steps: ({ hosts }, change) => grantsIn(change.sends, hosts).map(({ holder }) => ({ holder })),
     abstract: ({ hosts, sent }) => {
       const history: EndPoint[] = nodes.slice(0, 1);

@@ -1,5 +1,4 @@
-/** The lock under simulation: rings of all small sizes; nobody asks for anything, since the lock goes round by itself. */
-
+/** Part of the first release's lock, copied as a user's system. */
 import type { Healed, Progress, SimulatedSystem } from 'ironkeel';
 import { arbitraryOf, type EndPoint, endPoint, network } from 'ironkeel';
 import type { LockConfiguration } from './configuration.js';
@@ -9,11 +8,6 @@ import type { Node } from './protocol.js';
 import { lockCluster } from './refinement.js';
 import type { LockTypes } from './types.js';
 
-/**
- * The lock goes round the whole ring: every node holds it once more. A handover takes `holdMs`, a few milliseconds on the way, and
- * `resendMs` where the grant that was under way at the heal got lost; ten times that leaves room for scheduling. A node takes
- * about five steps a handover.
- */
 const onceRound = ({ nodes, parameters }: LockConfiguration, { running, stateOf }: Healed<Node>): Progress => {
   const epochsBefore = running.map((host) => stateOf(host).epoch);
   const heldAgain = (host: EndPoint, i: number): boolean => stateOf(host).epoch > (epochsBefore[i] as number);
@@ -25,7 +19,6 @@ const onceRound = ({ nodes, parameters }: LockConfiguration, { running, stateOf 
   };
 };
 
-/** What `ironkeel simulate lock` runs. */
 export const lockSimulation: SimulatedSystem<LockTypes> = {
   definition: lockSystem,
   draw: (random, options) => {
@@ -39,7 +32,6 @@ export const lockSimulation: SimulatedSystem<LockTypes> = {
     const constants: LockConfiguration = { nodes: hosts, parameters };
     return { constants, hosts, clients: [], progress: (healed) => onceRound(constants, healed) };
   },
-  // Nobody can say that a node which stopped no longer holds the lock, so the ring ends there.
   claims: { safeUnder: network.networks, liveUnder: network.networks.filter(({ crashes }) => !crashes) },
   model: lockCluster,
   strangers: arbitraryOf(lockSchema),

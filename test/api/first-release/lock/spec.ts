@@ -1,23 +1,16 @@
-/**
- * What users of the lock may rely on: one holder after the other. Trusted: read it. (IronFleet, SOSP 2015, section 2,
- * figure 4.)
- */
-
+/** Part of the first release's lock, copied as a user's system. */
 import type { EndPoint, Service } from 'ironkeel';
 import { type Check, holds, O, violated } from 'ironkeel';
 import type { LockMessage } from './messages.js';
 
-/** Who held the lock, in order: in epoch `e` it was `history[e - 1]`. */
 export interface LockSpec {
   readonly history: readonly EndPoint[];
 }
 
-/** One atomic step: the lock goes to `holder`. */
 export interface Grant {
   readonly holder: EndPoint;
 }
 
-/** The service that the cluster of `nodes` offers; the first of them holds the lock at the start. */
 export const lockService = (nodes: readonly EndPoint[]): Service<LockSpec, Grant, LockMessage> => ({
   name: 'lock',
   init: { history: nodes.slice(0, 1) },
@@ -28,13 +21,11 @@ export const lockService = (nodes: readonly EndPoint[]): Service<LockSpec, Grant
       case 'locked':
         return held(history, source, message.epoch);
       case 'status':
-        // Epoch 0 claims nothing: this node never held the lock, and does not now.
         return message.epoch === 0 && !message.holds ? holds : held(history, source, message.epoch);
       default:
         return holds;
     }
   },
-  // Nobody asks for the lock: it goes round by itself.
   asked: () => holds,
 });
 
