@@ -26,6 +26,7 @@ export {
   inMemory as volatileState,
   type NamedStep,
 } from './explorer/crash-model.js';
+export type { Reading } from './explorer/host-model.js';
 export {
   type ActionCoverage,
   type ActionModel,
@@ -185,7 +186,7 @@ export type { Conduct, PassedStep } from './simulator/conduct.js';
 export type { Detours, Fork, Leg } from './simulator/detours.js';
 export { type DrivenClient, DrivenClients } from './simulator/driven-clients.js';
 export type { FaultSteering } from './simulator/faults/faults.js';
-export { type FaultName, type FaultsFired, faultNames } from './simulator/faults/faults.js';
+export { type FaultName, type FaultStrengths, type FaultsFired, faultNames } from './simulator/faults/faults.js';
 export type { Healed, Progress } from './simulator/progress.js';
 export type { Random } from './simulator/random.js';
 export { type SimulatedDatagram, SimulatedNetwork } from './simulator/simulated-network.js';

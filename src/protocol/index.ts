@@ -12,8 +12,12 @@ export {
   protocolOf,
   type StepOf,
 } from './actions.js';
+export type { EnabledSteps, Surroundings } from './behavior.js';
+export type { SystemState } from './global-state.js';
+export type { ChangedKeys, MapValue, OnReplaced } from './maps/map-value.js';
 export { type OrderedDraft, OrderedMap } from './maps/ordered-map.js';
 export { type MapDraft, type MapKey, type MapPart, PersistentMap, positions } from './maps/persistent-map.js';
 export * as network from './network.js';
 export { type NetworkSemantics, networks } from './network.js';
 export type { ProtocolHost, Successor } from './protocol.js';
+export type { SentPackets } from './sent-packets.js';
