@@ -142,7 +142,7 @@ interface Application<A> {
   readonly name: string;
   readonly version?: number;
   readonly initial: A;
-  apply(state: A, request: Uint8Array, timeMs: number): Applied<A>;
+  apply(state: A, request: Uint8Array, timeMs: number): Applied$ironrsm<A>;
   applyMany?(state: A, requests: readonly Uint8Array[], timeMs: number): AppliedMany<A>;
   piece(state: A, after: Uint8Array | null, bytesMax: number): Piece | undefined;
   join(state: A, bytes: Uint8Array): E.Either<string, A>;
@@ -160,7 +160,10 @@ declare class ApplicationFailure extends Error {
   readonly seqno: number | undefined;
   constructor(application: string, { client, session, seqno }: Pick<ExecuteRequest, "client"> & Partial<ExecuteRequest>, cause: unknown);
 }
-interface Applied<A> {
+interface Applied extends Held {
+  readonly outcome: Outcome;
+}
+interface Applied$ironrsm<A> {
   readonly state: A;
   readonly reply: Uint8Array;
   readonly timeless?: boolean;
@@ -262,11 +265,11 @@ interface Awaited$ironrsm {
 }
 declare class Backlog {
   readonly pace: Pace;
-  readonly waiting: WaitingQueue<Request$ironkeel<Command>>;
+  readonly waiting: WaitingQueue<Request$ironkeel<Command$ironkv>>;
   underWay: number;
   silentSinceMs: number;
-  constructor({ retryMs, retryMsMax }: RetryOptions, waiting?: WaitingQueue<Request$ironkeel<Command>>);
-  readonly hopelessMs: ({ timeoutMs }: Request$ironkeel<Command>) => number;
+  constructor({ retryMs, retryMsMax }: RetryOptions, waiting?: WaitingQueue<Request$ironkeel<Command$ironkv>>);
+  readonly hopelessMs: ({ timeoutMs }: Request$ironkeel<Command$ironkv>) => number;
 }
 interface BadArgument {
   readonly tag: "BadArgument";
@@ -333,6 +336,10 @@ type Body = {
   readonly tag: "farewell";
   readonly map: readonly Claim[];
 };
+interface Bounds {
+  readonly timeMs: number;
+  readonly valueBytesMax: number;
+}
 interface Builders<S, M extends Tagged$ironkeel, W> {
   on<T extends M["tag"]>(tags: T | Kinds<T>, act: (s: S, packet: PacketOf<M, T>, witness: W) => Next<S, M>): Action<S, M, W, Consuming<M, T> & Open<W>>;
   onAt<T extends M["tag"]>(tags: T | Kinds<T>, act: (s: S, packet: PacketOf<M, T>, nowMs: number, witness: W) => Next<S, M>): Action<S, M, W, Consuming<M, T> & Timed & Open<W>>;
@@ -494,11 +501,11 @@ interface Claims {
   readonly safeUnder: readonly NetworkSemantics[];
   readonly liveUnder: readonly NetworkSemantics[];
 }
-declare class ClientCore extends RequestCore<KvMessage, Command, Settlement> {
+declare class ClientCore extends RequestCore<KvMessage, Command$ironkv, Settlement> {
   #private;
   protected readonly failed: typeof failed;
   constructor(options: ClientCoreOptions, effects: ClientEffects$ironkv);
-  request(nowMs: number, command: Command, timeoutMs: number): number;
+  request(nowMs: number, command: Command$ironkv, timeoutMs: number): number;
   onPacket(source: EndPoint, message: KvMessage, nowMs: number): void;
   look(): void;
   protected isServer(source: EndPoint): boolean;
@@ -509,7 +516,7 @@ declare class ClientCore extends RequestCore<KvMessage, Command, Settlement> {
   protected advance(nowMs: number): void;
   protected takeOverdue(nowMs: number): readonly Ended<Settlement>[];
 }
-declare class ClientCore$ironrsm extends RequestCore<RsmMessage, Asked, Outcome$ironrsm2> {
+declare class ClientCore$ironrsm extends RequestCore<RsmMessage, Asked, Outcome$ironrsm> {
   #private;
   protected readonly failed: typeof failed$ironrsm;
   constructor(options: ClientCoreOptions$ironrsm, effects: ClientEffects$ironrsm);
@@ -518,9 +525,9 @@ declare class ClientCore$ironrsm extends RequestCore<RsmMessage, Asked, Outcome$
   look(): void;
   protected isServer(source: EndPoint): boolean;
   protected onAnotherBirth(nowMs: number): void;
-  protected takeOverdue(nowMs: number): readonly Ended<Outcome$ironrsm2>[];
-  protected unsent(timeoutMs: number): Outcome$ironrsm2;
-  protected leaveAll(): readonly Ended<Outcome$ironrsm2>[];
+  protected takeOverdue(nowMs: number): readonly Ended<Outcome$ironrsm>[];
+  protected unsent(timeoutMs: number): Outcome$ironrsm;
+  protected leaveAll(): readonly Ended<Outcome$ironrsm>[];
   flush(nowMs: number): void;
   protected advance(nowMs: number): void;
   protected askAgain(nowMs: number): void;
@@ -555,7 +562,7 @@ interface ClientEffects<M, O> {
   defer?(): void;
 }
 type ClientEffects$ironkv = ClientEffects<KvMessage, Settlement>;
-type ClientEffects$ironrsm = ClientEffects<RsmMessage, Outcome$ironrsm2>;
+type ClientEffects$ironrsm = ClientEffects<RsmMessage, Outcome$ironrsm>;
 type ClientError = SessionFailure | KeyTooLong | ValueTooLarge | {
   readonly tag: "OutOfWindow";
   readonly message: string;
@@ -635,13 +642,13 @@ interface ClientOptions$ironrsm extends SessionClientOptions {
 }
 interface ClientParts<M> extends ClientWords<M, string, Result>, Pick<AskingWords<M, string, Result>, "model" | "call"> {
 }
-declare class ClientPort extends SessionPort<KvMessage, Command, Settlement, ClientCore> {
+declare class ClientPort extends SessionPort<KvMessage, Command$ironkv, Settlement, ClientCore> {
   #private;
   constructor(on: Transport<KvMessage> | SharedSocket<KvMessage>, options: ClientOptions);
   static open(options: ClientOptions): Promise<E.Either<string, ClientPort>>;
   another(choices?: SessionChoices): ClientPort;
 }
-declare class ClientPort$ironrsm extends SessionPort<RsmMessage, Asked, Outcome$ironrsm2, ClientCore$ironrsm> {
+declare class ClientPort$ironrsm extends SessionPort<RsmMessage, Asked, Outcome$ironrsm, ClientCore$ironrsm> {
   #private;
   constructor(on: Transport<RsmMessage> | SharedSocket<RsmMessage>, options: ClientOptions$ironrsm);
   static open(options: ClientOptions$ironrsm): Promise<E.Either<string, ClientPort$ironrsm>>;
@@ -760,7 +767,7 @@ interface Codec<M> {
   readonly decode: (bytes: Uint8Array) => E.Either<string, M>;
 }
 type Command = Read | Write;
-type Command$ironrsm = Read$ironkv | Write$ironkv;
+type Command$ironkv = Read$ironkv | Write$ironkv;
 interface CommandContext<F extends CommandFlags = CommandFlags> extends ToolContext {
   readonly args: readonly string[];
   readonly flags: FlagValues<F>;
@@ -908,6 +915,22 @@ interface Counts {
 interface Coverage {
   readonly unserved: readonly KeyRange[];
   readonly contested: readonly ContestedRange[];
+}
+interface CrashModelParts<S, M> {
+  readonly name: string;
+  readonly first: readonly S[];
+  readonly steps: (state: S, node: number, sent: readonly Packet<M>[]) => Iterable<NamedStep<S, M>>;
+  readonly encode: (message: M) => Uint8Array;
+  readonly waitingMax: number;
+  readonly properties: readonly StateProperty<CrashingCluster<S, M>>[];
+}
+interface CrashingCluster<S, M> {
+  readonly nodes: readonly CrashingNode<S, M>[];
+  readonly sent: PersistentMap<string, Packet<M>>;
+}
+interface CrashingNode<S, M> {
+  readonly durable: S;
+  readonly waiting: readonly Successor<S, M>[];
 }
 type Cursor = {
   readonly tag: "sessions";
@@ -1084,6 +1107,15 @@ interface EndedRecord {
   readonly high: number;
 }
 type Ending = "answered" | "not executed" | "unknown";
+type Ending$tools = {
+  readonly tag: "reply" | "outcome";
+} | {
+  readonly tag: "failed";
+  readonly error: {
+    readonly tag: string;
+    readonly known: Known;
+  };
+};
 type Evidence = Readonly<Record<string, unknown>> | undefined;
 interface ExecuteRequest {
   readonly tag: "execute";
@@ -1386,6 +1418,10 @@ interface Healed<S> {
   readonly stateOf: (host: EndPoint) => S;
 }
 interface Held {
+  readonly value: Uint8Array | undefined;
+  readonly endsAtMs: number;
+}
+interface Held$ironkeel {
   readonly value: TableValue;
   readonly ttlMs: number | null;
 }
@@ -1396,6 +1432,7 @@ declare class HeldRequests extends TurnoverMap<number | string, Request$ironrsm>
   delete(key: number | string): boolean;
   clear(): void;
 }
+type History = HistoryRecorder<Call, Result>;
 declare class HistoryRecorder<Op, Out> {
   #private;
   constructor(nowNs: () => number);
@@ -1762,7 +1799,7 @@ interface JudgedHistory {
   readonly result: Linearizability;
   readonly words: readonly string[];
 }
-type KeyCommand = Command$ironrsm;
+type KeyCommand = Command;
 interface KeyNews {
   readonly what: "unsealed" | "wrongKey" | "refused";
   readonly source: EndPoint;
@@ -1788,7 +1825,7 @@ interface KeyTooLong {
   readonly message: string;
   readonly known: "not executed";
 }
-type KeyWrite = Write$ironkv;
+type KeyWrite = Write;
 interface Keyed {
   readonly key: string;
 }
@@ -1849,7 +1886,7 @@ type KvCall = Keyed & ({
   ];
 });
 declare class KvClient extends KvClient$ironrsm {
-  all(commands: readonly Command$ironrsm[], options?: RequestOptions$ironrsm): Promise<E.Either<CommandError$ironrsm, readonly Outcome$ironrsm[]>>;
+  all(commands: readonly Command[], options?: RequestOptions$ironrsm): Promise<E.Either<CommandError$ironrsm, readonly Outcome[]>>;
   all(commands: readonly LegacyKvKeyCommand[], options?: RequestOptions$ironrsm): Promise<E.Either<CommandError$ironrsm, readonly LegacyKvKeyReply[]>>;
 }
 declare class KvClient$ironrsm {
@@ -1867,13 +1904,13 @@ declare class KvClient$ironrsm {
   setIf(key: Uint8Array, value: Uint8Array, when: "absent" | "present", options?: RequestOptions$ironrsm): Result$ironrsm<boolean>;
   swap(key: Uint8Array, value: Uint8Array, options?: RequestOptions$ironrsm): Result$ironrsm<Uint8Array | null>;
   append(key: Uint8Array, value: Uint8Array, options?: RequestOptions$ironrsm): Result$ironrsm<number>;
-  all(commands: readonly Command$ironrsm[], options?: RequestOptions$ironrsm): Result$ironrsm<readonly Outcome$ironrsm[]>;
+  all(commands: readonly Command[], options?: RequestOptions$ironrsm): Result$ironrsm<readonly Outcome[]>;
   size(options?: RequestOptions$ironrsm): Result$ironrsm<number>;
 }
-type KvCommand = Command$ironrsm | {
+type KvCommand = Command | {
   readonly tag: "all";
   readonly expected: readonly Expected[];
-  readonly commands: readonly Command$ironrsm[];
+  readonly commands: readonly Command[];
 } | {
   readonly tag: "size";
 } | {
@@ -1947,13 +1984,13 @@ type KvMessage = {
   readonly floor: number;
   readonly until: number;
   readonly ordered: boolean;
-  readonly command: Command;
+  readonly command: Command$ironkv;
 } | {
   readonly tag: "reply";
   readonly session: Session;
   readonly seqno: number;
   readonly time: number;
-  readonly outcome: Outcome;
+  readonly outcome: Outcome$ironkv;
 } | {
   readonly tag: "refused";
   readonly session: Session;
@@ -2024,9 +2061,9 @@ type KvMessage = {
   readonly seqno: number;
 };
 type KvRefusal = "MALFORMED" | "REPLY_TOO_LARGE";
-type KvReply = Outcome$ironrsm | {
+type KvReply = Outcome | {
   readonly tag: "all";
-  readonly replies: readonly Outcome$ironrsm[] | null;
+  readonly replies: readonly Outcome[] | null;
 } | {
   readonly tag: "keys";
   readonly keys: readonly Uint8Array[];
@@ -2040,7 +2077,7 @@ interface KvSpec {
   readonly table: PersistentMap<string, Uint8Array>;
   readonly mortal: PersistentMap<string, true>;
   readonly executed: PersistentMap<string, true>;
-  readonly outcomes: PersistentMap<string, readonly Outcome[]>;
+  readonly outcomes: PersistentMap<string, readonly Outcome$ironkv[]>;
 }
 type KvSpecStep = ExecuteRequest$ironkv | AdmitHost | EndKey;
 interface KvState {
@@ -2155,7 +2192,7 @@ type LegacyKvKeyCommand = {
   readonly by: number;
 });
 /** @deprecated */
-type LegacyKvKeyReply = Extract<Outcome$ironrsm, {
+type LegacyKvKeyReply = Extract<Outcome, {
   readonly tag: "value" | "done" | "number" | "length";
 }> | {
   readonly tag: "ok";
@@ -2186,7 +2223,19 @@ interface Load {
   readonly bytes: number;
   readonly cuts: readonly Cut$ironkv[];
 }
+interface LoadClientsOptions<R, O> {
+  readonly clients: number;
+  readonly sockets?: number | undefined;
+  readonly openPort: () => Promise<E.Either<string, LoopPort<R, O>>>;
+  readonly timeoutMs: number;
+  readonly ended: (client: number, sinceMs: number, outcome: O, accepted: boolean) => void;
+}
 type LoadFlag = "--op" | "--workload" | "--records" | "--value-bytes" | "--sockets" | "--nodes" | "--keys";
+interface LoadRequest {
+  readonly client: number;
+  readonly sequence: number;
+  readonly timeoutMs: number;
+}
 interface LoadResult {
   readonly seconds: number;
   readonly answered: number;
@@ -2308,6 +2357,13 @@ interface LoopParts<M, W> {
   readonly gate?: ReleaseGate | undefined;
   readonly understudy?: Understudy<M, W> | undefined;
   readonly onViolation: (violation: Violation, record: StepRecord<W> | undefined) => void;
+}
+interface LoopPort<R, O> {
+  request(asked: R, timeoutMs: number): number;
+  onSettled(callback: (id: number, outcome: O) => void): void;
+  onTime(): void;
+  another(): LoopPort<R, O>;
+  close(): Promise<void>;
 }
 interface LoopTime {
   nowMs(): number;
@@ -2562,6 +2618,10 @@ interface NamedAction {
   readonly name: string;
   readonly run: () => boolean;
 }
+type NamedStep<S, M> = readonly [
+  name: string,
+  next: Successor<S, M>
+];
 type Names = readonly string[];
 interface Naming<M> {
   readonly nameOf: (message: M) => number | undefined;
@@ -2751,6 +2811,11 @@ interface Operation<Op, Out> {
   } | undefined;
   readonly givenUp?: number;
 }
+interface Operation$tools<R, O> {
+  readonly asked: R;
+  readonly accept: (outcome: O) => boolean;
+  readonly next?: Operation$tools<R, O>;
+}
 interface OperationContext extends ToolContext {
   readonly args: readonly string[];
   bytes(index: number): Uint8Array;
@@ -2850,8 +2915,8 @@ interface Outbound$ironrsm {
   fresh: boolean;
 }
 type Outcome = WriteOutcome | ReadOutcome;
-type Outcome$ironrsm = WriteOutcome | ReadOutcome$ironkv;
-type Outcome$ironrsm2 = {
+type Outcome$ironkv = WriteOutcome | ReadOutcome$ironkv;
+type Outcome$ironrsm = {
   readonly tag: "reply";
   readonly value: Uint8Array;
 } | {
@@ -3017,7 +3082,7 @@ interface Peer$ironkv2 {
   waitMs: number;
   ackedAtCheck: number;
 }
-interface Pending extends Retry, Request$ironkeel<Command> {
+interface Pending extends Retry, Request$ironkeel<Command$ironkv> {
   readonly key: string;
   readonly window: Window;
   seqno: number;
@@ -3319,12 +3384,7 @@ interface RangeStatus {
   readonly host: number;
   readonly load: Load | null;
 }
-type Read = Read$ironkv | {
-  readonly tag: "keys";
-  readonly key: Uint8Array;
-  readonly count: number;
-};
-type Read$ironkv = {
+type Read = {
   readonly tag: "get";
   readonly key: Uint8Array;
 } | {
@@ -3333,6 +3393,11 @@ type Read$ironkv = {
 } | {
   readonly tag: "ttl";
   readonly key: Uint8Array;
+};
+type Read$ironkv = Read | {
+  readonly tag: "keys";
+  readonly key: Uint8Array;
+  readonly count: number;
 };
 interface Read$ironrsm {
   readonly client: EndPoint;
@@ -3349,12 +3414,7 @@ interface ReadCall<Op, Out> {
 interface ReadOptions {
   readonly keyed?: boolean | undefined;
 }
-type ReadOutcome = ReadOutcome$ironkv | {
-  readonly tag: "keys";
-  readonly keys: readonly Uint8Array[];
-  readonly next: Uint8Array | null;
-};
-type ReadOutcome$ironkv = {
+type ReadOutcome = {
   readonly tag: "value";
   readonly value: Uint8Array | null;
 } | {
@@ -3364,6 +3424,11 @@ type ReadOutcome$ironkv = {
   readonly tag: "ttl";
   readonly present: boolean;
   readonly endsInMs: number | null;
+};
+type ReadOutcome$ironkv = ReadOutcome | {
+  readonly tag: "keys";
+  readonly keys: readonly Uint8Array[];
+  readonly next: Uint8Array | null;
 };
 interface Reading<T extends HostTypes> {
   readonly hosts: ReadonlyMap<EndPoint, T["state"]>;
@@ -3484,7 +3549,7 @@ interface Repeater {
 }
 declare class Repeats {
   #private;
-  answered(host: number, outcome: Outcome | undefined, nowMs: number, waitMs: number): void;
+  answered(host: number, outcome: Outcome$ironkv | undefined, nowMs: number, waitMs: number): void;
   admits(host: number, together: readonly Pending[], repeater: Repeater, nowMs: number, waitMs: number): boolean;
   forget(pending: Pending): void;
 }
@@ -3590,6 +3655,10 @@ interface RequestFailure {
   readonly known?: Known;
 }
 type RequestKey = number | string;
+interface RequestLoad<C> {
+  open(): Promise<E.Either<string, C>>;
+  request(client: C, request: LoadRequest): Promise<E.Either<RequestFailure, unknown>>;
+}
 interface RequestOptions {
   readonly timeoutMs?: number;
 }
@@ -4326,7 +4395,7 @@ interface SessionsRecord {
 }
 type Settlement = {
   readonly tag: "outcome";
-  readonly outcome: Outcome;
+  readonly outcome: Outcome$ironkv;
 } | {
   readonly tag: "failed";
   readonly error: ClientError;
@@ -4706,8 +4775,8 @@ interface StoreFailure {
   };
 }
 interface StoreSession {
-  request(command: Command$ironrsm, settled: (settlement: StoreSettlement) => void): void;
-  all(commands: readonly Command$ironrsm[], expected: readonly Expected[], settled: (settlements: StoreSettlements) => void): void;
+  request(command: Command, settled: (settlement: StoreSettlement) => void): void;
+  all(commands: readonly Command[], expected: readonly Expected[], settled: (settlements: StoreSettlements) => void): void;
   keys(cursor: string, count: number): Promise<KeysFound | string>;
   randomKey(): Promise<Uint8Array | string | null>;
   clear(): Promise<string | undefined>;
@@ -4716,11 +4785,11 @@ interface StoreSession {
 }
 type StoreSettlement = {
   readonly tag: "outcome";
-  readonly outcome: Outcome$ironrsm;
+  readonly outcome: Outcome;
 } | StoreFailure;
 type StoreSettlements = {
   readonly tag: "outcomes";
-  readonly outcomes: readonly Outcome$ironrsm[] | null;
+  readonly outcomes: readonly Outcome[] | null;
 } | StoreFailure;
 interface StoreTool {
   readonly application?: string;
@@ -4927,7 +4996,7 @@ interface TableComponent<H, S> {
   readonly protocol: (state: S) => MapValue<string | number, unknown>;
   readonly copiedFrom?: PersistentComponent<H, S>;
 }
-type TableState = TableValue | readonly Held[];
+type TableState = TableValue | readonly Held$ironkeel[];
 type TableValue = string | null;
 interface Tagged {
   readonly tag: string;
@@ -5175,6 +5244,11 @@ declare class UnsafeInteger extends RangeError {
 declare class UnsupportedValue extends Error {
   readonly name = "UnsupportedValue";
 }
+declare class UsageError extends Error {
+  readonly name = "UsageError";
+  readonly sentences: readonly string[];
+  constructor(...sentences: readonly string[]);
+}
 interface UsedClient<M, A> extends DrivenClient<M> {
   request(nowMs: number, asked: A, timeoutMs: number): number;
 }
@@ -5285,19 +5359,17 @@ interface WholeComponent<H, S> {
   readonly protocol: (state: S) => unknown;
 }
 type Window = SessionWindow<Session, Pending>;
+interface WireBounds {
+  readonly keyBytes: number;
+  readonly valueBytes: number;
+}
 interface WithSystemOptions {
   readonly systemOptions?: SystemOptions | undefined;
   readonly changes?: boolean | undefined;
   readonly handOvers?: boolean | undefined;
 }
 type Workload = "a" | "b" | "c" | "d" | "e" | "f";
-type Write = Write$ironkv | {
-  readonly tag: "together";
-  readonly key: Uint8Array;
-  readonly expected: readonly Expected[];
-  readonly commands: readonly Write$ironkv[];
-};
-type Write$ironkv = {
+type Write = {
   readonly tag: "set";
   readonly key: Uint8Array;
   readonly value: Uint8Array;
@@ -5339,6 +5411,12 @@ type Write$ironkv = {
   readonly key: Uint8Array;
   readonly ttlMs: number | null;
   readonly when: TtlWhen;
+};
+type Write$ironkv = Write | {
+  readonly tag: "together";
+  readonly key: Uint8Array;
+  readonly expected: readonly Expected[];
+  readonly commands: readonly Write[];
 };
 type WriteOutcome = {
   readonly tag: "done";
@@ -5426,6 +5504,7 @@ declare const answersTo: (all: readonly Resting[], also?: Pick<Progress, "reache
 declare const anyKind: unique symbol;
 declare const anytime: () => number;
 declare const applications: Readonly<Record<string, AnyApplication>>;
+declare const applied: (held: Held, command: Command, bounds: Bounds) => Applied;
 declare const applyMany: (before: KvState, requests: readonly Uint8Array[], timeMs: number) => AppliedMany<KvState>;
 declare const applyPatch: (source: string, patch: Patch) => string;
 declare const arbitraryOf: <A>(schema: Schema<A>) => fc$ironkeel.Arbitrary<A>;
@@ -5531,19 +5610,21 @@ declare const busy: NetworkSemantics;
 declare const bytesOfKey: (text: string) => Uint8Array;
 declare const bytesOfStep: ({ events }: StepRecord<unknown>) => number;
 declare const callKey: ({ op, key, args }: Call) => string;
-declare const callOf: (command: Command$ironrsm) => Call;
+declare const callOf: (command: Command) => Call;
 declare const callText: ({ op, key, args }: Call, result: Result | undefined) => string;
 declare const campaign: (simulation: Simulation, options: CampaignOptions) => Promise<CampaignResult>;
 declare const casRegisterModel: CallModel<Value, CasRegisterCall, Value>;
 declare const changedEqual: (before: unknown, after: unknown, other: unknown) => Difference | undefined;
 declare const checkLinearizability: <S, Op, Out>(model: Model<S, Op, Out>, history: readonly Operation<Op, Out>[], limits?: CheckLimits, witness?: readonly number[]) => Linearizability;
 declare const clientKinds: readonly KvMessage["tag"][];
+declare const clientSocketFor: (config: ClusterConfig) => ClientSocketOptions;
 declare const closedError: (sent: boolean) => Closed;
 declare const clusterIn: ({ nodes, application, administrators, parameters }: WrittenCluster) => ClusterDescription;
 declare const codePoints: fc$ironkeel.Arbitrary<string>;
 declare const codecOf: <M>(schema: Schema<M>) => Codec<M>;
 declare const commandCodec: Codec<KvCommand>;
-declare const commandSchema: Schema<Command>;
+declare const commandSchema: Schema<Command$ironkv>;
+declare const commandSchemaOf: (bounds: WireBounds) => Schema<Command>;
 declare const commonDigest: (identity: JournalIdentity) => string;
 declare const compact: (bytes: Uint8Array) => Uint8Array;
 /** @deprecated */
@@ -5594,6 +5675,7 @@ declare const counterexampleSuite: (system: {
 declare const counterexamplesOf: <T extends SystemTypes>(system: SimulatedSystem<T>, plain?: PlainConstants<T["constants"]>) => Counterexamples;
 declare const coverageOf: (looks: readonly (readonly HostStatus[])[]) => Coverage;
 declare const crash: NetworkSemantics;
+declare const crashModel: <S, M>(parts: CrashModelParts<S, M>) => SuccessorModel<CrashingCluster<S, M>, string>;
 declare const decodeCount: (bytes: Uint8Array) => E.Either<string, number>;
 declare const decodeReply: (bytes: Uint8Array) => E.Either<string, KvReply>;
 declare const decodedBytesOf: (value: unknown) => number;
@@ -5618,6 +5700,7 @@ declare const defaultSizes$ironrsm: {
   readonly roundsMax: 64;
 };
 declare const defaultsIn: <T extends ParameterTable>(table: T) => ParametersIn<T>;
+declare const defineCommand: <const F extends CommandFlags>(command: SystemCommand<F>) => SystemCommand;
 declare const defineSystem: <C, H, S, M extends Tagged, Step extends Tagged, G, Spec, SpecStep>(parts: SystemParts<Bundle<C, H, S, M, Step, G, Spec, SpecStep>>) => TypedSystem<Bundle<C, H, S, M, Step, G, Spec, SpecStep>>;
 declare const deliverable: <M>(network: NetworkSemantics, inFlight: readonly Packet<M>[]) => readonly number[];
 declare const digestBytes = 16;
@@ -5652,6 +5735,7 @@ declare const exitCodes: {
   readonly inconclusive: 4;
   readonly interrupted: 130;
 };
+declare const expectedSchemaOf: ({ keyBytes, valueBytes }: WireBounds) => Schema<Expected>;
 declare const explanationLines: (operations: readonly ShownOperation[], e: Explanation) => readonly string[];
 declare const explore: <S, A extends ActionValue>(model: StateModel<S, A>, options?: ExploreOptions) => Promise<Exploration<S, A>>;
 declare const exploreInParallel: (source: ModelSource, workers: number, options?: ExploreOptions) => Promise<Exploration>;
@@ -5688,7 +5772,7 @@ declare const facts: t$ironkeel2.IntersectionC<[
   }>
 ]>;
 declare const failed: (error: ClientError) => Settlement;
-declare const failed$ironrsm: (error: ClientError$ironrsm) => Outcome$ironrsm2;
+declare const failed$ironrsm: (error: ClientError$ironrsm) => Outcome$ironrsm;
 declare const faultNames: readonly [
   "loss",
   "duplicate",
@@ -5729,6 +5813,7 @@ declare const hosts: <S, A extends ActionValue>(parts: Omit<Hosts, "make"> & {
 }) => Hosts;
 declare const hostsMax = 256;
 declare const ignoring = "ignore";
+declare const inMemory: <S, M>({ durable, waiting }: CrashingNode<S, M>) => S;
 declare const interpret: <S extends URIS>(words: IronSchemable1<S>) => <A>(described: Schema<A>) => Kind<S, A>;
 declare const ironkv: typeof ironkv$ironkv & DefinitionMembers<KvTypes>;
 declare const ironkv$ironkv: TypedSystem<Bundle<Configuration, KvHost, HostState, {
@@ -5738,13 +5823,13 @@ declare const ironkv$ironkv: TypedSystem<Bundle<Configuration, KvHost, HostState
   readonly floor: number;
   readonly until: number;
   readonly ordered: boolean;
-  readonly command: Command;
+  readonly command: Command$ironkv;
 } | {
   readonly tag: "reply";
   readonly session: Session;
   readonly seqno: number;
   readonly time: number;
-  readonly outcome: Outcome;
+  readonly outcome: Outcome$ironkv;
 } | {
   readonly tag: "refused";
   readonly session: Session;
@@ -5920,7 +6005,7 @@ declare const ironkv$ironkv: TypedSystem<Bundle<Configuration, KvHost, HostState
     readonly floor: number;
     readonly until: number;
     readonly ordered: boolean;
-    readonly command: Command;
+    readonly command: Command$ironkv;
   }>;
 } & {
   readonly timeMs: number;
@@ -6058,7 +6143,7 @@ declare const ironkvProtocol: ActionProtocol<Configuration, HostState, KvMessage
     readonly floor: number;
     readonly until: number;
     readonly ordered: boolean;
-    readonly command: Command;
+    readonly command: Command$ironkv;
   }>;
 } & {
   readonly timeMs: number;
@@ -6384,7 +6469,9 @@ declare const isError: (result: Result) => result is {
 declare const isInt: (value: unknown, min: number, max: number) => value is number;
 declare const isOfHostAlone: (plant: Plant) => boolean;
 declare const isOfMembers: (r: Request$ironrsm) => r is MembersRequest;
+declare const isOver: ({ endsAtMs }: Pick<Held, "endsAtMs">, timeMs: number) => boolean;
 declare const isRead: (command: Command) => command is Read;
+declare const isRead$ironkv: (command: Command$ironkv) => command is Read$ironkv;
 declare const isReading: (command: KvCommand) => boolean;
 declare const isText: (value: unknown, lengthMax: number) => value is string;
 declare const itfNone: {
@@ -6400,6 +6487,7 @@ declare const journalFileName: (node: string, incarnation: number, file: number)
 declare const jsonHistory: (recorder: HistoryRecorder<Call, Result>, model: string, limits?: Pick<RecordedHistory, "valueBytesMax">) => string;
 declare const judgeByName: (name: ModelName, history: RecordedHistory, limits: CheckLimits) => E.Either<UnreadableOperation, JudgedHistory>;
 declare const judgeHistory: <S, Op extends Call, Out extends Result>(model: CallModel<S, Op, Out>, history: RecordedHistory, limits: CheckLimits) => E.Either<UnreadableOperation, JudgedHistory>;
+declare const judgeHistory$tools: (model: ModelName, history: History) => HistoryVerdict["answer"];
 declare const judgeInduction: <S, A extends ActionValue>(parts: InductionParts<S, A>) => InductionResult;
 declare const judgeRecorded: (model: ModelName, recorder: HistoryRecorder<Call, Result>, options?: RunJudgement | CheckLimits) => HistoryVerdict;
 declare const judgeRecorded$checks: (model: ModelName, recorder: HistoryRecorder<Call, Result>, { limits, inTime }?: RunJudgement) => HistoryVerdict;
@@ -6413,7 +6501,7 @@ declare const kv: {
   name: string;
   version: number;
   initial: KvState;
-  apply: (state: KvState, request: Uint8Array<ArrayBufferLike>, timeMs?: number) => Applied<KvState>;
+  apply: (state: KvState, request: Uint8Array<ArrayBufferLike>, timeMs?: number) => Applied$ironrsm<KvState>;
   applyMany: typeof applyMany;
   piece: typeof piece;
   join: typeof join;
@@ -6790,7 +6878,7 @@ declare const lockSimulation: {
 declare const lockSteps: EnabledSteps<Node, LockMessage, NodeStep>;
 /** @deprecated */
 declare const lockSystem: SystemDefinition<TypesOf<typeof lock>>;
-declare const longestIn: (command: Command) => {
+declare const longestIn: (command: Command$ironkv) => {
   readonly keyBytes: number;
   readonly valueBytes: number;
 };
@@ -6857,6 +6945,7 @@ declare const networkNames: readonly [
 ];
 declare const networks: readonly NetworkSemantics[];
 declare const newCounters: () => NetworkCounters;
+declare const newHistory: () => History;
 declare const noDeadlock: <S>(mayEnd?: (state: S) => boolean) => StateProperty<S>;
 declare const nodesOfAll: (files: readonly Pick<WrittenCluster, "nodes">[]) => readonly ClusterNode<string>[];
 declare const now: <S>(predicate: (state: S) => boolean) => Formula<S>;
@@ -6867,7 +6956,8 @@ declare const openTransport: <M>(options: TransportOptions<M>) => Promise<E.Eith
 declare const openerMax = 64;
 declare const operationIn: (asked: Asked) => Uint8Array;
 declare const ordered: NetworkSemantics;
-declare const outcomeSchema: Schema<Outcome>;
+declare const outcomeSchema: Schema<Outcome$ironkv>;
+declare const outcomeSchemaOf: (bounds: Pick<WireBounds, "valueBytes">) => Schema<Outcome>;
 declare const overloaded: (timeoutMs: number) => Timeout;
 declare const ownedRanges: (statuses: readonly HostStatus[]) => readonly RangeLoad[];
 declare const pacingDefaults: PacingLimits;
@@ -7262,7 +7352,7 @@ declare const parseEndPoint: (text: string) => E.Either<string, EndPoint>;
 declare const partHeaderBytes = 4;
 declare const parted: (bytes: Uint8Array) => readonly Uint8Array[];
 declare const partition: NetworkSemantics;
-declare const partsOf: (command: Command) => readonly KeyCommand[];
+declare const partsOf: (command: Command$ironkv) => readonly KeyCommand[];
 declare const piece: ({ values, ends, swept: sweptTo }: KvState, after: Uint8Array | null, bytesMax: number) => Piece | undefined;
 declare const plainConstants: <P extends Readonly<Record<string, number>>, C extends Numbered$ironkeel2<P>>(defaults: P, namedIn: (constants: C) => Named, constantsOf: (named: Named, parameters: P) => C | string, sizes?: Readonly<Record<string, number>>) => PlainConstants<C>;
 declare const planDefaults: PlanOptions;
@@ -7424,7 +7514,7 @@ declare const requestDigest: (value: Uint8Array) => number;
 declare const requestTimeoutMsDefault = 5000;
 declare const requestTimeoutMsDefault$ironrsm = 5000;
 declare const requestsSchema: Schema<readonly Request$ironrsm[]>;
-declare const resultOf: (outcome: Outcome$ironrsm) => Result;
+declare const resultOf: (outcome: Outcome) => Result;
 declare const rsmCodec: Codec<RsmMessage>;
 declare const rsmSchema: Schema<RsmMessage>;
 declare const rsmService: (c: Configuration$ironrsm) => Service<RsmSpec, RsmStep, RsmMessage>;
@@ -7444,7 +7534,9 @@ declare const sessionExpired: SessionExpired;
 declare const sessionIdsMax: number;
 declare const sessionsCodec: Codec<SessionsRecord>;
 declare const sessionsSchema: Schema<SessionsRecord>;
+declare const showBytes: (value: Uint8Array | null, hex?: boolean) => ToolResult;
 declare const showValue: (value: unknown, budget?: number) => string;
+declare const showValue$tools: (value: boolean | number | string) => ToolResult;
 declare const silentHosts: (statuses: readonly HostStatus[]) => readonly number[];
 declare const simulate: <T extends SystemTypes>(system: SimulatedSystem<T>, options: RunOptions) => Promise<RunResult>;
 declare const simulationOf: <T extends SystemTypes>(system: SimulatedSystem<T>) => Simulation & {
@@ -7459,7 +7551,13 @@ declare const standings: readonly [
   "leaving",
   "left"
 ];
+declare const startLoad: <R, O extends Ending$tools>({ clients, sockets, bundle, rate, timeoutMs }: LoadSettings, asking: Pick<LoadClientsOptions<R, O>, "openPort"> & {
+  readonly operation: (client: number, sequence: number) => Operation$tools<R, O>;
+}) => Promise<MeasuredLoad>;
 declare const startNode: <M, W>(parts: NodeParts<M, W>) => Promise<E.Either<string, RunningNode<M, W>>>;
+declare const startRequests: <C extends {
+  close(): Promise<void>;
+}>(settings: LoadSettings, { open, request }: RequestLoad<C>) => Promise<MeasuredLoad>;
 declare const stateKey: typeof textOfKey;
 declare const successor: (n: number) => number;
 declare const suiteOf: <T extends SystemTypes>(system: SimulatedSystem<T>, options?: SuiteOptions) => Suite;
@@ -7467,6 +7565,7 @@ declare const symmetrySets: (...sets: readonly Names[]) => (<S>(state: S) => S);
 declare const systemOf: <T extends ActionTypes & SystemTypes>(parts: SystemParts<T>) => TypedSystem<T>;
 declare const systemOptionsOf: ({ systemOptions, changes, handOvers }: WithSystemOptions) => SystemOptions;
 declare const table: <H, S, K extends string | number, V>(name: string, host: (host: H) => ReadonlyMap<K, V>, protocol: (state: S) => MapValue<K, unknown>, value?: (of: V) => unknown) => TableComponent<H, S>;
+declare const table$tools: (head: readonly string[], rows: readonly (readonly string[])[]) => string;
 declare const tableModelOf: (lengthMax: number) => CallModel<TableState, TableCall, Result>;
 declare const takers: readonly [
   "request",
@@ -7490,6 +7589,7 @@ declare const timedOut: (timeoutMs: number, sent: boolean) => Timeout;
 declare const timeoutProblem: (timeoutMs: number) => string | undefined;
 declare const toItf: (value: unknown) => unknown;
 declare const toPlain: (value: unknown) => unknown;
+declare const toolResultOf: <A>(reply: E.Either<RequestFailure, A>, show: (value: A) => ToolResult, exitCodesByTag?: FailureExitCodes) => ToolResult;
 declare const traceBytesMax: number;
 declare const traceFile: t$ironkeel.TypeC<{
   format: t$ironkeel.LiteralC<"ironkeel-trace">;
@@ -7544,7 +7644,7 @@ declare const transportSizes: {
 };
 declare const ttlMsMax: number;
 declare const unreachable: (x: never) => never;
-declare const valueBytesIn: (command: KeyCommand | Read) => number;
+declare const valueBytesIn: (command: KeyCommand | Read$ironkv) => number;
 declare const valueBytesMax = 1048576;
 declare const valueTooLarge: (bytes: number) => ValueTooLarge;
 declare const versionSource: EndPoint;
@@ -7568,6 +7668,9 @@ declare const wireMax$ironrsm: {
   readonly done: number;
 };
 declare const wireName: (cluster: string, system: string) => string;
+declare const withClient: <C extends {
+  close(): Promise<void>;
+}, A>(opening: Promise<E.Either<string, C>>, use: (client: C) => Promise<A>) => Promise<A>;
 declare const withItems: <T>({ multiset }: Multiset<T>, ...items: readonly T[]) => Multiset<T>;
 declare const withoutItem: <T>(items: Multiset<T>, item: T) => Multiset<T>;
 declare const writeOutcomeSchema: Schema<WriteOutcome>;
@@ -7584,6 +7687,7 @@ declare namespace entry_ironkeel {
   export type { ActionValue };
   export type { Alone };
   export type { AnswersFirst };
+  export type { Told as AskResult };
   export { AskingClient };
   export type { AskingClientOptions };
   export { AskingCore };
@@ -7609,6 +7713,7 @@ declare namespace entry_ironkeel {
   export { CampaignSums };
   export type { CasRegisterCall };
   export type { Change };
+  export type { ChangedKeys };
   export type { Check };
   export type { CheckCost };
   export type { CheckKind };
@@ -7620,11 +7725,13 @@ declare namespace entry_ironkeel {
   export type { ClientIo };
   export type { ClientKeys };
   export type { ClientMachine };
+  export type { ClientParts };
   export type { ClientProgram };
   export type { ClientSocketOptions };
   export type { ClientWords };
   export type { Closed };
   export type { Cluster };
+  export type { ClusterConfig };
   export type { ClusterDescription };
   export type { ClusterInvariant };
   export type { ClusterJournals };
@@ -7638,6 +7745,9 @@ declare namespace entry_ironkeel {
   export type { CounterCall };
   export type { CounterexampleToInduction };
   export type { Counterexamples };
+  export type { CrashModelParts };
+  export type { CrashingCluster };
+  export type { CrashingNode };
   export type { DatagramDrop };
   export type { Datum };
   export type { Detours };
@@ -7648,11 +7758,13 @@ declare namespace entry_ironkeel {
   export { E };
   export type { EarlierVersion };
   export { EffectGuesses };
+  export type { EnabledSteps };
   export type { EndPoint };
   export type { Ended };
   export type { Ending };
   export type { Evidence };
   export type { ExecutedAt };
+  export type { Expected as ExpectedValue };
   export type { Expiring };
   export type { Explanation };
   export type { Exploration };
@@ -7661,15 +7773,19 @@ declare namespace entry_ironkeel {
   export type { ExploreOptions };
   export { ExploreRefusal };
   export type { ExploredCluster };
+  export type { ExploredHosts };
+  export type { ExploredProtocol };
   export type { Fairness };
   export type { FaultKind };
   export type { FaultName };
   export type { FaultSteering };
+  export type { FaultStrengths };
   export type { FaultsFired };
   export type { Figure };
   export type { Fork };
   export type { Found };
   export type { FoundViolation };
+  export type { GatewayParts };
   export type { GatewayPlace };
   export type { GatewaySession };
   export { GatewaySessions };
@@ -7679,6 +7795,7 @@ declare namespace entry_ironkeel {
   export { HistoryRecorder };
   export type { HistoryVerdict };
   export type { Host };
+  export type { HostGuard };
   export { HostJudge };
   export type { HostModelParts };
   export type { HostOf };
@@ -7707,9 +7824,22 @@ declare namespace entry_ironkeel {
   export type { JournalWriterOptions };
   export type { Judged };
   export type { JudgedHistory };
+  export type { Command as KeyCommand };
+  export type { CommandError as KeyCommandError };
+  export type { Held as KeyEntry };
+  export type { Bounds as KeyLimits };
   export type { KeyNews };
+  export type { KeysFound as KeyPage };
   export type { KeyPair };
+  export type { Read as KeyRead };
+  export type { ReadOutcome as KeyReadReply };
+  export type { Outcome as KeyReply };
+  export type { KeyRing };
   export type { KeyTooLong };
+  export type { Applied as KeyUpdate };
+  export type { WireBounds as KeyWireLimits };
+  export type { Write as KeyWrite };
+  export type { WriteOutcome as KeyWriteReply };
   export type { Known };
   export type { KnownMembers };
   export type { KvCall };
@@ -7730,18 +7860,27 @@ declare namespace entry_ironkeel {
   export type { MapDraft };
   export type { MapKey };
   export type { MapPart };
+  export type { MapValue };
   export type { Members };
+  export type { MemberOffice as MembershipAdmin };
+  export type { MemberChange as MembershipChange };
+  export type { ChangeEnd as MembershipChangeResult };
+  export type { MembersTold as MembershipView };
   export type { Model };
   export { ModelFault };
   export type { ModelImport };
   export type { ModelName };
+  export type { ModelNumber };
   export type { ModelOf };
   export type { ModelSource };
+  export type { Models };
   export type { Multiset };
   export type { NamedAction };
+  export type { NamedStep };
   export type { Naming };
   export type { NetworkAction };
   export type { NetworkCounters };
+  export type { NetworkLimits };
   export type { NetworkSemantics };
   export type { Next };
   export type { NodeDefinition };
@@ -7751,6 +7890,7 @@ declare namespace entry_ironkeel {
   export type { NumberChoice };
   export type { Numbered };
   export { O };
+  export type { OnReplaced };
   export type { OpenDoor };
   export type { OpenProperty };
   export type { OpenSession };
@@ -7781,6 +7921,7 @@ declare namespace entry_ironkeel {
   export type { Progress };
   export type { Property };
   export type { ProtocolHost };
+  export type { ProtocolModel };
   export type { ProtocolModelParts };
   export { ProtocolRunner };
   export type { ProtocolStep };
@@ -7790,13 +7931,21 @@ declare namespace entry_ironkeel {
   export type { Random };
   export type { ReadCall };
   export type { ReadOptions };
+  export type { Reading };
   export type { RecordedHistory };
   export type { RecordedOperation };
   export type { RegisterCall };
   export type { ReleaseGate };
   export type { Request$ironkeel as Request };
   export { RequestCore };
+  export type { StoreFailure as RespFailure };
+  export type { StoreSettlement as RespResult };
+  export type { StoreSession as RespSession };
+  export type { RespStore };
+  export type { RespStoreParts };
+  export type { StoreSettlements as RespTransactionResult };
   export type { Resting };
+  export type { Beginning as RestoredState };
   export type { Result };
   export type { ResultShape };
   export type { Retained };
@@ -7818,6 +7967,7 @@ declare namespace entry_ironkeel {
   export type { SealDrop };
   export type { Seat };
   export type { SeenOperation };
+  export type { SentPackets };
   export type { SentSet };
   export type { SeqNumTypes };
   export type { Service };
@@ -7830,8 +7980,11 @@ declare namespace entry_ironkeel {
   export { SessionOpener };
   export { SessionPort };
   export { SessionWindow };
+  export type { When as SetCondition };
   export type { Shard };
   export { SharedSocket };
+  export type { ShortExploration };
+  export type { ShortSimulation };
   export type { ShownOperation };
   export type { ShownStep };
   export type { Side };
@@ -7845,8 +7998,12 @@ declare namespace entry_ironkeel {
   export type { SimulationOption };
   export type { SimulationOptions };
   export type { SimulationParts };
+  export type { NodeThen as SnapshotNode };
+  export type { SnapshotParts };
   export type { StateModel };
   export type { StateProperty };
+  export type { StatusFields };
+  export type { StatusWords as StatusMessages };
   export type { Steering };
   export type { StepContext };
   export type { StepEvent };
@@ -7862,12 +8019,16 @@ declare namespace entry_ironkeel {
   export type { StopReason };
   export type { Successor };
   export type { SuccessorModel };
+  export type { Surroundings };
   export type { Switchover };
   export type { System };
   export type { SystemDefinition };
   export type { SystemOptionValue };
   export type { SystemOptions };
   export type { SystemParts };
+  export type { SystemShape };
+  export type { SystemState };
+  export type { SystemTools };
   export type { SystemTypes };
   export type { TableCall };
   export type { TableComponent };
@@ -7886,6 +8047,7 @@ declare namespace entry_ironkeel {
   export { Transport };
   export type { TransportKeys };
   export type { TransportOptions };
+  export type { TtlWhen as TtlCondition };
   export type { TypeOf };
   export type { TypedSystem };
   export type { TypesOf };
@@ -7921,6 +8083,7 @@ declare namespace entry_ironkeel {
   export { answersTo };
   export { anyKind };
   export { anytime };
+  export { applied as applyKeyCommand };
   export { applyPatch };
   export { arbitraryOf };
   export { askingUsers };
@@ -7935,6 +8098,7 @@ declare namespace entry_ironkeel {
   export { casRegisterModel };
   export { changedEqual };
   export { checkLinearizability };
+  export { clientSocketFor };
   export { closedError };
   export { clusterIn };
   export { codePoints };
@@ -7945,6 +8109,7 @@ declare namespace entry_ironkeel {
   export { copied };
   export { counterModel };
   export { counterexamplesOf };
+  export { crashModel };
   export { decodedBytesOf };
   export { defaultsIn };
   export { defineSystem };
@@ -7963,6 +8128,7 @@ declare namespace entry_ironkeel {
   export { everyHost };
   export { everyPacket };
   export { everyStep };
+  export { expectedSchemaOf as expectedValueSchema };
   export { explanationLines };
   export { explore };
   export { exploreInParallel };
@@ -7983,7 +8149,9 @@ declare namespace entry_ironkeel {
   export { ignoring };
   export { interpret };
   export { isError };
+  export { isOver as isExpired };
   export { isInt };
+  export { isRead as isKeyRead };
   export { isOfHostAlone };
   export { isText };
   export { itfNone };
@@ -7995,6 +8163,10 @@ declare namespace entry_ironkeel {
   export { judgeInduction };
   export { judgeRecorded };
   export { judgeRecordedBy };
+  export { callOf as keyCommandCall };
+  export { commandSchemaOf as keyCommandSchema };
+  export { resultOf as keyReplyResult };
+  export { outcomeSchemaOf as keyReplySchema };
   export { keyTooLong };
   export { kindOf };
   export { kvModel };
@@ -8074,6 +8246,7 @@ declare namespace entry_ironkeel {
   export { valueTooLarge };
   export { versionSource };
   export { violated };
+  export { inMemory as volatileState };
   export { wireName };
   export { withItems };
   export { withoutItem };
@@ -8114,6 +8287,9 @@ declare namespace entry_ironkeel_checks {
   export type { CounterCall };
   export type { CounterexampleToInduction };
   export type { Counterexamples };
+  export type { CrashModelParts };
+  export type { CrashingCluster };
+  export type { CrashingNode };
   export type { Detours };
   export type { DrawOptions };
   export type { DrivenClient };
@@ -8133,6 +8309,7 @@ declare namespace entry_ironkeel_checks {
   export type { FaultKind };
   export type { FaultName };
   export type { FaultSteering };
+  export type { FaultStrengths };
   export type { FaultsFired };
   export type { Fork };
   export type { Found };
@@ -8166,6 +8343,7 @@ declare namespace entry_ironkeel_checks {
   export type { ModelName };
   export type { ModelSource };
   export type { Multiset };
+  export type { NamedStep };
   export type { NetworkAction };
   export type { NodeJournal };
   export type { NumberChoice };
@@ -8195,6 +8373,7 @@ declare namespace entry_ironkeel_checks {
   export type { Random };
   export type { ReadCall };
   export type { ReadOptions };
+  export type { Reading };
   export type { RecordedHistory };
   export type { RecordedOperation };
   export type { RegisterCall };
@@ -8268,6 +8447,7 @@ declare namespace entry_ironkeel_checks {
   export { compact };
   export { counterModel };
   export { counterexamplesOf };
+  export { crashModel };
   export { defaultsIn };
   export type { drawNodes };
   export { drawNumbers };
@@ -8333,6 +8513,7 @@ declare namespace entry_ironkeel_checks {
   export { unreachable };
   export { versionSource };
   export { violated };
+  export { inMemory as volatileState };
   export { withItems };
   export { withoutItem };
 }
@@ -8502,6 +8683,29 @@ declare namespace entry_ironkeel_import_rules {
   export {};
 }
 export { entry_ironkeel_import_rules as "ironkeel/import-rules" };
+declare namespace entry_ironkeel_key_value {
+  export type { Expected as ExpectedValue };
+  export type { Command as KeyCommand };
+  export type { CommandError as KeyCommandError };
+  export type { Held as KeyEntry };
+  export type { Bounds as KeyLimits };
+  export type { Read as KeyRead };
+  export type { ReadOutcome as KeyReadReply };
+  export type { Outcome as KeyReply };
+  export type { Applied as KeyUpdate };
+  export type { WireBounds as KeyWireLimits };
+  export type { Write as KeyWrite };
+  export type { WriteOutcome as KeyWriteReply };
+  export type { When as SetCondition };
+  export type { TtlWhen as TtlCondition };
+  export { applied as applyKeyCommand };
+  export { expectedSchemaOf as expectedValueSchema };
+  export { isOver as isExpired };
+  export { isRead as isKeyRead };
+  export { commandSchemaOf as keyCommandSchema };
+  export { outcomeSchemaOf as keyReplySchema };
+}
+export { entry_ironkeel_key_value as "ironkeel/key-value" };
 declare namespace entry_ironkeel_package_json {
   export {};
 }
@@ -8510,19 +8714,23 @@ declare namespace entry_ironkeel_protocol {
   export type { Action };
   export type { ActionProtocol };
   export type { ActionStep };
+  export type { ChangedKeys };
   export type { Check };
   export type { CheckKind };
   export { E };
+  export type { EnabledSteps };
   export type { EndPoint };
   export type { Invariant };
   export type { IoEvent };
   export type { MapDraft };
   export type { MapKey };
   export type { MapPart };
+  export type { MapValue };
   export type { Members };
   export type { NetworkSemantics };
   export type { Next };
   export { O };
+  export type { OnReplaced };
   export type { OrderedDraft };
   export { OrderedMap };
   export type { Packet };
@@ -8531,10 +8739,13 @@ declare namespace entry_ironkeel_protocol {
   export type { ParametersIn };
   export { PersistentMap };
   export type { ProtocolHost };
+  export type { SentPackets };
   export type { SentSet };
   export type { Service };
   export type { StepOf };
   export type { Successor };
+  export type { Surroundings };
+  export type { SystemState };
   export { UnsafeInteger };
   export type { Violation };
   export { actionsOf };
@@ -8696,7 +8907,7 @@ declare namespace entry_ironkeel_systems_ironkv {
   export type { ClientError };
   export type { ClientOptions };
   export { ClientPort };
-  export type { Command };
+  export type { Command$ironkv as Command };
   export type { CommandError };
   export type { CommandFailure };
   export type { Configuration };
@@ -8722,7 +8933,7 @@ declare namespace entry_ironkeel_systems_ironkv {
   export type { MoveStatus };
   export type { MoveUnderWay };
   export type { OpenSession$ironkv as OpenSession };
-  export type { Outcome };
+  export type { Outcome$ironkv as Outcome };
   export type { Parameters$ironkv as Parameters };
   export type { PlanOptions };
   export type { Proposal };
@@ -8730,8 +8941,8 @@ declare namespace entry_ironkeel_systems_ironkv {
   export type { RangeLoad };
   export type { ShardOrder as RangeOrder };
   export type { RangeStatus };
-  export type { Read };
-  export type { ReadOutcome };
+  export type { Read$ironkv as Read };
+  export type { ReadOutcome$ironkv as ReadOutcome };
   export { RecordedKvStore };
   export type { Refusal };
   export type { RequestError };
@@ -8744,7 +8955,7 @@ declare namespace entry_ironkeel_systems_ironkv {
   export type { ShardVerdict };
   export type { TtlWhen };
   export type { When };
-  export type { Write };
+  export type { Write$ironkv as Write };
   export type { WriteOutcome };
   export { askStatus };
   export { averagedRanges };
@@ -8762,7 +8973,7 @@ declare namespace entry_ironkeel_systems_ironkv {
   export { ironkvNodes };
   export { ironkvProtocol };
   export { ironkvRefinement };
-  export { isRead };
+  export { isRead$ironkv as isRead };
   export { kvCodec };
   export { kvConfiguration };
   export { kvSchema };
@@ -8794,7 +9005,7 @@ declare namespace entry_ironkeel_systems_ironrsm {
   export type { Application };
   export type { ApplicationError };
   export { ApplicationFailure };
-  export type { Applied };
+  export type { Applied$ironrsm as Applied };
   export type { AppliedMany };
   export type { Asked };
   export type { Awaited$ironrsm as Awaited };
@@ -8823,8 +9034,8 @@ declare namespace entry_ironkeel_systems_ironrsm {
   export { KvClient };
   export type { KvCommand };
   export type { KvError };
-  export type { Command$ironrsm as KvKeyCommand };
-  export type { Outcome$ironrsm as KvKeyReply };
+  export type { Command as KvKeyCommand };
+  export type { Outcome as KvKeyReply };
   export type { KvReply };
   export type { KvState };
   export type { LegacyKvKeyCommand };
@@ -8835,7 +9046,7 @@ declare namespace entry_ironkeel_systems_ironrsm {
   export type { Membership };
   export type { Message$ironrsm as Message };
   export type { OpenRequest };
-  export type { Outcome$ironrsm2 as Outcome };
+  export type { Outcome$ironrsm as Outcome };
   export type { Parameters$ironrsm as Parameters };
   export type { Piece };
   export type { Refusal$ironrsm as Refusal };
@@ -8957,6 +9168,54 @@ declare namespace entry_ironkeel_systems_primary_backup {
   export { primaryBackup };
 }
 export { entry_ironkeel_systems_primary_backup as "ironkeel/systems/primary-backup" };
+declare namespace entry_ironkeel_tools {
+  export type { BenchTool };
+  export type { ClientOperation };
+  export type { ClientOperations };
+  export type { ClusterStatus };
+  export type { CommandContext };
+  export type { CommandFlag };
+  export type { CommandFlags };
+  export type { ExitCode };
+  export type { FailureExitCodes };
+  export type { FlagValue };
+  export type { FlagValues };
+  export type { LoadFlag };
+  export type { Operation$tools as LoadOperation };
+  export type { LoopPort as LoadPort };
+  export type { LoadRequest };
+  export type { LoadResult };
+  export type { LoadSettings };
+  export type { MeasuredLoad };
+  export type { MeasuredTime };
+  export type { OperationContext };
+  export type { Ending$tools as RequestEnding };
+  export type { RequestFailure };
+  export type { RequestLoad };
+  export type { RunningService };
+  export type { ServiceTool };
+  export type { StatusTool };
+  export type { StoreClient };
+  export type { StoreTool };
+  export type { SystemCommand };
+  export type { SystemTools };
+  export type { ToolContext };
+  export type { ToolResult };
+  export { UsageError };
+  export type { Workload };
+  export { defineCommand };
+  export { exitCodes };
+  export { table$tools as formatTable };
+  export { judgeHistory$tools as judgeHistory };
+  export { newHistory };
+  export { showBytes };
+  export { showValue$tools as showValue };
+  export { startLoad };
+  export { startRequests };
+  export { toolResultOf };
+  export { withClient };
+}
+export { entry_ironkeel_tools as "ironkeel/tools" };
 declare namespace entry_ironkeel_vitest {
   export type { RefinementSuiteOptions };
   export type { Suite };

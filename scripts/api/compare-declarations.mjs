@@ -158,7 +158,7 @@ class Comparison {
   #shown(type) {
     const tag = nameOf(type) === undefined && isObject(type) && [...this.#tagsOf(type)][0];
     if (tag) return `{ ${tag[0]}: ${tag[1].map((value) => JSON.stringify(value)).join(' | ')} }`;
-    return nameOf(type) ?? this.#checker.typeToString(type);
+    return withoutSuffixes(nameOf(type) ?? this.#checker.typeToString(type));
   }
 
   #mismatch(type, at) {
