@@ -94,9 +94,12 @@ export {
   type TypedSystem,
   type TypesOf,
 } from './system/define-system.js';
+export type { MessageDecoder, StoredMessages } from './system/earlier-files.js';
 export type { ModelNumber } from './system/exploration-entry.js';
 export { type ExplorationEntry, entry, hosts } from './system/exploration-entry.js';
 export type { HostGuard } from './system/host-guard.js';
+export { exportLines, inspectFile } from './system/inspect/inspect.js';
+export type { InspectedFile, InspectedKind, InspectedRecord, SystemLookup } from './system/inspect/inspected-file.js';
 export { readKeyFile } from './system/key-file.js';
 export type {
   ChangeEnd as MembershipChangeResult,

@@ -20,7 +20,7 @@ export const wire2Probe = (clusterName: string): Buffer => {
   probe[2] = 2;
   probe[3] = chunkKind;
   probe.writeUInt32BE(clusterId, 4);
-  // The body: id (6 bytes), ack wanted (1), index (4), count (4), length (4), checksum (4), and one byte of the message.
+  // The body: id (6 bytes), ack wanted (1), index (4), count (4), length (4), checksum (4), and one byte of data.
   probe[bodyAt + 6] = 1;
   probe.fill(0xff, bodyAt + 11, bodyAt + 19);
   probe.writeUInt32BE(crc32(probe.subarray(bodyAt), (clusterId ^ chunkKind) >>> 0), 8);

@@ -1,0 +1,110 @@
+/** Every format has a fixture of the version that this build writes, so the next build is tested against it. */
+import { readdirSync, readFileSync, statSync } from 'node:fs';
+import { basename, join } from 'node:path';
+import { describe, expect, it } from 'vitest';
+import type { AnySystem, SentMessage } from '../../bench/fixtures/expected.js';
+import {
+  counterexampleVersion,
+  counterexampleVersionWithOptions,
+} from '../../src/checks/counterexamples/counterexample.js';
+import { checkpointVersion } from '../../src/checks/explorer/checkpoint.js';
+import { writeJsonHistory } from '../../src/checks/linearizability/json.js';
+import { saveRegression } from '../../src/checks/suite/regressions.js';
+import { systemNamed, systemNames } from '../../src/cli/systems/systems.js';
+import { nodeTraceVersion } from '../../src/refinement/host/node-trace.js';
+import type { Identity } from '../../src/storage/identity.js';
+import { applications } from '../../systems/ironrsm/index.js';
+import { jsonIn, unpackedFixtures } from './fixtures.js';
+
+const pathOf = unpackedFixtures();
+
+const firstLineIn = (
+  path: string,
+): { readonly head: { readonly version?: number; readonly protocolVersion?: number } } =>
+  JSON.parse(readFileSync(path, 'utf8').split('\n', 1)[0] as string);
+
+/** The formats that a file is an example of, each as `NAME VERSION`, taken from the file itself. */
+const formatsOf = (path: string): readonly string[] => {
+  const name = basename(path);
+  if (name.endsWith('.journal')) return [`journal ${readFileSync(path).readUInt16BE(6)}`];
+  if (name.endsWith('.snapshot')) return [`snapshot ${firstLineIn(path).head.version}`];
+  if (name.endsWith('.checkpoint')) return [`checkpoint ${/"version":(\d+)/.exec(readFileSync(path, 'latin1'))?.[1]}`];
+  if (name.endsWith('.key')) return ['key file'];
+  if (name.endsWith('.life')) return ['.life file'];
+  if (name.endsWith('.yaml')) return ['cluster configuration'];
+  if (name.endsWith('.txt')) return ['scenario'];
+  if (/^state\.\d/.test(name)) {
+    const { system } = jsonIn<Identity>(join(path, '..', 'node.json'));
+    const { version = 1, protocolVersion = 1 } = firstLineIn(path).head;
+    return [`${system}-state ${version}`, `${system} protocol ${protocolVersion}`];
+  }
+  if (name === 'node.json') {
+    const { version, terms } = jsonIn<Identity>(path);
+    const application = terms.find((term) => term.name === 'application')?.value.replace(' ', '-application ');
+    return [`folder ${version}`, ...(application === undefined ? [] : [application])];
+  }
+  if (name === 'datagrams.json')
+    return jsonIn<readonly SentMessage[]>(path).map(({ datagram }) => `wire ${Buffer.from(datagram, 'base64')[2]}`);
+  const { format, version } = name.endsWith('.json') ? jsonIn(path) : {};
+  return typeof format === 'string' ? [`${format.replace('ironkeel-', '')} ${version}`] : [];
+};
+
+const formatsInFixtures = (): ReadonlySet<string> => {
+  const root = pathOf('', '');
+  const paths = (readdirSync(root, { recursive: true }) as string[]).map((name) => join(root, name));
+  return new Set(paths.filter((path) => statSync(path).isFile()).flatMap(formatsOf));
+};
+
+/** The formats whose descriptions `formats.test.ts` keeps up to date, with the version on their first line. */
+const describedFormats = (): readonly string[] => {
+  const directory = new URL('./formats/', import.meta.url);
+  return readdirSync(directory).map((file) => {
+    const version = /^version (\S+)/.exec(readFileSync(new URL(file, directory), 'utf8'))?.[1];
+    return `${basename(file, '.txt')} ${version}`;
+  });
+};
+
+const writtenByThisBuild = async (): Promise<readonly string[]> => {
+  const regressions = pathOf('', 'regressions.new');
+  saveRegression({ path: regressions, system: 'lock', runs: [] }, { seed: 1, steps: 1, faults: [], nodes: null });
+  const systems = (await Promise.all(systemNames().map(systemNamed))) as AnySystem[];
+  return [
+    ...describedFormats(),
+    ...systems.flatMap(({ name, parts }) => [
+      `${name}-state ${parts.stateVersion ?? 1}`,
+      `${name} protocol ${parts.versions?.current ?? 1}`,
+    ]),
+    ...Object.values(applications).map(({ name, version }) => `${name}-application ${version ?? 1}`),
+    `trace ${nodeTraceVersion}`,
+    `counterexample ${counterexampleVersion}`,
+    `counterexample ${counterexampleVersionWithOptions}`,
+    `checkpoint ${checkpointVersion}`,
+    `history ${JSON.parse(writeJsonHistory(undefined, [], {})).version}`,
+    `regressions ${jsonIn(regressions).version}`,
+    'key file',
+    '.life file',
+    'cluster configuration',
+    'scenario',
+  ];
+};
+
+const withoutFixture = (formats: readonly string[]): readonly string[] => {
+  const present = formatsInFixtures();
+  return formats.filter((format) => !present.has(format));
+};
+
+describe('the fixtures', () => {
+  it('cover the current version of every format', async () => {
+    const advice = 'Commit the change, then add a fixture with `npm run fixtures` (docs/compatibility.md)';
+    expect(withoutFixture(await writtenByThisBuild()), advice).toEqual([]);
+  });
+
+  it('keep the versions that the first release wrote', () => {
+    expect(withoutFixture(['journal 1', 'trace 1', 'checkpoint 1', 'counterexample 2', 'wire 2'])).toEqual([]);
+  });
+
+  it('do not cover a version that was just raised, or a new system', () => {
+    const raised = [`checkpoint ${checkpointVersion + 1}`, 'queue-state 1'];
+    expect(withoutFixture(raised)).toEqual(raised);
+  });
+});
