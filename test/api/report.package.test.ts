@@ -170,3 +170,10 @@ describe('the API check', () => {
     expect(run([], 'freeze', '1.0.0')).toEqual({ status: 1, lines: [expect.stringContaining('never rewritten')] });
   });
 });
+
+it('`npm run check` includes the API check', () => {
+  const { scripts } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8')) as {
+    scripts: Record<string, string>;
+  };
+  expect(scripts.check?.split(' && ')).toContain('npm run api:check');
+});
