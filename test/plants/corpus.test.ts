@@ -5,8 +5,9 @@ import { describe, expect, it } from 'vitest';
 import { parseAst } from 'vitest/node';
 import { applyPatch, kindOf, PatchMismatch } from '../../src/checks/plants/plant.js';
 import { explorationPlants, patchesOf, plants } from '../../src/cli/plants/plants.js';
+import { recordedSeedOf } from '../../src/cli/plants/seeds.js';
 import { packageRoot } from '../../src/harness/package-root.js';
-import { corpus } from './corpus.js';
+import { corpus, seeded } from './corpus.js';
 
 const names = [
   ...Object.entries(plants).flatMap(([system, list]) => list.map(({ id }) => `${system}/${id}`)),
@@ -20,6 +21,11 @@ describe('the corpus', () => {
   it('steers by options: only a check fault patches the simulation', () => {
     const patching = corpus.filter(({ plant }) => plant.patches.some(({ file }) => simulation.test(file)));
     expect(new Set(patching.map(({ plant }) => kindOf(plant)))).toEqual(new Set(['check fault']));
+  });
+
+  it('has a recorded seed for every bug and check fault', () => {
+    const ids = seeded.filter((located) => recordedSeedOf(located) === undefined).map(({ plant }) => plant.id);
+    expect(ids, `run: ironkeel plants --record --only ${ids.join(',')}`).toEqual([]);
   });
 
   it('has a name of its own for each plant', () => {

@@ -60,7 +60,9 @@ export const replay = async (located: LocatedPlant, seed: number): Promise<Verdi
   const alone = await attempt(located, bug, { ...run, patches: bug.patches, selfTests: 'never' });
   const replayed = foundIn(alone.answer);
   if (!alone.asExpected || replayed === undefined) return alone;
-  const verdict = plant === bug ? alone : await attempt(located, plant, { ...run, patches, selfTests: 'first' });
+  let verdict = plant === bug ? alone : await attempt(located, plant, { ...run, patches, selfTests: 'never' });
+  // The self-tests cost many runs, so they only get their turn if the seed does not show the fault.
+  if (!verdict.asExpected) verdict = await attempt(located, plant, { ...run, patches, selfTests: 'first' });
   return verdict.asExpected ? { ...verdict, replayed } : verdict;
 };
 

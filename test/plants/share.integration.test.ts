@@ -1,0 +1,57 @@
+/** CI's share of the plants: docs/plants.md, "In CI". */
+import { spawnSync } from 'node:child_process';
+import { afterEach, beforeEach, describe, it } from 'vitest';
+import type { LocatedPlant } from '../../src/cli/plants/plants.js';
+import { digestOf, hasChanged, recordedSeedOf } from '../../src/cli/plants/seeds.js';
+import { packageRoot } from '../../src/harness/package-root.js';
+import { Bench } from '../cli/command-line.js';
+import { expectExplored, expectReplayed, explored, seeded } from './corpus.js';
+import { inShare, select, shareOf } from './selection.js';
+
+/** The cost of starting a process, in simulated steps. */
+const startCost = 600;
+
+/** For changed plants: about 20 replays. The most patched file has 15 plants. */
+const changedBudget = 25_000;
+
+/** Each of these takes longer than the rest of a share together. The campaign tier runs them. */
+const largeExplorations = ['ironkv/ironkv/K11', 'ironkv/ironkv/K12'];
+
+const costOf = (located: LocatedPlant): number => {
+  const run = startCost + (recordedSeedOf(located)?.steps ?? 0);
+  return located.plant.breaks === undefined ? run : 2 * run;
+};
+
+const head = spawnSync('git', ['rev-parse', 'HEAD'], { cwd: packageRoot, encoding: 'utf8' });
+// Without a repository, the patched code itself identifies the revision.
+const commit = head.status === 0 ? head.stdout.trim() : seeded.map(digestOf).join();
+const share = shareOf(process.env.IRONKEEL_PLANT_SHARE, commit);
+const candidates = seeded.map((located) => ({
+  name: `${located.system}/${located.plant.id}`,
+  cost: costOf(located),
+  changed: hasChanged(located),
+  located,
+}));
+const { rotating, changed, deferred } = select(candidates, share, commit, changedBudget);
+
+let bench: Bench;
+beforeEach(() => {
+  bench = new Bench();
+});
+afterEach(() => bench.clean());
+
+const run = (...args: readonly string[]) => bench.run(...args);
+
+describe(`IRONKEEL_PLANT_SHARE=${share.index}/${share.count}`, () => {
+  for (const { name, located } of rotating) it(`${name} is caught by its seed`, () => expectReplayed(run, located));
+
+  for (const { name, located } of changed)
+    it(`${name} has changed, and is still caught by its seed`, () => expectReplayed(run, located));
+
+  for (const { name } of deferred)
+    it(`${name} has changed, but exceeds CI's budget`, ({ skip }) => skip('run: ironkeel plants --record --changed'));
+
+  const small = explored.filter(({ model, id }) => !largeExplorations.includes(`${model}/${id}`));
+  for (const { model, id } of inShare(small, share))
+    it(`${id} is found in the model ${model}`, () => expectExplored(run, model, id));
+});
