@@ -86,7 +86,7 @@ describe('a counterexample', () => {
     ]);
     const { vars, states } = JSON.parse(stdout) as { vars: string[]; states: Record<string, unknown>[] };
     const { schedule } = jsonIn<Counterexample>(first('counterexamples/ironrsm-R16.json'));
-    expect(vars).toEqual(['received', 'node', 'clock', 'violation']);
+    expect(vars).toEqual(['mbt::actionTaken', 'mbt::nondetPicks', 'received', 'node', 'clock', 'violation']);
     expect(states.slice(1)).toMatchObject(
       (schedule ?? []).map(({ node, receives }) => ({
         node: { value: node },
