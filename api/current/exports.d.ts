@@ -1651,6 +1651,17 @@ interface InductionResult {
 }
 type InnerHost<M> = Host<M, ActionRecord>;
 type Inputs<T extends HostTypes> = readonly (readonly Packet<T["message"]>[])[];
+interface InspectedFile {
+  readonly kind: InspectedKind;
+  readonly version: number;
+  readonly header: Readonly<Record<string, unknown>>;
+  records(): Iterable<InspectedRecord>;
+}
+type InspectedKind = "journal" | "node trace" | "counterexample" | "checkpoint";
+interface InspectedRecord {
+  readonly type: "step" | "state" | "mark" | "returned" | "ended" | "torn" | "damaged";
+  readonly [field: string]: unknown;
+}
 interface Invariant<S> {
   readonly name: string;
   readonly source: string;
@@ -4892,6 +4903,7 @@ interface SystemDefinition<T extends HostTypes> {
   readonly restore?: Hosted<T>["restore"];
   readonly understudy?: (me: EndPoint, from: T["state"]) => ProtocolRunner<T["constants"], T["state"], T["message"]>;
 }
+type SystemLookup = (name: string) => StoredMessages | undefined | Promise<StoredMessages | undefined>;
 type SystemOptionValue = null | boolean | number | string | readonly SystemOptionValue[] | {
   readonly [name: string]: SystemOptionValue | undefined;
 };
@@ -5739,6 +5751,7 @@ declare const expectedSchemaOf: ({ keyBytes, valueBytes }: WireBounds) => Schema
 declare const explanationLines: (operations: readonly ShownOperation[], e: Explanation) => readonly string[];
 declare const explore: <S, A extends ActionValue>(model: StateModel<S, A>, options?: ExploreOptions) => Promise<Exploration<S, A>>;
 declare const exploreInParallel: (source: ModelSource, workers: number, options?: ExploreOptions) => Promise<Exploration>;
+declare function exportLines(file: InspectedFile): Generator<string>;
 declare const facts: t$ironkeel2.IntersectionC<[
   t$ironkeel2.TypeC<{
     system: t$ironkeel2.StringC;
@@ -5814,6 +5827,7 @@ declare const hosts: <S, A extends ActionValue>(parts: Omit<Hosts, "make"> & {
 declare const hostsMax = 256;
 declare const ignoring = "ignore";
 declare const inMemory: <S, M>({ durable, waiting }: CrashingNode<S, M>) => S;
+declare const inspectFile: (path: string, systemNamed?: SystemLookup) => Promise<E.Either<string, InspectedFile>>;
 declare const interpret: <S extends URIS>(words: IronSchemable1<S>) => <A>(described: Schema<A>) => Kind<S, A>;
 declare const ironkv: typeof ironkv$ironkv & DefinitionMembers<KvTypes>;
 declare const ironkv$ironkv: TypedSystem<Bundle<Configuration, KvHost, HostState, {
@@ -7810,6 +7824,9 @@ declare namespace entry_ironkeel {
   export { Inbox };
   export type { InductionParts };
   export type { InductionResult };
+  export type { InspectedFile };
+  export type { InspectedKind };
+  export type { InspectedRecord };
   export type { Invariant };
   export type { IoEvent };
   export type { IronSchemable };
@@ -7866,6 +7883,7 @@ declare namespace entry_ironkeel {
   export type { MemberChange as MembershipChange };
   export type { ChangeEnd as MembershipChangeResult };
   export type { MembersTold as MembershipView };
+  export type { MessageDecoder };
   export type { Model };
   export { ModelFault };
   export type { ModelImport };
@@ -8017,12 +8035,14 @@ declare namespace entry_ironkeel {
   export { StepWindow };
   export { StopNode };
   export type { StopReason };
+  export type { StoredMessages };
   export type { Successor };
   export type { SuccessorModel };
   export type { Surroundings };
   export type { Switchover };
   export type { System };
   export type { SystemDefinition };
+  export type { SystemLookup };
   export type { SystemOptionValue };
   export type { SystemOptions };
   export type { SystemParts };
@@ -8132,6 +8152,7 @@ declare namespace entry_ironkeel {
   export { explanationLines };
   export { explore };
   export { exploreInParallel };
+  export { exportLines };
   export { faultNames };
   export { findJournals };
   export { firstDifference };
@@ -8147,6 +8168,7 @@ declare namespace entry_ironkeel {
   export { hostedBy };
   export { hosts };
   export { ignoring };
+  export { inspectFile };
   export { interpret };
   export { isError };
   export { isOver as isExpired };
