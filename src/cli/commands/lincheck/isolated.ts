@@ -1,4 +1,4 @@
-/** Checks a large history in a child process. V8 aborts a process whose heap is full, and only a parent can report it. */
+/** Checks a large history in a child process. V8 aborts when its heap is full, and only a parent can report that. */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { closeSync, fstatSync } from 'node:fs';
