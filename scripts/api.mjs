@@ -1,11 +1,14 @@
 /**
  * Makes the API reference under .ironkeel/api from the docstrings of all that people can import. Ends with 1 where an
- * exported name has none, or a link in one leads nowhere. With a folder: of that project.
+ * exported name has none, or a link in one leads nowhere. With a folder: of that project. `--check` skips
+ * rendering the pages, which takes most of the time.
  */
 import { resolve } from 'node:path';
+import { parseArgs } from 'node:util';
 import { Application, ReflectionKind } from 'typedoc';
 
-process.chdir(resolve(process.argv[2] ?? '.'));
+const { values, positionals } = parseArgs({ options: { check: { type: 'boolean' } }, allowPositionals: true });
+process.chdir(resolve(positionals[0] ?? '.'));
 const app = await Application.bootstrapWithPlugins({ options: 'typedoc.json' });
 const project = await app.convert();
 if (project === undefined) process.exit(1);
@@ -22,7 +25,7 @@ const names = modules.flatMap((module) => module.children ?? []);
 for (const name of names.filter((one) => !isDocumented(one)))
   app.logger.error(`${name.getFriendlyFullName()} (${name.sources?.[0]?.fileName}) is exported without a docstring`);
 
-await app.generateOutputs(project);
+if (values.check !== true) await app.generateOutputs(project);
 const problems = app.logger.errorCount + app.logger.warningCount;
 console.log(`api: ${names.length} exported names, ${problems} problems`);
 process.exitCode = problems === 0 && names.length > 0 ? 0 : 1;
