@@ -28,7 +28,7 @@ const models = {
 };
 
 /** Bounds a search by states, so that its result does not depend on the speed of the machine. */
-const statesMax = 1_000_000;
+const statesMax = 2_000_000;
 
 /** The last line of `ironkeel explore ... --json`. */
 const explored = (args) => {

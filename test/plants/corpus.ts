@@ -25,8 +25,8 @@ export const expectReplayed = async (run: Run, { system, plant }: LocatedPlant):
   expect(code, `${stderr}${stdout}`).toBe(0);
 };
 
-/** Five times the states that the hardest plant needs, so that a model that lost its bug still ends. */
-const statesMax = 500_000;
+/** Ends the search in a large model whose bug is no longer found. */
+const statesMax = 2_000_000;
 
 /** The model checker finds a violation within the plant's bounds. It needs no seed, since it tries every state. */
 export const expectExplored = async (run: Run, model: string, id: string): Promise<void> => {

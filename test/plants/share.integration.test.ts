@@ -14,8 +14,13 @@ const startCost = 600;
 /** For changed plants: about 20 replays. The most patched file has 15 plants. */
 const changedBudget = 25_000;
 
-/** Each of these takes longer than the rest of a share together. The campaign tier runs them. */
-const largeExplorations = ['ironkv/ironkv/K11', 'ironkv/ironkv/K12'];
+/** Each of these takes half a minute or more. The campaign tier runs them. */
+const largeExplorations = [
+  'ironkv/ironkv/K11',
+  'ironkv/ironkv/K12',
+  'ironrsm/acceptor-crashes/U1',
+  'ironrsm/acceptor-crashes/U2',
+];
 
 const costOf = (located: LocatedPlant): number => {
   const run = startCost + (recordedSeedOf(located)?.steps ?? 0);
