@@ -187,7 +187,7 @@ const shortTexts = Array.from({ length: 33 }, (_, length) => {
 });
 
 /** `textOfKey` of the `length` bytes that stand at `from`, without a view of them. */
-export const textOfKeyAt = (bytes: Uint8Array, from: number, length: number): string =>
+const textOfKeyAt = (bytes: Uint8Array, from: number, length: number): string =>
   shortTexts[length]?.(bytes, from) ?? latin1Slice.call(bytes, from, from + length);
 
 /** A key as text, by which states know it: its bytes are the code units (latin1), so that text order is byte order. */

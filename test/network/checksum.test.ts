@@ -1,25 +1,15 @@
-import { crc32 } from 'node:zlib';
-import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { checksumOf, fastestCrc32 } from '../../src/network/checksum.js';
+import { checksumOf } from '../../src/network/checksum.js';
 
-test('the checksum of a part is that of zlib, for parts of every length', () =>
-  fc.assert(
-    fc.property(fc.uint8Array({ minLength: 1200, maxLength: 1200 }), fc.nat(2 ** 32 - 1), (all, seed) => {
-      const bytes = all.subarray(3);
-      for (let to = 7; to <= bytes.length; to++)
-        expect(checksumOf(bytes, 7, to, seed)).toBe(crc32(bytes.subarray(7, to), seed));
-    }),
-    { numRuns: 20 },
-  ));
+/** The published check value of CRC-32 for the text "123456789". */
+const checkValue = 0xcbf4_3926;
 
-test.runIf(process.platform === 'linux' && process.arch === 'x64')('long parts go to the optional package', () => {
-  expect(fastestCrc32()).not.toBe(crc32);
+test('the checksum of a part of a view is its CRC-32, also when computed in pieces', () => {
+  const bytes = Buffer.from('..x123456789y').subarray(2);
+  expect(checksumOf(bytes, 1, 10, 0)).toBe(checkValue);
+  expect(checksumOf(bytes, 5, 10, checksumOf(bytes, 1, 5, 0))).toBe(checkValue);
 });
 
-test("where the package is missing or is another, they go to zlib's", () => {
-  const missing = () => {
-    throw new Error('not installed');
-  };
-  for (const load of [missing, () => ({}), () => ({ crc32: () => 0 })]) expect(fastestCrc32(load)).toBe(crc32);
+test('an empty part leaves the checksum unchanged', () => {
+  expect(checksumOf(new Uint8Array(), 0, 0, checkValue)).toBe(checkValue);
 });

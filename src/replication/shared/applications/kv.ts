@@ -23,7 +23,6 @@ import {
   replyCodec,
   valueBytesMax,
 } from './kv-commands.js';
-import { shortSetIn } from './kv-short-ways.js';
 
 export * from './kv-commands.js';
 
@@ -79,12 +78,14 @@ const storedAt = (state: KvState, key: string, endsBefore: number, made: Applied
 /** Whether a command does and tells the same whatever its key holds, which then need not be looked up. */
 const isBlind = (command: KvCommand): boolean => command.tag === 'set' && command.when === 'always';
 
-/** The state after an unconditional Set while no key has a TTL. Consecutive Sets share one draft of the map. */
-const afterPlainSet = ({ values, ends, swept }: KvState, key: string, value: Uint8Array): KvState => ({
-  values: values.put(key, value),
-  ends,
-  swept,
-});
+/**
+ * The state after an unconditional Set of a short value while no key has a TTL; `undefined` in any other case.
+ * Consecutive Sets share one draft of the map.
+ */
+const afterPlainSet = ({ values, ends, swept }: KvState, command: KvCommand): KvState | undefined =>
+  command.tag === 'set' && isBlind(command) && ends.size === 0 && command.value.length <= draftedBytesMax
+    ? { values: values.put(stateKey(command.key), kept(command.value)), ends, swept }
+    : undefined;
 
 const applyToKey = (state: KvState, command: KvKeyCommand, timeMs: number): Told & { readonly reply: KvKeyReply } => {
   const key = stateKey(command.key);
@@ -178,9 +179,10 @@ const applyMany = (before: KvState, requests: readonly Uint8Array[], timeMs: num
   let state = before;
   // These share their draft with those of other requests too.
   for (const request of requests) {
-    const set = state.ends.size === 0 ? shortSetIn(request) : undefined;
-    if (set === undefined) break;
-    state = afterPlainSet(state, set.key, pool.copy(request, set.valueFrom, set.valueTo));
+    const command = commandCodec.decode(request);
+    const after = E.isRight(command) ? afterPlainSet(state, command.right) : undefined;
+    if (after === undefined) break;
+    state = after;
     replies.push(stored);
   }
   if (state.ends.size > 0 || replies.length === requests.length) return { state, replies };
@@ -282,12 +284,8 @@ export const kv = {
     const command = commandCodec.decode(request);
     if (E.isLeft(command)) return answer({ state, reply: { tag: 'refused', error: 'MALFORMED' }, timeless: true });
     const { right } = command;
-    if (right.tag === 'set' && isBlind(right) && state.ends.size === 0 && right.value.length <= draftedBytesMax)
-      return {
-        state: afterPlainSet(state, stateKey(right.key), kept(right.value)),
-        reply: stored,
-        timeless: true,
-      };
+    const after = afterPlainSet(state, right);
+    if (after !== undefined) return { state: after, reply: stored, timeless: true };
     return answer(applyCommand(isReading(right) ? state : swept(state, timeMs), right, timeMs));
   },
   applyMany,

@@ -116,11 +116,6 @@ const execution: readonly RsmPlant[] = [
         find: 'const kept = (value) =>',
         replace: 'const kept = () => Buffer.from(String(Date.now())); (value) =>',
       },
-      {
-        file: 'src/replication/shared/applications/kv.js',
-        find: 'pool.copy(request, set.valueFrom, set.valueTo)',
-        replace: 'kept()',
-      },
     ],
     hunt: quick,
   },
