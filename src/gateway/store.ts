@@ -15,6 +15,15 @@ export type StoreSettlements =
   | { readonly tag: 'outcomes'; readonly outcomes: readonly Outcome[] | null }
   | StoreFailure;
 
+/** What `all` requires of a key: this version if there is one, and otherwise this value. */
+export interface Condition extends Expected {
+  /** From `StoreSession.versions`. With a version, `value` is ignored. */
+  readonly version?: number;
+}
+
+/** The result of `StoreSession.versions`: one version per key, or null if the cluster has not switched to them yet. */
+export type StoreVersions = { readonly tag: 'versions'; readonly versions: readonly number[] | null } | StoreFailure;
+
 /** Some keys, and where the next ones begin: '0' behind the last. */
 export interface KeysFound {
   readonly keys: readonly Uint8Array[];
@@ -31,9 +40,14 @@ export interface StoreSession {
    */
   all(
     commands: readonly Command[],
-    expected: readonly Expected[],
+    expected: readonly Condition[],
     settled: (settlements: StoreSettlements) => void,
   ): void;
+  /**
+   * The current version of each key, present or absent. A key never has that version again after any change to it.
+   * Settles as `request` does. A store without this method only gets conditions on values. Use it through `observe.ts`.
+   */
+  versions?(keys: readonly Uint8Array[], settled: (versions: StoreVersions) => void): void;
   /**
    * About `count` keys from a cursor on, a number from 0 on. Whoever goes on from 0 to 0 meets every key that was there
    * all the while. A text where that cannot be done: why, in one sentence.
