@@ -2,6 +2,7 @@
 import { appendFileSync, cpSync, existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, it } from 'vitest';
+import { faultNames } from '../../src/checks/simulator/faults/faults.js';
 import { packageRoot } from '../../src/harness/package-root.js';
 import { Bench, lastJson } from '../cli/command-line.js';
 
@@ -54,7 +55,7 @@ it('records seeds, replays them, and replays again only the plants whose files c
 it('searches when the recorded seed misses, fails with --replay-only, and records another seed', async () => {
   // The bug now needs more than two nodes, and seed 1 draws two.
   edit('plants.ts', "replace: ''", `replace: "if (this.nodes.length === 2) { this.highest++; io.touch('highest'); }"`);
-  const stale = { seed: 1, steps: 1, digest: '' };
+  const stale = { seed: 1, steps: 1, faultKinds: faultNames.length, protocolVersion: 1, digest: '' };
   const text = JSON.stringify({ version: 1, plants: { host: stale, removed: stale } });
   writeFileSync(seedsFile, text);
 
@@ -70,6 +71,24 @@ it('searches when the recorded seed misses, fails with --replay-only, and record
   expect((await plants('--only', 'host', '--record')).code).toBe(0);
   expect(Object.keys(seeds())).toEqual(['host']);
   expect(seeds().host?.seed).toBeGreaterThan(1);
+});
+
+it('replays a seed without the kinds of fault that were added after its recording', async () => {
+  const record = async (...flags: string[]) => {
+    expect((await plants('--record', '--only', 'both', ...flags)).code).toBe(0);
+    return seeds().both;
+  };
+  edit('plants.ts', 'steps: 500', 'steps: 500, strengths: 1');
+  const withFaults = await record('--seed', '7');
+  expect(withFaults).toMatchObject({ faultKinds: faultNames.length, protocolVersion: 1 });
+
+  writeFileSync(seedsFile, JSON.stringify({ version: 1, plants: { both: { ...withFaults, faultKinds: 0 } } }));
+  const replayed = await record();
+  expect(replayed.faultKinds).toBe(0);
+  expect(replayed.steps).not.toBe(withFaults.steps);
+
+  edit('plants.ts', 'steps: 500', 'steps: 500, faults: []');
+  expect(await record('--seed', '7')).toMatchObject({ seed: replayed.seed, steps: replayed.steps });
 });
 
 it('records nothing for a plant that only another check reports', async () => {

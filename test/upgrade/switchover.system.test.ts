@@ -1,5 +1,6 @@
 /** The switchover in the simulator, on tally's version 2 and on three wrong versions of it. */
 import { describe, expect, it } from 'vitest';
+import { headOf, runOptionsOf } from '../../src/checks/counterexamples/plain-form.js';
 import { type FaultName, simulate } from '../../src/index.js';
 import { migrate, tallyV2, v2 } from './tally/v2.js';
 import type { Variant } from './tally/v2-protocol.js';
@@ -20,6 +21,21 @@ describe('a simulated cluster with a switchover', () => {
     }
     expect(switches).toBeGreaterThan(8);
     expect(crashPoints).toBeGreaterThan(0);
+  });
+
+  it('stays at version 1 in a run that is held there', async () => {
+    const system = await v2.simulated();
+    expect((await simulate(system, options(1, []))).reached['version 2 active']).toBeGreaterThan(0);
+    const held = await simulate(system, { ...options(1, []), holdVersion: 1 });
+    expect(held.found).toBeUndefined();
+    expect(held.reached).not.toHaveProperty(['version 2 active']);
+  });
+
+  it('replays a counterexample with the protocol version under which it was saved', () => {
+    const [before, after] = [1, 2].map((version) => headOf('tally', options(1, []), undefined, version));
+    expect([before.version, after.version]).toEqual([2, 3]);
+    expect(runOptionsOf(before.run)).toMatchObject({ right: { holdVersion: 1 } });
+    expect(runOptionsOf(after.run)).toMatchObject({ right: { holdVersion: 2 } });
   });
 
   it.each<[Variant['bug'] & string, string]>([

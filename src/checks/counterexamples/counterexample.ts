@@ -12,7 +12,10 @@ import { E } from '../../spec/prelude.js';
 export const counterexampleFormat = 'ironkeel-counterexample';
 /** Version 1 had no clients and no requests in its runs, and no steps of clients. */
 export const counterexampleVersion = 2;
-/** Adds `run.systemOptions`. Only a run that has some is written so: an older reader would replay it without them. */
+/**
+ * Adds `run.systemOptions` and `run.protocolVersion`. Only a run that needs one of them is written so: an older reader
+ * would replay it without them.
+ */
 export const counterexampleVersionWithOptions = 3;
 
 const nullable = <A>(type: t.Type<A, unknown>) => t.union([type, t.null]);
@@ -51,7 +54,12 @@ const body = t.type({
       clients: nullable(wholeNumber(0)),
       requests: nullable(wholeNumber(0)),
     }),
-    t.partial({ changes: t.boolean, handOvers: t.boolean, systemOptions: t.UnknownRecord }),
+    t.partial({
+      changes: t.boolean,
+      handOvers: t.boolean,
+      systemOptions: t.UnknownRecord,
+      protocolVersion: wholeNumber(1),
+    }),
   ]),
   /** The constants; null where the run's seed draws them again. */
   cluster: nullable(

@@ -4,6 +4,7 @@ import { E } from '../../spec/prelude.js';
 import type { RunOptions } from '../simulator/run-result.js';
 import type { SimulatedSystem } from '../simulator/simulated-system.js';
 import { simulate } from '../simulator/simulator.js';
+import { highestVersion } from '../simulator/version-offers.js';
 import type { Counterexample } from './counterexample.js';
 import {
   isSame,
@@ -93,7 +94,7 @@ class Maker<T extends SystemTypes> implements Counterexamples {
     const { cluster: kept, execution: last, schedule: steps } = small ?? start;
     return E.right({
       counterexample: {
-        ...headOf(this.#system.definition.name, run, options.plant),
+        ...headOf(this.#system.definition.name, run, options.plant, highestVersion(this.#system.definition, run)),
         cluster: clusterOf(this.#plain?.describe(kept.constants)),
         schedule: plainSchedule(last.happened, this.#system.definition.refinement.codec),
         violation: violationOf(last.found as FoundInSchedule),

@@ -2,6 +2,7 @@
 import type { Codec } from '../../network/codec/codec.js';
 import { type ClusterDescription, writtenNode } from '../../refinement/definition.js';
 import { fromPlain, toPlain } from '../../refinement/values/index.js';
+import { baseVersion } from '../../refinement/versions.js';
 import type { EndPoint } from '../../spec/endpoint.js';
 import { E } from '../../spec/prelude.js';
 import { type FaultName, faultNames } from '../simulator/faults/faults.js';
@@ -16,11 +17,12 @@ import {
 import type { Received, Schedule, ScheduledStep } from './schedule.js';
 import type { FoundInSchedule } from './scheduled-run.js';
 
-/** What stands at the head of a file. */
+/** The head of a file. `protocolVersion` is the highest that the run can reach. */
 export const headOf = (
   system: string,
   run: RunOptions,
   plant: string | undefined,
+  protocolVersion: number = baseVersion,
 ): Pick<Counterexample, 'format' | 'version' | 'system' | 'plant' | 'run'> => {
   const { seed, steps, simulatedMs = null, faults, nodes = null, rate = null, clients = null, requests = null } = run;
   const { aliases, others } = splitAliases(run);
@@ -29,10 +31,11 @@ export const headOf = (
   const options = {
     ...aliases,
     ...(hasOthers && { systemOptions: JSON.parse(JSON.stringify(others)) as Record<string, unknown> }),
+    ...(protocolVersion > baseVersion && { protocolVersion }),
   };
   return {
     format: counterexampleFormat,
-    version: hasOthers ? counterexampleVersionWithOptions : counterexampleVersion,
+    version: hasOthers || protocolVersion > baseVersion ? counterexampleVersionWithOptions : counterexampleVersion,
     system,
     plant: plant ?? null,
     run: { seed, steps, simulatedMs, faults: [...faults], nodes, rate, clients, requests, ...options },
@@ -119,6 +122,8 @@ export const runOptionsOf = (run: Counterexample['run']): E.Either<string, RunOp
     rate: rate ?? undefined,
     clients: clients ?? undefined,
     requests: requests ?? undefined,
+    // A later release of the system may have a higher version, which the recorded run did not switch to.
+    holdVersion: run.protocolVersion ?? baseVersion,
     ...splitAliases({ ...run, systemOptions: undefined }).aliases,
     // Whatever was parsed from a file is a JSON value.
     ...(run.systemOptions !== undefined && { systemOptions: run.systemOptions as SystemOptions }),

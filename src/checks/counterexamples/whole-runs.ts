@@ -8,6 +8,7 @@ import { E } from '../../spec/prelude.js';
 import type { Found, RunOptions, RunResult } from '../simulator/run-result.js';
 import type { SimulatedSystem } from '../simulator/simulated-system.js';
 import { simulate } from '../simulator/simulator.js';
+import { highestVersion } from '../simulator/version-offers.js';
 import type { Counterexample } from './counterexample.js';
 import {
   isSame,
@@ -51,7 +52,7 @@ export class WholeRuns<T extends SystemTypes> {
     const twice = await simulate(this.#system, small);
     return {
       counterexample: {
-        ...headOf(this.#system.definition.name, small, plant),
+        ...headOf(this.#system.definition.name, small, plant, highestVersion(this.#system.definition, small)),
         cluster: null,
         schedule: null,
         violation: violationOf(again.found ?? found),

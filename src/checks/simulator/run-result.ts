@@ -20,6 +20,8 @@ export interface RunOptions extends Patience, WithSystemOptions {
   readonly understudies?: boolean | undefined;
   /** Whether durable nodes are crashed at every call to their disks, and not at some. */
   readonly everyCrashPoint?: boolean | undefined;
+  /** The highest protocol version that the cluster may switch to. By default, the system's current version. */
+  readonly holdVersion?: number | undefined;
   /** Requests of all clients together in a simulated second; the system's own choice unless given. */
   readonly rate?: number | undefined;
   /** Clients, and requests of each before the heal, at most; the system's own choice unless given. */

@@ -111,6 +111,8 @@ export interface DrawOptions extends WithSystemOptions {
   readonly clients?: number | undefined;
   /** Requests of each client before the heal, at most. */
   readonly requests?: number | undefined;
+  /** The highest protocol version that the cluster may switch to. By default, the system's current version. */
+  readonly holdVersion?: number | undefined;
   /** Whether nodes lose their memory in this run. */
   readonly forgets?: boolean | undefined;
   /** A plant's choices for cluster parameters, which replace those that the seed draws; see `drawNumbers`. */

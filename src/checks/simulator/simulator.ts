@@ -157,7 +157,7 @@ class Run<T extends SystemTypes> {
       },
       deliver: (datagram) => this.#deliver(datagram),
     });
-    this.#versions = VersionOffers.of(system.definition, this.#random, (packet) => this.#offer(packet));
+    this.#versions = VersionOffers.of(system.definition, options, this.#random, (packet) => this.#offer(packet));
     for (const goal of this.#versions?.goals ?? []) this.#reached[goal] = 0;
     for (const goal of system.goals) {
       const needed = system.goalsOfFaults?.[goal];

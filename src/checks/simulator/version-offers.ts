@@ -11,6 +11,7 @@ import type { EndPoint } from '../../spec/endpoint.js';
 import type { Packet } from '../../spec/packet.js';
 import { versionSource } from '../../spec/version-source.js';
 import type { Random } from './random.js';
+import type { RunOptions } from './run-result.js';
 
 /** Protocol steps of the cluster between two agreements, at most. Steps, since systems differ widely in their pace. */
 const agreementStepsMax = 400;
@@ -20,6 +21,12 @@ const offerChance = 0.1;
 
 /** The goal that a campaign must reach for each version. */
 export const versionGoal = (version: number): string => `version ${version} active`;
+
+/** The highest protocol version that a run can reach. */
+export const highestVersion = (
+  { versions }: { readonly versions?: { readonly current: number } | undefined },
+  { holdVersion = Infinity }: Pick<RunOptions, 'holdVersion'>,
+): number => Math.min(versions?.current ?? baseVersion, holdVersion);
 
 /** The versions of one run. */
 export class VersionOffers<T extends HostTypes> {
@@ -42,14 +49,16 @@ export class VersionOffers<T extends HostTypes> {
     this.#stepsLeft = random.int(0, agreementStepsMax);
   }
 
-  /** `undefined` for a system without a switchover; `random` is not touched then, so its runs stay as they were. */
+  /** `undefined` for a run without a switch; `random` is not touched then, so such runs stay as they were. */
   static of<T extends HostTypes>(
     { versions }: SystemDefinition<T>,
+    options: Pick<RunOptions, 'holdVersion'>,
     random: Random,
     offer: (packet: Packet<T['message']>) => void,
   ): VersionOffers<T> | undefined {
-    if (versions?.switchover === undefined) return undefined;
-    return new VersionOffers({ current: versions.current, switchover: versions.switchover }, random.fork(), offer);
+    const current = highestVersion({ versions }, options);
+    if (versions?.switchover === undefined || current === baseVersion) return undefined;
+    return new VersionOffers({ current, switchover: versions.switchover }, random.fork(), offer);
   }
 
   readonly agreedVersion = (): number => this.#agreed;

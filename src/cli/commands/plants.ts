@@ -56,7 +56,10 @@ const store = (located: LocatedPlant, digest: string, { replayed }: Verdict): vo
   if (replayed === undefined) return;
   const { plant, seedsFile, siblingIds } = located;
   const seeds = new Map([...readSeeds(seedsFile)].filter(([id]) => siblingIds.includes(id)));
-  writeSeeds(seedsFile, seeds.set(plant.id, { seed: replayed.seed, steps: replayed.steps, digest }));
+  writeSeeds(
+    seedsFile,
+    seeds.set(plant.id, { seed: replayed.seed, steps: replayed.steps, scope: replayed.scope, digest }),
+  );
 };
 
 const noSeed = (seed: number): Verdict => ({ asExpected: false, answer: { failure: 'no seed is recorded' }, seed });
@@ -67,7 +70,7 @@ const huntFor = async (located: LocatedPlant, seed: number, isFresh: boolean, fl
   // Taken before the runs: a file that is edited meanwhile must count as changed.
   const digest = digestOf(located);
   const recorded = isFresh || kindOf(located.plant) === 'control' ? undefined : recordedSeedOf(located);
-  const replayed = recorded && (await replay(located, recorded.seed));
+  const replayed = recorded && (await replay(located, recorded));
   const searches = replayed?.asExpected !== true && flags.replayOnly !== true;
   const find = flags.record === true ? findSeed : search;
   const verdict = searches ? await find(located, seed) : (replayed ?? noSeed(seed));

@@ -132,6 +132,7 @@ const campaignOf = (flags: SimulateFlags, seed: number, faults: readonly FaultNa
     twice,
     faults,
     everyCrashPoint,
+    holdVersion: flags.holdVersion,
   };
 };
 

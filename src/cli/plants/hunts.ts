@@ -34,7 +34,7 @@ const isAsExpected = (plant: Plant, answer: TrialAnswer): boolean => {
   }
 };
 
-type Seeds = Pick<Trial, 'patches' | 'hunt' | 'seed' | 'runs' | 'selfTests' | 'cheapestOf'>;
+type Seeds = Pick<Trial, 'patches' | 'hunt' | 'seed' | 'runs' | 'scope' | 'selfTests' | 'cheapestOf'>;
 
 const attempt = async (located: LocatedPlant, plant: Plant, seeds: Seeds): Promise<Verdict> => {
   const missing = located.patchedFiles.find((file) => !existsSync(file));
@@ -54,9 +54,12 @@ export const search = (located: LocatedPlant, seed: number): Promise<Verdict> =>
 };
 
 /** Runs one seed. For a check fault, the seed must catch the bug alone, and must not once the fault is added. */
-export const replay = async (located: LocatedPlant, seed: number): Promise<Verdict> => {
+export const replay = async (
+  located: LocatedPlant,
+  { seed, scope }: Pick<Catch, 'seed' | 'scope'>,
+): Promise<Verdict> => {
   const { plant, bug, patches } = located;
-  const run = { hunt: bug.hunt, seed, runs: 1 };
+  const run = { hunt: bug.hunt, seed, scope, runs: 1 };
   const alone = await attempt(located, bug, { ...run, patches: bug.patches, selfTests: 'never' });
   const replayed = foundIn(alone.answer);
   if (!alone.asExpected || replayed === undefined) return alone;
@@ -81,7 +84,7 @@ export const findSeed = async (located: LocatedPlant, firstSeed: number): Promis
     if (!searched.asExpected || found === undefined) return searched;
     // The first run of a process needs no confirmation.
     if (located.plant === bug && found.seed === seed) return { ...searched, replayed: found };
-    const confirmed = await replay(located, found.seed);
+    const confirmed = await replay(located, found);
     seed = found.seed + 1;
     if (confirmed.asExpected || candidates === candidatesMax || seed === end) return confirmed;
   }

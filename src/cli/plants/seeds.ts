@@ -5,12 +5,14 @@ import { UsageError } from '../../system/tools/outcome.js';
 import { readJsonFile } from '../../text/json.js';
 import { fromFile } from '../input-file.js';
 import type { LocatedPlant } from './plants.js';
+import type { SeedScope } from './trial.js';
 
 /** A seed with which a plant's named check caught it. */
 export interface RecordedSeed {
   readonly seed: number;
   /** Host steps of that run: an estimate of what a replay costs. */
   readonly steps: number;
+  readonly scope: SeedScope;
   /** `digestOf` the plant when the seed last caught it. */
   readonly digest: string;
 }
@@ -22,8 +24,13 @@ const isObject = (value: unknown): value is Readonly<Record<string, unknown>> =>
 
 const isNatural = (value: unknown): boolean => typeof value === 'number' && Number.isSafeInteger(value) && value >= 0;
 
-const isRecordedSeed = (value: unknown): value is RecordedSeed =>
-  isObject(value) && isNatural(value.seed) && isNatural(value.steps) && typeof value.digest === 'string';
+/** An entry as the file holds it. */
+type Entry = Omit<RecordedSeed, 'scope'> & SeedScope;
+
+const numberFields = ['seed', 'steps', 'faultKinds', 'protocolVersion'] as const;
+
+const isEntry = (value: unknown): value is Entry =>
+  isObject(value) && numberFields.every((field) => isNatural(value[field])) && typeof value.digest === 'string';
 
 /** The seeds in the file, by plant id; none if there is no such file. Throws a `UsageError` if it is malformed. */
 export const readSeeds = (file: string): Map<string, RecordedSeed> => {
@@ -37,8 +44,9 @@ export const readSeeds = (file: string): Map<string, RecordedSeed> => {
     throw new UsageError(`${file} has format version ${parsed.version}, but this release reads version ${version}.`);
   if (!isObject(parsed.plants)) throw malformed('has no "plants" object');
   for (const [id, entry] of Object.entries(parsed.plants)) {
-    if (!isRecordedSeed(entry)) throw malformed(`has no valid "seed", "steps" and "digest" for the plant "${id}"`);
-    seeds.set(id, entry);
+    if (!isEntry(entry)) throw malformed(`has no valid ${numberFields.join(', ')} and digest for the plant "${id}"`);
+    const { seed, steps, faultKinds, protocolVersion, digest } = entry;
+    seeds.set(id, { seed, steps, scope: { faultKinds, protocolVersion }, digest });
   }
   return seeds;
 };
@@ -48,8 +56,8 @@ export const writeSeeds = (file: string, seeds: ReadonlyMap<string, RecordedSeed
   const lines = [...seeds]
     .sort(([a], [b]) => (a < b ? -1 : 1))
     .map(
-      ([id, { seed, steps, digest }]) =>
-        `    ${JSON.stringify(id)}: { "seed": ${seed}, "steps": ${steps}, "digest": ${JSON.stringify(digest)} }`,
+      ([id, { seed, steps, scope, digest }]) =>
+        `    ${JSON.stringify(id)}: { "seed": ${seed}, "steps": ${steps}, "faultKinds": ${scope.faultKinds}, "protocolVersion": ${scope.protocolVersion}, "digest": ${JSON.stringify(digest)} }`,
     );
   try {
     writeFileSync(`${file}.new`, `{\n  "version": ${version},\n  "plants": {\n${lines.join(',\n')}\n  }\n}\n`);

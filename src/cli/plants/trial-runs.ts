@@ -5,8 +5,9 @@ import { type FaultName, faultNames } from '../../checks/simulator/faults/faults
 import { safeFaults } from '../../checks/simulator/faults/faults-of-network.js';
 import type { RunOptions, RunResult } from '../../checks/simulator/run-result.js';
 import { withAliases } from '../../checks/simulator/system-options.js';
+import { baseVersion } from '../../refinement/versions.js';
 import { systemNamed } from '../systems/systems.js';
-import { type Catch, isCaughtBy, type Trial, type TrialResult } from './trial.js';
+import { type Catch, isCaughtBy, type SeedScope, type Trial, type TrialResult } from './trial.js';
 
 /** A run of this many steps costs less than starting its process, so a shorter one is not worth looking for. */
 const cheapSteps = 1000;
@@ -18,19 +19,29 @@ const faultNamed = (name: string): FaultName => {
   return fault;
 };
 
-const runOf = (hunt: Hunt, { claims }: Simulation): Omit<RunOptions, 'seed'> => ({
+const runOf = (hunt: Hunt, { claims }: Simulation, scope: SeedScope): Omit<RunOptions, 'seed'> => ({
   steps: hunt.steps,
   nodes: hunt.nodes,
-  faults: hunt.faults?.map(faultNamed) ?? safeFaults(claims, faultNames),
+  faults: (hunt.faults?.map(faultNamed) ?? safeFaults(claims, faultNames)).filter(
+    (fault) => faultNames.indexOf(fault) < scope.faultKinds,
+  ),
+  holdVersion: scope.protocolVersion,
   ...withAliases(hunt),
 });
 
-const catchIn = ({ seed, steps, found }: RunResult): Catch | undefined =>
-  found && { seed, steps, check: found.check, rule: found.rule, stoppedBeforeRelease: found.stoppedBeforeRelease };
+const catchIn = ({ seed, steps, found }: RunResult, scope: SeedScope): Catch | undefined =>
+  found && {
+    seed,
+    steps,
+    scope,
+    check: found.check,
+    rule: found.rule,
+    stoppedBeforeRelease: found.stoppedBeforeRelease,
+  };
 
-const runSeeds = async (simulation: Simulation, trial: Trial): Promise<TrialResult> => {
+const runSeeds = async (simulation: Simulation, trial: Trial, scope: SeedScope): Promise<TrialResult> => {
   const { cheapestOf } = trial;
-  const run = runOf(trial.hunt, simulation);
+  const run = runOf(trial.hunt, simulation, scope);
   let first: Catch | undefined;
   let best: Catch | undefined;
   let runs = 0;
@@ -38,7 +49,7 @@ const runSeeds = async (simulation: Simulation, trial: Trial): Promise<TrialResu
   let stepsSinceCatch = 0;
   while (runs < trial.runs) {
     const result = await simulation.run({ ...run, seed: trial.seed + runs });
-    const found = catchIn(result);
+    const found = catchIn(result, scope);
     runs++;
     steps += result.steps;
     first ??= found;
@@ -56,17 +67,24 @@ const runSeeds = async (simulation: Simulation, trial: Trial): Promise<TrialResu
 };
 
 /** The self-tests simulate clusters of their own, in which the planted bug may show too. */
-const runSelfTests = async (simulation: Simulation): Promise<Pick<TrialResult, 'found' | 'selfTestFailed'>> => {
+const runSelfTests = async (
+  simulation: Simulation,
+  scope: SeedScope,
+): Promise<Pick<TrialResult, 'found' | 'selfTestFailed'>> => {
   const { silent, violating } = await simulation.tryCanaries();
-  return { found: violating && catchIn(violating.result), selfTestFailed: silent.length > 0 };
+  return { found: violating && catchIn(violating.result, scope), selfTestFailed: silent.length > 0 };
 };
 
 /** Runs the trial in this process, which must have the trial's patches applied. */
 export const runTrial = async (trial: Trial): Promise<TrialResult> => {
   const simulation = await (await systemNamed(trial.system)).simulation('host', undefined, trial.steering);
-  const before = trial.selfTests === 'first' ? await runSelfTests(simulation) : undefined;
+  const scope = trial.scope ?? {
+    faultKinds: faultNames.length,
+    protocolVersion: simulation.protocolVersion ?? baseVersion,
+  };
+  const before = trial.selfTests === 'first' ? await runSelfTests(simulation, scope) : undefined;
   if (before?.selfTestFailed === true) return { runs: 0, steps: 0, ...before };
-  const result = await runSeeds(simulation, trial);
+  const result = await runSeeds(simulation, trial, scope);
   if (result.found !== undefined || trial.selfTests === 'never') return result;
-  return { ...result, ...(before ?? (await runSelfTests(simulation))) };
+  return { ...result, ...(before ?? (await runSelfTests(simulation, scope))) };
 };

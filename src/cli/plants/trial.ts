@@ -4,6 +4,17 @@ import type { Hunt, Patch } from '../../checks/plants/plant.js';
 import type { Steering } from '../../checks/simulator/steering.js';
 import type { CheckKind } from '../../spec/check.js';
 
+/**
+ * What the simulator could do when a seed was recorded. A new fault or protocol version changes the run of every seed,
+ * so a replay leaves out whatever was added since.
+ */
+export interface SeedScope {
+  /** How many kinds of fault existed. New kinds are appended to `faultNames`. */
+  readonly faultKinds: number;
+  /** The system's protocol version. */
+  readonly protocolVersion: number;
+}
+
 /** What a trial runs. Only counts bound it, so its result does not depend on the speed of the machine. */
 export interface Trial {
   /** The system's name or module. */
@@ -14,6 +25,8 @@ export interface Trial {
   /** The first seed. */
   readonly seed: number;
   readonly runs: number;
+  /** By default, everything that exists now. */
+  readonly scope?: SeedScope | undefined;
   /** When the checkers' self-tests run: before the seeds, only if no seed violates anything, or never. */
   readonly selfTests: 'first' | 'last' | 'never';
   /** Look for a short run that one of these checks reports. By default the first violation ends the trial. */
@@ -25,6 +38,7 @@ export interface Catch {
   readonly seed: number;
   /** Host steps of that run, which stand for the cost of replaying it. */
   readonly steps: number;
+  readonly scope: SeedScope;
   readonly check: CheckKind;
   readonly rule: string;
   readonly stoppedBeforeRelease: boolean | undefined;

@@ -13,6 +13,8 @@ export interface Simulation {
   /** Shows whether the checks look. */
   readonly tryCanaries: (patience?: Patience) => Promise<CanaryReport>;
   readonly claims: Claims;
+  /** The system's current protocol version; 1 if absent. */
+  readonly protocolVersion?: number | undefined;
 }
 
 /** The simulation of `system`. */
@@ -20,4 +22,5 @@ export const simulationOf = <T extends SystemTypes>(system: SimulatedSystem<T>):
   run: (options) => sureOfTheEnd(() => simulate(system, options)),
   tryCanaries: (patience) => tryCanaries(system, simulate, patience),
   claims: system.claims,
+  protocolVersion: system.definition.versions?.current,
 });

@@ -29,6 +29,7 @@ export interface CampaignFlags extends SystemOptionFlags {
   readonly stepLimit?: number | undefined;
   readonly checkDeterminism?: boolean | undefined;
   readonly everyCrashPoint?: boolean | undefined;
+  readonly holdVersion?: number | undefined;
 }
 
 const faultList = (text: string): readonly FaultName[] => {
@@ -68,7 +69,7 @@ export const faultsFor = ({ faults, network }: CampaignFlags, claims: Claims): r
 
 /** The flags of a command line that asks for that run again, without the faults where they are the usual ones. */
 export const sameRun = (run: RunOptions, claims: Claims): string => {
-  const { seed, steps, simulatedMs, faults, nodes, rate } = run;
+  const { seed, steps, simulatedMs, faults, nodes, rate, holdVersion } = run;
   const usual = faults.join() === safeFaults(claims, faultNames).join();
   return [
     `--seed ${seed} --runs 1 --steps ${steps}`,
@@ -76,6 +77,7 @@ export const sameRun = (run: RunOptions, claims: Claims): string => {
     ...(nodes === undefined ? [] : [`--nodes ${nodes}`]),
     ...(simulatedMs === undefined ? [] : [`--simulated-ms ${simulatedMs}`]),
     ...(rate === undefined ? [] : [`--rate ${rate}`]),
+    ...(holdVersion === undefined ? [] : [`--hold-version ${holdVersion}`]),
     ...systemOptionFlags(run),
   ].join(' ');
 };
@@ -102,6 +104,7 @@ export const withCampaignFlags = (command: Command): Command =>
     )
     .option('--changes', 'short for --option changes: add, remove and replace members throughout')
     .option('--hand-overs', 'short for --option handOvers: leaders transfer leadership periodically')
+    .option('--hold-version <n>', 'do not switch to a protocol version above n', wholeFlag('--hold-version', 1))
     .option('--shard <i/n>', 'run the i-th of n parts of the seeds', shardFlag)
     .option('--jobs <n>', 'worker threads; as many as cores if not given', wholeFlag('--jobs', 1, 256))
     .option('--time-limit <s>', 'seconds after which to give up, with exit code 4', wholeFlag('--time-limit', 1))
