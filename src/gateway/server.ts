@@ -4,6 +4,7 @@ import { E } from '../spec/prelude.js';
 import type { GatewayAddress } from './address.js';
 import { Backing } from './backing.js';
 import { type ConnectionLimits, connectionLimits, RespConnection } from './connection.js';
+import { connectionsMaxDefault, rejectConnection } from './connection-limit.js';
 import { HeldBytes } from './held-bytes.js';
 import type { RespStore } from './store.js';
 import type { Users } from './users.js';
@@ -20,6 +21,8 @@ export interface GatewayOptions {
   readonly users?: Users | undefined;
   /** Told how long each command took until its answer, in milliseconds. */
   readonly onAnswered?: ((ms: number) => void) | undefined;
+  /** Connections that may be open at once. Further clients get an error and are disconnected. */
+  readonly connectionsMax?: number;
 }
 
 /** What a gateway counts. */
@@ -27,12 +30,12 @@ export interface GatewayCounts {
   /** Connections that are open, and all that there were. */
   readonly connected: number;
   readonly connections: number;
+  /** The limit on open connections, and the clients that were rejected because of it. */
+  readonly connectionsMax: number;
+  readonly rejected: number;
   readonly commands: number;
   readonly heldBytes: number;
 }
-
-/** Connections at a time; more are closed at once. */
-const connectionsMax = 10_000;
 
 /** A TCP port, taken before there is a store: until then, commands that need one are answered with `LOADING`. */
 export class RespPort {
@@ -45,12 +48,15 @@ export class RespPort {
 
   private constructor(server: Server, limits: ConnectionLimits, options: GatewayOptions) {
     const { version = '', cluster = 'ironkeel', onHttp, users, onAnswered } = options;
+    const { connectionsMax = connectionsMaxDefault } = options;
     this.#server = server;
     const held = new HeldBytes(limits.allHeldBytesMax);
     this.#held = held;
     const open = this.#connections;
     const figures = {
       ...{ serverVersion: version, cluster, connections: 0, commands: 0 },
+      connectionsMax,
+      rejected: 0,
       get connected() {
         return open.size;
       },
@@ -60,6 +66,11 @@ export class RespPort {
     };
     this.counts = figures;
     server.on('connection', (socket) => {
+      if (open.size >= connectionsMax) {
+        figures.rejected++;
+        rejectConnection(socket);
+        return;
+      }
       socket.once('close', () => open.delete(socket));
       const [backing, all, id] = [this.#backing, held, ++figures.connections];
       // A socket that was ended has no address.
@@ -78,10 +89,10 @@ export class RespPort {
   ): Promise<E.Either<string, RespPort>> {
     // A client may close its side once it has asked, and is answered all the same.
     const server = createServer({ allowHalfOpen: true });
-    server.maxConnections = connectionsMax;
     const taken = new RespPort(server, limits, options);
     const error = await new Promise<NodeJS.ErrnoException | undefined>((resolve) => {
-      server.once('error', resolve);
+      // The listener stays: a failed accept is also an `error` event, and must not end the process.
+      server.on('error', resolve);
       server.listen({ host, port, exclusive: true }, () => resolve(undefined));
     });
     if (error !== undefined) return E.left(`${host}:${port} cannot be listened on (${error.code ?? error.message})`);

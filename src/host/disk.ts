@@ -15,7 +15,7 @@ import {
   rmSync,
   writeSync,
 } from 'node:fs';
-import { makeFolder, syncFolder } from './folder.js';
+import { makeFolder, privateFileMode, syncFolder } from './folder.js';
 
 /** Every call may throw the system's error. Files are numbers, as in `node:fs`. */
 export interface Disk {
@@ -52,7 +52,7 @@ export const systemDisk: Disk = {
   names: (folder) => readdirSync(folder),
   makeFolder: (path) => makeFolder(path, syncFolder),
   syncFolder,
-  open: (path, how) => openSync(path, how),
+  open: (path, how) => openSync(path, how, privateFileMode),
   size: (file) => fstatSync(file).size,
   read: readSync,
   write: writeSync,

@@ -1,9 +1,23 @@
 /** Folders that a node writes into. */
-import { closeSync, existsSync, fsyncSync, mkdirSync, mkdtempSync, openSync, rmdirSync } from 'node:fs';
+import {
+  chmodSync,
+  closeSync,
+  existsSync,
+  fsyncSync,
+  mkdirSync,
+  mkdtempSync,
+  openSync,
+  rmdirSync,
+  statSync,
+} from 'node:fs';
 import { dirname, join } from 'node:path';
 
 const known: Readonly<Record<string, string>> = {
   ENOSPC: 'the disk is full',
+  EDQUOT: 'the disk quota is used up',
+  EIO: 'the disk reported an I/O error',
+  EMFILE: 'the process has too many open files',
+  ESTALE: 'its directory was removed or replaced',
   EFBIG: 'it would be larger than the system allows',
   EACCES: 'it may not be written',
   EPERM: 'it may not be written',
@@ -19,6 +33,35 @@ export const refusalWords = (error: unknown): string => {
   return `${known[code] ?? 'the system refused'} (${code})`;
 };
 
+/**
+ * Whether a message that ends in `refusalWords` reports a full or failing disk, or another exhausted resource. Such a
+ * fault can pass without any change to the configuration, so a supervisor should try again.
+ */
+export const reportsResourceFault = (message: string): boolean =>
+  /\((ENOSPC|EDQUOT|EFBIG|EIO|EMFILE|ENFILE|ENOMEM)\)/.test(message);
+
+/** The mode of every file that holds users' data. */
+export const privateFileMode = 0o600;
+
+const privateDirectoryMode = 0o700;
+
+/**
+ * Takes all access to an existing directory away from its group and from others. That fails on a volume that belongs
+ * to another user, where the mode of each file still protects the data.
+ */
+export const restrictToOwner = (directory: string): void => {
+  try {
+    const { mode } = statSync(directory);
+    if ((mode & 0o077) !== 0) chmodSync(directory, mode & 0o7700);
+  } catch {
+    // See above.
+  }
+};
+
+/** The names that count as a directory's content. `mkfs` puts `lost+found` at the root of every new ext4 volume. */
+export const withoutLostAndFound = (names: readonly string[]): readonly string[] =>
+  names.filter((name) => name !== 'lost+found');
+
 /** Brings the names in a folder to the disk. Systems that cannot do that for folders do it by themselves. */
 export const syncFolder = (path: string): void => {
   if (process.platform === 'win32') return;
@@ -33,14 +76,18 @@ export const syncFolder = (path: string): void => {
 /**
  * Makes the folder `path`, and those that it lies in, where they do not exist, and calls `onMade` with the parent of
  * each one made; throws the system's error. The option `recursive` of `mkdirSync` tries for ever where nothing can be
- * made, as in `/proc`.
+ * made, as in `/proc`. Only the owner can access a new `path`; new parents get the usual mode, as with `mkdir -p -m`.
  */
-export const makeFolder = (path: string, onMade: (parent: string) => void = () => undefined): void => {
+export const makeFolder = (
+  path: string,
+  onMade: (parent: string) => void = () => undefined,
+  mode = privateDirectoryMode,
+): void => {
   if (existsSync(path)) return;
   const parent = dirname(path);
-  if (parent !== path) makeFolder(parent, onMade);
+  if (parent !== path) makeFolder(parent, onMade, 0o777);
   try {
-    mkdirSync(path);
+    mkdirSync(path, mode);
   } catch (error) {
     // Another node may have made it meanwhile.
     if (!existsSync(path)) throw error;

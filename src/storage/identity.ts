@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { differingTerms } from '../birth/constants.js';
 import type { Birth, Term } from '../birth/messages.js';
 import { type Disk, writeAll } from '../host/disk.js';
-import { refusalWords } from '../host/folder.js';
+import { refusalWords, withoutLostAndFound } from '../host/folder.js';
 import { JournalWriteError } from '../host/journal/index.js';
 import { baseVersion } from '../refinement/versions.js';
 import { E } from '../spec/prelude.js';
@@ -41,6 +41,8 @@ export interface Identity extends StoreOwner {
 }
 
 const fileName = 'node.json';
+
+export { fileName as identityFileName };
 
 /** Whether `directory` is the folder of some life of a node. */
 export const hasIdentity = (disk: Disk, directory: string): boolean => disk.exists(join(directory, fileName));
@@ -147,7 +149,7 @@ export const openIdentity = (
   const found = read.right;
   if (found === undefined) {
     // A crash may have come before the first one had its name.
-    if (disk.names(directory).some((name) => name !== `${fileName}.draft`))
+    if (withoutLostAndFound(disk.names(directory)).some((name) => name !== `${fileName}.draft`))
       return E.left(`${directory} is not empty, and holds no node: name another folder with --data-dir`);
     const identity = {
       format: 'ironkeel-node',

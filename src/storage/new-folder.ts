@@ -1,7 +1,7 @@
 /** The folder of a node that has never run, and is to begin in a state that somebody else made. */
 import { join } from 'node:path';
 import type { Disk } from '../host/disk.js';
-import { refusalWords } from '../host/folder.js';
+import { refusalWords, withoutLostAndFound } from '../host/folder.js';
 import { baseVersion, versionField } from '../refinement/versions.js';
 import { E } from '../spec/prelude.js';
 import { type Identity, initialVersion, withVersions, writeIdentity } from './identity.js';
@@ -23,7 +23,7 @@ export const makeNodeFolder = (
 ): E.Either<string, void> => {
   try {
     disk.makeFolder(directory);
-    if (disk.names(directory).length > 0)
+    if (withoutLostAndFound(disk.names(directory)).length > 0)
       return E.left(`${directory} is not empty, and nothing in it is overwritten: name another folder`);
     const name = stateFile(firstPlace);
     const head: StateHead = {

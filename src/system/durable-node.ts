@@ -3,13 +3,14 @@ import { drawNumber } from '../birth/draw.js';
 import type { Term } from '../birth/messages.js';
 import { systemDisk } from '../host/disk.js';
 import type { Durations } from '../host/durations.js';
-import { folderProblem } from '../host/folder.js';
+import { folderProblem, restrictToOwner } from '../host/folder.js';
 import type { LoopTime } from '../host/main-loop.js';
 import { monotonicNowMs, realTime, realTimeFrom } from '../host/real-time.js';
 import type { SystemDefinition } from '../refinement/definition.js';
 import type { HostTypes } from '../refinement/system-types.js';
 import type { EndPoint } from '../spec/endpoint.js';
 import { E } from '../spec/prelude.js';
+import { DirectoryWatch } from '../storage/directory-watch.js';
 import type { FolderLock } from '../storage/folder-lock.js';
 import { KeptNode, type KeptParts } from '../storage/kept-node.js';
 import { NodeStore } from '../storage/node-store.js';
@@ -38,6 +39,8 @@ export interface DurableParts<T extends HostTypes>
 export interface Durable<T extends HostTypes> {
   readonly kept: KeptNode<T>;
   readonly time: LoopTime;
+  /** The caller starts and stops it. It reports to `onFailure`. */
+  readonly watch: DirectoryWatch;
 }
 
 const writable = <K>(kept: K, directory: string): E.Either<string, K> => {
@@ -61,12 +64,16 @@ export const openDurable = async <T extends HostTypes>({
   if (!lock.take(given.directory))
     return E.left(`its folder ${given.directory} is in use by another process: stop that one, or name another folder`);
   const identity = journalIdentity(config, me);
+  const disk = syncTimes === undefined ? systemDisk : timedDisk(syncTimes);
+  const watch = new DirectoryWatch(disk, given.directory, given.onFailure);
   const parts: KeptParts<T> = {
-    ...{ ...given, identity, owner: identity, disk: syncTimes === undefined ? systemDisk : timedDisk(syncTimes) },
+    ...{ ...given, identity, owner: identity, disk: watch.disk },
     ...{ draw: drawNumber, wallMs: Date.now, soon: realTime.soon, afterStep: queueMicrotask, waits: true },
   };
   const store = NodeStore.open(parts);
   if (E.isLeft(store)) return store;
+  // Only now is it known to be this node's directory. An operator or an earlier release may have created it.
+  restrictToOwner(given.directory);
   if (joins && store.right.birth !== null)
     return E.left(
       `its folder ${given.directory} remembers what it promised: start it without --join, or, if it was removed, on a new folder`,
@@ -82,5 +89,5 @@ export const openDurable = async <T extends HostTypes>({
   if (E.isLeft(resumed)) return resumed;
   const kept = store.right.birth === null ? resumed.right.begin() : writable(resumed.right, given.directory);
   if (E.isLeft(kept)) return kept;
-  return E.right({ kept: kept.right, time: realTimeFrom(store.right.nowMs - monotonicNowMs()) });
+  return E.right({ kept: kept.right, time: realTimeFrom(store.right.nowMs - monotonicNowMs()), watch });
 };

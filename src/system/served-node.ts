@@ -120,6 +120,7 @@ export class ServedHost<T extends HostTypes> {
       onViolation: (violation) => this.#refused(violation, 0, []),
     });
     parts.onDiskFailure((error) => this.#diskFailed(error));
+    parts.durable?.watch.start();
     this.#participation.start();
     // Among members of another birth it would wait for ever. Once it has begun its operator has it ask.
     if (birth !== null) this.#asking = setInterval(() => this.askPeers(), askWhileWaitingMs).unref();
@@ -269,6 +270,7 @@ export class ServedHost<T extends HostTypes> {
     this.#versions.stop();
     this.#node?.halt();
     clearInterval(this.#asking);
+    this.#durable?.watch.stop();
     await this.#transport.close();
     this.#lock.release();
   }

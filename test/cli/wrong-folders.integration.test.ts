@@ -86,9 +86,9 @@ describe('a durable node', () => {
   });
 
   it.skipIf(!mayMount).each([
-    ['read-only', 'mount -o remount,ro disk', 'the file system is read-only'],
-    ['full', 'cat /dev/zero > disk/filler 2> /dev/null', 'the disk is full'],
-  ])('ends on a disk that is %s, and overwrites nothing (unshare)', async (_, spoil, why) => {
+    ['read-only', 'mount -o remount,ro disk', 'the file system is read-only', 2],
+    ['full', 'cat /dev/zero > disk/filler 2> /dev/null', 'the disk is full', 3],
+  ])('ends on a disk that is %s, and overwrites nothing (unshare)', async (_, spoil, why, exitCode) => {
     const config = await bench.cluster(1);
     const nodes = await begin(config, ['a'], '');
     await client(config, 'set', 'k', 'kept');
@@ -99,7 +99,7 @@ describe('a durable node', () => {
     const { code, stderr } = await bench.startWith({ under: [...alone, 'sh', '-c', script, bench.folder] }, serve)
       .ended;
     const said = stderr.split('\n').filter((line) => line !== '' && !line.includes('"event":"stopped"'));
-    expect([code, said]).toEqual([2, [expect.stringContaining(why)]]);
+    expect([code, said]).toEqual([exitCode, [expect.stringContaining(why)]]);
     expect(contents('after-a')).toEqual(expect.arrayContaining(contents('a')));
     await begin(config, ['a'], 'after-');
     expect(await client(config, 'get', 'k')).toContain('kept');

@@ -4,6 +4,7 @@ import { Readable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
 import type { Command } from 'commander';
 import { isSystemError } from '../../host/disk.js';
+import { privateFileMode } from '../../host/folder.js';
 import { E } from '../../spec/prelude.js';
 import { exportLines, inspectFile } from '../../system/inspect/inspect.js';
 import type { InspectedFile, InspectedRecord } from '../../system/inspect/inspected-file.js';
@@ -55,7 +56,7 @@ const exportTo = async (out: string, file: InspectedFile): Promise<void> => {
   try {
     if (out === '-') await pipeline(lines, process.stdout, { end: false });
     // Never overwrites: a slip in the arguments could otherwise destroy the file that is being inspected.
-    else await pipeline(lines, createWriteStream(out, { flags: 'wx' }));
+    else await pipeline(lines, createWriteStream(out, { flags: 'wx', mode: privateFileMode }));
   } catch (error) {
     if (!isSystemError(error)) throw error;
     if (error.code === 'EPIPE') return;

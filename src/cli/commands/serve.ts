@@ -6,7 +6,7 @@ import { type GatewayAddress, gatewayAddressOf } from '../../gateway/address.js'
 import type { GatewayOptions, RespGateway, RespPort } from '../../gateway/server.js';
 import { packageVersion } from '../../harness/package-root.js';
 import { Parent } from '../../harness/processes/parent.js';
-import { folderProblem } from '../../host/folder.js';
+import { folderProblem, privateFileMode, reportsResourceFault } from '../../host/folder.js';
 import { monotonicNowMs } from '../../host/real-time.js';
 import type { Violation } from '../../spec/check.js';
 import { E } from '../../spec/prelude.js';
@@ -27,6 +27,7 @@ import { type Log, nodeLog } from '../output/log.js';
 import { violationWords } from '../output/violation-words.js';
 import { asNode } from '../own-key.js';
 import { runHelp, runnerOf } from './run-flag.js';
+import { connectionBudget, type Descriptors, lowLimitWarning, processDescriptors } from './serve/connection-budget.js';
 import { drained } from './serve/drain.js';
 import { tuneEngine } from './serve/engine.js';
 import { metricsAddress, Operator } from './serve/operator.js';
@@ -133,19 +134,17 @@ class NodeLife {
     const takingPart = new TakingPart({ config, file, id: node.id, inMemory }, this.#log);
     this.#takingPart = takingPart;
     // First: a node that has taken part cannot come back, not even where it only lacked this port.
-    const onHttp = (address: string): void => this.#spokeHttp(address);
     const operator = new Operator(loaded, node, this.#flags.metrics !== undefined, this.#log);
     this.#operator = operator;
     operator.waits(() => takingPart.waitingWords);
     const { times } = operator;
-    const onAnswered = times && ((ms: number) => times.command.add(ms));
-    const options = { version: packageVersion(), cluster: config.cluster, onHttp, users: config.users, onAnswered };
-    const port = resp === undefined ? undefined : await gatewayPort(loaded, resp, this.#runner, options);
+    const descriptors = processDescriptors();
+    const port = resp === undefined ? undefined : await this.#takePort(loaded, resp, times, descriptors);
     this.#port = port;
     operator.gateway = port?.counts;
     port?.loading(takingPart.waitingWords);
     try {
-      await operator.listen(this.#flags.metrics);
+      await operator.listen(this.#flags.metrics, connectionBudget(descriptors).metrics);
       const serving: ServeOptions = {
         me: node.address,
         check: this.#check,
@@ -193,6 +192,25 @@ class NodeLife {
     }
     this.#listen();
     return ended;
+  }
+
+  #takePort(
+    loaded: LoadedCluster,
+    resp: string,
+    times: Operator['times'],
+    descriptors: Descriptors,
+  ): Promise<RespPort> {
+    const connectionsMax = connectionBudget(descriptors).gateway;
+    const message = lowLimitWarning(descriptors);
+    if (message !== undefined) this.#log('warn', 'connectionLimit', { message, connectionsMax });
+    return gatewayPort(loaded, resp, this.#runner, {
+      version: packageVersion(),
+      cluster: loaded.config.cluster,
+      users: loaded.config.users,
+      connectionsMax,
+      onHttp: (address) => this.#spokeHttp(address),
+      onAnswered: times && ((ms) => times.command.add(ms)),
+    });
   }
 
   #versionOptions(takingPart: TakingPart): Partial<ServeOptions> {
@@ -303,7 +321,7 @@ class NodeLife {
   #excluded(message: string): void {
     this.#log('error', 'excluded', { message });
     this.#node?.halt();
-    this.#finish(exitCodes.usage);
+    this.#finish(reportsResourceFault(message) ? exitCodes.internal : exitCodes.usage);
   }
 
   /** Saves a trace; the path, or why there is none: a node that cannot write still ends as its judge says. */
@@ -312,7 +330,7 @@ class NodeLife {
     try {
       const text = trace();
       if (text === undefined) return 'none: the node ran without its judge';
-      writeFileSync(path, text);
+      writeFileSync(path, text, { mode: privateFileMode });
       return path;
     } catch (error) {
       return `none: ${error instanceof Error ? error.message : String(error)}`;
@@ -357,6 +375,13 @@ class NodeLife {
     void closed.then(() => this.#parent.farewell(stats)).then(() => this.#end(code));
   }
 }
+
+/** A full disk is not a mistake in the configuration: exit code 2 would tell a supervisor never to restart the node. */
+const resourceFaultAtStart = (error: unknown): ExitCode => {
+  if (!(error instanceof UsageError && reportsResourceFault(error.message))) throw error;
+  process.stderr.write(`ironkeel: ${error.message}\n`);
+  return exitCodes.internal;
+};
 
 /** Adds `serve` to the command line. */
 export const registerServe = (program: Command): void => {
@@ -418,6 +443,6 @@ export const registerServe = (program: Command): void => {
         throw new UsageError('--join is for a node that lost its folder; one in memory is let in without it.');
       if (flags.inMemory !== true && flags.forget === true)
         throw new UsageError('--forget goes with --in-memory; to begin anew, remove the folders of all nodes.');
-      process.exitCode = await new NodeLife(flags, check, runner).run(loaded);
+      process.exitCode = await new NodeLife(flags, check, runner).run(loaded).catch(resourceFaultAtStart);
     });
 };

@@ -2,6 +2,7 @@
 import { createHash } from 'node:crypto';
 import { drawNumber } from '../../birth/draw.js';
 import { systemDisk } from '../../host/disk.js';
+import { restrictToOwner } from '../../host/folder.js';
 import { nodesOfAll, type SystemDefinition, type WrittenCluster } from '../../refinement/definition.js';
 import type { HostTypes } from '../../refinement/system-types.js';
 import {
@@ -155,5 +156,6 @@ export const makeNode = async <T extends HostTypes>(
   const version = writtenVersion(definition, Math.max(...snapshots.map(versionOf)));
   const stored = reverted(definition, constants.right, trace.strip(state), version);
   const folder = makeNodeFolder(systemDisk, directory, identity, stored, definition.stateVersion, version);
+  if (E.isRight(folder)) restrictToOwner(directory);
   return E.map(() => told)(folder);
 };

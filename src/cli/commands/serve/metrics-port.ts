@@ -1,6 +1,6 @@
 /** The port at which operators see a node: `/livez`, `/readyz` and `/metrics`. It only tells, and takes no orders. */
 import { createServer, type Server } from 'node:http';
-import type { AddressInfo } from 'node:net';
+import type { AddressInfo, Socket } from 'node:net';
 import type { GatewayAddress } from '../../../gateway/address.js';
 import { E } from '../../../spec/prelude.js';
 
@@ -36,6 +36,19 @@ const answerTo = async (path: string, told: Told): Promise<Answer> => {
 /** Who asks for longer, or sends more than a question, is cut off. */
 const requestMsMax = 5_000;
 
+/** Closes the oldest connection to make room. Rejecting the newest would let idle clients fail a liveness probe. */
+const limitConnections = (server: Server, connectionsMax: number): void => {
+  const open = new Set<Socket>();
+  server.on('connection', (socket) => {
+    open.add(socket);
+    socket.once('close', () => open.delete(socket));
+    const [oldest] = open;
+    if (oldest === undefined || open.size <= connectionsMax) return;
+    open.delete(oldest);
+    oldest.destroy();
+  });
+};
+
 /** A listening port. */
 export class MetricsPort {
   readonly #server: Server;
@@ -45,7 +58,11 @@ export class MetricsPort {
   }
 
   /** Listens. `Left`: why that is not possible, in one sentence. */
-  static async take({ host, port }: GatewayAddress, told: Told): Promise<E.Either<string, MetricsPort>> {
+  static async take(
+    { host, port }: GatewayAddress,
+    told: Told,
+    connectionsMax: number,
+  ): Promise<E.Either<string, MetricsPort>> {
     const limits = { requestTimeout: requestMsMax, headersTimeout: requestMsMax, maxHeaderSize: 8 * 1024 };
     const server = createServer(limits, (request, response) => {
       const isQuestion = request.method === 'GET' || request.method === 'HEAD';
@@ -60,8 +77,10 @@ export class MetricsPort {
           response.end(text);
         });
     });
+    limitConnections(server, connectionsMax);
     const error = await new Promise<NodeJS.ErrnoException | undefined>((resolve) => {
-      server.once('error', resolve);
+      // The listener stays: a failed accept is also an `error` event, and must not end the process.
+      server.on('error', resolve);
       server.listen({ host, port, exclusive: true }, () => resolve(undefined));
     });
     if (error !== undefined) return E.left(`${host}:${port} cannot be listened on (${error.code ?? error.message})`);

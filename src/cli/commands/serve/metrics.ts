@@ -128,6 +128,8 @@ export const metricsOf = async (measured: Measured) => {
   if (gateway !== undefined) {
     figures.add('gateway_connections', 'Open connections of clients of Redis', gateway.connected);
     figures.add('gateway_connections_total', 'Connections of clients of Redis', gateway.connections);
+    figures.add('gateway_connections_max', 'Limit on open Redis connections', gateway.connectionsMax);
+    figures.add('gateway_connections_rejected_total', 'Redis connections rejected at the limit', gateway.rejected);
     figures.add('gateway_commands_total', 'Commands of clients of Redis', gateway.commands);
     figures.add('gateway_held_bytes', 'What connections of clients of Redis hold', gateway.heldBytes);
     figures.durations('command_seconds', 'A command of a client of Redis, until its answer', times.command);

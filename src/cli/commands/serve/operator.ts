@@ -43,12 +43,12 @@ export class Operator {
   }
 
   /** Opens the port of `--metrics`, if there is one: it is told why the node waits, too. */
-  async listen(metrics: string | undefined): Promise<void> {
+  async listen(metrics: string | undefined, connectionsMax: number): Promise<void> {
     if (metrics === undefined) return;
     // Only now: these are a sixth of all that a node loads, which is most of the time that it takes to come back.
     const [{ metricsOf }, { MetricsPort }] = await Promise.all([import('./metrics.js'), import('./metrics-port.js')]);
     const told = { unready: () => this.unready(), metrics: async () => metricsOf(this.#measured()) };
-    const taken = await MetricsPort.take(metricsAddress(metrics), told);
+    const taken = await MetricsPort.take(metricsAddress(metrics), told, connectionsMax);
     if (E.isLeft(taken)) throw new UsageError(`The metrics cannot be served: ${taken.left}.`);
     this.#port = taken.right;
     // Before the node takes part: until then there is most to ask.
