@@ -259,7 +259,9 @@ export const protocolOf = <C, S, T extends Table<S>, M extends Tagged = MessageI
   table: T,
 ): ActionProtocol<C, S, M, StepsIn<T, M>> => {
   if (Object.hasOwn(table, ignoring))
-    throw new Error(`${name}: an action must not be called ${ignoring}, which consumes what no other action may`);
+    throw new Error(
+      `${name}: the action name ${ignoring} is reserved for packets that no other action consumes; rename the action`,
+    );
   const actions = new ActionTable(table as unknown as Readonly<Record<string, Action<S, M>>>);
   const protocol: ActionProtocol<C, S, M, ActionStep<M>> = {
     name,

@@ -38,17 +38,16 @@ export const parameterMistakes = (
 ): readonly string[] =>
   Object.entries(chosen).flatMap(([name, value]) => {
     const parameter = Object.hasOwn(table, name) ? table[name] : undefined;
-    if (parameter === undefined)
-      return [`unknown parameter "${name}": the known ones are ${Object.keys(table).join(', ')}`];
+    if (parameter === undefined) return [`unknown parameter "${name}": choose from ${Object.keys(table).join(', ')}`];
     const [, min, max] = parameter;
     const isFine = Number.isSafeInteger(value) && (value as number) >= min && (value as number) <= max;
-    return isFine ? [] : [`${name} must be a whole number from ${min} to ${max}, and is ${String(value)}`];
+    return isFine ? [] : [`${name} must be a whole number from ${min} to ${max}, but is ${String(value)}`];
   });
 
 /** One sentence for each mistake in the addresses of a cluster's members, each of which is called `member`. */
 export const memberMistakes = (members: readonly EndPoint[], member: string): readonly string[] => {
   const mistakes = members.map((address) => namelessProblem(address, member)).filter((why) => why !== undefined);
   if (new Set(members).size !== members.length)
-    mistakes.push(`two ${member}s have one address: give each ${member} its own`);
+    mistakes.push(`two ${member}s have the same address: give each ${member} its own`);
   return mistakes;
 };

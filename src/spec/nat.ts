@@ -14,6 +14,6 @@ export const successor = (n: number): number => add(n, 1);
 /** `a + b` of two naturals; throws where the result would leave the safe range. */
 export const add = (a: number, b: number): number => {
   const sum = a + b;
-  if (!Number.isSafeInteger(sum)) throw new UnsafeInteger(`the sum of ${a} and ${b} leaves the safe integers`);
+  if (!Number.isSafeInteger(sum)) throw new UnsafeInteger(`the sum of ${a} and ${b} exceeds the safe integer range`);
   return sum;
 };

@@ -56,7 +56,7 @@ describe('a check of linearizability that always says yes', () => {
 
   it('is noticed by a canary before any run, and nothing is shown: exit 3', async () => {
     const { code, stderr } = await bench.run('simulate', 'ironrsm', '--plant', 'D4', '--runs', '1', '--jobs', '1');
-    expect(stderr).toContain('a history that is not linearizable was planted, and the checks reported nothing');
+    expect(stderr).toContain('a history that is not linearizable was planted, but the checks reported nothing');
     expect(code).toBe(3);
   });
 });

@@ -19,5 +19,5 @@ it('costs a cluster its host code, and clients nothing', async () => {
 it('is not for bugs that the protocol has too', async () => {
   const { code, stderr } = await bench.run('plants', 'lock', '--everywhere', '--only', 'L1');
   expect(code).toBe(2);
-  expect(stderr).toContain('bugs of host code alone');
+  expect(stderr).toContain('a plant that changes only host code');
 });

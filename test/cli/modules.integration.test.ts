@@ -136,12 +136,12 @@ describe('a module that cannot be used', () => {
     const module = join(bench.folder, 'tickets/alone.ts');
     const simulated = await bench.run('simulate', module, '--runs', '2', '--jobs', '2');
     expect(simulated.stderr).toMatch(
-      /^ironkeel: a worker thread could not begin: .*alone\.ts cannot be loaded: not here/,
+      /^ironkeel: a worker thread could not start: .*alone\.ts cannot be loaded: not here/,
     );
     expect(simulated.code).toBe(3);
     const explored = await bench.run('explore', module, '--workers', '2');
     expect(explored.stderr).toMatch(
-      /^ironkeel: a worker thread could not begin: .*alone\.ts cannot be loaded: not here/,
+      /^ironkeel: a worker thread could not start: .*alone\.ts cannot be loaded: not here/,
     );
     expect(explored.code).toBe(2);
   });

@@ -39,9 +39,7 @@ describe('a host of which a step never ends', () => {
   it.each(['1', ...campaignOnly('2')])('keeps no time limit from being kept, by %s threads', async (jobs) => {
     const { code, stdout, json } = await ended(...['simulate', 'lock', '--jobs', jobs, '--time-limit', '6']);
     expect([code, json.complete]).toEqual([4, false]);
-    expect(stdout).toMatch(
-      /^inconclusive: out of time in seed 1, where step \d+ of 10\.0\.0\.\d:7000 had gone on for/m,
-    );
+    expect(stdout).toMatch(/^inconclusive: out of time in seed 1, where step \d+ of 10\.0\.0\.\d:7000 had run for/m);
   });
 
   if (isCampaign)

@@ -27,7 +27,7 @@ describe('simulate', () => {
       ...['simulate', 'lock', '--runs', '20000', '--jobs', '2', '--json'],
     ]).ended;
     expect([code, json(stdout).ok]).toEqual([3, false]);
-    expect(stderr).toContain('a worker of the campaign ended by itself');
+    expect(stderr).toContain('a simulation worker exited unexpectedly');
   });
 
   it('ends with exit code 4 where it runs out of time', async () => {

@@ -27,10 +27,10 @@ describe('a configuration', () => {
 
   it('names hosts and administrators once each', () => {
     expect(mistakes([])).toEqual(['a cluster has 1 to 256 hosts']);
-    expect(mistakes([...hosts, ...hosts])).toEqual(['two hosts have one address: give each host its own']);
+    expect(mistakes([...hosts, ...hosts])).toEqual(['two hosts have the same address: give each host its own']);
     expect(mistakes(hosts, hosts.slice(1))).toEqual(['10.0.0.2:7000 cannot be both a host and an administrator']);
     expect(mistakes(hosts, [...administrators, ...administrators])).toEqual([
-      'two administrators have one address: give each administrator its own',
+      'two administrators have the same address: give each administrator its own',
     ]);
     const anywhere = endPoint('0.0.0.0:7000');
     expect(mistakes([anywhere], [anywhere])).toEqual([

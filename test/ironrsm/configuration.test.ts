@@ -68,7 +68,7 @@ describe('a configuration', () => {
     expect(of()).toEqual(['a cluster has 1 to 256 replicas, and not 0']);
     expect(of(...Array.from({ length: 257 }, (_, i) => `10.0.0.1:${7000 + i}`))).toHaveLength(1);
     expect(of('10.0.0.1:7000', '10.0.0.2:7000', '10.0.0.1:7000')).toEqual([
-      'two replicas have one address: give each replica its own',
+      'two replicas have the same address: give each replica its own',
     ]);
     expect(of('0.0.0.0:7000')).toEqual([
       expect.stringContaining('the address of each replica is also its name to the others'),

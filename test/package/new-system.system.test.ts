@@ -45,8 +45,8 @@ describe('the suite of a new system', () => {
 
   it('finds a component that was forgotten', async () => {
     const given = "  table(\n    'given',\n    (h) => h.given,\n    (s) => s.given,\n  ),\n";
-    const failures = await failuresWith('component', 'refinement.ts', given, '', /sees every part/);
-    expect(failures.get("the judge of a host sees every part of the protocol's state")).toContain('given');
+    const failures = await failuresWith('component', 'refinement.ts', given, '', /compares every part/);
+    expect(failures.get('the judge compares every part of the protocol state')).toContain('given');
   });
 
   it('finds an action that lets hosts ignore everything', async () => {
@@ -56,10 +56,10 @@ describe('the suite of a new system', () => {
       'protocol.ts',
       '    note: on(',
       `${skip}    note: on(`,
-      /without effect/,
+      /can be discarded/,
     );
-    expect(failures.get('no packet may be taken without effect that an action is for')).toContain(
-      'skip may take a pass without effect that note is for',
+    expect(failures.get('no packet can be discarded while an action can handle it')).toContain(
+      'skip can discard a pass that note should handle',
     );
   });
 });

@@ -74,21 +74,15 @@ it('searches when the recorded seed misses, fails with --replay-only, and record
 });
 
 it('replays a seed without the kinds of fault that were added after its recording', async () => {
-  const record = async (...flags: string[]) => {
-    expect((await plants('--record', '--only', 'both', ...flags)).code).toBe(0);
-    return seeds().both;
-  };
-  edit('plants.ts', 'steps: 500', 'steps: 500, strengths: 1');
-  const withFaults = await record('--seed', '7');
-  expect(withFaults).toMatchObject({ faultKinds: faultNames.length, protocolVersion: 1 });
+  // The host now goes back to an older number, which arrives only if the network reorders or duplicates packets.
+  edit('plants.ts', "this.highest++;\\n io.touch('highest');", 'message.number > this.highest');
+  edit('plants.ts', "replace: ''", "replace: 'message.number !== this.highest'");
+  expect((await plants('--record', '--only', 'host')).code).toBe(0);
+  const recorded = seeds().host;
+  expect(recorded).toMatchObject({ faultKinds: faultNames.length, protocolVersion: 1 });
 
-  writeFileSync(seedsFile, JSON.stringify({ version: 1, plants: { both: { ...withFaults, faultKinds: 0 } } }));
-  const replayed = await record();
-  expect(replayed.faultKinds).toBe(0);
-  expect(replayed.steps).not.toBe(withFaults.steps);
-
-  edit('plants.ts', 'steps: 500', 'steps: 500, faults: []');
-  expect(await record('--seed', '7')).toMatchObject({ seed: replayed.seed, steps: replayed.steps });
+  writeFileSync(seedsFile, JSON.stringify({ version: 1, plants: { host: { ...recorded, faultKinds: 0 } } }));
+  expect((await plants('--only', 'host', '--replay-only')).json.rows).toMatchObject([{ replay: 'missed' }]);
 });
 
 it('records nothing for a plant that only another check reports', async () => {

@@ -157,7 +157,7 @@ describe('an ordered map', () => {
     map.withMutations((draft) => {
       escaped = draft;
     });
-    expect(() => escaped?.set('a', 1)).toThrow('this draft of a map is finished');
+    expect(() => escaped?.set('a', 1)).toThrow('this map draft cannot be used');
   });
 
   test('of keys that a stranger chose to continue each other is deep, and needs no recursion', () => {

@@ -72,7 +72,7 @@ describe('a map of a sequence', () => {
   });
 
   test('takes no value that is undefined, and drops none that it lacks', () => {
-    expect(() => SequenceMap.of(7, [1]).dropped(2)).toThrow('2 values cannot be dropped of 1');
+    expect(() => SequenceMap.of(7, [1]).dropped(2)).toThrow('cannot drop 2 of 1 values');
     expect(() => SequenceMap.of(7, [undefined])).toThrow('the value at 7 is undefined');
   });
 });

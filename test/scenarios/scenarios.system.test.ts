@@ -35,17 +35,17 @@ describe('a scenario', () => {
   });
 
   it.each([
-    ['> run a', /^line 1: a scenario begins with "cluster N"$/],
+    ['> run a', /^line 1: a scenario must begin with "cluster N"$/],
     ['> cluster 1', /^line 1: .*nodes/],
     ['> cluster 2 speed=3', /^line 1: unknown parameter "speed": the known ones are /],
     ['> cluster 2\n> run c', /^line 2: there is no node "c"$/],
     ['> cluster 2\n> crash a\n> run a', /^line 3: a has crashed$/],
-    ['> cluster 2\n> forget a', /^line 2: who forgot never comes back in lock: say crash$/],
-    ['> cluster 2\n> deliver a -> b', /^line 2: no packet from a to b is on its way$/],
+    ['> cluster 2\n> forget a', /^line 2: a node that lost its state cannot rejoin in lock: use crash$/],
+    ['> cluster 2\n> deliver a -> b', /^line 2: no packet from a to b is in flight$/],
     ['> cluster 2\n> repeat a -> b locked', /^line 2: no locked from a to b was delivered$/],
-    ['> cluster 2\n> send x -> a {tag: hello}', /^line 2: \{tag: hello\} is no message$/],
-    ['> cluster 2\n> send x -> a {tag: [}', /^line 2: \{tag: \[\} is no message$/],
-    ['> cluster 2\n> dance', /^line 2 is no command: dance; commands are cluster N/],
+    ['> cluster 2\n> send x -> a {tag: hello}', /^line 2: \{tag: hello\} is not a valid message$/],
+    ['> cluster 2\n> send x -> a {tag: [}', /^line 2: \{tag: \[\} is not a valid message$/],
+    ['> cluster 2\n> dance', /^line 2: unknown command: dance; the commands are cluster N/],
   ])('is refused in one sentence: %j', async (text, words) => {
     await expect(lock.scenario(text)).rejects.toThrow(words);
   });

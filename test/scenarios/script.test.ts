@@ -13,8 +13,8 @@ it('commands are read with any blanks, and the text of a message stays as typed'
 
 it.each([
   ['tick 1', /^line 2: found the command "tick 1" without "> "/],
-  ['>', /^line 2 is no command/],
-  ['>>> tick 1', /^line 2 is no command/],
+  ['>', /^line 2: unknown command/],
+  ['>>> tick 1', /^line 2: unknown command/],
   ['> cluster 1000000000', /^line 2: found 1000000000 nodes; the limit is 250/],
   ['> run a 1000000000', /^line 2: found 1000000000 steps/],
   ['> tick 9007199254740993', /^line 2: found \d+ milliseconds/],

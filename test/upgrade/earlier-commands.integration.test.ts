@@ -100,8 +100,8 @@ describe('a counterexample', () => {
   });
 
   it.each([
-    ['ironrsm-R16.json', { plant: null }, /step 2 receives what is no message of the system/],
-    ['ironkv-K4.json', { plant: null }, /step \d+ receives what is no message of the system/],
+    ['ironrsm-R16.json', { plant: null }, /step 2 receives a value that is not a message of this system/],
+    ['ironkv-K4.json', { plant: null }, /step \d+ receives a value that is not a message of this system/],
     ['lock-L1.json', { plant: 'L999' }, /the planted bug "L999", which is not known here/],
   ])('that cannot be executed is not replayed, and the error says what still works: %s', async (file, change, why) => {
     const { code, stderr } = await bench.run('replay', changed(file, change));
@@ -225,7 +225,11 @@ describe('inspect', () => {
     ],
     ['other JSON', () => first('regressions.json'), /is not a journal, a node trace/],
     ['truncated JSON', () => bench.file('cut.json', '{"format":'), /is truncated or not JSON/],
-    ['a truncated checkpoint', () => bench.file('cut', 'IKEXPLOR and a few bytes'), /is a checkpoint that is cut off/],
+    [
+      'a truncated checkpoint',
+      () => bench.file('cut', 'IKEXPLOR and a few bytes'),
+      /is a truncated or damaged checkpoint/,
+    ],
     ['a newer journal', () => bench.file('new', 'IKJRNL\x00\x63\x00\x00\x00\x00'), /it is of version 99/],
   ])('refuses %s in one sentence', async (_, path, sentence) => {
     const { code, stderr } = await bench.run('inspect', path());

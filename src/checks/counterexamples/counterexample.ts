@@ -123,16 +123,16 @@ export const isCounterexample = (parsed: unknown): boolean =>
 /** Reads a file. `Left`: one sentence, without the file's name, on what is wrong with it. */
 export const readCounterexample = (parsed: unknown): E.Either<string, Counterexample> => {
   if (typeof parsed !== 'object' || parsed === null || !isCounterexample(parsed))
-    return E.left(`is not of the format ${counterexampleFormat}`);
+    return E.left(`is not in the ${counterexampleFormat} format`);
   const { digest, ...rest } = parsed as Readonly<Record<string, unknown>>;
   if (rest.version !== counterexampleVersion && rest.version !== counterexampleVersionWithOptions)
     return E.left(
-      `is a counterexample of version ${JSON.stringify(rest.version)}, and this program reads ${counterexampleVersion} and ${counterexampleVersionWithOptions}`,
+      `is a version ${JSON.stringify(rest.version)} counterexample, but this release reads versions ${counterexampleVersion} and ${counterexampleVersionWithOptions}`,
     );
   const decoded = body.decode(rest);
   if (E.isLeft(decoded)) return E.left(`is a damaged counterexample: ${fieldError(decoded.left)}`);
   if (digest !== digestOf(inOrder(rest)))
-    return E.left('was changed after it was written: its digest is that of another content');
+    return E.left('was changed after it was written: its digest does not match its content');
   return firstBadAddress(decoded.right) ?? decoded;
 };
 

@@ -72,7 +72,7 @@ class Maker<T extends SystemTypes> implements Counterexamples {
   async make(run: RunOptions, options: MakeOptions): Promise<E.Either<string, Made>> {
     const recorder = new Recorder<T>();
     const { found } = await simulate(recorder.watch(this.#system), run);
-    if (found === undefined) return E.left(`seed ${run.seed} shows no violation when it is run again`);
+    if (found === undefined) return E.left(`seed ${run.seed} did not reproduce the violation`);
     const { cluster } = recorder;
     const clients = found.check === 'LIN';
     const schedule = clients ? recorder.scheduleWithClients : recorder.schedule;
@@ -142,7 +142,7 @@ class Maker<T extends SystemTypes> implements Counterexamples {
     if (file.schedule === null) return E.right(undefined);
     const clients = file.violation.check === 'LIN';
     if (clients && this.#system.scheduledClients === undefined)
-      return E.left("the clients of the system record no history, and the file's violation is of one");
+      return E.left("the violation in the file concerns the client history, but this system's clients record none");
     const cluster = await this.#clusterOf(file);
     if (E.isLeft(cluster)) return cluster;
     const schedule = readSchedule(file.schedule, this.#system.definition.refinement.codec);
@@ -172,7 +172,7 @@ class Maker<T extends SystemTypes> implements Counterexamples {
 
   async #clusterOf({ cluster, run }: Counterexample): Promise<E.Either<string, DrawnCluster<T['constants']>>> {
     if (cluster === null) return this.#drawnAgain(run);
-    if (this.#plain === undefined) return E.left('the system cannot make a cluster from the constants in the file');
+    if (this.#plain === undefined) return E.left('the system cannot build a cluster from the constants in the file');
     const described = clusterIn(cluster);
     const constants = this.#plain.restore(described);
     if (E.isLeft(constants)) return E.left(`the cluster in the file is not valid: ${constants.left.join('; ')}`);

@@ -47,7 +47,7 @@ export const plainConstants = <P extends Readonly<Record<string, number>>, C ext
     return { application: undefined, ...others, nodes: described, parameters };
   },
   restore: ({ nodes, parameters, ...others }) => {
-    const mistakes = nodes.length === 0 ? ['a cluster has at least one node'] : [];
+    const mistakes = nodes.length === 0 ? ['a cluster needs at least one node'] : [];
     for (const [name, value] of Object.entries(parameters)) {
       if (!Object.hasOwn(defaults, name) && !Object.hasOwn(sizes, name)) mistakes.push(`unknown parameter "${name}"`);
       else if (!Number.isSafeInteger(value) || value < 0) mistakes.push(`${name} must be a natural number`);

@@ -99,11 +99,11 @@ export const readSchedule = <M>(steps: readonly PlainStep[], codec: Codec<M>): E
 
 const encoded = <M>(message: unknown, codec: Codec<M>): E.Either<string, Uint8Array> => {
   const value = fromPlain(message);
-  if (E.isLeft(value)) return E.left(`what cannot be read: ${value.left}`);
+  if (E.isLeft(value)) return E.left(`a value that cannot be read: ${value.left}`);
   try {
     return E.right(codec.encode(value.right as M));
   } catch {
-    return E.left('what is no message of the system');
+    return E.left('a value that is not a message of this system');
   }
 };
 
@@ -111,7 +111,7 @@ const encoded = <M>(message: unknown, codec: Codec<M>): E.Either<string, Uint8Ar
 export const runOptionsOf = (run: Counterexample['run']): E.Either<string, RunOptions> => {
   const known = (name: string): name is FaultName => (faultNames as readonly string[]).includes(name);
   const unknown = run.faults.find((name) => !known(name));
-  if (unknown !== undefined) return E.left(`the fault ${JSON.stringify(unknown)} of the run is not known here`);
+  if (unknown !== undefined) return E.left(`the run uses the unknown fault ${JSON.stringify(unknown)}`);
   const { seed, steps, simulatedMs, nodes, rate, clients, requests } = run;
   return E.right({
     seed,

@@ -102,7 +102,7 @@ export class WholeRuns<T extends SystemTypes> {
       onStep: (step) => window.add(step),
     });
     if (execution.traceHash !== (withClients ? recorder.traceHashWithClients : recorder.traceHash))
-      return E.left('the steps of the run are not those of its schedule, so that there is nothing to export');
+      return E.left('the run cannot be exported, because replaying its schedule gives different steps');
     const { found } = result;
     const steps = window.steps;
     const at = steps.length - 1;

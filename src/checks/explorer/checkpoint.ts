@@ -120,17 +120,17 @@ export interface CheckpointFile {
 export const readCheckpointFile = (path: string): CheckpointFile => {
   const bytes = read(path);
   if (bytes.length < 16 || !bytes.subarray(0, 8).equals(magic))
-    return refuse(path, 'is no checkpoint of an exploration');
+    return refuse(path, 'is not a model checker checkpoint');
   const sum = crc32(bytes.subarray(0, -4));
-  if (sum !== bytes.readUInt32LE(bytes.length - 4)) return refuse(path, 'is a checkpoint that is cut off or damaged');
+  if (sum !== bytes.readUInt32LE(bytes.length - 4)) return refuse(path, 'is a truncated or damaged checkpoint');
   const end = 12 + bytes.readUInt32LE(8);
   const header = JSON.parse(bytes.toString('utf8', 12, end)) as CheckpointFile['header'];
   if (header.format !== format || (header.version !== checkpointVersion && header.version !== 1))
     return refuse(
       path,
-      `is a checkpoint of version ${header.version}, and this program reads versions 1 to ${checkpointVersion}: open it with the release that wrote it`,
+      `is a version ${header.version} checkpoint, but this release reads versions 1 to ${checkpointVersion}: open it with the release that wrote it`,
     );
-  if (header.endianness !== endianness()) return refuse(path, 'was written on a machine with another order of bytes');
+  if (header.endianness !== endianness()) return refuse(path, 'was written on a machine with a different byte order');
   const { size } = header;
   const body = bytes.subarray(end, -4);
   const memory = tableMemory(2 ** Math.max(16, Math.ceil(Math.log2(size + 1))), false);
@@ -149,10 +149,9 @@ export const loadCheckpoint = <S, A extends ActionValue>(
   symmetry: boolean,
 ): Checkpoint => {
   const { header, memory } = readCheckpointFile(path);
-  if (header.model !== model.name)
-    return refuse(path, `holds an exploration of ${header.model}, and not of ${model.name}`);
+  if (header.model !== model.name) return refuse(path, `is a checkpoint of ${header.model}, not of ${model.name}`);
   if (header.symmetry !== symmetry)
-    return refuse(path, `was explored ${header.symmetry ? 'with' : 'without'} symmetry: go on in the same way`);
+    return refuse(path, `was explored ${header.symmetry ? 'with' : 'without'} symmetry: resume with the same setting`);
   const { head, levelEnd, level, depth, seconds } = header;
   fillSlots(memory);
   if (header.version === 1) markAllAsFinal(memory, head);

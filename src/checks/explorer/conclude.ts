@@ -120,7 +120,7 @@ class Conclusion<S, A extends ActionValue> {
       await rest();
       if (stopped()) return;
       const verdict = judgeLeadsTo(graph, table, graph.marks[i] as Uint8Array);
-      if (verdict.tag === 'vacuous') this.#vacuous('PREMISE_NEVER_REACHED', name, `${where} has its premise`);
+      if (verdict.tag === 'vacuous') this.#vacuous('PREMISE_NEVER_REACHED', name, `${where} satisfies its premise`);
       if (verdict.tag === 'refuted') this.#starved(name, graph, graph.marks[i] as Uint8Array, verdict.starvation);
       if (verdict.tag === 'open') this.#leftOpen(name, graph, verdict.escape);
     }
@@ -138,7 +138,7 @@ class Conclusion<S, A extends ActionValue> {
     const why =
       cycle.length === 0
         ? 'in the last state no fair action is enabled'
-        : `from state ${loopFrom} of the trace on, the last ${cycle.length} steps repeat for ever`;
+        : `from state ${loopFrom} on, the last ${cycle.length} steps repeat forever`;
     const evidence = { why, ...this.#missed(path, loopFrom, graph, wayOut(graph, marks, starvation)) };
     this.found.push({ code: 'LEADS_TO', rule, evidence, trace: this.#shown(path), loopFrom });
   }
@@ -151,10 +151,10 @@ class Conclusion<S, A extends ActionValue> {
     const { action } = this.#retrace.step(state, id, (taken) => graph.labelOf(taken) === label);
     const reason =
       owed === 'unfair'
-        ? 'no fairness asks for it'
+        ? 'no fairness condition requires it'
         : owed === 'taken'
-          ? 'it is taken elsewhere on the way'
-          : `it cannot be taken in state ${loopFrom + owed.off}`;
+          ? 'it is taken elsewhere in the cycle'
+          : `it is disabled in state ${loopFrom + owed.off}`;
     return {
       missed: `${shownAction(this.#explored.model, action as A)} would lead towards the goal in state ${loopFrom + from}, but ${reason}`,
     };

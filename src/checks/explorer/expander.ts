@@ -157,13 +157,13 @@ export class Expander<S, A extends ActionValue> {
     if (!same || at !== first.length)
       throw new ModelFault(
         'not-deterministic',
-        `two executions of the steps from the state ${shownState(this.#model, state, stateMax)} differ`,
+        `the model is not deterministic: the state ${shownState(this.#model, state, stateMax)} gave different successors when it was expanded again`,
       );
     key.freshOf(state);
     if (!this.#table.hasKey(id, key.hi, key.lo))
       throw new ModelFault(
         'not-deterministic',
-        `a step changes states in place; one is now ${shownState(this.#model, state, stateMax)}`,
+        `a step modified a state in place; return a new state instead. The modified state is ${shownState(this.#model, state, stateMax)}`,
       );
   }
 }

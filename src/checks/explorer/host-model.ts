@@ -180,7 +180,7 @@ class HostExplorer<T extends HostTypes> {
     const inputs = [...before, taken];
     const { earlier, state: after, sends, violation } = this.#run(me, inputs);
     if (earlier !== this.#states.of(state.hosts[i] as object).value)
-      throw new Error(`the host code of ${me} is not deterministic: the same packets led it elsewhere`);
+      throw new Error(`the host code of ${me} is not deterministic: the same packets led to a different state`);
     const outcome = { after, sends, violation, inputs };
     known.set(key, outcome);
     return outcome;

@@ -94,7 +94,7 @@ export class Judge<S, A extends ActionValue> {
   step(id: number, before: S, action: A, after: S): void {
     if (!this.#isWithin(after)) return;
     for (const { name, holds } of this.#steps) {
-      const verdict = this.#guarded(`the property "${name}" of a step`, after, () => holds(before, action, after));
+      const verdict = this.#guarded(`the step property "${name}"`, after, () => holds(before, action, after));
       if (verdict !== true) this.#judged(id, true, 'STEP_INVARIANT', name, verdict);
     }
   }
@@ -124,7 +124,8 @@ export class Judge<S, A extends ActionValue> {
       running.judged = state;
       const answer = judge(state);
       running.question = undefined;
-      if (typeof answer === 'object' && answer instanceof Promise) throw new Error('a promise: leave out async');
+      if (typeof answer === 'object' && answer instanceof Promise)
+        throw new Error('it returned a promise; remove async');
       return answer;
     } catch (error) {
       const where = shownState(this.#model, state, stateMax);

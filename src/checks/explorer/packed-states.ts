@@ -34,6 +34,6 @@ export const unpacked = (states: readonly PackedState[]): readonly WaitingState[
   states.map(({ id, state, isPlain }) => {
     if (!isPlain) return { id, state };
     const value = fromPlain(state);
-    if (E.isLeft(value)) throw new Error(`a state did not survive its way to another thread: ${value.left}`);
+    if (E.isLeft(value)) throw new Error(`a state could not be transferred to another thread: ${value.left}`);
     return { id, state: value.right };
   });

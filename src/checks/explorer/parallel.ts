@@ -341,7 +341,7 @@ export const exploreInParallel = async (
   options: ExploreOptions = {},
 ): Promise<Exploration> => {
   if (!existsSync(fileURLToPath(new URL('./worker.js', import.meta.url))))
-    throw new ExploreRefusal('Several workers need the built package: build it, or use one.');
+    throw new ExploreRefusal('Multiple workers need the built package: build it, or use one worker.');
   const model = await loadModel(source);
   refuseMisfits(model, options);
   return new ParallelSearch(model, source, workers, options).run();

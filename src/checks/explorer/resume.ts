@@ -49,7 +49,9 @@ export function* judgeAgain<S, A extends ActionValue>(resumed: Resumed<S, A>): G
   const found = (id: number, state: S): void => {
     const isWithin = judge.enter(id, state);
     if (isWithin === table.isCut(id))
-      throw new ExploreRefusal(`The checkpoint was made within other bounds than ${model.name} has now: start anew.`);
+      throw new ExploreRefusal(
+        `The checkpoint was made with different bounds than ${model.name} has now: start a new search.`,
+      );
     if (isWithin && id >= head) waits(id, state);
   };
 
@@ -76,7 +78,7 @@ export function* judgeAgain<S, A extends ActionValue>(resumed: Resumed<S, A>): G
   } catch (error) {
     if (!(error instanceof ModelFault) || error.kind !== 'not-deterministic') throw error;
     const advice =
-      'if the model has changed since the checkpoint, `ironkeel inspect` can still list and export the file, but the search must start anew';
+      'if the model has changed since the checkpoint, `ironkeel inspect` can still list and export the file, but the search must start again';
     throw new ModelFault(error.kind, `${error.message}: ${advice}`);
   }
 }

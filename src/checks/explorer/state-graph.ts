@@ -56,7 +56,7 @@ const labelling = <S, A extends ActionValue>(model: StateModel<S, A>): Pick<Stat
     try {
       return objects.of(action).value;
     } catch (error) {
-      throw new ModelFault('not-serializable', `an action cannot be told from others: ${errorWords(error)}`);
+      throw new ModelFault('not-serializable', `an action cannot be fingerprinted: ${errorWords(error)}`);
     }
   };
 
@@ -130,6 +130,6 @@ export const enabledIn = ({ starts, labels }: Graph, node: number): ReadonlySet<
 
 /** A promise would count as true. */
 const isSo = (answer: unknown): boolean => {
-  if (answer instanceof Promise) throw new Error('a promise: leave out async');
+  if (answer instanceof Promise) throw new Error('it returned a promise; remove async');
   return Boolean(answer);
 };

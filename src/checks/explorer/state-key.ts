@@ -8,7 +8,7 @@ const guarded = <T>(what: string, compute: () => T): T => {
   try {
     return compute();
   } catch (error) {
-    throw new ModelFault('threw', `a state cannot be told from others: ${what} threw ${errorWords(error)}`);
+    throw new ModelFault('threw', `a state cannot be fingerprinted: ${what} threw ${errorWords(error)}`);
   }
 };
 
@@ -58,7 +58,7 @@ export class StateKey<S, A extends ActionValue> {
 
   #representative(state: S): S {
     const canonical = this.#canonical;
-    return canonical === undefined ? state : guarded('the state that stands for it', () => canonical(state));
+    return canonical === undefined ? state : guarded('computing its canonical form', () => canonical(state));
   }
 
   #of(state: S, fresh: boolean): void {
@@ -71,7 +71,7 @@ export class StateKey<S, A extends ActionValue> {
   #number(n: number): void {
     if (this.#exact !== true) this.#decide(true);
     if (!(n >= 0 && n <= Number.MAX_SAFE_INTEGER) || Math.floor(n) !== n)
-      throw new ModelFault('not-serializable', `a state's key is ${n}, and must be a natural number up to 2^53 - 1`);
+      throw new ModelFault('not-serializable', `a state's key is ${n}, but must be a natural number up to 2^53 - 1`);
     this.hi = Math.floor(n / 0x1_0000_0000);
     this.lo = n >>> 0;
   }
@@ -84,7 +84,7 @@ export class StateKey<S, A extends ActionValue> {
       else this.#fingerprint.of(value);
     } catch (error) {
       if (!(error instanceof UnsupportedValue)) throw error;
-      throw new ModelFault('not-serializable', `a state cannot be written down: ${errorWords(error)}`);
+      throw new ModelFault('not-serializable', `a state cannot be serialized: ${errorWords(error)}`);
     }
     this.hi = this.#fingerprint.hi >>> 0;
     this.lo = this.#fingerprint.lo >>> 0;

@@ -30,7 +30,7 @@ const toldSuccessorsOf = <S, A extends ActionValue>(model: StateModel<S, A>): Su
     if (!(answer instanceof Promise)) return answer;
     // Nobody waits for it, and its failure would end the process.
     answer.catch(() => undefined);
-    throw new ModelFault('not-serializable', `${runningStep(model)} returned a promise: leave out async`);
+    throw new ModelFault('not-serializable', `${runningStep(model)} returned a promise; remove async`);
   };
   if ('successors' in model) return (state, emit) => atOnce(model.successors(state, emit));
   return (state, emit) => {

@@ -18,7 +18,7 @@ export abstract class Explorer {
 
   async rest(command: Command): Promise<Rest> {
     const reply = await this.ask(command);
-    if (reply.tag !== 'rest') throw new Error('an explorer answered another question');
+    if (reply.tag !== 'rest') throw new Error('a model checker worker sent an unexpected reply');
     return reply.rest;
   }
 }
@@ -71,11 +71,11 @@ export class OtherThread extends Explorer {
       });
       // The model may be a module of the user's, and fail to load here alone.
       this.#worker.on('error', (error: Error) => {
-        reject(new ExploreRefusal(`a worker thread could not begin: ${error.message}`));
+        reject(new ExploreRefusal(`a worker thread could not start: ${error.message}`));
         this.#fail(error);
       });
       this.#worker.on('exit', (code) => {
-        const error = new Error(`a worker of the explorer ended with code ${code}`);
+        const error = new Error(`a model checker worker exited with code ${code}`);
         reject(error);
         this.#fail(error);
       });

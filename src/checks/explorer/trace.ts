@@ -43,7 +43,10 @@ export class Retrace<S, A extends ActionValue> {
 
   #initial(id: number): TraceStep<S, A> {
     for (const state of initialStatesOf(this.#model)) if (this.#isAt(id, state)) return { action: undefined, state };
-    throw new ModelFault('not-deterministic', 'the initial states differ when they are made again');
+    throw new ModelFault(
+      'not-deterministic',
+      'the model is not deterministic: its initial states differ when they are generated again',
+    );
   }
 
   #isAt(id: number, state: S): boolean {
@@ -65,7 +68,7 @@ export class Retrace<S, A extends ActionValue> {
     if (found === undefined)
       throw new ModelFault(
         'not-deterministic',
-        'a trace that was explored cannot be executed again: a step, or what stands for a state, is not a function',
+        'an explored trace cannot be replayed: a step or the canonical form of a state is not deterministic',
       );
     return found;
   }

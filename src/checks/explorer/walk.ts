@@ -6,7 +6,7 @@ import { noParent, type StateTable } from './state-table.js';
 import { type Emission, initialStatesOf, listedStepsOf } from './steps.js';
 
 /** What is wrong where a step does not do the same again. */
-export const elsewhere = 'a step leads elsewhere when it is executed again';
+export const elsewhere = 'the model is not deterministic: a step led to a different state when it was repeated';
 
 /** The children of every state, in the order of their numbers. */
 class Children {

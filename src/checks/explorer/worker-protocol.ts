@@ -92,6 +92,6 @@ export const loadModel = async ({ module, name, args }: ModelSource): Promise<St
   const exports = (await import(module)) as Readonly<Record<string, unknown>>;
   const make = exports[name];
   if (typeof make !== 'function')
-    throw new ExploreRefusal(`${module} exports no function "${name}" that makes a model.`);
+    throw new ExploreRefusal(`${module} does not export a model factory named "${name}".`);
   return (await make(...args)) as StateModel<unknown, ActionValue>;
 };

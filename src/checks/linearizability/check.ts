@@ -81,7 +81,7 @@ const assertTimes = <Op, Out>(history: readonly Operation<Op, Out>[]): void => {
   for (const [i, { call, answer, givenUp }] of history.entries()) {
     const end = answer?.time ?? givenUp;
     if (!Number.isFinite(call) || (end !== undefined && !(end >= call && Number.isFinite(end))))
-      throw new RangeError(`operation ${i} is called at ${call} and ends at ${end}`);
+      throw new RangeError(`operation ${i} is called at ${call} but ends at ${end}`);
   }
 };
 

@@ -47,7 +47,7 @@ const mayNameKey = ({ f, value }: Event): boolean => {
 const notKeyed = ({ value, line }: Event): TextError =>
   new TextError(
     line,
-    `the value ${ednText(value)} is no [key value], as others are; say --no-keyed where vectors are values`,
+    `the value ${ednText(value)} is not a [key value] pair like the others; use --no-keyed if the vectors are plain values`,
   );
 
 const unkeyed = (event: Event, keyed: boolean): Told => {
@@ -103,7 +103,7 @@ class Assembly {
     if (open === undefined && type === 'info' && !/^-?\d+$/.test(process)) return;
     if (open === undefined) throw new TextError(line, `process ${process} returns without a call`);
     if (open.event.f !== f)
-      throw new TextError(line, `process ${process} returns from ${f}, and had called ${open.event.f}`);
+      throw new TextError(line, `process ${process} returns from ${f}, but had called ${open.event.f}`);
     this.#open.delete(process);
     if (type === 'fail') this.#operations[open.index] = undefined;
     if (type === 'ok') this.#answer(open, event);
@@ -119,7 +119,7 @@ class Assembly {
     const operation = this.#operations[index] as RecordedOperation;
     const told = unkeyed(event, this.#keyed);
     if (asked.key !== told.key)
-      throw new TextError(event.line, `the answer is about key ${told.key}, and the call about ${asked.key}`);
+      throw new TextError(event.line, `the reply is for key ${told.key}, but the call was for ${asked.key}`);
     // What merely repeats the arguments says that the call was done.
     const echo = !askingOps.has(event.f) && asked.value.tag !== 'nil' && ednText(asked.value) === ednText(told.value);
     const result = echo ? null : plainOf(told.value);
@@ -171,7 +171,7 @@ export class EventHistory {
     if (other !== undefined)
       throw new TextError(
         other.line,
-        'every value is a vector of two, and may be a key and a value or a value alone: say --keyed or --no-keyed',
+        'every value is a two-element vector, which could be a [key value] pair or a plain value: use --keyed or --no-keyed',
       );
     return (this.#assembly ?? this.#start(false)).end();
   }

@@ -134,7 +134,7 @@ export const judgeByName = (
       return judgeHistory(counterModel, history, limits);
     default: {
       const none: never = name;
-      throw new Error(`no model ${String(none)}`);
+      throw new Error(`unknown model ${String(none)}`);
     }
   }
 };

@@ -51,12 +51,12 @@ export const addEventMap = (history: EventHistory, form: Edn): void => {
   const processForm = field('process');
   const process = processForm.tag === 'number' ? String(processForm.value) : nameIn(processForm);
   if (process === 'nemesis') return;
-  if (process === undefined) throw new TextError(line, `:process is a number, and not ${ednText(processForm)}`);
+  if (process === undefined) throw new TextError(line, `:process must be a number, not ${ednText(processForm)}`);
   const type = nameIn(field('type'));
   if (!isType(type))
-    throw new TextError(line, `:type is :invoke, :ok, :fail or :info, and not ${ednText(field('type'))}`);
+    throw new TextError(line, `:type must be :invoke, :ok, :fail or :info, not ${ednText(field('type'))}`);
   const f = nameIn(field('f'));
-  if (f === undefined) throw new TextError(line, `:f is a keyword, and not ${ednText(field('f'))}`);
+  if (f === undefined) throw new TextError(line, `:f must be a keyword, not ${ednText(field('f'))}`);
   const key = fields.get('key');
   const value = fields.get('value') ?? missingValue(fields, type, f, line);
   history.add({ process, type, f, key: key === undefined ? undefined : String(plainOf(key)), value, line });

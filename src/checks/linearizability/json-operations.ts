@@ -45,22 +45,23 @@ const operationOf = (fields: unknown, line: number): ReadOperation => {
   const refuse = (why: string): never => {
     throw new TextError(line, why);
   };
-  if (!isFields(fields)) return refuse('an operation is an object');
+  if (!isFields(fields)) return refuse('an operation must be an object');
   const { client, op, key, args = [], call: calledAt, return: returnedAt = null, outcome } = fields;
-  if (typeof client !== 'string' && !isNumber(client)) return refuse('an operation names its client');
-  if (typeof op !== 'string') return refuse('an operation has a name, "op"');
-  if (key !== undefined && typeof key !== 'string') return refuse('"key" is a string');
+  if (typeof client !== 'string' && !isNumber(client)) return refuse('an operation must name its client');
+  if (typeof op !== 'string') return refuse('an operation must have a name in "op"');
+  if (key !== undefined && typeof key !== 'string') return refuse('"key" must be a string');
   const values = Array.isArray(args) ? args.map(plainValue) : [undefined];
-  if (!values.every((value) => value !== undefined)) return refuse('"args" is a list of plain values');
-  if (!isNumber(calledAt)) return refuse('"call" is the time of the call');
-  if (returnedAt !== null && !isNumber(returnedAt)) return refuse('"return" is the time of the return, or null');
+  if (!values.every((value) => value !== undefined)) return refuse('"args" must be a list of plain values');
+  if (!isNumber(calledAt)) return refuse('"call" must be the time of the call');
+  if (returnedAt !== null && !isNumber(returnedAt)) return refuse('"return" must be the time of the return, or null');
   if (returnedAt !== null && compareNumbers(returnedAt, calledAt) < 0)
     return refuse(`the operation returns at ${returnedAt}, before its call at ${calledAt}`);
   const result = resultIn(fields.result ?? null);
-  if (result === undefined) return refuse('"result" is a plain value or {"error": NAME}');
+  if (result === undefined) return refuse('"result" must be a plain value or {"error": NAME}');
   if (outcome !== 'ok' && outcome !== 'fail' && outcome !== 'unknown')
-    return refuse('"outcome" is ok, fail or unknown');
-  if (outcome === 'ok' && returnedAt === null) return refuse('an operation with the outcome ok has a time of return');
+    return refuse('"outcome" must be ok, fail or unknown');
+  if (outcome === 'ok' && returnedAt === null)
+    return refuse('an operation with the outcome ok must have a return time');
   // A missing result means null. If there is an unknown field instead, that field probably holds the result.
   if (outcome === 'ok' && fields.result === undefined && !acknowledgedOps.has(op)) {
     const unknown = Object.keys(fields).find((name) => !knownFields.has(name));

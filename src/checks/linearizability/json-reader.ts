@@ -22,7 +22,7 @@ interface Builder {
 const builderFor = (first: unknown, line: number, keyed: boolean | undefined): Builder => {
   if (isFields(first) && 'op' in first) return new OperationHistory();
   if (!isFields(first) || !('f' in first))
-    throw new TextError(line, `the file is JSON, and neither of the format "${format}" nor a list of operations`);
+    throw new TextError(line, `the file is JSON, but is neither in the "${format}" format nor a list of operations`);
   const events = new EventHistory(keyed);
   return { add: (item, itemLine) => addEventMap(events, ednOfJson(item, itemLine)), end: () => events.end() };
 };
@@ -31,7 +31,7 @@ const checkVersion = (found: unknown, line: number): void => {
   if (found !== version)
     throw new TextError(
       line,
-      `the file is of version ${JSON.stringify(found)}, and only version ${version} can be read`,
+      `the file has version ${JSON.stringify(found)}, but this release reads version ${version}`,
     );
 };
 
@@ -52,10 +52,10 @@ const readFirstObject = (reader: JsonReader): Fields =>
 const historyInFormat = (file: Fields): RecordedHistory => {
   const { model, operations, valueBytesMax } = file;
   checkVersion(file.version, 1);
-  if (model !== undefined && typeof model !== 'string') throw new TextError(1, '"model" is the name of a model');
+  if (model !== undefined && typeof model !== 'string') throw new TextError(1, '"model" must be the name of a model');
   if (valueBytesMax !== undefined && typeof valueBytesMax !== 'number')
-    throw new TextError(1, '"valueBytesMax" is a number of bytes');
-  if (!(operations instanceof OperationHistory)) throw new TextError(1, '"operations" is a list');
+    throw new TextError(1, '"valueBytesMax" must be a number of bytes');
+  if (!(operations instanceof OperationHistory)) throw new TextError(1, '"operations" must be a list');
   return { ...operations.end(), model, ...(valueBytesMax === undefined ? {} : { valueBytesMax }) };
 };
 

@@ -105,7 +105,7 @@ const partialWords = (operations: readonly ShownOperation[], p: PartialLineariza
   const missing = p.missing.slice(0, 4).map((i) => named(operations[i] as ShownOperation));
   const more = p.missing.length > missing.length ? ` and ${p.missing.length - missing.length} more` : '';
   const count = p.order.length;
-  return `${count} ${count === 1 ? 'operation' : 'operations'} can be placed; the state then is ${short(p.state)}, and what does not fit is ${missing.join(', ')}${more}`;
+  return `${count} ${count === 1 ? 'operation' : 'operations'} can be linearized; the state is then ${short(p.state)}, which does not allow ${missing.join(', ')}${more}`;
 };
 
 /** Sentences and a picture, line by line. */
@@ -115,14 +115,14 @@ export const explanationLines = (operations: readonly ShownOperation[], e: Expla
   const shown = shownOf(operations, e);
   const leftOut = e.prefix.length - shown.length;
   return [
-    `The first ${e.prefix.length} operations${part} up to the return of ${named(culprit)} have no order that the model allows.`,
+    `The first ${e.prefix.length} operations${part} up to the return of ${named(culprit)} cannot be linearized.`,
     e.smallest
-      ? 'With that answer still open they have one.'
-      : 'A smaller part may have none either: the limits were reached before that was known.',
+      ? 'They can be if that operation is treated as still pending.'
+      : 'A shorter prefix may fail too: the search reached its limits before it could tell.',
     ...e.partials.map((p) => `${partialWords(operations, p)}.`),
     '',
     ...rowsOf(operations, e, shown),
     ...(leftOut === 0 ? [] : [`(${leftOut} operations of the ${e.prefix.length} are not shown)`]),
-    'Left: the place in the longest order found; ! cannot be placed, - is not in it. Right: |--| called and returned, |--> still open.',
+    'Left: position in the longest valid order; ! cannot be placed, - is not in that order. Right: |--| completed, |--> pending.',
   ];
 };

@@ -41,7 +41,7 @@ export class HistoryRecorder<Op, Out> {
 
   /** `client` asks. Throws where its last call is still under way. */
   call(client: string, op: Op): CallId {
-    if (this.#open.has(client)) throw new Error(`client ${client} has a call under way`);
+    if (this.#open.has(client)) throw new Error(`client ${client} already has a call in flight`);
     const id = this.#recorded.length as CallId;
     this.#open.set(client, id);
     this.#recorded.push({
@@ -115,7 +115,7 @@ export class HistoryRecorder<Op, Out> {
   #close(id: CallId): Recorded<Op, Out> {
     const recorded = this.#recorded[id];
     if (recorded === undefined || this.#open.get(recorded.client) !== id)
-      throw new Error(`call ${id} is not under way`);
+      throw new Error(`call ${id} is not in flight`);
     this.#open.delete(recorded.client);
     recorded.returned = this.#tick();
     return recorded;

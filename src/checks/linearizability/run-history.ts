@@ -67,7 +67,8 @@ const verdictOn = (
   if (E.isLeft(judged)) return violation({ model, operation: judged.left.index, why: judged.left.why });
   const { result, words } = judged.right;
   if (result.answer === 'linearizable') return result;
-  if (result.answer === 'unknown') return { answer: 'unknown', why: `the history's check ran out of ${result.limit}` };
+  if (result.answer === 'unknown')
+    return { answer: 'unknown', why: `the linearizability check ran out of ${result.limit}` };
   const shown = history.operations.map(({ client, calledAt, answer }, i) => {
     return { client, words: words[i] ?? '', call: calledAt, return: answer?.time, line: undefined };
   });

@@ -96,6 +96,6 @@ export const applyPatch = (source: string, patch: Patch): string => {
   const pattern = new RegExp(patch.find.trim().split(/\s+/).map(escaped).join('\\s+'), 'g');
   const places = source.match(pattern)?.length ?? 0;
   if (places !== 1)
-    throw new PatchMismatch(`"${patch.find}" occurs ${places} times in ${patch.file}, and must occur once`);
+    throw new PatchMismatch(`"${patch.find}" occurs ${places} times in ${patch.file}, but must occur exactly once`);
   return source.replace(pattern, () => patch.replace);
 };

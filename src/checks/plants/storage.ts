@@ -18,8 +18,8 @@ const crashModelFile = 'src/checks/explorer/crash-model.js';
 export const crashPlants = (size: number, bound: number): readonly ExplorationPlant[] => [
   {
     id: 'U1',
-    title: 'packets leave before their step is on the disk',
-    seenIn: 'none known; writing beside the next steps invites it',
+    title: 'packets are sent before their step is synced to disk',
+    seenIn: 'no known case; a risk of writing the WAL concurrently with later steps',
     patches: [
       {
         file: crashModelFile,
@@ -31,8 +31,8 @@ export const crashPlants = (size: number, bound: number): readonly ExplorationPl
   },
   {
     id: 'U2',
-    title: 'a write that ends lets go what a step sent that was taken meanwhile',
-    seenIn: 'none known; group commits invite it',
+    title: 'a completed sync releases the packets of a step that was taken after the sync began',
+    seenIn: 'no known case; a risk of group commit',
     patches: [
       {
         file: crashModelFile,

@@ -124,7 +124,7 @@ const lineIn = (raw: string, line: number): Line | undefined => {
   // An update replaces all output, so it would delete a command that was taken for output.
   if (sign === '') throw new ScenarioFault(`line ${line}: found the command ${excerpt(command)} without "> "; add it`);
   if (order === undefined)
-    throw new ScenarioFault(`line ${line} is no command: ${command}; commands are ${commands.join('; ')}`);
+    throw new ScenarioFault(`line ${line}: unknown command: ${command}; the commands are ${commands.join('; ')}`);
   checkLimits(order, line);
   return { line, text: `${sign} ${command}`, order, isTold: sign === '>' };
 };

@@ -91,8 +91,8 @@ class Teller<T extends SystemTypes> {
       this.#begin(order.nodes, order.settings);
       return;
     }
-    if (this.#cluster === undefined) throw new ScenarioFault('a scenario begins with "cluster N"');
-    if (this.#isOver) throw new ScenarioFault('nothing happens after a violation');
+    if (this.#cluster === undefined) throw new ScenarioFault('a scenario must begin with "cluster N"');
+    if (this.#isOver) throw new ScenarioFault('no command can follow a violation');
     switch (order.do) {
       case 'tick':
         this.#nowMs += order.ms;
@@ -119,7 +119,7 @@ class Teller<T extends SystemTypes> {
   }
 
   #begin(count: number, settings: Readonly<Record<string, string>>): void {
-    if (this.#cluster !== undefined) throw new ScenarioFault('a scenario has one cluster');
+    if (this.#cluster !== undefined) throw new ScenarioFault('a scenario can have only one cluster');
     const { application, administrators, ...numbers } = settings;
     const nodes = Array.from({ length: count }, (_, i) => {
       const id = String.fromCharCode('a'.charCodeAt(0) + i);
@@ -159,7 +159,9 @@ class Teller<T extends SystemTypes> {
   #forget(name: string): void {
     this.#node(name);
     if (this.#told.system.definition.returning === undefined)
-      throw new ScenarioFault(`who forgot never comes back in ${this.#told.system.definition.name}: say crash`);
+      throw new ScenarioFault(
+        `a node that lost its state cannot rejoin in ${this.#told.system.definition.name}: use crash`,
+      );
     this.#lives.set(name, ++this.#forgotten);
   }
 
@@ -177,7 +179,8 @@ class Teller<T extends SystemTypes> {
     } catch {
       // What is no message cannot be read, or not be written down.
     }
-    if (bytes === undefined || E.isLeft(codec.decode(bytes))) throw new ScenarioFault(`${words} is no message`);
+    if (bytes === undefined || E.isLeft(codec.decode(bytes)))
+      throw new ScenarioFault(`${words} is not a valid message`);
     this.#step(target, [{ source, bytes }]);
   }
 
@@ -205,7 +208,7 @@ class Teller<T extends SystemTypes> {
     const meant = verb === 'repeat' ? this.#delivered.filter(isMeant).slice(-1) : this.#way.filter(isMeant);
     if (meant.length === 0)
       throw new ScenarioFault(
-        `no ${way.tag ?? 'packet'} from ${way.from} to ${way.to} ${verb === 'repeat' ? 'was delivered' : 'is on its way'}`,
+        `no ${way.tag ?? 'packet'} from ${way.from} to ${way.to} ${verb === 'repeat' ? 'was delivered' : 'is in flight'}`,
       );
     if (verb !== 'repeat') this.#way = this.#way.filter((sent) => !meant.includes(sent));
     if (verb !== 'drop') this.#arrive(target, meant);
@@ -217,7 +220,10 @@ class Teller<T extends SystemTypes> {
     for (let steps = 0; !this.#isOver; steps++) {
       const next = this.#way.find(({ target }) => !crashed.has(target));
       if (next === undefined) return;
-      if (steps === stepsMax) throw new ScenarioFault(`packets lead to packets, ${stepsMax} times: deliver some`);
+      if (steps === stepsMax)
+        throw new ScenarioFault(
+          `packets are still in flight after ${stepsMax} deliveries: deliver specific packets instead`,
+        );
       this.#way = this.#way.filter((sent) => sent !== next);
       this.#arrive(next.target, [next]);
     }

@@ -103,13 +103,15 @@ class Tally {
     const untried = canaries.filter(([, { occasion, codes }]) => !occasion && !codes.some((code) => shown.has(code)));
     return {
       silent: [
-        ...(E.isRight(sendBeforeReceive()) ? ['a send before a receive was planted, and the obligation holds.'] : []),
+        ...(E.isRight(sendBeforeReceive())
+          ? ['a send before a receive was planted, but the reduction obligation was not violated.']
+          : []),
         ...silent.map(
-          ([planted, { other }]) => `${planted} was planted, and the checks reported ${other ?? 'nothing'}.`,
+          ([planted, { other }]) => `${planted} was planted, but the checks reported ${other ?? 'nothing'}.`,
         ),
       ],
       untried: untried.map(
-        ([planted]) => `${planted} could not be tried: too little happens in ${seedsMax} clusters without faults.`,
+        ([planted]) => `${planted} could not be tested: ${seedsMax} fault-free runs had too little activity.`,
       ),
     };
   }

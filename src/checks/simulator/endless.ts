@@ -13,9 +13,9 @@ const seconds = (ms: number): string => `${ms / 1000} s`;
 
 /** The violation of a step, or of a judgement, that had not ended after `afterMs`; `node` is the one that was busy. */
 export const endless = (node: BusyNode | undefined, afterMs: number): Violation => {
-  const evidence = { message: `still at work after ${seconds(afterMs)}` };
+  const evidence = { message: `still running after ${seconds(afterMs)}` };
   if (node?.busy === 'host') return { code: 'HOST_ENDLESS', rule: 'a host step ends', evidence };
-  const who = node === undefined ? { who: 'a client, a fault, a detour, or a judge of the whole cluster' } : {};
+  const who = node === undefined ? { who: 'a client, a fault, a differential test or a cluster-wide check' } : {};
   return { code: 'JUDGE_THREW', rule: 'the judge reaches a verdict on every step', evidence: { ...who, ...evidence } };
 };
 
@@ -25,8 +25,8 @@ const silentMsMin = 1_000;
 /** Where a run was when its time was over: its seed, and a step that had gone on for `silentMs`. */
 export const whereItWas = (seed: number, node: BusyNode | undefined, silentMs: number): string => {
   if (node === undefined || silentMs < silentMsMin) return `seed ${seed}`;
-  const what = node.busy === 'host' ? 'step' : 'the judgement of step';
-  return `seed ${seed}, where ${what} ${node.steps} of ${node.me} had gone on for ${seconds(Math.round(silentMs / 100) * 100)}`;
+  const what = node.busy === 'host' ? 'step' : 'the check of step';
+  return `seed ${seed}, where ${what} ${node.steps} of ${node.me} had run for ${seconds(Math.round(silentMs / 100) * 100)}`;
 };
 
 /**

@@ -18,7 +18,9 @@ const messageBudget = 200;
 export const describeStep = <M, W>(record: StepRecord<W>, codec: Codec<M>): ShownStep => {
   const shown = (bytes: Uint8Array): string => {
     const message = codec.decode(bytes);
-    return E.isRight(message) ? showValue(message.right, messageBudget) : `${bytes.length} bytes that are no message`;
+    return E.isRight(message)
+      ? showValue(message.right, messageBudget)
+      : `${bytes.length} bytes that are not a valid message`;
   };
   return {
     step: record.step,

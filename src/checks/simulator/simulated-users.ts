@@ -111,7 +111,7 @@ class Users<M, A, O, C extends UsedClient<M, A>> {
 
   toString(): string {
     const waiting = this.#users.filter((user) => !user.rests).map(({ name }) => name);
-    return `users ${waiting.join(', ')} without an answer, ${this.#underWay.size} requests under way`;
+    return `users ${waiting.join(', ')} without a reply, ${this.#underWay.size} requests in flight`;
   }
 
   get #isPatient(): boolean {

@@ -132,7 +132,7 @@ class Run<T extends SystemTypes> {
       },
       openDoor: (beside, client, listener) => {
         const node = this.#nodes.get(beside);
-        if (node === undefined) throw new Error(`${client} is beside ${beside}, which is no host`);
+        if (node === undefined) throw new Error(`the client ${client} is attached to ${beside}, which is not a host`);
         return node.openDoor(client, listener);
       },
     });

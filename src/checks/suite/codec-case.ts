@@ -44,11 +44,11 @@ export const codecCase = <M>(
       return { done: true, value: undefined };
     };
     if (new Watchdog({ stepMsMax: msMax }).watch({ next: once }) !== undefined)
-      throw new SuiteFailure(`the codec of ${system} is still at work after ${msMax / 1000} s (seed ${seed})`);
+      throw new SuiteFailure(`the codec of ${system} is still running after ${msMax / 1000} s (seed ${seed})`);
   };
   return [
     {
-      name: `every message of ${system} comes back from its bytes`,
+      name: `every message of ${system} survives encoding and decoding`,
       run: ending(() =>
         fc.assert(
           fc.property(messages, (m) => comesBack(m, codec.encode(m))),
@@ -57,7 +57,7 @@ export const codecCase = <M>(
       ),
     },
     {
-      name: `two messages of ${system} have the same bytes only if they are equal`,
+      name: `different messages of ${system} have different encodings`,
       run: ending(() =>
         fc.assert(
           fc.property(messages, messages, (a, b) => equalBytes(codec.encode(a), codec.encode(b)) === equalValues(a, b)),
@@ -66,7 +66,7 @@ export const codecCase = <M>(
       ),
     },
     {
-      name: `bytes that are no message of ${system} are refused without an exception, and others have one form`,
+      name: `the codec of ${system} rejects invalid bytes without throwing, and each message has one encoding`,
       run: ending(() =>
         fc.assert(
           fc.property(hostileBytes(codec, messages), (bytes) => {

@@ -58,7 +58,7 @@ export class IdleActions<T extends SystemTypes> {
     const useful = effects.find(({ acts }) => acts === true);
     for (const { name, acts } of effects)
       if (acts === false && useful !== undefined)
-        this.#found.add(`${name} may take a ${packet.message.tag} without effect that ${useful.name} is for`);
+        this.#found.add(`${name} can discard a ${packet.message.tag} that ${useful.name} should handle`);
   }
 
   /** Whether an action changes or sends anything; `undefined` where it may not be taken. */
@@ -80,10 +80,10 @@ export class IdleActions<T extends SystemTypes> {
 
 /** `runs` are those of what `idle` watches. */
 export const idleCase = <T extends SystemTypes>(idle: IdleActions<T>, runs: Runs): SuiteCase => ({
-  name: 'no packet may be taken without effect that an action is for',
+  name: 'no packet can be discarded while an action can handle it',
   run: async () => {
     await runs.all();
     if (idle.found.length > 0)
-      throw new SuiteFailure(`whoever does nothing keeps to the protocol:\n${idle.found.join('\n')}`);
+      throw new SuiteFailure(`a host that does nothing would satisfy the protocol:\n${idle.found.join('\n')}`);
   },
 });

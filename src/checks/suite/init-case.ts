@@ -16,7 +16,7 @@ export const initCase = <T extends SystemTypes>(
   { definition, draw }: SimulatedSystem<T>,
   { seed, runs, stepMsMax }: SuiteBudget,
 ): SuiteCase => ({
-  name: "every host starts in the protocol's first state",
+  name: "every host starts in the protocol's initial state",
   run: () => {
     const watchdog = new Watchdog({ stepMsMax });
     let at = '';
@@ -33,6 +33,6 @@ export const initCase = <T extends SystemTypes>(
       }
     };
     if (watchdog.watch(judgeAll()) !== undefined)
-      throw new SuiteFailure(`${at} is not in its first state after ${stepMsMax / 1000} s`);
+      throw new SuiteFailure(`${at} has not reached its initial state after ${stepMsMax / 1000} s`);
   },
 });

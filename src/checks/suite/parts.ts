@@ -53,13 +53,15 @@ export const alterationsOf = (value: unknown): readonly Alteration[] => {
       return [['another value', otherThan(v.value)]];
     case 'bytes':
       return [
-        ['a byte more', Uint8Array.of(...v.value, 0)],
-        ...(v.value.length === 0 ? [] : [['another last byte', v.value.with(-1, 1 ^ (v.value.at(-1) ?? 0))] as const]),
+        ['an extra byte', Uint8Array.of(...v.value, 0)],
+        ...(v.value.length === 0
+          ? []
+          : [['a changed last byte', v.value.with(-1, 1 ^ (v.value.at(-1) ?? 0))] as const]),
       ];
     case 'array':
       return [
-        ['an item more', [...v.value, v.value.at(-1) ?? 0]],
-        ...(v.value.length === 0 ? [] : [['an item less', v.value.slice(0, -1)] as const]),
+        ['an extra item', [...v.value, v.value.at(-1) ?? 0]],
+        ...(v.value.length === 0 ? [] : [['a missing item', v.value.slice(0, -1)] as const]),
       ];
     case 'map':
       return alteredTables(tableOf(v.value));
@@ -85,12 +87,13 @@ const otherThan = (value: Primitive): Primitive => {
 
 const alteredTables = (table: Table): readonly Alteration[] => {
   const [first] = table;
-  if (first === undefined) return [['an entry more', table.set((table instanceof OrderedMap ? 'key' : 0) as never, 0)]];
+  if (first === undefined)
+    return [['an extra entry', table.set((table instanceof OrderedMap ? 'key' : 0) as never, 0)]];
   const [key, value] = first;
   let other = key;
   while (table.get(other as never) !== undefined) other = typeof other === 'number' ? other + 1 : `${other}'`;
   return [
-    ['an entry more', table.set(other as never, value)],
-    ['an entry less', table.delete(key as never)],
+    ['an extra entry', table.set(other as never, value)],
+    ['a missing entry', table.delete(key as never)],
   ];
 };

@@ -39,11 +39,11 @@ const readFile = (path: string): File => {
   try {
     parsed = readJsonFile(path);
   } catch (error) {
-    throw error instanceof TextError ? new Error(`${error.in(path)}. This is no list of regressions`) : error;
+    throw error instanceof TextError ? new Error(`${error.in(path)}. This is not a valid regressions file`) : error;
   }
   const file = fileForm.decode(parsed);
   if (E.isRight(file)) return file.right;
-  throw new Error(`${path} is no list of regressions of version 1, with runs of seed, steps, faults and nodes`);
+  throw new Error(`${path} is not a version 1 regressions file: each run needs seed, steps, faults and nodes`);
 };
 
 /**

@@ -10,14 +10,14 @@ import { type SuiteBudget, type SuiteCase, SuiteFailure } from './suite-case.js'
 /** A case for each group of checks: what it says, and the checks of which none may report. */
 const groups: readonly { readonly name: string; readonly checks: readonly CheckKind[] }[] = [
   {
-    name: 'every step of every host is one that the protocol allows, and can be reduced to an atomic one',
+    name: 'every host step is allowed by the protocol and meets the reduction obligation',
     checks: ['RC', 'RED', 'HOST', 'JUDGE'],
   },
-  { name: 'input of strangers stops nobody', checks: ['SEC'] },
+  { name: 'unauthorized input stops no node', checks: ['SEC'] },
   { name: 'every step of the cluster keeps every invariant', checks: ['INV'] },
   { name: 'every step of the cluster refines the service', checks: ['REF'] },
-  { name: 'what clients are told is linearizable', checks: ['LIN'] },
-  { name: 'after the faults heal, what was asked for happens', checks: ['LIVE'] },
+  { name: 'the client history is linearizable', checks: ['LIN'] },
+  { name: 'requests complete after the faults heal', checks: ['LIVE'] },
 ];
 
 const evidenceBudget = 2000;
@@ -47,7 +47,7 @@ export class Runs {
   cases(): readonly SuiteCase[] {
     return [
       ...groups.map(({ name, checks }) => ({ name, run: () => this.#nothingFoundBy(checks) })),
-      { name: 'the runs reach what makes them worth something', run: () => this.#goalsReached() },
+      { name: 'the runs reach their coverage goals', run: () => this.#goalsReached() },
     ];
   }
 
@@ -55,7 +55,7 @@ export class Runs {
   regressionCase(run: Regression): SuiteCase {
     const faults = run.faults.length === faultNames.length ? '' : `, faults ${run.faults.join(' ') || 'none'}`;
     return {
-      name: `a run that failed once holds (seed ${run.seed}, ${run.steps} steps${faults})`,
+      name: `a run that once failed now passes (seed ${run.seed}, ${run.steps} steps${faults})`,
       run: () => this.passes(run),
     };
   }
@@ -64,7 +64,7 @@ export class Runs {
   async passes(options: RunOptions): Promise<void> {
     const { found, inconclusive } = await this.#run({ ...options, stepMsMax: this.#budget.stepMsMax });
     if (found !== undefined) throw this.#failure(options, found);
-    if (inconclusive !== undefined) throw new SuiteFailure(`seed ${options.seed} shows nothing: ${inconclusive}`);
+    if (inconclusive !== undefined) throw new SuiteFailure(`seed ${options.seed} is inconclusive: ${inconclusive}`);
   }
 
   /** The runs of all seeds: made once, when somebody first asks for them. */
@@ -91,7 +91,7 @@ export class Runs {
       if (found !== undefined && (checks as readonly string[]).includes(found.check))
         throw this.#failure(this.#optionsOf(seed), found);
       if (inconclusive !== undefined && checks.includes('LIN'))
-        throw new SuiteFailure(`seed ${seed} shows nothing: ${inconclusive}`);
+        throw new SuiteFailure(`seed ${seed} is inconclusive: ${inconclusive}`);
     }
   }
 
@@ -102,7 +102,7 @@ export class Runs {
     const unreached = goals.filter((goal) => results.every(({ reached }) => (reached[goal] ?? 0) === 0));
     if (unreached.length === 0) return;
     throw new SuiteFailure(
-      `${results.length} runs of ${this.#system} from seed ${this.#budget.seed} never reached: ${unreached.join(', ')}; ask for more runs or steps`,
+      `${results.length} runs of ${this.#system} from seed ${this.#budget.seed} never reached: ${unreached.join(', ')}; increase the runs or steps`,
     );
   }
 

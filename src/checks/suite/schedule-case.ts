@@ -15,7 +15,7 @@ const faultSets: fc.Arbitrary<readonly FaultName[]> = fc.subarray([...faultNames
 
 /** The case of `runs`. */
 export const scheduleCase = (runs: Runs, { seed, steps, scheduleRuns }: SuiteBudget): SuiteCase => ({
-  name: 'runs of any length under any set of faults hold',
+  name: 'runs of random length pass under random sets of faults',
   run: () =>
     fc.assert(
       fc.asyncProperty(

@@ -82,11 +82,13 @@ export class SeenParts<T extends SystemTypes> {
 
 /** `runs` are those of what `parts` watches. */
 export const partsCase = <T extends SystemTypes>(parts: SeenParts<T>, runs: Runs): SuiteCase => ({
-  name: "the judge of a host sees every part of the protocol's state",
+  name: 'the judge compares every part of the protocol state',
   run: async () => {
     await runs.all();
-    if (parts.altered.length === 0) throw new SuiteFailure('no run came to a state that has parts');
+    if (parts.altered.length === 0) throw new SuiteFailure('no run reached a state with parts to compare');
     if (parts.unseen.length > 0)
-      throw new SuiteFailure(`no component of the refinement sees these changes:\n${parts.unseen.join('\n')}`);
+      throw new SuiteFailure(
+        `no component of the abstraction function detects these changes:\n${parts.unseen.join('\n')}`,
+      );
   },
 });

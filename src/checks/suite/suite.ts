@@ -67,7 +67,7 @@ export const suiteOf = <T extends SystemTypes>(system: SimulatedSystem<T>, optio
     cases: [
       ...(regressions?.runs ?? []).map((run) => runs.regressionCase(run)),
       {
-        name: 'the checks report what is planted for them',
+        name: 'the checks pass their self-tests',
         run: async () => {
           const { silent, untried, violating } = await tryCanaries(system, simulate, { stepMsMax: budget.stepMsMax });
           // Every suite runs it first, so that there is no need to save it.

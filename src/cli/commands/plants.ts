@@ -103,7 +103,7 @@ const report = (rows: readonly Row[], system: string | undefined, flags: PlantsF
   };
   const lines = [
     rows.length === 0 ? 'No plant has changed since its seed was recorded.' : rowsTable(rows),
-    `${fields.caught} of ${fields.planted} bugs caught, ${fields.falseAlarms} false alarms in ${fields.controls} controls, ${fields.noticed} of ${fields.checkFaults} faults of checks noticed`,
+    `${fields.caught} of ${fields.planted} bugs caught, ${fields.falseAlarms} false alarms in ${fields.controls} controls, ${fields.noticed} of ${fields.checkFaults} checker faults detected`,
   ];
   process.stdout.write(`${lines.join('\n')}\n${advice(rows, system, flags)}`);
   const exitCode = rows.every((row) => row.asExpected) ? exitCodes.ok : exitCodes.violation;

@@ -85,7 +85,7 @@ export const tryInChild = (trial: Trial): Promise<TrialAnswer> =>
     });
     child.on('error', (error) => resolve({ failure: error.message }));
     child.once('close', (code, signal) =>
-      resolve(answer ?? { failure: errorIn(output) ?? `the process ended with ${signal ?? `exit code ${code}`}` }),
+      resolve(answer ?? { failure: errorIn(output) ?? `the process exited with ${signal ?? `exit code ${code}`}` }),
     );
     child.send(trial);
   });

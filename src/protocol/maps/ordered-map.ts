@@ -161,7 +161,7 @@ class Draft<V> implements OrderedDraft<V> {
   }
 
   private live(): Node<V> {
-    if (this.root === undefined) throw new Error('this draft of a map is finished: withMutations has returned');
+    if (this.root === undefined) throw new Error('this map draft cannot be used after withMutations has returned');
     return this.root;
   }
 }

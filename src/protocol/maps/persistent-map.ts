@@ -292,7 +292,7 @@ class Draft<K extends MapKey, V> implements MapDraft<K, V> {
   }
 
   private live(): Node<K, V> {
-    if (this.root === undefined) throw new Error('this draft of a map is finished: withMutations has returned');
+    if (this.root === undefined) throw new Error('this map draft cannot be used after withMutations has returned');
     return this.root;
   }
 }

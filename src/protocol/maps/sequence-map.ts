@@ -65,7 +65,7 @@ export class SequenceMap<V> extends MapValue<number, V> {
 
   /** The map without its `count` first values, which it must have: else it throws. */
   dropped(count: number): SequenceMap<V> {
-    if (count > this.size) throw new RangeError(`${count} values cannot be dropped of ${this.size}`);
+    if (count > this.size) throw new RangeError(`cannot drop ${count} of ${this.size} values`);
     const { next } = this;
     const first = this.first + count;
     if (first === next) return new SequenceMap(first, next, []);

@@ -30,7 +30,7 @@ export const unsupported = (value: unknown): UnsupportedValue => {
   const name = typeof value === 'object' ? (value?.constructor?.name ?? 'object') : typeof value;
   const instead = name === 'Map' || name === 'Set' ? ' Use PersistentMap.' : '';
   return new UnsupportedValue(
-    `a value of type ${name} is no protocol value: these are primitives, Uint8Array, arrays, plain objects, PersistentMap and OrderedMap.${instead}`,
+    `a value of type ${name} cannot be part of a protocol state. Use primitives, Uint8Array, arrays, plain objects, PersistentMap or OrderedMap.${instead}`,
   );
 };
 

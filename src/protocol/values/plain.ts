@@ -72,14 +72,14 @@ const read = (plain: unknown, depth: number): Result => {
     const items = readAll(Object.values(plain), depth);
     return E.isLeft(items) ? items : E.right(Object.fromEntries(keys.map((k, i) => [k, items.right[i]])));
   }
-  if (keys.length > 1) return E.left(`${JSON.stringify(key)} beside other keys`);
+  if (keys.length > 1) return E.left(`${JSON.stringify(key)} together with other keys`);
   return readTagged(key, (plain as Readonly<Record<string, unknown>>)[key], depth);
 };
 
 const readPrimitive = (plain: unknown): Result =>
   plain === null || typeof plain === 'string' || typeof plain === 'boolean' || Number.isFinite(plain)
     ? E.right(plain)
-    : E.left(`a ${typeof plain} that JSON does not have`);
+    : E.left(`a ${typeof plain}, which JSON cannot represent`);
 
 const readAll = (items: readonly unknown[], depth: number): E.Either<string, unknown[]> => {
   const values: unknown[] = [];
@@ -151,7 +151,7 @@ const readPairs = (
   const seen = new Set<unknown>();
   const pairs: [MapKey, unknown][] = [];
   for (const pair of body as readonly unknown[]) {
-    if (!Array.isArray(pair) || pair.length !== 2 || !isKey(pair[0])) return E.left('a pair without a proper key');
+    if (!Array.isArray(pair) || pair.length !== 2 || !isKey(pair[0])) return E.left('a pair with an invalid key');
     if (seen.has(pair[0])) return E.left('a key that occurs twice');
     seen.add(pair[0]);
     const value = read(pair[1], depth - 1);

@@ -95,7 +95,7 @@ export const readNodeTrace = (parsed: unknown): E.Either<string, NodeTrace> => {
   const { version } = parsed;
   if (version !== 1 && version !== nodeTraceVersion)
     return E.left(
-      `it is a node trace of version ${JSON.stringify(version)}, and this build reads versions 1 and ${nodeTraceVersion}: open it with the release that wrote it`,
+      `it is a version ${JSON.stringify(version)} node trace, but this build reads versions 1 and ${nodeTraceVersion}: open it with the release that wrote it`,
     );
   const file = traceFile.decode(version === 1 ? upgradeTraceV1(parsed) : parsed);
   return E.isRight(file) ? file : E.left(`it is a damaged node trace: ${fieldError(file.left)}`);
@@ -123,7 +123,7 @@ export const replayNodeTrace = async <T extends HostTypes>(
 ): Promise<E.Either<string, Replayed>> => {
   if (trace.configuration !== firstConfiguration)
     return E.left(
-      `the trace has steps of configuration ${trace.configuration}, and only those of configuration ${firstConfiguration} can be judged`,
+      `the trace has steps of configuration ${trace.configuration}, but only configuration ${firstConfiguration} can be checked`,
     );
   const configured = await constantsFor(clusterIn(trace.cluster), 'judge');
   if (E.isLeft(configured)) return E.left(`the trace's cluster is not valid: ${configured.left.join('; ')}`);
@@ -142,6 +142,6 @@ export const replayNodeTrace = async <T extends HostTypes>(
     return E.right({ passed: trace.steps.length, steps: trace.steps.length, violation: undefined });
   } catch (error) {
     // A file of another shape inside: whatever the protocol trips over, it is not a trace of this system.
-    return E.left(`the trace does not fit the system: ${error instanceof Error ? error.message : String(error)}`);
+    return E.left(`the trace does not match the system: ${error instanceof Error ? error.message : String(error)}`);
   }
 };

@@ -106,7 +106,7 @@ export class ProtocolRunner<C, S, M> implements Host<M, ActionRecord> {
 
   #take(io: Io<M>, packet: Packet<M>, from: From): void {
     if (this.#protocol.namesFor(packet).some((name) => this.#try(io, name, packet, from))) return;
-    throw new Error(`no action of ${this.#protocol.name} may consume a packet, nor ignore it`);
+    throw new Error(`no action of ${this.#protocol.name} can consume or ignore a packet`);
   }
 
   #try(io: Io<M>, action: string, packet: Packet<M> | undefined, from: From): boolean {

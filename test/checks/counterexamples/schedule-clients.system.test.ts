@@ -132,7 +132,7 @@ describe('a history that is not linearizable', () => {
   it('is refused where the system has no clients that could be asked', async () => {
     const { scheduledClients: _, ...mute } = forgetfulRsm;
     const refused = await counterexamplesOf(mute, plainIronrsm).replay(file);
-    expect(E.isLeft(refused) && refused.left).toMatch(/clients of the system record no history/);
+    expect(E.isLeft(refused) && refused.left).toMatch(/this system's clients record none/);
     const whole = made(await counterexamplesOf(mute).make(run(seed), unshrunk)).counterexample;
     expect(whole.schedule).toBeNull();
   });
@@ -142,7 +142,7 @@ describe('a history that is not linearizable', () => {
     expect(shown.found?.at).toBe(shown.steps.length - 1);
     const page = htmlOf(shown, facts);
     expect(page).toMatch(/<pre>The first \d+ operations/);
-    expect(page).toContain("With this answer the clients' history has no order");
+    expect(page).toContain('This reply makes the client history non-linearizable');
     expect(page).not.toContain('\\u000a');
     expect(page).toMatch(/class="event[^"]* fails"/);
     const last = shivizOf(shown).trimEnd().split('\n').at(-1);
@@ -272,7 +272,7 @@ describe('a run without progress', () => {
     expect(leftOut + shown.steps.length).toBe(small.kept.steps);
     const page = htmlOf(shown, facts);
     expect(page).toContain('to hold the lock again');
-    expect(page).toContain('Here the bound ends');
+    expect(page).toContain('The liveness bound expires here');
     expect(page).toMatch(/steps of the run are shown, and the faults healed after step \d+/);
     expect(shivizOf(shown).trimEnd()).toMatch(/VIOLATION LIVE NO_PROGRESS: .*$/);
     const { states } = JSON.parse(itfOf(shown, 'x')) as { readonly states: readonly unknown[] };

@@ -98,7 +98,7 @@ describe('a counterexample', () => {
     const fixed = counterexamplesOf(lockSimulation, plainLock);
     expect(await fixed.replay(file)).toMatchObject(E.right({ same: false, found: undefined, partedAt: undefined }));
     expect(await fixed.make(run(file.run.seed), unshrunk)).toEqual(
-      E.left(`seed ${file.run.seed} shows no violation when it is run again`),
+      E.left(`seed ${file.run.seed} did not reproduce the violation`),
     );
   });
 
@@ -111,11 +111,15 @@ describe('a counterexample', () => {
   });
 
   it.each([
-    ['another format', (t: string) => t.replace('ironkeel-counterexample', 'itf'), /not of the format/],
+    [
+      'another format',
+      (t: string) => t.replace('ironkeel-counterexample', 'itf'),
+      /not in the ironkeel-counterexample format/,
+    ],
     [
       'another version',
       (t: string) => t.replace('"version": 2', '"version": 1'),
-      /version 1, and this program reads 2/,
+      /version 1 counterexample, but this release reads versions 2/,
     ],
     ['a field that is missing', (t: string) => t.replace('"schedule"', '"steps"'), /damaged/],
     [
@@ -159,7 +163,7 @@ describe('a counterexample', () => {
     const nodes = cluster.nodes.map(({ id, address }) => ({ id, address: String(address) }));
     const mixed = { ...file, cluster: { nodes, application: 'kv', parameters: { ...cluster.parameters } } };
     const refused = await rsmCounterexamples.replay(mixed);
-    expect(E.isLeft(refused) && refused.left).toMatch(/step \d+ receives what is no message of the system/);
+    expect(E.isLeft(refused) && refused.left).toMatch(/step \d+ receives a value that is not a message of this system/);
   });
 
   const drawnRsm = async () => {
@@ -174,7 +178,7 @@ describe('a counterexample', () => {
     expect(drawn.cluster).toBeNull();
     expect(await undescribed.replay(drawn)).toMatchObject(E.right({ same: true }));
     expect(await undescribed.replay(file)).toEqual(
-      E.left('the system cannot make a cluster from the constants in the file'),
+      E.left('the system cannot build a cluster from the constants in the file'),
     );
   });
 });

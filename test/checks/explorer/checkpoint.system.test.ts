@@ -181,11 +181,14 @@ describe('an exploration that goes on from a file', () => {
     ]) {
       const resumed = resume();
       await expect(resumed).rejects.toThrow(ExploreRefusal);
-      await expect(resumed).rejects.toThrow(/within other bounds than (numbers|counter) has now: start anew\.$/);
+      await expect(resumed).rejects.toThrow(
+        /with different bounds than (numbers|counter) has now: start a new search\.$/,
+      );
     }
   });
 
-  const elsewhere = /^a step leads elsewhere when it is executed again: if the model has changed .* start anew$/;
+  const elsewhere =
+    /^the model is not deterministic: a step led to a different state when it was repeated: if the model has changed .* start anew$/;
 
   it.each<[string, Partial<StateModel<number, Up>>]>([
     [
@@ -220,10 +223,10 @@ describe('an exploration that goes on from a file', () => {
     const damaged = Buffer.from(bytes);
     damaged[damaged.length - 40] = (damaged.at(-40) as number) ^ 1;
     const cases: readonly [Buffer | string, RegExp][] = [
-      [bytes.subarray(0, -9), /is a checkpoint that is cut off or damaged/],
-      [damaged, /is a checkpoint that is cut off or damaged/],
-      ['{"format":"something else"}', /is no checkpoint of an exploration/],
-      ['', /is no checkpoint of an exploration/],
+      [bytes.subarray(0, -9), /is a truncated or damaged checkpoint/],
+      [damaged, /is a truncated or damaged checkpoint/],
+      ['{"format":"something else"}', /is not a model checker checkpoint/],
+      ['', /is not a model checker checkpoint/],
     ];
     for (const [contents, words] of cases) {
       writeFileSync(join(folder, 'bad'), contents);
@@ -232,10 +235,7 @@ describe('an exploration that goes on from a file', () => {
       await expect(resumed).rejects.toThrow(words);
     }
     const otherwise: readonly [() => Promise<unknown>, RegExp][] = [
-      [
-        () => explore(twoPhaseCommit(5), { resume: file }),
-        /holds an exploration of two-phase-commit with 4 .*, and not of/,
-      ],
+      [() => explore(twoPhaseCommit(5), { resume: file }), /is a checkpoint of two-phase-commit with 4 .*, not of/],
       [() => explore(twoPhaseCommit(4), { resume: file, symmetry: true }), /was explored without symmetry/],
       [() => explore(twoPhaseCommit(4), { resume: join(folder, 'none') }), /cannot be read \(Error: ENOENT/],
       [

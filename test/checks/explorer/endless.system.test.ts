@@ -62,7 +62,7 @@ it.each([
   ['the action up from the state {n: 0} returned a promise', { next: async () => ({ n: 1 }) }],
   ['a step from the state {n: 0} returned a promise', { successors: async () => undefined }],
   [
-    'a promise: leave out async in the state {n: 0}',
+    'it returned a promise; remove async in the state {n: 0}',
     { properties: [leadsTo('q', () => true, (async () => false) as never)] },
   ],
 ])('a model that returns a promise is told with the state: %s', async (words, parts) => {

@@ -51,7 +51,7 @@ describe('a model at fault', () => {
     expectFault(
       await explore(counter({ next: () => ({ n: calls++ % 7 }) })),
       'not-deterministic',
-      /two executions of the steps/,
+      /gave different successors/,
     );
   });
 
@@ -69,12 +69,16 @@ describe('a model at fault', () => {
       return state.n < 5 ? { n: state.n + 1, log: [] } : undefined;
     };
     const init = () => [{ n: 0, log: [] }];
-    expectFault(await explore(counter({ init, next })), 'not-deterministic', /changes states in place/);
+    expectFault(await explore(counter({ init, next })), 'not-deterministic', /modified a state in place/);
   });
 
   it('whose states are no values is told', async () => {
     const next = ({ n }: Counter) => ({ n: n + 1, seen: new Set([n]) });
-    expectFault(await explore(counter({ next })), 'not-serializable', /a value of type Set is no protocol value/);
+    expectFault(
+      await explore(counter({ next })),
+      'not-serializable',
+      /a value of type Set cannot be part of a protocol state/,
+    );
     expectFault(await explore(counter({ init: () => [1.5] })), 'not-serializable', /a natural number/);
     const mixed = { init: () => [1, { n: 0 }] };
     expectFault(await explore(counter(mixed)), 'not-serializable', /a number as their key and others do not/);
@@ -92,7 +96,7 @@ describe('a model at fault', () => {
     );
     expectFault(await explore(counter({ key: fail })), 'threw', /its key threw Error: broken/);
     const symmetric = await explore(counter({ canonical: fail }), { symmetry: true });
-    expectFault(symmetric, 'threw', /the state that stands for it threw Error: broken/);
+    expectFault(symmetric, 'threw', /computing its canonical form threw Error: broken/);
   });
 
   it('whose states cannot be shown is explored, and its violation told without them', async () => {
@@ -117,7 +121,7 @@ describe('a model at fault', () => {
 
   it('whose property returns a promise is told, and does not hold for it', async () => {
     const properties = [always<Counter>('later', (async () => true) as unknown as () => boolean)];
-    expectFault(await explore(counter({ properties })), 'threw', /"later" threw .*a promise: leave out async/);
+    expectFault(await explore(counter({ properties })), 'threw', /"later" threw .*it returned a promise; remove async/);
   });
 
   it('without an initial state is told', async () => {

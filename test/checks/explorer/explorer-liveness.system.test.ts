@@ -241,7 +241,7 @@ describe('leads-to', () => {
     const model = graph([[0, 1]], is(0), is(1), { canonical: (s) => s });
     await expect(explore(model, { symmetry: true })).rejects.toThrow(ExploreRefusal);
     await expect(explore(model, { symmetry: true })).rejects.toThrow(
-      /Symmetry cannot be used with the leads-to property/,
+      /Symmetry reduction cannot be used with the leads-to property/,
     );
   });
 
@@ -281,7 +281,7 @@ describe('leads-to', () => {
     expect(refuted).toMatchObject({
       code: 'LEADS_TO',
       loopFrom: 0,
-      evidence: { missed: 'deliver would lead towards the goal in state 1, but it cannot be taken in state 0' },
+      evidence: { missed: 'deliver would lead towards the goal in state 1, but it is disabled in state 0' },
     });
     expect(await shape(channel((action) => (action === 'deliver' ? 'strong' : action === 'send')))).toEqual([]);
   });
@@ -289,7 +289,7 @@ describe('leads-to', () => {
   it('says that nothing asks for the step that would lead on, or that there is none', async () => {
     const unfair = await explore(graph([[0, 1, 'repair']], is(0), is(1), { fair: () => false }));
     expect(unfair.found[0]?.evidence.missed).toBe(
-      'repair would lead towards the goal in state 0, but no fairness asks for it',
+      'repair would lead towards the goal in state 0, but no fairness condition requires it',
     );
     const lost = await explore(graph([[0, 1]], is(0), is(9)));
     expect(lost.found[0]?.evidence).not.toHaveProperty('missed');
@@ -451,7 +451,7 @@ describe('leads-to within bounds', () => {
 
   it('says of what was never reached that it was not within them', async () => {
     const { found } = await explore(graph([[0, 1]], is(1), is(1), { within: is(0) }));
-    expect(found).toMatchObject([{ evidence: { why: 'no state within the bounds has its premise' } }]);
+    expect(found).toMatchObject([{ evidence: { why: 'no state within the bounds satisfies its premise' } }]);
   });
 });
 

@@ -70,7 +70,7 @@ describe('fairness', () => {
   it('says in one sentence that actions cannot be told apart', async () => {
     const odd = (): readonly Deliver[] => [{ tag: 'deliver', to: 0, ...{ when: new Date(0) } }];
     const { fault } = await explore(deliveries(odd));
-    expect(fault?.sentence).toMatch(/^an action cannot be told from others: .*type Date/);
+    expect(fault?.sentence).toMatch(/^an action cannot be fingerprinted: .*type Date/);
   });
 });
 

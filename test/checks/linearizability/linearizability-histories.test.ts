@@ -145,7 +145,7 @@ describe("Porcupine's key-value files", () => {
 
   it('are refused where an answer is about another key', () => {
     const text = `${event(0, 'invoke', 'get', '1', 'nil')}\n${event(0, 'ok', 'get', '2', '""')}`;
-    expect(refusal(text, 'kv')).toBe('2: the answer is about key 2, and the call about 1');
+    expect(refusal(text, 'kv')).toBe('2: the reply is for key 2, but the call was for 1');
   });
 });
 
@@ -164,7 +164,7 @@ describe('histories in maps and log lines that cannot be read', () => {
     ['is nested without end', '{'.repeat(1e5), '1: lists and maps are nested more than 256 deep'],
     ['holds something else', `${invoke}\n42`, '2: found a number; expected an event, which is a map'],
     ['lacks a field', '{:type :invoke, :f :read}', '1: the map has no :process'],
-    ['has a foreign type', `${invoke}\n${edn(0, 'maybe', 'read', 'nil')}`, /^2: :type is :invoke, .* not :maybe$/],
+    ['has a foreign type', `${invoke}\n${edn(0, 'maybe', 'read', 'nil')}`, /^2: :type must be :invoke, .* not :maybe$/],
     ['returns without a call', `\n${edn(4, 'ok', 'read', '1')}`, '2: process 4 returns without a call'],
     ['calls twice', `${invoke}\n${invoke}`, '2: process 0 calls again before its call of line 1 returned'],
     ['returns from another', `${invoke}\n${edn(0, 'ok', 'write', '1')}`, /^2: process 0 returns from write/],
@@ -207,26 +207,30 @@ describe("Ironkeel's JSON", () => {
     [
       'is foreign',
       '{"name": "ironkeel"}',
-      '1: the file is JSON, and neither of the format "ironkeel-history" nor a list of operations',
+      '1: the file is JSON, but is neither in the "ironkeel-history" format nor a list of operations',
     ],
     [
       'is a list',
       '[1, 2]',
-      '1: the file is JSON, and neither of the format "ironkeel-history" nor a list of operations',
+      '1: the file is JSON, but is neither in the "ironkeel-history" format nor a list of operations',
     ],
-    ['is of another version', file(set, '"version": 2'), /^1: the file is of version 2/],
-    ['is of no version', file(set, '"model": "kv"'), /^1: the file is of version undefined/],
+    ['is of another version', file(set, '"version": 2'), /^1: the file has version 2/],
+    ['is of no version', file(set, '"model": "kv"'), /^1: the file has version undefined/],
     ['has no operations', file(''), '-: the history holds no operations'],
-    ['has no list', '{"format":"ironkeel-history","version":1}', '1: "operations" is a list'],
-    ['names no client', file(`${set},\n{"op":"get","call":1}`), '3: an operation names its client'],
-    ['has no time', file('{"client":1,"op":"get"}'), '2: "call" is the time of the call'],
+    ['has no list', '{"format":"ironkeel-history","version":1}', '1: "operations" must be a list'],
+    ['names no client', file(`${set},\n{"op":"get","call":1}`), '3: an operation must name its client'],
+    ['has no time', file('{"client":1,"op":"get"}'), '2: "call" must be the time of the call'],
     [
       'returns before its call',
       file(get.replace('"return":4', '"return":2')),
       /^2: the operation returns at 2, before/,
     ],
-    ['is ok and never returned', file(get.replace('"return":4', '"return":null')), /^2: .* ok has a time of return$/],
-    ['has another outcome', file(get.replace('ok', 'fine')), '2: "outcome" is ok, fail or unknown'],
+    [
+      'is ok and never returned',
+      file(get.replace('"return":4', '"return":null')),
+      /^2: .* ok must have a return time$/,
+    ],
+    ['has another outcome', file(get.replace('ok', 'fine')), '2: "outcome" must be ok, fail or unknown'],
     ['has another result', file(get.replace('"[{\\"1"', '[]')), /^2: "result" is/],
     ['lacks a key', file(get.replace('"key":"x",', '')), '2: get needs a key'],
     [
@@ -271,13 +275,13 @@ describe('a recorder', () => {
     expect(answerOf(text, 'kv')).toBe('linearizable');
     expect(judgeRecorded('kv', recorder)).toMatchObject({ answer: 'linearizable' });
     expect(() => recorder.returned(never, 1)).not.toThrow();
-    expect(() => recorder.returned(never, 1)).toThrow('not under way');
+    expect(() => recorder.returned(never, 1)).toThrow('not in flight');
   });
 
   it('refuses a second call of a client that waits', () => {
     const recorder = new HistoryRecorder<Call, Result>(() => 0);
     recorder.call('a', call('get'));
-    expect(() => recorder.call('a', call('get'))).toThrow('client a has a call under way');
+    expect(() => recorder.call('a', call('get'))).toThrow('client a already has a call in flight');
   });
 
   it('gives a violation with a picture, or with what answer makes no sense', () => {
@@ -292,7 +296,7 @@ describe('a recorder', () => {
     foreign.returned(foreign.call('a', call('get')), { error: 'a reply to something else' });
     expect(judgeRecorded('kv', foreign)).toMatchObject({
       answer: 'not',
-      violation: { evidence: { why: 'get cannot be answered with an error' } },
+      violation: { evidence: { why: 'get cannot return an error' } },
     });
   });
 });

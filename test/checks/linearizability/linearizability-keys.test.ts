@@ -72,7 +72,7 @@ describe('a history of independent keys', () => {
   it('has to be told where nothing shows it, or where what it shows is wrong', () => {
     const completed = [pair('write', '[0 3]'), pair('write', '[1 4]'), pair('read', '[0 3]')];
     expect(answerOf(completed, 'register')).toMatch(
-      /^5: every value is a vector of two, .* say --keyed or --no-keyed$/,
+      /^5: every value is a two-element vector, .* use --keyed or --no-keyed$/,
     );
     expect(answerOf(completed, 'register', { keyed: true })).toBe('linearizable');
     expect(answerOf(completed, 'register', { keyed: false })).toBe('not');
@@ -81,13 +81,13 @@ describe('a history of independent keys', () => {
 
   it('is refused where a value names no key, or another than its call', () => {
     expect(answerOf([...written, pair('read', 'nil', '3')], 'register')).toMatch(
-      /^7: the value nil is no \[key value\]/,
+      /^7: the value nil is not a \[key value\]/,
     );
     expect(answerOf([...written, pair('read', '[0 nil]', '3')], 'register')).toMatch(
-      /^8: the value 3 is no \[key value/,
+      /^8: the value 3 is not a \[key value/,
     );
     expect(answerOf([...written, pair('read', '[0 nil]', '[1 4]')], 'register')).toBe(
-      '8: the answer is about key 1, and the call about 0',
+      '8: the reply is for key 1, but the call was for 0',
     );
     // What timed out says nothing of its key.
     const info = [event('invoke', 'read', '[0 nil]'), event('info', 'read', ':timed-out')];
@@ -140,9 +140,9 @@ describe('a history without anything around it', () => {
 
   it('is refused with the line of what is wrong', () => {
     expect(answerOf([...own, '{"client":"a"'], 'register')).toMatch(/^4: found the end of the file; .* truncated/);
-    expect(answerOf([...own, '{"client":"a"}'], 'register')).toBe('4: an operation has a name, "op"');
+    expect(answerOf([...own, '{"client":"a"}'], 'register')).toBe('4: an operation must have a name in "op"');
     expect(answerOf(`[${[...own, '{"client":"a"}'].join(',\n')}]`, 'register')).toBe(
-      '4: an operation has a name, "op"',
+      '4: an operation must have a name in "op"',
     );
     expect(answerOf([...jepsen, '{"process":0}'], 'register')).toBe('8: the map has no :type');
     expect(answerOf([...jepsen, told('ok', 'read', 1, '0')], 'register')).toBe('8: process 0 returns without a call');

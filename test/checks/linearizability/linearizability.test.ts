@@ -314,9 +314,9 @@ describe('an explanation', () => {
       line: call + 1,
     }));
     expect(explanationLines(shown, explanation)).toEqual([
-      'The first 4 operations up to the return of read() -> 1 of client c (line 6) have no order that the model allows.',
-      'With that answer still open they have one.',
-      '3 operations can be placed; the state then is 2, and what does not fit is read() -> 1 of client c (line 6).',
+      'The first 4 operations up to the return of read() -> 1 of client c (line 6) cannot be linearized.',
+      'They can be if that operation is treated as still pending.',
+      '3 operations can be linearized; the state is then 2, which does not allow read() -> 1 of client c (line 6).',
       '',
       '1  client a  write(1) -> ok  |--|',
       '2  client b  write(2) -> ok        |-------------->',

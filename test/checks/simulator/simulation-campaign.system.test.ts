@@ -180,7 +180,7 @@ describe('canaries', () => {
       },
     });
     expect((await agreeing.tryCanaries()).silent).toEqual([
-      'a history that is not linearizable was planted, and the checks reported nothing.',
+      'a history that is not linearizable was planted, but the checks reported nothing.',
     ]);
     await expect(campaign(agreeing, options())).rejects.toThrow(SilentCanaries);
   });
@@ -191,7 +191,7 @@ describe('canaries', () => {
       return result.found?.code === 'NO_PROGRESS' ? { ...result, found: undefined } : result;
     };
     expect((await tryCanaries(lockSimulation, patient as typeof simulate)).silent).toEqual([
-      'a goal that is never reached was planted, and the checks reported nothing.',
+      'a goal that is never reached was planted, but the checks reported nothing.',
     ]);
   });
 });

@@ -43,9 +43,7 @@ describe('a step without an end', () => {
       const patient = { ...run, runs: 3, stepMsMax: 600_000, timeLimitMs: 2_500 };
       const { complete, givenUpIn } = await campaign(simulationOf(stuck), patient);
       expect(complete).toBe(false);
-      expect(givenUpIn).toEqual([
-        expect.stringMatching(/^seed \d+, where step \d+ of 10\.0\.0\.1:7000 had gone on for/),
-      ]);
+      expect(givenUpIn).toEqual([expect.stringMatching(/^seed \d+, where step \d+ of 10\.0\.0\.1:7000 had run for/)]);
     });
 
   it('is not believed at once: a machine that slept looks the same', async () => {
@@ -119,9 +117,9 @@ describe('a step without an end', () => {
       const { cases } = suiteOf(system, { codecRuns: 10, stepMsMax: 1_000 });
       const failure = (name: string) => Promise.resolve().then(cases.find((one) => one.name.startsWith(name))?.run);
       await expect(failure('every host starts')).rejects.toThrow(
-        '10.0.0.1:7000 of cluster 1 is not in its first state',
+        '10.0.0.1:7000 of cluster 1 has not reached its initial state',
       );
-      await expect(failure('every message')).rejects.toThrow('the codec of counter is still at work after 1 s');
+      await expect(failure('every message')).rejects.toThrow('the codec of counter is still running after 1 s');
     });
 
   if (isCampaign)
@@ -134,8 +132,8 @@ describe('a step without an end', () => {
           .catch((error: Error) => failures.set(name, error.message));
       }
       const told = /^HOST HOST_ENDLESS in seed 1, step \d+ of 10\.0\.0\.1:7000/;
-      expect(failures.get('the checks report what is planted for them')).toMatch(told);
-      const steps = 'every step of every host is one that the protocol allows, and can be reduced to an atomic one';
+      expect(failures.get('the checks pass their self-tests')).toMatch(told);
+      const steps = 'every host step is allowed by the protocol and meets the reduction obligation';
       expect(failures.get(steps)).toMatch(told);
     });
 });

@@ -88,7 +88,7 @@ describe('a system that does little', () => {
   it('leaves open what no canary could try, and blames no check', async () => {
     const { untried, found } = await campaignOf(counterSystem({ quiet: () => true }), { faults: [] });
     expect(found).toEqual([]);
-    expect(untried).toContainEqual(expect.stringContaining('a host that loses what it sends could not be tried'));
+    expect(untried).toContainEqual(expect.stringContaining('a host that loses what it sends could not be tested'));
   });
 
   it('is no excuse for a judge that compares nothing', async () => {

@@ -48,9 +48,9 @@ const withHost = (change: (host: LockHost) => LockHost): LockSimulation => ({
 /** A host whose lock never leaves it: it forgets that its time has come. */
 const neverGrants = withHost((host) => Object.defineProperty(host, 'dueMs', { get: () => 0, set: () => undefined }));
 
-const steps = 'every step of every host is one that the protocol allows, and can be reduced to an atomic one';
-const init = "every host starts in the protocol's first state";
-const drawn = 'runs of any length under any set of faults hold';
+const steps = 'every host step is allowed by the protocol and meets the reduction obligation';
+const init = "every host starts in the protocol's initial state";
+const drawn = 'runs of random length pass under random sets of faults';
 
 describe('the refinement suite', () => {
   it('has the seed in its title', () => {
@@ -92,8 +92,8 @@ describe('the refinement suite', () => {
       },
     };
     const failed = [...(await failuresOf(forgetful, {}, /messages? of lock/)).keys()];
-    expect(failed).toContain('every message of lock comes back from its bytes');
-    expect(failed).toContain('two messages of lock have the same bytes only if they are equal');
+    expect(failed).toContain('every message of lock survives encoding and decoding');
+    expect(failed).toContain('different messages of lock have different encodings');
   });
 
   it('fails on a codec that throws on garbage', async () => {
@@ -109,7 +109,7 @@ describe('the refinement suite', () => {
       },
     };
     const throwing: LockSimulation = { ...lockSimulation, definition: { ...lockSimulation.definition, refinement } };
-    const name = 'bytes that are no message of lock are refused without an exception, and others have one form';
+    const name = 'the codec of lock rejects invalid bytes without throwing, and each message has one encoding';
     expect((await failuresOf(throwing, { codecRuns: 500 }, /no message of lock/)).get(name)).toContain('no bytes');
   });
 
@@ -120,15 +120,13 @@ describe('the refinement suite', () => {
       ...lockSimulation,
       definition: { ...lockSimulation.definition, refinement: { ...refinement, components } },
     });
-    expect(failures.get("the judge of a host sees every part of the protocol's state")).toContain(
-      'epoch: another value',
-    );
+    expect(failures.get('the judge compares every part of the protocol state')).toContain('epoch: another value');
   });
 
   it('fails on a goal that no run reached', async () => {
     const vacuous: LockSimulation = { ...lockSimulation, goals: [...lockSimulation.goals, 'a blue moon'] };
     const failures = await failuresOf(vacuous, {}, /worth something/);
-    expect(failures.get('the runs reach what makes them worth something')).toMatch(/never reached: .*a blue moon/);
+    expect(failures.get('the runs reach their coverage goals')).toMatch(/never reached: .*a blue moon/);
   });
 
   it('fails on a system that stops after the faults heal', async () => {
@@ -139,9 +137,9 @@ describe('the refinement suite', () => {
         progress: () => ({ withinSteps: 5, withinMs: 100, reached: () => false, waitingFor: () => ['a miracle'] }),
       }),
     };
-    expect(
-      (await failuresOf(waits, {}, /faults heal/)).get('after the faults heal, what was asked for happens'),
-    ).toContain('a miracle');
+    expect((await failuresOf(waits, {}, /faults heal/)).get('requests complete after the faults heal')).toContain(
+      'a miracle',
+    );
   });
 });
 
@@ -152,7 +150,7 @@ describe('the file of regressions', () => {
     const file = JSON.parse(readFileSync(path, 'utf8')) as { readonly runs: readonly { readonly seed: number }[] };
     expect(file.runs.filter((run) => run.seed === 7)).toHaveLength(1);
     const [first] = suiteOf(lockSimulation, { ...budget, regressions: path }).cases;
-    expect(first?.name).toContain('a run that failed once holds (seed 7');
+    expect(first?.name).toContain('a run that once failed now passes (seed 7');
     await first?.run();
     const [broken] = suiteOf(neverGrants, { ...budget, regressions: path }).cases;
     await expect(broken?.run()).rejects.toThrow('STATE_MISMATCH');
@@ -167,8 +165,8 @@ describe('the file of regressions', () => {
   it('must be one', () => {
     const path = join(folder, 'other.json');
     writeFileSync(path, '{"format":"ironkeel-regressions","version":2,"runs":[]}');
-    expect(() => suiteOf(lockSimulation, { regressions: path })).toThrow(/no list of regressions of version 1/);
+    expect(() => suiteOf(lockSimulation, { regressions: path })).toThrow(/not a version 1 regressions file/);
     writeFileSync(path, '{"format');
-    expect(() => suiteOf(lockSimulation, { regressions: path })).toThrow(/no list of regressions/);
+    expect(() => suiteOf(lockSimulation, { regressions: path })).toThrow(/not a valid regressions file/);
   });
 });

@@ -32,7 +32,7 @@ const linesBox = (picture: unknown): string =>
   Array.isArray(picture) ? `<pre>${picture.map((line) => escapeHtml(text(line))).join('\n')}</pre>` : '';
 
 const released = ({ stoppedBeforeRelease }: FoundInSchedule): string =>
-  stoppedBeforeRelease === true ? ' · the node was stopped, and nothing of the step left it' : '';
+  stoppedBeforeRelease === true ? ' · the node was stopped before any packet of the step was sent' : '';
 
 const text = (value: unknown): string => (typeof value === 'string' ? value : showValue(value, budget));
 
@@ -104,9 +104,9 @@ ${done}
 const failureWords = ({ found }: ShownExecution): string => {
   switch (found?.check) {
     case 'LIN':
-      return "With this answer the clients' history has no order";
+      return 'This reply makes the client history non-linearizable';
     case 'LIVE':
-      return 'Here the bound ends';
+      return 'The liveness bound expires here';
     default:
       return 'This step fails';
   }
@@ -120,7 +120,7 @@ const refusedByNode = ({ decode }: ShownExecution, { step }: Shown): string => {
   const sends = (step.watched?.events ?? []).flatMap((event) =>
     event.tag === 'send' ? [{ where: event.target as string, message: decode(event.bytes) }] : [],
   );
-  return `<h3>what the host says it did</h3>${list(actions)}<h3>wanted to send, and did not</h3>${list(grouped(sends))}`;
+  return `<h3>actions that the host recorded</h3>${list(actions)}<h3>packets that were withheld</h3>${list(grouped(sends))}`;
 };
 
 /** What the protocol did and sent. */

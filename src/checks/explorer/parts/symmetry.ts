@@ -37,7 +37,7 @@ const renamed = (part: unknown, names: ReadonlyMap<unknown, unknown>): unknown =
 export const symmetrySets = (...sets: readonly Names[]): (<S>(state: S) => S) => {
   const names = sets.flat();
   const twice = names.find((name, i) => names.indexOf(name) < i);
-  if (twice !== undefined) throw new Error(`"${twice}" stands twice in the symmetry sets: name it once`);
+  if (twice !== undefined) throw new Error(`"${twice}" appears twice in the symmetry sets: list it once`);
   const renamings = sets
     .map(permutationsOf)
     .reduce((heads, tails) => heads.flatMap((head) => tails.map((tail) => [...head, ...tail])), [[]])

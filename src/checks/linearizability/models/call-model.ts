@@ -41,7 +41,7 @@ const wrongCall = (call: Call, shape: CallShape): string | undefined => {
   const { length } = call.args;
   if (length < min || length > max) {
     const range = min === max ? `${min}` : `${min} to ${max}`;
-    return `${call.op} takes ${range} argument${max === 1 ? '' : 's'}, and not ${length}`;
+    return `${call.op} takes ${range} argument${max === 1 ? '' : 's'}, not ${length}`;
   }
   if (shape.keyed === true && call.key === undefined) return `${call.op} needs a key`;
   return shape.wrong?.(call.args);
@@ -49,10 +49,9 @@ const wrongCall = (call: Call, shape: CallShape): string | undefined => {
 
 /** A result in the form that the model compares; `Left` where it cannot be one. */
 const readResult = (op: string, result: Result, shape: CallShape): E.Either<string, Result> => {
-  if (isError(result))
-    return shape.refusable === true ? E.right(result) : E.left(`${op} cannot be answered with an error`);
+  if (isError(result)) return shape.refusable === true ? E.right(result) : E.left(`${op} cannot return an error`);
   const wrong = (what: string): E.Either<string, never> =>
-    E.left(`${op} is answered with ${what}, and not with ${valueText(result)}`);
+    E.left(`${op} must return ${what}, not ${valueText(result)}`);
   switch (shape.result) {
     case 'ack':
       return E.right(null);
@@ -73,7 +72,7 @@ export const readerOf =
     const table: Readonly<Record<string, CallShape>> = shapes;
     const shape = Object.hasOwn(table, call.op) ? table[call.op] : undefined;
     if (shape === undefined)
-      return E.left(`the model ${model} knows ${listed(Object.keys(shapes))}, and not "${call.op}"`);
+      return E.left(`the model ${model} supports ${listed(Object.keys(shapes))}, not "${call.op}"`);
     const wrong = wrongCall(call, shape);
     if (wrong !== undefined) return E.left(wrong);
     const op = call as Op;

@@ -11,7 +11,7 @@ export class SilentCanaries extends CampaignFailure {
   readonly canaries: readonly string[];
 
   constructor(canaries: readonly string[]) {
-    super(`the checks do not check: ${canaries.join(' ')}`);
+    super(`the self-test of the checkers failed: ${canaries.join(' ')}`);
     this.canaries = canaries;
   }
 }

@@ -23,6 +23,6 @@ export const runOnceOrTwice = async (
   } catch (error) {
     if (error instanceof OutOfTime) throw error;
     const why = error instanceof Error ? (error.stack ?? error.message) : String(error);
-    throw new CampaignFailure(`the run of seed ${options.seed} did not end: ${why}`, { cause: error });
+    throw new CampaignFailure(`the run of seed ${options.seed} did not finish: ${why}`, { cause: error });
   }
 };

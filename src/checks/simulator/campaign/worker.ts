@@ -67,7 +67,7 @@ const load = async ({ module, name, args }: SimulationSource): Promise<Simulatio
     return await (loaded[name] as (...of: readonly unknown[]) => Promise<Simulation>)(...args);
   } catch (error) {
     const why = error instanceof Error ? error.message : String(error);
-    throw new CampaignFailure(`a worker thread could not begin: ${why}`, { cause: error });
+    throw new CampaignFailure(`a worker thread could not start: ${why}`, { cause: error });
   }
 };
 

@@ -88,11 +88,11 @@ class Crew {
     });
     // Workers end only when they are dismissed: whatever else ends one, its runs have not passed.
     const lost = (how: string, cause?: unknown): void => {
-      const message = `a worker of the campaign ${how}, in ${this.#atHand.get(worker)?.[0] ?? 'no run'}`;
+      const message = `a simulation worker ${how}, in ${this.#atHand.get(worker)?.[0] ?? 'no run'}`;
       this.#fail(new CampaignFailure(message, { cause }));
     };
     worker.on('error', (error) => lost(`failed: ${error.message}`, error));
-    worker.on('exit', (code) => lost(`ended by itself (${code})`));
+    worker.on('exit', (code) => lost(`exited unexpectedly (${code})`));
   }
 
   async #take(worker: Worker, answer: WorkerAnswer): Promise<void> {

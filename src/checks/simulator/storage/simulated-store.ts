@@ -107,7 +107,7 @@ export class SimulatedStore<T extends HostTypes> {
 
   /** What the process that runs keeps. Throws where none does. */
   get kept(): KeptNode<T> {
-    if (this.#kept === undefined) throw new Error('no process runs');
+    if (this.#kept === undefined) throw new Error('the node is not running');
     return this.#kept;
   }
 

@@ -23,7 +23,7 @@ const verdict = (row: EverywhereRow): string =>
 
 const shown = (rows: readonly EverywhereRow[]): string =>
   table(
-    ['id', 'bug', 'protocol acts on', 'first after', 'last after', 'answered', 'history', 'lost', 's', ''],
+    ['id', 'bug', 'understudies active', 'first after', 'last after', 'answered', 'history', 'lost', 's', ''],
     rows.map((r) => [
       ...[r.id, r.title, `${r.understudies} of ${r.nodes}`, String(r.firstAfter ?? ''), String(r.lastAfter ?? '')],
       ...[String(r.answered), r.history, String(r.lost), r.seconds.toFixed(1), verdict(r)],
@@ -36,7 +36,8 @@ export const runEverywhere = async (
   { seconds, patience, jobs: width, json }: EverywhereFlags,
 ): Promise<void> => {
   const some = plants.filter(([, plant]) => isOfHostAlone(plant));
-  if (some.length === 0) throw new UsageError('--everywhere is for bugs of host code alone, and this is none.');
+  if (some.length === 0)
+    throw new UsageError('--everywhere needs a plant that changes only host code, and this plant does not.');
   const jobs = some.map(
     ([system, plant]) =>
       () =>
@@ -48,7 +49,7 @@ export const runEverywhere = async (
   const count = (is: (row: EverywhereRow) => boolean): number => rows.filter(is).length;
   const fields = { planted: rows.length, shown: count(hasShown), broken: count(isBroken), rows };
   process.stdout.write(
-    `${shown(rows)}\n${fields.shown} of ${fields.planted} bugs showed; ${fields.broken} clusters stopped or told clients something wrong\n`,
+    `${shown(rows)}\n${fields.shown} of ${fields.planted} bugs were triggered; ${fields.broken} clusters stopped or gave a wrong reply\n`,
   );
   const unbroken = fields.shown === fields.planted ? exitCodes.ok : exitCodes.inconclusive;
   const exitCode: ExitCode = fields.broken > 0 ? exitCodes.violation : unbroken;

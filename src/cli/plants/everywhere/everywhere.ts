@@ -81,7 +81,7 @@ const whatStopped = (nodes: readonly NodeProcess[]): string | undefined => {
   const gone = nodes.filter((node) => node.gone);
   const words = gone.map((node) => {
     const why = node.log().findLast(({ message }) => message)?.message ?? node.logTail();
-    return `${node.id} ended with ${node.exit?.signal ?? node.exit?.code}: ${why}`;
+    return `${node.id} exited with ${node.exit?.signal ?? node.exit?.code}: ${why}`;
   });
   return words.length === 0 ? undefined : words.join('; ');
 };
@@ -117,7 +117,7 @@ const underLoad = async (cluster: ProcessCluster, served: ServiceTool, time: Loa
 
 const inTime = <A>(work: Promise<A>, limitMs: number): Promise<A> => {
   const late = sleep(limitMs, undefined, { ref: false }).then(() => {
-    throw new Error(`nothing came of it in ${limitMs} ms`);
+    throw new Error(`no result within ${limitMs} ms`);
   });
   return Promise.race([work, late]);
 };
