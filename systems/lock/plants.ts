@@ -15,7 +15,7 @@ const control: Hunt = { runs: 40, steps: 1000 };
 const bugs: readonly Plant[] = [
   {
     id: 'L1',
-    title: 'a node accepts a grant of an epoch that is over',
+    title: 'a node accepts a grant for a past epoch',
     seenIn: "IronFleet's lock, the guard of accept",
     planted: 'protocol and host',
     checks: ['INV'],
@@ -31,7 +31,7 @@ const bugs: readonly Plant[] = [
   },
   {
     id: 'L2',
-    title: 'a node holds on after it granted',
+    title: 'a node keeps the lock after granting it',
     seenIn: "IronFleet's lock, the effect of grant",
     planted: 'protocol and host',
     checks: ['INV'],
@@ -48,7 +48,7 @@ const bugs: readonly Plant[] = [
   },
   {
     id: 'L3',
-    title: 'a lost grant is not sent again',
+    title: 'a lost grant is not retransmitted',
     seenIn: "IronFleet's lock, which has no retransmission",
     planted: 'protocol and host',
     checks: ['LIVE'],
@@ -65,7 +65,7 @@ const bugs: readonly Plant[] = [
   },
   {
     id: 'L4',
-    title: 'a grant that comes again is answered with another epoch',
+    title: 'a duplicate grant is answered with a different epoch',
     seenIn: 'folklore',
     planted: 'host',
     checks: ['RC'],
@@ -99,7 +99,7 @@ const bugs: readonly Plant[] = [
 const controls: readonly Plant[] = [
   {
     id: 'LC1',
-    title: 'a host that takes one packet in a step',
+    title: 'a host that receives one packet per step',
     seenIn: '',
     planted: 'host',
     checks: [],
@@ -108,7 +108,7 @@ const controls: readonly Plant[] = [
   },
   {
     id: 'LC2',
-    title: 'a host that declares more changes than there are',
+    title: 'a host that declares more changes than it makes',
     seenIn: '',
     planted: 'host',
     checks: [],
@@ -119,7 +119,7 @@ const controls: readonly Plant[] = [
   },
   {
     id: 'LC3',
-    title: 'the same guard of accept, written otherwise',
+    title: 'an equivalent guard for accept',
     seenIn: '',
     planted: 'protocol and host',
     checks: [],
@@ -142,8 +142,8 @@ const controls: readonly Plant[] = [
 const checkFaults: readonly Plant[] = [
   {
     id: 'LD1',
-    title: 'a main loop that refuses a step, and then sends its packets all the same',
-    seenIn: 'semantics of the judge',
+    title: 'a main loop that refuses a step but still sends its packets',
+    seenIn: "the judge's semantics",
     planted: 'the main loop',
     checks: ['RC'],
     breaks: 'L4',

@@ -10,7 +10,7 @@ const hunt: Hunt = { runs: 40, steps: 1000 };
 export const plants: readonly Plant[] = [
   {
     id: 'P1',
-    title: 'an increment that is asked for again counts again',
+    title: 'a retried increment is applied twice',
     seenIn: 'folklore: a retry without a record of what was executed',
     planted: 'protocol and host',
     checks: ['REF'],
@@ -24,7 +24,7 @@ export const plants: readonly Plant[] = [
   },
   {
     id: 'P2',
-    title: 'a backup stores what it was not told next',
+    title: 'a backup stores an update out of order',
     seenIn: 'Verdi, PLDI 2015: primary-backup',
     planted: 'host',
     checks: ['RC'],
@@ -39,7 +39,7 @@ export const plants: readonly Plant[] = [
   },
   {
     id: 'P3',
-    title: 'a lost replicate is not sent again',
+    title: 'a lost replicate message is not retransmitted',
     seenIn: "Verdi's primary-backup, whose network loses nothing",
     planted: 'protocol and host',
     checks: ['LIVE'],
@@ -52,7 +52,7 @@ export const plants: readonly Plant[] = [
   },
   {
     id: 'PC1',
-    title: 'a host that takes one packet in a step',
+    title: 'a host that receives one packet per step',
     seenIn: '',
     planted: 'host',
     checks: [],

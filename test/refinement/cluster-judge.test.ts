@@ -119,7 +119,7 @@ const request = (amount: number): Packet<TallyMessage> => ({ source: client, tar
 
 const withInvariant = (invariant: Invariant): Judged => new Judged({ invariants: [invariant] });
 
-describe('the judge of a cluster', () => {
+describe('the cluster judge', () => {
   it('passes a host that keeps its protocol, and follows with the service', () => {
     const run = new Judged();
     for (const amount of [1, 2, 3]) expect(run.add(amount)).toEqual(holds);

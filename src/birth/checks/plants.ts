@@ -21,7 +21,7 @@ const majoritySuffices: readonly Patch[] = [
 export const birthPlants: readonly ExplorationPlant[] = [
   {
     id: 'B1',
-    title: 'a majority suffices: the founder waits for no more, and whoever comes later is taken in',
+    title: 'the founder waits only for a majority, and admits any member that starts later',
     seenIn: 'folklore',
     patches: [
       ...majoritySuffices,
@@ -34,21 +34,21 @@ export const birthPlants: readonly ExplorationPlant[] = [
   },
   {
     id: 'B2',
-    title: 'a majority suffices, and whoever comes later is refused',
+    title: 'the founder waits only for a majority, and refuses any member that starts later',
     seenIn: 'folklore',
     patches: majoritySuffices,
     ...{ size: 3, bound: 0 },
   },
   {
     id: 'B3',
-    title: 'one round: the founder asks once',
+    title: 'the founder asks only once instead of twice',
     seenIn: 'folklore',
     patches: [protocol('if (!isSecond)', 'if (false)')],
     ...{ size: 3, bound: 2 },
   },
   {
     id: 'B4',
-    title: 'late answers count: who says "nothing" to the founder does not ask anew',
+    title: 'late answers count: a member that gave the founder an empty answer keeps its old question',
     seenIn: 'folklore',
     patches: [
       protocol('const isNew = s.birth === null && i === 0 && m.question !== s.answered;', 'const isNew = false;'),
@@ -57,21 +57,21 @@ export const birthPlants: readonly ExplorationPlant[] = [
   },
   {
     id: 'B5',
-    title: 'answers without a number: whatever was asked, an answer counts',
+    title: 'answers are accepted whatever their question number',
     seenIn: 'folklore',
     patches: [protocol('if (m.question !== s.question) return s;', '')],
     ...{ size: 3, bound: 1 },
   },
   {
     id: 'B6',
-    title: 'who forgot is let in again',
+    title: 'a member that lost its state is admitted again',
     seenIn: 'folklore',
     patches: [protocol('if (birth.lives[s.index] !== s.life &&', 'if (false &&')],
     ...{ size: 2, bound: 1 },
   },
   {
     id: 'B7',
-    title: 'a member begins alone',
+    title: 'a member starts without waiting for a quorum',
     seenIn: 'folklore',
     patches: [protocol('2 * here <= s.joined.length', 'false')],
     ...{ size: 2, bound: 0 },

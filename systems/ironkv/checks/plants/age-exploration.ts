@@ -13,22 +13,22 @@ const bounds = { size: 1, bound: 3 };
 export const ironkvAgePlants: readonly ExplorationPlant[] = [
   {
     id: 'KA1',
-    title: 'a request is executed whatever its age',
-    seenIn: 'an earlier protocol of this store',
+    title: 'a request is executed after its deadline',
+    seenIn: 'an earlier version of IronKV',
     patches: [patch('return time < until ?', 'return true ?')],
     ...bounds,
   },
   {
     id: 'KA2',
-    title: "a client takes the time that one host told for every host's",
+    title: "a client applies one host's clock to every host",
     seenIn: 'folklore',
     patches: [patch('const ahead = heard[host] ?? null;', 'const ahead = heard[0] ?? null;')],
     ...bounds,
   },
   {
     id: 'KA3',
-    title: 'hosts share a time, which goes with the keys, and stands still while these are on their way',
-    seenIn: 'an earlier plan of this store',
+    title: 'hosts share a clock that moves with the keys, and stops while they are in transit',
+    seenIn: 'an earlier design of IronKV',
     patches: [
       patch('const ahead = heard[host] ?? null;', 'const ahead = heard[0] ?? null;'),
       patch('{ ...s, owner: null }', '{ ...s, owner: null, left: s.now + s.ahead[0] }'),

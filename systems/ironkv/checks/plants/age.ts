@@ -24,9 +24,9 @@ const lateHunt: KvHunt = {
 export const agePlants: readonly KvPlant[] = [
   {
     id: 'K21',
-    title: 'a request is executed whatever its age, long after its client gave it up',
-    seenIn: 'an earlier protocol of this store',
-    planted: 'protocol and host, without the invariant on late requests; clients that soon give up',
+    title: 'a request is executed after its deadline, long after its client gave up',
+    seenIn: 'an earlier version of IronKV',
+    planted: 'protocol and host, without the invariant on late requests; short client timeouts',
     checks: ['LIN'],
     patches: [
       { file: protocol('requests'), find: 'if (now >= m.until)', replace: 'if (false)' },
@@ -36,9 +36,9 @@ export const agePlants: readonly KvPlant[] = [
   },
   {
     id: 'KL7',
-    title: "a client takes the time that one host told for every host's",
-    seenIn: 'none known; an age of requests invites it',
-    planted: 'client; clients that soon give up',
+    title: "a client applies one host's clock to every host",
+    seenIn: 'no known case; a risk of request deadlines',
+    planted: 'client; short client timeouts',
     checks: ['LIN'],
     patches: [
       {
@@ -56,9 +56,9 @@ export const agePlants: readonly KvPlant[] = [
 export const ageControls: readonly KvPlant[] = [
   {
     id: 'KC7',
-    title: 'the same guard of the age of requests, written otherwise, where clients soon give up',
+    title: 'an equivalent deadline guard, with short client timeouts',
     seenIn: '',
-    planted: 'protocol and host; clients that soon give up',
+    planted: 'protocol and host; short client timeouts',
     checks: [],
     patches: [
       { file: protocol('requests'), find: 'if (now >= m.until)', replace: 'if (!(now < m.until))' },

@@ -6,7 +6,7 @@ import { host, hostFile, hunt, protocol } from './places.js';
 export const answerPlants: readonly Plant[] = [
   {
     id: 'K26',
-    title: 'a key of the greatest length is refused as too long',
+    title: 'a key of the maximum length is rejected as too long',
     seenIn: 'folklore',
     planted: 'protocol and host',
     checks: ['INV'],
@@ -19,7 +19,7 @@ export const answerPlants: readonly Plant[] = [
   },
   {
     id: 'K27',
-    title: 'a redirect says that all keys from there on are on the other host',
+    title: 'a redirect claims that the other host owns all higher keys',
     seenIn: 'folklore',
     planted: 'protocol and host',
     checks: ['INV'],
@@ -31,9 +31,9 @@ export const answerPlants: readonly Plant[] = [
   },
   {
     id: 'K33',
-    title: 'a value that is too long is taken in the company of other commands',
-    seenIn: 'none known; a bound that host, protocol and spec find out with the same code invites it',
-    planted: 'the length of what a command carries, which all but one invariant share',
+    title: 'an oversized value is accepted inside a multi-command request',
+    seenIn: 'no known case; a risk when host, protocol and spec share the code of a limit',
+    planted: 'the payload length function, which everything but one invariant shares',
     checks: ['INV'],
     patches: [
       {
@@ -46,7 +46,7 @@ export const answerPlants: readonly Plant[] = [
   },
   {
     id: 'K34',
-    title: 'a scan tells one key more than was asked for',
+    title: 'a scan returns one key more than requested',
     seenIn: 'folklore',
     planted: 'protocol and host',
     checks: ['INV'],
@@ -59,8 +59,8 @@ export const answerPlants: readonly Plant[] = [
   },
   {
     id: 'K35',
-    title: 'an order to move a range that was refused is done when it is given again',
-    seenIn: 'folklore: a retry that is answered without looking at what came of it',
+    title: 'a rejected range move is executed when it is retried',
+    seenIn: 'folklore: a retry is answered without checking the original outcome',
     planted: 'protocol and host',
     checks: ['INV'],
     patches: [
@@ -75,7 +75,7 @@ export const answerPlants: readonly Plant[] = [
   },
   {
     id: 'K36',
-    title: 'an administrator is told that a host has left which only is to leave',
+    title: 'an administrator is told that a host has left while it is still leaving',
     seenIn: 'folklore',
     planted: 'protocol and host',
     checks: ['INV'],
@@ -95,9 +95,9 @@ export const answerPlants: readonly Plant[] = [
   },
   {
     id: 'K37',
-    title: 'a host tells of one key too few in a range',
+    title: 'a host reports one key too few in a range',
     seenIn: 'folklore',
-    planted: 'host; what it says of itself is no part of the state that its judge compares',
+    planted: 'host; its status is not part of the state that the judge compares',
     checks: ['INV'],
     simulatedOnly: true,
     patches: [

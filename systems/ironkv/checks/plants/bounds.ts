@@ -6,9 +6,9 @@ import { host, hunt, protocol } from './places.js';
 export const boundPlants: readonly Plant[] = [
   {
     id: 'K28',
-    title: 'long keys that begin alike are one key',
-    seenIn: 'none known; names of keys that all parts make with the same code invite it',
-    planted: 'the text of a key, which all but the history of clients share',
+    title: 'long keys with a common prefix collide',
+    seenIn: 'no known case; a risk when all layers share the key encoding',
+    planted: 'the key encoding, which everything but the client history shares',
     // The invariant on orders reads keys for itself too, and reports first.
     checks: ['LIN', 'INV'],
     patches: [
@@ -23,7 +23,7 @@ export const boundPlants: readonly Plant[] = [
   },
   {
     id: 'K29',
-    title: 'a host takes any number of moves upon itself',
+    title: 'a host accepts an unlimited number of moves',
     seenIn: 'folklore',
     planted: 'protocol and host',
     checks: ['INV'],
@@ -35,7 +35,7 @@ export const boundPlants: readonly Plant[] = [
   },
   {
     id: 'K42',
-    title: 'the records of writes stay when their client has settled them',
+    title: 'write outcomes are kept after the client has acknowledged them',
     seenIn: 'folklore',
     planted: 'protocol and host',
     checks: ['INV'],
@@ -51,7 +51,7 @@ export const boundPlants: readonly Plant[] = [
   },
   {
     id: 'K43',
-    title: 'sessions that have expired here are stored again when another host tells of them',
+    title: 'expired sessions are stored again when another host reports them',
     seenIn: 'folklore',
     planted: 'protocol and host',
     checks: ['INV'],

@@ -5,12 +5,12 @@
 import type { Plant } from '../../../../src/checks/plants/plant.js';
 import { amongHosts, host, hostFile, hunt, live } from './places.js';
 
-const seenIn = 'semantics of the judge';
+const seenIn = "the judge's semantics";
 
 const hostFaults: readonly Plant[] = [
   {
     id: 'KF1',
-    title: 'a forgotten update: an opened session is not counted',
+    title: 'a missed update: an opened session is not counted',
     seenIn,
     planted: 'host',
     checks: ['RC'],
@@ -19,7 +19,7 @@ const hostFaults: readonly Plant[] = [
   },
   {
     id: 'KF2',
-    title: 'an undeclared change: an old ack puts the check for progress back',
+    title: 'an undeclared change: a stale ack resets the progress check',
     seenIn,
     planted: 'host',
     checks: ['RC'],
@@ -34,7 +34,7 @@ const hostFaults: readonly Plant[] = [
   },
   {
     id: 'KF3',
-    title: 'aliasing: the host writes to a message that it received',
+    title: 'aliasing: the host modifies a message that it received',
     seenIn,
     planted: 'host',
     checks: ['RC'],
@@ -49,7 +49,7 @@ const hostFaults: readonly Plant[] = [
   },
   {
     id: 'KF4',
-    title: 'a send before the last receive of a step: the host looks for more after it has acted',
+    title: "a send before the step's last receive: the host polls again after acting",
     seenIn: 'IronFleet',
     planted: 'host',
     checks: ['RED'],
@@ -94,9 +94,9 @@ const judgeFile = 'src/refinement/cluster/cluster-judge.js';
 const hostChecks: readonly Plant[] = [
   {
     id: 'KD1',
-    title: 'a reduction check that accepts all',
+    title: 'a reduction check that accepts everything',
     seenIn,
-    planted: 'the obligation, and the phases of the step IO',
+    planted: 'the reduction obligation and the phases of step I/O',
     checks: ['RED'],
     breaks: 'KF4',
     patches: [
@@ -113,7 +113,7 @@ const hostChecks: readonly Plant[] = [
     id: 'KD2',
     title: 'a refinement check that compares nothing',
     seenIn,
-    planted: 'the comparison of components, changed and in full',
+    planted: 'the incremental and full comparison of components',
     checks: ['RC'],
     breaks: 'KF1',
     patches: [
@@ -133,9 +133,9 @@ const hostChecks: readonly Plant[] = [
   },
   {
     id: 'KD3',
-    title: "a judge that takes the host's state for its own",
+    title: "a judge that adopts the host's state as its own",
     seenIn,
-    planted: 'the judge of a node',
+    planted: "the node's judge",
     checks: ['RC'],
     breaks: 'KF1',
     patches: [
@@ -154,9 +154,9 @@ const hostChecks: readonly Plant[] = [
   },
   {
     id: 'KD4',
-    title: 'whoever sends is taken for someone with the right to',
+    title: 'every sender is treated as authorized',
     seenIn,
-    planted: "the simulation's idea of who may send what",
+    planted: "the simulation's rules for who may send what",
     checks: ['SEC'],
     breaks: 'K8',
     patches: [
@@ -173,9 +173,9 @@ const hostChecks: readonly Plant[] = [
 const clusterChecks: readonly Plant[] = [
   {
     id: 'KD5',
-    title: 'a judge of the cluster that looks at no invariant',
+    title: 'a cluster judge that checks no invariant',
     seenIn,
-    planted: 'the judge of a cluster',
+    planted: 'the cluster judge',
     checks: ['INV'],
     breaks: 'K13',
     patches: [
@@ -190,9 +190,9 @@ const clusterChecks: readonly Plant[] = [
   },
   {
     id: 'KD6',
-    title: 'a judge of the cluster that lets the service follow whatever was replied',
+    title: 'a cluster judge that accepts any reply',
     seenIn,
-    planted: 'the judge of a cluster',
+    planted: 'the cluster judge',
     checks: ['REF'],
     breaks: 'K10',
     patches: [
@@ -218,7 +218,7 @@ const clusterChecks: readonly Plant[] = [
     id: 'KD7',
     title: 'a linearizability check that always says yes',
     seenIn,
-    planted: "the search's answer",
+    planted: 'the result of the linearizability search',
     checks: ['LIN'],
     breaks: 'K14',
     patches: [
@@ -237,9 +237,9 @@ const clusterChecks: readonly Plant[] = [
   },
   {
     id: 'KD8',
-    title: 'a demand for progress that every cluster meets',
+    title: 'a liveness check that every cluster passes',
     seenIn,
-    planted: 'what a healed cluster must reach',
+    planted: 'the liveness goal',
     checks: ['LIVE'],
     breaks: 'K3',
     patches: [

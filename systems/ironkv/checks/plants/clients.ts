@@ -39,7 +39,7 @@ const inOrder = {
 export const clientPlants: readonly KvPlant[] = [
   {
     id: 'KL1',
-    title: 'the client uses the seqno of a request that it gave up for the next one',
+    title: 'the client reuses the seqno of an abandoned request',
     seenIn: 'folklore',
     planted: 'client',
     checks: ['LIN'],
@@ -67,7 +67,7 @@ export const clientPlants: readonly KvPlant[] = [
   },
   {
     id: 'KL2',
-    title: 'the client takes the reply to another session for its own',
+    title: 'the client accepts a reply that is meant for another session',
     seenIn: 'folklore',
     planted: 'client',
     checks: ['LIN'],
@@ -82,7 +82,7 @@ export const clientPlants: readonly KvPlant[] = [
   },
   {
     id: 'KL3',
-    title: 'the client sends a request again under a new seqno',
+    title: 'the client retries a request under a new seqno',
     seenIn: 'folklore',
     planted: 'client',
     checks: ['LIN'],
@@ -101,7 +101,7 @@ export const clientPlants: readonly KvPlant[] = [
   },
   {
     id: 'KL4',
-    title: 'the client of an ordered session does not send again what it was told is out of order',
+    title: 'the client of an ordered session does not resend a request that was rejected as out of order',
     seenIn: 'folklore',
     planted: 'client',
     checks: ['LIVE'],
@@ -111,8 +111,8 @@ export const clientPlants: readonly KvPlant[] = [
   {
     id: 'KL5',
     title:
-      'a gateway lets writes follow a read to its own host, though the read may have been executed elsewhere and its reply lost',
-    seenIn: 'an earlier gateway of this store',
+      'a gateway sends writes after a read to its local host, although the read may have executed elsewhere and lost its reply',
+    seenIn: "an earlier version of IronKV's gateway",
     planted: 'client; clusters with gateways only, Gets and Sets',
     checks: ['LIVE'],
     patches: [
@@ -127,9 +127,9 @@ export const clientPlants: readonly KvPlant[] = [
   },
   {
     id: 'KL6',
-    title: 'the client of an ordered session does not tell hosts that it is ordered',
+    title: 'the client does not mark its ordered session as ordered',
     seenIn: 'folklore',
-    planted: 'client; ordered sessions only, with many requests under way',
+    planted: 'client; ordered sessions only, with many requests in flight',
     checks: ['LIN'],
     patches: [
       {
@@ -146,7 +146,7 @@ export const clientPlants: readonly KvPlant[] = [
 export const clientControls: readonly KvPlant[] = [
   {
     id: 'KC5',
-    title: 'a gateway notes in other words that a reply may have been lost',
+    title: 'an equivalent way for a gateway to note a possibly lost reply',
     seenIn: '',
     planted: 'client; clusters with gateways only',
     checks: [],
@@ -161,9 +161,9 @@ export const clientControls: readonly KvPlant[] = [
   },
   {
     id: 'KC6',
-    title: 'the client of an ordered session says so in other words',
+    title: 'an equivalent way for a client to mark its session as ordered',
     seenIn: '',
-    planted: 'client; ordered sessions only, with many requests under way',
+    planted: 'client; ordered sessions only, with many requests in flight',
     checks: [],
     patches: [
       {

@@ -6,7 +6,7 @@ import { amongHosts, host } from './places.js';
 export const commandPlants: readonly Plant[] = [
   {
     id: 'K44',
-    title: 'an increment takes away the TTL of its key',
+    title: "an increment removes its key's TTL",
     seenIn: 'folklore',
     planted: 'host',
     checks: ['RC'],
@@ -22,7 +22,7 @@ export const commandPlants: readonly Plant[] = [
   },
   {
     id: 'K45',
-    title: 'decimal numbers are added as if they were integers',
+    title: 'decimal numbers are added as integers',
     seenIn: 'folklore',
     planted: 'host',
     checks: ['RC'],
@@ -38,7 +38,7 @@ export const commandPlants: readonly Plant[] = [
   },
   {
     id: 'K46',
-    title: 'of several expectations only the last one counts',
+    title: 'only the last of several preconditions is checked',
     seenIn: 'folklore',
     planted: 'host',
     checks: ['RC'],

@@ -6,7 +6,7 @@ import { control, host, hostFile, protocol } from './places.js';
 export const controlPlants: readonly Plant[] = [
   {
     id: 'KC1',
-    title: 'a host that takes one packet in a step',
+    title: 'a host that receives one packet per step',
     seenIn: '',
     planted: 'host',
     checks: [],
@@ -15,7 +15,7 @@ export const controlPlants: readonly Plant[] = [
   },
   {
     id: 'KC2',
-    title: 'a host that sends again before it hands over',
+    title: 'a host that retransmits before it transfers a range',
     seenIn: '',
     planted: 'host',
     checks: [],
@@ -30,7 +30,7 @@ export const controlPlants: readonly Plant[] = [
   },
   {
     id: 'KC3',
-    title: 'the same test of ownership, written otherwise',
+    title: 'an equivalent ownership test',
     seenIn: '',
     planted: 'protocol and host',
     checks: [],

@@ -7,7 +7,7 @@ import { amongHosts, host, hostFile, hunt, live, protocol } from './places.js';
 export const deliveryPlants: readonly Plant[] = [
   {
     id: 'K1',
-    title: 'a duplicate delegate is applied again: its pairs overwrite those of the keys that the host owns',
+    title: 'a duplicate delegate is applied again, and overwrites keys that the host owns',
     seenIn: 'Chapar C1',
     planted: 'protocol and host',
     checks: ['REF'],
@@ -46,7 +46,7 @@ export const deliveryPlants: readonly Plant[] = [
   },
   {
     id: 'K3',
-    title: 'a lost delegate is not sent again',
+    title: 'a lost delegate is not retransmitted',
     seenIn: 'Chapar C2',
     planted: 'protocol and host',
     checks: ['LIVE'],
@@ -58,7 +58,7 @@ export const deliveryPlants: readonly Plant[] = [
   },
   {
     id: 'K3b',
-    title: 'pieces are sent however many bytes are unacked',
+    title: 'pieces are sent without a limit on unacknowledged bytes',
     seenIn: 'IronKV',
     planted: 'protocol and host',
     checks: ['INV'],
@@ -74,7 +74,7 @@ export const deliveryPlants: readonly Plant[] = [
   },
   {
     id: 'K4',
-    title: 'accepts a sequence number beyond the last one + 1',
+    title: 'a host accepts a sequence number that skips ahead',
     seenIn: 'folklore',
     planted: 'host',
     checks: ['RC'],
@@ -90,7 +90,7 @@ export const deliveryPlants: readonly Plant[] = [
   },
   {
     id: 'K5',
-    title: 'acknowledges what was delivered before it is on the disk',
+    title: 'a host acknowledges a delivery before it is synced to disk',
     seenIn: 'folklore',
     planted: 'the main loop',
     checks: ['DUR'],
@@ -99,7 +99,7 @@ export const deliveryPlants: readonly Plant[] = [
   },
   {
     id: 'K6',
-    title: 'an ack overruns what was received',
+    title: 'an ack covers more than was received',
     seenIn: 'folklore',
     planted: 'host',
     checks: ['RC'],
@@ -114,9 +114,9 @@ export const deliveryPlants: readonly Plant[] = [
   },
   {
     id: 'K7',
-    title: 'takes a delegate from someone who is no host, as if the first other host had sent it',
+    title: 'a delegate from a non-member is accepted as if the first other host had sent it',
     seenIn: 'folklore',
-    planted: 'host; without the judge of conduct and detours',
+    planted: 'host; without host obligations and differential tests',
     checks: ['SEC'],
     patches: [
       {
@@ -131,7 +131,7 @@ export const deliveryPlants: readonly Plant[] = [
   },
   {
     id: 'K8',
-    title: 'takes a shard from any client',
+    title: 'a shard command is accepted from any client',
     seenIn: "IronFleet's IronKV",
     planted: 'host',
     checks: ['SEC'],

@@ -21,7 +21,7 @@ const ofDeliveries: readonly ExplorationPlant[] = [
   },
   {
     id: 'K4',
-    title: 'accepts a sequence number beyond the last one + 1',
+    title: 'a host accepts a sequence number that skips ahead',
     seenIn: 'folklore',
     patches: [
       { file: protocol('deliveries'), find: 'if (seqno !== successor(peer.received))', replace: 'if (false)' },
@@ -31,7 +31,7 @@ const ofDeliveries: readonly ExplorationPlant[] = [
   },
   {
     id: 'K6',
-    title: 'an ack overruns what was received',
+    title: 'an ack covers more than was received',
     seenIn: 'folklore',
     patches: [
       {
@@ -44,7 +44,7 @@ const ofDeliveries: readonly ExplorationPlant[] = [
   },
   {
     id: 'K7',
-    title: 'takes a delegate from someone who is no host, as if the first host had sent it',
+    title: 'a delegate from a non-member is accepted as if the first host had sent it',
     seenIn: 'folklore',
     patches: [
       {
@@ -60,7 +60,7 @@ const ofDeliveries: readonly ExplorationPlant[] = [
 const ofOrders: readonly ExplorationPlant[] = [
   {
     id: 'K8',
-    title: 'takes a shard from any client',
+    title: 'a shard command is accepted from any client',
     seenIn: "IronFleet's IronKV",
     patches: [
       {
@@ -93,7 +93,7 @@ const ofOrders: readonly ExplorationPlant[] = [
   },
   {
     id: 'K9c',
-    title: 'the recipient guard is missing: a range is moved to somebody who is no host',
+    title: 'the recipient guard is missing: a range is moved to a non-member',
     seenIn: "IronFleet's IronKV, caught by its proof",
     patches: [
       { file: protocol('shards'), find: "if (recipient < 0) return 'UNKNOWN_HOST';", replace: '' },
@@ -119,7 +119,7 @@ const ofRanges: readonly ExplorationPlant[] = [
   },
   {
     id: 'K10',
-    title: 'range boundary off by one: the key equal to the lower bound of a piece is left out of it',
+    title: 'off by one at a range boundary: a piece omits the key at its lower bound',
     seenIn: 'folklore',
     patches: [
       {
@@ -133,7 +133,7 @@ const ofRanges: readonly ExplorationPlant[] = [
   },
   {
     id: 'K11',
-    title: 'deleted keys come back: who takes a range back finds the pairs that it once gave away',
+    title: 'deleted keys reappear: a host that regains a range finds the entries that it gave away',
     seenIn: 'folklore',
     patches: [
       {
@@ -162,7 +162,7 @@ const ofRanges: readonly ExplorationPlant[] = [
   },
   {
     id: 'K12',
-    title: 'a large range is silently not moved: one of more than one key',
+    title: 'a range with more than one key is silently not moved',
     seenIn: "IronFleet's IronKV, 62 keys",
     patches: [
       {
@@ -178,7 +178,7 @@ const ofRanges: readonly ExplorationPlant[] = [
   },
   {
     id: 'K13',
-    title: 'overlap after splits: what is above the range in its last entry goes with it',
+    title: 'ranges overlap after a split: a move takes along the rest of its last entry',
     seenIn: 'folklore',
     patches: [
       {
@@ -191,7 +191,7 @@ const ofRanges: readonly ExplorationPlant[] = [
   },
   {
     id: 'K14',
-    title: 'a retry at the new owner executes again: delegates tell of no session',
+    title: 'a retry executes again at the new owner, because delegates omit sessions',
     seenIn: 'folklore',
     patches: [
       {

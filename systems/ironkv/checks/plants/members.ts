@@ -6,7 +6,7 @@ import { host, hostFile, hunt, protocol } from './places.js';
 export const memberPlants: readonly Plant[] = [
   {
     id: 'K22',
-    title: "a piece is its recipient's as soon as it comes, though its sender may still take it back",
+    title: 'the recipient owns a piece on arrival, although the sender can still revoke it',
     seenIn: 'folklore',
     planted: 'protocol and host',
     checks: ['INV'],
@@ -29,7 +29,7 @@ export const memberPlants: readonly Plant[] = [
   },
   {
     id: 'K23',
-    title: 'a recipient is not told what was taken back',
+    title: 'the recipient is not told of a revoked piece',
     seenIn: 'folklore',
     planted: 'protocol and host',
     checks: ['INV'],
@@ -41,7 +41,7 @@ export const memberPlants: readonly Plant[] = [
   },
   {
     id: 'K24',
-    title: 'any host lets others in, and not only who keeps the list',
+    title: 'any host can admit members, not only the one that keeps the member list',
     seenIn: 'folklore',
     planted: 'protocol and host',
     checks: ['REF'],
@@ -57,7 +57,7 @@ export const memberPlants: readonly Plant[] = [
   },
   {
     id: 'K25',
-    title: 'moves to a host go on when it is to leave',
+    title: 'moves to a host continue while it is leaving',
     seenIn: 'folklore',
     planted: 'protocol and host',
     checks: ['INV'],

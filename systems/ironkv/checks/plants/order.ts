@@ -39,7 +39,7 @@ const misused = {
 export const orderPlants: readonly KvPlant[] = [
   {
     id: 'K19',
-    title: 'an ordered request is executed though some before it were not, if they are few',
+    title: 'an ordered request is executed although a few earlier ones were not',
     seenIn: 'folklore',
     planted: 'protocol and host',
     checks: ['INV'],
@@ -48,9 +48,9 @@ export const orderPlants: readonly KvPlant[] = [
   },
   {
     id: 'K20',
-    title: 'each read that was executed may be asked again, not only the last one',
+    title: 'any executed read can be repeated, not only the last',
     seenIn: 'folklore',
-    planted: 'protocol and host; clusters with a client that breaks the rules of ordered sessions',
+    planted: 'protocol and host; a client that violates the rules of ordered sessions',
     checks: ['INV'],
     patches: withRule(
       (isRead) => `(seqno >= next && (seqno === floor || seqno === next)) || (${isRead} && seqno < next)`,

@@ -45,7 +45,7 @@ const ownership: readonly KvPlant[] = [
     id: 'K9b',
     title: 'the recipient guard is missing: a range is moved to its owner',
     seenIn: "IronFleet's IronKV, caught by its proof",
-    planted: 'protocol and host; nothing is sent to who is no peer',
+    planted: 'protocol and host; nothing is sent to non-members',
     checks: ['INV'],
     patches: [
       { file: protocol('shards'), find: "if (recipient === s.index) return 'SAME_HOST';", replace: '' },
@@ -56,9 +56,9 @@ const ownership: readonly KvPlant[] = [
   },
   {
     id: 'K9c',
-    title: 'the recipient guard is missing: a range is moved to somebody who is no host',
+    title: 'the recipient guard is missing: a range is moved to a non-member',
     seenIn: "IronFleet's IronKV, caught by its proof",
-    planted: 'protocol and host; nothing is sent to who is no peer',
+    planted: 'protocol and host; nothing is sent to non-members',
     checks: ['INV'],
     patches: [
       { file: protocol('shards'), find: "if (recipient < 0) return 'UNKNOWN_HOST';", replace: '' },
@@ -84,7 +84,7 @@ const ownership: readonly KvPlant[] = [
   },
   {
     id: 'K13',
-    title: 'overlap after splits: what is above the range in its last entry goes with it',
+    title: 'ranges overlap after a split: a move takes along the rest of its last entry',
     seenIn: 'folklore',
     planted: 'protocol and host',
     checks: ['INV'],
@@ -108,7 +108,7 @@ const ownership: readonly KvPlant[] = [
 const contents: readonly KvPlant[] = [
   {
     id: 'K10',
-    title: 'range boundary off by one: the key equal to the lower bound of a piece is left out of it',
+    title: 'off by one at a range boundary: a piece omits the key at its lower bound',
     seenIn: 'folklore',
     planted: 'protocol and host',
     checks: ['REF'],
@@ -129,7 +129,7 @@ const contents: readonly KvPlant[] = [
   },
   {
     id: 'K11',
-    title: 'deleted keys come back: who takes a range back finds the pairs that it once gave away',
+    title: 'deleted keys reappear: a host that regains a range finds the entries that it gave away',
     seenIn: 'folklore',
     planted: 'protocol and host',
     checks: ['REF'],
@@ -176,7 +176,7 @@ const contents: readonly KvPlant[] = [
   },
   {
     id: 'K12',
-    title: 'a large range is silently not moved: one of more than two keys',
+    title: 'a range with more than two keys is silently not moved',
     seenIn: "IronFleet's IronKV, 62 keys",
     planted: 'protocol and host',
     checks: ['LIVE'],
@@ -203,10 +203,10 @@ const contents: readonly KvPlant[] = [
   },
   {
     id: 'K14',
-    title: 'a retry at the new owner executes again: delegates tell of no session',
+    title: 'a retry executes again at the new owner, because delegates omit sessions',
     seenIn: 'folklore',
     planted:
-      'protocol and host, without the invariants on what is known and on order, and with a service that forgets what it executed, as IronFleet states it',
+      "protocol and host, without the knowledge and order invariants, and with IronFleet's spec, which does not remember executed requests",
     checks: ['LIN'],
     patches: [
       {

@@ -10,8 +10,8 @@ import { protocol } from './places.js';
 export const ironkvSessionPlants: readonly ExplorationPlant[] = [
   {
     id: 'K15',
-    title: 'takes any session',
-    seenIn: 'an earlier protocol of this store',
+    title: 'any session ID is accepted',
+    seenIn: 'an earlier version of IronKV',
     patches: [
       {
         file: protocol('requests'),
@@ -23,7 +23,7 @@ export const ironkvSessionPlants: readonly ExplorationPlant[] = [
   },
   {
     id: 'K18',
-    title: 'a bound grows and nobody is told',
+    title: 'a raised bound is not announced',
     seenIn: 'folklore',
     patches: [
       { file: protocol('announcements'), find: 'announced < bound || warned < horizon', replace: 'warned < horizon' },
@@ -32,7 +32,7 @@ export const ironkvSessionPlants: readonly ExplorationPlant[] = [
   },
   {
     id: 'K19',
-    title: 'an ordered request is executed though some before it were not, if they are few',
+    title: 'an ordered request is executed although a few earlier ones were not',
     seenIn: 'folklore',
     patches: looseOrder,
     ...{ size: 2, bound: 1, operations: 1 },

@@ -15,8 +15,8 @@ const attacked = {
 export const sessionPlants: readonly KvPlant[] = [
   {
     id: 'K15',
-    title: 'takes any session: one invented number expires all that its opener gives out later',
-    seenIn: 'an earlier protocol of this store',
+    title: 'any session ID is accepted, so one forged ID expires all later sessions of its opener',
+    seenIn: 'an earlier version of IronKV',
     planted: 'protocol and host',
     checks: ['INV'],
     patches: [
@@ -35,9 +35,9 @@ export const sessionPlants: readonly KvPlant[] = [
   },
   {
     id: 'K16',
-    title: 'an opener gives out numbers that it knows to be expired',
-    seenIn: 'an earlier protocol of this store',
-    planted: 'protocol and host; clusters under attack',
+    title: 'an opener issues session IDs that it knows to be expired',
+    seenIn: 'an earlier version of IronKV',
+    planted: 'protocol and host; clients that forge session IDs',
     checks: ['LIVE'],
     patches: [
       {
@@ -55,7 +55,7 @@ export const sessionPlants: readonly KvPlant[] = [
   },
   {
     id: 'K17',
-    title: 'an opener is never warned that its sessions expire elsewhere',
+    title: 'an opener is never warned that its sessions are expiring on other hosts',
     seenIn: 'folklore',
     planted: 'protocol and host',
     checks: ['LIVE'],
@@ -71,7 +71,7 @@ export const sessionPlants: readonly KvPlant[] = [
   },
   {
     id: 'K18',
-    title: 'a bound grows and nobody is told',
+    title: 'a raised bound is not announced',
     seenIn: 'folklore',
     planted: 'protocol and host',
     checks: ['LIVE'],
@@ -91,9 +91,9 @@ export const sessionPlants: readonly KvPlant[] = [
 export const sessionControls: readonly KvPlant[] = [
   {
     id: 'KC4',
-    title: 'the same guard of announce, written otherwise, in clusters under attack',
+    title: 'an equivalent guard for announce, with clients that forge session IDs',
     seenIn: '',
-    planted: 'protocol and host; clusters under attack',
+    planted: 'protocol and host; clients that forge session IDs',
     checks: [],
     patches: [
       {

@@ -6,9 +6,9 @@ import { host, hunt } from './places.js';
 export const sizePlants: readonly Plant[] = [
   {
     id: 'K30',
-    title: 'a full part of the table is cut in two, and the first key of the second part is not found any more',
+    title: 'splitting a full table node loses the first key of the second half',
     seenIn: 'folklore',
-    planted: 'host, from 256 keys on',
+    planted: 'host, from 256 keys',
     checks: ['RC'],
     simulatedOnly: true,
     patches: [
@@ -22,9 +22,9 @@ export const sizePlants: readonly Plant[] = [
   },
   {
     id: 'K31',
-    title: 'the log of sessions is made short by one change too many, of which nobody hears',
+    title: 'compacting the session log drops a change that was not yet announced',
     seenIn: 'folklore',
-    planted: 'host, from 1,024 changes on',
+    planted: 'host, from 1,024 changes',
     checks: ['RC'],
     simulatedOnly: true,
     patches: [
@@ -38,9 +38,9 @@ export const sizePlants: readonly Plant[] = [
   },
   {
     id: 'K32',
-    title: 'memory that is full is filled anew: values change under their keys',
+    title: 'a full buffer is reused, which overwrites stored values',
     seenIn: 'folklore',
-    planted: 'host, from 4,096 bytes on',
+    planted: 'host, from 4,096 bytes',
     checks: ['RC'],
     simulatedOnly: true,
     patches: [

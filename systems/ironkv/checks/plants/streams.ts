@@ -6,7 +6,7 @@ import { host, hunt, live, protocol } from './places.js';
 export const streamPlants: readonly Plant[] = [
   {
     id: 'K38',
-    title: 'a body that comes again is not acked again: one lost ack, and its sender never hears',
+    title: 'a duplicate body is not acknowledged again, so one lost ack blocks its sender forever',
     seenIn: 'folklore',
     planted: 'protocol and host',
     checks: ['LIVE'],
@@ -22,7 +22,7 @@ export const streamPlants: readonly Plant[] = [
   },
   {
     id: 'K39',
-    title: 'the newest bodies are sent again, and not the oldest, for which their receiver waits',
+    title: 'the newest bodies are retransmitted instead of the oldest, which the receiver needs',
     seenIn: 'folklore',
     planted: 'protocol and host',
     checks: ['LIVE'],
@@ -42,7 +42,7 @@ export const streamPlants: readonly Plant[] = [
   },
   {
     id: 'K40',
-    title: 'an ack of several bodies frees the bytes of the last one alone',
+    title: 'an ack of several bodies frees only the bytes of the last',
     seenIn: 'folklore',
     planted: 'protocol and host',
     checks: ['INV'],
@@ -62,7 +62,7 @@ export const streamPlants: readonly Plant[] = [
   },
   {
     id: 'K41',
-    title: 'the wait for an ack doubles without a bound',
+    title: 'the retransmission timeout doubles without a limit',
     seenIn: 'folklore',
     planted: 'protocol and host',
     checks: ['INV'],

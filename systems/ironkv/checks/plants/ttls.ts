@@ -5,7 +5,7 @@ import { host, hunt, protocol, specFile } from './places.js';
 export const ttlPlants: readonly Plant[] = [
   {
     id: 'KV1',
-    title: 'the TTL of a key is lost when the key moves: from then on it lives for ever',
+    title: 'a key loses its TTL when it moves, and never expires',
     seenIn: 'folklore',
     planted: 'protocol and host',
     checks: ['REF'],
@@ -17,7 +17,7 @@ export const ttlPlants: readonly Plant[] = [
   },
   {
     id: 'KV2',
-    title: 'a key that moves takes along when it ends by the clock of its old host',
+    title: "a key that moves keeps an expiry time from its old host's clock",
     seenIn: 'folklore',
     planted: 'protocol and host',
     checks: ['LIN'],
@@ -33,7 +33,7 @@ export const ttlPlants: readonly Plant[] = [
   },
   {
     id: 'KV3',
-    title: 'several commands at one moment are executed in halves',
+    title: 'only half of an atomic group of commands is executed',
     seenIn: 'folklore',
     planted: 'host',
     checks: ['RC'],
@@ -48,7 +48,7 @@ export const ttlPlants: readonly Plant[] = [
   },
   {
     id: 'KV4',
-    title: 'several commands are executed though what they expect is not so, and said not to be',
+    title: 'an atomic group is executed although its precondition fails, and is reported as not executed',
     seenIn: 'folklore',
     planted: 'spec, protocol and host',
     checks: ['LIN'],

@@ -13,35 +13,35 @@ const bounds = { size: 1, bound: 3 };
 export const agePlants: readonly ExplorationPlant[] = [
   {
     id: 'A1',
-    title: 'a request is executed whatever its age',
-    seenIn: 'an earlier protocol of this log',
+    title: 'a request is executed after its deadline',
+    seenIn: 'an earlier version of IronRSM',
     patches: [patch('time < s.sent.until', 'true')],
     ...bounds,
   },
   {
     id: 'A2',
-    title: 'a new leader goes on from its own estimate alone',
+    title: "a new leader uses only its own estimate of the log's time",
     seenIn: 'folklore',
     patches: [patch('Math.max(...members.map((i) => s.ahead[i]))', 's.ahead[members[0]]')],
     ...bounds,
   },
   {
     id: 'A3',
-    title: 'a replica takes over each stamp, also one that came late',
-    seenIn: 'an earlier plan of this clock',
+    title: 'a replica adopts every timestamp, even a delayed one',
+    seenIn: "an earlier design of the log's clock",
     patches: [patch('Math.max(s.ahead[replica], proposal.stamp - now)', 'proposal.stamp - now')],
     ...bounds,
   },
   {
     id: 'A4',
-    title: 'what a promise took on its way is not counted',
-    seenIn: 'an earlier plan of this clock',
+    title: 'the transit time of a promise is not counted',
+    seenIn: "an earlier design of the log's clock",
     patches: [patch('Math.max(...members.map((i) => s.ahead[i]))', 'Math.max(...members.map((i) => s.ahead[i])) - 1')],
     ...bounds,
   },
   {
     id: 'A5',
-    title: 'a replica that was restarted goes on from the last stamp, and forgets what its clock counted since',
+    title: 'a restarted replica resumes from the last timestamp, and loses the time since',
     seenIn: 'folklore',
     patches: [
       patch("yield { tag: 'vote', replica };", "yield { tag: 'restart', replica }; yield { tag: 'vote', replica };"),

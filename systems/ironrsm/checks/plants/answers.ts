@@ -5,10 +5,10 @@ import { counterOnly, host, hostFile, protocol, protocolFile, quick, type RsmPla
 export const answerPlants: readonly RsmPlant[] = [
   {
     id: 'R69',
-    title: 'a request under a seqno that was used for another one gets the reply to that: digests are over a few bytes',
-    seenIn: 'none known; a digest that host, protocol and the fold of the log share invites it',
+    title: "a request that reuses a seqno gets the other request's reply, because digests cover only a few bytes",
+    seenIn: 'no known case; a risk when host, protocol and log fold share a digest',
     planted:
-      'the digest of requests, which all but one invariant share; clusters of the counter with a client that breaks rules',
+      'the request digest, which everything but one invariant shares; the counter, with a client that violates the rules',
     checks: ['INV'],
     patches: [
       {
@@ -21,7 +21,7 @@ export const answerPlants: readonly RsmPlant[] = [
   },
   {
     id: 'R70',
-    title: 'clients are sent to the first replica, whoever leads',
+    title: 'clients are redirected to the first replica instead of the leader',
     seenIn: 'folklore',
     planted: 'protocol and host',
     checks: ['INV'],
@@ -34,9 +34,9 @@ export const answerPlants: readonly RsmPlant[] = [
   },
   {
     id: 'R78',
-    title: 'a catch-up brings any number of bytes in one message',
+    title: 'a catch-up message has no size limit',
     seenIn: 'folklore',
-    planted: 'protocol and host; a long log, and few bytes for a catch-up',
+    planted: 'protocol and host; a long log and a small catch-up limit',
     checks: ['INV'],
     patches: [
       { file: protocol('transfer'), find: 'bytes > catchUpBytesMax', replace: 'false' },
@@ -49,7 +49,7 @@ export const answerPlants: readonly RsmPlant[] = [
   },
   {
     id: 'R79',
-    title: 'a leader that was deposed goes on telling operators that it leads',
+    title: 'a deposed leader still reports itself as the leader',
     seenIn: 'folklore',
     planted: 'protocol and host',
     checks: ['INV'],
@@ -65,7 +65,7 @@ export const answerPlants: readonly RsmPlant[] = [
   },
   {
     id: 'R80',
-    title: 'a request that has little time left is refused as too late',
+    title: 'a request that is close to its deadline is rejected as expired',
     seenIn: 'folklore',
     planted: 'protocol and host',
     checks: ['REF'],

@@ -76,7 +76,7 @@ const quorums: readonly RsmPlant[] = [
   },
   {
     id: 'R23',
-    title: "2b's of different ballots add up to a quorum",
+    title: '2b messages of different ballots add up to a quorum',
     seenIn: 'PySyncObj 169',
     planted: hostAlone,
     checks: ['RC'],
@@ -97,7 +97,7 @@ const acceptors: readonly RsmPlant[] = [
   },
   {
     id: 'R20',
-    title: 'maxBal goes down with a late 1a',
+    title: 'a delayed 1a lowers maxBal',
     seenIn: 'WRaft',
     planted: bothSides,
     checks: ['INV'],
@@ -139,7 +139,7 @@ const ballots: readonly RsmPlant[] = [
     id: 'R22',
     title: 'a new leader picks the vote of the lowest ballot instead of the highest',
     seenIn: 'Paxos folklore',
-    planted: 'protocol and host; short epochs, many requests at a time, many losses',
+    planted: 'protocol and host; short epochs, many concurrent requests, heavy loss',
     checks: ['INV'],
     patches: [
       {
@@ -191,7 +191,7 @@ const ballots: readonly RsmPlant[] = [
   },
   {
     id: 'R25',
-    title: 'a number passes 2^53, where adding one changes nothing',
+    title: 'a counter passes 2^53, where adding one has no effect',
     seenIn: 'JavaScript',
     planted: "host; the queue's positions, of protocol and host, start at 2^53 - 2",
     checks: ['RC'],
@@ -221,9 +221,9 @@ const ballots: readonly RsmPlant[] = [
   },
   {
     id: 'R26',
-    title: 'the order of ballots is not total: of two ballots with one seqno each comes before the other',
+    title: 'ballots are not totally ordered: two with the same seqno each precede the other',
     seenIn: 'ZooKeeper 1419',
-    planted: 'the order that protocol and host share',
+    planted: 'the ballot order, which protocol and host share',
     checks: ['INV'],
     patches: [{ file: messagesFile, find: 'a.proposer < b.proposer ? -1 : 1', replace: '1' }],
     hunt: long,

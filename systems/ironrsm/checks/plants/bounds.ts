@@ -5,7 +5,7 @@ import { host, hostFile, protocol, quick, type RsmPlant } from './places.js';
 export const boundPlants: readonly RsmPlant[] = [
   {
     id: 'R62',
-    title: 'an acceptor that lags keeps its votes, though its leader went on by a whole log',
+    title: 'a lagging acceptor keeps its votes, although the leader is a whole log ahead',
     seenIn: 'folklore',
     planted: 'protocol and host',
     checks: ['INV'],
@@ -21,8 +21,8 @@ export const boundPlants: readonly RsmPlant[] = [
   },
   {
     id: 'R63',
-    title: 'the queue of a proposer has no bound: what others had executed meanwhile stays in it',
-    seenIn: 'an earlier protocol of this library',
+    title: "a proposer's queue is unbounded, because it keeps requests that were already executed",
+    seenIn: 'an earlier version of IronRSM',
     planted: 'protocol and host',
     checks: ['INV'],
     patches: [
@@ -37,7 +37,7 @@ export const boundPlants: readonly RsmPlant[] = [
   },
   {
     id: 'R64',
-    title: 'the bytes of a vote that another one replaces go on counting, until a leader proposes nothing more',
+    title: 'the bytes of a replaced vote still count, until the leader stops proposing',
     seenIn: 'folklore',
     planted: 'protocol and host',
     checks: ['INV'],
@@ -49,9 +49,9 @@ export const boundPlants: readonly RsmPlant[] = [
   },
   {
     id: 'R65',
-    title: 'of several operations in one request the last is left out',
-    seenIn: 'none known; a list that host and protocol read with the same code invites it',
-    planted: 'the reading of requests, which protocol and host share',
+    title: 'the last operation of a multi-operation request is skipped',
+    seenIn: 'no known case; a risk when host and protocol share a parser',
+    planted: 'the request parser, which protocol and host share',
     checks: ['INV', 'REF'],
     patches: [
       {
@@ -64,7 +64,7 @@ export const boundPlants: readonly RsmPlant[] = [
   },
   {
     id: 'R75',
-    title: 'the log of executed batches is bounded by their number, and not by their bytes',
+    title: 'the log of executed batches is limited by count but not by bytes',
     seenIn: 'folklore',
     planted: 'protocol and host',
     checks: ['INV'],
@@ -76,7 +76,7 @@ export const boundPlants: readonly RsmPlant[] = [
   },
   {
     id: 'R76',
-    title: 'a learner keeps the votes for what was executed',
+    title: 'a learner keeps the votes of executed batches',
     seenIn: 'folklore',
     planted: 'protocol and host',
     checks: ['INV'],
@@ -88,7 +88,7 @@ export const boundPlants: readonly RsmPlant[] = [
   },
   {
     id: 'R77',
-    title: 'the pause before something is sent again doubles without a bound',
+    title: 'the retransmission timeout doubles without a limit',
     seenIn: 'folklore',
     planted: 'protocol and host',
     checks: ['INV'],
@@ -108,8 +108,8 @@ export const boundPlants: readonly RsmPlant[] = [
   },
   {
     id: 'R81',
-    title: 'requests that wait are bounded by their number, and not by their bytes',
-    seenIn: 'an earlier protocol of this library',
+    title: 'waiting requests are limited by count but not by bytes',
+    seenIn: 'an earlier version of IronRSM',
     planted: 'protocol and host',
     checks: ['INV'],
     patches: [

@@ -8,8 +8,8 @@ import { host, hostFile, quick } from './places.js';
 const changes: readonly Plant[] = [
   {
     id: 'F1',
-    title: 'a forgotten update: a progress check does not note how much was executed',
-    seenIn: 'semantics of the judge',
+    title: 'a missed update: a progress check does not record the executed position',
+    seenIn: "the judge's semantics",
     planted: 'host',
     checks: ['RC'],
     patches: [{ file: host('progress'), find: 'this.#timers.opsAtLastCheck = opsComplete;', replace: '' }],
@@ -17,8 +17,8 @@ const changes: readonly Plant[] = [
   },
   {
     id: 'F2',
-    title: 'an undeclared change: a late 2b drops the votes for its operation',
-    seenIn: 'semantics of the judge',
+    title: 'an undeclared change: a delayed 2b drops the votes for its position',
+    seenIn: "the judge's semantics",
     planted: 'host',
     checks: ['RC'],
     patches: [
@@ -32,8 +32,8 @@ const changes: readonly Plant[] = [
   },
   {
     id: 'F3',
-    title: 'aliasing: the host writes to a message that it received',
-    seenIn: 'semantics of the judge',
+    title: 'aliasing: the host modifies a message that it received',
+    seenIn: "the judge's semantics",
     planted: 'host',
     checks: ['RC'],
     patches: [
@@ -81,9 +81,9 @@ const copyOfTheHost = `const after = ((s, { proposer: p, acceptor: a, learner: l
 const checkFaults: readonly Plant[] = [
   {
     id: 'D1',
-    title: 'a reduction check that accepts all',
-    seenIn: 'semantics of the judge',
-    planted: 'the obligation, and the phases of the step IO',
+    title: 'a reduction check that accepts everything',
+    seenIn: "the judge's semantics",
+    planted: 'the reduction obligation and the phases of step I/O',
     checks: ['RED'],
     breaks: 'R47',
     patches: [
@@ -99,8 +99,8 @@ const checkFaults: readonly Plant[] = [
   {
     id: 'D2',
     title: 'a refinement check that compares nothing',
-    seenIn: 'semantics of the judge',
-    planted: 'the comparison of components, changed and in full',
+    seenIn: "the judge's semantics",
+    planted: 'the incremental and full comparison of components',
     checks: ['RC'],
     breaks: 'R41',
     patches: [
@@ -120,9 +120,9 @@ const checkFaults: readonly Plant[] = [
   },
   {
     id: 'D3',
-    title: "a judge that takes the host's state for its own",
-    seenIn: 'semantics of the judge',
-    planted: 'the judge of a node',
+    title: "a judge that adopts the host's state as its own",
+    seenIn: "the judge's semantics",
+    planted: "the node's judge",
     checks: ['RC'],
     breaks: 'F1',
     patches: [
@@ -142,8 +142,8 @@ const checkFaults: readonly Plant[] = [
   {
     id: 'D4',
     title: 'a linearizability check that always says yes',
-    seenIn: 'semantics of the judge',
-    planted: "the search's answer",
+    seenIn: "the judge's semantics",
+    planted: 'the result of the linearizability search',
     checks: ['LIN'],
     breaks: 'R38',
     patches: [

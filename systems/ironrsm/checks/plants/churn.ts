@@ -6,8 +6,7 @@ import { host, hostFile, live, protocol, quick } from './places.js';
 export const churnPlants: readonly Plant[] = [
   {
     id: 'R71',
-    title:
-      'who asked for a session is owed one for ever: leaders are deposed one after the other, while all clients are answered',
+    title: 'a session request stays pending forever, so every leader is deposed although all clients are served',
     seenIn: 'folklore',
     planted: 'protocol and host',
     checks: ['LIVE'],
@@ -29,7 +28,7 @@ export const churnPlants: readonly Plant[] = [
   },
   {
     id: 'R72',
-    title: 'a request is still held when it was executed: only earlier ones of its place are forgotten',
+    title: 'an executed request stays pending, because only earlier ones in its slot are removed',
     seenIn: 'folklore',
     planted: 'protocol and host',
     checks: ['INV'],
@@ -41,7 +40,7 @@ export const churnPlants: readonly Plant[] = [
   },
   {
     id: 'R73',
-    title: 'a replica that takes over a state goes on holding the requests that are executed in it',
+    title: 'after a state transfer, a replica keeps requests pending that the new state has executed',
     seenIn: 'folklore',
     planted: 'protocol and host',
     checks: ['INV'],
@@ -53,7 +52,7 @@ export const churnPlants: readonly Plant[] = [
   },
   {
     id: 'R74',
-    title: 'a leader is suspected for a request that has just come: under load no view lasts',
+    title: 'a leader is suspected over a request that has just arrived, so no view lasts under load',
     seenIn: 'folklore',
     planted: 'protocol and host',
     checks: ['INV'],

@@ -6,7 +6,7 @@ import { control, host, hostFile, messagesFile, protocol } from './places.js';
 export const controlPlants: readonly Plant[] = [
   {
     id: 'C1',
-    title: 'the same quorum by another formula',
+    title: 'an equivalent quorum formula',
     seenIn: '',
     planted: 'protocol and host',
     checks: [],
@@ -22,7 +22,7 @@ export const controlPlants: readonly Plant[] = [
   },
   {
     id: 'C2',
-    title: 'a host that broadcasts in another order',
+    title: 'a host that broadcasts in a different order',
     seenIn: '',
     planted: 'host',
     checks: [],
@@ -37,7 +37,7 @@ export const controlPlants: readonly Plant[] = [
   },
   {
     id: 'C3',
-    title: 'a host that fills the pipeline by one operation more, which the protocol leaves free',
+    title: 'a host that pipelines one more batch, which the protocol allows',
     seenIn: '',
     planted: 'host',
     checks: [],
@@ -52,7 +52,7 @@ export const controlPlants: readonly Plant[] = [
   },
   {
     id: 'C4',
-    title: 'a host that takes more packets in a step',
+    title: 'a host that receives more packets per step',
     seenIn: '',
     planted: 'host',
     checks: [],
@@ -67,9 +67,9 @@ export const controlPlants: readonly Plant[] = [
   },
   {
     id: 'C5',
-    title: 'the same comparison of ballots, written otherwise',
+    title: 'an equivalent ballot comparison',
     seenIn: '',
-    planted: 'the order that protocol and host share',
+    planted: 'the ballot order, which protocol and host share',
     checks: [],
     patches: [
       {
@@ -82,7 +82,7 @@ export const controlPlants: readonly Plant[] = [
   },
   {
     id: 'C6',
-    title: 'a host that turns to the other replicas the other way round for what it lacks',
+    title: 'a host that asks the other replicas for missing batches in reverse order',
     seenIn: '',
     planted: 'host',
     checks: [],

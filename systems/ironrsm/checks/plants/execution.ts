@@ -44,7 +44,7 @@ const guesses: readonly Patch[] = [
 const answers: readonly RsmPlant[] = [
   {
     id: 'R39',
-    title: 'the leader answers when it proposes, before a quorum has voted',
+    title: 'the leader replies when it proposes, before a quorum has voted',
     seenIn: 'folklore',
     planted: 'protocol and host',
     checks: ['LIN', 'REF'],
@@ -76,7 +76,7 @@ const execution: readonly RsmPlant[] = [
     id: 'R40',
     title: 'half of a batch is executed',
     seenIn: 'folklore',
-    planted: 'protocol and host, without the invariants on folds; large batches, the counter',
+    planted: 'protocol and host, without the fold invariants; large batches, the counter',
     checks: ['REF'],
     patches: [
       {
@@ -121,9 +121,9 @@ const execution: readonly RsmPlant[] = [
   },
   {
     id: 'R53',
-    title: 'a batch is executed under another digest: a replica executes its own vote, whatever its ballot and digest',
-    seenIn: 'none known; votes by digest invite it',
-    planted: 'host; short epochs, many losses',
+    title: 'a replica executes its own vote, whatever ballot and digest were chosen',
+    seenIn: 'no known case; a risk of voting by digest',
+    planted: 'host; short epochs, heavy loss',
     checks: ['RC'],
     patches: [
       {
@@ -143,8 +143,8 @@ const execution: readonly RsmPlant[] = [
   },
   {
     id: 'R59',
-    title: 'a request that is longer than most is executed twice',
-    seenIn: 'none; `ironkeel demo` has it in every replica',
+    title: 'an unusually long request is executed twice',
+    seenIn: 'no known case; `ironkeel demo` injects it into every replica',
     planted: 'host',
     checks: ['RC'],
     patches: [
@@ -158,8 +158,8 @@ const execution: readonly RsmPlant[] = [
   },
   {
     id: 'R60',
-    title: 'the protocol executes a request twice now and then, beside a right host',
-    seenIn: 'none; the spec must tell which of them errs',
+    title: 'the protocol sometimes executes a request twice, while the host is correct',
+    seenIn: 'no known case; only the spec can tell which side is wrong',
     planted: 'protocol',
     checks: ['RC'],
     patches: [

@@ -68,7 +68,7 @@ export const ironrsmExplorationPlants: readonly ExplorationPlant[] = [
   },
   {
     id: 'R20',
-    title: 'maxBal goes down with a late 1a',
+    title: 'a delayed 1a lowers maxBal',
     seenIn: 'WRaft',
     patches: [
       {
@@ -105,7 +105,7 @@ export const ironrsmExplorationPlants: readonly ExplorationPlant[] = [
   },
   {
     id: 'R23',
-    title: "2b's of different ballots add up to a quorum",
+    title: '2b messages of different ballots add up to a quorum',
     seenIn: 'PySyncObj 169',
     patches: [
       {
@@ -130,7 +130,7 @@ export const ironrsmExplorationPlants: readonly ExplorationPlant[] = [
   },
   {
     id: 'R27',
-    title: 'gaps are never filled: a new leader proposes only above the highest vote that it hears of',
+    title: 'gaps are never filled: a new leader proposes only above the highest reported vote',
     seenIn: 'Paxos folklore',
     patches: [
       {

@@ -18,8 +18,8 @@ const inHost = {
 export const handOverPlants: readonly Plant[] = [
   {
     id: 'HO1',
-    title: 'a leader hands over to a view that is over',
-    seenIn: 'none known; views in turn invite it',
+    title: 'a leader transfers leadership to a past view',
+    seenIn: 'no known case; a risk of rotating views',
     planted: 'host',
     checks: ['RC'],
     patches: [inHost],
@@ -27,8 +27,8 @@ export const handOverPlants: readonly Plant[] = [
   },
   {
     id: 'HO2',
-    title: 'a leader hands over to a view that is over, by its protocol: its view goes back',
-    seenIn: 'none known; views in turn invite it',
+    title: 'the protocol transfers leadership to a past view, so the view goes backwards',
+    seenIn: 'no known case; a risk of rotating views',
     planted: 'protocol and host',
     checks: ['INV'],
     patches: [

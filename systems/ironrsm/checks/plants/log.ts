@@ -16,7 +16,7 @@ import {
 const truncation: readonly RsmPlant[] = [
   {
     id: 'R27',
-    title: 'gaps are never filled: a new leader proposes only above the highest vote that it hears of',
+    title: 'gaps are never filled: a new leader proposes only above the highest reported vote',
     seenIn: 'Paxos folklore',
     planted: 'protocol and host',
     checks: ['LIVE'],
@@ -37,7 +37,7 @@ const truncation: readonly RsmPlant[] = [
   },
   {
     id: 'R28',
-    title: "truncates past the quorum's checkpoint: to the highest one reported",
+    title: "the log is truncated to the highest reported checkpoint instead of the quorum's",
     seenIn: 'folklore',
     planted: 'protocol and host',
     checks: ['INV'],
@@ -53,9 +53,9 @@ const truncation: readonly RsmPlant[] = [
   },
   {
     id: 'R33',
-    title: 'a delayed heartbeat moves the checkpoint, and with it the truncation point, back',
-    seenIn: 'CCF, where a stale negative answer truncates',
-    planted: 'host; the nearest relative',
+    title: 'a delayed heartbeat moves the checkpoint and the truncation point backwards',
+    seenIn: 'CCF, where a stale negative reply truncates the log',
+    planted: 'host; closest equivalent',
     checks: ['RC'],
     patches: [
       {
@@ -81,9 +81,9 @@ const truncation: readonly RsmPlant[] = [
 const stateTransfer: readonly RsmPlant[] = [
   {
     id: 'R29',
-    title: 'an old state overwrites a newer one: whether it is older is not looked at',
+    title: 'a state transfer overwrites a newer state, because positions are not compared',
     seenIn: 'etcd 1763, hashicorp/raft 248',
-    planted: 'host; a log that forgets at once',
+    planted: 'host; immediate log truncation',
     checks: ['RC'],
     patches: [
       { file: host('transfer'), find: 'if (opn <= this.#executor.opsComplete) return undefined;', replace: '' },
@@ -97,9 +97,9 @@ const stateTransfer: readonly RsmPlant[] = [
   },
   {
     id: 'R31',
-    title: 'a replica believes that the state of which it sent the last piece arrived, and sends that replica no other',
+    title: 'a replica assumes that a state arrived once its last piece was sent, and never sends another',
     seenIn: 'atomix 1069',
-    planted: 'protocol and host; a log that forgets at once',
+    planted: 'protocol and host; immediate log truncation',
     checks: ['LIVE'],
     patches: [
       {
@@ -149,9 +149,9 @@ const stateTransfer: readonly RsmPlant[] = [
   },
   {
     id: 'R32',
-    title: 'a replica asks for the same state for ever: it takes only one of exactly the position that it asked for',
+    title: 'a replica requests a state forever, because it accepts only the exact position that it asked for',
     seenIn: 'hashicorp/raft 704',
-    planted: 'protocol and host; the nearest relative; a log that forgets at once',
+    planted: 'protocol and host; closest equivalent; immediate log truncation',
     checks: ['LIVE'],
     patches: [
       {
@@ -169,9 +169,9 @@ const stateTransfer: readonly RsmPlant[] = [
   },
   {
     id: 'R34',
-    title: 'state transfer leaves out what sessions have done',
-    seenIn: "IronFleet's IronRSL, whose state transfer leaves out the reply cache",
-    planted: 'protocol and host, without the invariants on folds; a log that forgets at once, the counter',
+    title: "state transfer omits the sessions' executed requests",
+    seenIn: "IronFleet's IronRSL, whose state transfer omits the reply cache",
+    planted: 'protocol and host, without the fold invariants; immediate log truncation, the counter',
     checks: ['REF'],
     patches: [
       {
@@ -185,9 +185,9 @@ const stateTransfer: readonly RsmPlant[] = [
   },
   {
     id: 'R48',
-    title: 'pieces of two states are joined: a piece counts from any replica, of any position',
-    seenIn: 'none known; catch-up invites it',
-    planted: 'protocol and host; a log that forgets at once, transfers that are soon begun anew, many delays',
+    title: 'pieces of different states are joined, because their sender and position are not checked',
+    seenIn: 'no known case; a risk of catch-up',
+    planted: 'protocol and host; immediate log truncation, frequently restarted transfers, many delays',
     checks: ['INV'],
     patches: [
       {
@@ -217,8 +217,8 @@ const stateTransfer: readonly RsmPlant[] = [
   },
   {
     id: 'R49',
-    title: 'a catch-up goes on after what was decided, with a batch that its sender only voted for',
-    seenIn: 'none known; catch-up invites it',
+    title: 'a catch-up includes a batch that its sender voted for but that was not decided',
+    seenIn: 'no known case; a risk of catch-up',
     planted: 'protocol and host',
     checks: ['INV'],
     patches: [

@@ -13,15 +13,15 @@ const bounds = { size: 1, bound: 2 };
 export const membersExplorationPlants: readonly ExplorationPlant[] = [
   {
     id: 'C1',
-    title: 'what the old configuration decides after the change counts on',
-    seenIn: 'none known; stop-signs invite it',
+    title: 'decisions of the old configuration still count after the change',
+    seenIn: 'no known case; a risk of stop-sign reconfiguration',
     patches: [patch('operation > end ? [] : this.chosen(s, 0, operation)', 'this.chosen(s, 0, operation)')],
     ...bounds,
   },
   {
     id: 'C2',
     title: 'replicas act in the new configuration before they know that the change was chosen',
-    seenIn: 'none known; joining invites it',
+    seenIn: 'no known case; a risk of adding members',
     patches: [patch('knows[replica] === (of === 1)', '(of === 1 || !knows[replica])')],
     ...bounds,
   },

@@ -22,16 +22,16 @@ export const memberPlants: readonly RsmPlant[] = [
     id: 'R10',
     title: 'a wiped node rejoins under its old identity, even after catching up',
     seenIn: 'openraft FAQ',
-    planted: 'the first state of a replica that comes back',
+    planted: 'the initial state of a rejoining replica',
     checks: ['INV'],
     patches: [{ file: protocol('configurations'), find: '({ ...initial, life })', replace: 'initial' }],
     hunt,
   },
   {
     id: 'R18',
-    title: 'a quorum of one configuration decides in the next: its votes still count there',
+    title: 'votes of one configuration still count in the next',
     seenIn: 'CCF, where quorums were taken over the union of two configurations',
-    planted: `${planted}; the nearest relative`,
+    planted: `${planted}; closest equivalent`,
     checks: ['INV'],
     patches: [
       { file: protocol('configurations'), find: 'learner: { maxBal, slots: PersistentMap.empty() },', replace: '' },
@@ -47,9 +47,10 @@ export const memberPlants: readonly RsmPlant[] = [
   },
   {
     id: 'R44',
-    title: 'a change takes effect in a configuration that it was not asked in: of two that overlap both do',
-    seenIn: 'raft-dev list, reconfiguration of one server before a no-op',
-    planted: `${planted}; the nearest relative`,
+    title:
+      'a change takes effect in a later configuration than it was requested in, so two overlapping changes both apply',
+    seenIn: "raft-dev list: a single-server change before the leader's no-op",
+    planted: `${planted}; closest equivalent`,
     checks: ['INV'],
     patches: [
       {
@@ -72,7 +73,7 @@ export const memberPlants: readonly RsmPlant[] = [
   },
   {
     id: 'M1',
-    title: 'a replica votes in the place of a life before, whose promises it has forgotten',
+    title: 'a replica votes in place of an earlier incarnation, whose promises it has lost',
     seenIn: 'Michael et al., DISC 2017',
     planted,
     checks: ['INV'],
@@ -84,8 +85,8 @@ export const memberPlants: readonly RsmPlant[] = [
   },
   {
     id: 'M2',
-    title: 'a replica votes in a configuration before it holds that the change was chosen',
-    seenIn: 'none known; configurations invite it',
+    title: 'a replica votes in a configuration before it knows that the change was chosen',
+    seenIn: 'no known case; a risk of reconfiguration',
     planted,
     checks: ['INV'],
     patches: [
@@ -96,10 +97,9 @@ export const memberPlants: readonly RsmPlant[] = [
   },
   {
     id: 'M3',
-    title:
-      'an old and a new configuration both decide at one operation number: the new one begins with the change itself',
-    seenIn: 'none known; stop-signs invite it',
-    planted: `${planted}, without the invariants on folds`,
+    title: 'the old and new configurations both decide one position, because the new one starts at the change itself',
+    seenIn: 'no known case; a risk of stop-sign reconfiguration',
+    planted: `${planted}, without the fold invariants`,
     checks: ['INV'],
     patches: [
       { file: protocol('membership'), find: 'since: opn + 1', replace: 'since: opn' },
@@ -110,8 +110,8 @@ export const memberPlants: readonly RsmPlant[] = [
   {
     id: 'M4',
     title: 'the vote of a removed replica is counted',
-    seenIn: 'none known; removal invites it',
-    planted: `${planted}; proposals reach those that were removed, and these vote`,
+    seenIn: 'no known case; a risk of removing members',
+    planted: `${planted}; removed replicas receive proposals and vote`,
     checks: ['INV'],
     patches: [
       {
@@ -149,8 +149,8 @@ export const memberPlants: readonly RsmPlant[] = [
   },
   {
     id: 'M5',
-    title: 'a new replica votes before it holds that the change which lets it in was chosen',
-    seenIn: 'none known; joining invites it',
+    title: 'a new replica votes before it knows that the change which adds it was chosen',
+    seenIn: 'no known case; a risk of adding members',
     planted,
     checks: ['INV'],
     patches: [
@@ -161,9 +161,9 @@ export const memberPlants: readonly RsmPlant[] = [
   },
   {
     id: 'M6',
-    title: 'other limits count at once, and not from the next batch on: for the rest of the batch that orders them',
-    seenIn: 'none known; parameters that change invite it',
-    planted: `${planted}: the protocol looks them up for each request, and so does the host`,
+    title: 'new limits apply to the rest of the batch that changes them, instead of from the next batch',
+    seenIn: 'no known case; a risk of changing parameters at run time',
+    planted: `${planted}: both look the limits up for each request`,
     checks: ['INV'],
     patches: [
       {

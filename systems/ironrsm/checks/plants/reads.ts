@@ -48,22 +48,22 @@ const unconfirmed: readonly Patch[] = ['protocol', 'host'].map((side) => ({
   replace: 'read.opn > opsComplete',
 }));
 
-const bothSides = 'protocol and host; clients that mostly read';
+const bothSides = 'protocol and host; read-heavy clients';
 
 /** R38 first. */
 export const readPlants: readonly RsmPlant[] = [
   {
     id: 'R38',
-    title: 'a leader answers reads from its own state, and a deposed one still does',
+    title: 'a leader serves reads from its own state, even after it is deposed',
     seenIn: 'etcd 20418, Xraft 40',
-    planted: `${bothSides}, with a spec that allows any answer, and without the invariant`,
+    planted: `${bothSides}, with a spec that allows any reply, and without the invariant`,
     checks: ['LIN'],
     patches: [...unconfirmed, silentSpec],
     hunt: cutOff,
   },
   {
     id: 'RD1',
-    title: 'no round of confirmations, as in R38',
+    title: 'reads skip the confirmation round, as in R38',
     seenIn: 'etcd 20418, Xraft 40',
     planted: `${bothSides}, without the invariant`,
     checks: ['REF'],
@@ -72,7 +72,7 @@ export const readPlants: readonly RsmPlant[] = [
   },
   {
     id: 'RD2',
-    title: 'a round that began before a read came in counts for it',
+    title: 'a confirmation round that started before a read arrived counts for it',
     seenIn: "Ongaro's thesis, section 6.4, warns of it",
     planted: bothSides,
     checks: ['INV'],
@@ -84,7 +84,7 @@ export const readPlants: readonly RsmPlant[] = [
   },
   {
     id: 'RD3',
-    title: 'a new leader answers reads before it has executed what it inherited',
+    title: 'a new leader serves reads before it has executed the inherited batches',
     seenIn: "Ongaro's thesis, section 6.4, warns of it",
     planted: `${bothSides}; short epochs`,
     checks: ['INV'],
@@ -96,9 +96,9 @@ export const readPlants: readonly RsmPlant[] = [
   },
   {
     id: 'RD4',
-    title: 'a confirmation for an earlier ballot counts',
-    seenIn: 'none; a confirmation names its ballot for this',
-    planted: 'host; short epochs, clients that mostly read',
+    title: 'a confirmation of an earlier ballot counts',
+    seenIn: 'no known case; this is why a confirmation names its ballot',
+    planted: 'host; short epochs, read-heavy clients',
     checks: ['RC'],
     patches: [
       {
@@ -117,7 +117,7 @@ export const readPlants: readonly RsmPlant[] = [
   },
   {
     id: 'RD5',
-    title: 'a replica confirms a ballot though it promised a higher one',
+    title: 'a replica confirms a ballot although it promised a higher one',
     seenIn: 'folklore',
     planted: bothSides,
     checks: ['INV'],
@@ -129,8 +129,8 @@ export const readPlants: readonly RsmPlant[] = [
   },
   {
     id: 'RD6',
-    title: 'what changes something is answered as a read, and is lost',
-    seenIn: 'none; clients may take a write for a read',
+    title: 'a write is served as a read, and is lost',
+    seenIn: 'no known case; clients may mistake a write for a read',
     planted: 'protocol and host',
     checks: ['REF'],
     patches: [

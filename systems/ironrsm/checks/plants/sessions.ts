@@ -5,10 +5,9 @@ import { counterOnly, host, hostFile, long, protocol, quick, type RsmPlant, with
 export const sessionPlants: readonly RsmPlant[] = [
   {
     id: 'R35',
-    title:
-      'replies are evicted while their session lives: beyond its bytes the table drops those of the session that was idle longest, and with them that anything was executed',
+    title: "a full reply cache evicts the idlest live session's replies, and with them the record of execution",
     seenIn: "IronFleet's IronRSL, whose reply cache has 255 entries",
-    planted: 'protocol and host, without the invariants on folds; few bytes of replies, the counter',
+    planted: 'protocol and host, without the fold invariants; a small reply cache, the counter',
     checks: ['REF'],
     patches: [
       {
@@ -30,7 +29,7 @@ export const sessionPlants: readonly RsmPlant[] = [
     id: 'R36',
     title: 'no duplicate check at execution',
     seenIn: "IronFleet's IronRSL",
-    planted: 'protocol and host, without the invariants on folds; the counter',
+    planted: 'protocol and host, without the fold invariants; the counter',
     checks: ['REF'],
     patches: [
       { file: protocol('machine'), find: 'if (entry !== undefined && entry.seqno === seqno)', replace: 'if (false)' },
@@ -44,9 +43,9 @@ export const sessionPlants: readonly RsmPlant[] = [
   },
   {
     id: 'R37',
-    title: 'a kept reply answers another sequence number: the one that shares its place in the window',
+    title: 'a cached reply answers another seqno that shares its slot in the window',
     seenIn: 'folklore',
-    planted: 'protocol and host; small windows; without the invariant on who asks again',
+    planted: 'protocol and host; small windows; without the invariant on retries',
     checks: ['REF', 'LIN'],
     patches: [
       {
@@ -79,8 +78,8 @@ export const sessionPlants: readonly RsmPlant[] = [
   },
   {
     id: 'R50',
-    title: 'whether a session is idle, and gives room to another, is told by the clock of each replica',
-    seenIn: 'none known; sessions invite it',
+    title: 'each replica uses its own clock to decide whether a session is idle and can be evicted',
+    seenIn: 'no known case; a risk of sessions',
     planted: 'protocol and host; few sessions',
     checks: ['INV', 'REF'],
     patches: [
@@ -116,9 +115,9 @@ export const sessionPlants: readonly RsmPlant[] = [
   },
   {
     id: 'R51',
-    title: 'the floor is not checked: a request whose outcome its client has is executed again when it comes late',
-    seenIn: 'none known; sessions invite it',
-    planted: 'protocol and host, without the invariants on folds; the counter',
+    title: 'the floor is not checked, so a delayed copy of a completed request is executed again',
+    seenIn: 'no known case; a risk of sessions',
+    planted: 'protocol and host, without the fold invariants; the counter',
     checks: ['REF'],
     patches: [
       { file: protocol('proposer'), find: 'if (seqno < live.floor) return nothing(s);', replace: '' },
@@ -142,8 +141,8 @@ export const sessionPlants: readonly RsmPlant[] = [
   },
   {
     id: 'R52',
-    title: 'a session that was never heard of counts as one that ended',
-    seenIn: 'none known; sessions invite it',
+    title: 'an unknown session is treated as an ended one',
+    seenIn: 'no known case; a risk of sessions',
     planted: 'protocol and host',
     checks: ['REF'],
     patches: [
@@ -154,8 +153,8 @@ export const sessionPlants: readonly RsmPlant[] = [
   },
   {
     id: 'R54',
-    title: 'whoever names a session speaks for it: tokens are not compared',
-    seenIn: 'an earlier protocol of this log',
+    title: 'tokens are not compared, so anyone who names a session can use it',
+    seenIn: 'an earlier version of IronRSM',
     planted: 'protocol and host',
     checks: ['REF'],
     patches: [
@@ -176,9 +175,9 @@ export const sessionPlants: readonly RsmPlant[] = [
   },
   {
     id: 'R55',
-    title: 'a request is executed whatever its age, long after its client gave it up',
-    seenIn: 'an earlier protocol of this log',
-    planted: 'protocol and host, without the invariants on folds',
+    title: 'a request is executed after its deadline, long after its client gave up',
+    seenIn: 'an earlier version of IronRSM',
+    planted: 'protocol and host, without the fold invariants',
     checks: ['REF'],
     patches: [
       { file: protocol('machine'), find: 'if (r.until <= this.#time) {', replace: 'if (false) {' },
@@ -200,9 +199,9 @@ export const sessionPlants: readonly RsmPlant[] = [
   },
   {
     id: 'R56',
-    title: "a new leader stamps batches with its own clock, whatever the log's time is",
-    seenIn: 'none known; an age of requests invites it',
-    planted: 'protocol and host; clients that soon give up, clocks that jump ahead',
+    title: "a new leader stamps batches with its own clock instead of the log's time",
+    seenIn: 'no known case; a risk of request deadlines',
+    planted: 'protocol and host; short client timeouts, clocks that jump ahead',
     checks: ['LIN'],
     patches: [
       {
@@ -222,9 +221,9 @@ export const sessionPlants: readonly RsmPlant[] = [
   },
   {
     id: 'R57',
-    title: 'an open ends the least recently used session, though that is in use',
-    seenIn: 'an earlier protocol of this log',
-    planted: 'protocol and host, without the invariants on folds; few sessions',
+    title: 'opening a session evicts the least recently used one, although it is active',
+    seenIn: 'an earlier version of IronRSM',
+    planted: 'protocol and host, without the fold invariants; few sessions',
     checks: ['REF'],
     patches: [
       { file: protocol('machine'), find: 'if (this.#time - s.usedAt <= sessionIdleMs) return false;', replace: '' },
@@ -235,9 +234,9 @@ export const sessionPlants: readonly RsmPlant[] = [
   {
     id: 'R58',
     title:
-      'the last request that an ended session executed is told one too low: its client asks for it again in the next one, where it is executed again',
-    seenIn: 'none known; sessions invite it',
-    planted: 'protocol and host, with a spec that allows any; few sessions, the counter',
+      "an ended session's last executed seqno is reported one too low, so its client repeats that request in the next session",
+    seenIn: 'no known case; a risk of sessions',
+    planted: 'protocol and host, with a spec that allows any seqno; few sessions, the counter',
     // The counter is too high in the end; that shows earlier where no outcome is unknown.
     checks: ['LIN', 'LIVE'],
     patches: [
@@ -263,9 +262,9 @@ export const sessionPlants: readonly RsmPlant[] = [
   },
   {
     id: 'R61',
-    title: 'a key gets one session more than its share',
-    seenIn: 'none known; a bound that nobody reaches in tests',
-    planted: 'protocol and host, without the invariants on folds; small shares',
+    title: 'a key gets one session more than its quota',
+    seenIn: 'no known case; a limit that ordinary tests never reach',
+    planted: 'protocol and host, without the fold invariants; small quotas',
     checks: ['REF'],
     patches: [
       {

@@ -4,7 +4,7 @@ import { host, hostFile, live, protocol, quick, type RsmPlant } from './places.j
 const elections: readonly RsmPlant[] = [
   {
     id: 'R42',
-    title: 'an election storm: one suspicion ends a view, and each view is shorter than the one before',
+    title: 'an election storm: one suspicion ends a view, and each view is shorter than the last',
     seenIn: 'Cloudflare 2020',
     planted: 'protocol and host',
     checks: ['LIVE'],
@@ -34,8 +34,7 @@ const elections: readonly RsmPlant[] = [
   },
   {
     id: 'R43',
-    title:
-      'an isolated replica inflates the ballot: it raises its promise each time that it suspects, and no view catches up',
+    title: 'an isolated replica raises its promise at every suspicion, and no view catches up with it',
     seenIn: 'etcd 9241',
     planted: 'protocol and host',
     checks: ['LIVE'],
@@ -70,7 +69,7 @@ const shell: readonly RsmPlant[] = [
     title: 'a message larger than a datagram is dropped instead of chunked',
     seenIn: 'Fonseca et al., EuroSys 2017, V6 and V7',
     planted:
-      'the sender of the network layer; datagrams of 256 bytes and values of 150, so that small batches, promises and states are too large',
+      "the network layer's sender; 256-byte datagrams and 150-byte values, so that even small batches, promises and states need chunks",
     checks: ['LIVE'],
     patches: [
       {
@@ -98,7 +97,7 @@ const shell: readonly RsmPlant[] = [
   },
   {
     id: 'R47',
-    title: 'a send before the last receive of a step: the host looks for more after it has acted',
+    title: "a send before the step's last receive: the host polls again after acting",
     seenIn: 'IronFleet',
     planted: 'host',
     checks: ['RED'],

@@ -7,9 +7,9 @@ import { host, quick } from './places.js';
 export const sizePlants: readonly Plant[] = [
   {
     id: 'R66',
-    title: 'a queue that is made short loses one item too many',
+    title: 'compacting a queue drops one item too many',
     seenIn: 'folklore',
-    planted: 'host, from 1,024 places on',
+    planted: 'host, from 1,024 entries',
     // The host throws where it asks for the lost item within the same step.
     checks: ['RC', 'HOST'],
     simulatedOnly: true,
@@ -24,9 +24,9 @@ export const sizePlants: readonly Plant[] = [
   },
   {
     id: 'R67',
-    title: 'a copy of bytes that lie within others begins where those do',
-    seenIn: "folklore: a view's buffer taken for its bytes",
-    planted: 'host, from messages of 16 KB on',
+    title: 'copying a byte view starts at the beginning of its underlying buffer',
+    seenIn: "folklore: a view's buffer is mistaken for its bytes",
+    planted: 'host, from 16 KB messages',
     checks: ['RC'],
     simulatedOnly: true,
     patches: [
@@ -40,9 +40,9 @@ export const sizePlants: readonly Plant[] = [
   },
   {
     id: 'R68',
-    title: 'records that were written before they had to be are taken for synced',
+    title: 'WAL records that were written early are treated as synced',
     seenIn: 'folklore',
-    planted: 'the records of a node, from 256 KB on that wait',
+    planted: 'the WAL, from 256 KB of pending records',
     checks: ['LIVE', 'DUR'],
     patches: [
       {

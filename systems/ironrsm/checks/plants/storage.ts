@@ -12,7 +12,7 @@ const noHoles: Partial<RsmHunt> = { withoutChecks: ['torn writes'] };
 const order: readonly RsmPlant[] = [
   {
     id: 'R1',
-    title: 'a 1b leaves before the promise is on the disk',
+    title: 'a 1b is sent before the promise is synced to disk',
     seenIn: 'Paxos folklore',
     planted: 'the main loop',
     checks: ['DUR', 'INV'],
@@ -21,7 +21,7 @@ const order: readonly RsmPlant[] = [
   },
   {
     id: 'R2',
-    title: 'a 2b leaves before the vote is on the disk',
+    title: 'a 2b is sent before the vote is synced to disk',
     seenIn: 'etcd 14370, NATS',
     planted: 'the main loop',
     checks: ['DUR', 'LIN'],
@@ -30,9 +30,9 @@ const order: readonly RsmPlant[] = [
   },
   {
     id: 'R3',
-    title: 'a file of records follows another whose end is not on the disk yet',
+    title: 'a new WAL segment is started before the previous one is synced',
     seenIn: 'ZooKeeper 4643',
-    planted: 'the records of a node; there a ballot was durable before the log it speaks of',
+    planted: 'the WAL; in the original, a ballot was durable before the log that it referred to',
     checks: ['DUR'],
     patches: [
       {
@@ -45,9 +45,9 @@ const order: readonly RsmPlant[] = [
   },
   {
     id: 'R4',
-    title: 'records are taken for durable once the operating system has them',
+    title: 'WAL records are treated as durable once they are written, without a sync',
     seenIn: 'ZooKeeper 3911',
-    planted: 'the records of a node',
+    planted: 'the WAL',
     checks: ['DUR'],
     patches: [
       {
@@ -60,7 +60,7 @@ const order: readonly RsmPlant[] = [
   },
   {
     id: 'R9',
-    title: 'a heartbeat tells of operations that are not on the disk yet',
+    title: 'a heartbeat reports operations that are not yet synced to disk',
     seenIn: "IronFleet's heartbeat plus restarts",
     planted: 'the main loop',
     checks: ['DUR', 'INV'],
@@ -73,8 +73,8 @@ const order: readonly RsmPlant[] = [
 const settled: readonly RsmPlant[] = [
   {
     id: 'SA1',
-    title: 'a replica that is alone answers before its own vote is on the disk',
-    seenIn: 'none known; answers that do not wait invite it',
+    title: 'a single replica replies before its own vote is synced to disk',
+    seenIn: 'no known case; a risk of replies that skip the sync',
     planted: 'the executor',
     checks: ['DUR'],
     patches: [
@@ -91,9 +91,9 @@ const settled: readonly RsmPlant[] = [
 const failures: readonly RsmPlant[] = [
   {
     id: 'R8',
-    title: 'a sync that failed is tried again, and believed',
+    title: 'a failed sync is retried, and the retry is trusted',
     seenIn: 'Rebello et al., ATC 2020',
-    planted: 'the queue of releases',
+    planted: 'the release queue',
     checks: ['DUR'],
     patches: [
       {
@@ -106,18 +106,18 @@ const failures: readonly RsmPlant[] = [
   },
   {
     id: 'R12',
-    title: 'a sync that is interrupted counts as done, and memory goes on ahead of the log',
+    title: 'an interrupted sync counts as complete, so memory runs ahead of the WAL',
     seenIn: 'ZooKeeper 5094, 3642',
-    planted: 'the records of a node; power failures leave no holes',
+    planted: 'the WAL; power failures leave no holes',
     checks: ['DUR'],
     patches: [{ file: 'src/host/journal/writer.js', find: 'error !== null && !isClosed', replace: 'false' }],
     hunt: { ...crashes, faults: ['restart', 'disk'], ...noHoles },
   },
   {
     id: 'R14',
-    title: 'goes on, and answers, when the disk is full',
+    title: 'a node keeps replying when its disk is full',
     seenIn: 'folklore',
-    planted: 'the records of a node',
+    planted: 'the WAL',
     checks: ['DUR'],
     patches: [
       {
@@ -134,16 +134,16 @@ const failures: readonly RsmPlant[] = [
 const recovery: readonly RsmPlant[] = [
   {
     id: 'R5',
-    title: 'records are removed before the name of the state that replaces them is on the disk',
+    title: 'WAL segments are deleted before the name of the checkpoint that replaces them is synced',
     seenIn: 'etcd 6368',
-    planted: 'the folder of a node; there a directory was not synced after a rename',
+    planted: 'the data directory; in the original, a directory was not synced after a rename',
     checks: ['DUR'],
     patches: [{ file: 'src/storage/node-store.js', find: 'this.#disk.syncFolder(directory);', replace: '' }],
     hunt: crashes,
   },
   {
     id: 'R6',
-    title: 'what a power failure leaves at the end of the records is fatal',
+    title: 'a torn write at the end of the WAL is fatal',
     seenIn: 'etcd 6378',
     planted: 'recovery',
     checks: ['LIVE'],
@@ -158,9 +158,9 @@ const recovery: readonly RsmPlant[] = [
   },
   {
     id: 'R7',
-    title: 'damage in the middle of the records is taken for what a power failure leaves at their end',
+    title: 'damage in the middle of the WAL is mistaken for a torn write',
     seenIn: 'CTRL, FAST 2018',
-    planted: 'recovery; and nobody compares what came back with what was there',
+    planted: 'recovery; the recovered state is not compared with the original',
     checks: ['INV'],
     patches: [
       {
@@ -173,9 +173,9 @@ const recovery: readonly RsmPlant[] = [
   },
   {
     id: 'R13',
-    title: 'a leader that comes back proposes anew under its old ballot',
+    title: 'a restarted leader proposes again under its old ballot',
     seenIn: 'DEMi',
-    planted: 'recovery, which forgets what the proposer sent; and nobody compares what came back with what was there',
+    planted: 'recovery, which drops what the proposer sent; the recovered state is not compared with the original',
     checks: ['INV'],
     patches: [
       {
@@ -192,9 +192,9 @@ const recovery: readonly RsmPlant[] = [
   },
   {
     id: 'R30',
-    title: 'the old state and its records are removed when the new one is begun, and not when it is there',
+    title: 'the old checkpoint and its WAL are deleted when the new checkpoint starts, not when it is complete',
     seenIn: 'hashicorp/raft 85',
-    planted: 'the folder of a node',
+    planted: 'the data directory',
     checks: ['DUR'],
     patches: [
       {

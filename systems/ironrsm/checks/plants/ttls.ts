@@ -9,7 +9,7 @@ const keysAlone: RsmHunt = { ...quick, systemOptions: { app: 'kv' } };
 export const ttlPlants: readonly RsmPlant[] = [
   {
     id: 'LV1',
-    title: "a key ends by the machine's own clock, and not by the log's",
+    title: "a key expires by the machine's clock instead of the log's",
     seenIn: 'folklore',
     planted: 'the key-value application, which host and judge share',
     checks: ['RC'],
@@ -20,7 +20,8 @@ export const ttlPlants: readonly RsmPlant[] = [
   },
   {
     id: 'LV2',
-    title: 'several commands at one moment are applied in halves: the last one tells what it did not do',
+    title:
+      'an atomic group of commands is applied in part, and the last command reports a result that it did not produce',
     seenIn: 'folklore',
     planted: 'the key-value application, which host and judge share',
     checks: ['LIN'],
