@@ -190,9 +190,9 @@ const shownMember = ({ life, birth, begun, refused, found }: Member): string => 
 };
 
 const shownStep = (step: ClusterStep): string => {
-  if (step.tag === 'forget') return `${step.member} loses its memory`;
+  if (step.tag === 'forget') return `${step.member} loses its state`;
   if (step.tag === 'ask') return `${step.other} answers ${step.member}`;
-  if (step.tag === 'hear') return `${step.member} hears from ${step.other} of ${step.birth}`;
+  if (step.tag === 'hear') return `${step.member} learns of ${step.birth} from ${step.other}`;
   return `${founder} ends its round, having heard nothing from lives ${step.lives.slice(1).join(', ')}`;
 };
 

@@ -24,11 +24,11 @@ export const healthFrom = ({ index, hosts, ranges, keys, sessions, moves, asked 
   owed: 0,
   ...(asked && { sessionsMissed: asked.expired }),
   figures: {
-    ranges: [ranges.length, 'Ranges of keys in the map of this host'],
-    ranges_owned: [ranges.filter(({ host }) => host === index).length, 'Ranges of keys that this host owns'],
+    ranges: [ranges.length, "Key ranges in this host's delegation map"],
+    ranges_owned: [ranges.filter(({ host }) => host === index).length, 'Key ranges that this host owns'],
     keys: [keys, 'Keys that this host owns'],
-    sessions: [sessions, 'Sessions of clients of which the host knows writes'],
-    moves: [moves, 'Ranges that the host is handing over'],
+    sessions: [sessions, 'Client sessions with writes known to this host'],
+    moves: [moves, 'Ranges that this host is transferring'],
     ...(asked && { requests_taken_total: [asked.requests, 'Requests for keys that this host owns'] as const }),
   },
 });

@@ -38,16 +38,16 @@ export const healthFrom = (parts: HealthParts): NodeHealth => {
     owed,
     ...(sessionsMissed !== undefined && { sessionsMissed }),
     figures: {
-      configuration: [configurationOf(view), 'How often the members changed, from 1'],
-      view: [seqno, 'The view that the replica believes in; each has another leader'],
-      log_batches: [opsComplete - logStart, 'Executed batches that are kept for replicas that lag'],
+      configuration: [configurationOf(view), 'Configuration number: 1 plus the number of membership changes'],
+      view: [seqno, "The replica's current view, which changes with the leader"],
+      log_batches: [opsComplete - logStart, 'Executed batches that are kept for lagging replicas'],
       log_undecided_batches: [
         Math.max(0, opsComplete - parts.truncationPoint),
-        'Executed batches of which it is not known yet that a majority has executed them',
+        'Executed batches that a majority is not yet known to have executed',
       ],
-      batches_executed_total: [opsComplete, 'Batches of the log that the replica has executed'],
-      requests_executed_total: [parts.uses, 'Requests of clients that the log executed, and sessions that it opened'],
-      sessions: [parts.sessions, 'Live sessions of clients'],
+      batches_executed_total: [opsComplete, 'Log batches that the replica has executed'],
+      requests_executed_total: [parts.uses, 'Client requests executed, plus sessions opened'],
+      sessions: [parts.sessions, 'Live client sessions'],
     },
   };
 };

@@ -71,7 +71,7 @@ export class SimulatedAdministrator implements ClientProgram<KvMessage> {
   /** In words, for evidence. */
   toString(): string {
     const { target, message } = this.#order ?? {};
-    return `administrator ${this.#io?.me} with its order ${message?.seqno} to ${target} not done`;
+    return `administrator ${this.#io?.me}, whose command ${message?.seqno} to ${target} is not done`;
   }
 
   receive({ source, message: m }: Packet<KvMessage>): void {

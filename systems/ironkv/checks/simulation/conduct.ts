@@ -68,15 +68,15 @@ const loadDefect = ({ lo, hi, load }: RangeStatus, asked: readonly string[], isE
   let [from, before] = [textOfKey(lo), 0];
   for (const { key, below } of ends) {
     const to = key === null ? null : textOfKey(key);
-    if ((to !== null && to <= from) || below < before) return 'the cuts do not ascend within the range';
+    if ((to !== null && to <= from) || below < before) return 'the split points are not ascending within the range';
     const part = asked.filter((text) => from <= text && (to === null || text < to));
     const isOff =
       isExact || part.length === 0 || part.length === asked.length
         ? below - before !== part.length
         : below > asked.length;
-    if (isOff) return `${part.length} requests are told as ${below - before}`;
+    if (isOff) return `${part.length} requests are reported as ${below - before}`;
     if (isExact && part.length > Math.max(8, Math.ceil(asked.length / 16)) && new Set(part).size > 1)
-      return `${part.length} requests for several keys are not cut`;
+      return `${part.length} requests for several keys are not split`;
     [from, before] = [to ?? '', below];
   }
   return undefined;

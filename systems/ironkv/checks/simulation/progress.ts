@@ -36,7 +36,7 @@ export const answersAndDeliveries = (
       owing().map((host) => {
         const { unacked, moves } = stateOf(host);
         const lacking = unheard(stateOf(host)).length;
-        return `host ${host} with ${unacked.size} bodies unacked, ${moves.length} moves and ${lacking} peers to announce to`;
+        return `host ${host} with ${unacked.size} unacknowledged bodies, ${moves.length} moves and ${lacking} pending announcements`;
       }),
   });
 };

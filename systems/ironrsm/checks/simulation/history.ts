@@ -48,7 +48,7 @@ export class RsmClientHistory implements ClientHistory<RsmMessage, Replica> {
   /** A client is about to ask for `operation`, which it has executed at most once. */
   asked(client: EndPoint, operation: Uint8Array, nowMs: number): Asked {
     const calls = this.#recording.calls(operation);
-    if (calls === undefined) throw new Error('a simulated client sent what is no command');
+    if (calls === undefined) throw new Error('a simulated client sent an invalid command');
     const ids = calls.map((call) => this.#called(client, call, nowMs));
     return {
       settled: (outcome, laterMs) => {

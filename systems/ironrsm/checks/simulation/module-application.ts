@@ -112,7 +112,7 @@ const asOne = (ours: AnyApplication, theirs: AnyApplication): AnyApplication => 
     // Twice, or both might keep the same.
     if (isSame() && isSame()) return applied;
     throw new BrokenContract(
-      `its answer to "${Buffer.from(request).toString('latin1')}" depends on something that it reads, draws or keeps besides its arguments`,
+      `its reply to "${Buffer.from(request).toString('latin1')}" depends on something other than its arguments, such as a clock, a random number or a variable`,
     );
   },
 });
@@ -126,6 +126,6 @@ export const simulatedApplication = async (place: string): Promise<E.Either<stri
   if (E.isLeft(one) || E.isLeft(other)) return one;
   if ((one.right.requests ?? []).length > 0) return E.right(asOne(one.right, other.right));
   return E.left(
-    `${place} cannot be simulated: say what clients may ask, as in "requests: ['deposit ann 10', 'balance ann']"`,
+    `${place} cannot be simulated: list the requests that clients may send, as in "requests: ['deposit ann 10', 'balance ann']"`,
   );
 };

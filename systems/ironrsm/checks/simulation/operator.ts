@@ -78,7 +78,7 @@ export class Operator implements ClientProgram<RsmMessage> {
   }
 
   toString(): string {
-    return `the order for configuration ${this.book.underWay[0]?.order.configuration} to be carried out, or another one`;
+    return `the command for configuration ${this.book.underWay[0]?.order.configuration}, or another one, to be executed`;
   }
 
   receive({ source, message: m }: Packet<RsmMessage>): void {

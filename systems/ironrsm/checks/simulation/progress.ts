@@ -100,10 +100,8 @@ export const answersAndAgreement = (
   const demanded = answersTo(clients, {
     reached: () => agree() && outside().length === 0,
     waitingFor: () => [
-      ...(agree()
-        ? []
-        : [`the running replicas to have executed the same operations, and not ${executed().join(', ')}`]),
-      ...outside().map((host) => `${host} to be let in again`),
+      ...(agree() ? [] : [`the running replicas to reach the same position, instead of ${executed().join(', ')}`]),
+      ...outside().map((host) => `${host} to rejoin`),
     ],
     check: () => {
       const reported = orders?.check() ?? holds;
@@ -125,7 +123,7 @@ export const answersAndAgreement = (
     withinSteps: demanded.withinSteps,
     withinMs: demanded.withinMs,
     reached: lasts,
-    waitingFor: () => [`a view that lasts ${epochsOfLastingView} epochs, while no client asks`],
+    waitingFor: () => [`a view that lasts ${epochsOfLastingView} epochs while the clients are idle`],
   });
   return { ...demanded, reached: () => demanded.reached() || storms(), afterwards };
 };

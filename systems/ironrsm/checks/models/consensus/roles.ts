@@ -110,7 +110,7 @@ export class Role<R extends object> {
     if (taken?.role !== again?.role || !equalValues(taken?.sends ?? [], again?.sends ?? []))
       throw new ReductionFault(`a step of the protocol is not deterministic: ${JSON.stringify(steps()[0]?.tag)}`);
     if (!this.pool.isIntact(this.pool.of(from)))
-      throw new ReductionFault(`a step of the protocol changes its state in place: ${JSON.stringify(steps()[0]?.tag)}`);
+      throw new ReductionFault(`a protocol step modifies its state in place: ${JSON.stringify(steps()[0]?.tag)}`);
     known.set(key, taken);
     return taken;
   }
