@@ -1,10 +1,11 @@
-/** The command line: DESIGN's contract of commands, flags and exit codes. */
+/** The command line: loads the command that was called, runs it, and turns its outcome into an exit code. */
 import { Command, CommanderError } from 'commander';
 import { packageVersion } from '../harness/package-root.js';
 import { PlantNeeded, runPlanted } from '../harness/processes/planted-process.js';
 import { ModuleFault } from '../system/modules.js';
 import { exitCodes, UsageError } from '../system/tools/outcome.js';
 import { printable } from '../text/printable.js';
+import { completeHelp } from './help/help.js';
 import { listenForInterrupts } from './output/interrupt.js';
 import { addSystems } from './systems/systems.js';
 
@@ -42,7 +43,7 @@ const oneLine = (text: string): string => text.replace(/^error: /, '').replace('
 /** The command line as far as `argv` needs it: all of it if `argv` names no command. */
 const newProgram = async (argv: readonly string[]): Promise<Command> => {
   const program = new Command('ironkeel')
-    .description('Distributed systems that check themselves.')
+    .description('Build, test and run distributed systems that check every step against their protocol.')
     .version(packageVersion())
     .showSuggestionAfterError(true)
     .configureOutput({ outputError: (text, write) => write(`ironkeel: ${printable(oneLine(text).trimEnd())}\n`) })
@@ -82,7 +83,7 @@ const mistakesIn = (error: unknown): readonly string[] | undefined => {
  */
 export const runCommand = async (argv: readonly string[], planted = runPlanted): Promise<number> => {
   try {
-    await (await newProgram(argv)).parseAsync(argv as string[], { from: 'user' });
+    await completeHelp(await newProgram(argv)).parseAsync(argv as string[], { from: 'user' });
     return Number(process.exitCode ?? exitCodes.ok);
   } catch (error) {
     if (error instanceof PlantNeeded) return planted(error.plant, argv);

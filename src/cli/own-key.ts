@@ -6,7 +6,7 @@ import { UsageError } from '../system/tools/outcome.js';
 import { type LoadedCluster, loadCluster, nodeIn } from './cluster-config.js';
 
 /** The flag of every command that speaks to a cluster. */
-export const keyFlag = ['--key <file>', 'the secret key of this program, for a cluster that has keys'] as const;
+export const keyFlag = ['--key <file>', 'secret key of this client, if the cluster uses keys'] as const;
 
 /** What such a command is told. */
 export interface ClientClusterFlags {
@@ -26,7 +26,7 @@ const withKeys = (loaded: LoadedCluster, keys: Pick<ClientKeys, 'own' | 'onNews'
 };
 
 const noKeys = (file: string): UsageError =>
-  new UsageError(`--key means nothing here: ${file} gives its nodes no keys; leave it out.`);
+  new UsageError(`--key was given, but ${file} has no node keys. Remove --key.`);
 
 /** The cluster in `--config`, for a program that asks it something. */
 export const loadAsClient = async ({ config: file, key }: ClientClusterFlags): Promise<LoadedCluster> => {
@@ -34,7 +34,9 @@ export const loadAsClient = async ({ config: file, key }: ClientClusterFlags): P
   const { keys } = loaded.config;
   if (keys === undefined && key !== undefined) throw noKeys(file);
   if (keys?.clients !== undefined && key === undefined)
-    throw new UsageError(`The cluster hears only clients whose keys ${file} names: give the file of yours with --key.`);
+    throw new UsageError(
+      `The cluster accepts only the client keys listed in ${file}. Pass your secret key file with --key.`,
+    );
   const own = key === undefined ? undefined : keyIn(key);
   return withKeys(loaded, { own, onNews: ({ message }) => process.stderr.write(`ironkeel: ${message}.\n`) });
 };
@@ -54,5 +56,5 @@ export const asNode = (
   const own = keyIn(keyFile);
   const isRight = keys.members.get(nodeIn(loaded.config, file, id).address) === own.publicKey.toString('base64');
   if (isRight) return withKeys(loaded, { own, onNews });
-  throw new UsageError(`${keyFile} does not belong to the key that ${file} gives the node "${id}".`);
+  throw new UsageError(`The secret key in ${keyFile} does not match the public key of node "${id}" in ${file}.`);
 };

@@ -5,6 +5,7 @@ import { ModuleFault } from '../system/modules.js';
 import type { CommandContext, CommandFlag, SystemCommand } from '../system/tools/commands.js';
 import { conclude, UsageError, wholeFlag } from '../system/tools/outcome.js';
 import { loadCluster } from './cluster-config.js';
+import { setExamples } from './help/help.js';
 import { type ClientClusterFlags, keyFlag, loadAsClient } from './own-key.js';
 import { systemNamed, systemNames } from './systems/systems.js';
 import { contextOf, printLine, printResult, toolsOf } from './tool-context.js';
@@ -35,7 +36,7 @@ const run = async (name: string, owners: readonly string[], parsed: Command): Pr
   const command = (await commandsOf(loaded.system)).get(name);
   if (command === undefined)
     throw new UsageError(
-      `A cluster of ${loaded.config.system} has no command "${name}": it is for ${owners.join(', ')}.`,
+      `The command "${name}" is for ${owners.join(', ')}, but this cluster runs ${loaded.config.system}.`,
     );
   const values = Object.entries(command.flags ?? {}).map(([flag, { type }]) => [
     flag,
@@ -55,8 +56,9 @@ const register = (program: Command, name: string, command: SystemCommand, owners
   const registered = program
     .command(name)
     .description(command.description)
-    .requiredOption('--config <file>', "the cluster's YAML file")
+    .requiredOption('--config <file>', 'cluster configuration file (YAML)')
     .option(...keyFlag);
+  setExamples(registered, command.examples ?? []);
   for (const arg of command.args ?? []) registered.addArgument(new Argument(arg.startsWith('[') ? arg : `<${arg}>`));
   for (const [flag, declared] of Object.entries(command.flags ?? {}))
     registered.addOption(optionOf(name, flag, declared));

@@ -25,14 +25,14 @@ export const contextOf = ({ config, system }: LoadedCluster): ToolContext => ({
   config,
   socket: clientSocketFor(config),
   ask: async (request, timeoutMs) => {
-    if (system.ask === undefined) throw new UsageError(`A cluster of ${config.system} takes no clients.`);
+    if (system.ask === undefined) throw new UsageError(`The system ${config.system} has no client operations.`);
     const reply = await system.ask(config, request, timeoutMs);
     if (E.isLeft(reply)) throw new UsageError(`${reply.left}.`);
     return reply.right;
   },
   askNodes: async (timeoutMs) => {
     const replies = await (system.status ?? askWhoTakesPart)(config, timeoutMs);
-    if (E.isLeft(replies)) throw new UsageError(`No socket can be opened to ask from: ${replies.left}.`);
+    if (E.isLeft(replies)) throw new UsageError(`Cannot open a client socket: ${replies.left}.`);
     return replies.right;
   },
 });

@@ -50,7 +50,7 @@ const seedFromEnvironment = (): number | undefined => {
   if (text === undefined || text === '') return undefined;
   const seed = Number(text);
   if (!/^\d+$/.test(text) || !Number.isSafeInteger(seed))
-    throw new Error(`IRONKEEL_SEED is a whole number of at least 0, and not "${text}"`);
+    throw new Error(`IRONKEEL_SEED is a whole number of at least 0, not "${text}"`);
   return seed;
 };
 

@@ -69,7 +69,7 @@ it('the only first replica, without its folder, begins no second cluster, and is
       () => again.ended,
     ),
   ]);
-  expect([code, stderr]).toEqual([2, expect.stringContaining('start it with --join')]);
+  expect([code, stderr]).toEqual([2, expect.stringContaining('Restart it with --join')]);
   expect(existsSync(join(bench.folder, 'a', 'node.json'))).toBe(false);
   await start('a', '--join').printed(ready);
   expect(await run('client', 'get', 'k')).toBe('v');
@@ -88,7 +88,7 @@ if (isCampaign)
     expect(await run('client', 'get', 'k')).toBe('v');
     await wipe('c');
     const { code, stderr } = await start('c', '--join').ended;
-    expect([code, stderr]).toEqual([2, expect.stringContaining('it is a member of cluster "test" already')]);
+    expect([code, stderr]).toEqual([2, expect.stringContaining('it is already a member of cluster "test"')]);
   });
 
 if (isCampaign)
@@ -97,5 +97,5 @@ if (isCampaign)
     await Promise.all([kill('a'), kill('b'), wipe('c')]);
     await Promise.all(['a', 'b'].map((id) => start(id).printed(ready)));
     const { code, stderr } = await start('c').ended;
-    expect([code, stderr]).toEqual([2, expect.stringContaining('start it with --join')]);
+    expect([code, stderr]).toEqual([2, expect.stringContaining('Restart it with --join')]);
   });

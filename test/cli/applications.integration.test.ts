@@ -142,7 +142,7 @@ describe('an application of the user under simulation', () => {
     const { code, stdout } = await simulate(bench.file('beside.ts', counting('++calls')), '--out', file);
     expect(stdout).toMatch(/VIOLATION HOST .*its answer to "[ab]" depends on something that it reads, draws or keeps/);
     expect(code).toBe(1);
-    expect(await bench.run('replay', file)).toMatchObject({ code: 1, stdout: expect.stringContaining('found again') });
+    expect(await bench.run('replay', file)).toMatchObject({ code: 1, stdout: expect.stringContaining('reproduced') });
   });
 
   it('is refused, in one sentence, where nobody knows what clients ask', async () => {

@@ -72,10 +72,10 @@ describe('the journals of a lock', () => {
       code: 1,
       result: { ok: false, violations: 1, found: [{ code: 'JOURNAL_ALTERED', node: 'a' }] },
     });
-    expect(altered.stdout).toMatch(/^WRONG: step \d+ of a \(.*a\.1\.000001\.journal\): the rule .*$/m);
+    expect(altered.stdout).toMatch(/^VIOLATION: step \d+ of a \(.*a\.1\.000001\.journal\): the rule .*$/m);
     const cut = await auditJson(changed('cut', (file) => truncateSync(file, readFileSync(file).length - 20)));
     expect(cut).toMatchObject({ code: 4, result: { ok: false, violations: 0 } });
-    expect(cut.stdout).toMatch(/^NOT KNOWN: The journal of a is cut off at byte \d+ of .*a\.1\.000001\.journal\.$/m);
+    expect(cut.stdout).toMatch(/^INCONCLUSIVE: The journal of a is cut off at byte \d+ of .*a\.1\.000001\.journal\.$/m);
     const strange = await auditJson(changed('strange', (file) => writeFileSync(file, '{}')));
     expect(strange.code).toBe(2);
     expect(sentences(strange.stderr)).toEqual([
@@ -124,7 +124,7 @@ describe('the journals of a demo', () => {
     const { code, stderr } = await bench.run('demo', '--seconds', '2', '--journal', folder);
     expect({ code, stderr }).toEqual({
       code: 2,
-      stderr: `ironkeel: --journal ${folder} is not empty: name a new folder.\n`,
+      stderr: `ironkeel: --journal ${folder} is not empty. Choose a new directory.\n`,
     });
   });
 });

@@ -15,15 +15,15 @@ describe('ironkeel bench compare', () => {
     const { code, stdout, stderr } = await bench.startWith({ env: { PATH: bench.folder } }, ['bench', 'compare']).ended;
     expect({ code, stdout }).toEqual({ code: 2, stdout: '' });
     expect(stderr).toBe(
-      'ironkeel: redis-server is not on the PATH: install Redis, of Debian the packages redis-server and redis-tools.\n',
+      'ironkeel: redis-server is not on the PATH. Install Redis (on Debian: redis-server and redis-tools).\n',
     );
   });
 
   it.each([
-    [['--connections', '1,x'], '--connections takes a whole number from 1 to 1000, and not "x".'],
-    [['--op', 'incr'], '--op takes get or set, and not "incr".'],
-    [['--check', 'much'], '--check takes inline or off, and not "much".'],
-    [['--pipeline', '0'], '--pipeline takes a whole number from 1 to 1000, and not "0".'],
+    [['--connections', '1,x'], '--connections takes a whole number from 1 to 1000, not "x".'],
+    [['--op', 'incr'], '--op takes get or set, not "incr".'],
+    [['--check', 'much'], '--check takes inline or off, not "much".'],
+    [['--pipeline', '0'], '--pipeline takes a whole number from 1 to 1000, not "0".'],
   ])('refuses %j in one sentence', async (flags, sentence) => {
     expect(await bench.run('bench', 'compare', ...flags)).toEqual({
       code: 2,
@@ -43,8 +43,8 @@ describe('the figures of redis-benchmark', () => {
   });
 
   it('are never made up', () => {
-    expect(() => figuresIn('"SET","3267.97"\n')).toThrow('redis-benchmark gave no figures');
-    expect(() => figuresIn('')).toThrow('redis-benchmark gave no figures');
+    expect(() => figuresIn('"SET","3267.97"\n')).toThrow('redis-benchmark printed no results');
+    expect(() => figuresIn('')).toThrow('redis-benchmark printed no results');
   });
 });
 
@@ -90,6 +90,6 @@ describe('a plot', () => {
   });
 
   it('has points', () => {
-    expect(() => svgOf({ ...plot, series: [] })).toThrow('a plot has points');
+    expect(() => svgOf({ ...plot, series: [] })).toThrow('a plot needs at least one point');
   });
 });

@@ -260,14 +260,20 @@ describe('ironkeel bench', () => {
   afterEach(() => bench.clean());
 
   it.each([
-    [['rsm', '--workload', 'g'], '--workload takes a, b, c, d, e or f, and not "g".'],
-    [['rsm', '--workload', 'a', '--op', 'get'], '--op says what is asked, and so does --workload: leave it out.'],
-    [['rsm', '--workload', 'a', '--app', 'counter'], '--workload goes with --app kv'],
-    [['kv', '--rate', '0'], '--rate takes a whole number from 1 to 10000000, and not "0".'],
-    [['rsm', '--clients', '2', '--sockets', '3'], '--sockets 3 is more than the 2 clients'],
-    [['kv', '--rate', '9', '--bundle', '2'], '--bundle says how many wait for answers, and with --rate nobody does'],
-    [['kv', '--nodes', '5'], '--nodes is not supported by the benchmark of ironkv: leave it out.'],
-    [['judge', '--rate', '5'], '--rate is of rsm and kv'],
+    [['rsm', '--workload', 'g'], '--workload takes a, b, c, d, e or f, not "g".'],
+    [
+      ['rsm', '--workload', 'a', '--op', 'get'],
+      '--op cannot be combined with --workload, which chooses the operations. Remove it.',
+    ],
+    [['rsm', '--workload', 'a', '--app', 'counter'], '--workload requires --app kv'],
+    [['kv', '--rate', '0'], '--rate takes a whole number from 1 to 10000000, not "0".'],
+    [['rsm', '--clients', '2', '--sockets', '3'], '--sockets 3 exceeds the number of clients. Use at most 2'],
+    [
+      ['kv', '--rate', '9', '--bundle', '2'],
+      '--bundle cannot be combined with --rate, where clients do not wait for replies',
+    ],
+    [['kv', '--nodes', '5'], '--nodes is not supported by the benchmark of ironkv. Remove it.'],
+    [['judge', '--rate', '5'], '--rate does not apply to bench judge'],
   ])('refuses %j in one sentence', async (words, sentence) => {
     const { code, stdout, stderr } = await bench.run('bench', ...words);
     expect({ code, stdout }).toEqual({ code: 2, stdout: '' });

@@ -59,12 +59,12 @@ describe('the command line', () => {
       '--datagram-bytes 1200',
     ];
     await Promise.all([
-      refuses('bench kv has the application kv alone, and not "counter": leave --app out', 'kv', '--app', 'counter'),
-      refuses('--op goes with --app kv, .*leave it out', ...counter, '--op', 'get'),
-      refuses('--value-bytes goes with --app kv, .*leave it out', ...counter, '--value-bytes', '128'),
+      refuses('bench kv supports only the application kv, not "counter". Remove --app', 'kv', '--app', 'counter'),
+      refuses('--op requires --app kv, .*Remove it', ...counter, '--op', 'get'),
+      refuses('--value-bytes requires --app kv, .*Remove it', ...counter, '--value-bytes', '128'),
       ...[...ofLoad, '--profile x', '--journal x', '--durable'].map((flag) => {
         const words = flag.split(' ');
-        return refuses(`${words[0]} is of rsm and kv, .*leave it out`, 'judge', ...words);
+        return refuses(`${words[0]} does not apply to bench judge, .*Remove it`, 'judge', ...words);
       }),
     ]);
   });
@@ -82,8 +82,16 @@ describe('the command line', () => {
       'twin',
     );
     const both = ['--in-memory', '--data-dir', 'data'] as const;
-    await expectUsage(/exclude each other/, 'serve', '--config', config, '--node', 'a', ...both);
-    await expectUsage(/--forget goes with --in-memory/, 'serve', '--config', config, '--node', 'a', '--forget');
+    await expectUsage(
+      /--in-memory cannot be combined with --data-dir/,
+      'serve',
+      '--config',
+      config,
+      '--node',
+      'a',
+      ...both,
+    );
+    await expectUsage(/--forget requires --in-memory/, 'serve', '--config', config, '--node', 'a', '--forget');
   });
 
   it('checks a configuration', async () => {
@@ -104,12 +112,12 @@ describe('the command line', () => {
   it('refuses operations of another application, and wrong counts of words', async () => {
     const config = await bench.cluster(3);
     const client = ['client', '--config', config] as const;
-    await expectUsage(/"increment" is one of the application counter/, ...client, 'increment');
-    await expectUsage(/is written: set KEY VALUE/, ...client, 'set', 'key');
+    await expectUsage(/"increment" requires the application counter/, ...client, 'increment');
+    await expectUsage(/Usage: set KEY VALUE/, ...client, 'set', 'key');
     await expectUsage(/There is no operation "put"/, ...client, 'put', 'key', 'value');
-    await expectUsage(/--absent goes with the operation cas/, ...client, 'get', 'key', '--absent');
+    await expectUsage(/--absent applies only to cas/, ...client, 'get', 'key', '--absent');
     const lock = await bench.cluster(3, 'system: lock\n');
-    await expectUsage(/cluster of lock takes no clients/, 'client', '--config', lock, 'get', 'key');
+    await expectUsage(/system lock has no client operations/, 'client', '--config', lock, 'get', 'key');
   });
 
   it('ends with 130 when it is interrupted', async () => {

@@ -79,7 +79,7 @@ const advance = async (cluster: Cluster, { increment, growingField }: Row, reach
     return reached + 2;
   }
   const refused = await bench.run('client', '--config', cluster.config, 'anything');
-  expect(refused.stderr, 'a system with clients needs `increment` in its row').toContain('takes no clients');
+  expect(refused.stderr, 'a system with clients needs `increment` in its row').toContain('has no client operations');
   if (growingField === undefined) return reached;
   const first = await largest(cluster, growingField);
   expect(first).toBeGreaterThanOrEqual(reached);

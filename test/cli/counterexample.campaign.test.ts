@@ -42,7 +42,9 @@ describe('a search for a small counterexample that runs out of time', () => {
     const path = join(bench.folder, 'cut.json');
     const flags = ['--plant', plant, '--seed', seed, ...args, '--jobs', '1', '--out', path, '--json'];
     const { stdout } = await bench.run('simulate', system, ...flags, '--shrink-limit', '1');
-    expect(stdout).toContain('there may be a smaller one: the search ended at its limit of 1 s (--shrink-limit)');
+    expect(stdout).toContain(
+      'a smaller counterexample may exist: shrinking stopped at its limit of 1 s (--shrink-limit)',
+    );
     expect(lastJson(stdout)).toMatchObject({ ok: false, saved: { path, deterministic: true, minimal: false } });
   });
 });

@@ -59,10 +59,10 @@ describe('the demo', () => {
     expect(Number(result.requestsAnswered)).toBeGreaterThan(100);
     expect(result.stepsChecked).toBe(result.steps);
     expect(result.bug).toMatchObject({ understudies: 3 });
-    expect(stderr).toContain('the node goes on without its host code');
+    expect(stderr).toContain('the protocol takes over from the host code');
     expect(stderr).toContain('Killing the leader');
-    expect(stderr).toMatch(/cannot take part in cluster "demo"[^\n]* has forgotten what that one promised/);
-    expect(stderr).toMatch(/it is back after \d+ ms/);
+    expect(stderr).toMatch(/cannot join cluster "demo"[^\n]* has lost its state/);
+    expect(stderr).toMatch(/It recovers in \d+ ms/);
     expect(result.shard).toMatchObject({ lost: 0, contradictions: 0, violations: 0, failed: 0 });
     expect((result.shard as { keysMoved: number }).keysMoved).toBeGreaterThan(0);
   });

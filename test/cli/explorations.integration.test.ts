@@ -92,8 +92,8 @@ describe('ironkeel explore', () => {
     expect(code).toBe(4);
     const rule = 'a grant of epoch 2 leads to a holder in that epoch';
     expect(json).toMatchObject({ ok: false, complete: false, violations: 0, open: [{ rule }] });
-    expect(stdout).toContain(`NOT KNOWN: "${rule}"`);
-    expect(stdout).toContain('0 violations; not known within these bounds: 1 of the properties');
+    expect(stdout).toContain(`INCONCLUSIVE: "${rule}"`);
+    expect(stdout).toContain('0 violations; properties undecided within these bounds: 1');
   });
 
   it('judges the induction of the lock', async () => {
@@ -172,11 +172,11 @@ describe('ironkeel explore', () => {
     ],
     [
       ['two-phase-commit', '--size', '13'],
-      /--size of two-phase-commit is the number of resource managers, from 1 to 12/,
+      /For two-phase-commit, --size is the number of resource managers\. It must be from 1 to 12/,
     ],
-    [['two-phase-commit', '--bound', '2'], /--bound means nothing to two-phase-commit/],
+    [['two-phase-commit', '--bound', '2'], /--bound does not apply to the model two-phase-commit/],
     [['lock', '--symmetry'], /declares no symmetry/],
-    [['paxos', '--inductive'], /states no inductive invariants/],
+    [['paxos', '--inductive'], /declares no inductive invariants/],
     [['paxos', '--workers', '0'], /--workers takes a whole number from 1 to 64/],
     [['paxos', '--resume', '/no/such/file'], /\/no\/such\/file cannot be read/],
     [['two-phase-commit', '--size', '8', '--max-states', '9', '--checkpoint', '/no/such/file'], /cannot be written/],
@@ -193,6 +193,6 @@ describe('ironkeel explore', () => {
     running.child.kill('SIGINT');
     const { code, stdout } = await running.ended;
     expect(code).toBe(130);
-    expect(stdout).toContain('incomplete: it was interrupted');
+    expect(stdout).toContain('incomplete: interrupted');
   });
 });

@@ -60,8 +60,8 @@ describe('a command that cannot write into its folder', () => {
     expect(await Promise.all(commands.map((command) => bench.run(...command)))).toEqual(
       [
         /^ironkeel: The node "a" cannot start: its journal .* cannot be written: .*\.\n$/,
-        /^ironkeel: The trace of a violation could not be saved in .*; name another folder with --trace-dir\.\n$/,
-        /^ironkeel: --journal .* cannot be used: .*; name a new folder\.\n$/,
+        /^ironkeel: Cannot write violation traces to .*\. Choose another directory with --trace-dir\.\n$/,
+        /^ironkeel: --journal .* cannot be used: .*\. Choose a new directory\.\n$/,
       ].map((sentence) => ({ code: 2, stdout: '', stderr: expect.stringMatching(sentence) })),
     );
   };

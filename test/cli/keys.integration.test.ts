@@ -84,7 +84,7 @@ describe('a node with keys', () => {
       bench.run('serve', '--config', config, '--node', 'a', '--in-memory', ...flags);
     expect(await serve()).toMatchObject({ code: 2, stderr: expect.stringContaining('a.key: there is no such file') });
     await newKey('a');
-    expect(await serve()).toMatchObject({ code: 2, stderr: expect.stringContaining('does not belong to the key') });
+    expect(await serve()).toMatchObject({ code: 2, stderr: expect.stringContaining('does not match the public key') });
     const wrong = await serve('--key', config);
     expect(wrong).toMatchObject({ code: 2, stderr: expect.stringContaining('holds no secret key') });
   });
@@ -158,18 +158,18 @@ describe('a node that trusts its network', () => {
     const config = bench.file('open.yaml', `cluster: test\nsystem: ironrsm\napplication: kv\n${nodes}`);
     const refused = await serve(config);
     expect(refused.code).toBe(2);
-    expect(refused.stderr).toContain('192.0.2.1 is no loopback address');
+    expect(refused.stderr).toContain('192.0.2.1 is not a loopback address');
     // No address of this machine: what it means is said before.
     const trusting = await serve(config, '--trust-network', '--resp', '0.0.0.0:0');
-    expect(trusting.stderr).toContain('whoever reaches the gateway can read and write');
-    expect(trusting.stderr).toContain('can change and end everything in this cluster');
+    expect(trusting.stderr).toContain('anyone who can reach the Redis port can read and write');
+    expect(trusting.stderr).toContain('can modify or stop the cluster');
     expect(trusting.stderr).toContain('is not an address of this machine');
   });
 
   it('serves a gateway on other addresses only to users, or where it may', async () => {
     const config = await clusterOf(await newKey('a'));
     const refused = await serve(config, '--resp', '0.0.0.0:0');
-    expect(refused).toMatchObject({ code: 2, stderr: expect.stringContaining('names no users') });
+    expect(refused).toMatchObject({ code: 2, stderr: expect.stringContaining('has no users') });
   });
 });
 

@@ -98,8 +98,11 @@ describe('the status of a cluster of IronKV', () => {
     expect((await client(config, 'shard', 'd', '', 'b')).code).toBe(0);
     await kill(b);
     for (const [flags, why] of [
-      [[], /cannot start: it took part in cluster "test" before[^\n]* and has forgotten what it promised/],
-      [['--forget'], /Node b cannot take part in cluster \\"test\\": the cluster began with an earlier life of it/],
+      [[], /cannot start: it was a member of cluster "test"[^\n]* and has lost its state/],
+      [
+        ['--forget'],
+        /Node b cannot join cluster \\"test\\": node \w+ reports that it is already a member, but it has lost its state/,
+      ],
     ] as const) {
       const again = await bench.startNode(config, 'b', ...flags).ended;
       expect([again.code, again.stderr]).toEqual([2, expect.stringMatching(why)]);

@@ -94,7 +94,7 @@ describe('a cluster of IronKV', () => {
     expect(redirected.reduce((sum, count) => sum + count, 0)).toBeGreaterThan(0);
     const shown = await client('status');
     expect(shown).toMatch(/requestsRedirected/);
-    expect(await client('status', 'x')).toMatch(/^2 ironkeel: The operation "status" is written: status$/);
+    expect(await client('status', 'x')).toMatch(/^2 ironkeel: Wrong arguments for "status"\. Usage: status$/);
   });
 
   it('does not execute what waited at a paused host until its client had given it up', async () => {
@@ -154,7 +154,7 @@ describe('a cluster of IronKV', () => {
     const refused = await bench.run('rebalance', '--config', other);
     expect([refused.code, refused.stderr]).toEqual([
       2,
-      'ironkeel: A cluster of ironrsm has no command "rebalance": it is for ironkv.\n',
+      'ironkeel: The command "rebalance" is for ironkv, but this cluster runs ironrsm.\n',
     ]);
   });
 });

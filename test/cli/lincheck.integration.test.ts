@@ -94,7 +94,7 @@ describe('ironkeel lincheck', () => {
     const file = { format: 'ironkeel-history', version: 1, model: 'counter', operations: [operation] };
     expect((await lincheck(JSON.stringify(file))).code).toBe(0);
     const { code, stderr } = await lincheck(JSON.stringify({ ...file, model: 'abacus' }));
-    expect([code, stderr]).toEqual([2, expect.stringMatching(/names the model "abacus", which is not known here/)]);
+    expect([code, stderr]).toEqual([2, expect.stringMatching(/names an unknown model, "abacus"/)]);
   });
 
   it('refuses bad input in one sentence with its place and exit code 2', async () => {
@@ -111,7 +111,7 @@ describe('ironkeel lincheck', () => {
     await refused(`${call}\n${call}`, /history:2: process 0 /, ...model);
     await refused(event(0, 'invoke', 'pop', '1'), /history:1: the model register knows read and write/, ...model);
     await refused(good.join('\n'), /lincheck needs --model: choose from register,/);
-    await refused(good.join('\n'), /does not know the model "set"/, '--model', 'set');
+    await refused(good.join('\n'), /--model names an unknown model, "set"/, '--model', 'set');
     await refused(good.join('\n'), /--time-limit takes seconds/, ...model, '--time-limit', 'soon');
     const missing = await bench.run('lincheck', join(dir, 'nothing'), ...model);
     expect([missing.code, missing.stderr]).toEqual([2, expect.stringContaining('there is no such file')]);

@@ -32,7 +32,7 @@ describe('a replica that lost its folder', () => {
     await killed(nodes[2]);
     rmSync(`${bench.folder}/c`, { recursive: true });
     const refused = await start(config, 'c').ended;
-    expect([refused.code, refused.stderr]).toEqual([2, expect.stringContaining('start it with --join')]);
+    expect([refused.code, refused.stderr]).toEqual([2, expect.stringContaining('Restart it with --join')]);
     const joining = start(config, 'c', '--join');
     await isReady(joining);
     await killed(joining);

@@ -67,19 +67,21 @@ describe('ironkeel member', () => {
       expect([code, stderr.trimEnd().split('\n').length]).toEqual([2, 1]);
       return stderr;
     };
-    expect(await refusal('add', 'a')).toContain('a is a member of the cluster already');
+    expect(await refusal('add', 'a')).toContain('a is already a member of the cluster');
     expect(await refusal('add', 'z')).toContain('The node "z" is not in');
     expect(await refusal('add', 'c')).toContain('c does not answer at');
-    expect(await refusal('remove', 'c')).toContain('c is no member of the cluster: its members are a, b');
-    expect(await refusal('replace', 'a', 'b')).toContain('b is a member of the cluster already');
+    expect(await refusal('remove', 'c')).toContain('c is not a member of the cluster. The members are a, b');
+    expect(await refusal('replace', 'a', 'b')).toContain('b is already a member of the cluster');
     // It answers, and never finds the others.
     const elsewhere = readFileSync(config, 'utf8').replace(/(id: [abd], address: "127\.0\.0\.)1/g, '$12');
     const lonely = bench.file('lonely.yaml', elsewhere);
     await bench.startNode(lonely, 'c').printed('"event":"waiting"');
     const late = await member(config, 'add', 'c', '--timeout', '1500');
-    expect([late.code, late.stderr]).toEqual([4, expect.stringContaining('it goes on by itself')]);
-    expect(await refusal('add', 'c')).toContain('A change is under way: c was added, and has not caught up yet');
-    expect(await refusal('remove', 'b')).toContain('A change is under way');
+    expect([late.code, late.stderr]).toEqual([4, expect.stringContaining('it continues in the background')]);
+    expect(await refusal('add', 'c')).toContain(
+      'Another membership change is in progress: c was added and has not caught up yet',
+    );
+    expect(await refusal('remove', 'b')).toContain('Another membership change is in progress');
     expect(idsIn(await member(config, 'remove', 'c'))).toEqual([
       ['a', 'member'],
       ['b', 'member'],
@@ -88,7 +90,9 @@ describe('ironkeel member', () => {
     expect(lastJson(told.stdout)).toMatchObject({ ok: true, configuration: 3 });
     nodes[1]?.child.kill('SIGKILL');
     await nodes[1]?.ended;
-    expect(await refusal('remove', 'a')).toContain('Without a the cluster would stand still, since b did not answer');
+    expect(await refusal('remove', 'a')).toContain(
+      'Removing a would leave the cluster without a quorum, because b did not answer',
+    );
   });
 
   it('tells who was second that another change came first, and nobody that nothing changed where it yet may', async () => {
@@ -108,7 +112,7 @@ describe('ironkeel member', () => {
 
   it('is for systems whose members change, and for administrators', async () => {
     const lock = await bench.cluster(2, 'system: lock\n');
-    expect((await member(lock, 'list')).stderr).toContain('The members of a cluster of lock do not change');
+    expect((await member(lock, 'list')).stderr).toContain('The system lock does not support membership changes');
     const config = await bench.cluster(2);
     expect((await member(config, 'list')).stderr).toContain('no replica answers');
     await bench.serveAll(config, ['a', 'b']);

@@ -42,9 +42,9 @@ describe('a system in a module', () => {
     expect(code).toBe(0);
     const file = join(bench.folder, 'bug.json');
     const found = await bench.run('simulate', system, '--plant', 'both', '--seed', '1', '--out', file);
-    expect(found.stdout).toContain(`look at it: ironkeel replay ${file} --system ${system}`);
+    expect(found.stdout).toContain(`inspect it: ironkeel replay ${file} --system ${system}`);
     const unknown = await bench.run('replay', file);
-    expect(unknown).toMatchObject({ code: 2, stderr: expect.stringContaining('name its module with --system.\n') });
+    expect(unknown).toMatchObject({ code: 2, stderr: expect.stringContaining('Pass its module with --system.\n') });
     const other = await bench.run('replay', file, '--system', 'lock');
     expect(other).toMatchObject({ code: 2, stderr: expect.stringContaining('of the system "tickets", and lock is') });
     expect(await bench.run('replay', file, '--system', system)).toMatchObject({ code: 1 });
@@ -98,7 +98,12 @@ const mistakes: readonly (readonly [string, readonly string[], string, RegExp])[
   ['does not load', ['simulate'], 'const n: number = ;', /m\.ts cannot be loaded: Unexpected token \(1:19\)\.\n$/],
   ['throws', ['simulate'], '\nnone.of(it);', /m\.ts cannot be loaded: none is not defined \(.*m\.ts:2\)\.\n$/],
   ['needs a file that is not there', ['explore'], "import './x.js';", /cannot be loaded: Cannot find module .*x\.js/],
-  ['exports no system', ['simulate'], 'export const n = 1;', /m\.ts exports no system: export what defineSystem gives/],
+  [
+    'exports no system',
+    ['simulate'],
+    'export const n = 1;',
+    /m\.ts exports no system: export the result of defineSystem/,
+  ],
   ['exports no model', ['explore'], 'export const n = 1;', /m\.ts exports no model: export a model, or the system/],
   [
     'lacks a part',
@@ -161,10 +166,10 @@ describe('ironkeel new', () => {
       writeFileSync('full/file', '');
       const config = bench.file('ironkeel.tgz', '');
       for (const [words, sentence] of [
-        [['fresh'], 'make a package of it with npm pack, and name that with --from'],
-        [['full', '--from', config], 'The folder full is not empty: choose another name, or empty it first.'],
-        [['../up'], '"../up" is no name for a project: use lower-case letters'],
-        [['fresh', '--from', 'none.tgz'], 'There is no file none.tgz: --from takes the package of Ironkeel'],
+        [['fresh'], 'Run npm pack, and pass the resulting file with --from'],
+        [['full', '--from', config], 'The directory full is not empty. Choose another name, or empty it first.'],
+        [['../up'], '"../up" is not a valid project name. Use lower-case letters'],
+        [['fresh', '--from', 'none.tgz'], 'none.tgz does not exist. --from takes the Ironkeel package file'],
       ] as const) {
         const { code, stderr } = await bench.run('new', ...words);
         expect({ code, stderr }).toMatchObject({ code: 2, stderr: expect.stringContaining(sentence) });

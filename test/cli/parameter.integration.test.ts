@@ -45,11 +45,11 @@ describe('ironkeel parameter', () => {
     };
     expect(await refusal('sessionsMax', '0')).toContain('must be a whole number from 1 to 1048576, and is 0');
     expect(await refusal('sessionsMax', 'many')).toContain('must be a whole number from 1 to 1048576, and is many');
-    expect(await refusal('sessionWindow', '8')).toContain('sessionWindow cannot change while the cluster runs');
-    expect(await refusal('pipelineMax', '8')).toContain("pipelineMax is a node's own business");
+    expect(await refusal('sessionWindow', '8')).toContain('sessionWindow is fixed when a cluster is created');
+    expect(await refusal('pipelineMax', '8')).toContain('pipelineMax is a node-local parameter');
     expect(await refusal('sessionMax', '8')).toContain('unknown parameter "sessionMax"');
     expect(await refusal('sessionsMax', '8')).toContain('no replica answers');
     const kv = await bench.cluster(2, 'system: ironkv\n');
-    expect((await parameter(kv, 'list')).stderr).toContain('No parameter of ironkv changes while a cluster runs');
+    expect((await parameter(kv, 'list')).stderr).toContain('ironkv has no parameters that can change at run time');
   });
 });

@@ -53,6 +53,8 @@ describe('a cluster in memory', () => {
     await Promise.all(again.map((node) => node.printed('"event":"returning"')));
     const status = await bench.run('status', '--config', config);
     expect(status.code).toBe(4);
-    expect(status.stderr).toContain('2 of which forgot what they did and wait to be let in, which is no majority');
+    expect(status.stderr).toContain(
+      'no quorum: 3 of 3 nodes answered, of which 2 lost their state and must rejoin first',
+    );
   });
 });

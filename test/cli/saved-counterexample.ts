@@ -30,7 +30,7 @@ export const describeSaved = ({ kind, system, plant, check, seed = '1', args }: 
       const simulated = await bench.run('simulate', system, ...flags, '--shrink-limit', '600');
       expect(simulated.stderr).toBe('');
       expect(simulated.code).toBe(1);
-      expect(simulated.stdout).not.toContain('there may be a smaller one');
+      expect(simulated.stdout).not.toContain('a smaller counterexample may exist');
       expect(lastJson(simulated.stdout)).toMatchObject({
         ok: false,
         saved: { path: saved, deterministic: true, minimal: true },
@@ -54,7 +54,7 @@ export const describeSaved = ({ kind, system, plant, check, seed = '1', args }: 
       // As from a terminal: a process that needs another one, with the bug.
       const replayed = await bench.start('replay', saved, '--json').ended;
       expect(replayed.code).toBe(1);
-      expect(replayed.stdout).toContain('found again, by the same steps');
+      expect(replayed.stdout).toContain('reproduced with the same steps');
       const { traceHash } = JSON.parse(text) as { readonly traceHash: string };
       expect(lastJson(replayed.stdout)).toMatchObject({
         command: 'replay',
@@ -76,7 +76,7 @@ export const describeSaved = ({ kind, system, plant, check, seed = '1', args }: 
 
     it.each([
       ['is truncated', () => text.slice(0, text.length / 2), /:\d+: found the end of the file; .* truncated/],
-      ['is foreign', () => '{"#meta": {}, "vars": [], "states": []}', /is neither a counterexample nor a node's trace/],
+      ['is foreign', () => '{"#meta": {}, "vars": [], "states": []}', /is neither a counterexample nor a node trace/],
       ['has another version', () => text.replace('"version": 2', '"version": 7'), /is a version 7 counterexample/],
       ['is damaged', () => text.replace('"faults":', '"fault":'), /is a damaged counterexample: .*run/],
       ['was changed', () => text.replace(/"seed":\d+/, '"seed":4711'), /was changed after it was written/],

@@ -165,7 +165,7 @@ describe('a node', () => {
     const violation = logLines(stderr).find((line) => line.event === 'violation');
     expect(violation).toMatchObject({ level: 'error', node: 'a', code: 'REDUCTION_OBLIGATION' });
     expect(violation?.message).toMatch(
-      /^Step \d+ of node a was refused, and nothing of it has left: the rule "a host step receives/,
+      /^Step \d+ of node a was refused, and none of its packets were sent: the rule "a host step receives/,
     );
     expect(logLines(stderr).at(-1)).toMatchObject({ event: 'stopped', exitCode: 1, violations: 1 });
     const trace = String(violation?.trace);

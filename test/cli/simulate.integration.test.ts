@@ -73,9 +73,9 @@ describe('simulate', () => {
 
   it.each([
     [['lock', '--shard', '5/4'], '--shard takes I/N'],
-    [['lock', '--network', 'quantum'], '--network does not know'],
-    [['lock', '--faults', 'gremlins'], '--faults does not know'],
-    [['lock', '--faults', 'loss', '--network', 'busy'], 'give one of them'],
+    [['lock', '--network', 'quantum'], 'Unknown network "quantum" in --network'],
+    [['lock', '--faults', 'gremlins'], 'Unknown fault "gremlins" in --faults'],
+    [['lock', '--faults', 'loss', '--network', 'busy'], '--faults cannot be combined with --network'],
   ] as const)('refuses %j in one sentence', async (args, sentence) => {
     const { code, stderr } = await bench.run('simulate', ...args);
     expect([code, stderr.trim().split('\n').length]).toEqual([2, 1]);

@@ -76,7 +76,7 @@ describe('ironkeel snapshot save', () => {
     await save(`${bench.folder}/none`, file, /holds no node: name the folder of one that is served/);
     expect(readdirSync(bench.folder)).not.toContain('none');
     await save(bench.folder, file, /holds no node/);
-    await save(clusters.folderOf('locks', 'a'), file, /lock has no snapshots/);
+    await save(clusters.folderOf('locks', 'a'), file, /lock does not support snapshots/);
     expect(readdirSync(bench.folder)).not.toContain('never');
   });
 
@@ -98,8 +98,10 @@ describe('ironkeel snapshot check', () => {
   it('says what whole snapshots hold', async () => {
     const { code, stdout } = await bench.run('snapshot', 'check', counted, ...keys);
     expect(code).toBe(0);
-    expect(stdout).toMatch(/is whole: node a of cluster "old" \(ironrsm with counter\), \d+ batches executed, saved 2/);
-    expect(stdout).toMatch(/is whole: node b of cluster "keys" \(ironkv\), 0 keys, saved 2/);
+    expect(stdout).toMatch(
+      /is intact: node a of cluster "old" \(ironrsm with counter\), \d+ batches executed, saved 2/,
+    );
+    expect(stdout).toMatch(/is intact: node b of cluster "keys" \(ironkv\), 0 keys, saved 2/);
     const json = lastJson((await bench.run('snapshot', 'check', counted, '--json')).stdout);
     expect(json).toMatchObject({ ok: true, files: [{ cluster: 'old', node: 'a', system: 'ironrsm' }] });
   });
@@ -138,7 +140,7 @@ describe('ironkeel snapshot restore', () => {
     await restore(/name the snapshots of b as well/, 'more', keys[0] as string);
     await restore(/two of the snapshots are of node a: name one of them/, 'more', ...keys, keys[0] as string);
     await restore(/are of two clusters/, 'next', counted, keys[0] as string);
-    await restore(/lock has no snapshots/, 'locks', counted);
+    await restore(/lock does not support snapshots/, 'locks', counted);
     await restore(/is no whole snapshot/, 'next', clusters.configOf('old'));
     await expectRefused(
       /The node "x" is not in/,
@@ -169,7 +171,7 @@ describe('a node that did not begin from the snapshots of the others', () => {
       expect((await stranger.ended).code).toBe(2);
       const last = logLines(stranger.stderr).find(({ event }) => event === 'excluded');
       expect(last?.message).toMatch(
-        /did not begin from the same snapshots as node [ab]: make the folder of every node/,
+        /this node and node [ab] were not restored from the same snapshots\. Run ironkeel snapshot restore/,
       );
     };
     await refused();
@@ -178,7 +180,7 @@ describe('a node that did not begin from the snapshots of the others', () => {
     await bench.run('snapshot', 'save', '--data-dir', clusters.folderOf('old', 'a'), another);
     await clusters.restoreAll('next', 'c', [another]);
     await refused();
-    await others[0]?.printed('it did not begin from the same snapshots as node c');
+    await others[0]?.printed('this node and node c were not restored from the same snapshots');
     rmSync(clusters.folderOf('next', 'c'), { recursive: true });
     await clusters.restoreAll('next', 'c', [counted]);
     const third = clusters.start('next', 'c');

@@ -44,7 +44,7 @@ it('costs each replica its host code and a log line, and clients nothing', async
     const { code, stderr } = await ended;
     const violations = logLines(stderr).filter(({ event }) => event === 'violation');
     expect(violations).toMatchObject([{ code: 'REDUCTION_OBLIGATION' }]);
-    expect(violations[0]?.message).toContain('goes on without its host code');
+    expect(violations[0]?.message).toContain('takes over from the host code');
     expect(code).toBe(1);
   }
 });

@@ -127,7 +127,7 @@ describe('a durable node', () => {
     const { code, stderr } = await start(config, 'c', 'earlier-c').ended;
     expect(contents('earlier-c')).toEqual(before);
     expect(logLines(stderr).filter(({ event }) => event === 'excluded')).toMatchObject([
-      { message: expect.stringContaining('its folder is of another beginning of the cluster than that of a, b') },
+      { message: expect.stringContaining('its data directory has a different cluster ID from that of a, b') },
     ]);
     expect(code).toBe(2);
     // The others have not ended for it, and it has lost nothing.

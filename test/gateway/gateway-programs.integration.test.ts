@@ -378,7 +378,7 @@ describe('a replica whose cluster is not there yet', () => {
     const first = bench.startNode(config, 'a', '--resp', String(port));
     await first.printed('"event":"waiting"');
     const raw = new RawClient(port);
-    const sentence = 'LOADING a cluster begins once all its nodes have met: this one waits for b, c';
+    const sentence = 'LOADING the cluster bootstraps once all its nodes are running: waiting for b, c';
     await raw.says(
       command('SET', 'k', 'v') + command('ECHO', 'hi') + command('PING'),
       `-${sentence}\r\n$2\r\nhi\r\n-${sentence}\r\n`,

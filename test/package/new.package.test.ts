@@ -89,7 +89,7 @@ describe('a new project', () => {
       const [, steps, recorded] = /: (\d+) steps of .*; (\d+) steps were recorded/.exec(found?.said ?? '') ?? [];
       expect(Number(steps)).toBeLessThanOrEqual(Number(recorded));
       expect(Number(steps)).toBeLessThan(8);
-      expect(replayed).toMatchObject({ code: 1, said: expect.stringContaining('found again, by the same steps') });
+      expect(replayed).toMatchObject({ code: 1, said: expect.stringContaining('reproduced with the same steps') });
       expect(exported?.code).toBe(0);
       const undo = under('A bug in both', 'diff').map((diff) => applyDiff(project(), diff));
       const simulated = await outside.run('npx ironkeel simulate ./system.ts --runs 20', 'queue');

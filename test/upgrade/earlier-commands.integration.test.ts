@@ -102,7 +102,7 @@ describe('a counterexample', () => {
   it.each([
     ['ironrsm-R16.json', { plant: null }, /step 2 receives a value that is not a message of this system/],
     ['ironkv-K4.json', { plant: null }, /step \d+ receives a value that is not a message of this system/],
-    ['lock-L1.json', { plant: 'L999' }, /the planted bug "L999", which is not known here/],
+    ['lock-L1.json', { plant: 'L999' }, /an unknown plant, "L999"/],
   ])('that cannot be executed is not replayed, and the error says what still works: %s', async (file, change, why) => {
     const { code, stderr } = await bench.run('replay', changed(file, change));
     expect([code, stderr]).toEqual([2, expect.stringMatching(why)]);

@@ -49,9 +49,9 @@ describe('a node of another wire', () => {
     const flags = ['serve', '--config', config, '--node', 'b', '--in-memory', '--trace-dir', bench.folder];
     const newer = bench.startWith(ofNext, flags);
     expect(await told(newer)).toMatch(
-      `node a speaks version ${wireVersion} of the wire, this build ${next}: neither hears the other; a cluster of`,
+      `node a uses wire version ${wireVersion} and this build uses ${next}, so they cannot communicate; a cluster of`,
     );
-    expect(await told(older)).toMatch(`node b speaks version ${next} of the wire, this build ${wireVersion}: neither`);
+    expect(await told(older)).toMatch(`node b uses wire version ${next} and this build uses ${wireVersion}, so they`);
   });
 });
 

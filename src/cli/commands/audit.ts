@@ -56,7 +56,7 @@ class Progress {
     const nowMs = monotonicNowMs();
     if (!process.stderr.isTTY || nowMs - this.#shownMs < progressPeriodMs) return;
     this.#shownMs = nowMs;
-    process.stderr.write(`\r${events} events, ${Math.round(events / this.seconds)} a second`);
+    process.stderr.write(`\r${events} events, ${Math.round(events / this.seconds)}/s`);
   }
 
   clear(): void {
@@ -96,17 +96,17 @@ const say = (line: string): void => {
 const tellFound = ({ node, step, file, shown, ...violation }: AuditFound): void => {
   const { nearestAllowedStep, ...evidence } = violation.evidence;
   const where = node === 'cluster' ? 'the whole cluster' : `step ${step} of ${node} (${file})`;
-  say(`WRONG: ${where}: ${violationWords({ ...violation, evidence })}.`);
+  say(`VIOLATION: ${where}: ${violationWords({ ...violation, evidence })}.`);
   for (const event of shown?.events ?? []) say(`    ${event}`);
-  for (const action of shown?.actions ?? []) say(`    did ${action}`);
+  for (const action of shown?.actions ?? []) say(`    action: ${action}`);
   if (nearestAllowedStep !== undefined) say(`  nearest allowed step: ${JSON.stringify(nearestAllowedStep)}`);
 };
 
 const endWords: Readonly<Record<AuditedNode['end'], string>> = {
   complete: '',
-  open: ', no end',
-  torn: ', cut off',
-  unread: ', read no further',
+  open: ', not closed',
+  torn: ', truncated',
+  unread: ', not read to the end',
 };
 
 const tell = (report: AuditReport, history: HistoryAnswer, seconds: number): void => {
@@ -114,16 +114,16 @@ const tell = (report: AuditReport, history: HistoryAnswer, seconds: number): voi
     say(`${node}, incarnation ${incarnation}: ${steps} steps, ${events} events${endWords[end]}`);
   for (const note of report.notes) say(note);
   if (report.found !== undefined) tellFound(report.found);
-  if (history.violation !== undefined) say(`WRONG: ${violationWords(history.violation)}.`);
-  for (const sentence of [...report.open, ...history.open]) say(`NOT KNOWN: ${sentence}`);
+  if (history.violation !== undefined) say(`VIOLATION: ${violationWords(history.violation)}.`);
+  for (const sentence of [...report.open, ...history.open]) say(`INCONCLUSIVE: ${sentence}`);
   const { events, steps, stepsChecked, specSteps, fullChecks } = report;
   say(
-    `${events} events of ${steps} steps in ${seconds.toFixed(1)} s (${Math.round(events / seconds)} a second); ${stepsChecked} steps passed every check, ${specSteps} steps of the service, ${fullChecks} checks of the whole cluster; history: ${history.answer}`,
+    `${events} events of ${steps} steps in ${seconds.toFixed(1)} s (${Math.round(events / seconds)} events/s); ${stepsChecked} steps passed every check, ${specSteps} spec steps, ${fullChecks} cluster-wide checks; history: ${history.answer}`,
   );
 };
 
 const alone = (violation: Violation, json: boolean): void => {
-  say(`WRONG: ${violationWords(violation)}.`);
+  say(`VIOLATION: ${violationWords(violation)}.`);
   const counts = { events: 0, steps: 0, stepsChecked: 0, seconds: 0, eventsPerSecond: 0, violations: 1 };
   conclude({
     command: 'audit',
@@ -147,7 +147,7 @@ const open = async (paths: readonly string[], flags: AuditFlags, found: ReturnTy
   if (E.isLeft(opened))
     throw new UsageError(
       ...opened.left.map(
-        (why) => `The journals of "${cluster.cluster}" name a configuration that is not valid: ${why}.`,
+        (why) => `The journals of "${cluster.cluster}" contain an invalid cluster configuration: ${why}.`,
       ),
     );
   return opened.right;
@@ -220,13 +220,16 @@ export const registerAudit = (program: Command): void => {
   program
     .command('audit')
     .description(
-      'judge what real nodes did, from the journals of serve --journal; exit 0 fine, 1 violation, 4 not known',
+      'Check a real cluster against its protocol and spec, using the journals that serve --journal wrote. Exits with 1 on a violation, and with 4 if the result is inconclusive.',
     )
-    .argument('<journal...>', 'journals, or folders of journals, of all nodes of one cluster')
-    .option('--every <n>', 'steps from one check of the whole cluster to the next', wholeFlag('--every', 1), 1_000)
-    .option('--history <file>', "what clients recorded; otherwise the folders' *.history.json")
-    .option('--follow', 'wait for more while the nodes run; Ctrl-C ends it')
-    .option('--idle <seconds>', 'with --follow: end when nothing was written for so long', wholeFlag('--idle', 1))
+    .argument('<journal...>', 'the journals of all nodes of one cluster, or directories that contain them')
+    .option('--every <n>', 'steps between cluster-wide checks', wholeFlag('--every', 1), 1_000)
+    .option(
+      '--history <file>',
+      'client history to check for linearizability (default: *.history.json in the journal directories)',
+    )
+    .option('--follow', 'keep reading while the nodes run, until Ctrl-C')
+    .option('--idle <seconds>', 'with --follow: stop after this long without new records', wholeFlag('--idle', 1))
     .option('--system <module>', systemHelp)
     .option('--json', 'print one JSON object as the last line')
     .action(audit);

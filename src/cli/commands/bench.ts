@@ -44,7 +44,7 @@ interface BenchFlags {
  */
 const refuseFlags = (flags: readonly string[], given: (flag: string) => boolean, why: string): void => {
   const flag = flags.find(given);
-  if (flag !== undefined) throw new UsageError(`${flag} ${why}: leave it out.`);
+  if (flag !== undefined) throw new UsageError(`${flag} ${why}. Remove it.`);
 };
 
 const loadFlags: readonly string[] = [
@@ -61,12 +61,13 @@ type Given = (flag: string) => boolean;
 const loadSettings = (flags: BenchFlags, given: Given, { bench }: BenchedSystem): LoadSettings => {
   const { clients, sockets, bundle, seconds, warmUp, records, rate, timeout } = flags;
   if (sockets !== undefined && sockets > clients)
-    throw new UsageError(`--sockets ${sockets} is more than the ${clients} clients: name at most as many.`);
+    throw new UsageError(`--sockets ${sockets} exceeds the number of clients. Use at most ${clients}.`);
   if (bench.bundleMax !== undefined) wholeFlag('--bundle', 1, bench.bundleMax)(String(bundle));
   if (rate !== undefined)
-    refuseFlags(['--bundle'], given, 'says how many wait for answers, and with --rate nobody does');
+    refuseFlags(['--bundle'], given, 'cannot be combined with --rate, where clients do not wait for replies');
   const workload = flags.workload === undefined ? undefined : workloadOf(flags.workload);
-  if (workload !== undefined) refuseFlags(['--op'], given, 'says what is asked, and so does --workload');
+  if (workload !== undefined)
+    refuseFlags(['--op'], given, 'cannot be combined with --workload, which chooses the operations');
   return {
     ...{ clients, sockets, bundle, seconds, warmUpSeconds: warmUp, workload, records, rate, timeoutMs: timeout },
     datagramBytesMax: flags.datagramBytes,
@@ -78,7 +79,7 @@ const loadSettings = (flags: BenchFlags, given: Given, { bench }: BenchedSystem)
 /** Refuses a word that is not one of `words`. */
 const oneOfWords = <W extends string>(flag: string, text: string, words: readonly W[]): W => {
   const word = words.find((w) => w === text);
-  if (word === undefined) throw new UsageError(`${flag} takes ${words.join(' or ')}, and not "${text}".`);
+  if (word === undefined) throw new UsageError(`${flag} takes ${words.join(' or ')}, not "${text}".`);
   return word;
 };
 
@@ -115,7 +116,7 @@ const applicationOf = (
     return given('--app') ? oneOfWords('--app', app, applications) : (store?.application ?? applications[0]);
   if (store === undefined) refuseFlags(['--app'], given, `names an application, and ${system.name} has none`);
   else if (app !== 'kv')
-    throw new UsageError(`bench ${subject} has the application kv alone, and not "${app}": leave --app out.`);
+    throw new UsageError(`bench ${subject} supports only the application kv, not "${app}". Remove --app.`);
   return undefined;
 };
 
@@ -124,7 +125,7 @@ const runLoad = async (subject: string, name: string, flags: BenchFlags, given: 
   const { system, bench, store } = benched;
   const application = applicationOf(subject, benched, flags, given);
   if (store?.application !== undefined && store.application !== application)
-    refuseFlags(keyValueFlags, given, `goes with --app ${store.application}, and the application is ${application}`);
+    refuseFlags(keyValueFlags, given, `requires --app ${store.application}, but the application is ${application}`);
   const unsupported = optionalFlags.filter((flag) => !benched.flags.includes(flag));
   refuseFlags(unsupported, given, `is not supported by the benchmark of ${system.name}`);
   const { profile: profileDir, journal, durable, keys } = flags;
@@ -150,7 +151,7 @@ const systemFor = async (subject: string, { system }: BenchFlags, given: Given):
     throw new UsageError(
       `The benchmark "${subject}" is not available: use ${Object.keys(benchSubjects).join(', ')}, judge, the name of a system, or a module such as ./system.ts.`,
     );
-  refuseFlags(['--system'], given, `names a system, and so does "${subject}"`);
+  refuseFlags(['--system'], given, `is redundant, because "${subject}" already names a system`);
   return subject;
 };
 
@@ -160,7 +161,7 @@ const runBench = async (subject: string, flags: BenchFlags, command: Command): P
     return option !== undefined && command.getOptionValueSource(option.attributeName()) === 'cli';
   };
   if (subject === 'judge') {
-    refuseFlags(loadFlags, given, 'is of rsm and kv, and bench judge has sizes of its own');
+    refuseFlags(loadFlags, given, 'does not apply to bench judge, which uses fixed workloads');
     await runJudge(flags.system === undefined ? Object.values(benchSubjects) : [flags.system], flags.json === true);
     return;
   }
@@ -183,55 +184,53 @@ export const registerBench = (program: Command): void => {
     .enablePositionalOptions()
     .command('bench')
     .enablePositionalOptions()
-    .description('measure a local cluster of a system under load, or the cost of its judge at several sizes')
-    .argument('<subject>', 'rsm, kv, judge, the name of a system, or its module')
+    .description(
+      'Benchmark a local cluster. The subject "judge" instead measures the cost of the runtime refinement checker at several state sizes.',
+    )
+    .argument('<subject>', 'rsm (IronRSM), kv (IronKV), judge, a system name or a module path')
     .option('--system <name>', 'with rsm, kv or judge: measure this system or module instead')
     .option(
       '--nodes <n>',
-      'nodes of the cluster, if the benchmark supports several sizes',
+      'number of nodes, if the benchmark supports several cluster sizes',
       wholeFlag('--nodes', 1, 9),
       3,
     )
-    .option('--clients <n>', 'clients, each a session on a socket of its own', wholeFlag('--clients', 1, 4096), 64)
-    .option('--check <level>', 'what the replicas judge before packets leave: inline or off', 'inline')
+    .option('--clients <n>', 'number of clients, each with its own session', wholeFlag('--clients', 1, 4096), 64)
+    .option('--check <level>', 'refinement check of each step before its packets are sent: inline or off', 'inline')
     .option('--run <who>', runHelp, 'host')
-    .option('--seconds <n>', 'how long to measure, after a warm-up', wholeFlag('--seconds', 1, 3600), 10)
-    .option('--warm-up <n>', 'seconds of load before that', wholeFlag('--warm-up', 0, 3600), 2)
-    .option('--workload <name>', 'what is asked, as the core workloads of YCSB: a, b, c, d, e or f')
-    .option('--records <n>', 'keys that are used', wholeFlag('--records', 1, 100_000_000), recordsDefault)
+    .option('--seconds <n>', 'duration of the measurement', wholeFlag('--seconds', 1, 3600), 10)
+    .option('--warm-up <n>', 'seconds of load before the measurement', wholeFlag('--warm-up', 0, 3600), 2)
+    .option('--workload <name>', 'YCSB core workload: a, b, c, d, e or f')
+    .option('--records <n>', 'number of distinct keys', wholeFlag('--records', 1, 100_000_000), recordsDefault)
     .option(
       '--rate <n>',
-      'requests a second, made whether or not earlier ones are answered; unless told, whoever is answered asks again',
+      'send this many requests per second without waiting for replies (default: closed loop)',
       wholeFlag('--rate', 1, 10_000_000),
     )
-    .option(
-      '--timeout <ms>',
-      `after which a request is given up (${requestTimeoutMs} unless told)`,
-      wholeFlag('--timeout', 1),
-    )
+    .option('--timeout <ms>', `request timeout (default: ${requestTimeoutMs})`, wholeFlag('--timeout', 1))
     .option(
       '--value-bytes <n>',
-      `bytes of each value (with --workload ${recordBytes})`,
+      `value size; with --workload the default is ${recordBytes}`,
       wholeFlag('--value-bytes', 0, valueBytesMax),
       128,
     )
-    .option('--app <app>', 'kv, or of rsm counter', 'kv')
-    .option('--op <op>', 'set or get, of the application kv: of bench rsm set, of bench kv get unless told')
-    .option('--bundle <n>', 'requests that each client keeps outstanding', wholeFlag('--bundle', 1, bundleMax), 1)
+    .option('--app <app>', 'replicated application: kv, or counter (rsm only)', 'kv')
+    .option('--op <op>', 'operation of the kv application: set or get (default: set for rsm, get for kv)')
+    .option('--bundle <n>', 'requests that each client keeps in flight', wholeFlag('--bundle', 1, bundleMax), 1)
     .option(
       '--sockets <n>',
-      'so many sockets are shared by the clients; unless told each has its own',
+      'number of sockets that the clients share (default: one per client)',
       wholeFlag('--sockets', 1, 65_535),
     )
     .option(
       '--datagram-bytes <n>',
-      'the largest datagram of clients and nodes: 8192 unless told, 1200 as across networks',
+      'maximum datagram size; clusters that span machines use 1200 (default: 8192)',
       wholeFlag('--datagram-bytes', 512, 65_507),
     )
-    .option('--durable', 'what nodes answer is on the disk, in a fresh folder of the working directory')
-    .option('--keys', 'nodes and clients encrypt and authenticate their traffic')
-    .option('--profile <dir>', 'write a CPU profile of each replica into this folder')
-    .option('--journal <dir>', 'the replicas write journals into this folder')
+    .option('--durable', 'write to disk before replying, in a new directory under the working directory')
+    .option('--keys', 'encrypt and authenticate all traffic')
+    .option('--profile <dir>', 'write a CPU profile of each node to this directory')
+    .option('--journal <dir>', "write the nodes' journals to this directory")
     .option('--json', 'print one JSON object as the last line')
     .action(runBench);
   registerCompare(bench);

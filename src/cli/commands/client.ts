@@ -52,21 +52,21 @@ const runOperation = async (
   const { config } = loaded;
   const operations = await operationsOf(loaded);
   const names = Object.keys(operations);
-  if (names.length === 0) throw new UsageError(`A cluster of ${config.system} takes no clients.`);
+  if (names.length === 0) throw new UsageError(`The system ${config.system} has no client operations.`);
   const operation = names.includes(name) ? operations[name] : undefined;
   if (operation === undefined)
     throw new UsageError(`There is no operation "${name}": use one of ${names.join(', ')}, status.`);
   if (operation.application !== undefined && operation.application !== config.application)
     throw new UsageError(
-      `The operation "${name}" is one of the application ${operation.application}, and this cluster replicates ${config.application}.`,
+      `The operation "${name}" requires the application ${operation.application}, but this cluster runs ${config.application}.`,
     );
   const withAbsent = names.filter((other) => operations[other]?.argsIfAbsent !== undefined);
   // Ignoring the flag could overwrite a key. Operations without a key have always accepted it.
   const hasKey = operation.args?.includes('KEY') === true;
   if (absent && hasKey && withAbsent.length > 0 && !withAbsent.includes(name))
-    throw new UsageError(`--absent goes with the operation ${withAbsent.join(', ')} only.`);
+    throw new UsageError(`--absent applies only to ${withAbsent.join(', ')}.`);
   if (!fitsArguments((absent ? operation.argsIfAbsent : undefined) ?? operation.args ?? [], args.length))
-    throw new UsageError(`The operation "${name}" is written: ${syntaxOf(name, operation)}`);
+    throw new UsageError(`Wrong arguments for "${name}". Usage: ${syntaxOf(name, operation)}`);
   return operation.run({
     ...contextOf(loaded),
     args,
@@ -82,23 +82,23 @@ export const registerClient = (program: Command): void => {
   program
     .command('client')
     .description(
-      'send one request: get KEY | set KEY VALUE | del KEY | cas KEY OLD NEW | incr KEY | add KEY NUMBER | append KEY VALUE | swap KEY VALUE | size | increment | shard LO HI HOST | status',
+      'Send one request to a cluster. The operations depend on the system and its application. The built-in ones are: get KEY, set KEY VALUE, del KEY, cas KEY OLD NEW, incr KEY, add KEY NUMBER, append KEY VALUE, swap KEY VALUE, size, increment, shard LO HI HOST and status.',
     )
-    .requiredOption('--config <file>', "the cluster's YAML file")
+    .requiredOption('--config <file>', 'cluster configuration file (YAML)')
     .option(...keyFlag)
     .option(
       '--timeout <ms>',
-      'how long to ask before the outcome is reported as unknown (shard: 60000 unless told)',
+      'how long to retry before reporting the outcome as unknown (default: 5000 for most operations, 60000 for shard)',
       wholeFlag('--timeout', 1),
     )
-    .option('--absent', 'cas KEY NEW: store NEW only if KEY holds nothing')
-    .option('--hex', 'keys and values are written in hexadecimal, and the value got is shown so')
+    .option('--absent', 'with cas KEY NEW: store NEW only if KEY does not exist')
+    .option('--hex', 'read and print keys and values in hexadecimal')
     .option('--json', 'print one JSON object as the last line')
     .argument('<operation>', "an operation of the cluster's system (an unknown name lists them), or status")
     .argument('[words...]', "the operation's arguments")
     .action(async (name: string, words: readonly string[], flags: ClientFlags) => {
       if (name === 'status') {
-        if (words.length > 0) throw new UsageError('The operation "status" is written: status');
+        if (words.length > 0) throw new UsageError('Wrong arguments for "status". Usage: status');
         await runStatus({ ...flags, timeout: flags.timeout ?? statusTimeoutMsDefault });
         return;
       }

@@ -14,11 +14,11 @@ interface ConfigFlags {
 
 /** Adds `config` to the command line. */
 export const registerConfig = (program: Command): void => {
-  const config = program.command('config').description("look at a cluster's configuration file");
+  const config = program.command('config').description('Work with cluster configuration files.');
   config
     .command('check')
-    .description('exit 0 if the file describes a cluster, and else say what to mend')
-    .argument('<file>', "the cluster's YAML file")
+    .description('Validate a cluster configuration. Lists every error and exits with 2 if it is invalid.')
+    .argument('<file>', 'cluster configuration file (YAML)')
     .option('--json', 'print one JSON object as the last line')
     .action(async (file: string, flags: ConfigFlags) => {
       const text = configText(file);
@@ -29,7 +29,7 @@ export const registerConfig = (program: Command): void => {
       for (const sentence of readable) process.stderr.write(`ironkeel: ${sentence}.\n`);
       const json = flags.json === true;
       const what = application === undefined ? system : `${system} with ${application}`;
-      if (!json) process.stdout.write(`${file} is fine: cluster ${cluster}, ${what}, ${nodes.length} nodes.\n`);
+      if (!json) process.stdout.write(`${file} is valid: cluster ${cluster}, ${what}, ${nodes.length} nodes.\n`);
       const fields = {
         cluster,
         system,

@@ -71,20 +71,20 @@ interface Findings {
 
 /** Judges what all clients were told. */
 const judge = (history: DemoLoad['history'], model: 'kv' | 'table', say: Say): HistoryVerdict['answer'] => {
-  say('Looking for one order of all requests that explains what every client was told.');
+  say('Checking that the history of all clients is linearizable.');
   const verdict = judgeRecorded(model, history, {
     limits: { time: { limitMs: historyLimitMs, nowMs: monotonicNowMs } },
   });
-  if (verdict.answer === 'not') say(`WRONG: there is none. ${violationWords(verdict.violation)}`);
-  if (verdict.answer === 'unknown') say(`That is not known: ${verdict.why}.`);
+  if (verdict.answer === 'not') say(`VIOLATION: the history is not linearizable: ${violationWords(verdict.violation)}`);
+  if (verdict.answer === 'unknown') say(`The check is inconclusive: ${verdict.why}.`);
   return verdict.answer;
 };
 
 /** What every supervisor does, but without what the replica kept on disk. */
 const restartForgetful = async (cluster: ProcessCluster, node: NodeProcess, say: Say): Promise<void> => {
-  say(`Starting ${node.id} again without its folder. It is refused, for it has forgotten what it promised:`);
+  say(`Restarting ${node.id} with an empty data directory. The cluster rejects it, because it has lost its state:`);
   const words = await cluster.startForgetful(node);
-  if (words === undefined) throw new Error(`${node.id} took part again although it had forgotten`);
+  if (words === undefined) throw new Error(`${node.id} was accepted although it had lost its state`);
   say(`  ${words.trim()}`);
 };
 
@@ -92,9 +92,9 @@ const restartForgetful = async (cluster: ProcessCluster, node: NodeProcess, say:
 const comeBack = async (cluster: ProcessCluster, node: NodeProcess, say: Say): Promise<void> => {
   const begunMs = performance.now();
   await cluster.restart(node);
-  say(`Starting it with its folder: it is back after ${Math.round(performance.now() - begunMs)} ms.`);
+  say(`Restarting it with its own data directory. It recovers in ${Math.round(performance.now() - begunMs)} ms.`);
   const other = cluster.nodes.find(({ id }) => id !== node.id) as NodeProcess;
-  say(`Killing ${other.id}: from now on nothing is decided without the vote of ${node.id}.`);
+  say(`Killing ${other.id}. Every quorum now depends on the recovered replica, ${node.id}.`);
   await other.stats();
   await other.end('SIGKILL');
 };
@@ -121,12 +121,12 @@ const runLoad = async (cluster: ProcessCluster, { seconds, journal }: DemoFlags,
   await sleep(seconds * 300);
   await load.stop();
   const gapMs = gaps.longestMs;
-  say(`The service went on: the longest time without an answer was ${gapMs} ms.`);
+  say(`The cluster stayed available. The longest time without a reply was ${gapMs} ms.`);
   say('Reading back every key.');
   const found = await readBack(cluster, ledger.keys(), load.history);
   const wrong = [...found].flatMap(([key, value]) => ledger.contradiction(key, value) ?? []);
   for (const { key, found: value, atLeast, atMost } of wrong) {
-    say(`WRONG: ${key} holds ${value}, and clients were told of ${atLeast} to ${atMost}.`);
+    say(`VIOLATION: ${key} is ${value}, but the replies to clients imply ${atLeast} to ${atMost}.`);
   }
   if (journal !== undefined) writeFileSync(join(journal, 'clients.history.json'), jsonHistory(load.history, 'kv'));
   const history = judge(load.history, 'kv', say);
@@ -143,7 +143,7 @@ const runLoad = async (cluster: ProcessCluster, { seconds, journal }: DemoFlags,
 
 const keepRunning = async (cluster: ProcessCluster, say: Say): Promise<void> => {
   say('');
-  say('The remaining replicas keep running until Ctrl-C. Talk to them:');
+  say('The remaining replicas keep running until Ctrl-C. Try them from another terminal:');
   say(`  npx ironkeel client --config ${cluster.configFile} set greeting hello`);
   say(`  npx ironkeel client --config ${cluster.configFile} get greeting`);
   say(`  npx ironkeel status --config ${cluster.configFile}`);
@@ -153,8 +153,9 @@ const keepRunning = async (cluster: ProcessCluster, say: Say): Promise<void> => 
 /** Makes the folder of the journals, which belong to one cluster: a folder with anything in it is refused. */
 const emptyFolder = (folder: string): void => {
   const problem = folderProblem(folder);
-  if (problem !== undefined) throw new UsageError(`--journal ${folder} cannot be used: ${problem}; name a new folder.`);
-  if (readdirSync(folder).length > 0) throw new UsageError(`--journal ${folder} is not empty: name a new folder.`);
+  if (problem !== undefined)
+    throw new UsageError(`--journal ${folder} cannot be used: ${problem}. Choose a new directory.`);
+  if (readdirSync(folder).length > 0) throw new UsageError(`--journal ${folder} is not empty. Choose a new directory.`);
 };
 
 const isBroken = ({ contradictions, history, keysMoved, violations, failed }: MovedShard): boolean =>
@@ -163,14 +164,14 @@ const isBroken = ({ contradictions, history, keysMoved, violations, failed }: Mo
 const historyWords = (answer: HistoryVerdict['answer']): string => (answer === 'not' ? 'NOT linearizable' : answer);
 
 const sayShard = (shard: MovedShard, say: Say): void => {
-  say('of IronKV:');
+  say('IronKV:');
   say(`requests answered            ${shard.requestsAnswered}`);
   say(`outcomes unknown             ${shard.outcomesUnknown}`);
   say(`keys moved                   ${shard.keysMoved} in ${shard.moveMs} ms`);
   say(`steps checked                ${shard.stepsChecked} of ${shard.steps}`);
   say(`violations                   ${shard.violations}`);
   say(`acknowledged requests lost   ${shard.lost}`);
-  say(`history of the clients       ${historyWords(shard.history)}`);
+  say(`client history               ${historyWords(shard.history)}`);
 };
 
 const runDemo = async (flags: DemoFlags): Promise<void> => {
@@ -180,7 +181,7 @@ const runDemo = async (flags: DemoFlags): Promise<void> => {
   const say = narrator(json);
   const watchdog = setTimeout(
     () => {
-      say('The demo did not come to its end in time.');
+      say('The demo timed out.');
       process.exit(exitCodes.inconclusive);
     },
     seconds * 1000 + graceMs,
@@ -215,7 +216,7 @@ const runDemo = async (flags: DemoFlags): Promise<void> => {
       exit.signal === null && exit.code !== (stats?.violations === 0 ? exitCodes.ok : exitCodes.violation),
   );
   for (const { id, exit, lastWords } of failed) {
-    say(`WRONG: replica ${id} ended with exit code ${exit.code}:`);
+    say(`FAILED: replica ${id} exited with code ${exit.code}:`);
     say(lastWords);
   }
   const broken =
@@ -229,15 +230,15 @@ const runDemo = async (flags: DemoFlags): Promise<void> => {
   say(`requests answered            ${findings.requestsAnswered}`);
   say(`outcomes unknown             ${findings.outcomesUnknown}`);
   say(`steps checked                ${totals.stepsChecked} of ${totals.steps}`);
-  say(`bugs that cost a log line    ${refused}`);
+  say(`injected bugs contained      ${refused}`);
   say(`other violations             ${violations}`);
   say(`acknowledged requests lost   ${findings.lost}`);
-  say(`history of the clients       ${historyWords(findings.history)}`);
+  say(`client history               ${historyWords(findings.history)}`);
   say(`longest gap after the kill   ${findings.gapMs} ms`);
   sayShard(shard, say);
   if (journal !== undefined) {
-    say(`Judge it all again from the journals: npx ironkeel audit ${journal}`);
-    say(`                                      npx ironkeel audit ${join(journal, 'ironkv')}`);
+    say(`Audit the run from its journals: npx ironkeel audit ${journal}`);
+    say(`                                 npx ironkeel audit ${join(journal, 'ironkv')}`);
   }
   const interrupted = flags.keep === true && !broken;
   const known = findings.history === 'linearizable' && shard.history === 'linearizable';
@@ -256,11 +257,11 @@ export const registerDemo = (program: Command): void => {
   program
     .command('demo')
     .description(
-      'three replicas under load, a bug in all of them, one killed; three hosts of IronKV, a shard moved; and a summary; ends by itself',
+      'Run a self-contained demo on local processes. Three IronRSM replicas under load survive a bug in all of them and the loss of their leader. Then three IronKV hosts move a shard under load.',
     )
-    .option('--seconds <n>', 'how long the load lasts', wholeFlag('--seconds', 2, 30), 12)
+    .option('--seconds <n>', 'duration of the load', wholeFlag('--seconds', 2, 30), 12)
     .option('--keep', 'leave the replicas running until Ctrl-C')
-    .option('--journal <dir>', 'the replicas write journals, and the clients their history, into this new folder')
+    .option('--journal <dir>', 'write the journals and the client history to this new directory, for ironkeel audit')
     .option('--json', 'print one JSON object as the last line')
     .action(runDemo);
 };

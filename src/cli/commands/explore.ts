@@ -78,21 +78,23 @@ const noteNamesakes = async (name: string): Promise<void> => {
 
 const numberOf = (flag: string, given: number | undefined, known: ModelNumber | undefined, model: string): number => {
   if (known === undefined) {
-    if (given !== undefined) throw new UsageError(`${flag} means nothing to ${model}.`);
+    if (given !== undefined) throw new UsageError(`${flag} does not apply to the model ${model}. Remove it.`);
     return 0;
   }
   const { min, max, what } = known;
   if (given === undefined) return known.default;
   if (given >= min && given <= max) return given;
-  throw new UsageError(`${flag} of ${model} is the number of ${what}, from ${min} to ${max}, and not ${given}.`);
+  throw new UsageError(
+    `For ${model}, ${flag} is the number of ${what}. It must be from ${min} to ${max}, not ${given}.`,
+  );
 };
 
 const requestOf = async (name: string, entry: ExplorationEntry, flags: ExploreFlags): Promise<ModelRequest> => {
   const { hosts = false, property = '' } = flags;
   if (hosts && entry.hosts === undefined)
-    throw new UsageError(`No host code of ${name} is explored: explore it without --hosts.`);
+    throw new UsageError(`${name} has no model of its host code. Remove --hosts.`);
   if (hosts && (flags.inductive === true || flags.plant !== undefined))
-    throw new UsageError('--hosts explores host code as it is: leave out --inductive and --plant.');
+    throw new UsageError('--hosts cannot be combined with --inductive or --plant.');
   if (hosts && entry.hosts !== undefined) {
     const size = numberOf('--size', flags.size, entry.hosts.size, name);
     const bound = numberOf('--bound', flags.bound, entry.hosts.bound, name);
@@ -132,18 +134,18 @@ const progressLine = (): ((progress: Progress) => void) | undefined => {
   return ({ generated, distinct, queue, depth, seconds }) => {
     const rate = Math.round(generated / seconds);
     process.stderr.write(
-      `\r\x1b[2K${distinct} states, ${queue} in the queue, depth ${depth}, ${rate} generated states a second`,
+      `\r\x1b[2K${distinct} states, ${queue} in the queue, depth ${depth}, ${rate} states/s generated`,
     );
   };
 };
 
 const stopWords: Readonly<Record<NonNullable<Exploration['stopped']>, string>> = {
-  states: 'the limit of --max-states was reached',
-  time: 'the limit of --time-limit was reached',
-  memory: 'memory ran out',
-  interrupted: 'it was interrupted',
-  violation: 'it stops at the first violation (--all: it goes on)',
-  fault: 'the model is at fault',
+  states: 'reached --max-states',
+  time: 'reached --time-limit',
+  memory: 'out of memory',
+  interrupted: 'interrupted',
+  violation: 'stopped at the first violation (--all continues)',
+  fault: 'the model has an error',
 };
 
 const tell = (result: Exploration, replay: string): void => {
@@ -164,8 +166,8 @@ const tell = (result: Exploration, replay: string): void => {
   }
   say(
     chance === 0
-      ? 'keys are exact: no state was missed'
-      : `chance that a state was missed: at most ${chance.toExponential(1)}`,
+      ? 'state keys are exact: no state was missed'
+      : `probability that a hash collision hid a state: at most ${chance.toExponential(1)}`,
   );
   tellViolations(result.found, replay);
   if (result.fault !== undefined) {
@@ -173,12 +175,14 @@ const tell = (result: Exploration, replay: string): void => {
     tellTrace({ trace: result.fault.trace, loopFrom: undefined });
   }
   for (const { rule, trace } of result.open) {
-    say(`NOT KNOWN: "${rule}": all that fairness asks for in the last state but one leads beyond the bounds`);
+    say(
+      `INCONCLUSIVE: "${rule}": in the second-to-last state, every step that fairness requires leads outside the bounds`,
+    );
     tellTrace({ trace, loopFrom: undefined });
   }
   if (result.found.length === 0 && result.complete) say(`0 violations; complete${cut === 0 ? '' : ' within bounds'}`);
   else if (result.found.length === 0 && result.open.length > 0)
-    say(`0 violations; not known within these bounds: ${result.open.length} of the properties`);
+    say(`0 violations; properties undecided within these bounds: ${result.open.length}`);
   else if (result.stopped !== undefined) say(`incomplete: ${stopWords[result.stopped]}`);
 };
 
@@ -237,7 +241,7 @@ const runExplore = async (explorations: Explorations, name: string, flags: Explo
   await noteNamesakes(name);
   if (flags.plant !== undefined && process.env.IRONKEEL_PLANT === undefined) {
     if ((await explorationPlantNamed(await fullModelName(name), flags.plant)) === undefined)
-      throw new UsageError(`There is no planted bug "${flags.plant}" for the model ${name}.`);
+      throw new UsageError(`The model ${name} has no plant "${flags.plant}".`);
     throw new PlantNeeded(`explore/${await fullModelName(name)}/${flags.plant}`);
   }
   const request = await requestOf(name, entry, flags);
@@ -245,7 +249,7 @@ const runExplore = async (explorations: Explorations, name: string, flags: Explo
   if (flags.inductive === true) return runInduction(name, entry, size, bound, flags.json === true);
   const replay = again(name, request, entry, flags);
   if (flags.random === undefined && (flags.seed ?? flags.steps) !== undefined)
-    throw new UsageError('--seed and --steps go with --random.');
+    throw new UsageError('--seed and --steps require --random.');
   if (flags.random !== undefined) {
     const [walks, seed, steps] = [flags.random, flags.seed ?? 1, flags.steps ?? 200];
     const same = `${replay} --random ${walks} --seed ${seed} --steps ${steps}`;
@@ -294,38 +298,51 @@ const meanings = (explorations: Explorations, number: 'size' | 'bound'): string 
 export const registerExplore = async (program: Command): Promise<void> => {
   const explorations = await loadExplorations();
   program
-    .command('explore <system>')
-    .description(
-      `explore all states of a model within bounds, named as SYSTEM/MODEL or as one of: ${Object.keys(explorations).join(', ')}`,
+    .command('explore')
+    .argument('<system>', `SYSTEM/MODEL, a module path, or one of: ${Object.keys(explorations).join(', ')}`)
+    .description('Model-check a protocol. Visits every state of a bounded model, and checks its properties.')
+    .option(
+      '--size <n>',
+      `model size. The unit depends on the model (${meanings(explorations, 'size')})`,
+      wholeFlag('--size', 1),
     )
-    .option('--size <n>', `how large the model is (${meanings(explorations, 'size')})`, wholeFlag('--size', 1))
-    .option('--bound <n>', `how far it goes (${meanings(explorations, 'bound')})`, wholeFlag('--bound', 0))
+    .option(
+      '--bound <n>',
+      `search bound. The unit depends on the model (${meanings(explorations, 'bound')})`,
+      wholeFlag('--bound', 0),
+    )
     .option(
       '--operations <n>',
-      'how many operations its log has (ironrsm), or sessions there are (ironkv-sessions)',
+      'number of log positions (ironrsm) or sessions (ironkv-sessions)',
       wholeFlag('--operations', 1),
     )
-    .option('--plant <bug>', 'plant a known bug in the protocol, by its id, and explore as far as it needs')
-    .option('--workers <n>', 'threads', wholeFlag('--workers', 1, 64), 1)
-    .option('--symmetry', 'take states that are equal up to the names of interchangeable parts as one')
-    .option('--inductive', 'take one step from every state of a small domain that satisfies the invariants')
+    .option('--plant <bug>', 'inject a known protocol bug, and use bounds large enough to find it')
+    .option('--workers <n>', 'worker threads', wholeFlag('--workers', 1, 64), 1)
+    .option('--symmetry', 'merge states that differ only in the names of interchangeable parts')
+    .option(
+      '--inductive',
+      'check that the invariants are inductive: take one step from every state of a small domain that satisfies them',
+    )
     .option('--hosts', 'explore real host code in small clusters instead of the protocol (lock, ironrsm, ironkv)')
-    .option('--property <text>', 'judge only properties with this text in their names')
-    .option('--random <n>', 'take so many random behaviors, where the states are too many', wholeFlag('--random', 1))
-    .option('--seed <n>', 'of random behaviors (default: 1)', wholeFlag('--seed', 0))
-    .option('--steps <n>', 'of each random behavior (default: 200)', wholeFlag('--steps', 1))
-    .option('--all', 'go on after a violation, and find every property that does not hold')
-    .option('--traces <folder>', 'write each trace there, to a violation or a goal, in ITF; a violation as a test too')
-    .option('--max-states <n>', 'stop when more different states were found', wholeFlag('--max-states', 1))
-    .option('--time-limit <seconds>', 'stop after so many seconds', wholeFlag('--time-limit', 1))
+    .option('--property <text>', 'check only the properties whose names contain this text')
+    .option('--random <n>', 'check this many random behaviors instead of every state', wholeFlag('--random', 1))
+    .option('--seed <n>', 'with --random: the seed (default: 1)', wholeFlag('--seed', 0))
+    .option('--steps <n>', 'with --random: steps per behavior (default: 200)', wholeFlag('--steps', 1))
+    .option('--all', 'continue after a violation, to find every violated property')
+    .option(
+      '--traces <dir>',
+      'write the traces of violations and goals to this directory as ITF, and violations also as tests',
+    )
+    .option('--max-states <n>', 'stop after this many distinct states', wholeFlag('--max-states', 1))
+    .option('--time-limit <seconds>', 'stop after this long', wholeFlag('--time-limit', 1))
     .option(
       '--step-limit <seconds>',
-      'after which code of the model counts as never returning',
+      'treat model code that runs for this long as an infinite loop',
       wholeFlag('--step-limit', 1, 86_400),
       stepMsMaxDefault / 1_000,
     )
-    .option('--checkpoint <file>', 'write what was explored to a file, every minute and at a limit')
-    .option('--resume <file>', 'go on from such a file')
+    .option('--checkpoint <file>', 'save progress to this file every minute, and when a limit is reached')
+    .option('--resume <file>', 'continue from a file that --checkpoint wrote')
     .option('--json', 'print one JSON object as the last line')
     .action((name: string, flags: ExploreFlags) => runExplore(explorations, name, flags));
 };

@@ -97,9 +97,11 @@ const inspect = async (path: string, { limit, export: out, system, json }: Inspe
 export const registerInspect = (program: Command): void => {
   program
     .command('inspect')
-    .description('list or export a journal, WAL, node trace, counterexample or checkpoint of any release')
-    .argument('<file>', 'the file; a journal is followed into its later files')
-    .option('--limit <n>', 'how many records to list', wholeFlag('--limit', 0), 20)
+    .description(
+      'List or export a stored file. Reads the journals, write-ahead logs, node traces, counterexamples and model-checker checkpoints of every release.',
+    )
+    .argument('<file>', 'the file to read; for a journal, its later segments are read too')
+    .option('--limit <n>', 'number of records to list', wholeFlag('--limit', 0), 20)
     .option('--export <file>', 'write the header and all records to a new file as JSON Lines; - for standard output')
     .option('--system <module>', systemHelp)
     .option('--json', 'print one JSON object as the last line')

@@ -8,10 +8,12 @@ import { conclude, exitCodes, UsageError } from '../../system/tools/outcome.js';
 
 /** Adds `keys` to the command line. */
 export const registerKeys = (program: Command): void => {
-  const keys = program.command('keys').description('keys and passwords, by which nodes, clients and users are known');
+  const keys = program.command('keys').description('Generate keys and passwords.');
   keys
     .command('password')
-    .description("draw a password for a user of the gateways, and print its SHA-256 for the cluster's file")
+    .description(
+      'Generate a password for a Redis gateway user. Prints the password, and its SHA-256 hash for the cluster configuration.',
+    )
     .option('--json', 'print one JSON object as the last line')
     .action(({ json = false }: { readonly json?: boolean }) => {
       const password = randomBytes(16).toString('base64url');
@@ -21,8 +23,10 @@ export const registerKeys = (program: Command): void => {
     });
   keys
     .command('new')
-    .description("draw a secret key into a new file, and print the public one for the cluster's file")
-    .argument('<file>', "the new file; a node looks for ID.key beside the cluster's file")
+    .description(
+      'Generate a key pair for a node or a client. Writes the secret key to a new file, and prints the public key for the cluster configuration.',
+    )
+    .argument('<file>', 'file for the secret key; by default a node reads ID.key next to the cluster configuration')
     .option('--json', 'print one JSON object as the last line')
     .action((file: string, { json = false }: { readonly json?: boolean }) => {
       const made = newKeyFile(file);

@@ -19,7 +19,7 @@ const timeLimitSecondsDefault = 60;
 const secondsFlag = (text: string): number => {
   const seconds = Number(text);
   if (/^\d+(?:\.\d+)?$/.test(text) && seconds > 0 && seconds <= 86_400) return seconds;
-  throw new UsageError(`--time-limit takes seconds, more than 0 and at most 86400, and not "${text}".`);
+  throw new UsageError(`--time-limit takes seconds, more than 0 and at most 86400, not "${text}".`);
 };
 
 const exitCodeOf = { linearizable: exitCodes.ok, not: exitCodes.violation, unknown: exitCodes.inconclusive } as const;
@@ -37,17 +37,14 @@ const lincheck = async (path: string, { model, timeLimit, keyed, json = false }:
 export const registerLincheck = (program: Command): void => {
   program
     .command('lincheck')
-    .description('judge a recorded history; exit 0 linearizable, 1 not, 4 unknown')
-    .argument('<history>', "Jepsen's maps or lines, Porcupine's key-value file, or Ironkeel's JSON")
-    .option('--model <name>', `what the history is about: ${modelNames.join(', ')}`)
-    .option(
-      '--time-limit <seconds>',
-      'answer "unknown" when so much time has passed',
-      secondsFlag,
-      timeLimitSecondsDefault,
+    .description(
+      'Check a recorded history for linearizability. Exits with 1 if it is not linearizable, and with 4 if the result is unknown.',
     )
-    .option('--keyed', 'every value of a Jepsen history is [key value], and each key an object; found out unless told')
-    .option('--no-keyed', 'such vectors are values')
+    .argument('<history>', 'history file: Jepsen (EDN or log lines), Porcupine key-value, or Ironkeel JSON')
+    .option('--model <name>', `data type of the history: ${modelNames.join(', ')}`)
+    .option('--time-limit <seconds>', 'report "unknown" after this long', secondsFlag, timeLimitSecondsDefault)
+    .option('--keyed', 'read each Jepsen value as [key value], and check each key separately (default: detected)')
+    .option('--no-keyed', 'read two-element vectors as plain values')
     .option('--json', 'print one JSON object as the last line')
     .action(lincheck);
 };

@@ -59,9 +59,9 @@ const startNode = async ({ config, system }: LoadedCluster, me: EndPoint, networ
     ...{ check: 'inline', understudy: true, dgram: network.dgram },
     onRefused: ({ violation }) => log(`a step was refused: ${violationWords(violation)}`),
     objection: () => undefined,
-    onBirth: () => log('takes part'),
-    onReturning: () => log('asks to be let in again'),
-    onExcluded: () => log('cannot take part'),
+    onBirth: () => log('joined the cluster'),
+    onReturning: () => log('lost its state, and is waiting to rejoin'),
+    onExcluded: () => log('cannot join the cluster'),
     onWaiting: () => undefined,
     onStateNotWritten: log,
   };
@@ -92,7 +92,8 @@ const runMaelstrom = async (name: string): Promise<void> => {
     say({ src: me, dest: src, body: { ...answer, type: String(answer.type), in_reply_to: body.msg_id } });
   const begin = async (message: MaelstromMessage): Promise<void> => {
     const { node_id: id, node_ids: ids } = message.body as { node_id?: string; node_ids?: readonly string[] };
-    if (typeof id !== 'string' || !Array.isArray(ids)) throw new UsageError('An init names node_id and node_ids.');
+    if (typeof id !== 'string' || !Array.isArray(ids))
+      throw new UsageError("Maelstrom's init message must contain node_id and node_ids.");
     me = id;
     network = new MaelstromNetwork(ids as readonly string[], me, say);
     const cluster = clusterOf(system, tool, ids as readonly string[]);
@@ -102,7 +103,7 @@ const runMaelstrom = async (name: string): Promise<void> => {
   };
   for await (const line of createInterface({ input: process.stdin })) {
     const message = messageIn(line);
-    if (message === undefined) log(`no message of Maelstrom: ${line.slice(0, 200)}`);
+    if (message === undefined) log(`ignored a line that is not a Maelstrom message: ${line.slice(0, 200)}`);
     else if (message.body.type === 'init') await begin(message);
     else if (network?.takes(message) !== true && store !== undefined)
       void answerTo(store, message.body).then((answer) => reply(message, answer));
@@ -112,7 +113,10 @@ const runMaelstrom = async (name: string): Promise<void> => {
 /** Adds `maelstrom` to the command line. */
 export const registerMaelstrom = (program: Command): void => {
   program
-    .command('maelstrom <system>')
-    .description('run a node under Maelstrom, workload lin-kv, for a system that has a key-value store')
+    .command('maelstrom')
+    .argument('<system>', 'ironrsm, ironkv, or a module path')
+    .description(
+      'Run one node under Maelstrom. Supports the lin-kv workload, for systems with a key-value store. Maelstrom starts this command and talks to it over standard input and output.',
+    )
     .action(runMaelstrom);
 };

@@ -35,9 +35,9 @@ const openOffice = async (flags: MemberFlags): Promise<Office> => {
   const loaded = await loadAsClient(flags);
   const { config, system } = loaded;
   const office = await system.members?.();
-  if (office === undefined) throw new UsageError(`The members of a cluster of ${system.name} do not change.`);
+  if (office === undefined) throw new UsageError(`The system ${system.name} does not support membership changes.`);
   const told = await office.ask(config, answerTimeoutMs);
-  if (E.isLeft(told)) throw new UsageError(`Nothing is known of the members: ${told.left}.`);
+  if (E.isLeft(told)) throw new UsageError(`Cannot read the member list: ${told.left}.`);
   return { ...loaded, office, told: told.right };
 };
 
@@ -67,22 +67,22 @@ const objectionWords = (
   const { members, awaited, answered } = office.told;
   const silent = members.filter((member) => member !== remove && !answered.includes(member));
   return {
-    unknown: `${goes} is no member of the cluster: its members are ${listed(office, members)}.`,
-    known: `${comes} is a member of the cluster already${goes === undefined ? '' : `: remove ${goes}, and nobody need come for it`}.`,
-    last: `${goes} is the last member of the cluster: add another one before it is removed.`,
-    'under way': `A change is under way: ${listed(office, awaited)} was added, and has not caught up yet; wait for it, or remove it.`,
-    standstill: `Without ${goes} the cluster would stand still, since ${listed(office, silent)} did not answer: start what has stopped first.`,
-    'no change': 'Nobody is to come or to go.',
+    unknown: `${goes} is not a member of the cluster. The members are ${listed(office, members)}.`,
+    known: `${comes} is already a member of the cluster${goes === undefined ? '' : `. To remove ${goes} without a replacement, use ironkeel member remove`}.`,
+    last: `${goes} is the last member of the cluster. Add another member before you remove it.`,
+    'under way': `Another membership change is in progress: ${listed(office, awaited)} was added and has not caught up yet. Wait for it, or remove it.`,
+    standstill: `Removing ${goes} would leave the cluster without a quorum, because ${listed(office, silent)} did not answer. Restart the stopped members first.`,
+    'no change': 'The change neither adds nor removes a member.',
   }[why];
 };
 
 /** Throws where the node that is to come does not run. */
 const assertAnswers = async ({ config }: Office, address: EndPoint, word: string): Promise<void> => {
   const conditions = await askConditions(config, answerTimeoutMs);
-  if (E.isLeft(conditions)) throw new UsageError(`No socket can be opened to ask from: ${conditions.left}.`);
+  if (E.isLeft(conditions)) throw new UsageError(`Cannot open a client socket: ${conditions.left}.`);
   if (conditions.right[config.nodes.findIndex((node) => node.address === address)] === undefined)
     throw new UsageError(
-      `${word} does not answer at ${address}: start it first, with ironkeel serve --join or --in-memory, and nothing is changed until then.`,
+      `${word} does not answer at ${address}, so nothing was changed. Start it first, with ironkeel serve --join or --in-memory.`,
     );
 };
 
@@ -93,7 +93,7 @@ const wantedOf = async (office: Office, file: string, goes?: string, comes?: str
   if (remove === undefined) throw new UsageError(objectionWords(office, 'unknown', null, goes));
   const address = comes === undefined ? null : nodeNamed(office, comes)?.address;
   if (address === undefined)
-    throw new UsageError(`The node "${comes}" is not in ${file}: name it under "nodes", with "joined: true".`);
+    throw new UsageError(`The node "${comes}" is not in ${file}. Add it under "nodes", with "joined: true".`);
   const add = address && { address, key: config.keys?.members.get(address) ?? '' };
   // In its own place a node comes back by itself.
   const isOwnPlace = remove !== null && remove === address && told.members.includes(remove);
@@ -103,18 +103,22 @@ const wantedOf = async (office: Office, file: string, goes?: string, comes?: str
   return { add, remove };
 };
 
+/** The value of `is` in the JSON output, which programs compare with. */
+const catchingUp = 'catches up, and does not count yet';
+
 const memberRows = (office: Office): readonly (readonly string[])[] => {
   const { members, awaited, answered } = office.told;
   return [
     ...members.map((member) => [idOf(office, member), member, answered.includes(member) ? 'member' : 'no answer']),
-    ...awaited.map((member) => [idOf(office, member), member, 'catches up, and does not count yet']),
+    ...awaited.map((member) => [idOf(office, member), member, catchingUp]),
   ];
 };
 
 const show = (office: Office, flags: MemberFlags, exitCode: 0 | 4 = exitCodes.ok): void => {
   const rows = memberRows(office);
   const json = flags.json === true;
-  if (!json) process.stdout.write(table(['id', 'address', 'is'], rows));
+  const lines = rows.map((row) => row.map((cell) => (cell === catchingUp ? 'catching up, not voting yet' : cell)));
+  if (!json) process.stdout.write(table(['id', 'address', 'status'], lines));
   const { configuration } = office.told;
   const members = rows.map(([id, address, is]) => ({ id, address, is }));
   conclude({ command: 'member', exitCode, json, fields: { configuration, members } });
@@ -125,35 +129,47 @@ const change = async (flags: MemberFlags, goes?: string, comes?: string): Promis
   const wanted = await wantedOf(office, flags.config, goes, comes);
   const ended = await office.office.order(office.config, office.told, wanted, flags.timeout);
   if (E.isLeft(ended)) throw new UsageError(`Nothing was changed: ${ended.left}.`);
-  const { told, late, rest = 'it goes on by itself' } = ended.right;
-  if (late) process.stderr.write(`ironkeel: the change was not seen to be done within ${flags.timeout} ms: ${rest}.\n`);
+  const { told, late, rest = 'it continues in the background' } = ended.right;
+  if (late) process.stderr.write(`ironkeel: the change was not confirmed within ${flags.timeout} ms: ${rest}.\n`);
   show({ ...office, told }, flags, late ? exitCodes.inconclusive : exitCodes.ok);
 };
 
 const withFlags = (command: Command): Command =>
   command
-    .requiredOption('--config <file>', "the cluster's YAML file")
+    .requiredOption('--config <file>', 'cluster configuration file (YAML)')
     .option(...keyFlag)
-    .option('--timeout <ms>', 'how long a change may take', wholeFlag('--timeout', 1), 60_000)
+    .option('--timeout <ms>', 'how long to wait for a change to complete', wholeFlag('--timeout', 1), 60_000)
     .option('--json', 'print one JSON object as the last line');
 
 /** Adds `member` to the command line. */
 export const registerMember = (program: Command): void => {
-  const member = program.command('member').description("add, remove and replace a cluster's members while it runs");
-  withFlags(member.command('list').description('say who the members are')).action(async (flags: MemberFlags) =>
+  const member = program
+    .command('member')
+    .description('List, add, remove and replace the members of a running cluster.');
+  withFlags(member.command('list').description('List the current members.')).action(async (flags: MemberFlags) =>
     show(await openOffice(flags), flags),
   );
   withFlags(
-    member.command('add').description('add a node that runs, and wait until it counts').argument('<id>', 'its id'),
+    member
+      .command('add')
+      .description(
+        'Add a node to the cluster. The node must be running, and listed in the configuration with "joined: true". Waits until it has caught up and is a voting member.',
+      )
+      .argument('<id>', 'ID of the new node'),
   ).action((comes: string, flags: MemberFlags) => change(flags, undefined, comes));
-  withFlags(member.command('remove').description('remove a member').argument('<id>', 'its id, or its address')).action(
-    (goes: string, flags: MemberFlags) => change(flags, goes),
-  );
+  withFlags(
+    member
+      .command('remove')
+      .description('Remove a member from the cluster.')
+      .argument('<id>', 'ID or address of the member'),
+  ).action((goes: string, flags: MemberFlags) => change(flags, goes));
   withFlags(
     member
       .command('replace')
-      .description('remove a member and add another one in one change: for a replica that is lost')
-      .argument('<id>', 'who goes')
-      .argument('<other>', 'who comes'),
+      .description(
+        'Replace a member in a single change. Use this when a replica is permanently lost. The new node must be running, as for member add.',
+      )
+      .argument('<id>', 'ID or address of the member to remove')
+      .argument('<other>', 'ID of the node to add'),
   ).action((goes: string, comes: string, flags: MemberFlags) => change(flags, goes, comes));
 };

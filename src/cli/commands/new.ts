@@ -45,20 +45,20 @@ const manifest = (name: string, ironkeel: string): string => {
 const create = async (name: string, flags: NewFlags): Promise<void> => {
   const { from } = flags;
   if (!isName(name))
-    throw new UsageError(`"${name}" is no name for a project: use lower-case letters, digits, "-", "_" and ".".`);
+    throw new UsageError(`"${name}" is not a valid project name. Use lower-case letters, digits, "-", "_" and ".".`);
   // What is not packed is there in a checkout only.
   if (from === undefined && existsSync(join(packageRoot, 'tsconfig.json')))
     throw new UsageError(
-      'This is a checkout of Ironkeel: make a package of it with npm pack, and name that with --from.',
+      'Ironkeel is running from a source checkout. Run npm pack, and pass the resulting file with --from.',
     );
   const folder = resolve(name);
   const isThere = existsSync(folder);
   const problem = folderProblem(isThere ? folder : '.');
-  if (problem !== undefined) throw new UsageError(`The folder ${name} cannot be made: ${problem}.`);
+  if (problem !== undefined) throw new UsageError(`Cannot create the directory ${name}: ${problem}.`);
   if (isThere && readdirSync(folder).length > 0)
-    throw new UsageError(`The folder ${name} is not empty: choose another name, or empty it first.`);
+    throw new UsageError(`The directory ${name} is not empty. Choose another name, or empty it first.`);
   if (from !== undefined && !existsSync(from))
-    throw new UsageError(`There is no file ${from}: --from takes the package of Ironkeel, as npm pack makes it.`);
+    throw new UsageError(`${from} does not exist. --from takes the Ironkeel package file that npm pack creates.`);
   mkdirSync(folder, { recursive: true });
   const files = readdirSync(template);
   for (const file of files)
@@ -70,7 +70,7 @@ const create = async (name: string, flags: NewFlags): Promise<void> => {
   const json = flags.json === true;
   if (!json)
     process.stdout.write(
-      `${name} is there. Go on with: cd ${name} && npm install && npm test\nThen read its README.md.\n`,
+      `Created ${name}. Next, run: cd ${name} && npm install && npm test\nThen read its README.md.\n`,
     );
   conclude({ command: 'new', exitCode: exitCodes.ok, json, fields: { name, folder, files: files.length + 1 } });
 };
@@ -78,9 +78,13 @@ const create = async (name: string, flags: NewFlags): Promise<void> => {
 /** Adds `new` to the command line. */
 export const registerNew = (program: Command): void => {
   program
-    .command('new <name>')
-    .description('make a project of your own, with a small system that is complete')
-    .option('--from <file>', 'take Ironkeel from this package (npm pack), and not from the registry')
+    .command('new')
+    .argument('<name>', 'name of the project and of its new directory')
+    .description('Create a project with a small, complete system and its tests.')
+    .option(
+      '--from <file>',
+      'depend on this Ironkeel package file (from npm pack) instead of the registry; required in a source checkout',
+    )
     .option('--json', 'print one JSON object as the last line')
     .action(create);
 };

@@ -29,9 +29,9 @@ const ask = async (loaded: LoadedCluster): Promise<Agreed> => {
   const office = await system.members?.();
   const mayChange = Object.values(system.parameters).some(([, , , , whose]) => whose === 'changes');
   if (office === undefined || !mayChange)
-    throw new UsageError(`No parameter of ${system.name} changes while a cluster runs.`);
+    throw new UsageError(`The system ${system.name} has no parameters that can change at run time.`);
   const told = await office.ask(config, answerTimeoutMs);
-  if (E.isLeft(told)) throw new UsageError(`Nothing is known of the parameters: ${told.left}.`);
+  if (E.isLeft(told)) throw new UsageError(`Cannot read the parameters: ${told.left}.`);
   return { ...loaded, office, told: told.right, now: told.right.parameters ?? {} };
 };
 
@@ -44,7 +44,7 @@ const show = (agreed: Agreed, flags: ParameterFlags, exitCode: 0 | 4 = exitCodes
   const rows = Object.entries(now).map(([name, value]) => ({ name, value, inFile: inFile(agreed, name) ?? value }));
   const json = flags.json === true;
   const lines = rows.map((row) => [row.name, String(row.value), String(row.inFile)]);
-  if (!json) process.stdout.write(table(['parameter', 'is', 'in the file'], lines));
+  if (!json) process.stdout.write(table(['parameter', 'current', 'configured'], lines));
   const { configuration } = told;
   conclude({ command: 'parameter', exitCode, json, fields: { configuration, parameters: rows } });
 };
@@ -57,11 +57,11 @@ const valueFor = ({ system }: LoadedCluster, name: string, text: string): number
   const whose = system.parameters[name]?.[4];
   if (whose === 'own')
     throw new UsageError(
-      `Nothing was changed: ${name} is a node's own business; change it in the node's file, and start the node again.`,
+      `Nothing was changed: ${name} is a node-local parameter. Edit it in that node's configuration file, and restart the node.`,
     );
   if (whose === undefined)
     throw new UsageError(
-      `Nothing was changed: ${name} cannot change while the cluster runs; begin another cluster from snapshots of this one.`,
+      `Nothing was changed: ${name} is fixed when a cluster is created. To change it, restore snapshots of this cluster into a new one.`,
     );
   return value as number;
 };
@@ -71,35 +71,39 @@ const set = async (name: string, text: string, flags: ParameterFlags): Promise<v
   const value = valueFor(loaded, name, text);
   const agreed = await ask(loaded);
   const { office, config, told, now } = agreed;
-  if (now[name] === value) throw new UsageError(`${name} is ${value} already.`);
+  if (now[name] === value) throw new UsageError(`${name} is already ${value}.`);
   const change = { add: null, remove: null, parameters: { [name]: value } };
   const ended = await office.order(config, told, change, flags.timeout);
   if (E.isLeft(ended)) throw new UsageError(`Nothing was changed: ${ended.left}.`);
-  const { told: after, late, rest = 'it goes on by itself' } = ended.right;
-  if (late) process.stderr.write(`ironkeel: the change was not seen to be done within ${flags.timeout} ms: ${rest}.\n`);
+  const { told: after, late, rest = 'it continues in the background' } = ended.right;
+  if (late) process.stderr.write(`ironkeel: the change was not confirmed within ${flags.timeout} ms: ${rest}.\n`);
   show({ ...agreed, told: after, now: after.parameters ?? now }, flags, late ? exitCodes.inconclusive : exitCodes.ok);
 };
 
 const withFlags = (command: Command): Command =>
   command
-    .requiredOption('--config <file>', "the cluster's YAML file")
+    .requiredOption('--config <file>', 'cluster configuration file (YAML)')
     .option(...keyFlag)
-    .option('--timeout <ms>', 'how long a change may take', wholeFlag('--timeout', 1), 60_000)
+    .option('--timeout <ms>', 'how long to wait for a change to complete', wholeFlag('--timeout', 1), 60_000)
     .option('--json', 'print one JSON object as the last line');
 
 /** Adds `parameter` to the command line. */
 export const registerParameter = (program: Command): void => {
   const parameter = program
     .command('parameter')
-    .description('change what the nodes of a cluster agree on, while it runs');
-  withFlags(parameter.command('list').description('say what they are')).action(async (flags: ParameterFlags) =>
-    show(await ask(await loadAsClient(flags)), flags),
-  );
+    .description('List and change the cluster-wide parameters of a running cluster.');
+  withFlags(
+    parameter
+      .command('list')
+      .description(
+        'List the parameters that can change at run time. Shows each current value next to the value in the configuration file.',
+      ),
+  ).action(async (flags: ParameterFlags) => show(await ask(await loadAsClient(flags)), flags));
   withFlags(
     parameter
       .command('set')
-      .description('change one, on all nodes at the same moment')
-      .argument('<name>', 'its name')
-      .argument('<value>', 'a whole number'),
+      .description('Change a parameter on all nodes atomically.')
+      .argument('<name>', 'parameter name')
+      .argument('<value>', 'new value, a whole number'),
   ).action(set);
 };

@@ -30,12 +30,12 @@ const replayNode = async (path: string, trace: NodeTrace, { system: module, json
   const caveat = isUncertain ? [`${path}: ${mayHaveChanged(system.name)}.`] : [];
   if (E.isLeft(replayed)) throw new UsageError(`${path}: ${replayed.left}.`, ...caveat);
   const { passed, steps, violation } = replayed.right;
-  say(`${trace.system}, node ${trace.node}: ${passed} of ${steps} steps pass again`);
+  say(`${trace.system}, node ${trace.node}: ${passed} of ${steps} steps pass on replay`);
   say(`recorded: ${violationWords(trace.violation)}`);
-  if (violation !== undefined) say(`found again: ${violationWords(violation)}`);
+  if (violation !== undefined) say(`reproduced: ${violationWords(violation)}`);
   else
     say(
-      "the steps themselves are the protocol's: the violation is in the host's state, or the step ended in an exception",
+      "the protocol allows every recorded step: the violation is in the host's state, or the step threw an exception",
     );
   if (violation !== undefined && !sameViolation(violation, trace.violation)) for (const line of caveat) say(line);
   const fields = {
@@ -57,13 +57,15 @@ const replayCounterexample = async (path: string, parsed: unknown, { system, jso
   say(`${file.system}: ${steps} steps, trace ${traceHash}`);
   say(`recorded: ${file.violation.check} at ${file.violation.node}: ${violationWords(file.violation)}`);
   if (partedAt !== undefined) {
-    say(`inconclusive: two executions part at step ${partedAt}: a step of a host is not deterministic`);
-  } else if (same) say('found again, by the same steps');
+    say(`inconclusive: two executions diverge at step ${partedAt}: the host code is not deterministic`);
+  } else if (same) say('reproduced with the same steps');
   else if (found === undefined)
-    say('inconclusive: the violation is not found any more; the code is not that of the file');
+    say('inconclusive: the violation no longer occurs; the code has changed since the file was written');
   else {
-    const what = sameViolation(found, file.violation) ? 'the same violation by other steps' : violationWords(found);
-    say(`inconclusive: found ${what}; the code is not that of the file`);
+    const what = sameViolation(found, file.violation)
+      ? 'the same violation with different steps'
+      : violationWords(found);
+    say(`inconclusive: found ${what}; the code has changed since the file was written`);
   }
   if (!same) say(`\`ironkeel inspect ${path}\` lists the steps as they were recorded`);
   const again = same && partedAt === undefined;
@@ -93,7 +95,7 @@ const replayFile = async (path: string, flags: ReplayFlags): Promise<void> => {
   if (isCounterexample(parsed)) return replayCounterexample(path, parsed, flags);
   const trace = readNodeTrace(parsed);
   if (E.isLeft(trace)) {
-    const what = isNodeTrace(parsed) ? 'cannot be replayed' : "is neither a counterexample nor a node's trace";
+    const what = isNodeTrace(parsed) ? 'cannot be replayed' : 'is neither a counterexample nor a node trace';
     throw new UsageError(`${path} ${what}: ${trace.left}.`);
   }
   return replayNode(path, trace.right, flags);
@@ -102,12 +104,13 @@ const replayFile = async (path: string, flags: ReplayFlags): Promise<void> => {
 /** Adds `replay` to the command line. */
 export const registerReplay = (program: Command): void => {
   program
-    .command('replay <file-or-system>')
+    .command('replay')
+    .argument('<file-or-system>', 'a counterexample or node trace, or a system name or module path')
     .description(
-      "run a counterexample or a seed again, or judge a stopped node's trace again; exit 1 where the violation shows",
+      'Reproduce a violation. Takes a counterexample from simulate --out, a trace that a node saved, or a system and a seed. Exits with 1 if the violation occurs.',
     )
-    .option('--seed <n>', 'the seed, where a system is named', wholeFlag('--seed', 0))
-    .option('--steps <n>', 'host steps of the run, where a system is named', wholeFlag('--steps', 1), 1000)
+    .option('--seed <n>', 'with a system: the seed to run', wholeFlag('--seed', 0))
+    .option('--steps <n>', 'with a system: host steps before the faults heal', wholeFlag('--steps', 1), 1000)
     .option('--system <module>', systemHelp)
     .option('--json', 'print one JSON object as the last line')
     .action(async (what: string, flags: ReplayFlags) => {

@@ -2,10 +2,10 @@
 import type { Runner } from '../../system/define-system.js';
 import { UsageError } from '../../system/tools/outcome.js';
 
-export const runHelp = 'who acts in a node: its host code (host), or its protocol by itself (protocol)';
+export const runHelp = 'what drives a node: its host code (host), or the protocol alone (protocol)';
 
 /** What the flag says; by default host code. */
 export const runnerOf = (text = 'host'): Runner => {
   if (text === 'host' || text === 'protocol') return text;
-  throw new UsageError(`--run takes host or protocol, and not "${text}".`);
+  throw new UsageError(`--run takes host or protocol, not "${text}".`);
 };

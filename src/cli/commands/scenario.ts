@@ -8,7 +8,7 @@ import { readTextFile } from '../../text/file.js';
 import { fileKinds } from '../../text/limits.js';
 import { printable } from '../../text/printable.js';
 import { fromFile } from '../input-file.js';
-import { systemNamed, systemNames } from '../systems/systems.js';
+import { systemArgumentHelp, systemNamed } from '../systems/systems.js';
 
 interface ScenarioFlags {
   readonly update: boolean | undefined;
@@ -34,11 +34,11 @@ const runScenarios = async (name: string, files: readonly string[], flags: Scena
     });
     const different = firstDifference(normalScenario(text), told);
     if (different !== undefined && flags.update === true) writeFileSync(file, encodeText(told, style));
-    const what = different === undefined ? 'as it says' : flags.update === true ? 'written anew' : 'DIFFERS';
+    const what = different === undefined ? 'ok' : flags.update === true ? 'updated' : 'DIFFERS';
     process.stdout.write(`${printable(file)}: ${what}\n`);
     if (different !== undefined && flags.update !== true)
       process.stdout.write(
-        `  line ${different.line}: ${printable(different.written)}\n  now: ${printable(different.told)}\n`,
+        `  line ${different.line}: ${printable(different.written)}\n  actual: ${printable(different.told)}\n`,
       );
     rows.push({ file, same: different === undefined || flags.update === true });
   }
@@ -49,11 +49,13 @@ const runScenarios = async (name: string, files: readonly string[], flags: Scena
 /** Adds `scenario` to the command line. */
 export const registerScenario = (program: Command): void => {
   program
-    .command('scenario <system> <files...>')
+    .command('scenario')
+    .argument('<system>', systemArgumentHelp())
+    .argument('<files...>', 'scenario files')
     .description(
-      `act out stories of a system, and compare what happens with their files: ${systemNames().join(', ')}, or a module`,
+      'Run scripted scenarios. Compares what the system does with the output recorded in each file, and exits with 1 if they differ.',
     )
-    .option('--update', 'write into each file what happens')
+    .option('--update', 'rewrite each file with the actual output')
     .option('--json', 'print one JSON object as the last line')
     .action(runScenarios);
 };

@@ -67,13 +67,13 @@ const httpTellMs = 60_000;
 export const checkLevelOf = (text: string): CheckLevel => {
   if (text === 'inline' || text === 'off') return text;
   if (text === 'twin') throw new UsageError('--check twin is not available yet: use inline or off.');
-  throw new UsageError(`--check takes inline or off, and not "${text}".`);
+  throw new UsageError(`--check takes inline or off, not "${text}".`);
 };
 
 /** The address of the flag `--resp`. */
 const respAddress = (text: string): GatewayAddress => {
   const address = gatewayAddressOf(text);
-  if (address === undefined) throw new UsageError(`--resp takes a port, or an address and a port, and not "${text}".`);
+  if (address === undefined) throw new UsageError(`--resp takes PORT or ADDRESS:PORT, not "${text}".`);
   return address;
 };
 
@@ -169,7 +169,7 @@ class NodeLife {
         onOtherBirth: (members) => this.#excluded(takingPart.ofOtherBirth(members)),
         onFolderFault: (why) => this.#excluded(`The node "${node.id}" cannot start: ${why}.`),
         onUnlocked: (message) => this.#log('warn', 'unlocked', { message }),
-        onLeft: () => this.#stop('removed from the cluster, which can do without this node now'),
+        onLeft: () => this.#stop('removed from the cluster, which no longer needs this node'),
         onParameters: (now) => this.#compareParameters(loaded, now),
         onWaiting: (waiting) => {
           takingPart.waiting(waiting);
@@ -250,8 +250,8 @@ class NodeLife {
     const inFile = (name: string): number | undefined => config.parameters[name] ?? system.parameters[name]?.[0];
     const changed = Object.keys(now).filter((name) => now[name] !== inFile(name));
     if (changed.length === 0) return;
-    const words = changed.map((name) => `${name} is ${now[name]}, and ${inFile(name)} in ${this.#flags.config}`);
-    const message = `what the cluster agreed on while it ran counts, and not this file: ${words.join('; ')}`;
+    const words = changed.map((name) => `${name} is ${now[name]} (${inFile(name)} in ${this.#flags.config})`);
+    const message = `parameters that were changed at run time override the configuration file: ${words.join('; ')}`;
     this.#log('info', 'parameters', { message, ...now });
   }
 
@@ -261,7 +261,7 @@ class NodeLife {
     const problem = this.#check === 'off' ? undefined : folderProblem(traceDir);
     if (problem === undefined) return;
     throw new UsageError(
-      `The trace of a violation could not be saved in ${traceDir}: ${problem}; name another folder with --trace-dir.`,
+      `Cannot write violation traces to ${traceDir}: ${problem}. Choose another directory with --trace-dir.`,
     );
   }
 
@@ -279,7 +279,7 @@ class NodeLife {
 
   async #openGateway(port: RespPort): Promise<void> {
     const store = await this.#node?.openRespStore?.(this.#flags.respTimeout ?? respTimeoutMsDefault);
-    if (store === undefined) throw new Error('a system without a gateway was asked for one');
+    if (store === undefined) throw new Error('a gateway was requested for a system that has none');
     if (E.isLeft(store)) throw new UsageError(`The gateway cannot start: ${store.left}.`);
     this.#gateway = port.serve(store.right);
   }
@@ -289,7 +289,7 @@ class NodeLife {
     const nowMs = monotonicNowMs();
     if (nowMs - this.#httpToldMs < httpTellMs) return;
     this.#httpToldMs = nowMs;
-    const message = `a client at ${address} spoke HTTP to the gateway of Redis, and its connection was closed`;
+    const message = `closed the connection of ${address}, which sent an HTTP request to the Redis port`;
     this.#log('warn', 'http', { message, address });
   }
 
@@ -304,8 +304,8 @@ class NodeLife {
   }
 
   #refused({ violation, step, trace, goesOn }: RefusedStep): void {
-    const then = goesOn ? '; the node goes on without its host code, by the protocol alone' : '';
-    const what = `Step ${step} of node ${this.#flags.node} was refused, and nothing of it has left${then}`;
+    const then = goesOn ? '; the protocol takes over from the host code, and the node keeps serving' : '';
+    const what = `Step ${step} of node ${this.#flags.node} was refused, and none of its packets were sent${then}`;
     this.#tell(what, violation, step, this.#saved(step, trace));
     if (goesOn) return;
     // A disk that fails is no bug of the node.
@@ -329,7 +329,7 @@ class NodeLife {
     const path = join(this.#flags.traceDir, `ironkeel-${this.#flags.node}-step-${step}.trace.json`);
     try {
       const text = trace();
-      if (text === undefined) return 'none: the node ran without its judge';
+      if (text === undefined) return 'none: refinement checking was off';
       writeFileSync(path, text, { mode: privateFileMode });
       return path;
     } catch (error) {
@@ -359,7 +359,7 @@ class NodeLife {
     if (!this.#stopping) this.#log('info', 'stopping', { why });
     const last = node.halt();
     if (E.isLeft(last)) {
-      const what = `The last comparison of node ${this.#flags.node}, after all its steps, failed`;
+      const what = `The final state comparison of node ${this.#flags.node} failed`;
       this.#tell(what, last.left, node.stats().steps);
     }
     this.#finish(node.stats().violations > 0 ? exitCodes.violation : exitCodes.ok);
@@ -387,62 +387,68 @@ const resourceFaultAtStart = (error: unknown): ExitCode => {
 export const registerServe = (program: Command): void => {
   program
     .command('serve')
-    .description('run one node of a cluster')
-    .requiredOption('--config <file>', "the cluster's YAML file")
-    .requiredOption('--node <id>', 'which node of the file this is')
-    .option('--data-dir <dir>', 'where the node keeps what it must remember (ironkeel-data/CLUSTER-NODE unless told)')
-    .option('--key <file>', "the node's secret key (ID.key beside the cluster's file unless told)")
-    .option('--trust-network', 'run without keys on addresses that are not loopback ones')
-    .option('--in-memory', 'keep the state in memory: it is lost when the process ends')
-    .option('--forget', 'start although this node took part before and has forgotten: for a cluster that begins anew')
-    .option('--join', 'let the others take this node in, which is new, or lost its folder (ironrsm)')
+    .description(
+      'Run one node of a cluster. A new cluster bootstraps once all its nodes are running. Logs are JSON lines on standard error.',
+    )
+    .requiredOption('--config <file>', 'cluster configuration file (YAML)')
+    .requiredOption('--node <id>', 'ID of this node in the configuration')
+    .option(
+      '--data-dir <dir>',
+      'data directory for the write-ahead log and checkpoints (default: ironkeel-data/CLUSTER-NODE)',
+    )
+    .option('--key <file>', 'secret key of this node (default: ID.key next to the configuration file)')
+    .option('--trust-network', 'allow unauthenticated access on non-loopback addresses')
+    .option('--in-memory', 'keep the state in memory only; it is lost when the process exits')
+    .option('--forget', 'with --in-memory: discard the record of an earlier run, to bootstrap a new, empty cluster')
+    .option('--join', 'join a running cluster as a new node, or rejoin after losing the data directory (ironrsm)')
     .option(
       '--hold-version <n>',
       'keep the cluster from switching to a protocol version above this one, so that you can still roll back',
       wholeFlag('--hold-version', 1),
     )
     .option('--run <who>', runHelp)
-    .option('--check <level>', 'what is judged before packets leave: inline or off', 'inline')
+    .option('--check <level>', 'refinement check of each step before its packets are sent: inline or off', 'inline')
     .option(
       '--on-violation <what>',
-      'after a bug in host code: go on by the protocol (understudy), or stop',
+      'after a bug in the host code: let the protocol take over (understudy), or exit (stop)',
       'understudy',
     )
-    .option('--resp <port>', 'serve clients of Redis on this port of the loopback interface, or on ADDRESS:PORT')
+    .option('--resp <port>', 'serve the Redis protocol on this loopback port, or on ADDRESS:PORT')
     .option(
       '--resp-timeout <ms>',
-      `after which a command without an answer is an error, its outcome unknown (${respTimeoutMsDefault} unless told)`,
+      `fail a Redis command after this long without a reply; its outcome is then unknown (default: ${respTimeoutMsDefault})`,
       wholeFlag('--resp-timeout', 1),
     )
-    .option(
-      '--metrics <port>',
-      'answer /livez, /readyz and /metrics on this port of the loopback interface, or on ADDRESS:PORT',
-    )
-    .option('--journal <dir>', 'write every step to files in this folder, for ironkeel audit')
-    .option('--trace-dir <dir>', 'where the trace of a violation is saved', '.')
+    .option('--metrics <port>', 'serve /livez, /readyz and /metrics on this loopback port, or on ADDRESS:PORT')
+    .option('--journal <dir>', 'record every step in this directory, for ironkeel audit')
+    .option('--trace-dir <dir>', 'directory for the traces of violations', '.')
     .action(async (flags: ServeFlags) => {
       const level = checkLevelOf(flags.check);
       if (!['stop', 'understudy'].includes(flags.onViolation))
-        throw new UsageError(`--on-violation takes stop or understudy, and not "${flags.onViolation}".`);
+        throw new UsageError(`--on-violation takes stop or understudy, not "${flags.onViolation}".`);
       if (flags.resp !== undefined) respAddress(flags.resp);
-      else if (flags.respTimeout !== undefined) throw new UsageError('--resp-timeout goes with --resp only.');
+      else if (flags.respTimeout !== undefined) throw new UsageError('--resp-timeout requires --resp.');
       if (flags.metrics !== undefined) metricsAddress(flags.metrics);
       const loaded = await loadCluster(flags.config);
       const runner = loaded.system.hosted ? runnerOf(flags.run) : 'protocol';
       // The judge would run the same protocol beside it.
       const check = runner === 'protocol' ? 'off' : level;
       if (flags.inMemory === true && flags.dataDir !== undefined)
-        throw new UsageError('--in-memory and --data-dir exclude each other.');
+        throw new UsageError('--in-memory cannot be combined with --data-dir.');
       if (
         flags.journal !== undefined &&
         flags.dataDir !== undefined &&
         resolve(flags.journal) === resolve(flags.dataDir)
       )
-        throw new UsageError('--journal and --data-dir need a folder each: a node forgets old records of its own.');
+        throw new UsageError(
+          '--journal and --data-dir must be different directories, because a node deletes old files from its data directory.',
+        );
       if (flags.inMemory === true && flags.join === true)
-        throw new UsageError('--join is for a node that lost its folder; one in memory is let in without it.');
+        throw new UsageError('--join cannot be combined with --in-memory. An in-memory node rejoins without it.');
       if (flags.inMemory !== true && flags.forget === true)
-        throw new UsageError('--forget goes with --in-memory; to begin anew, remove the folders of all nodes.');
+        throw new UsageError(
+          '--forget requires --in-memory. To start a new durable cluster, remove the data directories of all nodes.',
+        );
       process.exitCode = await new NodeLife(flags, check, runner).run(loaded).catch(resourceFaultAtStart);
     });
 };

@@ -13,7 +13,7 @@ import { PlantNeeded } from '../../harness/processes/planted-process.js';
 import { conclude, type ExitCode, exitCodes, UsageError, wholeFlag } from '../../system/tools/outcome.js';
 import { violationWords } from '../output/violation-words.js';
 import { plantNamed, steeringOf } from '../plants/plants.js';
-import { simulationNamed, systemNamed } from '../systems/systems.js';
+import { simulationNamed, systemArgumentHelp, systemNamed } from '../systems/systems.js';
 import { type Saved, saveCounterexample, shrinkSecondsDefault } from './counterexamples/save-counterexample.js';
 import { runHelp, runnerOf } from './run-flag.js';
 import { type CampaignFlags, faultsFor, sameRun, stepsFor, withCampaignFlags } from './simulate/flags.js';
@@ -70,10 +70,10 @@ const doubts = ({ undecided, untried, complete, givenUpIn, runs, unreached }: Ca
   ...(complete
     ? []
     : [
-        `inconclusive: out of time${givenUpIn.length === 0 ? '' : ` in ${givenUpIn.join('; in ')}`}; give --time-limit more seconds, or ask for fewer runs`,
+        `inconclusive: out of time${givenUpIn.length === 0 ? '' : ` in ${givenUpIn.join('; in ')}`}; raise --time-limit, or lower --runs`,
       ]),
   ...(runs > 1 && unreached.length > 0
-    ? [`inconclusive: never reached ${unreached.join(', ')}; ask for more runs or steps`]
+    ? [`inconclusive: never reached ${unreached.join(', ')}; raise --runs or --steps`]
     : []),
 ];
 
@@ -86,9 +86,11 @@ const tell = (system: string, result: CampaignResult, seed: number, replay: stri
     `${system}: ${runs} runs from seed ${seed}, ${steps} steps, ${stepsChecked} checked, ${Math.round(simulatedMs / 1000)} simulated seconds`,
   );
   say(`faults: ${counts(result.faultsFired)}`);
-  if (result.crashPoints > 0) say(`crash points: ${result.crashPoints}, and nodes would have come back from each`);
+  if (result.crashPoints > 0) say(`crash points: ${result.crashPoints}, all recoverable`);
   say(`reached: ${counts(result.reached)}`);
-  say(`after the heal: all demanded within ${result.livenessStepsMax} steps and ${result.livenessMsMax} simulated ms`);
+  say(
+    `liveness: met within ${result.livenessStepsMax} steps and ${result.livenessMsMax} simulated ms after the faults healed`,
+  );
   if (result.differing.length > 0)
     say(`not deterministic: a second run of seed ${result.differing.join(', ')} differs`);
   const [found] = result.found;
@@ -100,7 +102,7 @@ const tell = (system: string, result: CampaignResult, seed: number, replay: stri
   const faults = result.foundIn?.faults.length === 0 ? ', without faults' : '';
   say(`VIOLATION ${found.check} in seed ${found.seed}${faults}, ${where}: ${violationWords(found)}`);
   for (const line of found.trace.at(-1)?.events ?? []) say(`  ${line}`);
-  say(`again: ${replay}`);
+  say(`reproduce: ${replay}`);
 };
 
 /** The counterexample of the first violation, where a file for it was asked for. */
@@ -117,9 +119,7 @@ const campaignOf = (flags: SimulateFlags, seed: number, faults: readonly FaultNa
   const ms = (seconds: number | undefined): number | undefined => (seconds === undefined ? undefined : seconds * 1000);
   const limits = { timeLimitMs: ms(timeLimit), stepMsMax: ms(stepLimit) };
   if (shard !== undefined && shard.index >= runs)
-    throw new UsageError(
-      `--shard leaves none of ${runs} seeds: give --runs more of them, or cut them into fewer parts.`,
-    );
+    throw new UsageError(`This --shard contains none of the ${runs} seeds. Raise --runs, or use fewer shards.`);
   return {
     seed,
     runs,
@@ -183,28 +183,34 @@ export const runSimulation = async (command: string, system: string, flags: Simu
 export const registerSimulate = (program: Command): void => {
   withCampaignFlags(
     program
-      .command('simulate <system>')
-      .description('run seeded clusters in one process, with faults, and check every step'),
+      .command('simulate')
+      .argument('<system>', systemArgumentHelp())
+      .description(
+        'Test a system in a deterministic simulator. Each seed runs a cluster with injected faults, and every step is checked. Exits with 1 on a violation, and with 4 if the result is inconclusive.',
+      ),
   )
     .option('--run <who>', runHelp)
-    .option('--application <module>', 'what ironrsm replicates: a module of your own, which says what clients ask')
-    .option('--plant <bug>', 'plant a known bug, by its id')
-    .option('--out <file>', 'save the counterexample of a violation, shrunk, in a file for `replay` and `trace export`')
-    .option('--no-shrink', 'save it as it was found')
+    .option(
+      '--application <module>',
+      'for ironrsm: the module of your own application, including its simulated requests',
+    )
+    .option('--plant <bug>', 'inject a known bug (a plant), by ID')
+    .option('--out <file>', 'shrink the counterexample of a violation, and save it for replay and trace export')
+    .option('--no-shrink', 'with --out: save the counterexample without shrinking it')
     .option(
       '--shrink-limit <s>',
-      `seconds of processor time in which to shrink it; ${shrinkSecondsDefault} if not given`,
+      `with --out: CPU seconds to spend on shrinking (default: ${shrinkSecondsDefault})`,
       wholeFlag('--shrink-limit', 1),
     )
     .option('--json', 'print one JSON object as the last line')
     .action(async (system: string, flags: SimulateFlags) => {
       await simulationNamed(system, runnerOf(flags.run), flags.application);
       if (flags.run === 'protocol' && flags.out !== undefined)
-        throw new UsageError('--out saves what host code did: leave out --run protocol.');
+        throw new UsageError('--out records steps of the host code, so it cannot be combined with --run protocol.');
       if (flags.plant !== undefined && process.env.IRONKEEL_PLANT === undefined) {
         const name = `${system}/${flags.plant}`;
         if ((await plantNamed(name)) === undefined)
-          throw new UsageError(`There is no planted bug "${flags.plant}" for ${system}.`);
+          throw new UsageError(`The system ${system} has no plant "${flags.plant}".`);
         throw new PlantNeeded(name);
       }
       await runSimulation('simulate', system, flags);

@@ -36,7 +36,7 @@ const orNot = <A>(done: string, result: E.Either<string, A>): A => {
 };
 
 const snapshotsOf = async (system: System): Promise<Snapshots> => {
-  if (system.snapshots === undefined) throw new UsageError(`${system.name} has no snapshots.`);
+  if (system.snapshots === undefined) throw new UsageError(`The system ${system.name} does not support snapshots.`);
   return system.snapshots();
 };
 
@@ -64,7 +64,7 @@ const check = async (paths: readonly string[], flags: Flags): Promise<void> => {
   const whole = read.flatMap((file) => (E.isRight(file) ? [file.right] : []));
   if (!json)
     for (const { path, facts } of whole)
-      process.stdout.write(`${path} is whole: ${ofWhom(facts)}, ${facts.holds}, saved ${facts.savedAt}.\n`);
+      process.stdout.write(`${path} is intact: ${ofWhom(facts)}, ${facts.holds}, saved ${facts.savedAt}.\n`);
   const mistakes = read.flatMap((file) => (E.isLeft(file) ? [`${file.left}.`] : []));
   if (mistakes.length > 0) throw new UsageError(...mistakes);
   const files = whole.map(({ path, facts: { system, cluster, node, holds, savedAt } }) => ({
@@ -86,8 +86,8 @@ const restore = async (paths: readonly string[], flags: RestoreFlags): Promise<v
   const json = flags.json === true;
   const from = snapshots.map(({ facts }) => ofWhom(facts)).join(', ');
   if (!json)
-    process.stdout.write(`${directory}: node ${node.id} of cluster "${config.cluster}" begins from ${from}.\n`);
-  if (!json && lacks !== undefined) process.stdout.write(`It may lack ${lacks}.\n`);
+    process.stdout.write(`${directory}: restored node ${node.id} of cluster "${config.cluster}" from ${from}.\n`);
+  if (!json && lacks !== undefined) process.stdout.write(`The restored state may be missing ${lacks}.\n`);
   const fields = { cluster: config.cluster, node: node.id, dataDir: directory, ...(lacks && { lacks }) };
   conclude({ command: 'snapshot restore', exitCode: exitCodes.ok, json, fields });
 };
@@ -96,34 +96,39 @@ const jsonHelp = 'print one JSON object as the last line';
 
 /** Adds `snapshot` to the command line. */
 export const registerSnapshot = (program: Command): void => {
-  const snapshot = program.command('snapshot').description('save what nodes hold, and begin new clusters from it');
+  const snapshot = program.command('snapshot').description('Back up nodes, and restore backups into a new cluster.');
   snapshot
     .command('save')
-    .description('write what a durable node holds, which may run meanwhile, into a new file')
-    .argument('<file>', 'the file, which must not exist')
-    .requiredOption('--data-dir <dir>', 'the folder of the node')
+    .description('Save the state of a durable node to a snapshot file. The node may be running.')
+    .argument('<file>', 'snapshot file to create; it must not exist')
+    .requiredOption('--data-dir <dir>', 'data directory of the node')
     .option('--system <module>', systemHelp)
     .option('--json', jsonHelp)
     .action(save);
   snapshot
     .command('check')
-    .description('exit 0 if the files are whole snapshots, and say what they hold')
-    .argument('<file...>', 'the files')
+    .description('Verify snapshot files, and describe their contents. Exits with 2 if one is damaged.')
+    .argument('<file...>', 'snapshot files')
     .option('--json', jsonHelp)
     .action(check);
   snapshot
     .command('restore')
-    .description('make the folder of one node of a new cluster, which then is served')
-    .argument('<snapshot...>', 'the same files for every node; of IronKV one of each old host')
-    .requiredOption('--config <file>', "the new cluster's YAML file")
-    .requiredOption('--node <id>', 'which node of the file this is')
+    .description(
+      'Create a data directory from snapshots. Run this for each node of the new cluster, and then start the nodes with serve.',
+    )
+    .argument('<snapshot...>', 'snapshot files, the same for every node; IronKV needs one from each old host')
+    .requiredOption('--config <file>', 'configuration file of the new cluster (YAML)')
+    .requiredOption('--node <id>', 'ID of this node in the configuration')
     .option(
       '--lose <ids>',
-      'old nodes that are gone for good, separated by commas: the keys that they alone had are lost',
+      'comma-separated old nodes that have no snapshot; the keys that only they held are lost',
       (text: string) => text.split(','),
       [],
     )
-    .option('--data-dir <dir>', "the node's folder, empty or absent (ironkeel-data/CLUSTER-NODE unless told)")
+    .option(
+      '--data-dir <dir>',
+      'data directory to create; it must be empty or absent (default: ironkeel-data/CLUSTER-NODE)',
+    )
     .option('--json', jsonHelp)
     .action(restore);
 };

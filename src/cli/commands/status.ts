@@ -35,7 +35,7 @@ const shownValue = (value: string | number | boolean | undefined): string =>
   typeof value === 'boolean' ? (value ? 'yes' : 'no') : String(value ?? '');
 
 const waitingWords = (ids: readonly string[]): string =>
-  ids.length === 0 ? 'waits for the cluster to begin' : `waits for ${ids.join(', ')}`;
+  ids.length === 0 ? 'waiting for bootstrap' : `waiting for ${ids.join(', ')}`;
 
 const shown = (rows: readonly Row[]): string => {
   // Nodes in different roles may report different fields.
@@ -62,7 +62,7 @@ const understudyIn = (condition: Condition | undefined): Row['understudy'] => {
 const understudyWords = ({ id, understudy: u }: Row): string =>
   u === undefined
     ? ''
-    : `${id} runs by its protocol since ${u.since}: its host code broke the rule "${u.rule}" (${u.code}).\n`;
+    : `On ${id}, the protocol took over at ${u.since}: the host code broke the rule "${u.rule}" (${u.code}).\n`;
 
 /**
  * A minority may be cut off: what it says is no news of the cluster. Nor is what a node says that answers, and decides
@@ -75,14 +75,14 @@ const statusByMajority = (nodes: ClusterStatus['nodes']): Required<Pick<ClusterS
   const told = nodes.filter((fields) => fields !== undefined);
   const [last] = told.sort((a, b) => (b.configuration ?? 0) - (a.configuration ?? 0));
   const isMajority = answered - outside > (last?.members ?? nodes.length) / 2;
-  const wait = outside === 0 ? '' : `, ${outside} of which forgot what they did and wait to be let in`;
+  const wait = outside === 0 ? '' : `, of which ${outside} lost their state and must rejoin first`;
   const changed =
-    (last?.configuration ?? 1) > 1 ? '; the file may not name all members: ironkeel member list does' : '';
+    (last?.configuration ?? 1) > 1
+      ? '; the configuration file may be missing members, so check ironkeel member list'
+      : '';
   return {
     exitCode: isMajority ? exitCodes.ok : exitCodes.inconclusive,
-    problems: isMajority
-      ? []
-      : [`${answered} of ${nodes.length} nodes answered${wait}, which is no majority${changed}`],
+    problems: isMajority ? [] : [`no quorum: ${answered} of ${nodes.length} nodes answered${wait}${changed}`],
   };
 };
 
@@ -131,11 +131,11 @@ export const registerStatus = (program: Command): void => {
   program
     .command('status')
     .description(
-      "show each node's status; exit 4 if there is no quorum (IronKV: 4 if a range is unavailable, 1 if two hosts claim one)",
+      "Show each node's status. Exits with 4 if there is no quorum. For IronKV, exits with 4 if a range is unavailable, and with 1 if two hosts claim the same range.",
     )
-    .requiredOption('--config <file>', "the cluster's YAML file")
+    .requiredOption('--config <file>', 'cluster configuration file (YAML)')
     .option(...keyFlag)
-    .option('--timeout <ms>', 'how long to wait for answers', wholeFlag('--timeout', 1), statusTimeoutMsDefault)
+    .option('--timeout <ms>', 'how long to wait for replies', wholeFlag('--timeout', 1), statusTimeoutMsDefault)
     .option('--json', 'print one JSON object as the last line')
     .action(runStatus);
 };

@@ -74,7 +74,7 @@ const shortcomingOf = (path: string, file: Counterexample, shown: ShownExecution
   if (shown.recordedOnly === true && file.schedule === null)
     return `${path} records a seed and no steps, so the export holds only its violation. The release that wrote it can export the steps.`;
   if (shown.found?.code === file.violation.code) return undefined;
-  return `the violation of ${path} is not found any more: the export shows today's code. Add --recorded for the steps in the file.`;
+  return `the violation in ${path} no longer occurs, and the export shows the behavior of the current code. Add --recorded to export the steps in the file.`;
 };
 
 const exportTrace = async (path: string, { format, out, recorded, system, json }: ExportFlags): Promise<void> => {
@@ -83,7 +83,7 @@ const exportTrace = async (path: string, { format, out, recorded, system, json }
   const parsed = readJson(path);
   if (!isCounterexample(parsed))
     throw new UsageError(
-      `${path} is no counterexample: only what \`ironkeel simulate --out\` saved can be exported. \`ironkeel inspect FILE --export OUT\` exports a node trace.`,
+      `${path} is not a counterexample. This command exports only files from \`ironkeel simulate --out\`. To export a node trace, use \`ironkeel inspect FILE --export OUT\`.`,
     );
   const file = counterexampleIn(path, parsed);
   const execution = recorded === true ? E.right(recordedExecution(file)) : await executed(path, parsed, system);
@@ -116,13 +116,14 @@ const exportTrace = async (path: string, { format, out, recorded, system, json }
 export const registerTrace = (program: Command): void => {
   program
     .command('trace')
-    .description('work with counterexamples')
-    .command('export <file>')
-    .description('write a counterexample for other tools, or as a page with a space-time diagram')
+    .description('Work with counterexamples.')
+    .command('export')
+    .argument('<file>', 'a counterexample from simulate --out')
+    .description('Export a counterexample. Writes a trace for other tools, or an HTML page with a space-time diagram.')
     .addOption(
       new Option('--format <name>', 'itf (Apalache, Quint), shiviz, or html').choices(formats).makeOptionMandatory(),
     )
-    .option('--out <file>', 'where to; standard output unless given')
+    .option('--out <file>', 'output file (default: standard output)')
     .option('--recorded', 'export the steps as the file records them, without executing them: no states or sends')
     .option('--system <module>', systemHelp)
     .option('--json', 'print one JSON object as the last line')

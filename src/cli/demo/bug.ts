@@ -37,16 +37,16 @@ export const strikeBug = async (
   say: (line: string) => void,
 ): Promise<StruckBug> => {
   const requestsPerSecondBefore = await rateOver(ledger, ms);
-  say('All replicas have the same bug in their host code: they execute a long request twice. Now a client sends one.');
-  if (!(await load.increment(longKey))) throw new Error('the client of the long request had no answer');
+  say('Every replica has the same injected bug: its host code executes long requests twice. A client now sends one.');
+  if (!(await load.increment(longKey))) throw new Error('the long request was not answered');
   const told = (): readonly LogLine[] =>
     cluster.nodes.flatMap((node) => node.log().find(({ event }) => event === 'violation') ?? []);
   for (let waitedMs = 0; told().length < cluster.nodes.length && waitedMs < waitMsMax; waitedMs += 100)
     await sleep(100);
   const lines = told();
-  say('It was answered rightly, and cost a log line in each replica:');
+  say('The client received the correct reply. Each replica caught the bug and logged it:');
   say(`  ${lines[0]?.message ?? 'none'}`);
   const requestsPerSecondAfter = await rateOver(ledger, ms);
-  say(`Requests answered in a second: ${requestsPerSecondBefore} before, ${requestsPerSecondAfter} after.`);
+  say(`Requests per second: ${requestsPerSecondBefore} before the bug, ${requestsPerSecondAfter} after.`);
   return { understudies: lines.length, requestsPerSecondBefore, requestsPerSecondAfter };
 };

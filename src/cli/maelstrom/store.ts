@@ -26,7 +26,7 @@ const failed = ({ message, known }: StoreFailure): Body =>
 
 /** The body of the reply to a request of the workload. */
 export const answerTo = async (store: TextStore, { type, key, value, from, to, ...more }: Body): Promise<Body> => {
-  if (key === undefined) return error('malformed', 'a request names a key');
+  if (key === undefined) return error('malformed', 'the request has no key');
   const name = JSON.stringify(key);
   switch (type) {
     case 'read': {
@@ -49,7 +49,7 @@ export const answerTo = async (store: TextStore, { type, key, value, from, to, .
       return made.right ? { type: 'cas_ok' } : await whyNot(store, name);
     }
     default:
-      return error('notSupported', `the workload lin-kv has read, write and cas, and not ${String(type)}`);
+      return error('notSupported', `unsupported operation ${String(type)}: lin-kv has read, write and cas`);
   }
 };
 
@@ -57,5 +57,5 @@ export const answerTo = async (store: TextStore, { type, key, value, from, to, .
 const whyNot = async (store: TextStore, name: string): Promise<Body> => {
   const got = await store.get(name);
   if (E.isRight(got) && got.right === null) return error('noKey', 'there is no such key');
-  return error('otherValue', 'the key has another value');
+  return error('otherValue', 'the key has a different value');
 };

@@ -70,7 +70,7 @@ const scaleFor = (marks: readonly number[], { log = false }: Axis, from: number,
 /** The plot as a document of its own, 640 by 400. Throws where it has no points. */
 export const svgOf = ({ title, x, y, series }: Plot): string => {
   const points = series.flatMap((one) => one.points);
-  if (points.length === 0) throw new Error('a plot has points');
+  if (points.length === 0) throw new Error('a plot needs at least one point');
   const xMarks = marksFor(
     points.map(([n]) => n),
     x,

@@ -10,8 +10,8 @@ import { exportOf, isSystem, loadSystem, moduleOf, systemNames } from './systems
 
 const others: Readonly<Record<string, ExplorationEntry>> = {
   birth: entry({
-    size: { what: 'members of a cluster', min: 2, max: 5, default: 3 },
-    bound: { what: 'losses of a memory', min: 0, max: 5, default: 2 },
+    size: { what: 'cluster members', min: 2, max: 5, default: 3 },
+    bound: { what: 'state losses', min: 0, max: 5, default: 2 },
     make: async (size, bound) => (await import('../../birth/checks/model.js')).birthModel(size, bound),
   }),
   'two-phase-commit': entry({

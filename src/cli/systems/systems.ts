@@ -81,7 +81,9 @@ export const exportOf = async <A>(
     throw new UsageError(`${file} exports no ${what}${name === undefined ? '' : ` "${name}"`}: ${advice}.`);
   }
   if (others.length > 0)
-    throw new UsageError(`${file} exports more than one ${what}: say which, as in ${file}#NAME, or export a default.`);
+    throw new UsageError(
+      `${file} exports more than one ${what}. Choose one with ${file}#NAME, or add a default export.`,
+    );
   return found;
 };
 
@@ -91,8 +93,8 @@ const adviceFor = (exports: Exports): string => {
     typeof value === 'object' && value !== null && 'refinement' in value && 'createHost' in value;
   const [name] = Object.entries(exports).find(([, value]) => isDefinition(value)) ?? [];
   return name === undefined
-    ? 'export what defineSystem gives'
-    : `"${name}" is a SystemDefinition, which only the library takes. Export what defineSystem gives, and see "Migrate type parameters" in docs/compatibility.md`;
+    ? 'export the result of defineSystem'
+    : `"${name}" is a SystemDefinition, which the command line cannot run. Export the result of defineSystem, and see "Migrate type parameters" in docs/compatibility.md`;
 };
 
 /** The system in a module. */
@@ -108,8 +110,12 @@ export const loadSystem = async (name: string, folder?: string): Promise<System 
   return module === undefined ? undefined : systemIn(module);
 };
 
+/** The help of an argument that names any system. */
+export const systemArgumentHelp = (): string =>
+  `a module path such as ./system.ts, or one of: ${systemNames().join(', ')}`;
+
 /** What the flag `--system` is for. */
-export const systemHelp = 'the module of the system, where it is none of those that have a name here';
+export const systemHelp = 'module of the system that wrote the data, if it is not built in';
 
 /** As `loadSystem`; a system that is not known is the operator's mistake. */
 export const systemNamed = async (name: string): Promise<System> => {
@@ -127,11 +133,9 @@ export const systemNamed = async (name: string): Promise<System> => {
 export const systemOf = async (recorded: string, module: string | undefined, what: string): Promise<System> => {
   const system = module === undefined ? await loadSystem(recorded) : await systemNamed(module);
   if (system === undefined)
-    throw new UsageError(
-      `${what} of the system "${recorded}", which is not known here: name its module with --system.`,
-    );
+    throw new UsageError(`${what} of the system "${recorded}", which is not built in. Pass its module with --system.`);
   if (system.name !== recorded)
-    throw new UsageError(`${what} of the system "${recorded}", and ${module ?? recorded} is "${system.name}".`);
+    throw new UsageError(`${what} of the system "${recorded}", but ${module ?? recorded} is "${system.name}".`);
   return system;
 };
 
@@ -145,6 +149,6 @@ export const simulationNamed = async (
   const system = await systemNamed(name);
   if (application === undefined) return system.simulation(runner, undefined, steering);
   if (!system.applicationFiles || !isModulePath(application))
-    throw new UsageError('--application names a module such as ./application.ts, and is for ironrsm.');
+    throw new UsageError('--application applies only to ironrsm, and takes a module path such as ./application.ts.');
   return system.simulation(runner, placeFrom(process.cwd(), application), steering);
 };

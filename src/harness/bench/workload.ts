@@ -36,7 +36,7 @@ const scannedMax = 100;
 /** The workload of the flag `--workload`. */
 export const workloadOf = (text: string): Workload => {
   const name = text.toLowerCase();
-  if (!Object.hasOwn(mixes, name)) throw new UsageError(`--workload takes a, b, c, d, e or f, and not "${text}".`);
+  if (!Object.hasOwn(mixes, name)) throw new UsageError(`--workload takes a, b, c, d, e or f, not "${text}".`);
   return name as Workload;
 };
 

@@ -43,8 +43,10 @@ export interface CommandContext<F extends CommandFlags = CommandFlags> extends T
 
 /** A command, as in `ironkeel NAME --config FILE ARGS...`. */
 export interface SystemCommand<F extends CommandFlags = CommandFlags> {
-  /** One line for `--help`. */
+  /** The text for `--help`. The list of commands shows its first sentence. */
   readonly description: string;
+  /** Lines that `--help` prints as examples: whole command lines, and comments that start with `#`. */
+  readonly examples?: readonly string[];
   /** The names of its arguments, written as for a `ClientOperation`. */
   readonly args?: readonly string[];
   readonly flags?: F;

@@ -43,5 +43,5 @@ export const wholeFlag =
     const n = Number(text);
     if (/^\d+$/.test(text) && n >= min && n <= max) return n;
     const range = max === Number.MAX_SAFE_INTEGER ? `of at least ${min}` : `from ${min} to ${max}`;
-    throw new UsageError(`${flag} takes a whole number ${range}, and not "${text}".`);
+    throw new UsageError(`${flag} takes a whole number ${range}, not "${text}".`);
   };

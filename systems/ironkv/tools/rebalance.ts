@@ -142,7 +142,12 @@ const planAndMove = async (
 
 /** The command. */
 export const rebalance = defineCommand({
-  description: "watch the load of IronKV's ranges and propose moves",
+  description: 'Balance the load of an IronKV cluster. Measures the load on each key range, and proposes moves.',
+  examples: [
+    '# Print a plan, then measure again and carry it out',
+    'ironkeel rebalance --config examples/sharded-store.yaml',
+    'ironkeel rebalance --config examples/sharded-store.yaml --apply',
+  ],
   flags,
   run: async (context) => {
     // Watching takes long, so a caller that cannot order moves is refused first.

@@ -75,7 +75,7 @@ describe('a node with --metrics', () => {
     expect((await get(port, '/livez')).status).toBe(200);
     expect(await get(port, '/readyz')).toEqual({
       status: 503,
-      text: 'a cluster begins once all its nodes have met: this one waits for b, c\n',
+      text: 'the cluster bootstraps once all its nodes are running: waiting for b, c\n',
     });
     expect((await get(port, '/metrics')).text).toContain('\nironkeel_ready 0\n');
     expect((await get(port, '/')).status).toBe(404);
@@ -87,7 +87,7 @@ describe('a node with --metrics', () => {
     const flags = ['serve', '--config', await bench.cluster(1), '--node', 'a', '--in-memory', '--metrics'];
     const refused = await bench.run(...flags, '0.0.0.0:0');
     expect(refused.stderr).toBe(
-      'ironkeel: Metrics are for everybody who can connect, and 0.0.0.0 is no loopback address: give a port alone, which is one of 127.0.0.1, or say --trust-network, after which whoever reaches the metrics can read how this node is, and who its peers are.\n',
+      "ironkeel: The metrics port has no authentication, and 0.0.0.0 is not a loopback address. Pass only a port to listen on 127.0.0.1, or pass --trust-network to accept that anyone who can reach the metrics port can read this node's status and peer list.\n",
     );
     expect(refused.code).toBe(2);
     const trusting = bench.start(...flags, '0.0.0.0:0', '--trust-network');
@@ -98,10 +98,7 @@ describe('a node with --metrics', () => {
   it.each(['nonsense', '70000'])('refuses the address %s in one sentence', async (address) => {
     const flags = ['serve', '--config', await bench.cluster(1), '--node', 'a', '--in-memory', '--metrics'];
     const { code, stderr } = await bench.run(...flags, address);
-    expect([code, stderr]).toEqual([
-      2,
-      `ironkeel: --metrics takes a port, or an address and a port, and not "${address}".\n`,
-    ]);
+    expect([code, stderr]).toEqual([2, `ironkeel: --metrics takes PORT or ADDRESS:PORT, not "${address}".\n`]);
   });
 });
 
@@ -119,7 +116,7 @@ describe('a node that gets SIGTERM', () => {
     const executed = answers.filter((line) => line.startsWith(':'));
     expect(executed).toEqual(executed.map((_, i) => `:${i + 2}`));
     // What came too late was told so, and nothing was executed behind it.
-    for (const late of answers.slice(executed.length)) expect(late).toMatch(/^-LOADING this node is stopping/);
+    for (const late of answers.slice(executed.length)) expect(late).toMatch(/^-LOADING this node is shutting down/);
     if (client.socket.destroyed === false) await once(client.socket, 'close');
     const { code, stderr } = await node.ended;
     expect(code).toBe(0);

@@ -36,6 +36,6 @@ it('each other node logs the new leader, and the peer that is lost and back; rea
   await Promise.all([b, c].map((node) => node?.printed('"event":"peerBack"')));
   for (const node of [a, c]) node?.child.kill('SIGKILL');
   again.child.kill('SIGKILL');
-  while (!(await unreadyAt(b)).includes('1 of 3 members answer, and 2 are needed'))
+  while (!(await unreadyAt(b)).includes('1 of 3 members are reachable, and 2 are needed'))
     await new Promise((resolve) => setTimeout(resolve, 100));
 }, 180_000);

@@ -34,7 +34,7 @@ const read = (path: string) => {
   if (E.isLeft(history)) throw new UsageError(`${placeIn(path, history.left.line)}: ${history.left.why}.`);
   const model = modelNames.find((name) => name === history.right.model);
   if (model === undefined)
-    throw new UsageError(`${path} does not name a model that is known: ${modelNames.join(', ')}.`);
+    throw new UsageError(`${path} does not name a known model. Set its "model" to one of: ${modelNames.join(', ')}.`);
   return { history: history.right, model: model as ModelName };
 };
 
@@ -47,7 +47,9 @@ export const auditHistory = (paths: readonly string[], requests: number): Histor
   const [path] = paths;
   if (path === undefined) return none;
   if (paths.length > 1)
-    throw new UsageError(`${paths.join(' and ')} are histories of different clocks: name one of them with --history.`);
+    throw new UsageError(
+      `${paths.join(' and ')} were recorded with different clocks and cannot be merged. Choose one with --history.`,
+    );
   const { history, model } = read(path);
   const judged = judgeByName(model, history, { time: { limitMs, nowMs: monotonicNowMs } });
   if (E.isLeft(judged)) throw new UsageError(`${path}: operation ${judged.left.index + 1}: ${judged.left.why}.`);
@@ -60,7 +62,7 @@ export const auditHistory = (paths: readonly string[], requests: number): Histor
   if (operations < requests)
     return unknown(
       operations,
-      `${path} is not linearizable by itself, but holds ${operations} operations, and the service answered ${requests}.`,
+      `${path} is not linearizable, but it is incomplete: it has ${operations} operations, and the service answered ${requests}.`,
     );
   const { words } = judged.right;
   const shown = history.operations.map(({ client, calledAt, answer, line }, i) => {

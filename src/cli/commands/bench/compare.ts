@@ -137,7 +137,7 @@ type Result = Awaited<ReturnType<typeof measure>>;
 const plotOf = (results: Result, op: string, pipeline: number): string =>
   svgOf({
     title: `redis-benchmark, ${op}, pipeline of ${pipeline}: throughput against latency`,
-    x: { label: 'requests a second', log: true },
+    x: { label: 'requests per second', log: true },
     y: { label: 'median latency, ms', log: true },
     series: [...new Set(results.map(({ server }) => server))].map((name) => ({
       name,
@@ -150,7 +150,7 @@ const plotOf = (results: Result, op: string, pipeline: number): string =>
 
 const runCompare = async (flags: CompareFlags): Promise<void> => {
   const { op, pipeline, valueBytes, svg } = flags;
-  if (op !== 'get' && op !== 'set') throw new UsageError(`--op takes get or set, and not "${op}".`);
+  if (op !== 'get' && op !== 'set') throw new UsageError(`--op takes get or set, not "${op}".`);
   const check = checkLevelOf(flags.check);
   await assertRedisPrograms();
   const contestants: Contestant[] = [];
@@ -186,17 +186,29 @@ const connectionsOf = (text: string): readonly number[] =>
 export const registerCompare = (bench: Command): void => {
   bench
     .command('compare')
-    .description('measure Redis and the gateways of IronRSM and IronKV in turn, with redis-benchmark')
-    .option('--connections <list>', 'numbers of connections, each measured, as 1,10,50', connectionsOf, [1, 10, 50])
-    .option('--pipeline <n>', 'commands that each sends before it reads replies', wholeFlag('--pipeline', 1, 1000), 1)
+    .description(
+      'Compare Redis with the Redis gateways of IronRSM and IronKV. Requires redis-server and redis-benchmark on the PATH.',
+    )
+    .option('--connections <list>', 'comma-separated connection counts to measure', connectionsOf, [1, 10, 50])
+    .option(
+      '--pipeline <n>',
+      'commands that each connection sends before it reads replies',
+      wholeFlag('--pipeline', 1, 1000),
+      1,
+    )
     .option('--op <op>', 'set or get', 'set')
-    .option('--value-bytes <n>', 'bytes of each value', wholeFlag('--value-bytes', 1, valueBytesMax), 128)
-    .option('--check <level>', 'what the nodes judge before packets leave: inline or off', 'inline')
-    .option('--rounds <n>', 'how often each is measured', wholeFlag('--rounds', 1, 1000), 3)
-    .option('--seconds <n>', 'how long each time', wholeFlag('--seconds', 1, 3600), 5)
-    .option('--warm-up <n>', 'seconds of load on each before', wholeFlag('--warm-up', 0, 3600), 10)
-    .option('--svg <file>', 'draw throughput against latency into this file')
-    .option('--profile <dir>', 'write a CPU profile of each node into a folder of its system there')
+    .option('--value-bytes <n>', 'value size', wholeFlag('--value-bytes', 1, valueBytesMax), 128)
+    .option('--check <level>', 'refinement check of each step before its packets are sent: inline or off', 'inline')
+    .option('--rounds <n>', 'number of measurements per server and connection count', wholeFlag('--rounds', 1, 1000), 3)
+    .option('--seconds <n>', 'duration of each measurement', wholeFlag('--seconds', 1, 3600), 5)
+    .option(
+      '--warm-up <n>',
+      'seconds of load on each server before the measurements',
+      wholeFlag('--warm-up', 0, 3600),
+      10,
+    )
+    .option('--svg <file>', 'plot throughput against latency in this file')
+    .option('--profile <dir>', 'write a CPU profile of each node to DIR/SYSTEM')
     .option('--json', 'print one JSON object as the last line')
     .action((flags: CompareFlags) => runCompare(flags));
 };

@@ -16,9 +16,7 @@ export const assertRedisPrograms = async (programs: readonly string[] = redisPro
       child.once('close', () => resolve(true));
     });
     if (!isThere)
-      throw new UsageError(
-        `${program} is not on the PATH: install Redis, of Debian the packages redis-server and redis-tools.`,
-      );
+      throw new UsageError(`${program} is not on the PATH. Install Redis (on Debian: redis-server and redis-tools).`);
   }
 };
 
@@ -54,7 +52,7 @@ export const startRedis = async (): Promise<RedisServer> => {
       said += chunk.toString();
       if (said.includes('Ready to accept connections')) resolve();
     });
-    child.once('close', () => reject(new Error(`redis-server ended before it was ready:\n${said}`)));
+    child.once('close', () => reject(new Error(`redis-server exited before it was ready:\n${said}`)));
   });
   const closed = once(child, 'close');
   return {
@@ -100,7 +98,7 @@ export const figuresIn = (csv: string): RedisFigures => {
     p50Ms: figure('p50_latency_ms'),
     p99Ms: figure('p99_latency_ms'),
   };
-  if (!Object.values(figures).every(Number.isFinite)) throw new Error(`redis-benchmark gave no figures:\n${csv}`);
+  if (!Object.values(figures).every(Number.isFinite)) throw new Error(`redis-benchmark printed no results:\n${csv}`);
   return figures;
 };
 
@@ -117,6 +115,6 @@ export const loadRedis = async (load: RedisLoad): Promise<RedisFigures> => {
     });
   }
   const [code] = await once(child, 'close');
-  if (code !== 0) throw new Error(`redis-benchmark ended with exit code ${String(code)}:\n${said}`);
+  if (code !== 0) throw new Error(`redis-benchmark exited with code ${String(code)}:\n${said}`);
   return figuresIn(said);
 };

@@ -67,7 +67,7 @@ const loadFields = (settings: LoadSettings, flags: readonly LoadFlag[]) => {
 const checkSize = ({ system, bench }: BenchedSystem, { nodes: count, application }: BenchRun): void => {
   const nodes = Array.from({ length: count }, (_, i) => ({ id: `r${i + 1}`, address: `127.0.0.1:${7000 + i}` }));
   const file = { cluster: 'bench', system: system.name, application, nodes, parameters: bench.parameters };
-  const config = parseConfig(JSON.stringify(file), 'the cluster of the benchmark', [system]);
+  const config = parseConfig(JSON.stringify(file), 'the benchmark cluster', [system]);
   const checked = E.isLeft(config) ? config : system.check(config.right);
   if (E.isLeft(checked)) throw new UsageError(...checked.left.map((why) => `With --nodes ${count}: ${why}`));
 };

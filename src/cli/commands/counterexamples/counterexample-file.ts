@@ -66,7 +66,7 @@ export const openCounterexample = async (
   if (plant !== null && process.env.IRONKEEL_PLANT === undefined) {
     const name = `${module ?? system}/${plant}`;
     if ((await plantNamed(name)) === undefined)
-      throw new NotExecutable(path, `it names the planted bug ${JSON.stringify(plant)}, which is not known here`);
+      throw new NotExecutable(path, `it names an unknown plant, ${JSON.stringify(plant)}`);
     throw new PlantNeeded(name);
   }
   const application = file.cluster?.application ?? '';

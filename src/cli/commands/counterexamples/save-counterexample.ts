@@ -94,11 +94,9 @@ const words = (
   const limits = `${shrinkSeconds} s (--shrink-limit)${schedule === null ? '' : ` or ${stepsMax} steps`}`;
   return [
     `saved in ${path}: ${kept.steps} steps${hosts}${how}; ${recorded.steps} steps were recorded`,
-    ...(isCutShort ? [`there may be a smaller one: the search ended at its limit of ${limits}`] : []),
-    ...(deterministic
-      ? []
-      : ['the same steps did not lead to the same things twice: a step of a host is not deterministic']),
-    `look at it: ironkeel replay ${path}${module}`,
+    ...(isCutShort ? [`a smaller counterexample may exist: shrinking stopped at its limit of ${limits}`] : []),
+    ...(deterministic ? [] : ['two executions of the same steps differed: the host code is not deterministic']),
+    `inspect it: ironkeel replay ${path}${module}`,
     `            ironkeel trace export --format html ${path} --out trace.html${module}`,
   ];
 };

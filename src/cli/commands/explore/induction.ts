@@ -12,7 +12,7 @@ export const runInduction = async (
   json: boolean,
 ): Promise<void> => {
   if (entry.induction === undefined)
-    throw new UsageError(`The model ${name} states no inductive invariants: explore it without --inductive.`);
+    throw new UsageError(`The model ${name} declares no inductive invariants. Remove --inductive.`);
   const start = performance.now();
   const { candidates, drawn, steps, initialStates, found, initiallyFalse } = await entry.induction.judge(size, bound);
   const seconds = (performance.now() - start) / 1_000;

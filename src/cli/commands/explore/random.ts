@@ -34,7 +34,7 @@ export const runRandom = async (
     tellViolations(walked.found, replay);
     const { found, ...counts } = walked;
     if (traces !== undefined) await writeTraces(system, { model: model.name, found, witnesses: {} }, traces);
-    if (found.length === 0) say('0 violations; nobody looked at all states');
+    if (found.length === 0) say('0 violations; random sampling does not cover every state');
     const shown = found.map((violation) => ({ ...violation, trace: plainTrace(violation.trace), replay }));
     const fields = { system, seed, random: true, ...counts, violations: found.length, found: shown };
     const stopped = interrupted.signal.aborted ? exitCodes.interrupted : exitCodes.ok;

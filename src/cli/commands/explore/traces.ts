@@ -20,7 +20,9 @@ const say = (line: string): void => {
 export const tellTrace = ({ trace, loopFrom }: Pick<FoundViolation, 'trace' | 'loopFrom'>): void => {
   for (const [i, { action, state }] of trace.entries()) {
     if (i > 0) say(`   ${action ?? ''}`);
-    say(`${String(i).padStart(2)} ${state}${i === loopFrom && i < trace.length - 1 ? '   <- from here for ever' : ''}`);
+    say(
+      `${String(i).padStart(2)} ${state}${i === loopFrom && i < trace.length - 1 ? '   <- repeats forever from here' : ''}`,
+    );
   }
 };
 
@@ -29,7 +31,7 @@ export const tellViolations = (violations: readonly FoundViolation[], replay: st
   for (const found of violations) {
     say(`VIOLATION: ${violationWords(found)}`);
     tellTrace(found);
-    say(`again: ${replay}`);
+    say(`reproduce: ${replay}`);
   }
 };
 

@@ -33,7 +33,7 @@ const inChild = async (fd: number, request: LincheckRequest): Promise<LincheckRe
   ]).finally(() => process.off('exit', stop));
   // The kernel ends a process with SIGKILL when the machine or the container runs out of memory.
   if (child.signalCode === 'SIGKILL' || (child.exitCode !== 0 && outOfMemory.test(stderr))) return undefined;
-  if (child.exitCode !== 0) throw new Error(`the check ended with ${child.signalCode ?? child.exitCode}: ${stderr}`);
+  if (child.exitCode !== 0) throw new Error(`the check exited with ${child.signalCode ?? child.exitCode}: ${stderr}`);
   const output = JSON.parse(stdout) as ChildOutput;
   if ('refused' in output) throw new UsageError(...output.refused);
   return output.report;

@@ -30,9 +30,8 @@ const modelNamed = (path: string, history: RecordedHistory, flag: string | undef
   const isModel = (text: string): text is ModelName => (modelNames as readonly string[]).includes(text);
   if (name === undefined) throw new UsageError(`lincheck needs --model: choose from ${modelNames.join(', ')}.`);
   if (isModel(name)) return name;
-  const source = flag === undefined ? `${path} names` : '--model does not know';
-  const ending = flag === undefined ? ', which is not known here' : '';
-  throw new UsageError(`${source} the model "${name}"${ending}: choose from ${modelNames.join(', ')}.`);
+  const source = flag === undefined ? `${path} names` : '--model names';
+  throw new UsageError(`${source} an unknown model, "${name}". Choose from ${modelNames.join(', ')}.`);
 };
 
 const shownOf = ({ operations }: RecordedHistory, words: readonly string[]): readonly ShownOperation[] =>
@@ -56,7 +55,7 @@ const verdictLines = (result: Linearizability, shown: readonly ShownOperation[])
       const parts = result.unknownParts.flatMap((part) => (part === undefined ? [] : [JSON.stringify(part)]));
       const about =
         parts.length === 0 ? '' : ` about ${parts.slice(0, 5).join(', ')}${parts.length > 5 ? ', ...' : ''}`;
-      return [`unknown${about}: ${limitWords[result.limit]}; nothing is known to be wrong`];
+      return [`unknown${about}: ${limitWords[result.limit]}; no violation found so far`];
     }
   }
 };

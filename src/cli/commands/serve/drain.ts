@@ -33,7 +33,7 @@ export const drained = async ({ node, gateway, isOver }: Draining): Promise<void
   if (node.handOver()) await after(redirectMs);
   node.turnClientsAway();
   let isGatewayDone = gateway === undefined;
-  void gateway?.drain('this node is stopping, and has not executed the command: ask another one').then(() => {
+  void gateway?.drain('this node is shutting down and did not execute the command; retry on another node').then(() => {
     isGatewayDone = true;
   });
   while (!isOver() && performance.now() < untilMs && (!isGatewayDone || node.owes)) await after(lookMs);

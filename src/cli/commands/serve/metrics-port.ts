@@ -29,7 +29,7 @@ const answerTo = async (path: string, told: Told): Promise<Answer> => {
     case '/metrics':
       return { status: 200, ...(await told.metrics()) };
     default:
-      return { status: 404, text: 'there are /livez, /readyz and /metrics\n' };
+      return { status: 404, text: 'not found: use /livez, /readyz or /metrics\n' };
   }
 };
 
@@ -66,7 +66,7 @@ export class MetricsPort {
     const limits = { requestTimeout: requestMsMax, headersTimeout: requestMsMax, maxHeaderSize: 8 * 1024 };
     const server = createServer(limits, (request, response) => {
       const isQuestion = request.method === 'GET' || request.method === 'HEAD';
-      const refused: Answer = { status: 405, text: 'this port only answers GET\n' };
+      const refused: Answer = { status: 405, text: 'only GET and HEAD are supported\n' };
       const answered = isQuestion ? answerTo((request.url ?? '').split('?', 1)[0] ?? '', told) : refused;
       // What cannot be told must not end the node.
       const failed = (error: unknown): Answer => ({ status: 500, text: `${String(error)}\n` });
@@ -83,7 +83,7 @@ export class MetricsPort {
       server.on('error', resolve);
       server.listen({ host, port, exclusive: true }, () => resolve(undefined));
     });
-    if (error !== undefined) return E.left(`${host}:${port} cannot be listened on (${error.code ?? error.message})`);
+    if (error !== undefined) return E.left(`cannot listen on ${host}:${port} (${error.code ?? error.message})`);
     return E.right(new MetricsPort(server));
   }
 

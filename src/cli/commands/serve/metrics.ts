@@ -61,17 +61,17 @@ class Figures {
 
 const addProcess = (figures: Figures, stats: NodeStats | undefined): void => {
   const { user, system } = process.cpuUsage();
-  figures.add('process_cpu_seconds_total', 'Processor time of the process', (user + system) / 1e6);
-  figures.add('process_resident_bytes', 'Memory of the process', process.memoryUsage.rss());
+  figures.add('process_cpu_seconds_total', 'CPU time of the process', (user + system) / 1e6);
+  figures.add('process_resident_bytes', 'Resident memory of the process', process.memoryUsage.rss());
   figures.add('process_uptime_seconds', 'Time since the process started', process.uptime());
   if (stats === undefined) return;
-  figures.add('steps_total', 'Steps of the node', stats.steps);
-  figures.add('steps_checked_total', 'Steps that were compared with the protocol', stats.stepsChecked);
-  figures.add('violations_total', 'Steps that were refused: a bug', stats.violations);
+  figures.add('steps_total', 'Steps that the node has taken', stats.steps);
+  figures.add('steps_checked_total', 'Steps that were checked against the protocol', stats.stepsChecked);
+  figures.add('violations_total', 'Steps that were refused because of a violation', stats.violations);
   const dropped = 'Datagrams, chunks and messages that were dropped, by reason';
   for (const [name, value] of Object.entries(stats.network)) {
     const reason = /^dropped(?<reason>.*)$/.exec(name)?.groups?.reason;
-    if (reason === undefined) figures.add('network_total', 'What the transport counts, by name', value, { what: name });
+    if (reason === undefined) figures.add('network_total', 'Transport counters, by name', value, { what: name });
     else figures.add('dropped_total', dropped, value, { reason });
   }
 };
@@ -81,22 +81,27 @@ const addObserved = (figures: Figures, { observed, me, nameOf }: Measured): void
   const { health, peers, isUnderstudy } = observed;
   figures.add(
     'understudy',
-    'Whether the node runs by its protocol, after a bug in its host code',
+    'Whether the protocol has taken over from faulty host code on this node',
     Number(isUnderstudy),
   );
   for (const { address, answers, isUnderstudy: is } of peers) {
     const peer = nameOf(address);
-    figures.add('peer_up', 'Whether another member answers', Number(answers), { peer });
-    figures.add('peer_understudy', 'Whether another member runs by its protocol', Number(is), { peer });
+    figures.add('peer_up', 'Whether the peer is reachable', Number(answers), { peer });
+    figures.add(
+      'peer_understudy',
+      'Whether the protocol has taken over from faulty host code on the peer',
+      Number(is),
+      { peer },
+    );
   }
   if (health === undefined) return;
   const { leader, behind = 0, owed, sessionsMissed } = health;
   if (leader !== undefined)
-    figures.add('leader', 'Whether the node leads the view that it believes in', Number(leader.address === me));
-  figures.add('behind_batches', 'What the node lacks of what others have executed, while it catches up', behind);
-  figures.add('requests_owed', 'Requests that were taken, and are not answered yet', owed);
+    figures.add('leader', 'Whether the node is the leader of its current view', Number(leader.address === me));
+  figures.add('behind_batches', 'Batches that the node is behind while it catches up', behind);
+  figures.add('requests_owed', 'Requests that were accepted and not yet answered', owed);
   if (sessionsMissed !== undefined)
-    figures.add('sessions_missed_total', 'Requests under sessions that had given room to others', sessionsMissed);
+    figures.add('sessions_missed_total', 'Requests whose session had been evicted', sessionsMissed);
   for (const [name, [value, meaning]] of Object.entries(health.figures)) figures.add(name, meaning, value);
 };
 
@@ -117,22 +122,22 @@ const addVersions = (figures: Figures, { observed, nameOf }: Measured): void => 
 export const metricsOf = async (measured: Measured) => {
   const { about, isReady, stats, gateway, times } = measured;
   const figures = new Figures();
-  figures.add('info', 'What runs here', 1, about);
-  figures.add('ready', 'Whether the node takes part and can serve now', Number(isReady));
+  figures.add('info', 'Version, cluster, system and ID of this node', 1, about);
+  figures.add('ready', 'Whether the node has joined its cluster and can serve requests', Number(isReady));
   addProcess(figures, stats);
   addObserved(figures, measured);
   addVersions(figures, measured);
-  figures.durations('step_seconds', 'A step of the host', times.step);
-  figures.durations('judge_seconds', 'The judgement of a step', times.judge);
-  figures.durations('sync_seconds', 'A write that was brought to the disk', times.sync);
+  figures.durations('step_seconds', 'Duration of a host step', times.step);
+  figures.durations('judge_seconds', 'Duration of the refinement check of a step', times.judge);
+  figures.durations('sync_seconds', 'Duration of a synchronous disk write', times.sync);
   if (gateway !== undefined) {
-    figures.add('gateway_connections', 'Open connections of clients of Redis', gateway.connected);
-    figures.add('gateway_connections_total', 'Connections of clients of Redis', gateway.connections);
+    figures.add('gateway_connections', 'Open Redis client connections', gateway.connected);
+    figures.add('gateway_connections_total', 'Redis client connections accepted', gateway.connections);
     figures.add('gateway_connections_max', 'Limit on open Redis connections', gateway.connectionsMax);
     figures.add('gateway_connections_rejected_total', 'Redis connections rejected at the limit', gateway.rejected);
-    figures.add('gateway_commands_total', 'Commands of clients of Redis', gateway.commands);
-    figures.add('gateway_held_bytes', 'What connections of clients of Redis hold', gateway.heldBytes);
-    figures.durations('command_seconds', 'A command of a client of Redis, until its answer', times.command);
+    figures.add('gateway_commands_total', 'Redis commands received', gateway.commands);
+    figures.add('gateway_held_bytes', 'Memory held by Redis client connections', gateway.heldBytes);
+    figures.durations('command_seconds', 'Time from a Redis command to its reply', times.command);
   }
   return { text: await figures.registry.metrics(), contentType: figures.registry.contentType };
 };

@@ -17,7 +17,7 @@ import { NodeWatch } from './watch.js';
 export const metricsAddress = (text: string): GatewayAddress => {
   const address = gatewayAddressOf(text);
   if (address !== undefined) return address;
-  throw new UsageError(`--metrics takes a port, or an address and a port, and not "${text}".`);
+  throw new UsageError(`--metrics takes PORT or ADDRESS:PORT, not "${text}".`);
 };
 
 /** Sees one node, from its start to its end. */
@@ -49,7 +49,7 @@ export class Operator {
     const [{ metricsOf }, { MetricsPort }] = await Promise.all([import('./metrics.js'), import('./metrics-port.js')]);
     const told = { unready: () => this.unready(), metrics: async () => metricsOf(this.#measured()) };
     const taken = await MetricsPort.take(metricsAddress(metrics), told, connectionsMax);
-    if (E.isLeft(taken)) throw new UsageError(`The metrics cannot be served: ${taken.left}.`);
+    if (E.isLeft(taken)) throw new UsageError(`The metrics server cannot start: ${taken.left}.`);
     this.#port = taken.right;
     // Before the node takes part: until then there is most to ask.
     this.#log('info', 'metrics', { port: taken.right.port });
@@ -88,8 +88,8 @@ export class Operator {
       (member) => member === this.#me.address || peers?.some(({ address, answers }) => answers && address === member),
     );
     if (running.length < quorum)
-      return `${running.length} of ${members.length} members answer, and ${quorum} are needed`;
-    return behind === undefined ? undefined : `the node catches up: it lacks ${behind} batches`;
+      return `no quorum: ${running.length} of ${members.length} members are reachable, and ${quorum} are needed`;
+    return behind === undefined ? undefined : `the node is catching up: it is ${behind} batches behind`;
   }
 
   #nameOf(address: string): string {

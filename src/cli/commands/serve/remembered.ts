@@ -41,14 +41,14 @@ export const rememberedByOthers = async (
   const hasChanged = config.nodes.some(({ joined }) => joined === true);
   if (!hasChanged || (dataDir !== undefined && hasIdentity(systemDisk, dataDir))) return undefined;
   const isLetIn = system.letsForgottenIn;
-  const forgotten = 'this process has forgotten what it promised';
-  const mend = isLetIn ? 'start it with --join, and they let it in again' : 'start it on its own folder';
+  const forgotten = 'it has lost its state';
+  const mend = isLetIn ? 'Restart it with --join to rejoin' : 'Restart it with its original data directory';
   if (node.joined === true) {
     // Who is let in again does not begin in its old place.
     if (isLetIn || !(await isMember(loaded, node.address))) return undefined;
-    return `it is a member of cluster "${config.cluster}" already, and ${forgotten}; the others go on without it: ${mend}`;
+    return `it is already a member of cluster "${config.cluster}", but ${forgotten}. The other nodes continue without it. ${mend}`;
   }
   const other = joins ? undefined : await joinedThatRuns(config);
   if (other === undefined) return undefined;
-  return `cluster "${config.cluster}" began with an earlier life of it, since node ${other} takes part, and ${forgotten}; the others go on without it: ${mend}`;
+  return `it is a founding member of cluster "${config.cluster}", which is already running on node ${other}, but ${forgotten}. The other nodes continue without it. ${mend}`;
 };

@@ -25,7 +25,8 @@ const otherBuildTellMs = 60_000;
 
 /** What to do about a node, or the client at `client`, that speaks `version` of the wire. */
 const otherBuildAdvice = (client: EndPoint | undefined, version: number): string => {
-  if (version >= wireVersion) return 'let all run the same build, or one that reads both (docs/guides/upgrade.md)';
+  if (version >= wireVersion)
+    return 'run the same build everywhere, or one that supports both versions (docs/guides/upgrade.md)';
   return client === undefined
     ? 'a cluster of that release cannot be upgraded node by node: move its data to a new cluster (docs/compatibility.md)'
     : `its requests will time out: upgrade the program at ${client} to this release (docs/compatibility.md)`;
@@ -43,12 +44,12 @@ export interface NodeName {
 
 /** For nodes whose folders were made from different snapshots, or some from none. */
 const otherSnapshots = (other: string | undefined): string =>
-  `it did not begin from the same snapshots as node ${other}: make the folder of every node from the same files, with ironkeel snapshot restore`;
+  `this node and node ${other} were not restored from the same snapshots. Run ironkeel snapshot restore with the same files for every node`;
 
-const beginAnew = 'to begin anew, with an empty cluster, stop every node, and start each with --forget';
+const beginAnew = 'To start a new, empty cluster, stop every node and restart each with --forget';
 
 const foldersAnew =
-  'start it on its own folder, or, to begin anew with an empty cluster, remove the folders of all nodes';
+  'Restart it with its original data directory. To start a new, empty cluster instead, remove the data directories of all nodes';
 
 /** The sentence for a node that cannot take part. */
 export const exclusionSentence = (
@@ -58,18 +59,18 @@ export const exclusionSentence = (
   mayJoin: boolean,
 ) => {
   const teller = config.nodes[refusal.by]?.id;
-  const cannot = `Node ${id} cannot take part in cluster "${config.cluster}"`;
+  const cannot = `Node ${id} cannot join cluster "${config.cluster}"`;
   if (refusal.reason === 'FORGOTTEN') {
-    return `${cannot}: the cluster began with an earlier life of it, as node ${teller} remembers, and this process has forgotten what that one promised. The others go on without it; ${mayJoin ? 'start it with --join, and they let it in again' : inMemory ? beginAnew : foldersAnew}.`;
+    return `${cannot}: node ${teller} reports that it is already a member, but it has lost its state. The other nodes continue without it. ${mayJoin ? 'Restart it with --join to rejoin' : inMemory ? beginAnew : foldersAnew}.`;
   }
   if (refusal.reason === 'OTHER_WIRE') {
-    return `${cannot}: the cluster speaks a version of the wire that this build does not know; run the build that node ${teller} runs.`;
+    return `${cannot}: the cluster uses a wire version that this build does not support. Run the same build as node ${teller}.`;
   }
   const names = different[refusal.by] ?? [];
   if (names.includes(snapshotTerm)) return `${cannot}: ${otherSnapshots(teller)}.`;
   // Who is new is told only that they differ.
-  const what = names.length === 0 ? 'parameters, application or first nodes' : names.join(', ');
-  return `${cannot}: ${file} differs from the file of node ${teller} in ${what}, which all nodes must have alike; mend the one that is wrong.`;
+  const what = names.length === 0 ? 'parameters, application or founding nodes' : names.join(', ');
+  return `${cannot}: ${file} differs from the configuration of node ${teller} in ${what}. Cluster-wide settings must be identical on every node. Correct the file that is wrong.`;
 };
 
 /** Tells the log how a node comes to take part, and leaves word of it on disk. */
@@ -126,7 +127,7 @@ export class TakingPart {
     try {
       leaveLife(this.#path, record);
     } catch (error) {
-      const message = `no word of this life can be left on disk, so that a node that is started again learns from the others alone that it has forgotten: ${String(error)}`;
+      const message = `cannot record the incarnation ID on disk, so after a restart only the other nodes can detect that this node has lost its state: ${String(error)}`;
       this.#log('warn', 'lifeNotKept', { message });
     }
   }
@@ -139,7 +140,7 @@ export class TakingPart {
       const other = nodes[i]?.id;
       const message = terms.includes(snapshotTerm)
         ? otherSnapshots(other)
-        : `the file of node ${other} differs from this node's in ${terms.join(', ')}, which all nodes must have alike`;
+        : `the configuration of node ${other} differs from this node's in ${terms.join(', ')}; cluster-wide settings must be identical on every node`;
       this.#log('warn', 'differs', { other, terms, message });
     }
     this.#different = different;
@@ -153,8 +154,8 @@ export class TakingPart {
     const who = id === undefined ? 'a client' : `node ${id}`;
     const words =
       version === wireVersion
-        ? `${who} sends messages that this build does not know, though both speak version ${version} of the wire`
-        : `${who} speaks version ${version} of the wire, this build ${wireVersion}: neither hears the other`;
+        ? `${who} sends messages that this build cannot decode, although both use wire version ${version}`
+        : `${who} uses wire version ${version} and this build uses ${wireVersion}, so they cannot communicate`;
     const nowMs = monotonicNowMs();
     // Clients share one entry per version: each has a port of its own, and their number has no bound.
     const sender = id === undefined ? `clients of version ${version}` : who;
@@ -174,14 +175,14 @@ export class TakingPart {
   get #waitingFor(): string {
     if (this.#isNew)
       return this.#returning
-        ? `this node is new: it counts once it was added, with ironkeel member add ${this.#name.id}, and has caught up`
-        : 'this node is new, and none that takes part in the cluster answers yet';
+        ? `this node is new: it becomes a voting member after you run ironkeel member add ${this.#name.id} and it has caught up`
+        : 'this node is new, and no member of the cluster has answered yet';
     if (this.#returning)
-      return 'this node has forgotten what it promised: the others let it in again as soon as a majority remembers, unless it was removed: then ironkeel member add does';
+      return 'this node has lost its state: it rejoins once a majority of the members with intact state is reachable. If it was removed, run ironkeel member add';
     if (this.#hasForgotten)
-      return `this node took part before, and has forgotten: it waits for others that remember; ${beginAnew}`;
-    if (this.#missing.length === 0) return 'the cluster is about to begin';
-    return `a cluster begins once all its nodes have met: this one waits for ${this.#missing.join(', ')}`;
+      return `this node was a member and has lost its state: it is waiting for members that still have theirs. ${beginAnew}`;
+    if (this.#missing.length === 0) return 'the cluster is about to bootstrap';
+    return `the cluster bootstraps once all its nodes are running: waiting for ${this.#missing.join(', ')}`;
   }
 
   /** The sentence for a node that cannot take part. */
@@ -194,8 +195,10 @@ export class TakingPart {
   ofOtherBirth(members: readonly EndPoint[]): string {
     const { config, id } = this.#name;
     const names = members.map((member) => config.nodes.find(({ address }) => address === member)?.id ?? member);
-    const mend = this.#name.inMemory ? 'start it again' : 'name the right one with --data-dir, or treat it as lost';
-    return `Node ${id} cannot take part in cluster "${config.cluster}": ${this.#name.inMemory ? 'what it remembers' : 'its folder'} is of another beginning of the cluster than that of ${names.join(', ')}; ${mend}.`;
+    const mend = this.#name.inMemory
+      ? 'Restart it'
+      : "Pass the correct directory with --data-dir, or treat the node's state as lost";
+    return `Node ${id} cannot join cluster "${config.cluster}": ${this.#name.inMemory ? 'its state' : 'its data directory'} has a different cluster ID from that of ${names.join(', ')}, so it comes from another bootstrap. ${mend}.`;
   }
 
   /** The error for a node whose build is too old for its cluster. */
@@ -227,6 +230,6 @@ export class TakingPart {
 
   #forgotten({ since }: LifeRecord): string {
     const when = since === '' ? '' : ` (since ${since})`;
-    return `it took part in cluster "${this.#name.config.cluster}" before${when}, with its state in memory only, and has forgotten what it promised (${this.#path} says so); nodes that still run go on without it, and where some of them have joined since, its file must name them; ${beginAnew}`;
+    return `it was a member of cluster "${this.#name.config.cluster}"${when} with --in-memory, and has lost its state (recorded in ${this.#path}). Nodes that are still running continue without it. If any of them joined later, add them to this node's configuration. ${beginAnew}`;
   }
 }

@@ -13,9 +13,9 @@ interface TrustFlags {
 
 const isLoopback = (address: string): boolean => address.startsWith('127.');
 
-const ofNodes = 'whoever can send from the address of a node can change and end everything in this cluster';
-const ofGateway = 'whoever reaches the gateway can read and write everything in this cluster';
-const ofMetrics = 'whoever reaches the metrics can read how this node is, and who its peers are';
+const ofNodes = "anyone who can send packets from a node's address can modify or stop the cluster";
+const ofGateway = 'anyone who can reach the Redis port can read and write all data';
+const ofMetrics = "anyone who can reach the metrics port can read this node's status and peer list";
 
 /** What a node trusts, and what could be done instead. */
 interface Trust {
@@ -37,7 +37,9 @@ export const trustedNetwork = (config: ClusterConfig, flags: TrustFlags): string
   const meaning = trusts.map((trust) => trust.meaning).join('; ');
   if (trustNetwork) return `this node trusts its network: ${meaning}`;
   const { lack, mend } = first;
-  throw new UsageError(`${lack} is no loopback address: ${mend}, or say --trust-network, after which ${meaning}.`);
+  throw new UsageError(
+    `${lack} is not a loopback address. ${mend}, or pass --trust-network to accept that ${meaning}.`,
+  );
 };
 
 /** All that has to be trusted. */
@@ -47,22 +49,22 @@ const trustsIn = (config: ClusterConfig, { config: file, resp, metrics }: TrustF
   if (config.keys === undefined && !isLocal(config))
     trusts.push({
       meaning: ofNodes,
-      lack: `${file} gives its nodes no keys, and ${open}`,
-      mend: 'make keys with ironkeel keys new',
+      lack: `${file} has no node keys, and ${open}`,
+      mend: 'Generate keys with ironkeel keys new',
     });
   const gateway = publicHostIn(resp);
   if (config.users === undefined && gateway !== undefined)
     trusts.push({
       meaning: ofGateway,
-      lack: `${file} names no users, and ${gateway}`,
-      mend: 'name users, with ironkeel keys password',
+      lack: `${file} has no users, and ${gateway}`,
+      mend: 'Add users with passwords from ironkeel keys password',
     });
   const watched = publicHostIn(metrics);
   if (watched !== undefined)
     trusts.push({
       meaning: ofMetrics,
-      lack: `Metrics are for everybody who can connect, and ${watched}`,
-      mend: 'give a port alone, which is one of 127.0.0.1',
+      lack: `The metrics port has no authentication, and ${watched}`,
+      mend: 'Pass only a port to listen on 127.0.0.1',
     });
   return trusts;
 };

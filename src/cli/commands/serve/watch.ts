@@ -81,7 +81,7 @@ export class NodeWatch {
     const missed = sessionsMissed - (before.sessionsMissed ?? 0);
     if (missed > 0) {
       const message =
-        'clients asked under sessions that had given room to others: they go on in new ones; where that happens often, raise sessionsMax';
+        'clients used sessions that had been evicted, and will open new ones; if this happens often, raise sessionsMax';
       this.#log('warn', 'sessionExpired', { requests: missed, message });
     }
   }

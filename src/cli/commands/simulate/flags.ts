@@ -38,14 +38,16 @@ const faultList = (text: string): readonly FaultName[] => {
   const isFault = (name: string): name is FaultName => (faultNames as readonly string[]).includes(name);
   return text.split(',').map((name) => {
     if (isFault(name)) return name;
-    throw new UsageError(`--faults does not know "${name}": choose from ${faultNames.join(', ')}, or all, or none.`);
+    throw new UsageError(
+      `Unknown fault "${name}" in --faults. Choose from ${faultNames.join(', ')}, or use all or none.`,
+    );
   });
 };
 
 const networkFaults = (text: string): readonly FaultName[] => {
   const network = networks.find(({ name }) => name === text);
   if (network !== undefined) return faultsOf(network);
-  throw new UsageError(`--network does not know "${text}": choose from ${networkNames.join(', ')}.`);
+  throw new UsageError(`Unknown network "${text}" in --network. Choose from ${networkNames.join(', ')}.`);
 };
 
 /** `I/N`, I counted from 0 or from 1: the last shard, N/N, is the same as 0/N. */
@@ -53,7 +55,7 @@ export const shardFlag = (text: string): Shard => {
   const [, index, count] = (/^(\d{1,6})\/(\d{1,6})$/.exec(text) ?? []).map(Number);
   if (index !== undefined && count !== undefined && count >= 1 && index <= count)
     return { index: index % count, count };
-  throw new UsageError(`--shard takes I/N, the I-th of N parts, such as 1/4, and not "${text}".`);
+  throw new UsageError(`--shard takes I/N, the I-th of N parts, such as 1/4, not "${text}".`);
 };
 
 /** Host steps of a run before the faults heal. */
@@ -63,7 +65,7 @@ export const stepsFor = ({ steps, simulatedMs }: CampaignFlags): number =>
 /** The faults of a campaign. */
 export const faultsFor = ({ faults, network }: CampaignFlags, claims: Claims): readonly FaultName[] => {
   if (faults !== undefined && network !== undefined)
-    throw new UsageError('--faults and --network both say which faults there are: give one of them.');
+    throw new UsageError('--faults cannot be combined with --network, which also selects the faults.');
   return faults ?? network ?? safeFaults(claims, faultNames);
 };
 
@@ -85,18 +87,22 @@ export const sameRun = (run: RunOptions, claims: Claims): string => {
 /** Adds the flags to a command. */
 export const withCampaignFlags = (command: Command): Command =>
   command
-    .option('--seed <n>', 'the first seed; drawn if not given', wholeFlag('--seed', 0))
-    .option('--runs <n>', 'how many seeds', wholeFlag('--runs', 1), 100)
-    .option('--steps <n>', 'host steps in a run before the faults heal; 1000 if not given', wholeFlag('--steps', 1))
+    .option('--seed <n>', 'first seed (default: random)', wholeFlag('--seed', 0))
+    .option('--runs <n>', 'number of seeds to run', wholeFlag('--runs', 1), 100)
+    .option('--steps <n>', 'host steps per run before the faults heal (default: 1000)', wholeFlag('--steps', 1))
     .option(
       '--simulated-ms <n>',
-      'heal after that much simulated time, if that comes before --steps',
+      'heal the faults after this much simulated time, unless --steps is reached first',
       wholeFlag('--simulated-ms', 1),
     )
-    .option('--faults <list>', `faults, separated by commas: ${faultNames.join(', ')}; all or none`, faultList)
-    .option('--network <name>', `the faults of a network: ${networkNames.join(', ')}`, networkFaults)
-    .option('--nodes <n>', 'hosts in the cluster; drawn if not given', wholeFlag('--nodes', 1, 9))
-    .option('--rate <n>', 'client requests in a simulated second', wholeFlag('--rate', 1, 1_000_000))
+    .option(
+      '--faults <list>',
+      `comma-separated faults to inject: ${faultNames.join(', ')}; or all, or none (default: those that the system claims to tolerate)`,
+      faultList,
+    )
+    .option('--network <name>', `inject the faults of a network model: ${networkNames.join(', ')}`, networkFaults)
+    .option('--nodes <n>', 'cluster size (default: random)', wholeFlag('--nodes', 1, 9))
+    .option('--rate <n>', 'client requests per simulated second', wholeFlag('--rate', 1, 1_000_000))
     .option(
       '--option <name=value>',
       'set a simulation option that the system declares; may be repeated',
@@ -106,12 +112,12 @@ export const withCampaignFlags = (command: Command): Command =>
     .option('--hand-overs', 'short for --option handOvers: leaders transfer leadership periodically')
     .option('--hold-version <n>', 'do not switch to a protocol version above n', wholeFlag('--hold-version', 1))
     .option('--shard <i/n>', 'run the i-th of n parts of the seeds', shardFlag)
-    .option('--jobs <n>', 'worker threads; as many as cores if not given', wholeFlag('--jobs', 1, 256))
-    .option('--time-limit <s>', 'seconds after which to give up, with exit code 4', wholeFlag('--time-limit', 1))
+    .option('--jobs <n>', 'worker threads (default: one per core)', wholeFlag('--jobs', 1, 256))
+    .option('--time-limit <s>', 'stop after this many seconds, with exit code 4', wholeFlag('--time-limit', 1))
     .option(
       '--step-limit <s>',
-      `seconds after which one step counts as one without an end; ${stepMsMaxDefault / 1000} if not given`,
+      `treat a step that runs for this many seconds as an infinite loop (default: ${stepMsMaxDefault / 1000})`,
       wholeFlag('--step-limit', 1, 86_400),
     )
-    .option('--every-crash-point', 'crash durable nodes at every call to their disks, and not at some')
+    .option('--every-crash-point', 'test crash recovery at every disk operation instead of a sample')
     .option('--check-determinism', 'run every seed twice, and compare the traces');

@@ -44,7 +44,7 @@ export const parseSystemOptions = (
     const option = Object.hasOwn(declared, name) ? declared[name] : undefined;
     if (option === undefined) {
       const choices = Object.entries(declared).map(([n, o]) => `--option ${syntaxOf(n, o)}: ${o.description}.`);
-      const advice = choices.length === 0 ? 'It declares none: leave out --option.' : 'Its options are:';
+      const advice = choices.length === 0 ? 'It declares none. Remove --option.' : 'Its options are:';
       throw new UsageError(`${system} has no simulation option "${name}". ${advice}`, ...choices);
     }
     const value = parseValue(option, valueText);

@@ -1,0 +1,91 @@
+/** The examples in `--help`. Paths are relative to the root of the package. */
+
+const replicas = '--config examples/three-replicas.yaml';
+const running = '# With the cluster from "ironkeel serve --help" running';
+const saveCounterexample = 'ironkeel simulate lockserv --faults duplicate --seed 1 --out two-holders.json';
+const saveSnapshot = 'ironkeel snapshot save backup.snapshot --data-dir ironkeel-data/example-a';
+const withNodeD = [
+  '# With the cluster from "ironkeel serve --help" running; four-replicas.yaml also lists node d',
+  'ironkeel serve --config examples/four-replicas.yaml --node d --join &',
+];
+
+/** The lines of each built-in command, by its full name. A line is a shell command, or a comment that starts with `#`. */
+export const builtInExamples: Readonly<Record<string, readonly string[]>> = {
+  ironkeel: [
+    '# Watch a cluster survive a bug and a crash',
+    'ironkeel demo',
+    '# Test a system in the simulator',
+    'ironkeel simulate lock --seed 1 --runs 10',
+    '# Show the options and examples of a command',
+    'ironkeel serve --help',
+  ],
+  'ironkeel demo': ['ironkeel demo', '# Keep the cluster running afterwards', 'ironkeel demo --seconds 5 --keep'],
+  'ironkeel serve': [
+    '# Start three replicas on this machine; node a also serves Redis clients',
+    `ironkeel serve ${replicas} --node a --resp 6379 &`,
+    `ironkeel serve ${replicas} --node b &`,
+    `ironkeel serve ${replicas} --node c &`,
+  ],
+  'ironkeel client': [
+    running,
+    `ironkeel client ${replicas} set greeting hello`,
+    `ironkeel client ${replicas} get greeting`,
+  ],
+  'ironkeel status': [running, `ironkeel status ${replicas}`],
+  'ironkeel member list': [running, `ironkeel member list ${replicas}`],
+  'ironkeel member add': [...withNodeD, 'ironkeel member add d --config examples/four-replicas.yaml'],
+  'ironkeel member remove': [running, `ironkeel member remove c ${replicas}`],
+  'ironkeel member replace': [...withNodeD, 'ironkeel member replace c d --config examples/four-replicas.yaml'],
+  'ironkeel parameter list': [running, `ironkeel parameter list ${replicas}`],
+  'ironkeel parameter set': [running, `ironkeel parameter set sessionsMax 20000 ${replicas}`],
+  'ironkeel snapshot save': [running, saveSnapshot],
+  'ironkeel snapshot check': [
+    '# With the file from "ironkeel snapshot save --help"',
+    'ironkeel snapshot check backup.snapshot',
+  ],
+  'ironkeel snapshot restore': [
+    '# With the file from "ironkeel snapshot save --help"; repeat for nodes b and c',
+    `ironkeel snapshot restore backup.snapshot ${replicas} --node a --data-dir restored-a`,
+  ],
+  'ironkeel simulate': [
+    'ironkeel simulate lock --seed 1 --runs 10',
+    '# This lock service does not tolerate duplicated packets; save the counterexample',
+    saveCounterexample,
+  ],
+  'ironkeel explore': [
+    'ironkeel explore two-phase-commit --size 3',
+    '# Find the shortest trace to a state with two lock holders',
+    'ironkeel explore lockserv',
+  ],
+  'ironkeel plants': ['ironkeel plants lock', '# Run one plant', 'ironkeel plants ironrsm --only R22'],
+  'ironkeel replay': [saveCounterexample, 'ironkeel replay two-holders.json'],
+  'ironkeel scenario': ['ironkeel scenario lock systems/lock/scenarios/goes-round.txt'],
+  'ironkeel trace export': [
+    saveCounterexample,
+    'ironkeel trace export two-holders.json --format html --out trace.html',
+  ],
+  'ironkeel inspect': [saveCounterexample, 'ironkeel inspect two-holders.json --limit 5'],
+  'ironkeel audit': ['ironkeel demo --seconds 2 --journal journals', 'ironkeel audit journals'],
+  'ironkeel lincheck': [
+    'ironkeel demo --seconds 2 --journal journals',
+    'ironkeel lincheck journals/clients.history.json',
+  ],
+  'ironkeel bench': [
+    'ironkeel bench rsm --clients 16 --seconds 5',
+    '# YCSB workload B on durable IronKV hosts',
+    'ironkeel bench kv --workload b --durable',
+  ],
+  'ironkeel bench compare': ['ironkeel bench compare --connections 10 --rounds 1 --seconds 2 --warm-up 2'],
+  'ironkeel config check': ['ironkeel config check examples/three-replicas.yaml'],
+  'ironkeel new': [
+    'ironkeel new tickets',
+    '# In a source checkout of Ironkeel',
+    'ironkeel new tickets --from "$(npm pack --silent | tail -1)"',
+  ],
+  'ironkeel maelstrom': [
+    '# Put this line in the script that you pass to Maelstrom with --bin',
+    'ironkeel maelstrom ironrsm',
+  ],
+  'ironkeel keys password': ['ironkeel keys password'],
+  'ironkeel keys new': ['ironkeel keys new a.key'],
+};
