@@ -6,14 +6,15 @@ const objectIn = (value: unknown): PlainObject | undefined =>
 
 /**
  * A field that only one of two states has, as a path with dots; `undefined` where there is none. What lies in fields of
- * the names `varying` may be anything, and maps, lists and what is null in one of them are not looked into.
+ * the names `varying` may be anything or absent, and maps, lists and what is null in one of them are not looked into.
  */
 export const strangeField = (ours: unknown, theirs: unknown, varying: readonly string[]): string | undefined => {
   const [a, b] = [objectIn(ours), objectIn(theirs)];
   if (a === undefined || b === undefined) return undefined;
   for (const name of Object.keys({ ...a, ...b })) {
+    if (varying.includes(name)) continue;
     if (!(name in a) || !(name in b)) return name;
-    const within = varying.includes(name) ? undefined : strangeField(a[name], b[name], varying);
+    const within = strangeField(a[name], b[name], varying);
     if (within !== undefined) return `${name}.${within}`;
   }
   return undefined;

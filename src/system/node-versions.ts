@@ -106,6 +106,8 @@ export class NodeVersions<T extends HostTypes> {
   attach(node: RunningNode<T['message'], T['action']>): void {
     if (this.#parts.definition.versions?.switchover === undefined) return;
     this.#door = node.openDoor(versionSource, () => undefined);
+    // The agreement can be complete before the node runs, as in a cluster of one. The next tick is a second away.
+    this.#offer();
   }
 
   stop(): void {

@@ -131,6 +131,7 @@ export {
   sessionsCodec,
   sessionsSchema,
   stampOf,
+  type UpgradeRequest,
   wireMax,
 } from './shared/messages.js';
 export { rsmService } from './spec.js';

@@ -20,7 +20,7 @@ import { ballotOrder } from './refinement/history/history.js';
 import { batchService } from './refinement/service.js';
 import type { RsmTypes } from './refinement/types.js';
 import { type Configuration, defaultParameters, type Parameters, parameterTable } from './shared/configuration.js';
-import { type Awaited, type Membership, replicasMax, rsmCodec } from './shared/messages.js';
+import { type Awaited, type Membership, protocolVersion, replicasMax, rsmCodec, versionOf } from './shared/messages.js';
 
 /** What no single parameter shows. */
 const mistakesIn = (p: Parameters): readonly string[] => {
@@ -143,7 +143,16 @@ export const ironrsmNodes: NodeDefinition<RsmTypes> = {
     parameters: ({ executor }) => executor.machine.membership.limits,
   },
   fixed: ['constants'],
-  varying: ['app'],
+  varying: ['app', 'version'],
+  versions: {
+    current: protocolVersion,
+    // What version 2 adds to the state is absent until the switch, so there is nothing to migrate or revert.
+    earlier: { 1: {} },
+    switchover: {
+      message: (version) => ({ tag: 'upgrade', version }),
+      active: ({ executor }) => versionOf(executor.machine.membership),
+    },
+  },
   stepInvariants,
   service: batchService,
   health: replicaHealth,

@@ -9,6 +9,7 @@ import { holds, violated } from '../../src/spec/check.js';
 import type { EndPoint } from '../../src/spec/endpoint.js';
 import { O } from '../../src/spec/prelude.js';
 import type { SentSet, Service } from '../../src/spec/service.js';
+import { versionSource } from '../../src/spec/version-source.js';
 import { type Configuration, firstLimits, type Limits, limitNames, type Parameters } from './shared/configuration.js';
 import { type Message, type RsmMessage, sessionIdsMax, wireMax } from './shared/messages.js';
 
@@ -55,7 +56,7 @@ export interface RsmSpec {
   readonly highs: PersistentMap<number, number>;
   /** Ghost: every request ever executed, by `requestName`. */
   readonly executed: PersistentMap<string, Executed>;
-  /** Ghost: the application's states by number, a further one with each execution; the last is `version`. */
+  /** Ghost: the application's states by number, a further one with each execution or upgrade; the last is `version`. */
   readonly apps: PersistentMap<number, unknown>;
   readonly version: number;
   /** Ghost: by `readName`, the version when it was asked first. */
@@ -67,6 +68,8 @@ export type RsmStep =
   | { readonly tag: 'advance'; readonly time: number }
   /** An administrator sets other bounds: of those who are served nobody is told, and what is live stays. */
   | { readonly tag: 'limit'; readonly limits: Limits }
+  /** The cluster switches to a protocol version, which a built-in application may convert its state for. */
+  | { readonly tag: 'upgrade'; readonly version: number }
   /** `instead`: the session that gives room to this one; null where there is some. */
   | {
       readonly tag: 'open';
@@ -278,12 +281,19 @@ const askedFirst = (s: RsmSpec, step: RsmStep & { tag: 'ask' }): RsmSpec | undef
   return s.reads.has(name) ? undefined : { ...s, reads: s.reads.set(name, s.version) };
 };
 
+const upgraded = (s: RsmSpec, { version }: RsmStep & { tag: 'upgrade' }, c: Configuration): RsmSpec => {
+  const app = c.app.upgraded?.(s.app, version) ?? s.app;
+  return { ...s, app, version: s.version + 1, apps: s.apps.set(s.version + 1, app) };
+};
+
 const next = (s: RsmSpec, step: RsmStep, c: Configuration): RsmSpec | undefined => {
   switch (step.tag) {
     case 'advance':
       return step.time > s.time ? { ...s, time: step.time } : undefined;
     case 'limit':
       return { ...s, limits: step.limits };
+    case 'upgrade':
+      return upgraded(s, step, c);
     case 'open':
       return opened(s, step);
     case 'close':
@@ -427,6 +437,11 @@ export const rsmService = (c: Configuration): Service<RsmSpec, RsmStep, RsmMessa
   },
   asked: (step, sent) => {
     if (step.tag === 'forget' || step.tag === 'advance') return holds;
+    if (step.tag === 'upgrade') {
+      if (didSend(sent, versionSource, (m) => m.tag === 'upgrade' && m.version === step.version)) return holds;
+      const rule = 'the cluster switches only to a version that all members support';
+      return violated('EXECUTED_UNASKED', rule, { version: step.version });
+    }
     if (step.tag === 'limit') {
       const isOrder = (m: RsmMessage): boolean =>
         m.tag === 'change' && m.limits !== null && isSame(m.limits, step.limits);

@@ -73,7 +73,7 @@ describe('the codec', () => {
 
   it('has every kind of message, client kinds among them', () => {
     const tags = new Set(fc.sample(messages, 500).map((m) => m.tag));
-    expect(tags.size).toBe(15);
+    expect(tags.size).toBe(16);
     expect(clientKinds.filter((kind) => !tags.has(kind))).toEqual([]);
   });
 

@@ -28,10 +28,9 @@ describe.each(systemNames())('the protocol of %s', (name) => {
     const current = currentVersion(await system.definition());
     if (!existsSync(fileOf(name, current)) && process.env.RECORD_BEHAVIOR === '1')
       writeFileSync(fileOf(name, current), brotliCompressSync(JSON.stringify(await record(system, 16))));
-    expect(existsSync(fileOf(name, current)), `Run this test with RECORD_BEHAVIOR=1 to record version ${current}`).toBe(
-      true,
-    );
     for (let version = 1; version <= current; version++) {
+      const missing = `Run this test with RECORD_BEHAVIOR=1 to record version ${version}`;
+      expect(existsSync(fileOf(name, version)), missing).toBe(true);
       const recording = recordingOf(name, version);
       expect(unrecorded(recording), 'actions that were never recorded').toEqual([]);
       expect(await differenceFrom(system, recording), advice).toBeUndefined();

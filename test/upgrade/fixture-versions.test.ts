@@ -59,7 +59,7 @@ const formatsInFixtures = (): ReadonlySet<string> => {
 const describedFormats = (): readonly string[] => {
   const directory = new URL('./formats/', import.meta.url);
   return readdirSync(directory).map((file) => {
-    const version = /^version (\S+)/.exec(readFileSync(new URL(file, directory), 'utf8'))?.[1];
+    const version = /^version (\d+)/.exec(readFileSync(new URL(file, directory), 'utf8'))?.[1];
     return `${basename(file, '.txt')} ${version}`;
   });
 };

@@ -72,6 +72,10 @@ const raisedVersions = [ironrsmNodes, ironkvNodes].flatMap(({ protocol, versions
   versions === undefined ? [] : [`${protocol.name} ${versions.current}`],
 );
 
+/** A format that also changes with its system's protocol version, while its own number stays. */
+const withProtocol = (version: number, { versions }: { readonly versions?: { readonly current: number } }): string =>
+  `${version}, protocol ${versions?.current ?? 1}`;
+
 /** Every format that another build may meet. */
 export const formatsOfThisBuild = (): readonly Format[] => {
   const stored = formsOfFields(fileURLToPath(new URL('./stored.ts', import.meta.url)), 'Stored');
@@ -92,18 +96,21 @@ export const formatsOfThisBuild = (): readonly Format[] => {
       },
     },
     {
-      ...{ name: 'ironrsm-state', version: ironrsmNodes.versions?.current ?? 1 },
+      name: 'ironrsm-state',
+      version: withProtocol(ironrsmNodes.stateVersion ?? 1, ironrsmNodes),
       versionIn: 'versions.current, systems/ironrsm/nodes.ts',
       parts: { replica },
     },
     {
-      ...{ name: 'ironkv-state', version: ironkvNodes.versions?.current ?? 1 },
+      name: 'ironkv-state',
+      version: withProtocol(ironkvNodes.stateVersion ?? 1, ironkvNodes),
       versionIn: 'versions.current, systems/ironkv/refinement/nodes.ts',
       parts: { host },
     },
     {
-      ...{ name: 'kv-application', version: kv.version ?? '' },
-      versionIn: 'version, src/replication/shared/applications/kv.ts',
+      name: 'kv-application',
+      version: withProtocol(kv.version, ironrsmNodes),
+      versionIn: 'versions.current, systems/ironrsm/nodes.ts',
       parts: { command: formOf(kvCommand), reply: formOf(kvReply), state: keyValue },
     },
     {

@@ -29,6 +29,8 @@ export interface EnvironmentParts<M> {
 /** The stranger's habits. */
 export interface StrangerParts<M> {
   readonly messages: fc.Arbitrary<M>;
+  /** Messages that only the node's own runtime may send. */
+  readonly inputs?: readonly M[] | undefined;
   /** What one host sent to another lately, with the bytes of its message. */
   readonly overheard: readonly { readonly target: EndPoint; readonly bytes: Uint8Array }[];
   readonly hosts: readonly EndPoint[];
@@ -78,13 +80,22 @@ export class Environment<M> {
    * Someone who is no host and no client sends valid messages of every kind to hosts, and repeats in his own name what
    * they tell each other: drawn numbers are never those of the moment, so that only the latter shows who is believed.
    */
-  async openStranger({ messages, overheard, hosts, random, rate, onSend }: StrangerParts<M>): Promise<void> {
+  async openStranger({
+    messages,
+    inputs = [],
+    overheard,
+    hosts,
+    random,
+    rate,
+    onSend,
+  }: StrangerParts<M>): Promise<void> {
     const { time } = this.#parts;
     const transport = await this.#open(stranger);
     transport.onMessages(() => {
       while (transport.inbox.shift() !== undefined);
     });
     const sample = fc.sample(messages, { numRuns: strangerMessages, seed: random.int(0, 2 ** 31 - 1) });
+    for (const input of inputs) sample.push(...Array.from({ length: strangerMessages >> 3 }, () => input));
     const sendNext = (): void => {
       if (!onSend()) return;
       const heard = overheard.length > 0 && random.chance(0.5) ? random.pick(overheard) : undefined;

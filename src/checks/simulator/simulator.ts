@@ -501,6 +501,7 @@ class Run<T extends SystemTypes> {
     if (strengths.stranger === 0) return;
     await this.#environment.openStranger({
       messages: this.#system.strangers,
+      inputs: this.#versions?.inputs,
       overheard: this.#overheard,
       hosts: this.#cluster.hosts,
       random: this.#random.fork(),

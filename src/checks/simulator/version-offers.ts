@@ -67,6 +67,11 @@ export class VersionOffers<T extends HostTypes> {
     return this.#current > baseVersion ? [versionGoal(this.#current)] : [];
   }
 
+  /** What an unauthorized sender imitates. */
+  get inputs(): readonly T['message'][] {
+    return [this.#switchover.message(this.#current)];
+  }
+
   /** The goal that a step reaches, if any. */
   reached({ before, after }: Transition<T>): string | undefined {
     const { active } = this.#switchover;

@@ -80,4 +80,9 @@ export interface AppliedMany<A> {
 export interface AnyApplication extends Application<unknown> {
   /** Whether its answers may depend on the log's time. */
   readonly takesTime?: boolean;
+  /**
+   * Built-in applications only: the state once the cluster has switched to this protocol version. It must return a
+   * state of that version unchanged, because a restored cluster switches again.
+   */
+  upgraded?(state: unknown, protocolVersion: number): unknown;
 }

@@ -96,8 +96,10 @@ export const heldToContract = <A>(application: Application<A>): AnyApplication =
     settle(state, applied.state);
     return applied;
   };
+  // A module that spreads a built-in application may have another state than the one that this hook converts.
+  const { upgraded: _builtInOnly, ...fields } = application as AnyApplication;
   return {
-    ...(application as AnyApplication),
+    ...fields,
     takesTime: application.apply.length > 2,
     ...(application.applyMany && { applyMany }),
     apply: (state, request, timeMs) => {

@@ -6,7 +6,7 @@ import type { ActionRecord } from '../../../src/host/action-record.js';
 import type { KvMessage } from '../shared/messages.js';
 
 /** Each takes the packets of its name; `ignore` those of a kind that has no meaning for a host. */
-const takers = ['request', 'open', 'shard', 'takeBack', 'member', 'deliver', 'ack'] as const;
+const takers = ['request', 'open', 'shard', 'takeBack', 'member', 'deliver', 'ack', 'upgrade'] as const;
 
 /**
  * One action of a host, in the order in which it happened. Its witness: of `answerStatus` what the host says of itself

@@ -5,6 +5,7 @@
 import type { Host } from '../../../src/host/host.js';
 import type { EndPoint } from '../../../src/spec/endpoint.js';
 import { unreachable } from '../../../src/spec/prelude.js';
+import { versionSource } from '../../../src/spec/version-source.js';
 import { bytesOfKey, isRead, longestIn, type Outcome, textOfKey } from '../shared/commands.js';
 import type { Configuration } from '../shared/configuration.js';
 import type { Delegate } from '../shared/delegate.js';
@@ -58,6 +59,7 @@ export interface PastState extends KnownSessions {
   readonly held: Iterable<readonly [string, Delegate]>;
   readonly moves: readonly Move[];
   readonly shards: Iterable<readonly [EndPoint, ShardOrder]>;
+  readonly protocolVersion?: number;
 }
 
 /** The host of some keys. Others may look at its state, and must not change it. */
@@ -99,6 +101,7 @@ export class KvHost implements Host<KvMessage, KvAction> {
   readonly #loads: LoadSample;
   readonly #taken = new TakenPackets();
   #expiredAsked = 0;
+  #protocolVersion = 1;
 
   /** The host at `me` as it starts: one that the configuration does not name waits until it may join. */
   constructor(configuration: Configuration, me: EndPoint) {
@@ -148,6 +151,12 @@ export class KvHost implements Host<KvMessage, KvAction> {
     this.#mover.moves.push(...moves);
     for (const [administrator, order] of shards) this.#mover.shards.set(administrator, order);
     this.#sessions.resume(held);
+    this.#protocolVersion = held.protocolVersion ?? 1;
+  }
+
+  /** The protocol version whose semantics this host uses. */
+  get protocolVersion(): number {
+    return this.#protocolVersion;
   }
 
   /** All hosts that this one has heard of. */
@@ -229,9 +238,18 @@ export class KvHost implements Host<KvMessage, KvAction> {
       case 'member':
         this.#onMember(source, message);
         break;
+      case 'upgrade':
+        this.#onUpgrade(source, message);
+        break;
       default:
         this.#processOfHost(source, message);
     }
+  }
+
+  #onUpgrade(source: EndPoint, { version }: Message<'upgrade'>): void {
+    if (source !== versionSource || version <= this.#protocolVersion) return;
+    this.#protocolVersion = version;
+    this.#scope.touch('protocolVersion');
   }
 
   #processOfHost(source: EndPoint, message: KvMessage): void {

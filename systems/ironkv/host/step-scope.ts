@@ -8,7 +8,7 @@ import type { KvAction } from './action.js';
 export type KvIo = StepIo<KvMessage, KvAction>;
 
 /** The components that are compared as a whole. */
-export type WholeComponent = 'roster' | 'map' | 'horizons' | 'bounds' | 'counts' | 'moves';
+export type WholeComponent = 'roster' | 'map' | 'horizons' | 'bounds' | 'counts' | 'moves' | 'protocolVersion';
 
 /** The components that are compared by key. */
 export type TableComponent = 'table' | 'ends' | 'sessions' | 'peers' | 'peers.unacked' | 'held' | 'shards';

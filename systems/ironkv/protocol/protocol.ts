@@ -13,6 +13,7 @@ import { processMember } from './roster.js';
 import { expired } from './sessions.js';
 import { nothingObserved, processShard, processStatusRequest, processTakeBack } from './shards.js';
 import { type HostState, initHost } from './state.js';
+import { processUpgrade } from './upgrade.js';
 
 export * from './delegation-map.js';
 export { hasLeft } from './roster.js';
@@ -39,6 +40,7 @@ export const ironkvProtocol = protocolOf('ironkv', initHost, {
   answerStatus: choosing(nothingObserved).on('statusRequest', processStatusRequest),
   deliver: onAt('deliver', processDeliver),
   ack: on('ack', processAck),
+  upgrade: on('upgrade', processUpgrade),
   expire: when(expired),
   bury: choosing(perhapsOver).at(anytime, buried),
   introduce: choosing(peers).at(anytime, introduced),

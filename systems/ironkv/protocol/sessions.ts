@@ -24,7 +24,7 @@ export const stored = (
   const stamp = successor(s.counts.stamp);
   const entry: SessionEntry = { session, floor, next, records, stamp };
   // Field by field: a spread of so many costs several times as much, and each write makes one.
-  return {
+  const state: { -readonly [Name in keyof HostState]: HostState[Name] } = {
     constants: s.constants,
     index: s.index,
     roster: s.roster,
@@ -41,6 +41,8 @@ export const stored = (
     moves: s.moves,
     shards: s.shards,
   };
+  if (s.protocolVersion !== undefined) state.protocolVersion = s.protocolVersion;
+  return state;
 };
 
 /** The state with these horizons, without the sessions that are expired by them. */

@@ -97,7 +97,12 @@ export interface HostState {
   readonly held: PersistentMap<string, Delegate>;
   readonly moves: readonly Move[];
   readonly shards: PersistentMap<EndPoint, ShardEntry>;
+  /** The active protocol version. Absent at version 1, so that those states keep the form that older builds have. */
+  readonly protocolVersion?: number;
 }
+
+/** The protocol version whose semantics the host uses. */
+export const versionOf = ({ protocolVersion }: HostState): number => protocolVersion ?? 1;
 
 /** The place of body `seqno` of the stream to a peer. */
 export const unackedKey = (peer: number, seqno: number): string => `${peer}/${seqno}`;

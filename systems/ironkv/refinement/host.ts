@@ -11,7 +11,7 @@ import { table } from '../../../src/refinement/host/components.js';
 import type { Component, TableComponent } from '../../../src/refinement/host/host-refinement.js';
 import type { EndPoint } from '../../../src/spec/endpoint.js';
 import { KvHost } from '../host/host.js';
-import { type HostState, placeOf, unackedKey } from '../protocol/protocol.js';
+import { type HostState, placeOf, unackedKey, versionOf } from '../protocol/protocol.js';
 import type { Configuration } from '../shared/configuration.js';
 import { healthFrom } from './health.js';
 import { ironkvNodes, newcomersIn } from './nodes.js';
@@ -70,6 +70,7 @@ export const components: readonly Component<KvHost, HostState>[] = [
     host: ({ roster, index }) => ({ roster, index }),
     protocol: ({ roster, index }) => ({ roster, index }),
   },
+  { kind: 'whole', name: 'protocolVersion', host: (h) => h.protocolVersion, protocol: versionOf },
   { kind: 'whole', name: 'map', host: (h) => h.map.entries(), protocol: (s) => s.map },
   table(
     'sessions',
@@ -138,6 +139,9 @@ export const members: KnownMembers<KvHost> = {
   newcomers: ({ roster, founders }) => newcomersIn(roster, founders),
 };
 
+/** The protocol version whose semantics the host uses. */
+export const activeVersion = (host: KvHost): number => host.protocolVersion;
+
 /** Nodes that run the host code. */
 export const ironkvDefinition: SystemDefinition<KvTypes> = hostedBy(ironkvNodes, {
   createHost,
@@ -146,4 +150,5 @@ export const ironkvDefinition: SystemDefinition<KvTypes> = hostedBy(ironkvNodes,
   restore,
   members,
   health,
+  activeVersion,
 });

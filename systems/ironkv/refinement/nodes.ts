@@ -3,9 +3,9 @@ import { type ClusterDescription, foundersOf, type NodeDefinition } from '../../
 import type { StepInvariant } from '../../../src/refinement/host/host-refinement.js';
 import { holds, violated } from '../../../src/spec/check.js';
 import { E } from '../../../src/spec/prelude.js';
-import { type HostState, hasLeft, ironkvProtocol } from '../protocol/protocol.js';
+import { type HostState, hasLeft, ironkvProtocol, versionOf } from '../protocol/protocol.js';
 import { type Configuration, kvConfiguration } from '../shared/configuration.js';
-import { type HostEntry, kvCodec, type Roster } from '../shared/messages.js';
+import { type HostEntry, kvCodec, protocolVersion, type Roster } from '../shared/messages.js';
 import { hostHealth } from './health.js';
 import { requestService } from './service.js';
 import type { KvTypes } from './types.js';
@@ -76,7 +76,13 @@ export const ironkvNodes: NodeDefinition<KvTypes> = {
     newcomers: ({ roster, constants }) => newcomersIn(roster, constants.configuration.hosts.length),
   },
   fixed: ['constants'],
-  varying: [],
+  varying: ['protocolVersion'],
+  versions: {
+    current: protocolVersion,
+    // What version 2 adds to the state is absent until the switch, so there is nothing to migrate or revert.
+    earlier: { 1: {} },
+    switchover: { message: (version) => ({ tag: 'upgrade', version }), active: versionOf },
+  },
   stepInvariants,
   service: requestService,
   health: hostHealth,

@@ -1,6 +1,6 @@
 /** The messages of IronKV (README.md has the table), from one schema: codec, guard, equality and generator. */
 import { codecOf } from '../../../src/network/codec/message-codec.js';
-import { type Schema, schema } from '../../../src/network/codec/schema.js';
+import { type IronSchemable, type Schema, schema } from '../../../src/network/codec/schema.js';
 import type { EndPoint } from '../../../src/spec/endpoint.js';
 import { natMax } from '../../../src/spec/nat.js';
 import * as commands from './commands.js';
@@ -288,7 +288,8 @@ export type KvMessage =
       readonly counters: KvCounters;
     }
   | { readonly tag: 'deliver'; readonly seqno: number; readonly body: Body }
-  | { readonly tag: 'ack'; readonly seqno: number };
+  | { readonly tag: 'ack'; readonly seqno: number }
+  | { readonly tag: 'upgrade'; readonly version: number };
 
 /** One message of a kind. */
 export type Message<T extends KvMessage['tag']> = Extract<KvMessage, { tag: T }>;
@@ -422,8 +423,8 @@ const verdicts = [
   'TOO_MANY_MOVES',
 ] as const;
 
-/** The one description of every message. */
-export const kvSchema: Schema<KvMessage> = schema((S) => {
+/** The messages of protocol version 1, by kind. A kind is encoded by its index, so none may move. */
+const firstMessages = <S>(S: IronSchemable<S>, command: Schema<commands.Command>) => {
   const key = S.bytes(wireMax.keyBytes);
   const hi = S.nullable(key);
   const host = S.int(0, hostsMax - 1);
@@ -432,7 +433,7 @@ export const kvSchema: Schema<KvMessage> = schema((S) => {
   const seqno = S.int(0, countedMax);
   const change = S.literal('join', 'leave');
   const publicKey = S.text(wireMax.publicKey);
-  return S.sum('tag')({
+  return {
     request: S.struct({
       tag: S.literal('request'),
       session,
@@ -440,7 +441,7 @@ export const kvSchema: Schema<KvMessage> = schema((S) => {
       floor: S.nat,
       until: S.nat,
       ordered: S.boolean,
-      command: commands.commandSchema(S),
+      command: command(S),
     }),
     reply: S.struct({ tag: S.literal('reply'), session, seqno, time: S.nat, outcome: commands.outcomeSchema(S) }),
     refused: S.struct({ tag: S.literal('refused'), session, seqno, time: S.nat, reason: S.literal(...refusals) }),
@@ -481,8 +482,22 @@ export const kvSchema: Schema<KvMessage> = schema((S) => {
     }),
     deliver: S.struct({ tag: S.literal('deliver'), seqno, body: body(S) }),
     ack: S.struct({ tag: S.literal('ack'), seqno }),
-  });
-});
+  };
+};
+
+/** The messages of protocol version 1. */
+export const firstKvSchema: Schema<KvMessage> = schema((S) => S.sum('tag')(firstMessages(S, commands.commandSchema)));
+
+/** The protocol version of this build. */
+export const protocolVersion = 2;
+
+/** The one description of every message. */
+export const kvSchema: Schema<KvMessage> = schema((S) =>
+  S.sum('tag')({
+    ...firstMessages(S, commands.commandSchema),
+    upgrade: S.struct({ tag: S.literal('upgrade'), version: S.int(2, protocolVersion) }),
+  }),
+);
 
 /** Messages to bytes and back. */
 export const kvCodec = codecOf(kvSchema);

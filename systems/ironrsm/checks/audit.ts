@@ -8,7 +8,7 @@ import { ironrsmCluster } from '../refinement/cluster.js';
 import { ballotOrder, ballotText, type Fold, type RsmHistory, type Taken } from '../refinement/history/history.js';
 import { ironrsmDefinition } from '../refinement/host.js';
 import type { RsmTypes } from '../refinement/types.js';
-import { isOfMembers, parted, type Request, type RsmMessage } from '../shared/messages.js';
+import { isOfClient, parted, type Request, type RsmMessage } from '../shared/messages.js';
 import { type RsmSpec, readName, requestName } from '../spec.js';
 
 type RsmRetained = Retained<RsmTypes>;
@@ -86,7 +86,7 @@ const changeName = 'change';
 
 const nameOf = (r: Request): string => {
   if (r.tag === 'execute') return requestName(r.session, r.seqno);
-  if (isOfMembers(r)) return changeName;
+  if (!isOfClient(r)) return changeName;
   return r.tag === 'open' ? openName(r.client, r.token) : closeName(r.session);
 };
 
@@ -221,8 +221,8 @@ class Forgetting {
     const unheld = new Map<Packet<RsmMessage>, number>();
     keepFromOutside((packet) => {
       const { source, message } = packet;
-      // There are few, and the limits that they ordered come from them.
-      if (message.tag === 'change') return true;
+      // There are few, and the limits or the version that they ordered come from them.
+      if (message.tag === 'change' || message.tag === 'upgrade') return true;
       if (message.tag === 'read') return reads.has(readName(source, message));
       const name = nameIn(packet);
       if (name === undefined) return false;
@@ -242,7 +242,7 @@ export const ironrsmAudit = (): AuditedSystem<RsmTypes> => {
   return {
     definition: ironrsmDefinition,
     model: ironrsmCluster,
-    clientMessages: ['open', 'close', 'request', 'read', 'change', 'statusRequest'],
+    clientMessages: ['open', 'close', 'request', 'read', 'change', 'statusRequest', 'upgrade'],
     requestsIn: (step) => (step.tag === 'execute' ? parted(step.value).length : 0),
     forget: (retained) => forgetting.forget(retained),
   };

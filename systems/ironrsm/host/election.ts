@@ -8,7 +8,7 @@ import {
   type Ballot,
   ballotOrd,
   type ExecuteRequest,
-  isOfMembers,
+  isOfClient,
   type Message,
   type Request,
   seqnoAfter,
@@ -130,7 +130,7 @@ export class Election {
     const { seqno, proposer } = this.view;
     this.#scope.record({ action: 'handOver', witness: to });
     const clients = new Set<EndPoint>();
-    for (const request of this.held()) if (!isOfMembers(request)) clients.add(request.client);
+    for (const request of this.held()) if (isOfClient(request)) clients.add(request.client);
     this.#enterView({ seqno: to > proposer ? seqno : seqnoAfter(seqno), proposer: to }, []);
     for (const client of clients) this.#scope.send(client, { tag: 'redirect', view: this.view });
   }

@@ -84,6 +84,7 @@ export class Executor {
   owes(request: Request): boolean {
     if (request.tag === 'open') return !this.sessions.tokens.has(request.token);
     if (isOfMembers(request)) return request.configuration === this.members.current.configuration;
+    if (request.tag === 'upgrade') return request.version > this.members.version;
     // A session whose close is lost gives room once it is idle: no leader is suspected for it.
     if (request.tag === 'close') return false;
     const session = this.sessions.live.get(request.session);
@@ -212,10 +213,20 @@ export class Executor {
       if (request.tag === 'execute') this.#execute(request, answering);
       else if (request.tag === 'open') this.#open(request, answering);
       else if (request.tag === 'close') this.sessions.drop(request.session);
+      else if (request.tag === 'upgrade') this.#upgrade(request.version);
       else this.members.execute(request, this.opsComplete);
     }
     this.sessions.limits = this.members.current.limits;
     return requests;
+  }
+
+  #upgrade(version: number): void {
+    const { members } = this;
+    if (version <= members.version) return;
+    members.current = { ...members.current, version };
+    if (this.#application.upgraded === undefined) return;
+    this.app = this.#application.upgraded(this.app, version);
+    this.#scope.touch('executor.app');
   }
 
   #open(request: OpenRequest, answering: boolean): void {

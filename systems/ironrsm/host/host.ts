@@ -8,11 +8,12 @@ import type { EndPoint } from '../../../src/spec/endpoint.js';
 import { add } from '../../../src/spec/nat.js';
 import type { Packet } from '../../../src/spec/packet.js';
 import { unreachable } from '../../../src/spec/prelude.js';
+import { versionSource } from '../../../src/spec/version-source.js';
 import type { Configuration } from '../shared/configuration.js';
 import {
   configurationOf,
   firstBallotOf,
-  isOfMembers,
+  isOfClient,
   type Membership,
   type MembersRequest,
   type Message,
@@ -44,7 +45,7 @@ export { StateDiffers } from './comparison.js';
 type ReplicaMessage = Exclude<
   RsmMessage,
   | { tag: 'open' | 'opened' | 'noRoom' | 'close' | 'request' | 'reply' | 'refused' | 'ended' | 'redirect' }
-  | { tag: 'statusRequest' | 'status' | 'read' | 'answer' | 'change' }
+  | { tag: 'statusRequest' | 'status' | 'read' | 'answer' | 'change' | 'upgrade' }
 >;
 
 /** How replicas that lag catch up. */
@@ -233,6 +234,9 @@ export class ReplicaHost implements Host<RsmMessage, ReplicaAction> {
       case 'change':
         this.#change(this.members.orderOf(source, message));
         break;
+      case 'upgrade':
+        if (source === versionSource && this.executor.owes(message)) this.#hold({ ...message });
+        break;
       case 'opened':
       case 'noRoom':
       case 'reply':
@@ -384,7 +388,7 @@ export class ReplicaHost implements Host<RsmMessage, ReplicaAction> {
   #hold(request: Request): void {
     const { view } = this.election;
     const isMine = this.proposer.isMine();
-    if (!isOfMembers(request) && !isMine && view.proposer !== this.#cluster.myIndex) {
+    if (isOfClient(request) && !isMine && view.proposer !== this.#cluster.myIndex) {
       this.#scope.send(request.client, { tag: 'redirect', view });
     }
     // What others proposed is held no longer, and stays in the queue until its turn.

@@ -64,6 +64,11 @@ export class Members {
     this.expectNewcomer = awaited !== null || this.#joined.some((other) => outsiders.has(other) && !removed.has(other));
   }
 
+  /** The active protocol version. */
+  get version(): number {
+    return this.#current.version ?? 1;
+  }
+
   /** Whether this replica was one, in the life that it has, and is none any more. */
   get excludeMe(): boolean {
     return this.#current.former.some(({ address, life }) => address === this.#cluster.me && life === this.life);
@@ -100,7 +105,8 @@ export class Members {
     const { configuration } = this.#current;
     if (request.configuration !== configuration || configuration === configurationsMax) return;
     const after = this.#after(request);
-    if (after !== undefined) this.current = { configuration: configuration + 1, since: opn + 1, ...after };
+    if (after !== undefined)
+      this.current = { ...this.#current, configuration: configuration + 1, since: opn + 1, ...after };
   }
 
   #after(request: MembersRequest): Next | undefined {

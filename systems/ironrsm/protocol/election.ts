@@ -11,10 +11,12 @@ import {
   type Ballot,
   ballotOrd,
   configurationOf,
+  isOfClient,
   isOfMembers,
   type Message,
   type Request,
   seqnoAfter,
+  versionOf,
 } from '../shared/messages.js';
 import { isCurrent } from './configurations.js';
 import { isElectionFull } from './room.js';
@@ -48,6 +50,7 @@ const limitsText = (limits: Limits): string => limitNames.map((name) => String(l
 export const keyOf = (r: Request, window: number): RequestKey => {
   if (r.tag === 'execute') return slotOf(r.session, r.seqno, window);
   if (r.tag === 'replace') return `${r.configuration}/${r.member}/${r.life}`;
+  if (r.tag === 'upgrade') return `v${r.version}`;
   if (r.tag === 'change')
     return `${r.configuration}/${r.add?.address ?? ''}/${r.remove ?? ''}/${r.limits === null ? '' : limitsText(r.limits)}`;
   return r.tag === 'open' ? `${r.client}#${r.token}` : `${r.session}`;
@@ -104,6 +107,10 @@ const owed = (s: Replica, table: Requests): Requests => {
     for (const [key, r] of table) {
       if (isOfMembers(r)) {
         if (r.configuration !== membership.configuration) draft.delete(key);
+        continue;
+      }
+      if (r.tag === 'upgrade') {
+        if (r.version <= versionOf(membership)) draft.delete(key);
         continue;
       }
       if (r.tag !== 'execute') {
@@ -236,7 +243,7 @@ export const handedOver = (s: Replica, now: number, to: number): Effect | undefi
   const view = viewOf(s.election.view, to);
   const clients = new Set<EndPoint>();
   for (const table of [s.election.waiting, s.election.fresh])
-    for (const [, r] of table) if (!isOfMembers(r)) clients.add(r.client);
+    for (const [, r] of table) if (isOfClient(r)) clients.add(r.client);
   return {
     state: soonHeartbeat(s, inView(s.constants, s.election, view, [], now), now),
     sends: [...clients].map((client) => packetTo(s, client, { tag: 'redirect', view })),

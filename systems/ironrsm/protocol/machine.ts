@@ -24,6 +24,7 @@ import {
   type RsmMessage,
   requestDigest,
   sessionIdsMax,
+  versionOf,
   wireMax,
 } from '../shared/messages.js';
 import { changed, firstMembership } from './membership.js';
@@ -315,7 +316,11 @@ export const ran = (
         if (r.tag === 'open') run.open(r);
         else if (r.tag === 'close') run.close(r);
         else if (isOfMembers(r)) membership = changed(membership, r, opn);
-        else run.execute(r);
+        else if (r.tag === 'execute') run.execute(r);
+        else if (r.version > versionOf(membership)) {
+          membership = { ...membership, version: r.version };
+          run.app = c.app.upgraded?.(run.app, r.version) ?? run.app;
+        }
       }
     });
   });

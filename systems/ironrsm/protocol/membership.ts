@@ -59,5 +59,5 @@ export const changed = (m: Membership, r: MembersRequest, opn: number): Membersh
   const { configuration } = m;
   if (r.configuration !== configuration || configuration >= configurationsMax) return m;
   const members = r.tag === 'replace' ? replaced(m, r) : reordered(m, r);
-  return members === undefined ? m : { ...members, configuration: configuration + 1, since: opn + 1 };
+  return members === undefined ? m : { ...m, ...members, configuration: configuration + 1, since: opn + 1 };
 };

@@ -3,15 +3,17 @@ import { PersistentMap } from '../../../src/protocol/maps/persistent-map.js';
 import type { EndPoint } from '../../../src/spec/endpoint.js';
 import { add, successor } from '../../../src/spec/nat.js';
 import type { Packet } from '../../../src/spec/packet.js';
+import { versionSource } from '../../../src/spec/version-source.js';
 import {
   ballotOrd,
   batchCodec,
-  isOfMembers,
+  isOfClient,
   type MembersRequest,
   type Message,
   type Request,
   type RsmMessage,
   requestDigest,
+  versionOf,
 } from '../shared/messages.js';
 import { truncatedTo } from './acceptor.js';
 import { isMember } from './configurations.js';
@@ -61,7 +63,7 @@ const held = (s: Replica, r: Request): Effect => {
   const { view } = s.election;
   const elsewhere = !mine && view.proposer !== indexOf(s);
   const sends: readonly Packet<RsmMessage>[] =
-    elsewhere && !isOfMembers(r) ? [packetTo(s, r.client, { tag: 'redirect', view })] : [];
+    elsewhere && isOfClient(r) ? [packetTo(s, r.client, { tag: 'redirect', view })] : [];
   const key = keyOf(r, s.constants.configuration.parameters.sessionWindow);
   // Requests that were executed meanwhile, as somebody else's proposals, lie in the queue until their turn.
   if (heldOrFull(s, key, r) || (mine && isQueueFull(s, r))) return { state: s, sends };
@@ -102,6 +104,10 @@ export const processClose = (s: Replica, client: EndPoint, { session, token }: M
 /** Somebody asks for other members. `r`: what is to be executed for it, if anything is. */
 export const processMembers = (s: Replica, r: MembersRequest | undefined): Effect =>
   r === undefined ? nothing(s) : held(s, r);
+
+/** All members support `version`. Every replica holds the request, so whichever one leads next proposes it. */
+export const processUpgrade = (s: Replica, source: EndPoint, { version }: Message<'upgrade'>): Effect =>
+  source === versionSource && version > versionOf(membershipOf(s)) ? held(s, { tag: 'upgrade', version }) : nothing(s);
 
 export const process1b = (s: Replica, sender: number, m: Message<'1b'>): Effect => {
   const p = s.proposer;

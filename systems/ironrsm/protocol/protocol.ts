@@ -24,6 +24,7 @@ import {
   processMembers,
   processOpen,
   processRequest,
+  processUpgrade,
 } from './proposer.js';
 import {
   answered,
@@ -146,6 +147,7 @@ const process = (s: Replica, packet: Packet<RsmMessage>, now: number): Effect =>
   if (m.tag === 'read') return processRead(s, source, m);
   if (m.tag === 'statusRequest') return processStatusRequest(s, source, m.nonce);
   if (m.tag === 'change') return processMembers(s, changeRequest(s, source, m));
+  if (m.tag === 'upgrade') return processUpgrade(s, source, m);
   const sender = indexIn(s, source);
   if (sender >= 0) return processFromMember(s, sender, packet, now);
   // From a stranger, or of a kind that replicas do not take: consumed without effect.

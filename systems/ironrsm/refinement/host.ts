@@ -50,6 +50,9 @@ export const members: KnownMembers<ReplicaHost> = {
 /** A replica that is about to stop gives up its lead. */
 export const handOver = (host: ReplicaHost): boolean => host.handOver();
 
+/** The protocol version that the replica's log has reached. */
+export const activeVersion = (host: ReplicaHost): number => host.members.version;
+
 /** Replicas that run the host code. */
 export const ironrsmDefinition: SystemDefinition<RsmTypes> = hostedBy(ironrsmNodes, {
   createHost,
@@ -59,4 +62,5 @@ export const ironrsmDefinition: SystemDefinition<RsmTypes> = hostedBy(ironrsmNod
   members,
   health,
   handOver,
+  activeVersion,
 });

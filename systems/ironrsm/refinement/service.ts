@@ -17,7 +17,7 @@ import {
   type Batch,
   batchCodec,
   type ExecuteRequest,
-  isOfMembers,
+  isOfClient,
   type Message,
   type RsmMessage,
   rsmCodec,
@@ -59,7 +59,7 @@ const sessionIn = ({ sessions }: Machine, id: number, window: number, batch: Bat
 
 /** The service before the batch, with the sessions that it names alone. */
 const serviceBefore = (machine: Machine, init: RsmSpec, window: number, batch: Batch): RsmSpec => {
-  const ids = new Set(batch.requests.flatMap((r) => (r.tag === 'open' || isOfMembers(r) ? [] : [r.session])));
+  const ids = new Set(batch.requests.flatMap((r) => (r.tag === 'open' || !isOfClient(r) ? [] : [r.session])));
   const sessions = [...ids].flatMap((id): [number, SpecSession][] => {
     const session = sessionIn(machine, id, window, batch);
     return session === undefined ? [] : [[id, session]];
@@ -80,7 +80,8 @@ const served = (service: ReturnType<typeof rsmService>, before: RsmSpec, { stamp
   };
   next({ tag: 'advance', time: stamp });
   for (const r of requests) {
-    if (r.tag === 'open' || isOfMembers(r)) continue;
+    if (r.tag === 'upgrade') next(r);
+    if (r.tag === 'open' || !isOfClient(r)) continue;
     const token = s.sessions.get(r.session)?.token;
     if (token === undefined) continue;
     if (r.tag === 'close') next({ ...r, token });

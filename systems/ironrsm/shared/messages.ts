@@ -15,6 +15,7 @@ import {
   type Request,
   replicasMax,
   replyFields,
+  upgradeFields,
   wireMax,
 } from './requests.js';
 
@@ -155,7 +156,8 @@ export type RsmMessage =
   | { readonly tag: 'read'; readonly reader: number; readonly number: number; readonly value: Uint8Array }
   | { readonly tag: 'answer'; readonly reader: number; readonly number: number; readonly value: Uint8Array | null }
   | { readonly tag: 'confirm'; readonly ballot: Ballot; readonly round: number }
-  | { readonly tag: 'confirmed'; readonly ballot: Ballot; readonly round: number };
+  | { readonly tag: 'confirmed'; readonly ballot: Ballot; readonly round: number }
+  | { readonly tag: 'upgrade'; readonly version: number };
 
 /** One message of a kind. */
 export type Message<T extends RsmMessage['tag']> = Extract<RsmMessage, { tag: T }>;
@@ -184,8 +186,8 @@ const statusOf = <S>(S: IronSchemable<S>) => {
   });
 };
 
-/** The one description of every message. */
-export const rsmSchema = schema<RsmMessage>((S) => {
+/** The messages of protocol version 1, by kind. A kind is encoded by its index, so none may move. */
+const firstMessages = <S>(S: IronSchemable<S>) => {
   const ballot = ballotFields(S);
   const batch = S.bytes(wireMax.batchBytes);
   const { value } = replyFields(S);
@@ -193,7 +195,7 @@ export const rsmSchema = schema<RsmMessage>((S) => {
   const digest = S.bytes(digestBytes);
   const awaited = S.struct<Awaited>(awaitedFields(S));
   const votes = S.list<ReportedVote>(S.struct<ReportedVote>({ opn: S.nat, ballot, batch }), wireMax.votes);
-  return S.sum('tag')({
+  return {
     open: S.struct({ tag: S.literal('open'), token: S.nat, ordered: S.boolean, opener: S.text(openerMax) }),
     opened: S.struct({ tag: S.literal('opened'), token: S.nat, session: S.nat, time: S.nat }),
     noRoom: S.struct({ tag: S.literal('noRoom'), token: S.nat, time: S.nat }),
@@ -262,8 +264,16 @@ export const rsmSchema = schema<RsmMessage>((S) => {
     answer: S.struct({ tag: S.literal('answer'), reader: S.nat, number: S.nat, value: S.nullable(value) }),
     confirm: S.struct({ tag: S.literal('confirm'), ballot, round: S.nat }),
     confirmed: S.struct({ tag: S.literal('confirmed'), ballot, round: S.nat }),
-  });
-});
+  };
+};
+
+/** The messages of protocol version 1. */
+export const firstRsmSchema = schema<RsmMessage>((S) => S.sum('tag')(firstMessages(S)));
+
+/** The one description of every message. */
+export const rsmSchema = schema<RsmMessage>((S) =>
+  S.sum('tag')({ ...firstMessages(S), upgrade: S.struct(upgradeFields(S)) }),
+);
 
 /** Messages to bytes and back. */
 export const rsmCodec = codecOf(rsmSchema);

@@ -74,6 +74,12 @@ export interface ChangeRequest {
   readonly limits: Limits | null;
 }
 
+/** Switches all replicas to a protocol version, from this position in the batch on. */
+export interface UpgradeRequest {
+  readonly tag: 'upgrade';
+  readonly version: number;
+}
+
 /** What clients ask for. */
 export type ClientRequest = OpenRequest | ExecuteRequest | CloseRequest;
 
@@ -81,10 +87,14 @@ export type ClientRequest = OpenRequest | ExecuteRequest | CloseRequest;
 export type MembersRequest = ReplaceRequest | ChangeRequest;
 
 /** What a batch is made of. */
-export type Request = ClientRequest | MembersRequest;
+export type Request = ClientRequest | MembersRequest | UpgradeRequest;
 
 /** Whether a request is about who belongs to the cluster. No client asks for it. */
 export const isOfMembers = (r: Request): r is MembersRequest => r.tag === 'replace' || r.tag === 'change';
+
+/** Whether a client sent the request, and so waits for an answer. */
+export const isOfClient = (r: Request): r is ClientRequest =>
+  r.tag === 'execute' || r.tag === 'open' || r.tag === 'close';
 
 /** A replica that counts. */
 export interface Member extends Awaited {
@@ -112,7 +122,21 @@ export interface Membership {
   readonly former: readonly Former[];
   /** What bounds sessions. */
   readonly limits: Limits;
+  /** The active protocol version. Absent at version 1, so that those states keep the form that older builds have. */
+  readonly version?: number;
 }
+
+/** The protocol version of this build. */
+export const protocolVersion = 2;
+
+/** The protocol version under which the next request executes. */
+export const versionOf = ({ version }: Pick<Membership, 'version'>): number => version ?? 1;
+
+/** The fields of `upgrade`, as an input and in the log. */
+export const upgradeFields = <S>(S: IronSchemable<S>) => ({
+  tag: S.literal('upgrade'),
+  version: S.int(2, protocolVersion),
+});
 
 /** Replicas of one cluster: their indices are below. */
 export const replicasMax = 256;
@@ -203,6 +227,7 @@ export const requestsSchema: Schema<readonly Request[]> = schema((S) =>
         remove: S.nullable(S.endPoint),
         limits: S.nullable(limitsOf(S)),
       }),
+      upgrade: S.struct(upgradeFields(S)),
     }),
     wireMax.batchRequests,
   ),
@@ -328,8 +353,28 @@ export const sessionsSchema: Schema<SessionsRecord> = schema((S) =>
   }),
 );
 
-/** Sessions as bytes and back. */
-export const sessionsCodec = codecOf(sessionsSchema);
+const firstSessionsCodec = codecOf(sessionsSchema);
+
+/** No encoded record begins with this byte: MessagePack reserves it. */
+const versionMark = 0xc1;
+
+/** Sessions as bytes and back. From protocol version 2 on, `versionMark` and the version come first. */
+export const sessionsCodec: Codec<SessionsRecord> = {
+  encode: (record) => {
+    const { version, ...membership } = record.membership;
+    const bytes = firstSessionsCodec.encode({ ...record, membership });
+    return version === undefined ? bytes : new Uint8Array(Buffer.concat([Uint8Array.of(versionMark, version), bytes]));
+  },
+  decode: (bytes) => {
+    if (bytes[0] !== versionMark) return firstSessionsCodec.decode(bytes);
+    const version = bytes[1] ?? 0;
+    if (version < 2 || version > protocolVersion) return E.left(`unsupported protocol version ${version}`);
+    const record = firstSessionsCodec.decode(bytes.subarray(2));
+    return E.isLeft(record)
+      ? record
+      : E.right({ ...record.right, membership: { ...record.right.membership, version } });
+  },
+};
 
 /** Length of a digest of bytes. */
 export const digestBytes = 16;

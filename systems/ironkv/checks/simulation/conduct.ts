@@ -38,7 +38,7 @@ const counterOf = ({ before: s, after, step, sends }: Transition<KvTypes>): Coun
     const isRefused = answer?.tag === 'shardReply' && !['moving', 'done'].includes(answer.verdict);
     return isRefused && s.shards.get(source)?.seqno !== m.seqno ? 'shardsRefused' : undefined;
   }
-  if (['open', 'takeBack', 'member', 'statusRequest'].includes(m.tag)) return undefined;
+  if (['open', 'takeBack', 'member', 'statusRequest', 'upgrade'].includes(m.tag)) return undefined;
   // Who brings a new host in is no stranger to it.
   const sender = after.roster.hosts.findIndex(({ address }) => address === source);
   if (sender < 0) return 'strangers';

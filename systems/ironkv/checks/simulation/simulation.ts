@@ -15,10 +15,11 @@ import { drawNumber } from '../../../../src/checks/simulator/steering.js';
 import { crash, networks } from '../../../../src/protocol/network.js';
 import type { Transition } from '../../../../src/refinement/host/transition.js';
 import { endPoint } from '../../../../src/spec/endpoint.js';
+import { versionSource } from '../../../../src/spec/version-source.js';
 import type { HostState, Move } from '../../protocol/protocol.js';
 import { ironkvCluster, ironkvDefinition, type KvTypes } from '../../refinement/host.js';
 import type { Configuration } from '../../shared/configuration.js';
-import { clientKinds, kvSchema, textOfSession } from '../../shared/messages.js';
+import { clientKinds, firstKvSchema, textOfSession } from '../../shared/messages.js';
 import { isWrite } from '../../spec.js';
 import { SimulatedAdministrator } from './administrator.js';
 import { clientMachine, type MachineParts } from './client.js';
@@ -252,11 +253,13 @@ export const ironkvSimulation: SimulatedSystem<KvTypes> = {
   claims: { safeUnder: networks, liveUnder: networks.filter((network) => network !== crash) },
   withoutRight: ({ source, message: { tag } }, { hosts, administrators }) =>
     !hosts.includes(source) &&
+    source !== versionSource &&
     (['shard', 'takeBack', 'member'].includes(tag) ? !administrators.includes(source) : !clientKinds.includes(tag)),
   model: ironkvCluster,
   conduct: ironkvConduct,
   detours: ironkvDetours,
-  strangers: arbitraryOf(kvSchema),
+  // Another kind of message would change what every recorded seed draws.
+  strangers: arbitraryOf(firstKvSchema),
   goals,
   reached,
 };

@@ -21,7 +21,7 @@ import { ironrsmCluster } from '../../refinement/cluster.js';
 import { ironrsmDefinition } from '../../refinement/host.js';
 import type { RsmTypes } from '../../refinement/types.js';
 import type { Configuration, Parameters } from '../../shared/configuration.js';
-import { type RsmMessage, rsmSchema } from '../../shared/messages.js';
+import { firstRsmSchema, type RsmMessage } from '../../shared/messages.js';
 import { plainWith } from '../plain-constants.js';
 import { clientMachine, type MachineParts, type SessionHabits } from './client.js';
 import { ironrsmConduct } from './conduct.js';
@@ -115,9 +115,10 @@ const sessionsGuessed = 4;
 
 /**
  * A stranger names sessions of others, whose numbers are small, in requests that would be executed but for their
- * tokens. It guesses none of these: those of its requests are odd, and those of sessions even.
+ * tokens. It guesses none of these: those of its requests are odd, and those of sessions even. Only messages of
+ * version 1 are generated: another kind would change what every recorded seed draws.
  */
-const strangers = arbitraryOf(rsmSchema).map((m): RsmMessage => {
+const strangers = arbitraryOf(firstRsmSchema).map((m): RsmMessage => {
   if (m.tag === 'open') return { ...m, token: m.token - (m.token % 2) };
   if (m.tag !== 'request') return m;
   const floor = Math.min(m.floor, natMax - 1);

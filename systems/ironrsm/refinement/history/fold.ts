@@ -184,6 +184,14 @@ class Operation {
     this.#fold = { ...this.#fold, membership: { ...after, configuration: m.configuration + 1, since: opn + 1 } };
   }
 
+  upgrade(version: number): void {
+    const f = this.#fold;
+    if (version <= (f.membership.version ?? 1)) return;
+    const app = this.#c.app.upgraded?.(f.app, version) ?? f.app;
+    this.#fold = { ...f, app, membership: { ...f.membership, version } };
+    this.#took({ tag: 'upgrade', version });
+  }
+
   /** Behind all requests: other limits are for those that come after. */
   end(): void {
     const { limits } = this.#fold.membership;
@@ -349,6 +357,7 @@ export const folded = (
     if (r.tag === 'open') operation.open(r);
     else if (r.tag === 'close') operation.close(r);
     else if (r.tag === 'replace' || r.tag === 'change') operation.changeMembers(r, opn);
+    else if (r.tag === 'upgrade') operation.upgrade(r.version);
     else operation.execute(r);
   }
   operation.end();
