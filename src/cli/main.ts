@@ -96,9 +96,8 @@ export const runCommand = async (argv: readonly string[], planted = runPlanted):
 };
 
 /**
- * The executable file's whole work: runs the command in `argv` (without the program's name), after which the process
- * ends with its exit code. `systems` are further ones that its commands know: by name, the modules that export them, as
- * in `{ queue: new URL('./system.js', import.meta.url) }`.
+ * Runs the command in `argv` (without the program name), and exits the process with its exit code. `systems` adds named
+ * systems, each as the URL of the module that exports it: `{ queue: new URL('./system.js', import.meta.url) }`.
  */
 export const main = async (argv: readonly string[], systems: Readonly<Record<string, URL>> = {}): Promise<void> => {
   process.on('uncaughtException', internal);

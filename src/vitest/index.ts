@@ -50,21 +50,20 @@ const seedFromEnvironment = (): number | undefined => {
   if (text === undefined || text === '') return undefined;
   const seed = Number(text);
   if (!/^\d+$/.test(text) || !Number.isSafeInteger(seed))
-    throw new Error(`IRONKEEL_SEED is a whole number of at least 0, not "${text}"`);
+    throw new Error(`IRONKEEL_SEED must be a whole number of at least 0, not "${text}"`);
   return seed;
 };
 
-/** What the suite in a test file is asked for. */
+/** The options of `refinementSuite`. */
 export interface RefinementSuiteOptions extends Omit<SuiteOptions, 'saveRegressions'> {
-  /** Real time that one case may take. */
+  /** The wall-clock limit for one test; by default 120,000. */
   readonly timeoutMs?: number;
 }
 
 /**
- * Declares the suite of `system` in the test file that calls this, which must wait for it where `system` is what
- * `defineSystem` made. The environment goes before the options:
- * IRONKEEL_SEED is the first seed; with IRONKEEL_SAVE_REGRESSIONS=1 a run that fails is added to the file of
- * regressions.
+ * Declares the generic tests of `system` in the calling test file. Call it with `await`. Environment variables override
+ * the options: IRONKEEL_SEED sets the first seed, and IRONKEEL_SAVE_REGRESSIONS=1 adds each failing run to the
+ * regressions file.
  */
 export const refinementSuite = async <T extends SystemTypes>(
   system: SimulatedSystem<T> | { simulated(): Promise<SimulatedSystem<T>> },
@@ -91,7 +90,7 @@ export const counterexampleSuite = (
 ): void => {
   describe(`counterexamples of ${system.name}`, () => {
     for (const file of readdirSync(folder).filter((name) => name.endsWith('.json'))) {
-      it(`${file.slice(0, -'.json'.length)} is mended`, async () => {
+      it(`${file.slice(0, -'.json'.length)} is fixed`, async () => {
         const read = readCounterexample(readJsonFile(join(folder, file)));
         if (E.isLeft(read)) throw new Error(`${file} ${read.left}`);
         const replayed = await (await system.counterexamples()).replay(read.right);
@@ -110,7 +109,7 @@ export const scenarioSuite = (
   system: { readonly name: string; scenario(text: string): Promise<string> },
   folder: string,
 ): void => {
-  describe(`stories of ${system.name}`, () => {
+  describe(`scenarios of ${system.name}`, () => {
     for (const file of readdirSync(folder).filter((name) => name.endsWith('.txt'))) {
       const path = resolve(join(folder, file));
       it(file.slice(0, -'.txt'.length), async () => {

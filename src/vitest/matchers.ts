@@ -18,7 +18,7 @@ const words = ({ code, rule, evidence }: Violation): string => `${code}: ${rule}
 
 const matched = (check: E.Either<Violation, unknown>, what: string): Matched =>
   E.isRight(check)
-    ? { pass: true, message: () => `expected ${what} not to hold, and it does` }
+    ? { pass: true, message: () => `expected ${what} to fail, but it passed` }
     : { pass: false, message: () => words(check.left) };
 
 /** Packets by value, for a spec to look at. */
@@ -40,7 +40,8 @@ export const toBeJustifiedBy = <Spec, SpecStep, M>(
   service: Service<Spec, SpecStep, M>,
   state: Spec,
   sent: readonly Packet<M>[] = [],
-): Matched => matched(service.justifies(state, packet, setOf(sent)), `that ${service.name} justifies the packet`);
+): Matched =>
+  matched(service.justifies(state, packet, setOf(sent)), `the check that ${service.name} justifies the packet`);
 
 /**
  * `expect(host).toRefine(refinement, state)`: the host's state abstracts to the protocol's `state`, compared in full.
@@ -51,5 +52,5 @@ export const toRefine = <T extends HostTypes>(
   state: T['state'],
 ): Matched => {
   const check: Check = new ComponentComparison(refinement.components).full(host, state);
-  return matched(check, `that the host refines ${refinement.protocol.name}`);
+  return matched(check, `the check that the host refines ${refinement.protocol.name}`);
 };

@@ -29,12 +29,12 @@ export const ironkv = defineSystem({
   audit: async () => (await import('./checks/audit.js')).ironkvAudit(),
   explorations: () => ({
     ironkv: entry({
-      size: { what: 'writes of the session', min: 1, max: 3, default: 1 },
-      bound: { what: 'orders that are to be refused', min: 0, max: 4, default: 0 },
+      size: { what: 'writes by the session', min: 1, max: 3, default: 1 },
+      bound: { what: 'invalid admin commands', min: 0, max: 4, default: 0 },
       make: async (size, bound) => (await import('./checks/models/moves.js')).ironkvExploration(size, bound),
       hosts: hosts({
-        size: { what: 'writes of the session', min: 1, max: 3, default: 1 },
-        bound: { what: 'steps of a host', min: 1, max: 12, default: 7 },
+        size: { what: 'writes by the session', min: 1, max: 3, default: 1 },
+        bound: { what: 'steps per host', min: 1, max: 12, default: 7 },
         make: async (size, bound) => (await import('./checks/models/hosts.js')).ironkvHosts(size, bound),
       }),
       induction: {
@@ -44,14 +44,14 @@ export const ironkv = defineSystem({
       },
     }),
     'ironkv-sessions': entry({
-      size: { what: 'ordered requests of a session', min: 1, max: 3, default: 2 },
-      bound: { what: 'moves of a range', min: 0, max: 2, default: 1 },
-      operations: { what: 'sessions, of which the second writes once', min: 1, max: 2, default: 1 },
+      size: { what: 'ordered requests per session', min: 1, max: 3, default: 2 },
+      bound: { what: 'range moves', min: 0, max: 2, default: 1 },
+      operations: { what: 'sessions, the second of which writes once', min: 1, max: 2, default: 1 },
       make: async (size, bound, sessions) =>
         (await import('./checks/models/sessions.js')).ironkvSessions(size, bound, sessions),
     }),
     'ironkv-age': entry({
-      size: { what: 'milliseconds after which a client gives up', min: 1, max: 4, default: 2 },
+      size: { what: 'milliseconds until a client times out', min: 1, max: 4, default: 2 },
       bound: { what: 'milliseconds', min: 2, max: 8, default: 5 },
       make: async (size, bound) => (await import('./checks/models/age.js')).ageModel(size, bound),
     }),

@@ -42,7 +42,7 @@ export const ironrsm = defineSystem({
     problem: ({ application }) =>
       application === kv.name
         ? undefined
-        : `the application ${application} has no gateway: --resp is for the application kv`,
+        : `the application ${application} has no Redis gateway: --resp requires the application kv`,
   },
   members: async () => (await import('./client/office.js')).ironrsmOffice,
   snapshots: ironrsmSnapshots,
@@ -66,7 +66,7 @@ export const ironrsm = defineSystem({
         (await import('./checks/models/consensus/consensus.js')).boundedIronrsm({ acceptors, ballots, operations }),
       hosts: hosts({
         size: { what: 'replicas', min: 1, max: 3, default: 3 },
-        bound: { what: 'steps of a replica', min: 1, max: 30, default: 4 },
+        bound: { what: 'steps per replica', min: 1, max: 30, default: 4 },
         make: async (size, bound) => (await import('./checks/models/hosts.js')).ironrsmHosts(size, bound),
       }),
       induction: {
@@ -76,7 +76,7 @@ export const ironrsm = defineSystem({
       },
     }),
     age: entry({
-      size: { what: 'milliseconds after which a client gives up', min: 1, max: 4, default: 2 },
+      size: { what: 'milliseconds until a client times out', min: 1, max: 4, default: 2 },
       bound: { what: 'milliseconds', min: 2, max: 8, default: 5 },
       make: async (size, bound) => (await import('./checks/models/age.js')).ageModel(size, bound),
     }),
@@ -87,12 +87,12 @@ export const ironrsm = defineSystem({
     }),
     'acceptor-crashes': entry({
       size: { what: 'ballots', min: 1, max: 3, default: 2 },
-      bound: { what: 'steps that wait for a disk', min: 1, max: 3, default: 2 },
+      bound: { what: 'unsynced steps', min: 1, max: 3, default: 2 },
       make: async (size, bound) => (await import('./checks/models/crashes.js')).acceptorCrashes(size, bound),
     }),
     sessions: entry({
       size: { what: 'sessions', min: 1, max: 3, default: 2 },
-      bound: { what: 'seqnos of a session', min: 1, max: 5, default: 2 },
+      bound: { what: 'sequence numbers per session', min: 1, max: 5, default: 2 },
       make: async (size, bound) => (await import('./checks/models/sessions.js')).sessionsModel(size, bound),
     }),
   }),

@@ -45,7 +45,7 @@ export const lock = defineSystem({
     }),
     'lock-crashes': entry({
       size: { what: 'nodes on the ring', min: 2, max: 5, default: 3 },
-      bound: { what: 'steps that wait for a disk', min: 1, max: 4, default: 2 },
+      bound: { what: 'unsynced steps', min: 1, max: 4, default: 2 },
       make: async (size, bound) => (await import('./crashes.js')).lockCrashes(size, bound),
     }),
   }),

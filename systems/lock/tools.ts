@@ -38,7 +38,7 @@ export const service: ServiceTool = {
       lost: async () => {
         const before = holders.size;
         for (const endMs = monotonicNowMs() + serviceTimeoutMs; holders.size === before; await look()) {
-          if (monotonicNowMs() > endMs) throw new Error('the lock stands still');
+          if (monotonicNowMs() > endMs) throw new Error('the lock has stopped circulating');
         }
         return 0;
       },

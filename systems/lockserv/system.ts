@@ -29,7 +29,7 @@ export const lockServ = defineSystem({
   },
   // The explorer may deliver each packet again: it finds two holders.
   explorations: {
-    size: { what: 'nodes, the server included', min: 2, max: 5, default: 3 },
+    size: { what: 'nodes, including the server', min: 2, max: 5, default: 3 },
     model: (nodes) => ({ constants: { nodes, parameters: { holdMs: 0, restMs: 0 } }, properties: [noDeadlock()] }),
   },
 });

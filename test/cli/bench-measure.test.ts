@@ -27,5 +27,5 @@ it.runIf(existsSync('/proc/self/status'))('waits longer for a node that holds mo
 
 it('tells a node that was too slow to stop from one that ended before', async () => {
   await expect(measure({ gone: false, stopsAfterMs: Infinity })).rejects.toThrow('r1 did not stop cleanly within');
-  await expect(measure({ gone: true, stopsAfterMs: 0 })).rejects.toThrow('r1 ended by itself');
+  await expect(measure({ gone: true, stopsAfterMs: 0 })).rejects.toThrow('r1 exited unexpectedly');
 });

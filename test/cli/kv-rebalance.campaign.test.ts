@@ -30,6 +30,6 @@ describe('a cluster of IronKV under load', () => {
     await nodes[2]?.ended;
     const without = await rebalance(bench, config, '--periods', '1');
     expect(without).toMatchObject({ silent: ['c'], hosts: [{ id: 'a' }, { id: 'b' }] });
-    expect(without.stderr).toBe('ironkeel: planned without c: no answer.\n');
+    expect(without.stderr).toBe('ironkeel: the plan leaves out c, which did not answer.\n');
   });
 });

@@ -50,10 +50,10 @@ describe('the status of a cluster of IronKV', () => {
         { lo: 'm', hi: null, host: 'a' },
       ],
     });
-    expect(stderr).toMatch(/^ironkeel: no host that answers has the keys from d to m; silent, [^\n]*: b; [^\n]*\.\n$/);
+    expect(stderr).toMatch(/^ironkeel: no reachable host owns the keys from d to m\. They may [^\n]*: b\. [^\n]*\.\n$/);
     const shown = await bench.run('status', '--config', config);
     expect(shown.code).toBe(4);
-    expect(shown.stdout).toMatch(/served by nobody from +to\s+d +m\n/);
+    expect(shown.stdout).toMatch(/unavailable from +to\s+d +m\n/);
   });
 
   if (isCampaign)
@@ -87,7 +87,9 @@ describe('the status of a cluster of IronKV', () => {
     const { code, stderr, told } = await status(config);
     expect(code).toBe(1);
     expect(told).toMatchObject({ ok: false, contested: [{ lo: '', hi: null, hosts: ['a', 'b'] }], unserved: [] });
-    expect(stderr).toMatch(/^ironkeel: the keys from [^\n]* are claimed by two hosts, of a, b: stop them, [^\n]*\.\n$/);
+    expect(stderr).toMatch(
+      /^ironkeel: the keys from [^\n]* are each claimed by two hosts \(among a, b\)\. [^\n]*: stop them, [^\n]*\.\n$/,
+    );
     const shown = await bench.run('status', '--config', config);
     expect(shown.stdout).toMatch(/claimed twice from +to +by\s+[^\n]* a, b\n/);
   });
@@ -128,7 +130,7 @@ describe('the status of a cluster of IronKV', () => {
       unserved: [{ lo: 'd', hi: 'd2' }],
     });
     const shown = await bench.run('status', '--config', config);
-    expect(shown.stdout).toContain('b does not answer: what was handed over waits for it');
+    expect(shown.stdout).toContain('b does not answer: the keys sent to it are unavailable');
     const plan = await bench.run('rebalance', '--config', config, '--periods', '1');
     expect([plan.code, plan.stderr]).toEqual([4, expect.stringContaining('moved to b, which did not answer')]);
   });

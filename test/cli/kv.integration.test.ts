@@ -139,7 +139,7 @@ describe('a cluster of IronKV', () => {
     ] as const) {
       // Nobody would wait for so many periods.
       const { code, stderr } = await bench.run('rebalance', '--config', config, '--apply', '--periods', '1000');
-      expect([code, stderr]).toEqual([2, expect.stringContaining(`ironkeel: Nothing can be ordered: ${why}`)]);
+      expect([code, stderr]).toEqual([2, expect.stringContaining(`ironkeel: Cannot send admin commands: ${why}`)]);
     }
   });
 
@@ -148,7 +148,7 @@ describe('a cluster of IronKV', () => {
     const { code, stderr } = await bench.run('client', '--config', config, 'shard', '', '', 'a');
     expect([code, stderr]).toEqual([
       2,
-      expect.stringMatching(/^ironkeel: Nothing can be ordered: [^\n]*administrators[^\n]*\n$/),
+      expect.stringMatching(/^ironkeel: Cannot send admin commands: [^\n]*administrators[^\n]*\n$/),
     ]);
     const other = await bench.cluster(1);
     const refused = await bench.run('rebalance', '--config', other);

@@ -28,7 +28,7 @@ it('a host takes no pairs that are not what was sent, and `status` says so', asy
   expect([moved.code, moved.stderr]).toEqual([4, expect.stringContaining('the range was not moved within 2000 ms')]);
 
   const { code, stderr } = await bench.run('status', '--config', config, ...patient);
-  expect([code, stderr]).toEqual([4, expect.stringContaining('b has refused pieces of a move to it')]);
+  expect([code, stderr]).toEqual([4, expect.stringContaining('b has rejected pieces of a move')]);
 
   for (const node of nodes) node.child.kill('SIGTERM');
   for (const ended of await Promise.all(nodes.map((node) => node.ended))) expect(ended.code).toBe(0);

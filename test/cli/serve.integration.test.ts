@@ -121,7 +121,11 @@ describe('a node', () => {
 
   it.each([
     ['lock', 'system: lock\n', /^ironkeel: The gateway cannot start: lock has no gateway: /],
-    ['the counter', 'system: ironrsm\napplication: counter\n', /^ironkeel: .* application counter has no gateway: /],
+    [
+      'the counter',
+      'system: ironrsm\napplication: counter\n',
+      /^ironkeel: .* application counter has no Redis gateway: /,
+    ],
   ])('of %s, which has no gateway, is refused before it starts', async (_, system, sentence) => {
     const config = await bench.cluster(3, system);
     const journal = join(bench.folder, 'journal');
@@ -202,7 +206,10 @@ describe('a cluster of three nodes', () => {
     expect(await client('add', 'k', '--', '-1')).toBe('41');
     expect(await client('swap', 'k', '42')).toBe('41');
     const noNumber = await bench.run('client', '--config', config, 'add', 'k', '1.5');
-    expect(noNumber).toMatchObject({ code: 2, stderr: expect.stringMatching(/^ironkeel: "1\.5" is no integer from /) });
+    expect(noNumber).toMatchObject({
+      code: 2,
+      stderr: expect.stringMatching(/^ironkeel: "1\.5" is not an integer from /),
+    });
     expect(lastJson(await client('get', 'k', '--json'))).toMatchObject({ ok: true, operation: 'get', value: '42' });
 
     const large = await bench.run('client', '--config', config, 'set', 'k', 'x'.repeat(100_000));

@@ -331,7 +331,7 @@ describe('the gateway before IronRSM', () => {
   it('needs the application kv, and host code', () => {
     const counting = { application: 'counter' } as ClusterConfig;
     expect(ironrsm.gatewayProblem(counting, 'host')).toBe(
-      'the application counter has no gateway: --resp is for the application kv',
+      'the application counter has no Redis gateway: --resp requires the application kv',
     );
     expect(ironrsm.gatewayProblem({ ...counting, application: 'kv' }, 'host')).toBeUndefined();
     expect(ironrsm.gatewayProblem({ ...counting, application: 'kv' }, 'protocol')).toContain('host code');

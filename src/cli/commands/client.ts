@@ -82,7 +82,7 @@ export const registerClient = (program: Command): void => {
   program
     .command('client')
     .description(
-      'Send one request to a cluster. The operations depend on the system and its application. The built-in ones are: get KEY, set KEY VALUE, del KEY, cas KEY OLD NEW, incr KEY, add KEY NUMBER, append KEY VALUE, swap KEY VALUE, size, increment, shard LO HI HOST and status.',
+      'Send one request to a cluster. The operations depend on the system and its application. The built-in ones are: get KEY, set KEY VALUE, del KEY, cas KEY OLD NEW, incr KEY, add KEY NUMBER, append KEY VALUE, swap KEY VALUE, size, increment, request TEXT, shard LO HI HOST, take-back HOST and status.',
     )
     .requiredOption('--config <file>', 'cluster configuration file (YAML)')
     .option(...keyFlag)

@@ -128,7 +128,9 @@ const runPlants = async (system: string | undefined, flags: PlantsFlags, command
 export const registerPlants = (program: Command): void => {
   program
     .command('plants [system]')
-    .description('inject known bugs one at a time, and verify that the expected check catches each')
+    .description(
+      'Test the checks with injected bugs. Injects each known bug (a plant) in turn, and verifies that the expected check catches it.',
+    )
     .option('--only <id>', 'only this plant, or several separated by commas')
     .addOption(
       new Option('--changed', 'only plants that changed, or whose patched files did, since their seed was recorded'),

@@ -42,7 +42,7 @@ export const measured = async (
   const lost = reports.find((r) => r.exit.code !== 0 && r.exit.code !== 1);
   if (lost !== undefined) {
     const isLate = running.includes(lost.id) && lost.exit.signal === 'SIGKILL';
-    const what = isLate ? `did not stop cleanly within ${graceMs} ms` : 'ended by itself';
+    const what = isLate ? `did not stop cleanly within ${graceMs} ms` : 'exited unexpectedly';
     throw new Error(`the node ${lost.id} ${what}:\n${lost.lastWords}`);
   }
   return {

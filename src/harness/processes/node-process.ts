@@ -126,7 +126,7 @@ export class NodeProcess {
       child.on('message', (message) => this.#onMessage(message as NodeMessage, resolve));
       child.once('error', reject);
       void this.exited.then(({ code }) => {
-        reject(new Error(`the node ${this.id} ended with exit code ${code} before it was ready:\n${this.logTail()}`));
+        reject(new Error(`the node ${this.id} exited with code ${code} before it was ready:\n${this.logTail()}`));
       });
     });
     // Whoever waits for readiness hears of it; nobody else has to.

@@ -93,7 +93,7 @@ const execArgvOf = ({ execArgv = [], profileDir }: ProcessClusterOptions): reado
 const endAfterReady = async (node: NodeProcess): Promise<never> => {
   await node.ready;
   const { code } = await node.exited;
-  throw new Error(`the node ${node.id} ended with exit code ${code} before all were ready:\n${node.logTail()}`);
+  throw new Error(`the node ${node.id} exited with code ${code} before all nodes were ready:\n${node.logTail()}`);
 };
 
 /** The nodes' processes, and the file that describes them. */
@@ -224,7 +224,7 @@ export class ProcessCluster {
   /** Starts one of those that may join, or one that lost its folder; it is ready once the others count on it. */
   join(id: string): NodeProcess {
     const made = this.#made.find((options) => options.id === id);
-    if (made === undefined) throw new Error(`the cluster's file names no node ${id}`);
+    if (made === undefined) throw new Error(`the cluster configuration has no node ${id}`);
     if (made.dataDir !== undefined) rmSync(made.dataDir, { recursive: true, force: true });
     const node = new NodeProcess({ ...made, join: made.dataDir !== undefined });
     const before = this.#nodes.find((other) => other.id === id);

@@ -51,7 +51,7 @@ export const bytesOf = (text = '', hex = false): Uint8Array => {
   if (!hex) return Buffer.from(text, 'utf8');
   const digits = text.replace(/^0x/, '');
   if (!/^([0-9a-fA-F]{2})*$/.test(digits))
-    throw new UsageError(`"${text}" is not hexadecimal: two digits for each byte.`);
+    throw new UsageError(`"${text}" is not hexadecimal. Write two hex digits for each byte.`);
   return Buffer.from(digits, 'hex');
 };
 

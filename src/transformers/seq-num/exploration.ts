@@ -74,7 +74,7 @@ export const numberedExplorations = <T extends ActionTypes & SystemTypes>(
       `${name}-seqnum`,
       {
         size,
-        bound: { what: 'packets of one node to another', min: 1, max: 100, default: 4 },
+        bound: { what: 'packets per pair of nodes', min: 1, max: 100, default: 4 },
         ...(operations && { operations }),
         make: async (chosen: number, packetsMax: number, operationsMax: number) => {
           const model = modelsWithin(packetsMax)[name] as ExplorationEntry;

@@ -122,10 +122,10 @@ export const benchKvJudge = (): readonly KvJudgeRow[] => [10, 1000, 1_000_000].m
 /** IronKV's part of `ironkeel bench judge`. */
 export const judgeReport = (): ToolResult => {
   const rows = benchKvJudge();
-  const head = ['keys', 'µs a Set', 'p99', "host's µs a Set"];
+  const head = ['keys', 'µs/Set', 'p99', 'host µs/Set'];
   const cells = rows.map((r) => [r.keys, r.microsPerSet, r.microsPerSetP99, r.hostMicrosPerSet].map(String));
   return {
-    text: `The judge of a host of IronKV, steps of one Set of ${kvValueBytes} bytes:\n${table(head, cells)}`,
+    text: `Cost of checking an IronKV host, with one Set of ${kvValueBytes} bytes per step:\n${table(head, cells)}`,
     fields: { ironkv: { valueBytes: kvValueBytes, rows } },
   };
 };

@@ -37,7 +37,7 @@ export const store: StoreTool = {
 /** Opens an administrator of the cluster. Throws a `UsageError` if this machine has no administrator address. */
 export const openAdministrator = async (config: ClusterConfig): Promise<kv.Administrator> => {
   const administrator = await kv.Administrator.open(clientOptionsFor(config));
-  if (E.isLeft(administrator)) throw new UsageError(`Nothing can be ordered: ${administrator.left}.`);
+  if (E.isLeft(administrator)) throw new UsageError(`Cannot send admin commands: ${administrator.left}.`);
   return administrator.right;
 };
 
@@ -81,7 +81,7 @@ const takeBack = async ({ config, args: [host = ''] }: OperationContext): Promis
   const hosts = await administrator.takeBack(recipient);
   await administrator.close();
   if (hosts > 0) return { text: 'done', fields: { hosts } };
-  const message = `nothing was taken back: no host answered, or ${host} is none of theirs, or this end point none of their administrators`;
+  const message = `nothing was taken back: either no host answered, ${host} is not in their cluster, or this address is not one of their administrators`;
   return { exitCode: exitCodes.inconclusive, text: message, fields: { error: 'TIMEOUT', message } };
 };
 
@@ -89,9 +89,13 @@ const takeBack = async ({ config, args: [host = ''] }: OperationContext): Promis
 export const operations: ClientOperations = {
   shard: {
     args: ['LO', 'HI', 'HOST'],
-    hint: 'for the keys from LO up to HI; an empty HI ("") is beyond every key',
+    hint: 'which moves the keys from LO up to HI; an empty HI ("") means no upper bound',
     timeoutMs: 60_000,
     run: shard,
   },
-  'take-back': { args: ['HOST'], hint: 'for what others move to HOST and it has not acknowledged', run: takeBack },
+  'take-back': {
+    args: ['HOST'],
+    hint: 'which returns the keys that are being moved to HOST, and that it has not acknowledged, to their senders',
+    run: takeBack,
+  },
 };

@@ -60,7 +60,7 @@ export const demoMovedShard = async ({ seconds, journal, say, judge }: MovedShar
   const { administrators, replicas } = cluster;
   const options = { cluster: cluster.name, hosts: replicas, datagramBytesMax: 8192 };
   say(
-    `IronKV: ${hosts} hosts, and ${kvClients} clients that increment ${keysCount} keys. The first host has them all.`,
+    `IronKV: ${hosts} hosts, and ${kvClients} clients that increment ${keysCount} keys. The first host owns every key.`,
   );
   const load = new KvLoad();
   load.start(options);
@@ -68,7 +68,7 @@ export const demoMovedShard = async ({ seconds, journal, say, judge }: MovedShar
   const administrator = await kv.Administrator.open({ ...options, administrators });
   if (E.isLeft(administrator)) throw new Error(administrator.left);
   const recipient = replicas[1];
-  if (recipient === undefined) throw new Error('the demo has a second host');
+  if (recipient === undefined) throw new Error('the demo needs a second host');
   say(`${load.ledger.acknowledged} requests answered so far. Moving the upper half of the keys to the second host.`);
   load.gaps.restart();
   const startedAt = performance.now();
@@ -83,19 +83,18 @@ export const demoMovedShard = async ({ seconds, journal, say, judge }: MovedShar
   const statuses = await administrator.right.status();
   await administrator.right.close();
   const keysMoved = statuses[1]?.answer?.keys ?? 0;
-  say(`Moved ${keysMoved} keys in ${moveMs} ms; the longest time without an answer meanwhile was ${gapMs} ms.`);
+  say(`Moved ${keysMoved} keys in ${moveMs} ms. The longest time without a reply during the move was ${gapMs} ms.`);
   const { ledger } = load;
   const found = await readBackKv(options, ledger.keys(), load.history);
   const wrong = [...found].flatMap(([key, value]) => ledger.contradiction(key, value) ?? []);
   for (const { key, found: value, atLeast, atMost } of wrong) {
-    say(`WRONG: ${key} holds ${value}, and clients were told of ${atLeast} to ${atMost}.`);
+    say(`VIOLATION: ${key} is ${value}, but the replies to clients imply ${atLeast} to ${atMost}.`);
   }
   if (journal !== undefined) writeFileSync(join(journal, 'clients.history.json'), jsonHistory(load.history, 'table'));
   const history = judge(load.history, 'table');
   const reports = await cluster.stop();
   const failed = reports.filter(({ exit }) => exit.code !== exitCodes.ok);
-  for (const { id, exit, lastWords } of failed)
-    say(`WRONG: host ${id} ended with exit code ${exit.code}:\n${lastWords}`);
+  for (const { id, exit, lastWords } of failed) say(`FAILED: host ${id} exited with code ${exit.code}:\n${lastWords}`);
   const { steps, stepsChecked, violations } = totalsOf(reports.map((r) => r.stats));
   return {
     ...{ requestsAnswered: ledger.acknowledged, outcomesUnknown: ledger.unknown, keysMoved, moveMs, gapMs },

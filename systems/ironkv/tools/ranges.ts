@@ -90,8 +90,8 @@ export const shownKvRanges = ({ ranges, moves }: ShownRanges): string => {
   const first = table(['from', 'to', 'host', 'requests', 'keys', 'bytes', 'split', 'below split'], rows);
   if (moves.length === 0) return first;
   const under = moves.map(({ from, to, next, hi, recipientAnswers }) => {
-    const left = next === null ? ['all handed over', ''] : shownBounds(next, hi);
-    return [from, to, ...left, recipientAnswers ? '' : `${to} does not answer: what was handed over waits for it`];
+    const left = next === null ? ['all keys sent', ''] : shownBounds(next, hi);
+    return [from, to, ...left, recipientAnswers ? '' : `${to} does not answer: the keys sent to it are unavailable`];
   });
-  return `${first}\n${table(['moves from', 'to', 'still from key', 'to key', ''], under)}`;
+  return `${first}\n${table(['moving from', 'to', 'remaining from key', 'to key', ''], under)}`;
 };

@@ -14,9 +14,21 @@ import { clientOptionsFor } from './client-options.js';
 import { hostId, shownBounds, withHosts } from './ranges.js';
 
 const flags = {
-  periods: { type: 'integer', min: 1, max: 1000, default: 3, description: 'periods to watch' },
-  apply: { type: 'boolean', description: 'make the moves' },
-  timeout: { type: 'integer', min: 1, default: 60_000, placeholder: 'ms', description: 'how long one move may take' },
+  periods: {
+    type: 'integer',
+    min: 1,
+    max: 1000,
+    default: 3,
+    description: 'number of load periods (loadPeriodMs) to measure',
+  },
+  apply: { type: 'boolean', description: 'carry out the proposed moves' },
+  timeout: {
+    type: 'integer',
+    min: 1,
+    default: 60_000,
+    placeholder: 'ms',
+    description: 'how long to wait for each move',
+  },
 } as const;
 
 /** A host that is asked may be busy: that is why it is asked. */
@@ -44,7 +56,7 @@ const watch = async (file: ClusterConfig, periods: number): Promise<E.Either<str
     // The load that a host tells is that of the last full period.
     await sleep(periodMs);
     const statuses = await kv.askStatus(clientOptionsFor(config), answerTimeoutMs);
-    if (E.isLeft(statuses)) throw new UsageError(`No socket can be opened to ask from: ${statuses.left}.`);
+    if (E.isLeft(statuses)) throw new UsageError(`Cannot open a client socket: ${statuses.left}.`);
     config = withHosts(file, statuses.right);
     members = statuses.right.flatMap(({ standing }, host) => (standing === 'member' ? [host] : []));
     for (const host of kv.silentHosts(statuses.right)) silent.add(host);
@@ -92,7 +104,7 @@ const applied = async (
   let made = 0;
   for (const { lo, hi, to } of proposals) {
     const recipient = config.nodes[to]?.address;
-    if (recipient === undefined) throw new Error(`the plan names host ${to}, and there is none`);
+    if (recipient === undefined) throw new Error(`the plan names host ${to}, which does not exist`);
     const done = await administrator.shard({ lo, hi, recipient }, timeoutMs);
     if (E.isLeft(done)) return { applied: made, why: done.left.message };
     made++;
@@ -122,7 +134,7 @@ const planAndMove = async (
   const { config, ranges, answering } = watched.right;
   const silent = watched.right.silent.map((host) => hostId(config, host));
   // What others have to do can be shared among them all the same: whoever is silent neither gives nor gets anything.
-  if (silent.length > 0) warn(`planned without ${silent.join(', ')}: no answer.`);
+  if (silent.length > 0) warn(`the plan leaves out ${silent.join(', ')}, which did not answer.`);
   const hosts = loadsOf(config, ranges).filter((_, host) => answering.includes(host));
   const plan = kv.planMoves(ranges, answering);
   const proposals = plan.map(
@@ -133,9 +145,9 @@ const planAndMove = async (
   );
   const rows = hosts.map(({ id, ranges: count, requests, keys }) => [id, ...[count, requests, keys].map(String)]);
   print(table(['host', 'ranges', 'requests', 'keys'], rows));
-  print(proposals.length === 0 ? 'Nothing is worth moving.' : `\n${shownProposals(proposals)}`);
+  print(proposals.length === 0 ? 'No move would improve the balance enough.' : `\n${shownProposals(proposals)}`);
   const result = administrator === undefined ? { applied: 0 } : await applied(administrator, config, plan, timeout);
-  if (administrator !== undefined) print(`${result.applied} of ${plan.length} moves made.`);
+  if (administrator !== undefined) print(`Completed ${result.applied} of ${plan.length} moves.`);
   const fields = { hosts, silent, proposals, ...result };
   return result.why === undefined ? { fields } : { exitCode: exitCodes.inconclusive, text: result.why, fields };
 };

@@ -40,10 +40,10 @@ const listed = (ranges: readonly ShownKeys[]): string => {
 };
 
 const unservedProblem = (ranges: readonly ShownKeys[], silent: readonly string[]): string => {
-  const who = `no host that answers has ${listed(ranges)}`;
+  const who = `no reachable host owns ${listed(ranges)}`;
   return silent.length === 0
-    ? `${who}, and all answer, which no host that runs as it should brings about: keep their logs, and report it`
-    : `${who}; silent, and perhaps their owners: ${silent.join(', ')}; see whether they run: what a host had comes back only with its folder`;
+    ? `${who}, although every host answered. This indicates a bug: keep the logs of all hosts, and report it`
+    : `${who}. They may belong to the hosts that did not answer: ${silent.join(', ')}. Check that those are running. A host can recover its keys only from its own data directory`;
 };
 
 const problemsOf = (
@@ -56,7 +56,7 @@ const problemsOf = (
     ...(contested.length === 0
       ? []
       : [
-          `${listed(contested)} are claimed by two hosts, of ${claimants.join(', ')}: stop them, keep their logs, and report it; or they began apart from each other`,
+          `${listed(contested)} are each claimed by two hosts (among ${claimants.join(', ')}). Either the hosts were bootstrapped separately, or this is a bug: stop them, keep their logs, and report it`,
         ]),
     ...(unserved.length === 0 ? [] : [unservedProblem(unserved, silent)]),
   ];
@@ -68,7 +68,7 @@ const refusalProblems = (config: ClusterConfig, statuses: readonly kv.HostStatus
     .filter((host) => (statuses[host]?.answer?.counters.delegatesRefused ?? 0) > 0)
     .map(
       (host) =>
-        `${hostId(config, host)} has refused pieces of a move to it, which nobody serves until it takes them: where that goes on, hosts run different builds, or the memory of one is faulty`,
+        `${hostId(config, host)} has rejected pieces of a move, and their keys are unavailable until it accepts them. If this persists, check whether the hosts run different builds or one has faulty memory`,
     );
 
 const tableUnlessEmpty = (head: readonly string[], rows: readonly (readonly string[])[]): readonly string[] =>
@@ -76,7 +76,7 @@ const tableUnlessEmpty = (head: readonly string[], rows: readonly (readonly stri
 
 const look = async (config: ClusterConfig, timeoutMs: number): Promise<readonly kv.HostStatus[]> => {
   const statuses = await kv.askStatus(clientOptionsFor(config), timeoutMs);
-  if (E.isLeft(statuses)) throw new UsageError(`No socket can be opened to ask from: ${statuses.left}.`);
+  if (E.isLeft(statuses)) throw new UsageError(`Cannot open a client socket: ${statuses.left}.`);
   return statuses.right;
 };
 
@@ -104,7 +104,7 @@ export const kvStatus = async (file: ClusterConfig, timeoutMs: number): Promise<
   const tables = [
     shownKvRanges(shown),
     ...tableUnlessEmpty(
-      ['served by nobody from', 'to'],
+      ['unavailable from', 'to'],
       unserved.map(({ lo, hi }) => shownBounds(lo, hi)),
     ),
     ...tableUnlessEmpty(

@@ -258,12 +258,12 @@ export const benchJudge = (): readonly JudgeRow[] => judgeSizes.map((size) => me
 /** IronRSM's part of `ironkeel bench judge`. */
 export const judgeReport = (): ToolResult => {
   const rows = benchJudge();
-  const head = ['log', 'sessions', 'state MB', 'µs a step', 'µs a request', "host's µs a step"];
+  const head = ['log', 'sessions', 'state MB', 'µs/step', 'µs/request', 'host µs/step'];
   const cells = rows.map((r) =>
     [r.logLength, r.sessions, r.stateBytes / 1e6, r.microsPerStep, r.microsPerRequest, r.hostMicrosPerStep].map(String),
   );
   return {
-    text: `A leader's judge, steps of ${requestsPerStep} requests of ${valueBytes} bytes:\n${table(head, cells)}`,
+    text: `Cost of checking an IronRSM leader, with ${requestsPerStep} requests of ${valueBytes} bytes per step:\n${table(head, cells)}`,
     fields: { requestsPerStep, valueBytes, rows },
   };
 };

@@ -26,7 +26,7 @@ const integerOf = (word = ''): number => {
   const number = Number(word);
   // There is one zero on the wire.
   if (/^[+-]?[0-9]+$/.test(word) && Number.isSafeInteger(number)) return number === 0 ? 0 : number;
-  throw new UsageError(`"${word}" is no integer from ${Number.MIN_SAFE_INTEGER} to ${Number.MAX_SAFE_INTEGER}.`);
+  throw new UsageError(`"${word}" is not an integer from ${Number.MIN_SAFE_INTEGER} to ${Number.MAX_SAFE_INTEGER}.`);
 };
 
 const openClient = ({ config, socket }: ToolContext): Promise<E.Either<string, rsm.RsmClient>> =>

@@ -29,7 +29,7 @@ const bundleMax = defaultParameters.sessionWindow;
 /** Opens the clients and starts the load. Throws if a socket cannot be opened. */
 export const openClosedLoop = (options: LoadOptions): Promise<ClosedLoop<rsm.Asked, rsm.Outcome>> => {
   const { cluster, replicas, keys, clients, bundle, request, accept, onAnswered } = options;
-  if (bundle > bundleMax) throw new RangeError(`a session has at most ${bundleMax} requests outstanding`);
+  if (bundle > bundleMax) throw new RangeError(`a session can have at most ${bundleMax} requests in flight`);
   const isAccepted = (outcome: rsm.Outcome): boolean => outcome.tag === 'reply' && accept(outcome.value);
   return ClosedLoop.over<rsm.Asked, rsm.Outcome>({
     openPort: () => rsm.ClientPort.open({ cluster, replicas, keys, datagramBytesMax: 8192 }),

@@ -22,7 +22,7 @@ export const findLeaderAmong = async (cluster: string, replicas: () => readonly 
     if (leader !== undefined) return leader.address;
     await sleep(100);
   }
-  throw new Error('no node of the cluster leads');
+  throw new Error('the cluster has no leader');
 };
 
 /** The process of the leader, among those that are running. */
