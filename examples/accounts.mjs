@@ -3,7 +3,7 @@ import { PersistentMap } from 'ironkeel';
 
 const text = (words) => new TextEncoder().encode(words);
 
-/** "deposit NAME AMOUNT", "transfer FROM TO AMOUNT" or "balance NAME"; what makes no sense is told so, never thrown. */
+/** Executes "deposit NAME AMOUNT", "transfer FROM TO AMOUNT" or "balance NAME". Errors are replies, not exceptions. */
 const execute = (accounts, words) => {
   const [operation, ...rest] = words.split(' ');
   const amount = Number(rest.at(-1));

@@ -1,4 +1,4 @@
-# A lock that goes round between three nodes on this machine.
+# A lock that circulates among three nodes on this machine.
 cluster: ring
 system: lock
 nodes:

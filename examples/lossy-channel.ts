@@ -1,6 +1,6 @@
 /**
- * Senders that repeat their greeting until it is acked, over a network that loses packets. That all are heard in the
- * end needs strong fairness: a packet that is lost each time is never on its way for good.
+ * Senders retransmit a greeting over a lossy network until it is acknowledged. Eventual delivery needs strong fairness:
+ * if every copy is lost, delivery is enabled infinitely often, but never continuously.
  */
 import {
   type ActionModel,
@@ -24,7 +24,7 @@ interface Message {
 }
 
 interface Channel {
-  /** By sender: whether the receiver has its greeting, and whether it knows so. */
+  /** For each sender: whether the receiver has its greeting, and whether the sender has the acknowledgment. */
   readonly heard: Readonly<Record<string, boolean>>;
   readonly acked: Readonly<Record<string, boolean>>;
   readonly network: Multiset<Message>;
@@ -35,7 +35,7 @@ type Action = NetworkAction<Message> | { readonly tag: 'send'; readonly sender: 
 const next = (s: Channel, action: Action): Channel | undefined => {
   if (action.tag === 'send') {
     const { sender } = action;
-    // Its timeout is longer than any packet is on its way.
+    // The timeout is longer than any network delay, so a sender never retransmits while a packet is in flight.
     if (s.acked[sender] || s.network.multiset.some((message) => message.sender === sender)) return undefined;
     return { ...s, network: withItems(s.network, { kind: 'greeting', sender }) };
   }
@@ -49,7 +49,7 @@ const next = (s: Channel, action: Action): Channel | undefined => {
 const nobody = Object.fromEntries(senders.map((sender) => [sender, false]));
 const allAreAcked = ({ acked }: Channel): boolean => senders.every((sender) => acked[sender]);
 
-/** Write `'weak'` for `'strong'`, and see a packet lost for ever. */
+/** Change `'strong'` to `'weak'` to see a counterexample in which a packet is lost forever. */
 export const lossyChannel: ActionModel<Channel, Action> = {
   name: 'lossy channel',
   init: () => [{ heard: nobody, acked: nobody, network: multisetOf() }],
@@ -61,7 +61,9 @@ export const lossyChannel: ActionModel<Channel, Action> = {
   fair: ({ tag }) => (tag === 'deliver' ? 'strong' : tag === 'send'),
   canonical: symmetrySets(senders),
   properties: [
-    always('who is acked was heard', ({ heard, acked }) => senders.every((sender) => heard[sender] || !acked[sender])),
+    always('only received greetings are acked', ({ heard, acked }) =>
+      senders.every((sender) => heard[sender] || !acked[sender]),
+    ),
     sometimes('all are acked', allAreAcked),
     eventuallyAlways('in the end all are acked', allAreAcked),
   ],

@@ -1,20 +1,20 @@
 /**
- * Peterson's lock for two processes (1981) as a model, in a page: no network, only shared variables. Run as a test; try
- * to drop the turn, and see it fail.
+ * A model of Peterson's lock for two processes (1981), with shared variables and no network. Check it with
+ * `ironkeel explore`, then remove the update of `turn` to see it fail.
  */
 import { type ActionModel, always, leadsTo, noDeadlock, sometimes } from 'ironkeel/checks';
 
 type Process = 0 | 1;
 
 interface Peterson {
-  /** Where each process is. */
+  /** The program counter of each process. */
   readonly at: readonly ['idle' | 'wants' | 'waits' | 'critical', 'idle' | 'wants' | 'waits' | 'critical'];
   readonly flag: readonly [boolean, boolean];
-  /** Who goes first if both want to. */
+  /** The process that goes first if both want the lock. */
   readonly turn: Process;
 }
 
-/** An action is a value: two that differ in any field are two instances, each with weak fairness of its own. */
+/** An action is a value. Weak fairness applies separately to actions that differ in any field. */
 type Action = { readonly tag: 'ask' | 'yield' | 'enter' | 'leave'; readonly process: Process };
 
 const set = <T>(pair: readonly [T, T], i: Process, item: T): readonly [T, T] =>
@@ -28,7 +28,7 @@ const next = (s: Peterson, { tag, process: i }: Action): Peterson | undefined =>
     case 'yield':
       return s.at[i] === 'wants' ? { ...s, at: set(s.at, i, 'waits'), turn: other } : undefined;
     case 'enter':
-      // Either the other does not want to, or it yielded last.
+      // Either the other process does not want the lock, or it yielded last.
       return s.at[i] === 'waits' && (!s.flag[other] || s.turn === i)
         ? { ...s, at: set(s.at, i, 'critical') }
         : undefined;
@@ -41,13 +41,13 @@ const actions: readonly Action[] = ([0, 1] as const).flatMap((process) =>
   (['ask', 'yield', 'enter', 'leave'] as const).map((tag): Action => ({ tag, process })),
 );
 
-/** The model: where it starts, what may happen, where that leads, and what is stated of it. */
+/** The model: its initial states, actions, transition function and properties. */
 export const petersonsLock: ActionModel<Peterson, Action> = {
   name: "Peterson's lock",
   init: () => [{ at: ['idle', 'idle'], flag: [false, false], turn: 0 }],
   actions: () => actions,
   next,
-  // Nobody must want the lock; who wants it must go on.
+  // A process need not ask for the lock. Once it has asked, it must keep taking steps.
   fair: ({ tag }) => tag !== 'ask',
   properties: [
     always('at most one process is in its critical section', ({ at }) => at[0] !== 'critical' || at[1] !== 'critical'),

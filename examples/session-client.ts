@@ -1,7 +1,6 @@
 /**
- * A client of sessions in a page and a half, over what `src/client` supplies: a service that counts, each increment
- * executed at most once. It opens a session, keeps several requests outstanding, asks again, and gives up at their
- * deadlines.
+ * A session client built from `ironkeel/client`, for a counter that executes each increment at most once. It opens a
+ * session, keeps several requests in flight, retries them, and fails each at its deadline.
  */
 import {
   type ClientEffects,
@@ -20,8 +19,8 @@ import {
 } from 'ironkeel/client';
 
 /**
- * Clients send `open` and `increment`; the server answers. `token`: a secret of the session's client, without which the
- * server does nothing for the session. `floor`: every seqno below is settled, and its reply can be forgotten.
+ * Clients send `open` and `increment`, and the server sends the rest. `token` is the client's secret: the server
+ * ignores requests without it. Every seqno below `floor` is settled, so the server can discard those replies.
  */
 export type CountMessage =
   | { readonly tag: 'open'; readonly token: number }
@@ -37,16 +36,16 @@ export type CountMessage =
   | { readonly tag: 'count'; readonly session: number; readonly seqno: number; readonly count: number }
   | { readonly tag: 'expired'; readonly session: number };
 
-/** How an increment ends. */
+/** The outcome of an increment. */
 export type CountOutcome =
   | { readonly tag: 'count'; readonly count: number }
   | { readonly tag: 'failed'; readonly error: SessionFailure };
 
-/** What a client is made of. `window`: how many seqnos from its floor on the server accepts of a session. */
+/** The options of a client. `window` is the number of seqnos, starting at the floor, that the server accepts. */
 export interface CountClientOptions extends RetryOptions {
   readonly server: EndPoint;
   readonly window: number;
-  /** Such as `drawToken` of `src/client`. */
+  /** Generates a session token, as `drawToken` from `ironkeel/client` does. */
   readonly token: () => number;
 }
 
@@ -62,7 +61,7 @@ interface Pending extends Request<number>, Retry {
 
 const failed = (error: SessionFailure): CountOutcome => ({ tag: 'failed', error });
 
-/** A client and its session; what it is asked is how much to add. A `SessionPort` and the simulator can drive it. */
+/** A client with one session. A request is the amount to add. A `SessionPort` or the simulator drives it. */
 export class CountClient extends RequestCore<CountMessage, number, CountOutcome> {
   readonly #options: CountClientOptions;
   readonly #opener: SessionOpener<CountMessage & { tag: 'open' }, undefined>;
@@ -99,7 +98,7 @@ export class CountClient extends RequestCore<CountMessage, number, CountOutcome>
     return source === this.#options.server;
   }
 
-  /** Sends what the window has room for; asks for a session where there is none. */
+  /** Sends as many waiting requests as the window allows, or opens a session if there is none. */
   protected advance(nowMs: number): void {
     if (this.waiting.empty) return;
     const window = this.#window;
@@ -150,7 +149,7 @@ export class CountClient extends RequestCore<CountMessage, number, CountOutcome>
     return this.#leave(closedError(true));
   }
 
-  /** Gives the session up, and with `error` all that was sent in it. */
+  /** Abandons the session, and fails every request in flight with `error`. */
   #leave(error: SessionFailure): readonly Ended<CountOutcome>[] {
     const sent = this.#window?.all() ?? [];
     this.#window = undefined;

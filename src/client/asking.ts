@@ -9,16 +9,16 @@ import { type Ended, type Request, RequestCore } from './request-core.js';
 import type { Retry, RetryOptions } from './retry-clock.js';
 import type { ClientEffects } from './session-port.js';
 
-/** What a system's clients and servers say to each other. */
+/** The request and reply messages of a service without sessions. */
 export interface ClientWords<M, Asked, Answer> {
-  /** Whom to ask: one at a time, the next in turn where one does not answer. */
+  /** The nodes to send to. The client tries one at a time, and moves to the next if there is no reply. */
   readonly targets: readonly EndPoint[];
   /**
-   * The message that asks. It may arrive several times, also at several targets and after it was given up: a server
-   * that must not do twice what was asked tells by client and seqno.
+   * Builds the request message. It may arrive more than once, at several targets, or after the client has timed out. A
+   * server that must execute it only once deduplicates by client and `seqno`.
    */
   readonly request: (asked: Asked, seqno: number) => M;
-  /** The answer in a message of a target; `undefined` where it is none to that request. */
+  /** Extracts the answer from a target's message. Returns `undefined` if it is not the reply to this request. */
   readonly answer: (asked: Asked, seqno: number, message: M) => Answer | undefined;
 }
 

@@ -1,9 +1,9 @@
 /** What a host says that it did: ghost, for whoever judges it. */
 
 /**
- * An action of the host's protocol by its name, recorded when it is done. `index`: the packet that it consumed, counted
- * from 0 among those that the step received, or, with `toSelf`, delivered to itself. `witness`: what the protocol
- * leaves open and the host decided. What is wrong in it can only cause an alarm.
+ * A protocol action that the host has just taken, for the judge to replay. `index` is the packet that it consumed,
+ * counted from 0 among the packets that the step received or, with `toSelf`, delivered to itself. `witness` holds the
+ * choices that the protocol leaves to the host. A wrong record can cause a false alarm, but cannot hide a bug.
  */
 export interface ActionRecord<N extends string = string> {
   readonly action: N;

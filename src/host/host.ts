@@ -15,15 +15,16 @@ export class StopNode extends Error {}
  */
 export const afterOthers = -1;
 
-/** Imperative host code. `M` messages, `W` the ghost records of its actions. */
+/** The imperative code of a node. `M` is its message type, and `W` the type of its action records. */
 export interface Host<M, W> {
   /**
-   * One step: receive*; clock?; send*. Runs without `await`. Throwing stops the node, and nothing of the step leaves.
+   * Takes one step: receive packets, read the clock at most once, then send. It must not `await`. If it throws, the
+   * step is refused and none of its packets are sent.
    */
   next(io: StepIo<M, W>): void;
   /**
-   * The clock time in milliseconds at which the host wants a step even without packets; `Infinity` for never, or
-   * `afterOthers`. Asked at the end of each step, and throwing is as in `next`.
+   * The clock time in milliseconds at which the host needs a step even if no packet arrives: `Infinity` for never, or
+   * `afterOthers`. Called at the end of each step. An exception has the same effect as in `next`.
    */
   wakeAtMs(): number;
 }

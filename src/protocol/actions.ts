@@ -46,19 +46,19 @@ type Open<W> = [W] extends [undefined] ? unknown : { readonly witness: W };
 
 /** Ways to state an action whose witness is `W`; `undefined` for an action that leaves nothing open. */
 interface Builders<S, M extends Tagged, W> {
-  /** Consumes a packet of one of these kinds. */
+  /** An action that consumes a packet with one of these tags. */
   on<T extends M['tag']>(
     tags: T | Kinds<T>,
     act: (s: S, packet: PacketOf<M, T>, witness: W) => Next<S, M>,
   ): Action<S, M, W, Consuming<M, T> & Open<W>>;
-  /** Consumes a packet of one of these kinds at a time. */
+  /** An action that consumes a packet with one of these tags, and reads the clock. */
   onAt<T extends M['tag']>(
     tags: T | Kinds<T>,
     act: (s: S, packet: PacketOf<M, T>, nowMs: number, witness: W) => Next<S, M>,
   ): Action<S, M, W, Consuming<M, T> & Timed & Open<W>>;
-  /** What a host does by itself, whatever the time is. */
+  /** An action that needs neither a packet nor the clock. */
   when(act: (s: S, witness: W) => Next<S, M>): Action<S, M, W, Open<W>>;
-  /** What a host does by itself once the clock shows `dueMs`; `Infinity` for not at all. */
+  /** An action that is enabled once the clock reaches `dueMs`. `Infinity` means never. */
   at(dueMs: (s: S) => number, act: (s: S, nowMs: number, witness: W) => Next<S, M>): Action<S, M, W, Timed & Open<W>>;
 }
 
@@ -90,9 +90,12 @@ const nothingOpen = [undefined];
 /** The witnesses of an action that leaves nothing open. */
 const settled = (): readonly undefined[] => nothingOpen;
 
-/** Ways to state the actions of a protocol with states `S` and messages `M`. */
+/**
+ * Returns the functions that define the actions of a protocol with states `S` and messages `M`: `on`, `onAt`, `when`,
+ * `at` and `choosing`. An action returns the next state and the packets to send, or `undefined` if it is not enabled.
+ */
 export const actionsOf = <S, M extends Tagged>(): Builders<S, M, undefined> & {
-  /** For an action that leaves something open: `witnesses` are worth trying, the best one first. */
+  /** For an action that leaves a choice to the host. `witnesses` lists the choices worth trying, best first. */
   choosing<W>(witnesses: Action<S, M, W>['witnesses']): Builders<S, M, W>;
 } => ({ ...buildersFor<S, M, undefined>(settled), choosing: buildersFor });
 
@@ -249,9 +252,9 @@ type Table<S> = Readonly<Record<string, Action<S, Tagged>>>;
 type MessageIn<S, T extends Table<S>> = NonNullable<T[keyof T]['types']>['message'];
 
 /**
- * The protocol `name` whose hosts start in `init` and act by `table`, whose order is that in which a host that follows
- * the protocol tries its actions. Whoever runs it offers a packet to its target alone. A packet that no action may
- * consume now is consumed by `ignore`, which the table gets besides: throws where it has one already.
+ * Defines a protocol from a node's initial state and a table of named actions. A node that runs the protocol directly
+ * tries the actions in table order. A packet is delivered only to its target, so actions need not check that. If no
+ * action can consume a packet, the built-in action `ignore` does. Throws if the table has an action of that name.
  */
 export const protocolOf = <C, S, T extends Table<S>, M extends Tagged = MessageIn<S, T>>(
   name: string,

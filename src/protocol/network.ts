@@ -25,7 +25,7 @@ export interface NetworkSemantics {
   readonly duplicates: boolean;
   /** Hosts may not hear each other for a while, in one direction or both. To a protocol that is the same as drops. */
   readonly partitions: boolean;
-  /** A minority of the hosts may stop for good, or lose its memory, which is the same to the others. */
+  /** A minority of the nodes may stop permanently, or lose their state, which looks the same to the others. */
   readonly crashes: boolean;
 }
 
@@ -52,7 +52,7 @@ export const partition: NetworkSemantics = { ...busy, name: 'partition', partiti
 /** As busy; and a minority of the hosts crashes for good. */
 export const crash: NetworkSemantics = { ...busy, name: 'crash', crashes: true };
 
-/** All of them, the kindest first. */
+/** All network models, from the most reliable to the least. */
 export const networks: readonly NetworkSemantics[] = [ordered, async, repeating, flaky, busy, partition, crash];
 
 /** Of the packets in flight, oldest first, the indices of those that may be delivered next. */

@@ -21,10 +21,13 @@ export interface Violation {
 /** `Right` when the rule holds. */
 export type Check = E.Either<Violation, void>;
 
-/** The check that found nothing wrong. */
+/** The result of a check that passed. */
 export const holds: Check = E.right(undefined);
 
-/** A failed check: `code` as in docs/violations.md, `rule` in words. */
+/**
+ * The result of a check that failed. `code` is a stable identifier (docs/violations.md lists the built-in ones), `rule`
+ * states what should have held, and `evidence` has the values that show otherwise.
+ */
 export const violated = (
   code: string,
   rule: string,

@@ -6,6 +6,7 @@ import type { O } from './prelude.js';
 
 /** The packets ever sent, as far as a spec may look at them. */
 export interface SentSet<M> {
+  /** Whether an equal packet was ever sent. */
   readonly has: (packet: Packet<M>) => boolean;
   readonly packets: () => Iterable<Packet<M>>;
   /** Those of one source, in the order of first sending; not to be changed. */
@@ -13,19 +14,19 @@ export interface SentSet<M> {
 }
 
 /**
- * A service as a state machine: `S` its state, `Step` one atomic step with its witnesses, `M` the messages by which
- * clients see it. Specs stay short enough to be read and trusted.
+ * A spec: a single state machine that defines what clients may observe. `S` is its state, `Step` is one atomic step
+ * including any choices, and `M` is the message type. Nothing checks a spec, so keep it short enough to review.
  */
 export interface Service<S, Step, M> {
   readonly name: string;
   readonly init: S;
-  /** The state after `step`, or `none` where the service may not take it. */
+  /** The state after `step`, or `O.none` if the spec does not allow the step. */
   readonly next: (state: S, step: Step) => O.Option<S>;
   /**
-   * Correspondence, half one: `packet`, once sent, is justified by `state` and by what was `sent` before. Holds for
-   * packets that are not client-visible.
+   * Checks that a reply is allowed by `state` and by the packets `sent` earlier. Return `holds` for packets that
+   * clients never see.
    */
   readonly justifies: (state: S, packet: Packet<M>, sent: SentSet<M>) => Check;
-  /** Correspondence, half two: what `step` takes from clients was really sent. */
+  /** Checks that clients really sent the requests that `step` executes. */
   readonly asked: (step: Step, sent: SentSet<M>) => Check;
 }

@@ -7,7 +7,7 @@ import type { Codec } from '../network/codec/codec.js';
 import { E } from '../spec/prelude.js';
 import { type ClusterConfig, clientSocketFor } from './cluster-file/cluster-file.js';
 
-/** How requests, each with its name, look on the wire and to a model of linearizability. */
+/** How named requests map to messages, and to the operations of a linearizability model. */
 export interface ClientParts<M>
   extends ClientWords<M, string, Result>,
     Pick<AskingWords<M, string, Result>, 'model' | 'call'> {}

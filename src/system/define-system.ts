@@ -75,20 +75,21 @@ export type SimulationParts<T extends SystemTypes> = Pick<SimulatedSystem<T>, 'd
     readonly plain?: PlainConstants<T['constants']>;
   };
 
-/** What a system states. `T` are its types. */
+/** The argument of `defineSystem`. `T` holds the system's types, which are inferred. */
 export interface SystemParts<T extends ActionTypes & SystemTypes>
   extends Omit<NodeDefinition<T>, 'codec'>,
     Partial<Omit<SystemShape, 'name' | 'parameters'>>,
     Pick<SystemShape, 'parameters'> {
+  /** The schema of all messages, from `schema`. */
   readonly schema: Schema<T['message']>;
   /**
    * For a system whose protocol has changed since wire version 2: loads the decoder of its messages at that time. Its
    * journals and node traces of version 1 are then listed with that decoder, and are not judged.
    */
   readonly wire2?: StoredMessages['wire2'];
-  /** Loads the host code; absent while it is not written: the protocol then runs by itself. */
+  /** Loads the module that exports `createHost` and `components`. Without it, nodes run the protocol directly. */
   readonly host?: () => Promise<Hosted<T>>;
-  /** What is stated over a whole cluster. */
+  /** The cluster-wide invariants, and the mapping from the protocol to the spec. */
   readonly cluster: (constants: T['constants']) => ModelOf<T>;
   readonly status?: StatusWords<T['message']>;
   readonly gateway?: GatewayParts<T>;
@@ -98,19 +99,26 @@ export interface SystemParts<T extends ActionTypes & SystemTypes>
   readonly members?: () => Promise<MemberOffice>;
   /** Loads what the system adds to the command line. A node never loads it. */
   readonly tools?: () => Promise<SystemTools>;
-  /** What clients ask, each by its name, where there are no sessions. */
+  /** The names of the requests that clients without a session can send, as in `ironkeel client NAME`. */
   readonly asks?: readonly string[];
+  /** How clients turn each of `asks` into a message, and how they recognize the reply. */
   readonly clients?: (constants: T['constants']) => ClientParts<T['message']>;
   /** What a client of a story sends who says `words`, where it is none of `asks`; `undefined` for no such words. */
   readonly said?: (words: string) => T['message'] | undefined;
-  /** `application`: the module that the cluster replicates, for systems that take one (`applicationFiles`). */
+  /**
+   * The clusters that the simulator generates. A function loads a full simulation; its `application` is the module that
+   * the cluster replicates, for systems that set `applicationFiles`.
+   */
   readonly simulation: ShortSimulation<T> | ((application?: string) => Promise<SimulationParts<T>>);
   /** Options of its simulation that `ironkeel simulate --option` can set. */
   readonly simulationOptions?: SimulationOptions;
   /** How a counterexample's file holds the constants; without it, runs are kept whole. */
   readonly plain?: PlainConstants<T['constants']>;
   readonly audit?: () => Promise<Omit<AuditedSystem<T>, 'definition' | 'model'>>;
-  /** Models for the explorer, by name: that of the system's own name first. */
+  /**
+   * The bounded models for the model checker. A function returns several by name, starting with the one that has the
+   * system's name.
+   */
   readonly explorations?: ShortExploration<T> | ((models: Models<T>) => Readonly<Record<string, ExplorationEntry>>);
 }
 
@@ -386,7 +394,10 @@ class DefinedSystem<T extends ActionTypes & SystemTypes> implements TypedSystem<
 export const systemOf = <T extends ActionTypes & SystemTypes>(parts: SystemParts<T>): TypedSystem<T> =>
   new DefinedSystem(parts);
 
-/** Makes a system of what it states. */
+/**
+ * Combines a protocol, its spec and optionally a host into one system. The command line and the test suites take the
+ * result. Throws a `ModuleFault` if a required part is missing.
+ */
 export const defineSystem = <C, H, S, M extends Tagged, Step extends Tagged, G, Spec, SpecStep>(
   parts: SystemParts<Bundle<C, H, S, M, Step, G, Spec, SpecStep>>,
 ): TypedSystem<Bundle<C, H, S, M, Step, G, Spec, SpecStep>> => new DefinedSystem(parts);

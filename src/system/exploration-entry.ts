@@ -1,7 +1,7 @@
 /** Models as the command line takes them: by name, with a few whole numbers. */
 import type { ActionValue, InductionResult, StateModel } from '../checks/explorer/index.js';
 
-/** A whole number that a model takes, and what it means. */
+/** An integer setting of a model. `what` completes the phrase "the number of ..." in help and errors. */
 export interface ModelNumber {
   readonly what: string;
   readonly min: number;

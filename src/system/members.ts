@@ -4,7 +4,10 @@ import type { ClusterDescription } from '../refinement/definition.js';
 import { defaultsIn, type Members, memberMistakes, type ParameterTable, parameterMistakes } from '../spec/constants.js';
 import { E } from '../spec/prelude.js';
 
-/** Parts of a system (`defineSystem`) of `least` to `most` nodes. */
+/**
+ * The `parameters`, `constants` and `plain` parts of a system whose clusters have `least` to `most` nodes. Spread the
+ * result into the argument of `defineSystem`. The constants hold the node addresses and the parameter values.
+ */
 export const membersOf = <T extends ParameterTable>(parameters: T, [least, most]: readonly [number, number]) => {
   const constants = (cluster: ClusterDescription): E.Either<readonly string[], Members<T>> => {
     const nodes = cluster.nodes.map(({ address }) => address);

@@ -17,14 +17,20 @@ type Protocol<T extends SystemTypes> = ProtocolModelParts<
   T['specStep']
 >;
 
-/** What is to be said of clusters of `nodes`. Each client asks once for each thing that clients may ask. */
+/**
+ * The short form of a model for the model checker. By default, each of the system's `asks` is sent once, by a client of
+ * its own.
+ */
 export interface ShortExploration<T extends SystemTypes> {
-  /** How many nodes there are. */
+  /** The range and default of `--size`, the number of nodes. */
   readonly size: ModelNumber;
+  /** The model of a cluster of `nodes`. `clientPackets` replaces the default requests. */
   readonly model: (nodes: readonly EndPoint[]) => Partial<
     Pick<Protocol<T>, 'within' | 'properties' | 'showHost' | 'copyHistory' | 'clientPackets'>
   > & {
-    /** Where time only guards, all periods are 0: whatever would be due at some time may then happen at any time. */
+    /**
+     * If time only guards actions, set all periods to 0. An action that would become due may then happen at any moment.
+     */
     readonly constants: T['constants'];
   };
 }
@@ -66,7 +72,7 @@ export const shortExploration = <T extends SystemTypes>(
       ...(hosted && {
         hosts: hosts({
           size,
-          bound: { what: 'steps of a host', min: 1, max: 100, default: stepsMaxDefault },
+          bound: { what: 'steps per host', min: 1, max: 100, default: stepsMaxDefault },
           make: (count, stepsMax) => {
             const { name, constants, hosts: nodes, clientPackets } = partsOf(count);
             const bounds = { receiveMax: 2, stepsMax, properties: [] };

@@ -11,16 +11,17 @@ import type { SystemTypes } from '../refinement/system-types.js';
 import { E } from '../spec/prelude.js';
 import type { ClientParts } from './asked-system.js';
 
-/** A simulation in few words: the rest follows from the system's clients. */
+/** The short form of a simulation. The simulated clients are derived from the system's `clients` and `asks`. */
 export interface ShortSimulation<T extends SystemTypes> {
-  /** From how few to how many nodes. */
+  /** The smallest and the largest cluster size. */
   readonly nodes: readonly [number, number];
-  /** `options` holds the values of the system's `simulationOptions` that the run sets. */
+  /** Generates the parameters of one run. `options` holds the `simulationOptions` that the run sets. */
   readonly parameters: (random: Random, options?: SystemOptions) => Readonly<Record<string, number>>;
-  /** Under every network, unless told otherwise. */
+  /** The networks under which the system claims to be safe; by default all. */
   readonly safeUnder?: readonly NetworkSemantics[];
+  /** The networks under which the system claims to make progress once the faults heal. */
   readonly liveUnder: readonly NetworkSemantics[];
-  /** What is demanded after a heal, besides that every client is answered once more. */
+  /** What must happen after the faults heal, in addition to one more reply for every client. */
   readonly progress?: (constants: T['constants'], healed: Healed<T['state']>) => Progress;
 }
 

@@ -1,4 +1,4 @@
-# Three nodes on this machine. README.md says how to start them.
+# Three nodes on this machine. Start each with "ironkeel serve".
 cluster: NAME
 system: ./system.ts
 nodes:

@@ -1,13 +1,13 @@
 /**
- * A node as a machine runs it: ordinary code over native values, written from README.md alone. It never imports the
- * protocol, which judges each of its steps before anything leaves.
+ * The host: the imperative code that runs on a node. It is written from README.md and never imports the protocol.
+ * Ironkeel checks each of its steps against the protocol before the step's packets are sent.
  */
 import type { ActionRecord, EndPoint, Host, Packet, StepIo } from 'ironkeel/host';
 import type { TicketMessage } from './messages.js';
 
 type Io = StepIo<TicketMessage, ActionRecord>;
 
-/** Packets that a node takes in one step, at most. */
+/** The maximum number of packets that one step handles. */
 const receiveMax = 64;
 
 export class TicketHost implements Host<TicketMessage, ActionRecord> {
@@ -31,12 +31,12 @@ export class TicketHost implements Host<TicketMessage, ActionRecord> {
   next(io: Io): void {
     for (const [index, packet] of io.receiveAll(receiveMax).entries()) {
       const action = this.#isFirst ? this.#asFirst(io, packet) : this.#asOther(io, packet);
-      // For the judge: which action of README.md this was, and on which packet.
+      // Report which protocol action handled this packet, so that the judge can replay it.
       io.record({ action, index });
     }
   }
 
-  /** It does nothing without a packet. */
+  /** This host has no timers, so it runs only when a packet arrives. */
   wakeAtMs(): number {
     return Number.POSITIVE_INFINITY;
   }

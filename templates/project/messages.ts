@@ -1,4 +1,4 @@
-/** What clients and nodes say to each other (README.md has the table). Codec, checks and generators come from it. */
+/** The messages of clients and nodes. The codec, input validation and test data are derived from this schema. */
 import { schema, type TypeOf } from 'ironkeel/host';
 
 export const ticketSchema = schema((S) =>

@@ -1,4 +1,4 @@
-/** Bugs that one could make, each with the check that must report it: `npx ironkeel plants ./system.ts`. */
+/** Injected bugs, each with the check that must catch it. Run them with `npx ironkeel plants ./system.ts`. */
 import type { Plant } from 'ironkeel/checks';
 
 const hunt = { runs: 20, steps: 500 };
@@ -21,7 +21,7 @@ export const plants: readonly Plant[] = [
   },
   {
     id: 'both',
-    title: 'nodes other than the first do not keep what they are told',
+    title: 'only the first node updates its highest ticket',
     seenIn: 'README.md, "A bug in both"',
     planted: 'protocol and host',
     checks: ['INV'],

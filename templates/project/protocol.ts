@@ -1,13 +1,13 @@
-/** The protocol of one node (README.md, "Actions"): pure functions from a state and a packet to what follows. */
+/** The protocol of one node. Each action is a pure function from a state and a packet to a new state and packets. */
 import { actionsOf, type EndPoint, type Packet, PersistentMap, protocolOf } from 'ironkeel/protocol';
 import type { TicketMessage } from './messages.js';
 
-/** Who takes part, in the order of the ring. */
+/** The nodes of the cluster, in ring order. */
 export interface Ring {
   readonly nodes: readonly EndPoint[];
 }
 
-/** The last ticket of a client, and the request that it answers. */
+/** A client's latest ticket, and the sequence number of the request that received it. */
 export interface Given {
   readonly number: number;
   readonly seqno: number;
@@ -18,19 +18,19 @@ export interface Node {
   readonly nodes: readonly EndPoint[];
   /** The highest ticket that this node knows of. */
   readonly highest: number;
-  /** On the first node, by client. */
+  /** The latest ticket of each client. Only the first node fills this in. */
   readonly given: PersistentMap<EndPoint, Given>;
 }
 
 const isFirst = (s: Node): boolean => s.me === s.nodes[0];
 
-const neighbour = (s: Node, by: number): EndPoint =>
+const neighbor = (s: Node, by: number): EndPoint =>
   s.nodes[(s.nodes.indexOf(s.me) + by + s.nodes.length) % s.nodes.length] as EndPoint;
 
-/** The ticket on its way round the ring. */
+/** The packet that forwards a ticket to the next node of the ring. */
 const passed = (s: Node, client: EndPoint, { number, seqno }: Given): Packet<TicketMessage> => ({
   source: s.me,
-  target: neighbour(s, 1),
+  target: neighbor(s, 1),
   message: { tag: 'pass', number, client, seqno },
 });
 
@@ -51,12 +51,12 @@ export const ticketProtocol = protocolOf(
       return isFirst(s) && given?.seqno === seqno ? { state: s, sends: [passed(s, client, given)] } : undefined;
     }),
     note: on('pass', (s, { source, message }) => {
-      if (isFirst(s) || source !== neighbour(s, -1)) return undefined;
+      if (isFirst(s) || source !== neighbor(s, -1)) return undefined;
       const state = { ...s, highest: Math.max(s.highest, message.number) };
       return { state, sends: [passed(s, message.client, message)] };
     }),
     tell: on('pass', (s, { source, message: { client, number, seqno } }) =>
-      isFirst(s) && source === neighbour(s, -1)
+      isFirst(s) && source === neighbor(s, -1)
         ? { state: s, sends: [{ source: s.me, target: client, message: { tag: 'ticket', number, seqno } }] }
         : undefined,
     ),

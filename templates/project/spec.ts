@@ -1,35 +1,35 @@
-/** What clients may rely on: tickets are numbered 1, 2, 3…, and nobody has that of another. Trusted: read it. */
+/** The spec: tickets are numbered 1, 2, 3 and so on, and each has one owner. Nothing checks this file, so review it. */
 import { type EndPoint, holds, O, type Service, violated } from 'ironkeel/protocol';
 import type { TicketMessage } from './messages.js';
 
-/** One wish for a ticket: a client may ask for the same one again, with the same `seqno`. */
-export interface Wish {
+/** A request for a ticket. A retry has the same `seqno`, and is the same request. */
+export interface TicketRequest {
   readonly client: EndPoint;
   readonly seqno: number;
 }
 
-/** Whose each ticket is: that of number 1 comes first. */
+/** The state of the spec: `owners[n - 1]` is the request that received ticket `n`. */
 export interface TicketSpec {
-  readonly owners: readonly Wish[];
+  readonly owners: readonly TicketRequest[];
 }
 
-const same = (a: Wish | undefined, b: Wish): boolean => a?.client === b.client && a.seqno === b.seqno;
+const same = (a: TicketRequest | undefined, b: TicketRequest): boolean => a?.client === b.client && a.seqno === b.seqno;
 
-/** The service of the cluster whose first node is `first`. One atomic step gives one ticket. */
-export const ticketService = (first: EndPoint): Service<TicketSpec, Wish, TicketMessage> => ({
+/** The service that clients reach at `first`. Each atomic step issues one ticket. */
+export const ticketService = (first: EndPoint): Service<TicketSpec, TicketRequest, TicketMessage> => ({
   name: 'tickets',
   init: { owners: [] },
-  next: ({ owners }, wish) =>
-    owners.some((owner) => same(owner, wish)) ? O.none : O.some({ owners: [...owners, wish] }),
+  next: ({ owners }, request) =>
+    owners.some((owner) => same(owner, request)) ? O.none : O.some({ owners: [...owners, request] }),
   justifies: ({ owners }, { source, target, message }) => {
     if (source !== first || message.tag !== 'ticket') return holds;
     const { number, seqno } = message;
     return same(owners[number - 1], { client: target, seqno })
       ? holds
-      : violated('TICKET_OF_ANOTHER', 'a client is told only of its own ticket', { client: target, number });
+      : violated('TICKET_OF_ANOTHER', 'a client receives only its own ticket', { client: target, number });
   },
   asked: ({ client, seqno }, sent) =>
     sent.has({ source: client, target: first, message: { tag: 'take', seqno } })
       ? holds
-      : violated('TICKET_UNASKED', 'who has a ticket asked for it', { client, seqno }),
+      : violated('TICKET_UNASKED', 'every ticket was requested by its owner', { client, seqno }),
 });

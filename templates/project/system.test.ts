@@ -25,7 +25,7 @@ describe('the first node', () => {
     expect(given).toMatchObject(O.some({ state: { highest: 1 }, sends: [pass(1, 1)] }));
   });
 
-  it('gives a request that is repeated no other number', () => {
+  it('gives a retry the same number', () => {
     const after = O.toNullable(ticketProtocol.step(fresh, { tag: 'give', packet: take(1) }))?.state ?? fresh;
     expect(ticketProtocol.step(after, { tag: 'give', packet: take(1) })).toEqual(O.none);
     const again = ticketProtocol.step(after, { tag: 'giveAgain', packet: take(1) });
@@ -33,5 +33,5 @@ describe('the first node', () => {
   });
 });
 
-// Clusters of the host code under faults, each step judged; schedules of single steps; the codec; the first states.
+// The generic checks: simulated clusters with faults, random step schedules, the codec and the initial states.
 await refinementSuite(tickets, { runs: 30, steps: 500 });

@@ -1,14 +1,14 @@
-/** The system as one value: its nodes, its clients, and every check are made from it. */
+/** The whole system as one value. Ironkeel builds the nodes, the clients and all checks from it. */
 import { defineSystem, endPoint, membersOf, networks } from 'ironkeel';
 import { ticketCluster } from './invariants.js';
 import { ticketSchema } from './messages.js';
 import { ticketProtocol } from './protocol.js';
 
-/** Who asks in the explorer, twice each. */
+/** The clients in the model checker. Each sends two requests. */
 const clients = ['10.0.1.1:9000', '10.0.1.2:9000'].map(endPoint);
 
 export const tickets = defineSystem({
-  // No parameters; from two to seven nodes.
+  // The system has no parameters, and a cluster has two to seven nodes.
   ...membersOf({}, [2, 7]),
   protocol: ticketProtocol,
   schema: ticketSchema,
@@ -20,14 +20,14 @@ export const tickets = defineSystem({
     targets: nodes.slice(0, 1),
     request: (_, seqno) => ({ tag: 'take', seqno }) as const,
     answer: (_, seqno, m) => (m.tag === 'ticket' && m.seqno === seqno ? m.number : undefined),
-    // To who checks what clients were told, tickets are a counter.
+    // The linearizability checker treats the service as a counter, and each take as an increment.
     model: 'counter',
     call: ({ message }) => (message.tag === 'take' ? { op: 'increment', args: [] } : undefined),
   }),
   simulation: {
     nodes: [2, 5],
     parameters: () => ({}),
-    // Without one of them no ticket comes round.
+    // A ticket must pass every node, so progress is required only on networks without crashes.
     liveUnder: networks.filter(({ crashes }) => !crashes),
   },
   explorations: {

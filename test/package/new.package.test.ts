@@ -48,7 +48,7 @@ describe('a new project', () => {
   });
 
   it('runs on three processes by its protocol alone, and answers a client', async () => {
-    const [first, status, explored] = await follow('The protocol by itself', async () => {
+    const [first, status, explored] = await follow('Run the protocol alone', async () => {
       expect(await take()).toEqual({ code: 0, said: '2\n' });
     });
     expect(first).toEqual({ code: 0, said: '1\n' });

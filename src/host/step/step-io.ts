@@ -32,31 +32,38 @@ export interface StepRecord<W> {
   readonly touches: readonly Touch[];
 }
 
-/** What a host may do in a step. Calls that would leave the phase order throw `PhaseError` and the step is refused. */
+/**
+ * The I/O of one host step. Calls must come in this order: receives, at most one clock reading or timeout, sends. A
+ * call out of order throws a `PhaseError`, and the step is refused.
+ */
 export interface StepIo<M, W> {
   readonly me: EndPoint;
-  /** Up to `countMax` packets from the inbox, in order; the i-th receive of the step is named by its index i from 0. */
+  /**
+   * Takes up to `countMax` packets from the inbox, in order. Action records refer to the step's packets by index, from
+   * 0.
+   */
   receiveAll(countMax: number): readonly Packet<M>[];
-  /** The next packet of the inbox. Finding it empty is recorded as a timeout and ends receiving. */
+  /** Takes the next packet from the inbox. An empty inbox is recorded as a timeout, and ends the receive phase. */
   receive(): Packet<M> | undefined;
-  /** The clock, in whole milliseconds, at most once a step. */
+  /** Reads the clock, in whole milliseconds. A step may call it at most once. */
   clock(): number;
   /**
-   * Sends once the step is judged. The message is encoded at once; the caller keeps it. An object that was just sent is
-   * not encoded again, so it must not be changed and sent as another message in the same step. `settled`: it stays
-   * true whatever this node forgets of its last steps, and so need not wait for the disk of a durable one
-   * (docs/reduction.md, "Settled answers").
+   * Queues a message, which is sent once the step has passed its checks. The message is encoded immediately, and the
+   * caller still owns it. An object that was just sent is not encoded again, so do not modify and resend it in the same
+   * step. Set `settled` if the message stays true even if this node loses its last steps in a crash; it then does not
+   * wait for the disk (docs/reduction.md, "Settled answers").
    */
   send(target: EndPoint, message: M, settled?: boolean): void;
-  /** As `send` to each target, encoding once. */
+  /** Like `send` to each target, but encodes the message only once. */
   broadcast(targets: readonly EndPoint[], message: M): void;
   /**
-   * Journals a packet to oneself that this very step consumes; returns its index among the step's packets to oneself.
+   * Journals a packet that the host sends to itself and consumes in the same step. Returns its index among the step's
+   * packets to itself.
    */
   deliverToSelf(message: M): number;
-  /** Ghost: records what the host did, for the judge only. */
+  /** Reports a protocol action that the host has just taken. Only the judge reads it. */
   record(action: W): void;
-  /** Declares a change of a component of the host's state (`key`: of that entry of a table). */
+  /** Declares that the step changed a component of the host's state. For a table, `key` is the entry that changed. */
   touch(component: string, key?: string | number): void;
 }
 

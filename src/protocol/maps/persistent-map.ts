@@ -54,10 +54,10 @@ class Deferred<K extends MapKey, V> {
 }
 
 /**
- * An immutable map. Keys are strings or natural numbers up to 2^53 - 1 (1 and '1' differ); other numbers throw. Values
- * are never `undefined`. Each change returns a new map that shares all but a few nodes with this one, in
- * O(log32 size). Iteration visits an unchanging order that depends on the contents only, not on how they came about;
- * an iterator holds its snapshot, so a big map can be walked in pieces.
+ * An immutable map with structural sharing. Keys are strings, or whole numbers from 0 to 2^53 - 1; 1 and '1' are
+ * different keys, and other numbers throw. Values cannot be `undefined`. Each update takes O(log32 size) and returns a
+ * new map. The iteration order depends only on the contents, not on the order of updates. An iterator reads an
+ * unchanging snapshot, so a large map can be traversed in several steps.
  */
 export class PersistentMap<K extends MapKey, V> extends MapValue<K, V> {
   /** With `count` its entries, once nothing is `deferred` any more. */
@@ -95,7 +95,7 @@ export class PersistentMap<K extends MapKey, V> extends MapValue<K, V> {
     this.deferred = undefined;
   }
 
-  /** The map without entries. */
+  /** The empty map. */
   static empty<K extends MapKey, V>(): PersistentMap<K, V> {
     return new PersistentMap<K, V>(emptyNode, 0);
   }
@@ -107,7 +107,7 @@ export class PersistentMap<K extends MapKey, V> extends MapValue<K, V> {
     });
   }
 
-  /** The value at `key`, `undefined` where there is none. */
+  /** The value at `key`, or `undefined` if there is none. */
   get(key: K): V | undefined {
     return lookup(this.root, 0, hashOf(key), key);
   }
@@ -116,7 +116,7 @@ export class PersistentMap<K extends MapKey, V> extends MapValue<K, V> {
     return lookup(this.root, 0, hashOf(key), key) !== undefined;
   }
 
-  /** The map with `value` at `key`; this very map if that is its value already. Throws on `undefined`. */
+  /** A map with `value` at `key`. Returns this map if the value is unchanged. Throws if `value` is `undefined`. */
   set(key: K, value: V): PersistentMap<K, V> {
     if (value === undefined) throw new TypeError(`the value at ${key} is undefined`);
     single.growth = 0;

@@ -35,13 +35,16 @@ export interface Change<S, M> {
   readonly sends: readonly Packet<M>[];
 }
 
-/** A named property of every reachable cluster state, in two forms that must agree. */
+/** A named property of every reachable cluster state. It has a full and an incremental check, which must agree. */
 export interface ClusterInvariant<S, M extends Tagged, G> {
   readonly name: string;
+  /** Where the invariant is described, such as a section of a README or a paper. */
   readonly source: string;
-  /** From scratch. */
+  /** Checks the whole cluster state. */
   readonly check: (cluster: Cluster<S, M, G>) => Check;
-  /** At the cost of the change, given that the invariant held before it; `cluster` is the state after it. */
+  /**
+   * Checks only what `change` could have broken, assuming that the invariant held before. `cluster` is the new state.
+   */
   readonly checkChange: (cluster: Cluster<S, M, G>, change: Change<S, M>) => Check;
 }
 
@@ -52,7 +55,9 @@ const verdict = (name: string, evidence: Evidence): Check =>
   evidence === undefined ? holds : violated('INVARIANT', name, evidence);
 
 /**
- * For every packet of kind `tag` ever sent. Sound by change because its verdict on a packet never turns false later.
+ * An invariant over every packet with the message `tag` that was ever sent. `predicate` returns `undefined` if it
+ * holds, and evidence otherwise. The incremental check looks only at new packets, so a predicate that holds for a
+ * packet must keep holding.
  */
 export const everyPacket = <S, M extends Tagged, G, T extends M['tag']>(
   name: string,
@@ -132,7 +137,10 @@ export const everyEntry = <S, M extends Tagged, G, K extends string | number, V>
   },
 });
 
-/** Of every step of a host: states before and after. It has no form from scratch, since one state shows no step. */
+/**
+ * An invariant over a node's states before and after each of its steps. `predicate` returns `undefined` if it holds,
+ * and evidence otherwise. It has no full check, because a single state does not show a step.
+ */
 export const everyStep = <S, M extends Tagged, G>(
   name: string,
   source: string,
@@ -158,17 +166,20 @@ export const ofHistory = <S, M extends Tagged, G>(
 /** How a cluster refines its service. */
 export interface ServiceRefinement<S, M extends Tagged, G, Spec, SpecStep> {
   readonly service: Service<Spec, SpecStep, M>;
-  /** The service's steps that `change` refines, from `spec` on; none for a stutter. */
+  /** The spec steps that `change` corresponds to, starting from `spec`. Empty if the spec's state does not change. */
   readonly steps: (cluster: Cluster<S, M, G>, change: Change<S, M>, spec: Spec) => readonly SpecStep[];
-  /** The abstraction function from scratch. */
+  /** The abstraction function: computes the spec's state from the whole cluster state. */
   readonly abstract: (cluster: Cluster<S, M, G>) => Spec;
 }
 
-/** Everything that is stated over a cluster of a system. */
+/**
+ * The cluster-wide invariants of a system, and its mapping to the spec. `G` is ghost history: state that only the
+ * checks can see.
+ */
 export interface ClusterModel<S, M extends Tagged, G, Spec, SpecStep> {
-  /** Fresh ghost history, which the cluster's judge then owns. */
+  /** Creates the initial ghost history. The checker owns the result. */
   readonly history: (hosts: ReadonlyMap<EndPoint, S>) => G;
-  /** Extends the history by a change; mutates it. */
+  /** Updates the ghost history in place after each change. */
   readonly remember: (history: G, change: Change<S, M>, cluster: Cluster<S, M, G>) => void;
   readonly invariants: readonly ClusterInvariant<S, M, G>[];
   readonly refinement: ServiceRefinement<S, M, G, Spec, SpecStep>;

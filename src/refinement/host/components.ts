@@ -2,7 +2,10 @@
 import type { MapValue } from '../../protocol/maps/map-value.js';
 import type { TableComponent } from './host-refinement.js';
 
-/** A table that the host holds in a native map, with `value` what the protocol has in it: by default the same. */
+/**
+ * A component that the host keeps in a native `Map`, and the protocol in a persistent map. `value` converts a host
+ * entry to the protocol's form, if they differ. The host reports each changed entry with `io.touch(name, key)`.
+ */
 export const table = <H, S, K extends string | number, V>(
   name: string,
   host: (host: H) => ReadonlyMap<K, V>,

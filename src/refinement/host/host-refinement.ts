@@ -20,7 +20,7 @@ export interface StepContext<M> {
   readonly timeMs: number | undefined;
 }
 
-/** A component that is small: both sides are computed in full and compared by value. */
+/** A small component. The judge computes both sides in full, and compares them by value. */
 export interface WholeComponent<H, S> {
   readonly kind: 'whole';
   readonly name: string;
@@ -56,8 +56,8 @@ export interface PersistentComponent<H, S> {
 }
 
 /**
- * One part of the abstraction function AF: host state => protocol state. Together the components cover the protocol's
- * state.
+ * One part of the abstraction function, which maps the host's state `H` to the protocol's state `S`. Together, the
+ * components must cover the whole protocol state.
  */
 export type Component<H, S> = WholeComponent<H, S> | TableComponent<H, S> | PersistentComponent<H, S>;
 
