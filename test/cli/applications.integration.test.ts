@@ -140,14 +140,16 @@ describe('an application of the user under simulation', () => {
   it('is caught, saved and replayed where it keeps something beside its state', async () => {
     const file = join(bench.folder, 'found.json');
     const { code, stdout } = await simulate(bench.file('beside.ts', counting('++calls')), '--out', file);
-    expect(stdout).toMatch(/VIOLATION HOST .*its answer to "[ab]" depends on something that it reads, draws or keeps/);
+    expect(stdout).toMatch(/VIOLATION HOST .*its reply to "[ab]" depends on something other than its arguments/);
     expect(code).toBe(1);
     expect(await bench.run('replay', file)).toMatchObject({ code: 1, stdout: expect.stringContaining('reproduced') });
   });
 
   it('is refused, in one sentence, where nobody knows what clients ask', async () => {
     const { code, stderr } = await simulate(`${bench.file('right.ts', counting('n'))}#mute`);
-    expect(stderr).toMatch(/^ironkeel: .*#mute cannot be simulated: say what clients may ask, as in .*\n$/);
+    expect(stderr).toMatch(
+      /^ironkeel: .*#mute cannot be simulated: list the requests that clients may send, as in .*\n$/,
+    );
     expect(code).toBe(2);
   });
 });

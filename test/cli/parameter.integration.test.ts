@@ -43,8 +43,8 @@ describe('ironkeel parameter', () => {
       expect([code, stderr.trimEnd().split('\n').length]).toEqual([2, 1]);
       return stderr;
     };
-    expect(await refusal('sessionsMax', '0')).toContain('must be a whole number from 1 to 1048576, and is 0');
-    expect(await refusal('sessionsMax', 'many')).toContain('must be a whole number from 1 to 1048576, and is many');
+    expect(await refusal('sessionsMax', '0')).toContain('must be a whole number from 1 to 1048576, but is 0');
+    expect(await refusal('sessionsMax', 'many')).toContain('must be a whole number from 1 to 1048576, but is many');
     expect(await refusal('sessionWindow', '8')).toContain('sessionWindow is fixed when a cluster is created');
     expect(await refusal('pipelineMax', '8')).toContain('pipelineMax is a node-local parameter');
     expect(await refusal('sessionMax', '8')).toContain('unknown parameter "sessionMax"');

@@ -183,7 +183,7 @@ describe('a node', () => {
     );
     const { code: refused, stderr: why } = await bench.run('replay', later);
     expect(refused).toBe(2);
-    expect(why).toContain('steps of configuration 2, and only those of configuration 1 can be judged');
+    expect(why).toContain('steps of configuration 2, but only configuration 1 can be checked');
   });
 });
 

@@ -44,12 +44,12 @@ describe('a configuration', () => {
     expect(mistakes(hosts, [], { toString: 1 })).toHaveLength(1);
     expect(mistakes(hosts, [], { receiveMax: -1 })).toHaveLength(1);
     expect(mistakes(hosts, [], { movesMax: 0, receiveMax: 1.5 })).toEqual([
-      'movesMax must be a whole number from 1 to 1024, and is 0',
-      'receiveMax must be a whole number from 1 to 65536, and is 1.5',
+      'movesMax must be a whole number from 1 to 1024, but is 0',
+      'receiveMax must be a whole number from 1 to 65536, but is 1.5',
     ]);
     expect(mistakes(hosts, [], { resendMs: 3000 })).toEqual(['resendMs (3000) must not be above resendMsMax (2000)']);
     expect(mistakes(hosts, [], { sessionsAnnounced: 0 })).toEqual([
-      'sessionsAnnounced must be a whole number from 1 to 1048576, and is 0',
+      'sessionsAnnounced must be a whole number from 1 to 1048576, but is 0',
     ]);
     const status = { rangesPerStatusMax: 1968, movesMax: 64 };
     expect(mistakes(hosts, [], status)).toEqual([]);

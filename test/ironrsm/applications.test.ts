@@ -66,7 +66,7 @@ describe('the counter', () => {
   });
 
   test('does not count beyond the safe integers', () => {
-    expect(() => counter.apply(natMax)).toThrow('safe integers');
+    expect(() => counter.apply(natMax)).toThrow('safe integer range');
   });
 });
 

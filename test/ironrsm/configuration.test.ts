@@ -46,16 +46,16 @@ describe('a configuration', () => {
     for (const application of ['toString', '__proto__']) expect(mistakes({}, application)).toHaveLength(1);
     for (const parameter of ['logLength', 'toString'])
       expect(mistakes({ [parameter]: 1 })).toEqual([
-        expect.stringMatching(`^unknown parameter "${parameter}": the known ones are logLengthMax, `),
+        expect.stringMatching(`^unknown parameter "${parameter}": choose from logLengthMax, `),
       ]);
   });
 
   it('has each parameter within its range', () => {
     expect(mistakes({ ...defaultParameters })).toEqual([]);
     expect(mistakes({ receiveMax: -1, pipelineMax: 1.5, sessionsMax: Number.NaN })).toEqual([
-      'receiveMax must be a whole number from 1 to 65536, and is -1',
-      'pipelineMax must be a whole number from 1 to 1024, and is 1.5',
-      'sessionsMax must be a whole number from 1 to 1048576, and is NaN',
+      'receiveMax must be a whole number from 1 to 65536, but is -1',
+      'pipelineMax must be a whole number from 1 to 1024, but is 1.5',
+      'sessionsMax must be a whole number from 1 to 1048576, but is NaN',
     ]);
   });
 

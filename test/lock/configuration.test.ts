@@ -27,7 +27,7 @@ describe('the configuration of a lock', () => {
     expect(mistakes([a])).toEqual(['a cluster has 2 to 64 nodes, and not 1']);
     expect(mistakes([a, b, a])).toEqual(['two nodes have the same address: give each node its own']);
     expect(mistakes(nodes, { holdms: 1 })).toEqual([
-      'unknown parameter "holdms": the known ones are holdMs, resendMs, receiveMax',
+      'unknown parameter "holdms": choose from holdMs, resendMs, receiveMax',
     ]);
     expect(mistakes([endPoint('0.0.0.0:7000'), b])).toEqual([
       expect.stringContaining('the address of each node is also its name to the others'),
@@ -35,8 +35,8 @@ describe('the configuration of a lock', () => {
     expect(mistakes(nodes, { toString: 1 })).toHaveLength(1);
     expect(mistakes(nodes, { receiveMax: -1 })).toHaveLength(1);
     expect(mistakes(nodes, { holdMs: 0, resendMs: 1.5 })).toEqual([
-      'holdMs must be a whole number from 1 to 3600000, and is 0',
-      'resendMs must be a whole number from 1 to 3600000, and is 1.5',
+      'holdMs must be a whole number from 1 to 3600000, but is 0',
+      'resendMs must be a whole number from 1 to 3600000, but is 1.5',
     ]);
   });
 

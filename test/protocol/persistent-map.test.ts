@@ -219,10 +219,10 @@ describe('a persistent map', () => {
       draft.set('a', 2);
       escaped = draft;
     });
-    expect(() => escaped!.set('a', 3)).toThrow('finished');
-    expect(() => escaped!.delete('a')).toThrow('finished');
-    expect(() => escaped!.get('a')).toThrow('finished');
-    expect(() => escaped!.size).toThrow('finished');
+    expect(() => escaped!.set('a', 3)).toThrow('cannot be used after');
+    expect(() => escaped!.delete('a')).toThrow('cannot be used after');
+    expect(() => escaped!.get('a')).toThrow('cannot be used after');
+    expect(() => escaped!.size).toThrow('cannot be used after');
     expect(after.get('a')).toBe(2);
     expect(base.get('a')).toBe(1);
     expect(() =>
@@ -231,7 +231,7 @@ describe('a persistent map', () => {
         throw new Error('given up');
       }),
     ).toThrow('given up');
-    expect(() => escaped!.set('a', 3)).toThrow('finished');
+    expect(() => escaped!.set('a', 3)).toThrow('cannot be used after');
   });
 
   test('keeps the key 1 apart from the key "1"', () => {

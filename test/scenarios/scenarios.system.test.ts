@@ -37,7 +37,7 @@ describe('a scenario', () => {
   it.each([
     ['> run a', /^line 1: a scenario must begin with "cluster N"$/],
     ['> cluster 1', /^line 1: .*nodes/],
-    ['> cluster 2 speed=3', /^line 1: unknown parameter "speed": the known ones are /],
+    ['> cluster 2 speed=3', /^line 1: unknown parameter "speed": choose from /],
     ['> cluster 2\n> run c', /^line 2: there is no node "c"$/],
     ['> cluster 2\n> crash a\n> run a', /^line 3: a has crashed$/],
     ['> cluster 2\n> forget a', /^line 2: a node that lost its state cannot rejoin in lock: use crash$/],

@@ -188,7 +188,7 @@ describe('an exploration that goes on from a file', () => {
   });
 
   const elsewhere =
-    /^the model is not deterministic: a step led to a different state when it was repeated: if the model has changed .* start anew$/;
+    /^the model is not deterministic: a step led to a different state when it was repeated: if the model has changed .* start again$/;
 
   it.each<[string, Partial<StateModel<number, Up>>]>([
     [

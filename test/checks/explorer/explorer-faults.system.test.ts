@@ -60,7 +60,7 @@ describe('a model at fault', () => {
     // It misbehaves only from the state 150 on, where states are not explored twice.
     const next = ({ n }: Counter): Counter => ({ n: n < 150 ? n + 1 : 1_000 + asked++ });
     const bad = always<Counter>('small', ({ n }) => n < 1_000);
-    expectFault(await explore(counter({ next, properties: [bad] })), 'not-deterministic', /cannot be executed again/);
+    expectFault(await explore(counter({ next, properties: [bad] })), 'not-deterministic', /cannot be replayed/);
   });
 
   it('whose step changes a state in place is told', async () => {

@@ -61,6 +61,6 @@ describe('host code under the explorer', () => {
   it('that does not do the same again is told', async () => {
     const { fault, complete } = await explore(ringOf((configuration, me) => new FickleNode(configuration, me)));
     expect(complete).toBe(false);
-    expect(fault?.sentence).toMatch(/is not deterministic|cannot be executed again/);
+    expect(fault?.sentence).toMatch(/is not deterministic|cannot be replayed/);
   });
 });

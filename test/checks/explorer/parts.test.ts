@@ -60,6 +60,6 @@ describe('symmetry sets', () => {
   });
 
   it('refuse a name that is given twice', () => {
-    expect(() => symmetrySets(['a', 'b'], ['b'])).toThrow('"b" stands twice');
+    expect(() => symmetrySets(['a', 'b'], ['b'])).toThrow('"b" appears twice');
   });
 });

@@ -173,9 +173,9 @@ describe('histories in maps and log lines that cannot be read', () => {
     [
       'asks what the model does not know',
       edn(0, 'invoke', 'enqueue', '1'),
-      /^1: the model cas-register knows read, wr/,
+      /^1: the model cas-register supports read, wr/,
     ],
-    ['gives too many arguments', edn(0, 'invoke', 'cas', '[1 2 3]'), '1: cas takes 2 arguments, and not 3'],
+    ['gives too many arguments', edn(0, 'invoke', 'cas', '[1 2 3]'), '1: cas takes 2 arguments, not 3'],
   ])('one that %s', (_, text, why) => {
     if (typeof why === 'string') expect(refusal(text)).toBe(why);
     else expect(refusal(text)).toMatch(why);
@@ -231,12 +231,12 @@ describe("Ironkeel's JSON", () => {
       /^2: .* ok must have a return time$/,
     ],
     ['has another outcome', file(get.replace('ok', 'fine')), '2: "outcome" must be ok, fail or unknown'],
-    ['has another result', file(get.replace('"[{\\"1"', '[]')), /^2: "result" is/],
+    ['has another result', file(get.replace('"[{\\"1"', '[]')), /^2: "result" must be/],
     ['lacks a key', file(get.replace('"key":"x",', '')), '2: get needs a key'],
     [
       'is asked for another model',
       file('{"client":"a","op":"pop","call":1,"outcome":"unknown"}'),
-      /^2: the model kv knows/,
+      /^2: the model kv supports/,
     ],
     ['calls twice', file(`${set},\n${set}`), '3: client a calls again before its call of line 2 returned'],
     [

@@ -39,7 +39,7 @@ describe('once the faults have healed', () => {
       },
     };
     const { found } = await simulate(deaf, options(5, { steps: 400, faults: [], nodes: 3, clients: 1, requests: 1 }));
-    const waitingFor = ['the order for configuration 1 to be carried out, or another one'];
+    const waitingFor = ['the command for configuration 1, or another one, to be executed'];
     expect(found).toMatchObject({ code: 'NO_PROGRESS', evidence: { waitingFor } });
   });
 });

@@ -74,7 +74,7 @@ describe('once the faults have healed', () => {
       }
       return {
         users: names.split('#').length - 1,
-        sessions: names.split('without an answer').length - 1,
+        sessions: names.split('without a reply').length - 1,
         operations: [...operations.values()].reduce((sum, n) => sum + n, 0),
       };
     };
@@ -129,7 +129,7 @@ describe('what IronRSM is asked for', () => {
     opsComplete = 2;
     expect(progress.reached()).toBe(false);
     expect(noProgress(progress, 10, 20).evidence.waitingFor).toEqual([
-      'the running replicas to have executed the same operations, and not 2, 0, 0',
+      'the running replicas to reach the same position, instead of 2, 0, 0',
     ]);
     expect(progress.check?.()).toEqual(E.right(undefined));
     view = { seqno: 100, proposer: 0 };

@@ -76,7 +76,7 @@ describe('the refinement suite', () => {
 
   it('fails on a host that starts in another state', async () => {
     const wrongStart = withHost((host) => Object.assign(host, { epoch: 5 }));
-    expect((await failuresOf(wrongStart, {}, /first state/)).get(init)).toContain('STATE_MISMATCH');
+    expect((await failuresOf(wrongStart, {}, /initial state/)).get(init)).toContain('STATE_MISMATCH');
   });
 
   it('fails on a codec that loses something', async () => {
@@ -110,7 +110,7 @@ describe('the refinement suite', () => {
     };
     const throwing: LockSimulation = { ...lockSimulation, definition: { ...lockSimulation.definition, refinement } };
     const name = 'the codec of lock rejects invalid bytes without throwing, and each message has one encoding';
-    expect((await failuresOf(throwing, { codecRuns: 500 }, /no message of lock/)).get(name)).toContain('no bytes');
+    expect((await failuresOf(throwing, { codecRuns: 500 }, /rejects invalid bytes/)).get(name)).toContain('no bytes');
   });
 
   it('fails on a part of the state that no component compares', async () => {
