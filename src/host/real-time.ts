@@ -1,4 +1,6 @@
 /** Time as a running node has it: a monotonic clock in whole milliseconds, and the timers of Node. */
+import { execFileSync } from 'node:child_process';
+import { existsSync, readFileSync } from 'node:fs';
 import { machineCalls } from '../network/direct/system-calls.js';
 import type { LoopTime } from './main-loop.js';
 
@@ -30,3 +32,40 @@ export const realTimeFrom = (fromMs: number): LoopTime => ({
 
 /** The time of a main loop whose clock begins with its process. */
 export const realTime: LoopTime = realTimeFrom(0);
+
+/** The time of a main loop whose clock reads `nowMs` at this moment. */
+export const realTimeAt = (nowMs: number): LoopTime => realTimeFrom(nowMs - monotonicNowMs());
+
+/** One reading of a machine's clocks, in whole milliseconds. */
+export interface MachineTime {
+  /** Identifies the current boot; null if the operating system does not tell. */
+  readonly boot: string | null;
+  /** Monotonic, and the same for all processes of one boot. Setting the date does not affect it. */
+  readonly uptimeMs: number;
+  /** Since 1970. It may be wrong. */
+  readonly dateMs: number;
+}
+
+const timeOffsetsPath = '/proc/self/timens_offsets';
+
+const readBootId = (): string | null => {
+  try {
+    if (process.platform === 'darwin')
+      return (
+        execFileSync('/usr/sbin/sysctl', ['-n', 'kern.bootsessionuuid'], { stdio: 'pipe' }).toString().trim() || null
+      );
+    const id = readFileSync('/proc/sys/kernel/random/boot_id', 'utf8').trim();
+    // A container in a time namespace shares the host's boot ID, but has another uptime.
+    const offsets = existsSync(timeOffsetsPath) ? readFileSync(timeOffsetsPath, 'utf8').match(/-?\d+/g) : null;
+    return id === '' ? null : [id, ...(offsets ?? [])].join(' ');
+  } catch {
+    return null;
+  }
+};
+
+/** Reads this machine's clocks. */
+export const machineTime = (): MachineTime => ({
+  boot: readBootId(),
+  uptimeMs: Number(process.hrtime.bigint() / 1_000_000n),
+  dateMs: Date.now(),
+});

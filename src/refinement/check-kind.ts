@@ -30,6 +30,7 @@ const kinds: Readonly<Record<string, CheckKind>> = {
   SPEC_MISMATCH: 'REF',
   NOT_AS_SPECIFIED: 'REF',
   APPLICATION_DIFFERS: 'REF',
+  TTL_WRONG: 'REF',
   LEFT_TOO_EARLY: 'DUR',
   NOT_RECOVERED: 'DUR',
   NOT_LINEARIZABLE: 'LIN',

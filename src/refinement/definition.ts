@@ -177,6 +177,11 @@ export interface NodeDefinition<T extends HostTypes> {
    * application's, which may also be absent. A state on disk that has others is refused, for who forgot to raise `stateVersion`.
    */
   readonly varying?: readonly string[];
+  /**
+   * Whether a node in this state can handle a clock that leaps ahead by at least `clockLeapMsMin` after a reboot. If
+   * not, which is the default, the node takes its downtime from the machine's date (docs/clocks.md).
+   */
+  readonly toleratesClockLeap?: (state: T['state']) => boolean;
   /** What operators are told of a node, from its protocol's state. */
   readonly health?: (state: T['state']) => NodeHealth;
   /**
@@ -237,6 +242,7 @@ export interface SystemDefinition<T extends HostTypes> {
   readonly activeVersion?: Hosted<T>['activeVersion'];
   readonly stateVersion?: NodeDefinition<T>['stateVersion'];
   readonly varying?: NodeDefinition<T>['varying'];
+  readonly toleratesClockLeap?: NodeDefinition<T>['toleratesClockLeap'];
   /** What operators are told: of the host while it acts, else of the protocol's state. */
   readonly health?: { readonly host?: Hosted<T>['health']; readonly state?: NodeDefinition<T>['health'] };
   readonly handOver?: Hosted<T>['handOver'];
@@ -262,6 +268,7 @@ export const hostedBy = <T extends ActionTypes>(
     versions,
     stateVersion,
     varying,
+    toleratesClockLeap,
     health,
     answersFirst,
   }: NodeDefinition<T>,
@@ -288,6 +295,7 @@ export const hostedBy = <T extends ActionTypes>(
     ...(activeVersion && { activeVersion }),
     ...(stateVersion !== undefined && { stateVersion }),
     ...(varying && { varying }),
+    ...(toleratesClockLeap && { toleratesClockLeap }),
     health: { host: hostHealth, state: health },
     ...(handOver && { handOver }),
     ...(restore && { restore: (host, state) => restore(host, trace.restore(state, copied(trace.strip(state)))) }),

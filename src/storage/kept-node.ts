@@ -6,6 +6,7 @@ import { actionText } from '../refinement/host/action-text.js';
 import type { HostTypes } from '../refinement/system-types.js';
 import { versionField } from '../refinement/versions.js';
 import { E } from '../spec/prelude.js';
+import type { StoredClock } from './node-clock.js';
 import type { NodeStore, StoreParts } from './node-store.js';
 import type { Replay } from './replay.js';
 import { SyncGate, type Syncing } from './sync-gate.js';
@@ -44,6 +45,8 @@ export class KeptNode<T extends HostTypes> {
   readonly gate: SyncGate;
   /** Whether it goes on from a state, and not from the protocol's first. */
   readonly cameBack: boolean;
+  /** What recovery found out about the node's clock. */
+  readonly recoveredClock: Omit<StoredClock, 'anchor'>;
   readonly #parts: KeptParts<T>;
   /** The state from which the records of this process go on, until they are begun. */
   #first: T['state'] | undefined;
@@ -53,6 +56,8 @@ export class KeptNode<T extends HostTypes> {
   private constructor(parts: KeptParts<T>, store: NodeStore<T>, recovered: T['state'] | undefined) {
     this.store = store;
     this.cameBack = recovered !== undefined;
+    const mayLeap = recovered !== undefined && parts.definition.toleratesClockLeap?.(recovered) === true;
+    this.recoveredClock = { ...store.clock, mayLeap };
     const { afterStep, wallMs: nowMs, waits, heldMax, onFailure } = parts;
     const syncing: Syncing = { sync: (done, waiting) => this.#writer.sync(done, waiting) };
     this.gate = new SyncGate(syncing, { afterStep, nowMs, waits, heldMax }, onFailure);

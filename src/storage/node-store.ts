@@ -20,6 +20,7 @@ import {
   withVersions,
   writeIdentity,
 } from './identity.js';
+import type { StoredClock } from './node-clock.js';
 import {
   type FollowedParts,
   headerIn,
@@ -105,9 +106,9 @@ export class NodeStore<T extends HostTypes> {
     return this.#identity.terms;
   }
 
-  /** What the node's clock must read now, at least: it went on while nobody ran, and never goes back. */
-  get nowMs(): number {
-    return Math.max(this.#lastMs + 1, this.#parts.wallMs() - this.#identity.clockSinceMs);
+  /** What the WAL and the identity say about the node's clock, for `resumeClock`. */
+  get clock(): Pick<StoredClock, 'lastMs' | 'createdAtMs'> {
+    return { lastMs: this.#lastMs, createdAtMs: this.#identity.clockSinceMs };
   }
 
   /** The node takes part: on the disk when this returns. */

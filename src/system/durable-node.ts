@@ -4,8 +4,7 @@ import type { Term } from '../birth/messages.js';
 import { systemDisk } from '../host/disk.js';
 import type { Durations } from '../host/durations.js';
 import { folderProblem, restrictToOwner } from '../host/folder.js';
-import type { LoopTime } from '../host/main-loop.js';
-import { monotonicNowMs, realTime, realTimeFrom } from '../host/real-time.js';
+import { realTime } from '../host/real-time.js';
 import type { SystemDefinition } from '../refinement/definition.js';
 import type { HostTypes } from '../refinement/system-types.js';
 import type { EndPoint } from '../spec/endpoint.js';
@@ -16,6 +15,7 @@ import { KeptNode, type KeptParts } from '../storage/kept-node.js';
 import { NodeStore } from '../storage/node-store.js';
 import { currentReplay, replayFor } from '../storage/replay.js';
 import type { ClusterConfig } from './cluster-file/cluster-file.js';
+import { DurableClock } from './durable-clock.js';
 import { journalIdentity } from './node-journal.js';
 import { timedDisk } from './node-times.js';
 
@@ -35,10 +35,10 @@ export interface DurableParts<T extends HostTypes>
   readonly syncTimes: Durations | undefined;
 }
 
-/** A durable node, and its clock, which went on while no process ran. */
+/** A durable node and its clock. */
 export interface Durable<T extends HostTypes> {
   readonly kept: KeptNode<T>;
-  readonly time: LoopTime;
+  readonly clock: DurableClock;
   /** The caller starts and stops it. It reports to `onFailure`. */
   readonly watch: DirectoryWatch;
 }
@@ -89,5 +89,13 @@ export const openDurable = async <T extends HostTypes>({
   if (E.isLeft(resumed)) return resumed;
   const kept = store.right.birth === null ? resumed.right.begin() : writable(resumed.right, given.directory);
   if (E.isLeft(kept)) return kept;
-  return E.right({ kept: kept.right, time: realTimeFrom(store.right.nowMs - monotonicNowMs()), watch });
+  const { gate, recoveredClock: recovered } = kept.right;
+  const clock = new DurableClock({
+    disk: watch.disk,
+    directory: given.directory,
+    life: store.right.life,
+    recovered,
+    gate,
+  });
+  return E.right({ kept: kept.right, clock, watch });
 };

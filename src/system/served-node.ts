@@ -5,8 +5,9 @@ import type { Participation } from '../birth/participation.js';
 import { type Peer, PeerWatch } from '../birth/peer-watch.js';
 import type { Host } from '../host/host.js';
 import type { JournalWriter } from '../host/journal/index.js';
+import type { LoopTime } from '../host/main-loop.js';
 import { RunningNode } from '../host/node.js';
-import { realTime } from '../host/real-time.js';
+import { realTime, realTimeAt } from '../host/real-time.js';
 import type { StepRecord } from '../host/step/step-io.js';
 import { keysOfMember } from '../network/sealed/key-ring.js';
 import { openTransport, type Transport } from '../network/transport.js';
@@ -278,11 +279,11 @@ export class ServedHost<T extends HostTypes> {
   #begin(birth: number): void {
     const { me } = this.#options;
     clearInterval(this.#asking);
-    const begun = this.#durable?.kept.begin();
-    if (begun !== undefined && E.isLeft(begun)) {
+    const time = this.#startClock();
+    if (E.isLeft(time)) {
       const { onFolderFault = (message) => this.#diskFailed({ message }) } = this.#options;
       this.#versions.stop();
-      setImmediate(() => onFolderFault(begun.left));
+      setImmediate(() => onFolderFault(time.left));
       return;
     }
     const { recoveredVersion: from, writtenVersion: to = 0 } = this.#durable?.kept.store ?? {};
@@ -306,10 +307,11 @@ export class ServedHost<T extends HostTypes> {
         keep: (record) => {
           this.#lookAtMembers();
           durable?.kept.keep(record);
+          durable?.clock.stepped();
           this.#journal?.append(record);
         },
         gate: durable?.kept.gate,
-        time: durable?.time,
+        time: time.right,
         journalStepsMax: traceStepsMax,
         journalBytesMax: traceBytesMax,
         onViolation: (violation) => {
@@ -320,6 +322,17 @@ export class ServedHost<T extends HostTypes> {
       this.#transport,
     );
     this.#versions.attach(this.#node);
+  }
+
+  /**
+   * Begins the WAL and starts the clock. A new clock starts here and not with the process: a replica that had waited
+   * longer for its peers would count the log's time ahead of theirs, and shorten all TTLs once it leads.
+   */
+  #startClock(): E.Either<string, LoopTime> {
+    const durable = this.#durable;
+    if (durable === undefined) return E.right(realTimeAt(0));
+    const begun = durable.kept.begin();
+    return E.isLeft(begun) ? begun : durable.clock.start();
   }
 
   #return(life: number): void {

@@ -111,7 +111,7 @@ describe('a durable node that ended', () => {
       expect(await increment(1)).toBe(count);
     }
     // What came before is in the state with which it began last.
-    expect(readdirSync(dataDir).sort()).toEqual(['a.4.000001.journal', 'node.json', 'state.4.1']);
+    expect(readdirSync(dataDir).sort()).toEqual(['a.4.000001.journal', 'clock.json', 'node.json', 'state.4.1']);
   });
 
   it('goes on without a record that was cut off, of which nothing left', async () => {
@@ -171,7 +171,9 @@ describe('a durable node that runs for long', () => {
       count += answers.filter(E.isRight).length;
     }
     await opened.right.close();
-    await expect.poll(() => readdirSync(dataDir).sort()).toEqual(['a.1.000002.journal', 'node.json', 'state.1.2']);
+    await expect
+      .poll(() => readdirSync(dataDir).sort())
+      .toEqual(['a.1.000002.journal', 'clock.json', 'node.json', 'state.1.2']);
     await end();
     await start();
     expect(await increment(1)).toBe(count + 1);

@@ -2,6 +2,7 @@
 import type { EndPoint } from '../../spec/endpoint.js';
 import type { HostControl } from './faults/fault.js';
 import type { SimulatedClock } from './simulated-clock.js';
+import type { SimulatedMachine } from './simulated-machine.js';
 
 /**
  * Lets the wishes of a host's main loop through while it runs. A paused host takes no step, while packets pile up in
@@ -46,7 +47,10 @@ export class HostGate {
 
 /** What faults may do to `nodes` without asking whether the cluster can spare them. They may be opened later. */
 export const controlOf = (
-  nodes: ReadonlyMap<EndPoint, { readonly gate: HostGate; readonly clock: SimulatedClock }>,
+  nodes: ReadonlyMap<
+    EndPoint,
+    { readonly gate: HostGate; readonly clock: SimulatedClock; readonly machine: SimulatedMachine }
+  >,
 ): Omit<HostControl, 'crash' | 'forget' | 'restart' | 'spoil' | 'damage'> => ({
   pause: (host) => nodes.get(host)?.gate.pause(),
   resume: (host) => {
@@ -57,4 +61,6 @@ export const controlOf = (
   },
   setClockRate: (host, rate) => nodes.get(host)?.clock.setRate(rate),
   jumpClock: (host, ms) => nodes.get(host)?.clock.jump(ms),
+  setDateError: (host, ms) => nodes.get(host)?.machine.setDateError(ms),
+  reboot: (host, random) => nodes.get(host)?.machine.reboot(random),
 });

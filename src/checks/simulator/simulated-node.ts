@@ -23,6 +23,7 @@ import type { NodeParts } from './node-parts.js';
 import { participationIn } from './participation.js';
 import { Releases } from './releases.js';
 import { SimulatedClock } from './simulated-clock.js';
+import { SimulatedMachine } from './simulated-machine.js';
 import { SimulatedStore } from './storage/simulated-store.js';
 
 /** Limits that keep a simulated node small. */
@@ -39,12 +40,14 @@ const handOverMs = 200;
 /** What outlives a process. */
 interface Past<T extends HostTypes> {
   readonly clock: SimulatedClock;
+  readonly machine: SimulatedMachine;
   readonly store: SimulatedStore<T> | undefined;
 }
 
 export class SimulatedNode<T extends HostTypes> {
   readonly me: EndPoint;
   readonly clock: SimulatedClock;
+  readonly machine: SimulatedMachine;
   /** Lets steps and timers through while the host runs. */
   readonly gate: HostGate;
   readonly #parts: NodeParts<T>;
@@ -81,6 +84,7 @@ export class SimulatedNode<T extends HostTypes> {
       wallMs: clock.nowMs,
     };
     this.clock = clock;
+    this.machine = past?.machine ?? new SimulatedMachine(clock);
     this.#store =
       past?.store ??
       (parts.durable ? new SimulatedStore({ ...storeParts, agreedVersion, random: random.fork() }) : undefined);
@@ -160,7 +164,7 @@ export class SimulatedNode<T extends HostTypes> {
   restarted(losesPower: boolean): SimulatedNode<T> | undefined {
     const store = this.#store;
     if (store === undefined) return undefined;
-    const next = this.#successor({ clock: this.clock, store });
+    const next = this.#successor({ clock: this.clock, machine: this.machine, store });
     if (losesPower) store.losePower();
     return next;
   }
@@ -401,9 +405,10 @@ export class SimulatedNode<T extends HostTypes> {
   /** The node's clock and timers, which stand still while it does. */
   #loopTime(): LoopTime {
     const { time, random } = this.#parts;
-    const kept = this.#store?.kept.store;
+    const kept = this.#store?.kept;
     // As of a durable node of `serve`: it begins at 0 with the node's life, and goes on from what the records say.
-    const fromMs = kept === undefined ? 0 : kept.nowMs - this.clock.nowMs();
+    const fromMs =
+      kept === undefined ? 0 : this.machine.resume(kept.store.life, kept.recoveredClock) - this.clock.nowMs();
     const whenItRuns = (callback: () => void) => () =>
       this.gate.pass(() => {
         this.#busy = 'host';

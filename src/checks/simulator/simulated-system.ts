@@ -9,6 +9,7 @@ import type { Change } from '../../refinement/cluster/cluster.js';
 import type { SystemDefinition } from '../../refinement/definition.js';
 import type { Transition } from '../../refinement/host/transition.js';
 import type { HostTypes, ModelOf, SystemTypes } from '../../refinement/system-types.js';
+import type { Check } from '../../spec/check.js';
 import { type EndPoint, endPoint } from '../../spec/endpoint.js';
 import type { Packet } from '../../spec/packet.js';
 import type { HistoryVerdict } from '../linearizability/index.js';
@@ -100,6 +101,11 @@ export interface SimulatedCluster<T extends HostTypes> {
   /** What `clients` record, to be judged for linearizability. */
   readonly history?: ClientHistory<T['message'], T['state']>;
   readonly tally?: Tally<T> | undefined;
+  /**
+   * Judges what clients observed against simulated time, once, at the end of a run of `runMs`. `clockGainMs` bounds the
+   * time that the hosts' clocks gained through `skew` and `jump`.
+   */
+  readonly judgeTiming?: ((clockGainMs: number, runMs: number) => Check) | undefined;
 }
 
 /** Options of a system's own, such as the number of nodes. */
@@ -115,6 +121,8 @@ export interface DrawOptions extends WithSystemOptions {
   readonly holdVersion?: number | undefined;
   /** Whether nodes lose their memory in this run. */
   readonly forgets?: boolean | undefined;
+  /** Whether the `date` fault is on in this run. */
+  readonly wrongDates?: boolean | undefined;
   /** A plant's choices for cluster parameters, which replace those that the seed draws; see `drawNumbers`. */
   readonly parameters?: ParameterChoices | undefined;
 }

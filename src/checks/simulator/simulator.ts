@@ -115,7 +115,11 @@ class Run<T extends SystemTypes> {
     const ofCluster = this.#random.fork();
     const drawn = drawStrengths(this.#random.fork(), options.faults);
     const strengths = { ...steerStrengths(drawn, options.faults, this.#steering), ...options.strengths };
-    this.#cluster = system.draw(ofCluster, { ...options, forgets: strengths.forget > 0 });
+    this.#cluster = system.draw(ofCluster, {
+      ...options,
+      forgets: strengths.forget > 0,
+      wrongDates: strengths.date > 0,
+    });
     const { constants, hosts } = this.#cluster;
     const { protocol, codec } = system.definition.refinement;
     this.#judge = new ClusterJudge(system.model(constants), protocol, constants, hosts, codec.encode);
@@ -222,6 +226,7 @@ class Run<T extends SystemTypes> {
     this.#faults.heal();
     yield* this.#demandProgress();
     this.#judgeAll();
+    this.#judgeTiming();
     yield 'a long end';
     this.#judgeHistory();
     yield 'steps';
@@ -289,6 +294,11 @@ class Run<T extends SystemTypes> {
   #judgeAll(): void {
     if (this.#found !== undefined) return;
     const check = this.#judge.full();
+    if (E.isLeft(check)) this.#onViolation(wholeCluster, check.left, undefined);
+  }
+
+  #judgeTiming(): void {
+    const check = this.#cluster.judgeTiming?.(this.#faults.clockGainMs, this.#time.nowMs) ?? holds;
     if (E.isLeft(check)) this.#onViolation(wholeCluster, check.left, undefined);
   }
 

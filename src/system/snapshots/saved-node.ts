@@ -4,18 +4,21 @@ import { dirname } from 'node:path';
 import { isSystemError, systemDisk } from '../../host/disk.js';
 import { refusalWords } from '../../host/folder.js';
 import type { JournalHeader } from '../../host/journal/index.js';
+import { machineTime } from '../../host/real-time.js';
 import { clusterIn, type SystemDefinition } from '../../refinement/definition.js';
 import type { HostTypes } from '../../refinement/system-types.js';
 import { reverted, versionField, writtenVersion } from '../../refinement/versions.js';
 import type { EndPoint } from '../../spec/endpoint.js';
 import { E } from '../../spec/prelude.js';
+import { readClockAnchor } from '../../storage/clock-file.js';
 import { type Identity, readIdentity, versionsIn } from '../../storage/identity.js';
+import { elapsedSinceLastStep } from '../../storage/node-clock.js';
 import { headerIn, pinProblem, recoveredFrom } from '../../storage/node-records.js';
 import { replayFor } from '../../storage/replay.js';
 import { writeSnapshot } from '../../storage/snapshot.js';
 import { readSteadily } from '../../storage/steady-read.js';
 import { headWith, type SnapshotFacts } from './snapshot-file.js';
-import type { SnapshotParts } from './snapshot-parts.js';
+import type { ClockAtSave, SnapshotParts } from './snapshot-parts.js';
 
 /** What was saved. */
 export interface Saved {
@@ -30,6 +33,7 @@ interface Found<S> {
   readonly header: JournalHeader;
   readonly constants: unknown;
   readonly state: S;
+  readonly clock: ClockAtSave;
 }
 
 const disk = systemDisk;
@@ -70,6 +74,8 @@ const found = async <T extends HostTypes>(
   const parts = { disk, directory, owner, definition, me, constants: constants.right, mayRun: true };
   const replay = await replayFor(definition, directory, header.right);
   if (E.isLeft(replay)) return replay;
+  // Before the WAL is read: a key whose TTL is extended while the WAL is being replayed must not count as expired.
+  const machine = machineTime();
   const recovered = recoveredFrom(parts, owner, replay.right);
   if (E.isLeft(recovered)) return recovered;
   // The cluster may have switched since node.json was read. Saving that state in the older form would lose data.
@@ -77,7 +83,12 @@ const found = async <T extends HostTypes>(
   if (E.isLeft(after)) return after;
   // A node that has nothing to do may have written no step yet.
   const state = recovered.right.state ?? definition.refinement.protocol.init(constants.right, me);
-  return E.right({ identity: after.right ?? owner, header: header.right, constants: constants.right, state });
+  const { lastMs } = recovered.right;
+  const anchor = readClockAnchor(disk, directory, owner.life);
+  const mayLeap = definition.toleratesClockLeap?.(state) === true;
+  const elapsedMs = elapsedSinceLastStep({ anchor, lastMs, createdAtMs: owner.clockSinceMs, mayLeap }, machine);
+  const clock = { lastMs, elapsedMs };
+  return E.right({ identity: after.right ?? owner, header: header.right, constants: constants.right, state, clock });
 };
 
 const factsOf = ({ identity, header }: Found<unknown>, holds: string): SnapshotFacts => {
@@ -104,7 +115,7 @@ const isWithin = (directory: string, path: string): boolean => {
  */
 export const saveNode = async <T extends HostTypes>(
   definition: SystemDefinition<T>,
-  { holds }: SnapshotParts<T['state']>,
+  { holds, rebased }: SnapshotParts<T['state']>,
   directory: string,
   path: string,
 ): Promise<E.Either<string, Saved>> => {
@@ -115,7 +126,7 @@ export const saveNode = async <T extends HostTypes>(
     return E.left(`${directory} cannot be read (${error.code})`);
   });
   if (E.isLeft(read)) return read;
-  const { state } = read.right;
+  const state = rebased?.(read.right.state, read.right.clock) ?? read.right.state;
   const version = writtenVersion(definition, versionsIn(read.right.identity).pinned);
   const facts = { ...factsOf(read.right, holds(state)), ...versionField(version) };
   try {

@@ -17,10 +17,23 @@ export interface Beginning<S> {
   readonly lacks?: string;
 }
 
+/** A node's clock when its snapshot is saved. */
+export interface ClockAtSave {
+  /** The reading in the node's last step. */
+  readonly lastMs: number;
+  /** The time that is known to have passed since. */
+  readonly elapsedMs: number;
+}
+
 /** One optional part of a system (`defineSystem`). */
 export interface SnapshotParts<S> {
   /** What a state holds, for an operator: `17 keys`. */
   readonly holds: (state: S) => string;
+  /**
+   * For a state that holds clock readings: converts them to a clock that reads 0 when the snapshot is saved. A restored
+   * node's clock starts at 0 too. Pure.
+   */
+  readonly rebased?: (state: S, clock: ClockAtSave) => S;
   /**
    * How a node of a new cluster begins whose first state is `initial`, from the nodes of which there are snapshots: all
    * of the cluster `was`, each once, ascending by index. `lost`: the ids or addresses of others that are gone for

@@ -5,7 +5,8 @@
  */
 import type { WrittenCluster } from '../../../src/refinement/definition.js';
 import { E } from '../../../src/spec/prelude.js';
-import type { SnapshotParts } from '../../../src/system/snapshots/snapshot-parts.js';
+import type { ClockAtSave, SnapshotParts } from '../../../src/system/snapshots/snapshot-parts.js';
+import { withoutKeys } from '../protocol/contents.js';
 import { type HostState, type KeyRange, ownerOf, rangeAt } from '../protocol/protocol.js';
 
 /** Hosts go by their own indices: these follow the order in which they joined, and not that of any file. */
@@ -79,9 +80,23 @@ const oversize = (then: Then, { constants }: HostState): string | undefined => {
   return undefined;
 };
 
+/** Drops the expired keys, and replaces the expiry time of each other key with its remaining TTL. */
+const rebased = (s: HostState, { lastMs, elapsedMs }: ClockAtSave): HostState => {
+  const nowMs = lastMs + elapsedMs;
+  const expired: string[] = [];
+  const ends = s.ends.withMutations((draft) => {
+    for (const [key, endsAtMs] of s.ends) {
+      if (endsAtMs <= nowMs) expired.push(key);
+      else draft.set(key, endsAtMs - nowMs);
+    }
+  });
+  return { ...s, ...withoutKeys({ ...s, ends }, expired) };
+};
+
 /** Sessions, streams and moves were the old cluster's; the keys go to whoever owns them at any beginning. */
 export const ironkvSnapshots: SnapshotParts<HostState> = {
   holds: ({ table: { size } }) => `${size} ${size === 1 ? 'key' : 'keys'}`,
+  rebased,
   restored: (initial, saved, was, lost) => {
     const then = saved.flatMap(({ state }) => (state.index < 0 ? [] : [state]));
     if (then.length === 0) return E.left('none of these nodes had joined its cluster: name the snapshots of its hosts');
@@ -103,8 +118,7 @@ export const ironkvSnapshots: SnapshotParts<HostState> = {
       for (const state of then)
         for (const [key, value] of state.table) if (ownerOf(map, key) === index) draft.set(key, value);
     });
-    // The times were those of the old hosts, which nobody knows any more: a key lives longer by as much as its host had
-    // run, and not for ever.
+    // A snapshot of release 0.1.0 was not rebased, so its TTLs are extended by the time that its host had run.
     const ends = initial.ends.withMutations((draft) => {
       for (const state of then) for (const [key, endsAtMs] of state.ends) if (table.has(key)) draft.set(key, endsAtMs);
     });

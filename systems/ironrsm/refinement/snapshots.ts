@@ -4,7 +4,7 @@
  * chosen (Lamport, Paxos Made Simple, phase 1b), and so all that clients were told.
  */
 import { E } from '../../../src/spec/prelude.js';
-import type { NodeThen, SnapshotParts } from '../../../src/system/snapshots/snapshot-parts.js';
+import type { ClockAtSave, NodeThen, SnapshotParts } from '../../../src/system/snapshots/snapshot-parts.js';
 import { batchIn, type Machine, ran } from '../protocol/machine.js';
 import { quorumSize, type Replica, type Vote } from '../protocol/protocol.js';
 import { type Configuration, defaultParameters } from '../shared/configuration.js';
@@ -40,8 +40,17 @@ const chosen = (then: Then, c: Configuration, { executor }: Replica): E.Either<s
   return E.right(machine);
 };
 
+/**
+ * The log's time stands still between batches, so a key can expire after the last one. The acceptor's clock therefore
+ * records the time at which the snapshot is saved.
+ */
+const rebased = (s: Replica, { lastMs, elapsedMs }: ClockAtSave): Replica => {
+  const { stamp, atMs } = s.acceptor.clock;
+  return { ...s, acceptor: { ...s.acceptor, clock: { stamp: stamp + (lastMs - atMs) + elapsedMs, atMs: 0 } } };
+};
+
 /** The application's state goes on, and the log's time with it; sessions, votes and views were the old cluster's. */
-const begunFrom = (initial: Replica, { app, time }: Machine): Replica => ({
+const begunFrom = (initial: Replica, { app }: Machine, time: number): Replica => ({
   ...initial,
   // The application may hold times of the log, which never goes back.
   acceptor: { ...initial.acceptor, clock: { stamp: time, atMs: 0 } },
@@ -51,6 +60,7 @@ const begunFrom = (initial: Replica, { app, time }: Machine): Replica => ({
 /** What a majority of the old replicas, or only one of them, say to a new one. */
 export const ironrsmSnapshots: SnapshotParts<Replica> = {
   holds: ({ executor: { opsComplete } }) => `${opsComplete} ${opsComplete === 1 ? 'batch' : 'batches'} executed`,
+  rebased,
   restored: (initial, then, { nodes, parameters }, lost) => {
     if (lost.length > 0)
       return E.left(`no replica has anything alone, so that a majority of them suffices: leave out ${lost.join(', ')}`);
@@ -66,6 +76,8 @@ export const ironrsmSnapshots: SnapshotParts<Replica> = {
     const isQuorum = voters.length >= quorum;
     const machine = isQuorum ? chosen(voters, was, ahead.state) : E.right(ahead.state.executor.machine);
     const lacks = `what replica ${nodes[ahead.index]?.id} had not executed yet when it was saved; snapshots of ${quorum} of the ${members.length} replicas have all that was answered before${voters.length < then.length ? ', but none counts that was no member any more, or not yet' : ''}`;
-    return E.map((from: Machine) => ({ state: begunFrom(initial, from), ...(!isQuorum && { lacks }) }))(machine);
+    if (E.isLeft(machine)) return machine;
+    const time = Math.max(machine.right.time, ...then.map(({ state }) => state.acceptor.clock.stamp));
+    return E.right({ state: begunFrom(initial, machine.right, time), ...(!isQuorum && { lacks }) });
   },
 };

@@ -48,6 +48,8 @@ const world = (name: FaultName | undefined, seed = 1) => {
     damage: (host) => calls.push(`damage ${host}`) > 0,
     setClockRate: (host, rate) => calls.push(`rate ${host} ${rate}`),
     jumpClock: (host, ms) => calls.push(`jump ${host} ${ms}`),
+    setDateError: (host, ms) => calls.push(`date ${host} ${ms}`),
+    reboot: (host) => calls.push(`reboot ${host}`),
   };
   const faults = new Faults({
     strengths: { ...noFaults(), ...(name === undefined ? {} : { [name]: 1 }) },
@@ -202,6 +204,17 @@ describe('a fault of hosts', () => {
     jump.runTo(5_000);
     expect(jump.calls.length).toBeGreaterThan(0);
     expect(jump.calls.every((call) => call.startsWith('jump') && Number(call.split(' ')[2]) > 0)).toBe(true);
+  });
+
+  it('date sets the dates of a minority ahead and back, and restarts or reboots any host', () => {
+    const { calls, runTo } = world('date');
+    runTo(20_000);
+    const argumentsOf = (name: string, position: number): readonly string[] =>
+      calls.filter((call) => call.startsWith(name)).map((call) => call.split(' ')[position] as string);
+    expect(new Set(argumentsOf('date', 1)).size).toBe(2);
+    expect(new Set(argumentsOf('date', 2).map((ms) => Math.sign(Number(ms))))).toEqual(new Set([-1, 1]));
+    expect(new Set(argumentsOf('reboot', 1))).toEqual(new Set(hosts));
+    expect(argumentsOf('reboot', 1).length).toBeLessThan(argumentsOf('restart', 1).length);
   });
 });
 

@@ -38,6 +38,10 @@ export interface HostControl {
   damage(host: EndPoint): boolean;
   setClockRate(host: EndPoint, rate: number): void;
   jumpClock(host: EndPoint, ms: number): void;
+  /** From now on the date of the host's machine is ahead by `ms`, which can be negative. */
+  setDateError(host: EndPoint, ms: number): void;
+  /** Reboots the machine of a host that has ended, so that its next process cannot measure the downtime. */
+  reboot(host: EndPoint, random: Random): void;
 }
 
 /** What a fault acts on. */

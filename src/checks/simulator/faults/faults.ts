@@ -9,8 +9,9 @@ import type { Random } from '../random.js';
 import type { SimulatedDatagram } from '../simulated-network.js';
 import type { VirtualTime } from '../virtual-time.js';
 import { corrupt, delay, duplicate, loss, reorder } from './datagrams.js';
+import { date } from './dates.js';
 import type { ActiveFault, Fault, FaultWorld, Flight, HostControl } from './fault.js';
-import { crash, disk, forget, jump, pause, power, restart, skew } from './hosts.js';
+import { crash, disk, forget, jump, jumpMsMax, pause, power, restart, skew } from './hosts.js';
 import { clog, oneWay, partition } from './links.js';
 
 /** The faults that a run can be asked for, by name. */
@@ -32,13 +33,14 @@ export const faultNames = [
   'restart',
   'power',
   'disk',
+  'date',
 ] as const;
 
 /** One of `faultNames`. */
 export type FaultName = (typeof faultNames)[number];
 
 /** Those in which something happens to a disk, or is read from it again: with any of them hosts are durable. */
-export const storageFaults: readonly FaultName[] = ['restart', 'power', 'disk'];
+export const storageFaults: readonly FaultName[] = ['restart', 'power', 'disk', 'date'];
 
 /** How many times each fault really happened. */
 export type FaultsFired = Record<FaultName, number>;
@@ -67,6 +69,7 @@ const faults: Readonly<Record<Exclude<FaultName, 'stranger'>, Fault>> = {
   restart,
   power,
   disk,
+  date,
 };
 
 /** Nothing of each. */
@@ -166,6 +169,12 @@ export class Faults {
   /** Whether the faults have healed. */
   get healed(): boolean {
     return this.#healed;
+  }
+
+  /** An upper bound of the time that clocks have gained through `skew` and `jump`. */
+  get clockGainMs(): number {
+    const { fired, strengths } = this;
+    return (fired.skew > 0 ? strengths.skew * this.#time.nowMs : 0) + fired.jump * strengths.jump * jumpMsMax;
   }
 
   /** Whether some link between hosts is cut just now. */

@@ -130,7 +130,8 @@ export const skew: Fault = {
   }),
 };
 
-const jumpMsMax = 3_000;
+/** The longest jump of a clock, for a fault at full strength. */
+export const jumpMsMax = 3_000;
 
 /** A host's clock moves forward at once, so that all of its timers are due. */
 export const jump: Fault = {

@@ -1,0 +1,56 @@
+/** The clock of a node that has a data directory (docs/clocks.md). */
+import { type Disk, isSystemError } from '../host/disk.js';
+import { refusalWords } from '../host/folder.js';
+import type { LoopTime, ReleaseGate } from '../host/main-loop.js';
+import { machineTime, monotonicNowMs, realTimeAt } from '../host/real-time.js';
+import { E } from '../spec/prelude.js';
+import { readClockAnchor, writeClockAnchor } from '../storage/clock-file.js';
+import { resumeClock, type StoredClock } from '../storage/node-clock.js';
+
+/** Between two syncs of steps that send nothing, at least. */
+const idleSyncPeriodMs = 500;
+
+/** What a `DurableClock` works with. */
+export interface DurableClockParts {
+  readonly disk: Disk;
+  readonly directory: string;
+  readonly life: number;
+  readonly recovered: Omit<StoredClock, 'anchor'>;
+  readonly gate: ReleaseGate;
+}
+
+/** Resumes a node's clock, and keeps its progress on disk. */
+export class DurableClock {
+  readonly #parts: DurableClockParts;
+  #syncedAtMs = 0;
+
+  constructor(parts: DurableClockParts) {
+    this.#parts = parts;
+  }
+
+  /** Call it once, before the first step. `Left`: one sentence. */
+  start(): E.Either<string, LoopTime> {
+    const { disk, directory, life, recovered } = this.#parts;
+    const stored = { ...recovered, anchor: readClockAnchor(disk, directory, life) };
+    const { nowMs, anchor } = resumeClock(stored, machineTime(), Math.random);
+    const time = realTimeAt(nowMs);
+    try {
+      writeClockAnchor(disk, directory, life, anchor);
+      return E.right(time);
+    } catch (error) {
+      if (!isSystemError(error)) throw error;
+      return E.left(`its data directory ${directory} cannot be written: ${refusalWords(error)}`);
+    }
+  }
+
+  /**
+   * Call it after a step was appended to the WAL. A step that sends nothing needs no sync, but after a power failure
+   * the TTLs of an idle node would lose all the time since its last reply.
+   */
+  stepped(): void {
+    const nowMs = monotonicNowMs();
+    if (nowMs - this.#syncedAtMs < idleSyncPeriodMs) return;
+    this.#syncedAtMs = nowMs;
+    this.#parts.gate.hold(() => undefined);
+  }
+}

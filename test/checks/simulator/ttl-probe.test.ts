@@ -1,0 +1,43 @@
+/** The TTL probe against stores whose clock is right, early, set back or stopped. */
+import { describe, expect, it } from 'vitest';
+import { Random } from '../../../src/checks/simulator/random.js';
+import { abandonedKey, TtlProbe } from '../../../src/checks/simulator/ttl-probe.js';
+import { holds } from '../../../src/spec/check.js';
+
+/** Probes a store whose clock is `clockAt` the simulated time. The faults heal after 2 s, and the run ends after 30. */
+const probed = (clockAt: (nowMs: number) => number) => {
+  const probe = new TtlProbe();
+  const random = new Random(1);
+  const ends = new Map<string, number>();
+  for (let nowMs = 0; nowMs < 30_000 && !probe.rests; nowMs += 20) {
+    if (nowMs === 2000) probe.comeToRest();
+    const request = probe.next(random);
+    const leftMs = (ends.get(request.key) ?? -Infinity) - clockAt(nowMs);
+    if (request.ttlMs !== undefined && leftMs <= 0) ends.set(request.key, clockAt(nowMs) + request.ttlMs);
+    const reply = request.ttlMs === undefined ? { leftMs: leftMs > 0 ? leftMs : null } : 'set';
+    probe.settled(request, reply, nowMs, nowMs);
+  }
+  return { probe, ends };
+};
+
+describe('the TTL probe', () => {
+  it('accepts a right clock, and abandons a key at the end', () => {
+    const { probe, ends } = probed((nowMs) => nowMs);
+    expect([probe.rests, probe.judge(0), ends.has(abandonedKey)]).toEqual([true, holds, true]);
+  });
+
+  it('accepts a clock that pauses', () => {
+    const { probe } = probed((nowMs) => nowMs - Math.min(Math.max(nowMs - 500, 0), 3000));
+    expect([probe.rests, probe.judge(0)]).toEqual([true, holds]);
+  });
+
+  it.each([5000, 3_600_000, -5000])('reports a clock that moves by %i ms', (stepMs) => {
+    const { probe } = probed((nowMs) => (nowMs < 1000 ? nowMs : nowMs + stepMs));
+    expect(probe.judge(100)).toMatchObject({ left: { code: 'TTL_WRONG' } });
+  });
+
+  it('never rests if the clock stops', () => {
+    const { probe } = probed((nowMs) => Math.min(nowMs, 1000));
+    expect([probe.rests, String(probe)]).toEqual([false, 'a TTL of 300 ms to end']);
+  });
+});
