@@ -125,7 +125,7 @@ describe('the refinement suite', () => {
 
   it('fails on a goal that no run reached', async () => {
     const vacuous: LockSimulation = { ...lockSimulation, goals: [...lockSimulation.goals, 'a blue moon'] };
-    const failures = await failuresOf(vacuous, {}, /worth something/);
+    const failures = await failuresOf(vacuous, {}, /coverage goals/);
     expect(failures.get('the runs reach their coverage goals')).toMatch(/never reached: .*a blue moon/);
   });
 
