@@ -1,11 +1,14 @@
 /** What stands behind the connections of a port: nothing at first, then a store, which may itself not be ready yet. */
 import { E } from '../spec/prelude.js';
+import { KeyQueue } from './key-queues.js';
 import type { RespStore, StoreSession } from './store.js';
 
 /** The store of a port, once it has one. */
 export class Backing {
   #store: E.Either<string, RespStore> = E.left('the node is starting');
   #stopping: string | undefined;
+  /** Shared by the `KeyQueue` of every connection. */
+  readonly lastTurns = new Map<string, Promise<boolean>>();
 
   /** Why there is no store yet, in one sentence. Of no effect once there is one. */
   loading(sentence: string): void {
@@ -36,31 +39,73 @@ export class Backing {
   }
 }
 
-/** A store that can be asked, and the session in which one connection asks it. */
+/** The memory that a command of several steps holds, such as the values that it has read so far. */
+export class ReadBytes {
+  readonly #onChange: () => void;
+  #bytes = 0;
+
+  constructor(onChange: () => void) {
+    this.#onChange = onChange;
+  }
+
+  get bytes(): number {
+    return this.#bytes;
+  }
+
+  /** Counts bytes against the gateway's limit until the command is answered. That may close the connection. */
+  add(bytes: number): void {
+    this.#bytes += bytes;
+    this.#onChange();
+  }
+
+  /** Notes that the command has dropped everything that it read. */
+  clear(): void {
+    this.#bytes = 0;
+  }
+}
+
+/** A store that is ready, and one connection's means of using it. */
 export interface StoreAt {
   readonly store: RespStore;
   readonly session: StoreSession;
+  readonly reads: ReadBytes;
+  readonly queue: KeyQueue;
 }
 
-/** One connection's way to the store: its session begins with the first command that the store is asked for. */
+/** One connection's access to the store. Its session begins with the first command that needs the store. */
 export class StoreAccess {
   readonly #backing: Backing;
+  readonly reads: ReadBytes;
   #at: E.Either<string, StoreAt> | undefined;
 
-  constructor(backing: Backing) {
+  /** `onHeldBytes` is called when `heldBytes` has grown. */
+  constructor(backing: Backing, onHeldBytes: () => void) {
     this.#backing = backing;
+    this.reads = new ReadBytes(onHeldBytes);
   }
 
-  /** What a command is executed with. `Left`: why it cannot be executed now, in one sentence. */
+  /** The memory of what unanswered commands have read. */
+  get heldBytes(): number {
+    return this.reads.bytes;
+  }
+
+  /** The store and the session. `Left`: why commands cannot be executed now, in one sentence. */
   ready(): E.Either<string, StoreAt> {
     const store = this.#backing.ready();
     if (E.isLeft(store)) return store;
-    this.#at ??= E.right({ store: store.right, session: store.right.session() });
+    this.#at ??= E.right({
+      store: store.right,
+      session: store.right.session(),
+      reads: this.reads,
+      queue: new KeyQueue(this.#backing.lastTurns),
+    });
     return this.#at;
   }
 
-  /** Ends the session. */
+  /** Ends the session. Its requests never settle then, so its turn on contended keys has to end here. */
   close(): void {
-    if (this.#at !== undefined && E.isRight(this.#at)) this.#at.right.session.close();
+    if (this.#at === undefined || E.isLeft(this.#at)) return;
+    this.#at.right.queue.leave();
+    this.#at.right.session.close();
   }
 }

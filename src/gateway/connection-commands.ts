@@ -1,14 +1,13 @@
 /** The commands of the Redis protocol that concern the connection: as much of them as clients need to start. */
-import { type Args, quoted, textOf } from './commands.js';
+import { type Args, databaseError, int64Of, lower, quoted, syntaxError, textOf, wrongNumber } from './arguments.js';
 import {
   type ConnectionCommand,
   type ConnectionState,
-  lower,
+  helpOf,
   onceReady,
-  unknownSubcommand,
-  wrongNumber,
+  selectsOtherDatabase,
 } from './connection-state.js';
-import { array, bulk, errorReply, integer, nil, ok, type Reply } from './resp-reply.js';
+import { array, bulk, errorReply, integer, nil, ok, type Reply, verbatim } from './resp-reply.js';
 import { redisVersion } from './server-commands.js';
 import { isPasswordOf } from './users.js';
 
@@ -31,7 +30,7 @@ const logIn = (connection: ConnectionState, name: string, password: Uint8Array):
 };
 
 const auth = (args: Args, connection: ConnectionState): Reply => {
-  if (args.length > 2) return errorReply('ERR syntax error');
+  if (args.length > 2) return syntaxError;
   if (connection.users === undefined && args.length === 1) {
     return errorReply(
       'ERR AUTH <password> called without any password configured for the default user. Are you sure your configuration is correct?',
@@ -41,25 +40,40 @@ const auth = (args: Args, connection: ConnectionState): Reply => {
   return logIn(connection, name, password as Uint8Array) ?? ok;
 };
 
-const hello = (args: Args, connection: ConnectionState): Reply => {
-  const [wanted, ...options] = args;
-  if (wanted !== undefined && !/^-?\d{1,18}$/.test(textOf(wanted)))
-    return errorReply('ERR Protocol version is not an integer or out of range');
-  if (wanted !== undefined && !/^[23]$/.test(textOf(wanted))) return errorReply('NOPROTO unsupported protocol version');
-  let { name } = connection;
-  for (let i = 0; i < options.length; i++) {
-    const option = lower(options[i]);
-    if (option === 'auth' && i + 2 < options.length) {
-      const problem = logIn(connection, textOf(options[i + 1]), options[i + 2] as Uint8Array);
-      if (problem !== undefined) return problem;
-      i += 2;
-    } else if (option === 'setname' && i + 1 < options.length) name = textOf(options[++i]);
-    else return errorReply(`ERR Syntax error in HELLO option '${quoted(options[i])}'`);
-  }
-  if (connection.user === undefined) return errorReply('NOAUTH HELLO must be called with AUTH, or after it.');
+const setName = (connection: ConnectionState, arg: Uint8Array | undefined): Reply | undefined => {
+  const name = textOf(arg);
   if (!isName(name)) return badName('Client names');
   connection.name = name;
-  if (wanted !== undefined) connection.version = textOf(wanted) === '3' ? 3 : 2;
+  return undefined;
+};
+
+/** As in Redis 7.0, each option takes effect as it is read, even if a later one fails. */
+const applyHelloOptions = (options: Args, connection: ConnectionState): Reply | undefined => {
+  for (let i = 0; i < options.length; i++) {
+    const option = lower(options[i]);
+    let error: Reply | undefined;
+    if (option === 'auth' && i + 2 < options.length) {
+      error = logIn(connection, textOf(options[i + 1]), options[i + 2] as Uint8Array);
+      i += 2;
+    } else if (option === 'setname' && i + 1 < options.length) error = setName(connection, options[++i]);
+    else error = errorReply(`ERR Syntax error in HELLO option '${quoted(options[i])}'`);
+    if (error !== undefined) return error;
+  }
+  return undefined;
+};
+
+const helloWithoutAuth = errorReply(
+  'NOAUTH HELLO must be called with the client already authenticated, otherwise the HELLO AUTH <user> <pass> option can be used to authenticate the client and select the RESP protocol version at the same time',
+);
+
+const hello = (args: Args, connection: ConnectionState): Reply => {
+  const version = args.length === 0 ? BigInt(connection.version) : int64Of(args[0]);
+  if (version === undefined) return errorReply('ERR Protocol version is not an integer or out of range');
+  if (version !== 2n && version !== 3n) return errorReply('NOPROTO unsupported protocol version');
+  const error = applyHelloOptions(args.slice(1), connection);
+  if (error !== undefined) return error;
+  if (connection.user === undefined) return helloWithoutAuth;
+  connection.version = version === 3n ? 3 : 2;
   return {
     tag: 'map',
     pairs: [
@@ -75,29 +89,39 @@ const hello = (args: Args, connection: ConnectionState): Reply => {
 };
 
 const setInfo = (args: Args): Reply => {
-  if (args.length !== 3) return wrongNumber('client|setinfo');
   const what = lower(args[1]);
   if (what !== 'lib-name' && what !== 'lib-ver') return errorReply(`ERR Unrecognized option '${quoted(args[1])}'`);
   return isName(textOf(args[2])) ? ok : badName(what);
 };
 
-/** Switches of what this server never does: to turn it off, or leave it so, is granted. */
-const switches: Readonly<Record<string, string>> = {
-  'no-evict': 'off',
-  'no-touch': 'on',
-  tracking: 'off',
-  reply: 'on',
+/** A switch for a feature that the gateway lacks: it accepts the settings that describe what it does anyway. */
+const setSwitch = ([name, value]: Args, accepted: readonly string[], unsupported: readonly string[]): Reply => {
+  if (accepted.includes(lower(value))) return ok;
+  if (!unsupported.includes(lower(value))) return syntaxError;
+  return errorReply(`ERR CLIENT ${`${lower(name)} ${lower(value)}`.toUpperCase()} is not supported by this gateway`);
 };
 
+const trackingFlags: readonly string[] = ['bcast', 'optin', 'optout', 'noloop'];
+
+const clientSubcommands = new Map(
+  Object.entries({
+    setname: 3,
+    getname: 2,
+    id: 2,
+    setinfo: 4,
+    info: 2,
+    'no-evict': 3,
+    'no-touch': 3,
+    tracking: -3,
+    reply: 3,
+    help: 2,
+  }),
+);
+
 const client = (args: Args, connection: ConnectionState): Reply => {
-  const what = lower(args[0]);
-  if (switches[what] !== undefined && args.length === 2 && lower(args[1]) === switches[what]) return ok;
-  switch (what) {
+  switch (lower(args[0])) {
     case 'setname':
-      if (args.length !== 2) return wrongNumber('client|setname');
-      if (!isName(textOf(args[1]))) return badName('Client names');
-      connection.name = textOf(args[1]);
-      return ok;
+      return setName(connection, args[1]) ?? ok;
     case 'getname':
       return connection.name === '' ? nil : bulk(connection.name);
     case 'id':
@@ -105,17 +129,25 @@ const client = (args: Args, connection: ConnectionState): Reply => {
     case 'setinfo':
       return setInfo(args);
     case 'info':
-      return bulk(`id=${connection.id} name=${connection.name} db=0 resp=${connection.version}\n`);
+      return verbatim(`id=${connection.id} name=${connection.name} db=0 resp=${connection.version}\n`);
+    case 'no-evict':
+      return setSwitch(args, ['off'], ['on']);
+    case 'no-touch':
+      return setSwitch(args, ['on', 'off'], []);
+    case 'tracking': {
+      const isValid = lower(args[1]) === 'on' || args.slice(2).every((flag) => trackingFlags.includes(lower(flag)));
+      return isValid ? setSwitch(args, ['off'], ['on']) : syntaxError;
+    }
+    case 'reply':
+      return setSwitch(args, ['on'], ['off', 'skip']);
     default:
-      return unknownSubcommand('CLIENT', args[0]);
+      return helpOf('CLIENT', clientSubcommands);
   }
 };
 
-const select = (args: Args, connection: ConnectionState): Reply => {
-  const index = textOf(args[0]);
-  if (!/^-?\d{1,9}$/.test(index)) return errorReply('ERR value is not an integer or out of range');
-  connection.isElsewhere = Number(index) !== 0;
-  return connection.isElsewhere ? errorReply('ERR DB index is out of range') : ok;
+const select = ([index]: Args, connection: ConnectionState): Reply => {
+  connection.isElsewhere = selectsOtherDatabase(index) ?? connection.isElsewhere;
+  return databaseError(index) ?? ok;
 };
 
 const ping = (args: Args): Reply => {
@@ -144,7 +176,7 @@ export const connectionCommands: Readonly<Record<string, ConnectionCommand>> = {
   auth: { arity: -2, run: auth },
   select: { arity: 2, run: select },
   hello: { arity: -1, run: hello },
-  client: { arity: -2, run: client },
+  client: { arity: -2, subcommands: clientSubcommands, run: client },
   reset: { arity: 1, run: reset },
   quit: { arity: -1, run: quit },
 };

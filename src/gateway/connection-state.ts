@@ -1,8 +1,9 @@
 /** What the commands of the Redis protocol that concern no key of their own know of their connection. */
 import { E } from '../spec/prelude.js';
+import { type Args, databaseError, notAnInteger, quoted } from './arguments.js';
 import type { StoreAt } from './backing.js';
-import { type Args, quoted, textOf } from './commands.js';
-import { errorReply, loadingReply, type Reply, type RespVersion } from './resp-reply.js';
+import type { KeyPositions } from './commands.js';
+import { array, errorReply, loadingReply, type Reply, type RespVersion } from './resp-reply.js';
 import type { Transaction } from './transaction.js';
 import type { Users } from './users.js';
 
@@ -44,16 +45,33 @@ export interface ConnectionState {
 /** How such a command is written and run. Most answer at once. */
 export interface ConnectionCommand {
   readonly arity: number;
-  /** Not to be had between MULTI and EXEC. */
+  /** The command is refused inside MULTI. */
   readonly alone?: boolean;
+  /** The arity of each subcommand, by its name in lower case. `run` gets no other subcommand. */
+  readonly subcommands?: ReadonlyMap<string, number>;
+  /** For COMMAND: the positions of the keys, or a function that finds keys whose positions vary. */
+  readonly keys?: KeyPositions;
+  readonly keysIn?: (words: Args) => Args;
   readonly run: (args: Args, connection: ConnectionState) => Reply | Promise<Reply>;
 }
 
-/** An argument in small letters. */
-export const lower = (arg: Uint8Array | undefined): string => textOf(arg).toLowerCase();
+/** The error for a command on keys after the client has selected a database other than 0. */
+export const otherDatabase = errorReply(
+  'ERR DB index is out of range: only database 0 exists; run SELECT 0 to continue',
+);
 
-/** The error for a command with too few or too many words. */
-export const wrongNumber = (name: string): Reply => errorReply(`ERR wrong number of arguments for '${name}' command`);
+/** Whether SELECT with this argument asks for a database other than 0; `undefined` if the argument is no number. */
+export const selectsOtherDatabase = (arg: Uint8Array | undefined): boolean | undefined => {
+  const error = databaseError(arg);
+  return error === notAnInteger ? undefined : error !== undefined;
+};
+
+/** The reply to a command's HELP. */
+export const helpOf = (command: string, subcommands: ReadonlyMap<string, number>): Reply => {
+  const lines = [`${command} <subcommand> [<arg> ...]. Subcommands are:`];
+  for (const name of subcommands.keys()) lines.push(name.toUpperCase());
+  return array(lines.map((text): Reply => ({ tag: 'simple', text })));
+};
 
 /** The error for a subcommand that is not served. */
 export const unknownSubcommand = (command: string, arg: Uint8Array | undefined): Reply =>

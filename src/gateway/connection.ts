@@ -7,8 +7,9 @@ import type { Command } from '../key-value/commands.js';
 import { type Backing, StoreAccess, type StoreAt } from './backing.js';
 import type { ConnectionState, GatewayFigures } from './connection-state.js';
 import { courseOf } from './dispatch.js';
-import { type ExecutionIo, execute, executeTogether, isOfOne, type Plan, refusalOf, replyOfOne } from './execution.js';
+import { type ExecutionIo, execute, executeTogether, isOfOne, refusalOf, replyOfOne } from './execution.js';
 import type { HeldBytes } from './held-bytes.js';
+import type { Plan } from './plans.js';
 import { argumentBytes, type Parsed, type RespLimits, RespParser } from './resp-parser.js';
 import { errorReply, type Reply, ReplyWriter } from './resp-reply.js';
 import { partBytes, replyBytes, type Slot, Slots } from './slots.js';
@@ -67,8 +68,11 @@ export interface ConnectionParts {
 }
 
 const tooMuchReply = errorReply(
-  'ERR REPLY_TOO_LARGE: the command was executed, but values grew, and there is no room for all replies of the connection',
+  'ERR REPLY_TOO_LARGE: the command was executed, but its reply does not fit into the memory of this connection; read replies sooner',
 );
+
+/** Replies that a client may leave unread before it has authenticated. */
+const unauthenticatedHeldBytesMax = 16 * 1024;
 
 /** A client that does not read its last replies is not waited for longer. */
 const endGraceMs = 10_000;
@@ -80,11 +84,17 @@ class ParserLimits implements RespLimits {
   readonly argumentsMax: number;
   readonly commandBytesMax: number;
   readonly #backing: Backing;
+  readonly #state: ConnectionState;
 
-  constructor({ argumentsMax, commandBytesMax }: ConnectionLimits, backing: Backing) {
+  constructor({ argumentsMax, commandBytesMax }: ConnectionLimits, backing: Backing, state: ConnectionState) {
     this.argumentsMax = argumentsMax;
     this.commandBytesMax = commandBytesMax;
     this.#backing = backing;
+    this.#state = state;
+  }
+
+  get isUnauthenticated(): boolean {
+    return this.#state.user === undefined;
   }
 
   /** The store may come after the connection. */
@@ -116,8 +126,7 @@ export class RespConnection {
   constructor(parts: ConnectionParts) {
     const { socket, backing, limits, id, figures, users } = parts;
     this.#parts = parts;
-    this.#store = new StoreAccess(backing);
-    this.#parser = new RespParser(new ParserLimits(limits, backing));
+    this.#store = new StoreAccess(backing, this.#turnSoon);
     this.#state = {
       id,
       version: 2,
@@ -134,6 +143,7 @@ export class RespConnection {
       },
       store: () => this.#store.ready(),
     };
+    this.#parser = new RespParser(new ParserLimits(limits, backing, this.#state));
     socket.setNoDelay(true);
     // A client that vanished without a word is noticed.
     socket.setKeepAlive(true, 60_000);
@@ -148,7 +158,8 @@ export class RespConnection {
   /** Bytes that the connection holds: input, commands under way, replies that the client has not taken. */
   get heldBytes(): number {
     const waiting = this.#slots.heldBytes + this.#state.transaction.heldBytes + this.#state.name.length;
-    return this.#parser.heldBytes + waiting + this.#writer.bytes + this.#parts.socket.writableLength;
+    const unsent = this.#writer.bytes + this.#parts.socket.writableLength;
+    return this.#parser.heldBytes + waiting + this.#store.heldBytes + unsent;
   }
 
   /** Takes nothing more once all that came is taken, and ends the connection with the last reply. */
@@ -238,7 +249,8 @@ export class RespConnection {
     const heldBytes = this.#slots.heldBytes + this.#slots.roomBytes + this.#writer.bytes + socket.writableLength;
     // A reply or the socket's drain goes on with what has to wait.
     if (this.#slots.length === 0 && !socket.writableNeedDrain) return true;
-    return this.#slots.length < limits.commandsMax && heldBytes < limits.heldBytesMax && !all.crowded;
+    const heldBytesMax = this.#state.user === undefined ? unauthenticatedHeldBytesMax : limits.heldBytesMax;
+    return this.#slots.length < limits.commandsMax && heldBytes < heldBytesMax && !all.crowded;
   }
 
   /** Its reply is written in the version that the connection speaks now. */
@@ -258,6 +270,7 @@ export class RespConnection {
         break;
       case 'later':
         this.#waitsFor = slot;
+        this.#slots.gather(slot, course.bytes ?? 0);
         void course.reply.then(this.#finishing(slot));
         break;
       case 'plan':
@@ -266,11 +279,11 @@ export class RespConnection {
         else execute(course.plan, this.#ioOf(slot, course.at), this.#finishing(slot));
         break;
       case 'together': {
-        const { plans, expected } = course.gathered;
+        const { plans, gathered } = course;
         const commands = plans.flatMap((plan) => plan.commands);
-        this.#slots.gather(slot, course.gathered.bytes);
+        this.#slots.gather(slot, gathered.bytes);
         this.#slots.expect(slot, this.#roomFor(commands, course.at), this.#parts.limits.commandBytesMax);
-        executeTogether(plans, expected, this.#ioOf(slot, course.at), this.#finishing(slot));
+        executeTogether(plans, gathered.watched, this.#ioOf(slot, course.at), this.#finishing(slot));
       }
     }
   }
@@ -314,7 +327,10 @@ export class RespConnection {
     const bytes = replyBytes(reply);
     if (this.#hasRoomFor(bytes)) this.#slots.answer(slot, reply, bytes);
     else this.#slots.answer(slot, tooMuchReply, replyBytes(tooMuchReply));
-    if (this.#waitsFor === slot) this.#waitsFor = undefined;
+    if (this.#waitsFor === slot) {
+      this.#waitsFor = undefined;
+      this.#store.reads.clear();
+    }
     this.#turnSoon();
   }
 

@@ -1,193 +1,157 @@
-/** What becomes of a command of the Redis protocol: a reply at once or later, or something for the store to do. */
+/** Checks a Redis command, and decides whether it is answered at once, queued, or passed to the store. */
 import { E } from '../spec/prelude.js';
+import { type Args, fitsArity, lower, quoted, wrongNumber } from './arguments.js';
 import type { StoreAt } from './backing.js';
 import { CommandNames } from './command-names.js';
-import { type Args, isKeyAt, type KeyCommand, keyCommands, quoted, textOf } from './commands.js';
+import { isKeyAt, type KeyCommand, keyCommands, keysOf } from './commands.js';
 import { connectionCommands } from './connection-commands.js';
-import {
-  type ConnectionCommand,
-  type ConnectionState,
-  lower,
-  unknownSubcommand,
-  wrongNumber,
-} from './connection-state.js';
-import { keyTooLong, type Plan, refusalOf, valueTooLarge } from './execution.js';
+import { type ConnectionCommand, type ConnectionState, otherDatabase, unknownSubcommand } from './connection-state.js';
+import { executeTransaction, pipelinedPlans } from './exec.js';
+import { keyTooLong, refusalOf, valueTooLarge } from './execution.js';
+import { type CommandTable, introspection } from './introspection.js';
 import { keySpaceCommands } from './key-space-commands.js';
-import { array, bulk, errorReply, integer, loadingReply, type Reply } from './resp-reply.js';
+import { executeDependent } from './optimistic.js';
+import type { Plan } from './plans.js';
+import { errorReply, loadingReply, type Reply } from './resp-reply.js';
 import { scriptCommands } from './scripts.js';
 import { serverCommands } from './server-commands.js';
-import type { Gathered } from './transaction.js';
+import type { Gathered, Queued } from './transaction.js';
 
-/** What is to be done for a command. */
+/** What the connection has to do for a command. */
 export type Course =
   | { readonly tag: 'reply'; readonly reply: Reply }
-  /** What comes behind it has to wait. */
-  | { readonly tag: 'later'; readonly reply: Promise<Reply> }
+  /** Later commands must wait for the reply. `bytes` is the memory of the transaction that is being executed. */
+  | { readonly tag: 'later'; readonly reply: Promise<Reply>; readonly bytes?: number }
   | { readonly tag: 'plan'; readonly plan: Plan; readonly at: StoreAt; readonly writes: boolean }
-  | { readonly tag: 'together'; readonly gathered: Gathered; readonly at: StoreAt };
+  | { readonly tag: 'together'; readonly plans: readonly Plan[]; readonly gathered: Gathered; readonly at: StoreAt };
 
 const replied = (reply: Reply): Course => ({ tag: 'reply', reply });
 
-/** The keys of a command, as COMMAND GETKEYS tells them. */
-const keysIn = (words: Args): Reply => {
-  const command = keyCommands.get(lower(words[0]));
-  if (command === undefined) return errorReply('ERR Invalid command specified');
-  const isRight = command.arity >= 0 ? words.length === command.arity : words.length >= -command.arity;
-  if (!isRight) return errorReply('ERR Invalid number of arguments specified for command');
-  return array(words.filter((_, i) => isKeyAt(command, words.length, i)).map(bulk));
-};
-
-const command = (args: Args): Reply => {
-  const all = [...keyCommands.keys(), ...Object.keys(ownCommands)];
-  if (args.length === 0) return array(all.map(described));
-  switch (lower(args[0])) {
-    case 'count':
-      return integer(all.length);
-    case 'list':
-      return array(all.map(bulk));
-    case 'info':
-      return array((args.length === 1 ? all : args.slice(1).map(lower)).map(described));
-    case 'docs':
-      return { tag: 'map', pairs: [] };
-    case 'getkeys':
-      return keysIn(args.slice(1));
-    default:
-      return unknownSubcommand('COMMAND', args[0]);
-  }
-};
-
-const multi: ConnectionCommand['run'] = (_args, { transaction }) => transaction.begin();
-const discard: ConnectionCommand['run'] = (_args, { transaction }) => transaction.discard();
-
-/** Commands that are no plan, by name. EXEC is the dispatcher's own. */
 const ownCommands: Readonly<Record<string, ConnectionCommand>> = {
   ...connectionCommands,
   ...serverCommands,
   ...keySpaceCommands,
   ...scriptCommands,
-  command: { arity: -1, run: command },
-  multi: { arity: 1, run: multi },
-  discard: { arity: 1, run: discard },
-  exec: { arity: 1, run: (_args, { transaction }) => transaction.take() as Reply },
+  command: introspection(() => commandTable),
+  multi: { arity: 1, run: (_args, { transaction }) => transaction.begin() },
+  discard: { arity: 1, run: (_args, { transaction }) => transaction.discard() },
+  // Inside a transaction, `courseOf` handles EXEC itself.
+  exec: { arity: 1, run: () => errorReply('ERR EXEC without MULTI') },
 };
 
-/** What COMMAND tells of one command. */
-const described = (name: string): Reply => {
-  const key = keyCommands.get(name);
-  const own = ownCommands[name];
-  if (key === undefined && own === undefined) return { tag: 'array', items: null };
-  const [from, to, step] = key?.keys ?? [0, 0, 0];
-  const flags = key === undefined ? ['fast'] : [key.writes ? 'write' : 'readonly'];
-  return array([
-    bulk(name),
-    integer((key ?? own)?.arity ?? 0),
-    array(flags.map((text): Reply => ({ tag: 'simple', text }))),
-    ...[from, to, step].map(integer),
-  ]);
-};
+/** Every served command. */
+export const commandTable: CommandTable = new Map<string, KeyCommand | ConnectionCommand>([
+  ...keyCommands,
+  ...Object.entries(ownCommands),
+]);
 
-const names = new CommandNames([...keyCommands.keys(), ...Object.keys(ownCommands)]);
+const names = new CommandNames(commandTable.keys());
 
-/** The error for what is no command. */
 const unknownCommand = (name: Uint8Array, args: Args): Reply => {
   let shown = '';
   for (const arg of args) {
     if (shown.length >= 128) break;
-    shown += `'${textOf(arg.subarray(0, 128 - shown.length))}' `;
+    shown += `'${quoted(arg, 128 - shown.length)}' `;
   }
-  const behind = shown === '' ? '' : `, with args beginning with: ${shown}`;
-  return errorReply(`ERR unknown command '${quoted(name)}'${behind}`);
+  return errorReply(`ERR unknown command '${quoted(name)}', with args beginning with: ${shown}`);
 };
 
-/** What may be asked by who has not said who it is. */
-const openToAll: ReadonlySet<string | undefined> = new Set(['auth', 'hello', 'quit', 'reset']);
+const allowedBeforeAuth: ReadonlySet<string> = new Set(['auth', 'hello', 'quit', 'reset']);
 
-/** What is done at once between MULTI and EXEC. */
-const never: ReadonlySet<string> = new Set(['multi', 'exec', 'discard', 'quit', 'reset']);
+const neverQueued: ReadonlySet<string> = new Set(['multi', 'discard', 'quit', 'reset']);
 
-const elsewhere = errorReply('ERR DB index is out of range: there is database 0 alone; SELECT 0 goes back to it');
-
-/** The answer to a command of which an argument was read over, since it is longer than any that would be kept. */
+/** The reply to a command with an argument that the parser skipped, because the store would never accept it. */
 const tooLong = (connection: ConnectionState, isKey: boolean): Reply => {
   const at = connection.store();
   if (E.isLeft(at)) return loadingReply(at.left);
-  return errorReply(`ERR ${(isKey ? keyTooLong : valueTooLarge)(at.right.store)}`);
+  return (isKey ? keyTooLong : valueTooLarge)(at.right.store);
+};
+
+/** The error for an unknown subcommand or a wrong number of arguments. */
+const syntaxErrorOf = (name: string, command: KeyCommand | ConnectionCommand, words: Args): Reply | undefined => {
+  if ('plan' in command || command.subcommands === undefined || words.length < 2)
+    return fitsArity(command.arity, words.length) ? undefined : wrongNumber(name);
+  const subcommand = lower(words[1]);
+  // Unlike an option, a subcommand does not end at a NUL byte.
+  const arity = subcommand.length === words[1]?.length ? command.subcommands.get(subcommand) : undefined;
+  if (arity === undefined) return unknownSubcommand(name.toUpperCase(), words[1]);
+  return fitsArity(arity, words.length) ? undefined : wrongNumber(`${name}|${subcommand}`);
 };
 
 const onKeys = (command: KeyCommand, args: Args, connection: ConnectionState): Course => {
   const at = connection.store();
   if (E.isLeft(at)) return replied(loadingReply(at.left));
-  if (connection.isElsewhere) return replied(elsewhere);
+  if (connection.isElsewhere) return replied(otherDatabase);
   const plan = command.plan(args);
-  return 'tag' in plan ? replied(plan) : { tag: 'plan', plan, at: at.right, writes: command.writes };
+  if ('tag' in plan) return replied(plan);
+  if ('reads' in plan) return { tag: 'later', reply: executeDependent(plan, at.right, connection.replyBytesMax) };
+  return { tag: 'plan', plan, at: at.right, writes: command.writes };
 };
 
-const own = (name: string, args: Args, connection: ConnectionState): Course => {
-  const command = ownCommands[name] as ConnectionCommand;
-  if (connection.isElsewhere && (name in keySpaceCommands || name in scriptCommands)) return replied(elsewhere);
-  if (name !== 'exec') {
-    const reply = command.run(args, connection);
-    return reply instanceof Promise ? { tag: 'later', reply } : replied(reply);
-  }
+const own = (name: string, command: ConnectionCommand, args: Args, connection: ConnectionState): Course => {
+  if (connection.isElsewhere && (name in keySpaceCommands || name in scriptCommands)) return replied(otherDatabase);
+  const reply = command.run(args, connection);
+  return reply instanceof Promise ? { tag: 'later', reply } : replied(reply);
+};
+
+const exec = (connection: ConnectionState): Course => {
   const gathered = connection.transaction.take();
   if ('tag' in gathered) return replied(gathered);
   const at = connection.store();
-  return E.isLeft(at) ? replied(loadingReply(at.left)) : { tag: 'together', gathered, at: at.right };
+  if (E.isLeft(at)) return replied(loadingReply(at.left));
+  const plans = pipelinedPlans(gathered);
+  if (plans !== undefined) return { tag: 'together', plans, gathered, at: at.right };
+  return { tag: 'later', reply: executeTransaction(gathered, at.right, connection), bytes: gathered.bytes };
 };
 
-/** A command between MULTI and EXEC. What could not be executed with the others is refused, and EXEC with it. */
-const queued = (name: string, given: Args, connection: ConnectionState): Reply => {
-  const { transaction } = connection;
-  const isAlone = ownCommands[name]?.alone === true;
-  if (isAlone) {
-    // As in Redis: the keys would be watched from too late on, and the rest is as it was meant.
-    if (name !== 'watch') transaction.spoil();
-    return errorReply(`ERR ${name.toUpperCase()} inside MULTI is not allowed`);
+/** Why a command cannot be part of a transaction. Invalid options are no reason: Redis reports them in EXEC's reply. */
+const queueingErrorOf = (
+  { name, command, args }: Queued,
+  words: Args,
+  connection: ConnectionState,
+): Reply | undefined => {
+  if ('run' in command)
+    return command.alone === true ? errorReply(`ERR ${name.toUpperCase()} inside MULTI is not allowed`) : undefined;
+  const at = connection.store();
+  if (E.isLeft(at)) return loadingReply(at.left);
+  if (connection.isElsewhere) return otherDatabase;
+  const plan = command.plan(args);
+  const used = 'commands' in plan ? plan.commands : keysOf(command, words).map((key) => ({ key, value: null }));
+  return refusalOf(used, at.right.store);
+};
+
+/** A refused command makes its transaction fail. A refused EXEC ends the transaction at once. */
+const refused = ({ transaction }: ConnectionState, name: string | undefined, error: Reply): Course => {
+  if (name !== 'exec' || error.tag !== 'error') {
+    transaction.spoil();
+    return replied(error);
   }
-  const args = transaction.keep(given);
-  if (!keyCommands.has(name)) {
-    const run = (): Reply => {
-      const made = directly(name, args, connection);
-      return made.tag === 'reply' ? made.reply : errorReply(`ERR ${name.toUpperCase()} was not executed`);
-    };
-    return transaction.add({ commands: [], reply: run });
-  }
-  const made = directly(name, args, connection);
-  if (made.tag !== 'plan') {
-    const reply = made.tag === 'reply' ? made.reply : errorReply('ERR it was not executed');
-    const isLater = reply.tag === 'error' && !reply.message.startsWith('ERR ');
-    if (isLater || connection.isElsewhere) transaction.spoil();
-    return isLater || connection.isElsewhere ? reply : transaction.add({ commands: [], reply: () => reply });
-  }
-  const refused = refusalOf(made.plan.commands, made.at.store);
-  if (refused === undefined && made.plan.expected === undefined) return transaction.add(made.plan);
-  transaction.spoil();
-  return refused ?? errorReply(`ERR ${name.toUpperCase()} inside MULTI is not served: WATCH its keys instead`);
+  transaction.end();
+  return replied(errorReply(`EXECABORT Transaction discarded because of: ${error.message.replace(/^ERR /, '')}`));
 };
 
-const refused = (connection: ConnectionState, reply: Reply): Course => {
-  connection.transaction.spoil();
-  return replied(reply);
+const inTransaction = (queued: Queued, words: Args, connection: ConnectionState): Course => {
+  if (queued.name === 'exec') return exec(connection);
+  const error = queueingErrorOf(queued, words, connection);
+  if (error === undefined) return replied(connection.transaction.add(queued));
+  // As in Redis, a misplaced WATCH leaves the transaction intact.
+  return queued.name === 'watch' ? replied(error) : refused(connection, queued.name, error);
 };
 
-const directly = (name: string, args: Args, connection: ConnectionState): Course => {
-  const key = keyCommands.get(name);
-  return key === undefined ? own(name, args, connection) : onKeys(key, args, connection);
-};
-
-/** Decides what becomes of a command. `skipped`: the place of an argument that was read over, or -1. */
+/** Decides what happens to a command. `skipped` is the position of an argument that the parser skipped, or -1. */
 export const courseOf = (words: Args, skipped: number, connection: ConnectionState): Course => {
   const first = words[0] as Uint8Array;
   const args = words.slice(1);
   const name = names.find(first);
-  if (connection.user === undefined && !openToAll.has(name))
-    return refused(connection, errorReply('NOAUTH Authentication required.'));
-  if (name === undefined) return refused(connection, unknownCommand(first, args));
-  const key = keyCommands.get(name);
-  const { arity } = key ?? (ownCommands[name] as ConnectionCommand);
-  if (arity >= 0 ? words.length !== arity : words.length < -arity) return refused(connection, wrongNumber(name));
+  if (name === undefined) return refused(connection, name, unknownCommand(first, args));
+  const command = commandTable.get(name) as KeyCommand | ConnectionCommand;
+  const error = syntaxErrorOf(name, command, words);
+  if (error !== undefined) return refused(connection, name, error);
+  if (connection.user === undefined && !allowedBeforeAuth.has(name))
+    return refused(connection, name, errorReply('NOAUTH Authentication required.'));
   if (skipped >= 0)
-    return refused(connection, tooLong(connection, key !== undefined && isKeyAt(key, words.length, skipped)));
-  if (!connection.transaction.isOpen || never.has(name)) return directly(name, args, connection);
-  return replied(queued(name, args, connection));
+    return refused(connection, name, tooLong(connection, 'plan' in command && isKeyAt(command, words.length, skipped)));
+  if (connection.transaction.isOpen && !neverQueued.has(name))
+    return inTransaction({ name, command, args }, words, connection);
+  return 'plan' in command ? onKeys(command, args, connection) : own(name, command, args, connection);
 };

@@ -1,20 +1,9 @@
 /** Has the store execute what a command of the Redis protocol asks for, and makes the reply of what it tells. */
 import type { Command, Expected, Outcome } from '../key-value/commands.js';
+import type { Plan } from './plans.js';
 import { array, errorReply, nil, type Reply } from './resp-reply.js';
 import { replyBytes } from './slots.js';
-import type { RespStore, StoreSession, StoreSettlement, StoreSettlements } from './store.js';
-
-/** What a command of the protocol asks of the store, and what it answers to that. */
-export interface Plan {
-  readonly commands: readonly Command[];
-  /** The reply to what they told, an outcome for each. */
-  readonly reply: (outcomes: readonly Outcome[]) => Reply;
-  /** The commands need not happen at one moment: a store whose keys live apart executes them one by one. */
-  readonly loose?: boolean;
-  /** What must be so, or nothing is executed and the reply is `otherwise`. Such a plan stands for itself. */
-  readonly expected?: readonly Expected[];
-  readonly otherwise?: Reply;
-}
+import type { Condition, RespStore, StoreFailure, StoreSession, StoreSettlement } from './store.js';
 
 /** What plans are executed with. */
 export interface ExecutionIo {
@@ -28,32 +17,39 @@ export interface ExecutionIo {
 
 type Limits = Pick<RespStore, 'keyBytesMax' | 'valueBytesMax'>;
 
-/** Why a key above the store's limit is refused. */
-export const keyTooLong = ({ keyBytesMax }: Limits): string =>
-  `KEY_TOO_LONG: the key is longer than the limit of ${keyBytesMax} bytes`;
+/** The error for a key above the store's limit. */
+export const keyTooLong = ({ keyBytesMax }: Limits): Reply =>
+  errorReply(`ERR KEY_TOO_LONG: the key is longer than the limit of ${keyBytesMax} bytes`);
 
-/** Why a value above the store's limit is refused. */
-export const valueTooLarge = ({ valueBytesMax }: Limits): string =>
-  `VALUE_TOO_LARGE: the value is longer than the limit of ${valueBytesMax} bytes`;
+/** The error for a value above the store's limit. */
+export const valueTooLarge = ({ valueBytesMax }: Limits): Reply =>
+  errorReply(`ERR VALUE_TOO_LARGE: the value is longer than the limit of ${valueBytesMax} bytes`);
 
-/** Commands at one moment, and keys with what is expected of them, that any store takes. */
+/** The error for a request that the store refused or did not answer. */
+export const storeError = ({ error }: StoreFailure): Reply => errorReply(`ERR ${error.message}`);
+
+/** The most commands and conditions in one request to a store. */
 const atOnceMax = 65_536;
 
-const tooManyReply = errorReply(`ERR more than ${atOnceMax} commands at one moment`);
+const tooManyReply = errorReply(
+  `ERR the request has more than ${atOnceMax} operations; nothing was executed. Split it into smaller ones`,
+);
 
 /** Why the store would not take commands, or what they expect, if so; it is then not asked for any of the same plan. */
 export const refusalOf = (commands: readonly (Command | Expected)[], limits: Limits): Reply | undefined => {
   if (commands.length > atOnceMax) return tooManyReply;
   for (const command of commands) {
-    if (command.key.length > limits.keyBytesMax) return errorReply(`ERR ${keyTooLong(limits)}`);
+    if (command.key.length > limits.keyBytesMax) return keyTooLong(limits);
     const length = 'value' in command ? (command.value?.length ?? 0) : 0;
-    if (length > limits.valueBytesMax) return errorReply(`ERR ${valueTooLarge(limits)}`);
+    if (length > limits.valueBytesMax) return valueTooLarge(limits);
   }
   return undefined;
 };
 
 /** The reply where values are more than a reply may be. */
-export const tooLargeReply = errorReply('ERR the reply would be larger than this gateway allows');
+export const tooLargeReply = errorReply(
+  'ERR the reply would be larger than this gateway allows; ask for fewer keys at a time',
+);
 
 /** One by one: the first failure is the whole reply. */
 const executeApart = (plan: Plan, { session, gathered, replyBytesMax }: ExecutionIo, done: (reply: Reply) => void) => {
@@ -71,7 +67,7 @@ const executeApart = (plan: Plan, { session, gathered, replyBytesMax }: Executio
   for (const [i, command] of plan.commands.entries()) {
     session.request(command, (settlement) => {
       if (failed === undefined) {
-        if (settlement.tag === 'failed') failed = errorReply(`ERR ${settlement.error.message}`);
+        if (settlement.tag === 'failed') failed = storeError(settlement);
         else keep(settlement.outcome, i);
         // What will not be told is not kept.
         if (failed !== undefined) outcomes.length = 0;
@@ -93,7 +89,7 @@ export const isOfOne = ({ commands, expected }: Plan): boolean => commands.lengt
 
 /** The reply of a plan that `isOfOne`. */
 export const replyOfOne = ({ reply }: Plan, ended: StoreSettlement): Reply =>
-  ended.tag === 'failed' ? errorReply(`ERR ${ended.error.message}`) : reply([ended.outcome]);
+  ended.tag === 'failed' ? storeError(ended) : reply([ended.outcome]);
 
 /** Executes one command's plan; calls `done` once, now or later. All requests are made during the call. */
 export const execute = (plan: Plan, io: ExecutionIo, done: (reply: Reply) => void): void => {
@@ -106,43 +102,51 @@ export const execute = (plan: Plan, io: ExecutionIo, done: (reply: Reply) => voi
     executeApart(plan, io, done);
   else {
     io.session.all(commands, expected ?? [], (ended) => {
-      if (ended.tag === 'failed') done(errorReply(`ERR ${ended.error.message}`));
+      if (ended.tag === 'failed') done(storeError(ended));
       else done(ended.outcomes === null ? (plan.otherwise ?? nil) : plan.reply(ended.outcomes));
     });
   }
 };
 
-const droppedReply = errorReply(
-  'ERR REPLY_TOO_LARGE: the command was executed, but there is no room for its reply in that of EXEC',
+/** Stands in for a reply that does not fit into the reply of EXEC. */
+export const droppedReply = errorReply(
+  'ERR REPLY_TOO_LARGE: the command was executed, but its reply does not fit into the reply of EXEC',
 );
 
-/** The replies to plans that are executed at one moment, where what is expected is so; else null. */
+/** The reply of EXEC if a watched key has changed. */
+export const aborted: Reply = { tag: 'array', items: null };
+
+/** One reply per plan, from the outcomes of all their commands. */
+export const repliesOf = (plans: readonly Plan[], outcomes: readonly Outcome[], replyBytesMax: number): Reply => {
+  let at = 0;
+  let room = replyBytesMax;
+  return array(
+    plans.map(({ commands, reply }) => {
+      at += commands.length;
+      const one = reply(outcomes.slice(at - commands.length, at));
+      const bytes = replyBytes(one);
+      if (bytes > room) return droppedReply;
+      room -= bytes;
+      return one;
+    }),
+  );
+};
+
+/** Executes unconditional plans atomically if no watched key has changed, and calls `done` with the reply of EXEC. */
 export const executeTogether = (
   plans: readonly Plan[],
-  expected: readonly Expected[],
-  { session, store, replyBytesMax }: ExecutionIo,
+  watched: readonly Condition[],
+  { session, store, replyBytesMax }: Omit<ExecutionIo, 'gathered'>,
   done: (reply: Reply) => void,
 ): void => {
-  const replied = (ended: StoreSettlements): Reply => {
-    if (ended.tag === 'failed') return errorReply(`ERR ${ended.error.message}`);
-    const { outcomes } = ended;
-    if (outcomes === null) return { tag: 'array', items: null };
-    let at = 0;
-    let room = replyBytesMax;
-    return array(
-      plans.map(({ commands, reply }) => {
-        at += commands.length;
-        const one = reply(outcomes.slice(at - commands.length, at));
-        const bytes = replyBytes(one);
-        if (bytes > room) return droppedReply;
-        room -= bytes;
-        return one;
-      }),
-    );
-  };
   const commands = plans.flatMap((plan) => plan.commands);
-  const refused = plans.length > atOnceMax ? tooManyReply : refusalOf([...commands, ...expected], store);
+  const refused = plans.length > atOnceMax ? tooManyReply : refusalOf([...commands, ...watched], store);
   if (refused !== undefined) done(refused);
-  else if (commands.length === 0 && expected.length === 0) done(replied({ tag: 'outcomes', outcomes: [] }));
-  else session.all(commands, expected, (ended) => done(replied(ended)));
+  else if (commands.length === 0 && watched.length === 0) done(repliesOf(plans, [], replyBytesMax));
+  else {
+    session.all(commands, watched, (ended) => {
+      if (ended.tag === 'failed') done(storeError(ended));
+      else done(ended.outcomes === null ? aborted : repliesOf(plans, ended.outcomes, replyBytesMax));
+    });
+  }
 };

@@ -1,32 +1,80 @@
-/** Times as the Redis protocol gives them to keys, as lives of so many milliseconds from now on. */
-import { ttlMsMax } from '../key-value/commands.js';
-import { errorReply, type Reply } from './resp-reply.js';
+/** Commands and options that set or read a TTL. The store only knows relative TTLs in milliseconds. */
+import { type TtlWhen, ttlMsMax } from '../key-value/commands.js';
+import { type Args, int64Max, int64Min, int64Of, lower, notAnInteger, quoted } from './arguments.js';
+import { answering, asking, type Planner } from './plans.js';
+import { errorReply, integer, type Reply } from './resp-reply.js';
 
-/** How long a key is to live; null: as long as it would have. */
-export interface Expiry {
-  readonly ttlMs: number | null;
-}
+/** Seconds or milliseconds, from now or since 1970. */
+export type TimeUnit = 'ex' | 'px' | 'exat' | 'pxat';
 
-/** The words before a time: seconds or milliseconds, from now on or since 1970. */
-export const expiryWords: ReadonlySet<string> = new Set(['EX', 'PX', 'EXAT', 'PXAT']);
+/** Whether an option of SET or GETEX is followed by a time. */
+export const isTimeUnit = (word: string): word is TimeUnit =>
+  word === 'ex' || word === 'px' || word === 'exat' || word === 'pxat';
 
-const integer = /^-?[0-9]{1,19}$/;
+const invalidTime = (command: string): Reply => errorReply(`ERR invalid expire time in '${command}' command`);
 
-/**
- * Milliseconds from now to a time, below 0 where that is past and no more than any store takes; `undefined` where the
- * text is no integer.
- */
-export const ttlUntil = (word: string, text: string): number | undefined => {
-  if (!integer.test(text)) return undefined;
-  const ms = Number(text) * (word.startsWith('E') ? 1000 : 1);
-  // The log has a clock of its own: what is told by the date is counted from this machine's.
-  return Math.min(word.endsWith('AT') ? ms - Date.now() : ms, ttlMsMax);
+/** The TTL for a time: 0 if it has passed, and at most `ttlMsMax`. An error if its date overflows 64 bits. */
+const ttlOf = (unit: TimeUnit, time: bigint, command: string): number | Reply => {
+  const ms = unit === 'ex' || unit === 'exat' ? time * 1000n : time;
+  // The store has a clock of its own, so a date is converted with the clock of this machine.
+  const nowMs = BigInt(Date.now());
+  const dateMs = unit === 'ex' || unit === 'px' ? nowMs + ms : ms;
+  if (ms < int64Min || dateMs > int64Max) return invalidTime(command);
+  return Math.max(0, Math.min(Number(dateMs - nowMs), ttlMsMax));
 };
 
-/** The time to live that an option of `command` gives, or the error in it. A past date gives none, as in Redis. */
-export const expiryOf = (word: string, text: string, command: string): Expiry | Reply => {
-  const ttlMs = ttlUntil(word, text);
-  if (ttlMs === undefined) return errorReply('ERR value is not an integer or out of range');
-  if (Number(text) <= 0 || ttlMs === ttlMsMax) return errorReply(`ERR invalid expire time in '${command}' command`);
-  return { ttlMs: Math.max(0, ttlMs) };
+/** The TTL in milliseconds that SET, SETEX or GETEX gives to a key. Unlike EXPIRE, they require a positive number. */
+export const positiveTtlOf = (unit: TimeUnit, arg: Uint8Array | undefined, command: string): number | Reply => {
+  const time = int64Of(arg);
+  if (time === undefined) return notAnInteger;
+  return time <= 0n ? invalidTime(command) : ttlOf(unit, time, command);
 };
+
+/** The store has no condition for XX together with LT. */
+type ExpireCondition = TtlWhen | 'ending and shorter';
+
+const conditionOf = (options: Args): ExpireCondition | Reply => {
+  const given = new Set<string>();
+  for (const option of options) {
+    const word = lower(option);
+    if (!['nx', 'xx', 'gt', 'lt'].includes(word)) return errorReply(`ERR Unsupported option ${quoted(option)}`);
+    given.add(word);
+  }
+  if (given.has('nx'))
+    return given.size === 1
+      ? 'endless'
+      : errorReply('ERR NX and XX, GT or LT options at the same time are not compatible');
+  // XX adds nothing to GT, because no TTL is longer than that of a key that never expires.
+  if (given.has('gt'))
+    return given.has('lt') ? errorReply('ERR GT and LT options at the same time are not compatible') : 'longer';
+  if (given.has('lt')) return given.has('xx') ? 'ending and shorter' : 'shorter';
+  return given.has('xx') ? 'ending' : 'always';
+};
+
+/** EXPIRE, PEXPIRE, EXPIREAT and PEXPIREAT. A time in the past deletes the key. */
+export const planExpire =
+  (unit: TimeUnit, command: string): Planner =>
+  (args) => {
+    const when = conditionOf(args.slice(2));
+    if (typeof when !== 'string') return when;
+    const time = int64Of(args[1]);
+    const ttlMs = time === undefined ? notAnInteger : ttlOf(unit, time, command);
+    if (typeof ttlMs !== 'number') return ttlMs;
+    const key = args[0] as Uint8Array;
+    if (when !== 'ending and shorter') return asking({ tag: 'expire', key, ttlMs, when });
+    return {
+      reads: [key],
+      decide: ([state]) =>
+        state?.ttlMs === null ? integer(0) : asking({ tag: 'expire', key, ttlMs, when: 'shorter' }),
+    };
+  };
+
+/** TTL and PTTL, or with the origin `epoch` EXPIRETIME and PEXPIRETIME. */
+export const planTtl =
+  (unitMs: 1 | 1000, origin: 'now' | 'epoch'): Planner =>
+  (args) =>
+    answering({ tag: 'ttl', key: args[0] as Uint8Array }, (outcome) => {
+      if (outcome.tag !== 'ttl' || !outcome.present) return integer(-2);
+      if (outcome.endsInMs === null) return integer(-1);
+      return integer(Math.round(((origin === 'epoch' ? Date.now() : 0) + outcome.endsInMs) / unitMs));
+    });

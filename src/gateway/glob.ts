@@ -1,22 +1,24 @@
 /** Patterns of keys, as KEYS, SCAN and CONFIG GET take them: `*`, `?`, `[a-c]`, `[^a]`, and `\` before a character. */
 
-/** Where a class that begins at `[` ends, and whether it has the character. */
+/** Redis compares the ends of a range as signed bytes. */
+const signed = (char: string | undefined): number => ((char?.charCodeAt(0) ?? 0) << 24) >> 24;
+
+/** The end of the class that starts at `[`, and whether it contains the character. An unclosed class ends the pattern. */
 const classAt = (pattern: string, start: number, char: string): { readonly next: number; readonly has: boolean } => {
   let i = start + 1;
-  const isOther = pattern[i] === '^';
-  if (isOther) i++;
+  const isNegated = pattern[i] === '^';
+  if (isNegated) i++;
   let has = false;
   for (; i < pattern.length && pattern[i] !== ']'; i++) {
-    if (pattern[i] === '\\' && i + 1 < pattern.length) i++;
-    const from = pattern[i] as string;
-    let to = from;
-    if (pattern[i + 1] === '-' && i + 2 < pattern.length) {
+    if (pattern[i] === '\\' && i + 1 < pattern.length) {
+      if (pattern[++i] === char) has = true;
+    } else if (pattern[i + 1] === '-' && i + 2 < pattern.length) {
+      const ends = [signed(pattern[i]), signed(pattern[i + 2])];
+      if (Math.min(...ends) <= signed(char) && signed(char) <= Math.max(...ends)) has = true;
       i += 2;
-      to = pattern[i] as string;
-    }
-    has ||= (from <= char && char <= to) || (to <= char && char <= from);
+    } else if (pattern[i] === char) has = true;
   }
-  return { next: i + 1, has: has !== isOther };
+  return { next: Math.min(i + 1, pattern.length), has: has !== isNegated };
 };
 
 /** Where the pattern goes on behind one character of the text; `undefined` where that does not fit. */
@@ -35,6 +37,8 @@ const behind = (pattern: string, at: number, char: string): number | undefined =
 
 /** Whether the whole text fits the pattern. Takes at most the product of their lengths. */
 export const isMatch = (pattern: string, text: string): boolean => {
+  // In Redis, a pattern such as `**` does not match the empty key.
+  if (text === '') return pattern === '' || pattern === '*';
   let at = 0;
   let star = -1;
   let resumeAt = 0;

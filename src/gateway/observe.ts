@@ -25,13 +25,23 @@ const versionsOf = ({ session }: StoreAt, keys: readonly Uint8Array[]): Promise<
   });
 
 /** The outcomes of reads: atomic, unless the store's keys are on several hosts. */
-const read = async ({ session, store }: StoreAt, reads: readonly Command[]): Promise<Outcome[] | StoreFailure> => {
+const read = async (at: StoreAt, reads: readonly Command[]): Promise<Outcome[] | StoreFailure> => {
+  const { session, store } = at;
+  // A command reads again only after a conflict, and has then dropped its earlier observations.
+  at.reads.clear();
   if (reads.length === 0) return [];
+  const count = (outcome: Outcome): void => at.reads.add(valueIn(outcome)?.length ?? 0);
   if (store.apart !== true) {
     const ended = await new Promise<StoreSettlements>((resolve) => session.all(reads, [], resolve));
-    return ended.tag === 'failed' ? ended : [...(ended.outcomes ?? [])];
+    if (ended.tag === 'failed') return ended;
+    ended.outcomes?.forEach(count);
+    return [...(ended.outcomes ?? [])];
   }
-  const settlements = reads.map((one) => new Promise<StoreSettlement>((resolve) => session.request(one, resolve)));
+  const settlements = reads.map(async (one) => {
+    const ended = await new Promise<StoreSettlement>((resolve) => session.request(one, resolve));
+    if (ended.tag === 'outcome') count(ended.outcome);
+    return ended;
+  });
   const outcomes: Outcome[] = [];
   for (const ended of await Promise.all(settlements)) {
     if (ended.tag === 'failed') return ended;
@@ -41,6 +51,18 @@ const read = async ({ session, store }: StoreAt, reads: readonly Command[]): Pro
 };
 
 const valueIn = (outcome: Outcome | undefined): Uint8Array | null => (outcome?.tag === 'value' ? outcome.value : null);
+
+/** Like `observeKeys`, for a command that ignores TTLs: it saves the round trip for versions, and `ttlMs` is null. */
+export const observeValues: typeof observeKeys = async (at, keys) => {
+  const gets = keys.map((key): Command => ({ tag: 'get', key }));
+  const outcomes = await read(at, gets);
+  if (!Array.isArray(outcomes)) return outcomes;
+  const observations = keys.map((key, i): Observation => {
+    const value = valueIn(outcomes[i]);
+    return { key, value, ttlMs: null, condition: { key, value } };
+  });
+  return { tag: 'observed', observations };
+};
 
 /** One condition per key, as WATCH needs. Values are read only if the store has no versions. */
 export const watchKeys = async (
@@ -54,10 +76,9 @@ export const watchKeys = async (
     const conditions = keys.map((key, i) => ({ key, value: null, version: versions[i] as number }));
     return { tag: 'watched', conditions };
   }
-  const gets = keys.map((key): Command => ({ tag: 'get', key }));
-  const outcomes = await read(at, gets);
-  if (!Array.isArray(outcomes)) return outcomes;
-  return { tag: 'watched', conditions: keys.map((key, i) => ({ key, value: valueIn(outcomes[i]) })) };
+  const observed = await observeValues(at, keys);
+  if (observed.tag === 'failed') return observed;
+  return { tag: 'watched', conditions: observed.observations.map(({ condition }) => condition) };
 };
 
 /**

@@ -15,7 +15,13 @@ export interface RespLimits {
   readonly argumentsMax: number;
   /** Bytes of all arguments of one command. */
   readonly commandBytesMax: number;
+  /** The client still has to authenticate, and may only send commands that are about as small as AUTH. */
+  readonly isUnauthenticated?: boolean;
 }
+
+/** Redis's limits for a client that has not authenticated. */
+const unauthenticatedArgumentsMax = 10;
+const unauthenticatedArgumentBytesMax = 16_384;
 
 /**
  * What the input holds next. The arguments are views of the input; there is at least one. `skipped` is the place of the
@@ -188,6 +194,8 @@ export class RespParser {
   #startArray(start: number, end: number): Parsed | undefined {
     const count = integerIn(this.#input, start, end);
     if (count === undefined || count > this.#limits.argumentsMax) return protocolError('invalid multibulk length');
+    if (count > unauthenticatedArgumentsMax && this.#limits.isUnauthenticated === true)
+      return protocolError('unauthenticated multibulk length');
     if (count <= 0) return undefined;
     this.#missing = count;
     this.#args = new Array(Math.min(count, fewArguments));
@@ -208,8 +216,11 @@ export class RespParser {
       if (length === undefined || length < 0 || length > Math.max(argumentBytesMax, skippedBytesMax)) {
         return protocolError('invalid bulk length');
       }
+      if (length > unauthenticatedArgumentBytesMax && this.#limits.isUnauthenticated === true)
+        return protocolError('unauthenticated bulk length');
       this.#skipping = length > argumentBytesMax;
-      if (!this.#skipping && this.#argsBytes + length > commandBytesMax) return protocolError('too big command');
+      if (!this.#skipping && this.#argsBytes + length > commandBytesMax)
+        return protocolError(`the command is larger than the limit of ${commandBytesMax} bytes`);
       this.#length = length;
     }
     // With the line end behind it, of which Redis does not look at the bytes either.

@@ -9,10 +9,15 @@ export type Reply =
   | { readonly tag: 'error'; readonly message: string }
   /** Text where a number could not hold it. */
   | { readonly tag: 'integer'; readonly value: number | string }
-  /** Null: there is no such value. */
-  | { readonly tag: 'bulk'; readonly value: Uint8Array | string | null }
-  /** Null: there is none. */
-  | { readonly tag: 'array'; readonly items: readonly Reply[] | null }
+  /** Null: there is no such value. RESP3 marks verbatim text as meant for people. */
+  | { readonly tag: 'bulk'; readonly value: Uint8Array | string | null; readonly isVerbatim?: boolean }
+  /** Null: there is no array. `versions` has one entry per item, because a HELLO inside MULTI changes the version. */
+  | {
+      readonly tag: 'array';
+      readonly items: readonly Reply[] | null;
+      readonly isSet?: boolean;
+      readonly versions?: readonly RespVersion[];
+    }
   /** Pairs of keys and values; in RESP2 a flat array. */
   | { readonly tag: 'map'; readonly pairs: readonly (readonly [Reply, Reply])[] };
 
@@ -23,6 +28,7 @@ export const ok: Reply = { tag: 'simple', text: 'OK' };
 export const nil: Reply = { tag: 'bulk', value: null };
 export const integer = (value: number | string): Reply => ({ tag: 'integer', value });
 export const bulk = (value: Uint8Array | string | null): Reply => ({ tag: 'bulk', value });
+export const verbatim = (value: string): Reply => ({ tag: 'bulk', value, isVerbatim: true });
 export const array = (items: readonly Reply[]): Reply => ({ tag: 'array', items });
 export const errorReply = (message: string): Reply => ({ tag: 'error', message });
 /** To a command that the node cannot execute yet; `why` is one sentence. */
@@ -31,9 +37,8 @@ export const loadingReply = (why: string): Reply => errorReply(`LOADING ${why}`)
 /** Values from this size on are written as they are, and not copied into text. */
 const wholeBytesMin = 4096;
 
-/** An error is one line: what a client sent cannot add another. */
-// biome-ignore lint/suspicious/noControlCharactersInRegex: they are what is taken out
-const oneLine = (text: string): string => text.replace(/[\u0000-\u001f\u007f-\uffff]/g, ' ');
+/** Keeps an error on one line. A character above one byte is removed too, since its low byte could be a line feed. */
+const oneLine = (text: string): string => text.replace(/[\r\n\u0100-\uffff]/g, ' ');
 
 /** Gathers replies as few pieces for a socket. Text is latin1: bytes as characters. */
 export class ReplyWriter {
@@ -59,13 +64,14 @@ export class ReplyWriter {
         this.#text += `:${reply.value}\r\n`;
         return;
       case 'bulk':
-        this.#bulk(reply.value, version);
+        if (reply.isVerbatim === true && version === 3) this.#bulk(`txt:${reply.value}`, version, '=');
+        else this.#bulk(reply.value, version, '$');
         return;
       case 'array':
         if (reply.items === null) this.#text += version === 3 ? '_\r\n' : '*-1\r\n';
         else {
-          this.#text += `*${reply.items.length}\r\n`;
-          for (const item of reply.items) this.write(item, version);
+          this.#text += `${reply.isSet === true && version === 3 ? '~' : '*'}${reply.items.length}\r\n`;
+          for (const [i, item] of reply.items.entries()) this.write(item, reply.versions?.[i] ?? version);
         }
         return;
       case 'map':
@@ -86,13 +92,13 @@ export class ReplyWriter {
     return pieces;
   }
 
-  #bulk(value: Uint8Array | string | null, version: RespVersion): void {
+  #bulk(value: Uint8Array | string | null, version: RespVersion, type: '$' | '='): void {
     if (value === null) {
       this.#text += version === 3 ? '_\r\n' : '$-1\r\n';
       return;
     }
     const bytes = typeof value === 'string' ? Buffer.from(value) : value;
-    this.#text += `$${bytes.length}\r\n`;
+    this.#text += `${type}${bytes.length}\r\n`;
     if (bytes.length < wholeBytesMin) this.#text += `${textOfKey(bytes)}\r\n`;
     else {
       // It may wait long in the socket, which counts its length only.

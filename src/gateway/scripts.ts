@@ -3,12 +3,12 @@
  * commands. There is no interpreter: whatever else a client sends is refused.
  */
 import { createHash } from 'node:crypto';
-import type { Command, Outcome } from '../key-value/commands.js';
+import { type Command, type Outcome, ttlMsMax } from '../key-value/commands.js';
+import { type Args, int64Of, lower, textOf } from './arguments.js';
 import type { StoreAt } from './backing.js';
-import { type Args, textOf } from './commands.js';
-import { type ConnectionCommand, lower, onceReady, unknownSubcommand } from './connection-state.js';
-import { execute, type Plan, refusalOf } from './execution.js';
-import { ttlUntil } from './expiry.js';
+import { type ConnectionCommand, onceReady, unknownSubcommand } from './connection-state.js';
+import { execute, refusalOf } from './execution.js';
+import type { Plan } from './plans.js';
 import { array, bulk, errorReply, integer, ok, type Reply } from './resp-reply.js';
 import type { StoreSettlements } from './store.js';
 
@@ -22,6 +22,10 @@ interface Reading {
 type Script = (keys: Args, args: Args) => Plan | Reply | Reading;
 
 const notAnInteger = errorReply('ERR value is not an integer or out of range');
+const ttlUntil = (unit: 'EX' | 'PX', text: string): number | undefined => {
+  const time = int64Of(Buffer.from(text));
+  return time === undefined ? undefined : Math.min(Number(time) * (unit === 'EX' ? 1000 : 1), ttlMsMax);
+};
 const [no, yes] = [integer(0), integer(1)];
 
 /** Does `command` if the first key holds the first argument: what only the holder of a lock may do. */

@@ -1,16 +1,15 @@
 /** The commands of the Redis protocol that concern the server: what it is, and where clients find one like it. */
 import { E } from '../spec/prelude.js';
-import { type Args, textOf } from './commands.js';
+import { type Args, int64Of, lower, notAnInteger, quoted, textOf } from './arguments.js';
 import {
   type ConnectionCommand,
   type ConnectionState,
-  lower,
+  helpOf,
   onceReady,
   unknownSubcommand,
-  wrongNumber,
 } from './connection-state.js';
 import { isMatch } from './glob.js';
-import { array, bulk, errorReply, integer, type Reply } from './resp-reply.js';
+import { array, bulk, errorReply, integer, type Reply, verbatim } from './resp-reply.js';
 
 /** The version of Redis whose commands and errors these are. */
 export const redisVersion = '7.4.0';
@@ -59,10 +58,10 @@ const info = (args: Args, connection: ConnectionState): Reply | Promise<Reply> =
     .map(([name, lines]) => sectionText(name, lines(connection)));
   const at = connection.store();
   if (E.isLeft(at) || !wanted.some((word) => ['keyspace', 'all', 'everything'].includes(word)))
-    return bulk(told.join('\r\n'));
+    return verbatim(told.join('\r\n'));
   return at.right.session.countKeys().then((keys) => {
     const known = keys === undefined || keys === 0 ? [] : ([['db0', `keys=${keys}`]] as const);
-    return bulk([...told, sectionText('keyspace', known)].join('\r\n'));
+    return verbatim([...told, sectionText('keyspace', known)].join('\r\n'));
   });
 };
 
@@ -75,12 +74,25 @@ const settings: readonly (readonly [string, string])[] = [
   ['databases', '1'],
 ];
 
-const config = (args: Args): Reply => {
-  if (lower(args[0]) !== 'get') return unknownSubcommand('CONFIG', args[0]);
-  if (args.length < 2) return wrongNumber('config|get');
-  const wanted = args.slice(1).map(lower);
-  const pairs = settings.filter(([name]) => wanted.some((pattern) => isMatch(pattern, name)));
-  return { tag: 'map', pairs: pairs.map(([name, value]) => [bulk(name), bulk(value)] as const) };
+const configSubcommands = new Map(Object.entries({ get: -3, help: 2 }));
+
+const config = ([subcommand, ...patterns]: Args): Reply => {
+  if (lower(subcommand) === 'help') return helpOf('CONFIG', configSubcommands);
+  const pairs = settings.flatMap(([name, value]): (readonly [Reply, Reply])[] => {
+    const pattern = patterns.find((one) => isMatch(lower(one), name));
+    if (pattern === undefined) return [];
+    // Redis repeats an exact name as the client spelled it.
+    return [[bulk(lower(pattern) === name ? quoted(pattern) : name), bulk(value)]];
+  });
+  return { tag: 'map', pairs };
+};
+
+/** Returns at once: the store replicates a write before it acknowledges it, and has no Redis replicas to count. */
+const wait = ([replicas, timeout]: Args): Reply => {
+  if (int64Of(replicas) === undefined) return notAnInteger;
+  const timeoutMs = int64Of(timeout);
+  if (timeoutMs === undefined) return errorReply('ERR timeout is not an integer or out of range');
+  return timeoutMs < 0n ? errorReply('ERR timeout is negative') : integer(0);
 };
 
 /** This gateway as a master that a sentinel tells of. */
@@ -124,15 +136,14 @@ const noCluster = errorReply('ERR This instance has cluster support disabled');
 
 /** By name, in lower case. */
 export const serverCommands: Readonly<Record<string, ConnectionCommand>> = {
-  config: { arity: -2, run: config },
-  info: { arity: -1, alone: true, run: info },
+  config: { arity: -2, subcommands: configSubcommands, run: config },
+  info: { arity: -1, run: info },
   role: { arity: 1, run: () => array([bulk('master'), integer(0), array([])]) },
   cluster: { arity: -2, run: () => noCluster },
   readonly: { arity: 1, run: () => noCluster },
   readwrite: { arity: 1, run: () => noCluster },
   sentinel: { arity: -2, run: sentinel },
-  // Whatever was answered is held by a majority already; there are no replicas beside the store.
-  wait: { arity: 3, run: onceReady(() => integer(0)) },
+  wait: { arity: 3, run: onceReady(wait) },
   time: {
     arity: 1,
     run: () => {

@@ -1,76 +1,86 @@
-/** The commands between MULTI and EXEC of one connection, and the keys that it watches. */
-import type { Expected } from '../key-value/commands.js';
+/** The commands that one connection has queued since MULTI, and the keys that it watches. */
+import { textOfKey } from '../key-value/commands.js';
 import { compact } from '../spec/bytes.js';
-import type { Plan } from './execution.js';
+import type { Args } from './arguments.js';
+import type { KeyCommand } from './commands.js';
+import type { ConnectionCommand } from './connection-state.js';
 import { argumentBytes } from './resp-parser.js';
 import { errorReply, ok, type Reply } from './resp-reply.js';
+import type { Condition } from './store.js';
 
-/** What EXEC has the store execute at one moment. */
+/** A command that waits for EXEC. */
+export interface Queued {
+  readonly name: string;
+  readonly command: KeyCommand | ConnectionCommand;
+  readonly args: Args;
+}
+
+/** A transaction that is ready to be executed. */
 export interface Gathered {
-  readonly plans: readonly Plan[];
-  readonly expected: readonly Expected[];
-  /** What they hold. */
+  readonly queued: readonly Queued[];
+  readonly watched: readonly Condition[];
+  /** The memory that both hold. */
   readonly bytes: number;
 }
 
-/** What a command that waits, or a key that is watched, costs besides its arguments. */
+/** The memory of a queued command or a watched key, besides its arguments. */
 const entryBytes = 512;
 
-/** Nothing of it is executed before EXEC, and nothing at all where a command was refused or the client is gone. */
+const queuedReply: Reply = { tag: 'simple', text: 'QUEUED' };
+
+/** Nothing is executed before EXEC, and nothing at all if a command was refused or the client disconnects. */
 export class Transaction {
-  #plans: Plan[] | undefined;
+  #queued: Queued[] | undefined;
   #spoilt = false;
-  #watched: Expected[] = [];
-  #plansBytes = 0;
+  readonly #watched = new Map<string, Condition>();
+  #queuedBytes = 0;
   #watchedBytes = 0;
 
   get isOpen(): boolean {
-    return this.#plans !== undefined;
+    return this.#queued !== undefined;
   }
 
-  /** Bytes of the commands that wait, and of what watched keys held. */
+  /** The memory of the queued commands and the watched keys. */
   get heldBytes(): number {
-    return this.#plansBytes + this.#watchedBytes;
+    return this.#queuedBytes + this.#watchedBytes;
   }
 
   /** MULTI. */
   begin(): Reply {
     if (this.isOpen) return errorReply('ERR MULTI calls can not be nested');
-    this.#plans = [];
+    this.#queued = [];
     return ok;
   }
 
-  /**
-   * The arguments of a command that is to wait, counted until the end. Copies: a view would keep all that was read with
-   * it, for as long as the client likes.
-   */
-  keep(args: readonly Uint8Array[]): readonly Uint8Array[] {
-    this.#plansBytes += args.reduce((sum, arg) => sum + arg.length + argumentBytes, entryBytes);
-    return args.map((arg) => new Uint8Array(arg));
+  /** Queues a command. Its arguments are copied, because a view would keep the whole read buffer in memory. */
+  add({ name, command, args }: Queued): Reply {
+    this.#queuedBytes += args.reduce((sum, arg) => sum + arg.length + argumentBytes, entryBytes);
+    this.#queued?.push({ name, command, args: args.map((arg) => new Uint8Array(arg)) });
+    return queuedReply;
   }
 
-  /** A command that waits for EXEC, of arguments that were kept. */
-  add(plan: Plan): Reply {
-    this.#plans?.push(plan);
-    return { tag: 'simple', text: 'QUEUED' };
-  }
-
-  /** A command was refused, so that EXEC will be. */
+  /** Notes that a command was refused, so that EXEC fails. */
   spoil(): void {
     this.#spoilt ||= this.isOpen;
   }
 
-  /** From now on EXEC takes place only if the key holds what it holds. */
-  watch({ key, value }: Expected): void {
-    this.#watched.push({ key: compact(key), value: value && compact(value) });
-    this.#watchedBytes += key.length + (value?.length ?? 0) + entryBytes + 2 * argumentBytes;
+  /** Whether a WATCH since the last EXEC, DISCARD or UNWATCH has named this key. */
+  isWatching(key: Uint8Array): boolean {
+    return this.#watched.has(textOfKey(key));
   }
 
-  /** EXEC: what is to be executed, or why nothing is. It is over in any case. */
+  /** Makes EXEC depend on a key that is not watched yet. */
+  watch(condition: Condition): void {
+    const { key, value } = condition;
+    this.#watched.set(textOfKey(key), { ...condition, key: compact(key), value: value && compact(value) });
+    this.#watchedBytes += 2 * key.length + (value?.length ?? 0) + entryBytes + 2 * argumentBytes;
+  }
+
+  /** EXEC: ends the transaction, and returns it or the reason why it is not executed. */
   take(): Gathered | Reply {
-    const plans = this.#plans;
-    if (plans === undefined) return errorReply('ERR EXEC without MULTI');
-    const gathered = { plans, expected: this.#watched, bytes: this.heldBytes };
+    const queued = this.#queued;
+    if (queued === undefined) return errorReply('ERR EXEC without MULTI');
+    const gathered = { queued, watched: [...this.#watched.values()], bytes: this.heldBytes };
     const spoilt = this.#spoilt;
     this.end();
     return spoilt ? errorReply('EXECABORT Transaction discarded because of previous errors.') : gathered;
@@ -83,17 +93,17 @@ export class Transaction {
     return ok;
   }
 
-  /** UNWATCH, and the end of all. */
+  /** Drops the queued commands and the watched keys. */
   end(): void {
-    this.#plans = undefined;
-    this.#plansBytes = 0;
+    this.#queued = undefined;
+    this.#queuedBytes = 0;
     this.#spoilt = false;
     this.unwatch();
   }
 
-  /** Forgets what was watched; commands that wait go on waiting. */
+  /** UNWATCH. */
   unwatch(): void {
-    this.#watched = [];
+    this.#watched.clear();
     this.#watchedBytes = 0;
   }
 }

@@ -2,24 +2,16 @@
  * The same bytes to a redis-server and to gateways before both systems: the answers are the same, or another one for a
  * stated reason.
  */
-import { execFile, spawn } from 'node:child_process';
-import { existsSync, mkdtempSync, rmSync } from 'node:fs';
 import { connect } from 'node:net';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
-import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import type { RespGateway } from '../../src/gateway/server.js';
 import { LoopbackCluster } from '../ironkv/loopback-cluster.js';
 import { openGateway } from './kv-gateway.js';
 import { command } from './raw-client.js';
 import { type RedisCase, redisCases } from './redis-cases.js';
+import { type RedisServer, startRedisServer, redisServerVersion as version } from './redis-server.js';
 import { startGateways, stopGateways } from './rsm-gateways.js';
 
-const program = process.env['REDIS_SERVER'] ?? 'redis-server';
-/** Such as 7.2; 0 where it is not installed. */
-const version = await new Promise<number>((resolve) =>
-  execFile(program, ['--version'], (_, said) => resolve(Number(/v=(\d+\.\d+)/.exec(String(said))?.[1] ?? 0))),
-);
 const isInstalled = version > 0;
 
 /** What comes last in each exchange, unless the connection is ended before. */
@@ -51,30 +43,24 @@ const exchanged = (place: number | string, sent: string): Promise<string> =>
 describe.skipIf(!isInstalled)(
   `a redis-server and gateways${isInstalled ? '' : ' (redis-server is not installed)'}`,
   () => {
-    const folder = mkdtempSync(join(tmpdir(), 'ironkeel-redis-'));
-    const socket = join(folder, 'socket');
-    let server: ReturnType<typeof spawn> | undefined;
+    let server: RedisServer;
     let hosts: LoopbackCluster | undefined;
     let gateway: RespGateway | undefined;
     let ports: readonly number[] = [];
 
     beforeAll(async () => {
-      server = spawn(program, ['--port', '0', '--unixsocket', socket, '--save', '', '--dir', folder], {
-        stdio: 'ignore',
-      });
+      server = await startRedisServer();
       hosts = await LoopbackCluster.start(1);
       gateway = await openGateway(hosts, 0);
       ports = [gateway.port, ...(await startGateways(1)).ports];
-      await vi.waitFor(() => expect(existsSync(socket)).toBe(true), { timeout: 30_000 });
     });
 
     afterAll(async () => {
-      server?.kill('SIGKILL');
+      await server.stop();
       await gateway?.close();
       expect(hosts?.violations).toEqual([]);
       await hosts?.stop();
       await stopGateways();
-      rmSync(folder, { recursive: true });
     });
 
     const isOfToday = ({ since = 0 }: RedisCase): boolean => since <= version;
@@ -82,7 +68,7 @@ describe.skipIf(!isInstalled)(
     it.skip.each(redisCases.filter((one) => !isOfToday(one)))('$name (Redis is older)', () => undefined);
 
     it.each(redisCases.filter(isOfToday))('$name', async ({ sent, differs }) => {
-      const answer = await exchanged(socket, sent);
+      const answer = await exchanged(server.socket, sent);
       for (const port of ports) {
         const told = await exchanged(port, sent);
         if (differs === undefined) expect(told).toBe(answer);

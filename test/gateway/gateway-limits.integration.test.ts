@@ -294,7 +294,10 @@ describe('a connection of the gateway', () => {
     gateways.push(await openGateway(cluster, 0, { ...connectionLimits, replyBytesMax: 1000 }));
     const raw = client(gateways[0]?.port ?? 0);
     await raw.says(command('SET', 'a', 'x'.repeat(600)), '+OK\r\n');
-    await raw.says(command('MGET', 'a', 'a'), '-ERR the reply would be larger than this gateway allows\r\n');
+    await raw.says(
+      command('MGET', 'a', 'a'),
+      '-ERR the reply would be larger than this gateway allows; ask for fewer keys at a time\r\n',
+    );
     await raw.says(command('MGET', 'a'), `*1\r\n$600\r\n${'x'.repeat(600)}\r\n`);
   });
 });

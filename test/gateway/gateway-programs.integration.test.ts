@@ -279,7 +279,7 @@ describe.each(systems)('before %s', (system, extra) => {
         .strlen('io:p')
         .exec();
       const told = results?.map(([error, value]) => error?.message ?? value);
-      const unknown = "ERR unknown command 'NONSENSE'";
+      const unknown = "ERR unknown command 'NONSENSE', with args beginning with: ";
       expect(told).toEqual(['OK', 'ERR value is not an integer or out of range', 5, 'words', unknown, 5]);
       const auto = client(port(), { enableAutoPipelining: true });
       const sums = await Promise.all(Array.from({ length: 500 }, () => auto.incr('io:auto')));
@@ -303,7 +303,7 @@ describe.each(systems)('before %s', (system, extra) => {
         'ERR value is not an integer or out of range',
       ]);
       expect(await failing(redis.select(3))).toEqual(['ReplyError', 'ERR DB index is out of range']);
-      expect((await failing(redis.get('io:text')))?.[1]).toMatch(/there is database 0 alone/);
+      expect((await failing(redis.get('io:text')))?.[1]).toMatch(/only database 0 exists/);
       expect(await redis.select(0)).toBe('OK');
       expect(await failing(redis.get('k'.repeat(4097)))).toEqual([
         'ReplyError',

@@ -63,7 +63,7 @@ describe('a port without a store', () => {
     await raw.says(command('CONFIG', 'GET', 'save'), '*2\r\n$4\r\nsave\r\n$0\r\n\r\n');
     // What is no command, or is written wrong, will not be better later.
     await raw.says(command('GET'), "-ERR wrong number of arguments for 'get' command\r\n");
-    await raw.says(command('NONSENSE'), "-ERR unknown command 'NONSENSE'\r\n");
+    await raw.says(command('NONSENSE'), "-ERR unknown command 'NONSENSE', with args beginning with: \r\n");
     raw.socket.write(command('INFO') + command('HELLO', '3') + command('QUIT'));
     expect(await raw.rest()).toMatch(/\r\nloading:1\r\n[\s\S]*%7\r\n[\s\S]*\+OK\r\n$/);
   });

@@ -136,7 +136,9 @@ describe('the parser of a gateway', () => {
       array('x'.repeat(200_000)).subarray(4),
       Buffer.from('$100001\r\n'),
     ]);
-    expect(parsed([start])).toEqual(['ERR Protocol error: too big command']);
+    expect(parsed([start])).toEqual([
+      expect.stringMatching(/^ERR Protocol error: the command is larger than the limit/),
+    ]);
   });
 
   it('takes an argument at the limit, and holds no more for it in small pieces than in one', () => {

@@ -45,7 +45,7 @@ describe('a transaction', () => {
   it('is refused where it has too many commands, though none asks the store', async () => {
     const { raw } = await connected();
     await transact(raw, Array(65_537).fill(command('PING')));
-    expect(await raw.line()).toBe('-ERR more than 65536 commands at one moment');
+    expect(await raw.line()).toMatch(/^-ERR the request has more than 65536 operations; nothing was executed/);
   });
 
   it.each([

@@ -30,10 +30,11 @@ const wrong = '-WRONGPASS invalid username-password pair or user is disabled.\r\
 
 it('serves nobody who has not said who it is', async () => {
   const client = await connected(users);
-  for (const words of [['GET', 'k'], ['SET', 'k', 'v'], ['PING'], ['ECHO', 'x'], ['INFO'], ['NONSENSE']]) {
+  for (const words of [['GET', 'k'], ['SET', 'k', 'v'], ['PING'], ['ECHO', 'x'], ['INFO']]) {
     await client.says(command(...words), unknown);
   }
-  await client.says(command('HELLO', '3'), '-NOAUTH HELLO must be called with AUTH, or after it.\r\n');
+  client.socket.write(command('HELLO', '3'));
+  expect(await client.line()).toMatch(/^-NOAUTH HELLO must be called with the client already authenticated/);
   await client.says(command('AUTH', 'web', 'sesame'), wrong);
   await client.says(command('AUTH', 'nobody', 'open'), wrong);
   await client.says(command('AUTH', 'open'), wrong);
@@ -41,6 +42,24 @@ it('serves nobody who has not said who it is', async () => {
   await client.says(command('ECHO', 'x'), unknown);
   await client.says(command('AUTH', 'web', 'open'), '+OK\r\n');
   await client.says(command('ECHO', 'x'), '$1\r\nx\r\n');
+});
+
+it.each([
+  ['more than 10 arguments', '*11\r\n', 'unauthenticated multibulk length'],
+  ['an argument above 16 KiB', '*2\r\n$4\r\nAUTH\r\n$16385\r\n', 'unauthenticated bulk length'],
+])('disconnects a client that announces %s before AUTH or after RESET', async (_, start, error) => {
+  for (const before of ['', command('AUTH', 'sesame') + command('RESET')]) {
+    const client = await connected(users);
+    client.socket.write(before + start);
+    expect(await client.rest()).toBe(`${before && '+OK\r\n+RESET\r\n'}-ERR Protocol error: ${error}\r\n`);
+  }
+});
+
+it('accepts small commands before AUTH, and large ones in the same pipeline after it', async () => {
+  const client = await connected(users);
+  await client.says(command('DEL', ...Array(9).fill('x'.repeat(16_384))), unknown);
+  const text = 'x'.repeat(20_000);
+  await client.says(command('AUTH', 'sesame') + command('ECHO', text), `+OK\r\n$20000\r\n${text}\r\n`);
 });
 
 it('takes a password alone for that of the user default, and one with HELLO', async () => {
@@ -77,7 +96,10 @@ it('lets the user admin alone remove all keys, where there are users', async () 
     { ...limits, session: () => session, close: async () => undefined },
   );
   await client.says(command('AUTH', 'web', 'open'), '+OK\r\n');
-  await client.says(command('FLUSHALL'), "-NOPERM only the user 'admin' may remove all keys\r\n");
+  await client.says(
+    command('FLUSHALL'),
+    "-NOPERM this user has no permissions to run the 'flushall' command; use 'admin'\r\n",
+  );
   await client.says(command('AUTH', 'admin', 'top'), '+OK\r\n');
   expect(cleared).toBe(0);
   await client.says(command('FLUSHALL'), '+OK\r\n');

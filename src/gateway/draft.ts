@@ -1,0 +1,81 @@
+/** Runs plans on a local copy of some keys, to find out what a transaction or a script would reply and write. */
+import { applied, type Held } from '../key-value/applied.js';
+import { type Command, type Expected, isRead, type Outcome, textOfKey } from '../key-value/commands.js';
+import { equalBytes } from '../spec/bytes.js';
+import { type DependentPlan, type KeyState, type Plan, type Planned, replying } from './plans.js';
+import { nil, type Reply } from './resp-reply.js';
+
+const hasValue = ({ value }: KeyState, expected: Expected): boolean =>
+  value === null || expected.value === null ? value === expected.value : equalBytes(value, expected.value);
+
+/** The keys whose contents decide which store commands a plan executes. */
+export const dependenciesOf = (planned: Planned): readonly Uint8Array[] => {
+  if ('tag' in planned) return [];
+  return 'reads' in planned ? planned.reads : (planned.expected?.map(({ key }) => key) ?? []);
+};
+
+/** Time stands still in a draft, as it does during a Redis transaction. */
+export class Draft {
+  readonly #held = new Map<string, Held>();
+  readonly #valueBytesMax: number;
+  /** The commands of `run` that changed a key, in order. */
+  readonly writes: Command[] = [];
+
+  constructor(observed: readonly (KeyState & { readonly key: Uint8Array })[], valueBytesMax: number) {
+    for (const { key, value, ttlMs } of observed)
+      this.#held.set(textOfKey(key), { value: value ?? undefined, endsAtMs: ttlMs ?? Infinity });
+    this.#valueBytesMax = valueBytesMax;
+  }
+
+  /** Executes a plan and returns its reply. Throws if it uses a key that was not observed. */
+  run(planned: Planned): Reply {
+    const { commands, reply } = this.#resolve(planned);
+    return reply(commands.map((command) => this.#execute(command)));
+  }
+
+  /**
+   * Turns a plan into an unconditional one for the store to execute, and follows its effect on the observed keys.
+   * Throws unless the plan's dependencies were observed.
+   */
+  resolve(planned: Planned): Plan {
+    const plan = this.#resolve(planned);
+    for (const command of plan.commands) if (this.#held.has(textOfKey(command.key))) this.#apply(command);
+    return plan;
+  }
+
+  #resolve(planned: Planned): Plan {
+    if ('tag' in planned) return replying(planned);
+    if ('reads' in planned) return this.#resolve(this.#decide(planned));
+    const { commands, reply, expected = [], otherwise = nil } = planned;
+    return expected.every((one) => hasValue(this.#stateOf(one.key), one)) ? { commands, reply } : replying(otherwise);
+  }
+
+  #decide({ reads, decide }: DependentPlan): Plan | Reply {
+    return decide(reads.map((key) => this.#stateOf(key)));
+  }
+
+  #heldAt(key: Uint8Array): Held {
+    const held = this.#held.get(textOfKey(key));
+    if (held === undefined) throw new Error(`the key ${JSON.stringify(textOfKey(key))} was not observed`);
+    return held;
+  }
+
+  #stateOf(key: Uint8Array): KeyState {
+    const { value, endsAtMs } = this.#heldAt(key);
+    return { value: value ?? null, ttlMs: endsAtMs === Infinity ? null : endsAtMs };
+  }
+
+  #apply(command: Command): Outcome {
+    const result = applied(this.#heldAt(command.key), command, { timeMs: 0, valueBytesMax: this.#valueBytesMax });
+    this.#held.set(textOfKey(command.key), result);
+    return result.outcome;
+  }
+
+  #execute(command: Command): Outcome {
+    const outcome = this.#apply(command);
+    if (isRead(command) || outcome.tag === 'failed' || (outcome.tag === 'done' && !outcome.done)) return outcome;
+    // The store executes the write a moment later, when comparing TTLs again could give another result than the reply.
+    this.writes.push(command.tag === 'expire' ? { ...command, when: 'always' } : command);
+    return outcome;
+  }
+}

@@ -1,0 +1,156 @@
+/** Commands that read or write the value of one key. Each checks its arguments in the order in which Redis does. */
+import type { Command, When } from '../key-value/commands.js';
+import { compact } from '../spec/bytes.js';
+import { type Args, int64Min, int64Of, lower, notAnInteger, syntaxError, textOf } from './arguments.js';
+import { isTimeUnit, positiveTtlOf, type TimeUnit } from './expiry.js';
+import { floatBytesMax, type LongDouble, longDoubleSum, parseLongDouble, zero } from './long-double.js';
+import { answering, asking, commandErrors, isPresent, type Plan, type Planner, plainReply } from './plans.js';
+import { bulk, errorReply, nil, ok, type Reply } from './resp-reply.js';
+
+/** The options of SET or GETEX. */
+interface Options {
+  when: When;
+  returnsOld: boolean;
+  expiry: TimeUnit | 'keepttl' | 'persist' | undefined;
+  time: Uint8Array | undefined;
+}
+
+/** Options come in any order. Repeating one is allowed, and the last time counts. `undefined`: a syntax error. */
+const optionsOf = (args: Args, command: 'set' | 'getex'): Options | undefined => {
+  const options: Options = { when: 'always', returnsOld: false, expiry: undefined, time: undefined };
+  const isSet = command === 'set';
+  for (let i = isSet ? 2 : 1; i < args.length; i++) {
+    const word = lower(args[i]);
+    if (isSet && word === 'get') options.returnsOld = true;
+    else if (isSet && word === 'nx' && options.when !== 'present') options.when = 'absent';
+    else if (isSet && word === 'xx' && options.when !== 'absent') options.when = 'present';
+    else if (options.expiry !== undefined && options.expiry !== word) return undefined;
+    else if (word === (isSet ? 'keepttl' : 'persist')) options.expiry = isSet ? 'keepttl' : 'persist';
+    else if (isTimeUnit(word) && i + 1 < args.length) {
+      options.expiry = word;
+      options.time = args[++i];
+    } else return undefined;
+  }
+  return options;
+};
+
+const replyToSet: Plan['reply'] = (outcomes) => {
+  const outcome = outcomes[0];
+  if (outcome?.tag !== 'done') return plainReply(outcome);
+  return outcome.done ? ok : nil;
+};
+
+/** SET. */
+export const planSet: Planner = (args) => {
+  const key = args[0] as Uint8Array;
+  const value = args[1] as Uint8Array;
+  const options = optionsOf(args, 'set');
+  if (options === undefined) return syntaxError;
+  const { when, expiry } = options;
+  let command: Command = { tag: 'set', key, value, when };
+  if (expiry !== undefined) {
+    const ttlMs = isTimeUnit(expiry) ? positiveTtlOf(expiry, options.time, 'set') : null;
+    if (ttlMs !== null && typeof ttlMs !== 'number') return ttlMs;
+    command = { tag: 'setWithTtl', key, value, when, ttlMs };
+  }
+  return options.returnsOld ? asking({ tag: 'get', key }, command) : { commands: [command], reply: replyToSet };
+};
+
+/** SETEX and PSETEX. */
+export const planSetex =
+  (unit: TimeUnit, command: string): Planner =>
+  (args) => {
+    const [key, time, value] = args as [Uint8Array, Uint8Array, Uint8Array];
+    const ttlMs = positiveTtlOf(unit, time, command);
+    if (typeof ttlMs !== 'number') return ttlMs;
+    return { commands: [{ tag: 'setWithTtl', key, value, when: 'always', ttlMs }], reply: replyToSet };
+  };
+
+/** GETEX. */
+export const planGetex: Planner = (args) => {
+  const key = args[0] as Uint8Array;
+  const get: Command = { tag: 'get', key };
+  const options = optionsOf(args, 'getex');
+  if (options === undefined) return syntaxError;
+  if (options.expiry === undefined) return asking(get);
+  // PERSIST must not write a key that has no TTL, or it would abort transactions that watch the key.
+  if (!isTimeUnit(options.expiry)) return asking(get, { tag: 'expire', key, ttlMs: null, when: 'ending' });
+  const ttlMs = positiveTtlOf(options.expiry, options.time, 'getex');
+  if (typeof ttlMs === 'number') return asking(get, { tag: 'expire', key, ttlMs, when: 'always' });
+  // Redis looks at the time only after it has found the key.
+  return answering({ tag: 'length', key }, (outcome) => (isPresent(outcome) ? ttlMs : nil));
+};
+
+const adding = (key: Uint8Array | undefined, by: Uint8Array): Plan =>
+  asking({ tag: 'add', key: key as Uint8Array, by, kind: 'integer' });
+
+/** INCR and DECR. */
+export const planStep = (step: 1 | -1): Planner => {
+  const by = new Uint8Array(Buffer.from(String(step)));
+  return (args) => adding(args[0], by);
+};
+
+/** INCRBY. */
+export const planIncrby: Planner = ([key, by]) =>
+  int64Of(by) === undefined ? notAnInteger : adding(key, by as Uint8Array);
+
+/** DECRBY. */
+export const planDecrby: Planner = ([key, arg]) => {
+  const by = int64Of(arg);
+  if (by === undefined) return notAnInteger;
+  return by === int64Min ? errorReply('ERR decrement would overflow') : adding(key, Buffer.from(String(-by)));
+};
+
+const floatOf = (bytes: Uint8Array): LongDouble | undefined =>
+  parseLongDouble(textOf(bytes.subarray(0, floatBytesMax + 1)));
+
+/** INCRBYFLOAT. The store's own addition is exact in decimal, so it rounds differently and has a smaller range. */
+export const planIncrbyfloat: Planner = (args) => {
+  const key = args[0] as Uint8Array;
+  const by = floatOf(args[1] as Uint8Array);
+  if (by === undefined) return commandErrors.NOT_A_NUMBER;
+  return {
+    reads: [key],
+    valuesOnly: true,
+    decide: ([state]) => {
+      const old = state?.value ? floatOf(state.value) : zero;
+      if (old === undefined) return commandErrors.NOT_A_NUMBER;
+      const sum = longDoubleSum(old, by);
+      if (sum === undefined) return errorReply('ERR increment would produce NaN or Infinity');
+      const value = Buffer.from(sum);
+      return answering({ tag: 'setWithTtl', key, value, when: 'always', ttlMs: null }, () => bulk(sum));
+    },
+  };
+};
+
+/** Both ends are included. A negative index counts from the end, and one before the start means the first byte. */
+const rangeOf = (value: Uint8Array, start: bigint, end: bigint): Reply => {
+  if (start < 0n && end < 0n && start > end) return bulk('');
+  const offsetOf = (index: bigint): number => Math.max(0, Number(index) + (index < 0n ? value.length : 0));
+  return bulk(compact(value.subarray(offsetOf(start), offsetOf(end) + 1)));
+};
+
+/** GETRANGE and SUBSTR. */
+export const planGetrange: Planner = (args) => {
+  const start = int64Of(args[1]);
+  const end = int64Of(args[2]);
+  if (start === undefined || end === undefined) return notAnInteger;
+  return answering({ tag: 'get', key: args[0] as Uint8Array }, (outcome) =>
+    outcome.tag === 'value' && outcome.value !== null ? rangeOf(outcome.value, start, end) : bulk(''),
+  );
+};
+
+/** Redis's own limit on strings. */
+const redisStringBytesMax = 512 * 1024 * 1024;
+
+/** SETRANGE. */
+export const planSetrange: Planner = (args) => {
+  const [key, arg, value] = args as [Uint8Array, Uint8Array, Uint8Array];
+  const offset = int64Of(arg);
+  if (offset === undefined) return notAnInteger;
+  if (offset < 0n) return errorReply('ERR offset is out of range');
+  if (value.length === 0) return asking({ tag: 'length', key });
+  if (Number(offset) + value.length > redisStringBytesMax)
+    return errorReply('ERR string exceeds maximum allowed size (proto-max-bulk-len)');
+  return asking({ tag: 'overwrite', key, at: Number(offset), value });
+};
