@@ -2,6 +2,9 @@
 cluster: example
 system: ironrsm
 application: kv
+# "ironkeel member" and "ironkeel parameter" send their admin commands from this address.
+administrators:
+  - 127.0.0.1:7091
 nodes:
   - id: a
     address: 127.0.0.1:7001

@@ -7,6 +7,7 @@ const saveSnapshot = 'ironkeel snapshot save backup.snapshot --data-dir ironkeel
 const withNodeD = [
   '# With the cluster from "ironkeel serve --help" running; four-replicas.yaml also lists node d',
   'ironkeel serve --config examples/four-replicas.yaml --node d --join &',
+  '# Once d has started',
 ];
 
 /** The lines of each built-in command, by its full name. A line is a shell command, or a comment that starts with `#`. */
@@ -45,7 +46,7 @@ export const builtInExamples: Readonly<Record<string, readonly string[]>> = {
   ],
   'ironkeel snapshot restore': [
     '# With the file from "ironkeel snapshot save --help"; repeat for nodes b and c',
-    `ironkeel snapshot restore backup.snapshot ${replicas} --node a --data-dir restored-a`,
+    'ironkeel snapshot restore backup.snapshot --config examples/restored.yaml --node a',
   ],
   'ironkeel simulate': [
     'ironkeel simulate lock --seed 1 --runs 10',

@@ -156,7 +156,7 @@ const planAndMove = async (
 export const rebalance = defineCommand({
   description: 'Balance the load of an IronKV cluster. Measures the load on each key range, and proposes moves.',
   examples: [
-    '# Print a plan, then measure again and carry it out',
+    '# With hosts a, b and c of this cluster running: print a plan, then measure again and carry it out',
     'ironkeel rebalance --config examples/sharded-store.yaml',
     'ironkeel rebalance --config examples/sharded-store.yaml --apply',
   ],
