@@ -8,10 +8,13 @@ import { Draft, dependenciesOf } from './draft.js';
 import { aborted, refusalOf, repliesOf, storeError } from './execution.js';
 import { observeKeys, observeValues } from './observe.js';
 import type { DependentPlan, Plan, Planned } from './plans.js';
-import { errorReply, type Reply } from './resp-reply.js';
-import type { Condition, StoreFailure, StoreSettlements } from './store.js';
+import { array, errorReply, type Reply } from './resp-reply.js';
+import type { Condition, StoreFailure, StoreSettlement, StoreSettlements } from './store.js';
 
 const attemptsMax = 1000;
+
+/** Turns only order one gateway's connections, and a gateway that is closer to the data can win every race. */
+const attemptsBeforeFallback = 4;
 
 const contended = errorReply(
   `ERR CONFLICT: other clients changed the keys during each of ${attemptsMax} attempts; nothing was executed`,
@@ -55,10 +58,12 @@ const resolveAll = (planned: readonly Planned[], draft: Draft, at: StoreAt, byte
   return plans;
 };
 
-const attempt = async (work: Work, keys: readonly Uint8Array[], at: StoreAt): Promise<Attempt> => {
+const attempt = async (work: Work, keys: readonly Uint8Array[], at: StoreAt, hasTurn: boolean): Promise<Attempt> => {
   const { watched, single, bytesMax } = work;
   const observed = await (single?.valuesOnly === true ? observeValues : observeKeys)(at, keys);
   if (observed.tag === 'failed') return observed;
+  // A queue has formed meanwhile. Committing now would make the connection that has the turn start again.
+  if (!hasTurn && at.queue.isBusy(keys)) return 'conflict';
   const { observations } = observed;
   const plans = resolveAll(work.plan(), new Draft(observations, at.store.valueBytesMax), at, bytesMax);
   if (plans === undefined) return writesTooLarge;
@@ -78,6 +83,13 @@ const attempt = async (work: Work, keys: readonly Uint8Array[], at: StoreAt): Pr
   return checked.outcomes === null ? aborted : 'conflict';
 };
 
+/** A fallback that fails has changed nothing, and its error need not be Redis's, so the attempts go on. */
+const fallBack = async ({ command, reply }: NonNullable<DependentPlan['fallback']>, at: StoreAt): Promise<Attempt> => {
+  const ended = await new Promise<StoreSettlement>((resolve) => at.session.request(command, resolve));
+  if (ended.tag === 'failed') return ended;
+  return ended.outcome.tag === 'failed' ? 'conflict' : array([reply(ended.outcome)]);
+};
+
 const run = async (work: Work, at: StoreAt): Promise<Reply> => {
   const dependencies = work.plan().flatMap(dependenciesOf);
   const keys = [...new Map(dependencies.map((key) => [textOfKey(key), key])).values()];
@@ -89,7 +101,8 @@ const run = async (work: Work, at: StoreAt): Promise<Reply> => {
   let hasTurn = at.queue.isBusy(keys);
   if (hasTurn) await at.queue.enter(keys);
   for (let attempts = 0; attempts < attemptsMax; attempts++) {
-    const result = await attempt(work, keys, at);
+    const fallback = attempts === attemptsBeforeFallback ? work.single?.fallback : undefined;
+    const result = await (fallback === undefined ? attempt(work, keys, at, hasTurn) : fallBack(fallback, at));
     if (result !== 'conflict') {
       at.queue.leave(result.tag === 'failed');
       return result.tag === 'failed' ? storeError(result) : result;

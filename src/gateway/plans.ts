@@ -28,6 +28,8 @@ export interface DependentPlan {
   readonly valuesOnly?: boolean;
   /** Gets the state of each key in `reads`. It runs again after a conflict, so it must have no side effects. */
   readonly decide: (states: readonly KeyState[]) => Plan | Reply;
+  /** A single store command with nearly the same effect, for a key that changes too often for `decide` to commit. */
+  readonly fallback?: { readonly command: Command; readonly reply: (outcome: Outcome) => Reply } | undefined;
 }
 
 /** A plan, or the reply itself if the arguments are invalid. */

@@ -1,5 +1,5 @@
 /** Commands that read or write the value of one key. Each checks its arguments in the order in which Redis does. */
-import type { Command, When } from '../key-value/commands.js';
+import { type Command, numberBytesMax, type Outcome, type When } from '../key-value/commands.js';
 import { compact } from '../spec/bytes.js';
 import { type Args, int64Min, int64Of, lower, notAnInteger, syntaxError, textOf } from './arguments.js';
 import { isTimeUnit, positiveTtlOf, type TimeUnit } from './expiry.js';
@@ -104,10 +104,12 @@ export const planDecrby: Planner = ([key, arg]) => {
 const floatOf = (bytes: Uint8Array): LongDouble | undefined =>
   parseLongDouble(textOf(bytes.subarray(0, floatBytesMax + 1)));
 
+const replyWithSum = (outcome: Outcome): Reply => (outcome.tag === 'sum' ? bulk(outcome.sum) : plainReply(outcome));
+
 /** INCRBYFLOAT. The store's own addition is exact in decimal, so it rounds differently and has a smaller range. */
 export const planIncrbyfloat: Planner = (args) => {
-  const key = args[0] as Uint8Array;
-  const by = floatOf(args[1] as Uint8Array);
+  const [key, increment] = args as [Uint8Array, Uint8Array];
+  const by = floatOf(increment);
   if (by === undefined) return commandErrors.NOT_A_NUMBER;
   return {
     reads: [key],
@@ -120,6 +122,10 @@ export const planIncrbyfloat: Planner = (args) => {
       const value = Buffer.from(sum);
       return answering({ tag: 'setWithTtl', key, value, when: 'always', ttlMs: null }, () => bulk(sum));
     },
+    fallback:
+      increment.length > numberBytesMax
+        ? undefined
+        : { command: { tag: 'add', key, by: increment, kind: 'decimal' }, reply: replyWithSum },
   };
 };
 

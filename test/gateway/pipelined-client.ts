@@ -64,6 +64,11 @@ export class PipelinedClient {
     return (await this.send([words]))[0] as Value;
   }
 
+  /** Aborts a TCP connection. After `close`, the gateway would still wait to answer the commands in flight. */
+  reset(): void {
+    this.#socket.resetAndDestroy();
+  }
+
   close(): void {
     this.#socket.destroy();
   }
