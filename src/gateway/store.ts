@@ -1,5 +1,6 @@
 /** What a gateway of the Redis protocol asks of the store behind it. */
 import type { Command, Expected, Outcome } from '../key-value/commands.js';
+import type { ExpectedVersion } from '../key-value/versions.js';
 
 /** Why something has no outcome, in a sentence that says whether it was executed. */
 export interface StoreFailure {
@@ -20,6 +21,19 @@ export interface Condition extends Expected {
   /** From `StoreSession.versions`. With a version, `value` is ignored. */
   readonly version?: number;
 }
+
+/** Conditions by their kind, as the stores' commands take them. */
+export const splitConditions = (
+  conditions: readonly Condition[],
+): { readonly versions: readonly ExpectedVersion[]; readonly expected: readonly Expected[] } => {
+  const versions: ExpectedVersion[] = [];
+  const expected: Expected[] = [];
+  for (const { key, value, version } of conditions) {
+    if (version === undefined) expected.push({ key, value });
+    else versions.push({ key, version });
+  }
+  return { versions, expected };
+};
 
 /** The result of `StoreSession.versions`: one version per key, or null if the cluster has not switched to them yet. */
 export type StoreVersions = { readonly tag: 'versions'; readonly versions: readonly number[] | null } | StoreFailure;

@@ -76,6 +76,8 @@ export interface RespStoreParts<T extends HostTypes> {
   readonly host: T['host'];
   /** Whether `host` still acts: once an understudy does in its place, `host` changes no longer. */
   readonly hostActs: () => boolean;
+  /** The protocol version that this node has switched to. */
+  readonly activeVersion?: () => number;
   /** For whatever asks `host`. */
   readonly guard: HostGuard;
   readonly me: EndPoint;
@@ -111,7 +113,17 @@ export const serveNode = async <T extends HostTypes>(
   return E.right({
     ...(gateway && {
       openRespStore: (timeoutMs) =>
-        gateway.open({ config, constants, host, hostActs: () => served.hostActs, guard, me, openDoor, timeoutMs }),
+        gateway.open({
+          config,
+          constants,
+          host,
+          hostActs: () => served.hostActs,
+          activeVersion: () => served.versions.active ?? 1,
+          guard,
+          me,
+          openDoor,
+          timeoutMs,
+        }),
     }),
     stats: () => ({ ...served.counts, cpuMs: cpuMs(), host: counters() }),
     observed: () => ({

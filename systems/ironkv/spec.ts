@@ -4,6 +4,7 @@
  * 2015, section 5.2.1; unlike there, exactly-once is part of the spec, and keys may end.)
  */
 import { applied, type Held } from '../../src/key-value/applied.js';
+import { isChange } from '../../src/key-value/versions.js';
 import { eqOf } from '../../src/network/codec/schema.js';
 import { PersistentMap } from '../../src/protocol/maps/persistent-map.js';
 import { holds, violated } from '../../src/spec/check.js';
@@ -15,15 +16,17 @@ import {
   bytesOfKey,
   type Command,
   isRead,
+  isTogether,
   type KeyCommand,
   longestIn,
   type Outcome,
   outcomeSchema,
   partsOf,
   textOfKey,
+  versionsIn,
 } from './shared/commands.js';
 import type { Configuration, Parameters } from './shared/configuration.js';
-import { type KvMessage, type Message, type Session, textOfSession } from './shared/messages.js';
+import { hostsMax, type KvMessage, type Message, type Session, textOfSession } from './shared/messages.js';
 
 /**
  * Who may answer; the table; which of its keys do not live for ever; which writes were executed; and the outcomes of
@@ -35,6 +38,16 @@ export interface KvSpec {
   readonly mortal: PersistentMap<string, true>;
   readonly executed: PersistentMap<string, true>;
   readonly outcomes: PersistentMap<string, readonly Outcome[]>;
+  /** Absent until the first key version is issued. */
+  readonly watched?: SpecVersions;
+}
+
+/** Key versions. They are issued in ascending series, by their remainder modulo `hostsMax`, so that none recurs. */
+export interface SpecVersions {
+  /** The version of each key that has not changed since it got one. */
+  readonly current: PersistentMap<string, number>;
+  /** The highest version of each series. */
+  readonly highest: PersistentMap<number, number>;
 }
 
 /** One atomic step: execute the request in this packet. */
@@ -46,11 +59,18 @@ export interface ExecuteRequest {
   readonly apart?: boolean;
   /** Of `keys`: up to where it looked; null: to the end. */
   readonly next?: string | null;
+  /** Of `version`: the one that the key gets if it has none. */
+  readonly version?: number;
 }
 
 /** The other step: a key that does not live for ever is gone. */
 export interface EndKey {
   readonly ended: string;
+}
+
+/** Another: a key loses its version without a change. A client that holds the version sees a conflict, and retries. */
+export interface DropVersion {
+  readonly unwatched: string;
 }
 
 /** Another: from now on one more host may answer, as this order says. Clients see nothing of it. */
@@ -59,7 +79,7 @@ export interface AdmitHost {
 }
 
 /** Every step of the service. */
-export type KvSpecStep = ExecuteRequest | AdmitHost | EndKey;
+export type KvSpecStep = ExecuteRequest | AdmitHost | EndKey | DropVersion;
 
 /** Which request this is: a client uses a seqno of a session for one request only. */
 export const requestKey = (session: Session, seqno: number): string => `${textOfSession(session)}#${seqno}`;
@@ -85,32 +105,37 @@ const sameOutcome = eqOf(outcomeSchema);
 /** What a command leaves at the keys that it concerns, and tells. */
 export interface Executed {
   readonly held: ReadonlyMap<string, Held>;
+  /** The keys that it wrote, even with what they held before. */
+  readonly changed?: ReadonlySet<string>;
   readonly outcome: Outcome;
 }
 
-/** Executes a command, but for `keys`, on what its keys hold at a time. What ended is gone in any case. */
+/** Executes a command, but for `keys` and `version`, on what its keys hold at a time. What ended is gone in any case. */
 export const executedOn = (
   heldAt: (key: string) => Held,
-  command: Exclude<Command, { tag: 'keys' }>,
+  command: Exclude<Command, { tag: 'keys' | 'version' }>,
   bounds: { readonly timeMs: number; readonly valueBytesMax: number },
+  versionAt: (key: string) => number | undefined = () => undefined,
 ): Executed => {
   const held = new Map<string, Held>();
+  const changed = new Set<string>();
   const on = (part: KeyCommand): Outcome => {
     const key = textOfKey(part.key);
     const { value, endsAtMs, outcome } = applied(held.get(key) ?? heldAt(key), part, bounds);
     held.set(key, { value, endsAtMs });
+    if (isChange(part, outcome)) changed.add(key);
     return outcome;
   };
-  if (command.tag !== 'together') {
+  if (!isTogether(command)) {
     const outcome = on(command);
-    return { held, outcome };
+    return { held, changed, outcome };
   }
   for (const { key } of partsOf(command)) on({ tag: 'get', key });
-  const isSo = command.expected.every(({ key, value }) =>
-    sameOutcome.equals(on({ tag: 'get', key }), { tag: 'value', value }),
-  );
+  const isSo =
+    command.expected.every(({ key, value }) => sameOutcome.equals(on({ tag: 'get', key }), { tag: 'value', value })) &&
+    versionsIn(command).every(({ key, version }) => versionAt(textOfKey(key)) === version);
   if (isSo) command.commands.forEach(on);
-  return { held, outcome: { tag: 'done', done: isSo } };
+  return { held, changed, outcome: { tag: 'done', done: isSo } };
 };
 
 const withOutcome = (known: readonly Outcome[], outcome: Outcome): readonly Outcome[] =>
@@ -127,15 +152,41 @@ const resultOf = (state: KvSpec, step: ExecuteRequest, valueBytesMax: number): O
   const { command } = step.packet.message;
   if (command.tag === 'keys')
     return O.some({ held: new Map(), outcome: keysUpTo(state, textOfKey(command.key), next) });
-  if (apart && command.tag === 'together')
-    return O.some({ held: new Map(), outcome: { tag: 'failed', error: 'KEYS_APART' } });
+  if (apart && isTogether(command)) return O.some({ held: new Map(), outcome: { tag: 'failed', error: 'KEYS_APART' } });
   const concerned = partsOf(command).map((part) => textOfKey(part.key));
   if (!concerned.every((key) => state.mortal.has(key) === (left.get(key) ?? 0) > 0)) return O.none;
+  const versionAt = (key: string): number | undefined => state.watched?.current.get(key);
+  if (command.tag === 'version') {
+    const number = versionAt(textOfKey(command.key));
+    return number === undefined ? O.none : O.some({ held: new Map(), outcome: { tag: 'number', number } });
+  }
   const heldAt = (key: string): Held => ({ value: state.table.get(key), endsAtMs: left.get(key) ?? Infinity });
-  return O.some(executedOn(heldAt, command, { timeMs: 0, valueBytesMax }));
+  return O.some(executedOn(heldAt, command, { timeMs: 0, valueBytesMax }, versionAt));
 };
 
-const executed = (state: KvSpec, step: ExecuteRequest, p: Parameters): O.Option<KvSpec> => {
+/** The state in which the key of a `version` command has one, unless the step's version was issued before. */
+const withVersion = (state: KvSpec, { packet, version }: ExecuteRequest): KvSpec => {
+  const { command } = packet.message;
+  if (command.tag !== 'version' || version === undefined) return state;
+  const key = textOfKey(command.key);
+  const { current, highest }: SpecVersions = state.watched ?? {
+    current: PersistentMap.empty(),
+    highest: PersistentMap.empty(),
+  };
+  const series = version % hostsMax;
+  if (current.has(key) || version <= (highest.get(series) ?? -1)) return state;
+  return { ...state, watched: { current: current.set(key, version), highest: highest.set(series, version) } };
+};
+
+const withoutVersions = (state: KvSpec, keys: Iterable<string>): KvSpec => {
+  if (state.watched === undefined) return state;
+  let { current } = state.watched;
+  for (const key of keys) current = current.delete(key);
+  return { ...state, watched: { ...state.watched, current } };
+};
+
+const executed = (before: KvSpec, step: ExecuteRequest, p: Parameters): O.Option<KvSpec> => {
+  const state = withVersion(before, step);
   const { session, seqno, command } = step.packet.message;
   if (!withinLimits(command, p)) return O.none;
   const write = writeKey(session, seqno, textOfKey(command.key));
@@ -143,7 +194,7 @@ const executed = (state: KvSpec, step: ExecuteRequest, p: Parameters): O.Option<
   const result = resultOf(state, step, p.valueBytesMax);
   if (O.isNone(result)) return O.none;
   const request = requestKey(session, seqno);
-  const { held, outcome } = result.value;
+  const { held, changed = [], outcome } = result.value;
   let { table, mortal } = state;
   for (const [key, { value, endsAtMs }] of held) {
     // A copy: a view would keep all of the packet that it came with.
@@ -152,7 +203,7 @@ const executed = (state: KvSpec, step: ExecuteRequest, p: Parameters): O.Option<
     mortal = endsAtMs === Infinity ? mortal.delete(key) : mortal.set(key, true);
   }
   return O.some({
-    ...state,
+    ...withoutVersions(state, changed),
     ...{ table, mortal },
     executed: isWrite(command) ? state.executed.set(write, true) : state.executed,
     outcomes: state.outcomes.set(request, withOutcome(state.outcomes.get(request) ?? [], outcome)),
@@ -161,7 +212,7 @@ const executed = (state: KvSpec, step: ExecuteRequest, p: Parameters): O.Option<
 
 const ended = (state: KvSpec, key: string): O.Option<KvSpec> =>
   state.mortal.has(key)
-    ? O.some({ ...state, table: state.table.delete(key), mortal: state.mortal.delete(key) })
+    ? O.some({ ...withoutVersions(state, [key]), table: state.table.delete(key), mortal: state.mortal.delete(key) })
     : O.none;
 
 const admitted = (state: KvSpec, { host, change }: Message<'member'>): O.Option<KvSpec> =>
@@ -183,6 +234,7 @@ export const kvService = ({
   },
   next: (state, step) => {
     if ('ended' in step) return ended(state, step.ended);
+    if ('unwatched' in step) return O.some(withoutVersions(state, [step.unwatched]));
     if (isAdmission(step)) return admitted(state, step.packet.message);
     return state.hosts.has(step.packet.target) ? executed(state, step, parameters) : O.none;
   },
@@ -200,7 +252,7 @@ export const kvService = ({
     });
   },
   asked: (step, sent) => {
-    if ('ended' in step) return holds;
+    if ('ended' in step || 'unwatched' in step) return holds;
     const { packet } = step;
     const { source, message } = packet;
     if (message.tag === 'member') {

@@ -9,7 +9,7 @@ import { type IronSchemable1, interpret } from '../../src/network/codec/schema.j
 import * as frame from '../../src/network/frame.js';
 import * as sealed from '../../src/network/sealed/datagrams.js';
 import { kv } from '../../src/replication/shared/applications/kv.js';
-import { kvCommand, kvReply } from '../../src/replication/shared/applications/kv-commands.js';
+import { kvOperation, kvOperationReply } from '../../src/replication/shared/applications/kv-commands.js';
 import { version as identityVersion } from '../../src/storage/identity.js';
 import { version as snapshotVersion } from '../../src/system/snapshots/snapshot-file.js';
 import { ironkvNodes } from '../../systems/ironkv/refinement/nodes.js';
@@ -111,7 +111,7 @@ export const formatsOfThisBuild = (): readonly Format[] => {
       name: 'kv-application',
       version: withProtocol(kv.version, ironrsmNodes),
       versionIn: 'versions.current, systems/ironrsm/nodes.ts',
-      parts: { command: formOf(kvCommand), reply: formOf(kvReply), state: keyValue },
+      parts: { command: formOf(kvOperation), reply: formOf(kvOperationReply), state: keyValue },
     },
     {
       ...{ name: 'folder', version: identityVersion, versionIn: 'version, src/storage/identity.ts' },

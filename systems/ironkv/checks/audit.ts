@@ -163,7 +163,7 @@ class Requests {
   #readsBefore = new Set<string>();
 
   countOf(step: KvSpecStep): number {
-    if ('ended' in step) return 0;
+    if (!('packet' in step)) return 0;
     const { message: m } = step.packet;
     if (m.tag === 'member') return 0;
     if (isWrite(m.command)) return 1;

@@ -1,6 +1,17 @@
 /** What a client knows of commands and their outcomes. */
 import { isInt } from '../../../src/network/codec/schema.js';
-import { type Command, longestIn, type Outcome, ttlMsMax, valueBytesIn, wireMax } from '../shared/commands.js';
+import { natMax } from '../../../src/spec/nat.js';
+import {
+  type Command,
+  isTogether,
+  longestIn,
+  type Outcome,
+  type Together,
+  ttlMsMax,
+  valueBytesIn,
+  versionsIn,
+  wireMax,
+} from '../shared/commands.js';
 import type { Session } from '../shared/messages.js';
 
 const outcomeTags: Readonly<Record<Command['tag'], Outcome['tag']>> = {
@@ -14,6 +25,8 @@ const outcomeTags: Readonly<Record<Command['tag'], Outcome['tag']>> = {
   compareAndSet: 'done',
   expire: 'done',
   together: 'done',
+  togetherIf: 'done',
+  version: 'number',
   increment: 'number',
   append: 'number',
   overwrite: 'number',
@@ -21,7 +34,14 @@ const outcomeTags: Readonly<Record<Command['tag'], Outcome['tag']>> = {
 };
 
 /** What may fail though it was executed. */
-const fallible: ReadonlySet<Command['tag']> = new Set(['increment', 'append', 'overwrite', 'add', 'together']);
+const fallible: ReadonlySet<Command['tag']> = new Set([
+  'increment',
+  'append',
+  'overwrite',
+  'add',
+  'together',
+  'togetherIf',
+]);
 
 /** Whether `outcome` is of the kind that `command` has. */
 export const fits = ({ tag }: Command, outcome: Outcome): boolean =>
@@ -34,7 +54,12 @@ const isWireInteger = (n: number): boolean => Number.isSafeInteger(n) && !Object
 
 const whens: readonly unknown[] = ['always', 'absent', 'present'];
 
-const togetherProblem = ({ expected, commands }: Extract<Command, { tag: 'together' }>): string | undefined => {
+const togetherProblem = (together: Together): string | undefined => {
+  const { expected, commands } = together;
+  for (const { key, version } of versionsIn(together)) {
+    const problem = bytesProblem(key) ?? (isInt(version, 0, natMax) ? undefined : 'a version is a natural number');
+    if (problem !== undefined) return problem;
+  }
   for (const { key, value } of expected) {
     const problem = bytesProblem(key) ?? (value === null ? undefined : bytesProblem(value));
     if (problem !== undefined) return problem;
@@ -68,6 +93,7 @@ export const problemOf = (command: Command): string | undefined => {
     case 'compareAndSet':
       return bytesProblem(command.value) ?? (command.old === null ? undefined : bytesProblem(command.old));
     case 'together':
+    case 'togetherIf':
       return togetherProblem(command);
     default:
       return undefined;
@@ -78,12 +104,14 @@ export const problemOf = (command: Command): string | undefined => {
 export const fitsMessages = (command: Command): boolean => {
   const { keyBytes, valueBytes } = longestIn(command);
   if (keyBytes > wireMax.keyBytes || valueBytes > wireMax.valueBytes) return false;
-  if (command.tag !== 'together') return true;
+  if (!isTogether(command)) return true;
   const { expected, commands } = command;
-  const found = expected.reduce((sum, { key, value }) => sum + key.length + (value?.length ?? 0), 0);
+  const versions = versionsIn(command);
+  const watched = versions.reduce((sum, { key }) => sum + key.length, 0);
+  const found = expected.reduce((sum, { key, value }) => sum + key.length + (value?.length ?? 0), watched);
   const bytes = commands.reduce((sum, one) => sum + one.key.length + valueBytesIn(one), found);
   // There is room for two of the largest values.
-  return expected.length + commands.length <= wireMax.together && bytes <= 2 * wireMax.valueBytes;
+  return versions.length + expected.length + commands.length <= wireMax.together && bytes <= 2 * wireMax.valueBytes;
 };
 
 /** Whether two sessions are one. */

@@ -2,11 +2,18 @@
  * What one connection to a gateway asks of IronKV (README.md, "The gateway of the Redis protocol"). Several commands at
  * one moment are read, worked out here, and executed by the host of their keys if nothing came between.
  */
-import type { StoreFailure, StoreSession, StoreSettlements } from '../../../src/gateway/store.js';
+import {
+  type Condition,
+  type StoreFailure,
+  type StoreSession,
+  type StoreSettlements,
+  type StoreVersions,
+  splitConditions,
+} from '../../../src/gateway/store.js';
 import { applied, type Held } from '../../../src/key-value/applied.js';
 import * as kv from '../../../src/key-value/commands.js';
 import { compact, equalBytes } from '../../../src/spec/bytes.js';
-import { type Command, type Outcome, textOfKey, wireMax } from '../shared/commands.js';
+import { type Command, type Outcome, type Together, textOfKey, wireMax } from '../shared/commands.js';
 import type { Settlement } from './outcome.js';
 import { fitsMessages } from './requests.js';
 import type { Runs } from './runs.js';
@@ -41,6 +48,8 @@ export interface SessionParts {
   readonly cursors: Cursors;
   readonly valueBytesMax: number;
   readonly countKeys: () => Promise<number | undefined>;
+  /** Whether the hosts serve key versions. */
+  readonly hasVersions?: () => boolean;
 }
 
 const failed = (message: string): StoreFailure => ({ tag: 'failed', error: { message } });
@@ -92,6 +101,11 @@ export class KvRespSession implements StoreSession {
       settled(settlements);
       for (const next of waiting) next();
     });
+  };
+
+  readonly versions: NonNullable<StoreSession['versions']> = (keys, settled) => {
+    if (this.#waiting !== undefined) this.#waiting.push(() => this.versions(keys, settled));
+    else void this.#versionsOf(keys).then(settled);
   };
 
   readonly keys: StoreSession['keys'] = async (cursor, count) => {
@@ -161,21 +175,36 @@ export class KvRespSession implements StoreSession {
     return undefined;
   }
 
+  async #versionsOf(keys: readonly Uint8Array[]): Promise<StoreVersions> {
+    if (this.#parts.hasVersions?.() !== true) return { tag: 'versions', versions: null };
+    const versions: number[] = [];
+    for (const ended of await Promise.all(keys.map((key) => this.#settlement({ tag: 'version', key })))) {
+      if (ended.tag === 'failed') return ended;
+      if (ended.outcome.tag !== 'number') return strange;
+      versions.push(ended.outcome.number);
+    }
+    return { tag: 'versions', versions };
+  }
+
   /** Reads, works out, and writes if what was read is still so, until that takes place. */
-  async #all(commands: readonly kv.Command[], expected: readonly kv.Expected[]): Promise<StoreSettlements> {
-    const keys = new Map([...expected, ...commands].map(({ key }) => [textOfKey(key), key]));
+  async #all(commands: readonly kv.Command[], conditions: readonly Condition[]): Promise<StoreSettlements> {
+    const { versions: watched, expected } = splitConditions(conditions);
+    const read = byText([...expected, ...commands]);
+    const keys = byText([...conditions, ...commands]);
     for (let tries = 0; tries < triesMax; tries++) {
-      const held = await this.#held(keys);
+      // The session keeps this order, so a write that the reads see has already made its key's version stale.
+      const [found, held] = await Promise.all([this.#versionsOf([...keys.values()]), this.#held(read)]);
+      if (found.tag === 'failed') return found;
       if (!(held instanceof Map)) return held;
-      const isSo = expected.every(({ key, value }) => sameValue(held.get(textOfKey(key))?.value, value));
+      const versionAt = new Map([...keys.keys()].map((text, i) => [text, found.versions?.[i]]));
+      const isSo =
+        watched.every(({ key, version }) => versionAt.get(textOfKey(key)) === version) &&
+        expected.every(({ key, value }) => sameValue(held.get(textOfKey(key))?.value, value));
       if (!isSo) return { tag: 'outcomes', outcomes: null };
-      const draft = draftOf(held, keys, commands, this.#parts.valueBytesMax);
+      const draft = draftOf(held, read, commands, this.#parts.valueBytesMax);
       if (draft === undefined) return tooMuch;
-      const [first] = draft.expected;
-      if (first === undefined || (draft.writes.length === 0 && keys.size === 1))
-        return { tag: 'outcomes', outcomes: draft.outcomes };
-      const { expected: found, writes } = draft;
-      const command = { tag: 'together', key: first.key, expected: found, commands: writes } as const;
+      const command = commitOf(draft, [...keys.values()], found.versions);
+      if (command === undefined) return { tag: 'outcomes', outcomes: draft.outcomes };
       if (!fitsMessages(command)) return tooMuch;
       const ended = await this.#settlement(command);
       if (ended.tag === 'failed') return ended;
@@ -212,6 +241,26 @@ export class KvRespSession implements StoreSession {
 const apart = failed(
   'KEYS_APART: the keys are with different hosts, and commands at one moment need one; nothing was executed',
 );
+
+const byText = (all: readonly { readonly key: Uint8Array }[]): ReadonlyMap<string, Uint8Array> =>
+  new Map(all.map(({ key }) => [textOfKey(key), key]));
+
+/**
+ * The request that commits a draft unless one of `keys` has changed: by their `versions`, or else by the values read.
+ * `undefined` if a single read has already decided.
+ */
+const commitOf = (
+  { expected, writes: commands }: Draft,
+  keys: readonly Uint8Array[],
+  versions: readonly number[] | null,
+): Together | undefined => {
+  const [key] = keys;
+  const isOneRead = keys.length === 1 && (versions === null ? commands : expected).length === 0;
+  if (key === undefined || isOneRead) return undefined;
+  if (versions === null) return { tag: 'together', key, expected, commands };
+  const current = keys.map((one, i) => ({ key: one, version: versions[i] as number }));
+  return { tag: 'togetherIf', key, versions: current, expected: [], commands };
+};
 
 const sameValue = (found: Uint8Array | undefined, value: Uint8Array | null): boolean =>
   found === undefined || value === null ? found === (value ?? undefined) : equalBytes(found, value);

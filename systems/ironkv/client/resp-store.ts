@@ -20,7 +20,9 @@ export const kvRespStore = async (of: RespStoreParts<KvTypes>): Promise<E.Either
   const gateway = opened.right;
   const { keyBytesMax, valueBytesMax } = constants.parameters;
   const counted = (): Promise<number | undefined> => countKeys(cluster, countKeysTimeoutMs);
-  const parts = { cursors: new Cursors(), valueBytesMax, countKeys: counted };
+  // Once this host has switched, all hosts support versions, and those that have not switched yet soon will.
+  const hasVersions = (): boolean => (of.activeVersion?.() ?? 1) >= 2;
+  const parts = { cursors: new Cursors(), valueBytesMax, countKeys: counted, hasVersions };
   // What a host knows in whose place the protocol acts is out of date.
   const nearby: Nearby = {
     owns: guard((key) => hostActs() && isOwnedBy(host, key), false),

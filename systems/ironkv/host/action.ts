@@ -10,8 +10,8 @@ const takers = ['request', 'open', 'shard', 'takeBack', 'member', 'deliver', 'ac
 
 /**
  * One action of a host, in the order in which it happened. Its witness: of `answerStatus` what the host says of itself
- * besides its state, of `delegate` and `inform` a position in the moves, of `bury` the text of a key, of all others
- * that have one a host's index.
+ * besides its state, of `delegate` and `inform` a position in the moves, of `bury` the text of a key, of
+ * `dropVersions` a list of them, of all others that have one a host's index.
  */
 export type KvAction = ActionRecord<
   | (typeof takers)[number]
@@ -26,6 +26,7 @@ export type KvAction = ActionRecord<
   | 'resend'
   | 'expire'
   | 'bury'
+  | 'dropVersions'
 >;
 
 /** The action that carries nothing. */

@@ -12,6 +12,7 @@ import {
   type When,
   type WriteOutcome,
 } from '../shared/commands.js';
+import type { KeyVersions } from './key-versions.js';
 import type { OrderedTable } from './ordered-table.js';
 import type { StepScope } from './step-scope.js';
 import type { Ttls } from './ttls.js';
@@ -59,17 +60,26 @@ const integerOf = (bytes: Uint8Array): number | CommandError => {
   return start === 0 ? magnitude : -magnitude;
 };
 
+/** What commands change. */
+export interface Contents {
+  readonly table: OrderedTable;
+  readonly ttls: Ttls;
+  readonly versions: KeyVersions;
+}
+
 /** Executes commands on one table. */
 export class Executor {
   readonly #table: OrderedTable;
   readonly #ttls: Ttls;
+  readonly #versions: KeyVersions;
   readonly #values: ValueStore;
   readonly #valueBytesMax: number;
   readonly #scope: StepScope;
 
-  constructor(table: OrderedTable, ttls: Ttls, values: ValueStore, valueBytesMax: number, scope: StepScope) {
+  constructor({ table, ttls, versions }: Contents, values: ValueStore, valueBytesMax: number, scope: StepScope) {
     this.#table = table;
     this.#ttls = ttls;
+    this.#versions = versions;
     this.#values = values;
     this.#valueBytesMax = valueBytesMax;
     this.#scope = scope;
@@ -136,6 +146,7 @@ export class Executor {
       case 'expire':
         if (!this.#table.has(key) || !this.#mayGive(key, command.ttlMs, command.when)) return tookNot;
         this.#ttls.give(key, command.ttlMs);
+        this.#versions.changed(key);
         return took;
       default:
         return unreachable(command);
@@ -166,6 +177,7 @@ export class Executor {
   #set(key: string, value: Uint8Array): void {
     this.#table.set(key, value);
     this.#scope.touchAt('table', key);
+    this.#versions.changed(key);
   }
 
   #increment(key: string, by: number): WriteOutcome {

@@ -6,7 +6,7 @@ import type { Host } from '../../../src/host/host.js';
 import type { EndPoint } from '../../../src/spec/endpoint.js';
 import { unreachable } from '../../../src/spec/prelude.js';
 import { versionSource } from '../../../src/spec/version-source.js';
-import { bytesOfKey, isRead, longestIn, type Outcome, textOfKey } from '../shared/commands.js';
+import { bytesOfKey, isRead, longestIn, type Outcome, protocolVersionOf, textOfKey } from '../shared/commands.js';
 import type { Configuration } from '../shared/configuration.js';
 import type { Delegate } from '../shared/delegate.js';
 import {
@@ -31,6 +31,7 @@ import { DelegationMap, type MapEntry } from './delegation-map.js';
 import { Deliveries, type Peer } from './deliveries.js';
 import { Executor } from './executor.js';
 import { Intake } from './intake.js';
+import { KeyVersions } from './key-versions.js';
 import { LoadSample } from './load-sample.js';
 import { Members } from './members.js';
 import { type Move, Mover, type ShardOrder } from './mover.js';
@@ -60,6 +61,7 @@ export interface PastState extends KnownSessions {
   readonly moves: readonly Move[];
   readonly shards: Iterable<readonly [EndPoint, ShardOrder]>;
   readonly protocolVersion?: number;
+  readonly watched?: { readonly versions: Iterable<readonly [string, number]>; readonly issued: number };
 }
 
 /** The host of some keys. Others may look at its state, and must not change it. */
@@ -68,6 +70,8 @@ export class KvHost implements Host<KvMessage, KvAction> {
   readonly table: ReadonlyMap<string, Uint8Array> & Pick<OrderedTable, 'longest'>;
   /** When keys end that do not live for ever, by key text. */
   readonly ends: ReadonlyMap<string, number>;
+  /** The version of each watched key by key text, and how many versions were issued. */
+  readonly versions: { readonly entries: ReadonlyMap<string, number>; readonly issued: number };
   readonly map: Pick<DelegationMap, 'entries' | 'positionOf' | 'hostAt'>;
   /** By `textOfSession`. */
   readonly sessions: ReadonlyMap<string, Readonly<SessionEntry>>;
@@ -87,6 +91,7 @@ export class KvHost implements Host<KvMessage, KvAction> {
   readonly #scope = new StepScope();
   readonly #table: OrderedTable;
   readonly #ttls: Ttls;
+  readonly #versions: KeyVersions;
   readonly #values: ValueStore;
   // The first host owns everything at the start.
   readonly #map = new DelegationMap(0);
@@ -109,24 +114,26 @@ export class KvHost implements Host<KvMessage, KvAction> {
     const scope = this.#scope;
     this.#cluster = cluster;
     this.#table = new OrderedTable(cluster.sizes);
-    this.#ttls = new Ttls(this.#table, scope, cluster.sizes);
+    this.#versions = new KeyVersions(cluster, scope);
+    this.#ttls = new Ttls(this.#table, this.#versions, scope, cluster.sizes);
     this.#values = new ValueStore(cluster.sizes);
     this.founders = configuration.hosts.length;
     this.#sessions = new SessionTable(cluster, scope);
     this.#deliveries = new Deliveries(cluster, scope);
     this.#announcer = new Announcer(cluster, scope, this.#sessions, this.#deliveries);
-    const parts = { table: this.#table, ttls: this.#ttls, map: this.#map };
+    const parts = { table: this.#table, ttls: this.#ttls, versions: this.#versions, map: this.#map };
     const holdings = { ...parts, sessions: this.#sessions, deliveries: this.#deliveries };
     this.#mover = new Mover(cluster, scope, holdings);
     this.#custody = new Custody(cluster, scope, holdings, this.#values, this.#mover);
     this.#members = new Members(cluster, scope, holdings, this.#mover, this.#custody);
     const { valueBytesMax } = cluster.parameters;
-    const executor = new Executor(this.#table, this.#ttls, this.#values, valueBytesMax, scope);
+    const executor = new Executor(parts, this.#values, valueBytesMax, scope);
     this.#loads = new LoadSample(cluster.parameters.loadPeriodMs, cluster.sizes);
     this.#requests = new OwnedKeys(cluster, { ...parts, loads: this.#loads }, executor);
     this.#intake = new Intake(cluster.parameters, this.#table);
     this.table = this.#table;
     this.ends = this.#ttls.ends;
+    this.versions = this.#versions;
     this.map = this.#map;
     this.sessions = this.#sessions.entries;
     this.horizons = this.#sessions.horizons;
@@ -152,6 +159,7 @@ export class KvHost implements Host<KvMessage, KvAction> {
     for (const [administrator, order] of shards) this.#mover.shards.set(administrator, order);
     this.#sessions.resume(held);
     this.#protocolVersion = held.protocolVersion ?? 1;
+    if (held.watched !== undefined) this.#versions.resume(held.watched.versions, held.watched.issued);
   }
 
   /** The protocol version whose semantics this host uses. */
@@ -206,6 +214,7 @@ export class KvHost implements Host<KvMessage, KvAction> {
       }
     }
     this.#ttls.bury();
+    this.#versions.dropOldest();
     while (this.#sessions.expire());
     this.#members.introduce();
     this.#announcer.announce();
@@ -276,6 +285,7 @@ export class KvHost implements Host<KvMessage, KvAction> {
 
   #onRequest(client: EndPoint, request: Message<'request'>): void {
     const { seqno, floor, ordered, command } = request;
+    if (protocolVersionOf(command) > this.#protocolVersion) return;
     const { keyBytesMax, valueBytesMax, sessionWindowMax } = this.#cluster.parameters;
     const { keyBytes, valueBytes } = longestIn(command);
     if (keyBytes > keyBytesMax) {
@@ -287,7 +297,7 @@ export class KvHost implements Host<KvMessage, KvAction> {
     } else if (ordered || !isRead(command)) {
       this.#onSessionRequest(client, request);
     } else {
-      // An unordered read leaves no trace: whoever owns the key answers, and the session does not matter.
+      // An unordered read leaves no record: whoever owns the key answers, and the session does not matter.
       const key = textOfKey(command.key);
       if (this.#owns(client, request, key)) {
         this.#reply(client, request, this.#requests.read(command, key));

@@ -4,7 +4,7 @@
  */
 import type { Packet } from '../../../src/spec/packet.js';
 import type { Command } from '../shared/commands.js';
-import { textOfKey } from '../shared/commands.js';
+import { isTogether, textOfKey, versionsIn } from '../shared/commands.js';
 import type { Parameters } from '../shared/configuration.js';
 import type { KvMessage } from '../shared/messages.js';
 import type { OrderedTable } from './ordered-table.js';
@@ -12,8 +12,9 @@ import type { KvIo } from './step-scope.js';
 
 /** As how many packets a message counts: each part of a `together` is about as much work as one. */
 const countOf = (message: KvMessage): number => {
-  if (message.tag !== 'request' || message.command.tag !== 'together') return 1;
-  return Math.max(message.command.expected.length + message.command.commands.length, 1);
+  if (message.tag !== 'request' || !isTogether(message.command)) return 1;
+  const { command } = message;
+  return Math.max(versionsIn(command).length + command.expected.length + command.commands.length, 1);
 };
 
 /** Takes the packets of one step after the other. */
@@ -73,7 +74,8 @@ export class Intake {
         return this.#carry(command.value.length) + this.#long(command.old?.length ?? 0);
       case 'overwrite':
         return this.#carry(command.at + command.value.length);
-      case 'together': {
+      case 'together':
+      case 'togetherIf': {
         let bytes = 0;
         for (const { value } of command.expected) bytes += this.#long(value?.length ?? 0);
         for (const part of command.commands) bytes += this.#longBytesOfCommand(part);

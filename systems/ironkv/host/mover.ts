@@ -7,6 +7,7 @@ import type { Message, MoveStatus, Pair, ShardRefusal, ShardVerdict } from '../s
 import type { Cluster } from './cluster.js';
 import type { DelegationMap } from './delegation-map.js';
 import type { Deliveries } from './deliveries.js';
+import type { KeyVersions } from './key-versions.js';
 import type { OrderedTable } from './ordered-table.js';
 import { knowledgeOf, type SessionEntry, type SessionTable } from './session-table.js';
 import type { StepScope } from './step-scope.js';
@@ -45,6 +46,7 @@ const boundOf = (text: string | null): Uint8Array | null => (text === null ? nul
 export interface Holdings {
   readonly table: OrderedTable;
   readonly ttls: Ttls;
+  readonly versions: KeyVersions;
   readonly map: DelegationMap;
   readonly sessions: SessionTable;
   readonly deliveries: Deliveries;
@@ -280,6 +282,7 @@ export class Mover {
       return leftMs === null ? [] : [{ pair, leftMs }];
     });
     for (const text of texts) ending.remove(text);
+    this.#holdings.versions.leave(lo, hi);
     map.assign(lo, hi, recipient);
     this.#scope.touch('map');
     const peer = deliveries.peer(recipient);

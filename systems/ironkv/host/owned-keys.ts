@@ -1,24 +1,24 @@
 /** Commands on the keys that a host owns: of one, of several at one moment, and of a range. */
 import {
   bytesOfKey,
+  isTogether,
   type KeyWrite,
+  type Outcome,
   type Read,
   type ReadOutcome,
+  type Together,
   textOfKey,
+  versionsIn,
   type Write,
   type WriteOutcome,
 } from '../shared/commands.js';
 import type { Cluster } from './cluster.js';
 import type { DelegationMap } from './delegation-map.js';
-import type { Executor } from './executor.js';
+import type { Contents, Executor } from './executor.js';
 import type { LoadSample } from './load-sample.js';
-import type { OrderedTable } from './ordered-table.js';
-import type { Ttls } from './ttls.js';
 
 /** Where keys are, who has them, and how much they are asked for. */
-export interface Keys {
-  readonly table: OrderedTable;
-  readonly ttls: Ttls;
+export interface Keys extends Contents {
   readonly map: DelegationMap;
   readonly loads: LoadSample;
 }
@@ -36,13 +36,17 @@ export class OwnedKeys {
   }
 
   /** `key` is the text of the command's key, which the host owns. */
-  read(command: Read, key: string): ReadOutcome {
+  read(command: Read, key: string): Outcome {
+    if (command.tag === 'version') {
+      this.#keys.ttls.settle(key);
+      return { tag: 'number', number: this.#keys.versions.of(key) };
+    }
     return command.tag === 'keys' ? this.#from(key, command.count) : this.#executor.read(command, key);
   }
 
   /** As `read`; changes the table. */
   write(command: Write, key: string): WriteOutcome {
-    return command.tag === 'together' ? this.#together(command) : this.#executor.write(command, key);
+    return isTogether(command) ? this.#together(command) : this.#executor.write(command, key);
   }
 
   /** The keys from one on, up to the end of the range that is the host's; those that ended are removed on the way. */
@@ -66,13 +70,16 @@ export class OwnedKeys {
   }
 
   /** All or nothing: nothing where a key is not the host's, or does not hold what is expected. */
-  #together({ expected, commands }: Extract<Write, { tag: 'together' }>): WriteOutcome {
-    const { ttls, map, loads } = this.#keys;
-    const keys = [...commands, ...expected].map(({ key }) => textOfKey(key));
+  #together(command: Together): WriteOutcome {
+    const { expected, commands } = command;
+    const { ttls, versions, map, loads } = this.#keys;
+    const keys = [...commands, ...expected, ...versionsIn(command)].map(({ key }) => textOfKey(key));
     if (keys.some((key) => map.hostAt(map.positionOf(key)) !== this.#cluster.myIndex))
       return { tag: 'failed', error: 'KEYS_APART' };
     for (const key of keys) ttls.settle(key);
-    const done = expected.every(({ value }, i) => this.#executor.holds(keys[commands.length + i] as string, value));
+    const done =
+      expected.every(({ value }, i) => this.#executor.holds(keys[commands.length + i] as string, value)) &&
+      versionsIn(command).every(({ key, version }) => versions.entries.get(textOfKey(key)) === version);
     for (let i = 0; done && i < keys.length; i++) {
       if (i < commands.length) this.#executor.write(commands[i] as KeyWrite, keys[i] as string);
       // The request itself stands for the first.

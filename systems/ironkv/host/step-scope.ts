@@ -8,10 +8,18 @@ import type { KvAction } from './action.js';
 export type KvIo = StepIo<KvMessage, KvAction>;
 
 /** The components that are compared as a whole. */
-export type WholeComponent = 'roster' | 'map' | 'horizons' | 'bounds' | 'counts' | 'moves' | 'protocolVersion';
+export type WholeComponent =
+  | 'roster'
+  | 'map'
+  | 'horizons'
+  | 'bounds'
+  | 'counts'
+  | 'moves'
+  | 'protocolVersion'
+  | 'versionsIssued';
 
 /** The components that are compared by key. */
-export type TableComponent = 'table' | 'ends' | 'sessions' | 'peers' | 'peers.unacked' | 'held' | 'shards';
+export type TableComponent = 'table' | 'ends' | 'sessions' | 'peers' | 'peers.unacked' | 'held' | 'shards' | 'versions';
 
 /** One object for the TTL of a host, handed to all its parts; `begin` points it at the next step. */
 export class StepScope {

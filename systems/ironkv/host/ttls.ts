@@ -1,6 +1,7 @@
 /** The keys that do not live for ever, and their removal (README.md, "Commands", "bury"). */
 import { add } from '../../../src/spec/nat.js';
 import type { Sizes } from '../shared/sizes.js';
+import type { KeyVersions } from './key-versions.js';
 import type { OrderedTable } from './ordered-table.js';
 import type { StepScope } from './step-scope.js';
 
@@ -9,14 +10,16 @@ export class Ttls {
   /** In milliseconds of the host's time, by key text. */
   readonly ends = new Map<string, number>();
   readonly #table: OrderedTable;
+  readonly #versions: KeyVersions;
   readonly #scope: StepScope;
   readonly #lookedAtMax: number;
   /** Goes round all of them, whatever comes and goes meanwhile. */
   #round = this.ends.entries();
 
-  constructor(table: OrderedTable, scope: StepScope, { lookedAtMax }: Sizes) {
+  constructor(table: OrderedTable, versions: KeyVersions, scope: StepScope, { lookedAtMax }: Sizes) {
     this.#lookedAtMax = lookedAtMax;
     this.#table = table;
+    this.#versions = versions;
     this.#scope = scope;
   }
 
@@ -33,10 +36,11 @@ export class Ttls {
     this.#scope.touchAt('ends', key);
   }
 
-  /** Removes a key with its value. */
+  /** Removes a key with its value and its version. */
   remove(key: string): void {
     if (this.#table.delete(key)) this.#scope.touchAt('table', key);
     this.give(key, null);
+    this.#versions.changed(key);
   }
 
   /** Removes the key if it has ended. */

@@ -1,17 +1,30 @@
 /** What a host holds of its keys, and what commands do to it (README.md, "Commands"). */
 import { applied, type Bounds, isOver } from '../../../src/key-value/applied.js';
+import type { Outcome as KeyOutcome } from '../../../src/key-value/commands.js';
+import { isChange } from '../../../src/key-value/versions.js';
 import type { OrderedDraft } from '../../../src/protocol/maps/ordered-map.js';
 import { equalBytes } from '../../../src/spec/bytes.js';
-import { bytesOfKey, type Command, type KeyCommand, type Outcome, textOfKey } from '../shared/commands.js';
+import {
+  bytesOfKey,
+  type Command,
+  type KeyCommand,
+  type Outcome,
+  type Together,
+  textOfKey,
+  versionsIn,
+} from '../shared/commands.js';
 import { isAbove, type KeyRange, ownerOf } from './delegation-map.js';
 import type { HostState } from './state.js';
 import { ownCopy } from './values.js';
+import { watchedIn, withoutVersions, withVersion } from './versions.js';
 
 /** The values, and when keys end. */
 export type Contents = Pick<HostState, 'table' | 'ends'>;
 
 /** What a command leaves and tells. */
 export interface Result {
+  /** The state with its key versions updated, and its contents as they were. */
+  readonly state: HostState;
   readonly contents: Contents;
   readonly outcome: Outcome;
 }
@@ -44,11 +57,14 @@ type Table = Pick<OrderedDraft<Uint8Array>, 'update'>;
 /** Commands on single keys, one after the other at one moment. */
 class Moment {
   ends: Contents['ends'];
+  /** The keys that changed or expired. Not collected while no key has a version. */
+  readonly changed: string[] | undefined;
   readonly #table: Table;
   readonly #bounds: Bounds;
 
-  constructor({ ends, constants }: HostState, table: Table, timeMs: number) {
+  constructor({ ends, constants, watched }: HostState, table: Table, timeMs: number) {
     this.ends = ends;
+    this.changed = watched === undefined || watched.versions.size === 0 ? undefined : [];
     this.#table = table;
     this.#bounds = { timeMs, valueBytesMax: constants.configuration.parameters.valueBytesMax };
   }
@@ -56,16 +72,22 @@ class Moment {
   /** Finds and replaces in one walk. `key` is the text of the command's. */
   execute(command: KeyCommand, key: string): Outcome {
     const endsBefore = endOf(this, key);
-    let outcome: Outcome | undefined;
+    let outcome: KeyOutcome | undefined;
     this.#table.update(key, (value) => {
       const made = applied({ value, endsAtMs: endsBefore }, command, this.#bounds);
       outcome = made.outcome;
       if (made.endsAtMs !== endsBefore) this.ends = withEnd(this, key, made.endsAtMs);
       return kept(made.value, value);
     });
-    return outcome as Outcome;
+    const told = outcome as KeyOutcome;
+    if (this.changed !== undefined && (isChange(command, told) || endsBefore <= this.#bounds.timeMs))
+      this.changed.push(key);
+    return told;
   }
 }
+
+const afterChanges = (s: HostState, changed: readonly string[] | undefined): HostState =>
+  changed === undefined ? s : withoutVersions(s, changed);
 
 const onKey = (s: HostState, command: KeyCommand, timeMs: number): Result => {
   let { table } = s;
@@ -75,24 +97,37 @@ const onKey = (s: HostState, command: KeyCommand, timeMs: number): Result => {
   };
   const moment = new Moment(s, { update }, timeMs);
   const outcome = moment.execute(command, textOfKey(command.key));
-  return { contents: { table, ends: moment.ends }, outcome };
+  return { state: afterChanges(s, moment.changed), contents: { table, ends: moment.ends }, outcome };
+};
+
+/** An expired key is removed first. Otherwise its later removal, which no client can see, would count as a change. */
+const versionAt = (s: HostState, key: Uint8Array, timeMs: number): Result => {
+  const read = onKey(s, { tag: 'length', key }, timeMs);
+  const { state, version } = withVersion(read.state, textOfKey(key));
+  return { state, contents: read.contents, outcome: { tag: 'number', number: version } };
 };
 
 /** Commands whose keys are all mine, on one draft; or none of them. Their keys that ended are removed either way. */
-const together = (s: HostState, command: Extract<Command, { tag: 'together' }>, timeMs: number): Result => {
+const together = (s: HostState, command: Together, timeMs: number): Result => {
   const { expected, commands } = command;
   const keys = commands.map(({ key }) => textOfKey(key));
-  const read = expected.map(({ key }) => textOfKey(key));
+  const versions = versionsIn(command);
+  const read = [...expected, ...versions].map(({ key }) => textOfKey(key));
   const isMine = (key: string): boolean => ownerOf(s.map, key) === s.index;
   if (!keys.every(isMine) || !read.every(isMine))
-    return { contents: s, outcome: { tag: 'failed', error: 'KEYS_APART' } };
+    return { state: s, contents: s, outcome: { tag: 'failed', error: 'KEYS_APART' } };
   const hasEnded = (key: string): boolean => isOver({ endsAtMs: endOf(s, key) }, timeMs);
   const holds = (key: string, value: Uint8Array | null): boolean => {
     const held = hasEnded(key) ? undefined : s.table.get(key);
     return held === undefined ? value === null : value !== null && equalBytes(held, value);
   };
-  const done = expected.every(({ value }, i) => holds(read[i] as string, value));
+  const isCurrent = (key: string, version: number): boolean =>
+    watchedIn(s).versions.get(key) === version && !hasEnded(key);
+  const done =
+    expected.every(({ value }, i) => holds(read[i] as string, value)) &&
+    versions.every(({ key, version }) => isCurrent(textOfKey(key), version));
   let { ends } = s;
+  let changed: readonly string[] | undefined;
   const table = s.table.withMutations((draft) => {
     const moment = new Moment(s, draft, timeMs);
     for (const key of read.filter(hasEnded)) moment.execute({ tag: 'get', key: bytesOfKey(key) }, key);
@@ -100,9 +135,9 @@ const together = (s: HostState, command: Extract<Command, { tag: 'together' }>, 
       const write = commands[i] as KeyCommand;
       moment.execute(done ? write : { tag: 'get', key: write.key }, keys[i] as string);
     }
-    ({ ends } = moment);
+    ({ ends, changed } = moment);
   });
-  return { contents: { table, ends }, outcome: { tag: 'done', done } };
+  return { state: afterChanges(s, changed), contents: { table, ends }, outcome: { tag: 'done', done } };
 };
 
 /** The first keys of a range, from one on; those that ended are removed on the way. */
@@ -120,7 +155,7 @@ const keysIn = (s: HostState, { lo, hi }: KeyRange, count: number, timeMs: numbe
     }
   }
   const outcome: Outcome = { tag: 'keys', keys: keys.map(bytesOfKey), next: next === null ? null : bytesOfKey(next) };
-  return { contents: over.length === 0 ? s : withoutKeys(s, over), outcome };
+  return { state: withoutVersions(s, over), contents: over.length === 0 ? s : withoutKeys(s, over), outcome };
 };
 
 /** Executes a command whose key lies in `range`, which is mine, when the host's clock reads `timeMs`. */
@@ -128,7 +163,10 @@ export const resultOf = (s: HostState, command: Command, range: KeyRange, timeMs
   switch (command.tag) {
     case 'keys':
       return keysIn(s, { lo: textOfKey(command.key), hi: range.hi }, command.count, timeMs);
+    case 'version':
+      return versionAt(s, command.key, timeMs);
     case 'together':
+    case 'togetherIf':
       return together(s, command, timeMs);
     default:
       return onKey(s, command, timeMs);
@@ -137,7 +175,9 @@ export const resultOf = (s: HostState, command: Command, range: KeyRange, timeMs
 
 /** `undefined` unless this key has ended. */
 export const buried = (s: HostState, now: number, key: string) =>
-  isOver({ endsAtMs: endOf(s, key) }, now) ? { state: { ...s, ...withoutKeys(s, [key]) }, sends: [] } : undefined;
+  isOver({ endsAtMs: endOf(s, key) }, now)
+    ? { state: { ...withoutVersions(s, [key]), ...withoutKeys(s, [key]) }, sends: [] }
+    : undefined;
 
 /** Keys to look at that a protocol without a host chooses where some end: a few, others after each write. */
 export const perhapsOver = ({ ends, counts }: HostState): readonly string[] =>

@@ -8,6 +8,7 @@ import { hasRoom, send } from './deliveries.js';
 import { firstPairs, ttlsOf, withoutPairs } from './pieces.js';
 import { knowledgeOf, newsFor } from './sessions.js';
 import type { Effect, HostState, Move, Peer } from './state.js';
+import { withoutVersionsIn } from './versions.js';
 
 /** Large bodies are dropped below where too many are under way. */
 const hasRoomForBytes = (s: HostState, { unackedBytes }: Peer): boolean =>
@@ -56,7 +57,8 @@ export const delegated = (s: HostState, now: number, position: number): Effect |
     moves: s.moves.map((m) => (m === move ? { ...move, next: hi, last } : m)),
   };
   const pieces = [...peer.pieces, { seqno: successor(peer.sent), takenBack: false }];
-  return send(state, move.recipient, { ...peer, told: s.counts.stamp, pieces }, body, now);
+  const unwatched = withoutVersionsIn(state, { lo: next, hi });
+  return send(unwatched, move.recipient, { ...peer, told: s.counts.stamp, pieces }, body, now);
 };
 
 /** `undefined` unless the recipient of the move at `position` lacks more than a delegate tells. */

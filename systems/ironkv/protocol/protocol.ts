@@ -14,10 +14,12 @@ import { expired } from './sessions.js';
 import { nothingObserved, processShard, processStatusRequest, processTakeBack } from './shards.js';
 import { type HostState, initHost } from './state.js';
 import { processUpgrade } from './upgrade.js';
+import { oldVersions, versionsDropped } from './versions.js';
 
 export * from './delegation-map.js';
 export { hasLeft } from './roster.js';
 export * from './state.js';
+export { watchedIn } from './versions.js';
 
 const { on, onAt, when, choosing } = actionsOf<HostState, KvMessage>();
 
@@ -43,6 +45,7 @@ export const ironkvProtocol = protocolOf('ironkv', initHost, {
   upgrade: on('upgrade', processUpgrade),
   expire: when(expired),
   bury: choosing(perhapsOver).at(anytime, buried),
+  dropVersions: choosing(oldVersions).when(versionsDropped),
   introduce: choosing(peers).at(anytime, introduced),
   announce: choosing(peers).at(anytime, announced),
   settle: choosing(peers).at(anytime, toldWhose),

@@ -1,7 +1,15 @@
 /** Requests of clients: the rules in the order of README.md, "request". */
 import { successor } from '../../../src/spec/nat.js';
 import type { Packet } from '../../../src/spec/packet.js';
-import { bytesOfKey, isRead, longestIn, type Outcome, textOfKey, type WriteOutcome } from '../shared/commands.js';
+import {
+  bytesOfKey,
+  isRead,
+  longestIn,
+  type Outcome,
+  protocolVersionOf,
+  textOfKey,
+  type WriteOutcome,
+} from '../shared/commands.js';
 import {
   type HostEntry,
   type KvMessage,
@@ -14,7 +22,7 @@ import { isAnnounced } from './announcements.js';
 import { resultOf } from './contents.js';
 import { type KeyRange, type MapEntry, positionOf, rangeAt } from './delegation-map.js';
 import { isExpired, stored } from './sessions.js';
-import { type Effect, type HostState, packetTo, type SessionEntry } from './state.js';
+import { type Effect, type HostState, packetTo, type SessionEntry, versionOf } from './state.js';
 
 type Request = Packet<Message<'request'>>;
 
@@ -88,17 +96,19 @@ const executed = (
   { range, entry }: { readonly range: KeyRange; readonly entry: SessionEntry | undefined },
 ): Effect => {
   const { session, seqno, command, ordered } = packet.message;
-  const { contents, outcome } = resultOf(s, command, range, time);
+  const { state, contents, outcome } = resultOf(s, command, range, time);
   const floor = Math.max(entry?.floor ?? 0, packet.message.floor);
   const record = isRead(command) ? undefined : { seqno, outcome: outcome as WriteOutcome };
   const records = withRecord(entry?.records ?? [], floor, record);
   const next = ordered ? successor(seqno) : (entry?.next ?? 0);
-  return replied(stored(s, { session, floor, next, records }, contents), packet, time, outcome);
+  return replied(stored(state, { session, floor, next, records }, contents), packet, time, outcome);
 };
 
 /** What a host does with a request when its clock reads `now`. */
 export const processRequest = (s: HostState, packet: Request, now: number): Effect => {
   const m = packet.message;
+  // The client heard of the switch from another host, and retries until this one has switched too.
+  if (protocolVersionOf(m.command) > versionOf(s)) return { state: s, sends: [] };
   const unfit = misfit(s, m);
   if (unfit !== undefined) return refused(s, packet, now, unfit);
   const lasting = m.ordered || !isRead(m.command);
@@ -113,10 +123,10 @@ export const processRequest = (s: HostState, packet: Request, now: number): Effe
   if (s.map[position]?.host !== s.index) return redirected(s, packet, now, position);
   const range = rangeAt(s.map, position);
   if (!lasting) {
-    const { contents, outcome } = resultOf(s, m.command, range, now);
-    // Nothing changes but that what ended is removed.
+    const { state, contents, outcome } = resultOf(s, m.command, range, now);
+    // Nothing changes but key versions, and that what ended is removed.
     const same = contents.table === s.table && contents.ends === s.ends;
-    return replied(same ? s : { ...s, table: contents.table, ends: contents.ends }, packet, now, outcome);
+    return replied(same ? state : { ...state, table: contents.table, ends: contents.ends }, packet, now, outcome);
   }
   if (isExpired(s.horizons, m.session)) return refused(s, packet, now, 'SESSION_EXPIRED');
   if (entry === undefined && !isAnnounced(s, m.session)) return { state: s, sends: [] };

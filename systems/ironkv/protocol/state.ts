@@ -71,6 +71,14 @@ export interface Counts {
   readonly opened: number;
 }
 
+/** The owned keys that were asked for their version and have not changed since. */
+export interface Watched {
+  /** By key text. */
+  readonly versions: OrderedMap<number>;
+  /** How many versions this host has issued. */
+  readonly issued: number;
+}
+
 /** A host of IronKV as its protocol sees it. */
 export interface HostState {
   readonly constants: Constants;
@@ -99,6 +107,8 @@ export interface HostState {
   readonly shards: PersistentMap<EndPoint, ShardEntry>;
   /** The active protocol version. Absent at version 1, so that those states keep the form that older builds have. */
   readonly protocolVersion?: number;
+  /** Absent until the host issues its first key version. */
+  readonly watched?: Watched;
 }
 
 /** The protocol version whose semantics the host uses. */

@@ -6,7 +6,7 @@ import type { EndPoint } from '../../../src/spec/endpoint.js';
 import type { HostState } from '../protocol/protocol.js';
 import { type Outcome, textOfKey } from '../shared/commands.js';
 import type { Configuration } from '../shared/configuration.js';
-import { type KvMessage, sessionOfText } from '../shared/messages.js';
+import { hostsMax, type KvMessage, sessionOfText } from '../shared/messages.js';
 import { type KvSpec, type KvSpecStep, kvService, requestKey, writeKey } from '../spec.js';
 import { emptyHistory, joiningIn, type KvCluster, type KvHistory, remember } from './history/history.js';
 import { inTransit } from './invariants/form.js';
@@ -30,6 +30,15 @@ const mortalOf = (cluster: KvCluster): KvSpec['mortal'] =>
       for (const { pair } of body.ttls) draft.set(textOfKey(body.pairs[pair]?.key ?? new Uint8Array()), true);
     }
   });
+
+/** The hosts' key versions. None travels between them. */
+const watchedOf = (cluster: KvCluster): Pick<KvSpec, 'watched'> => {
+  const tables = [...cluster.hosts.values()].flatMap(({ index, watched }) => (watched ? [{ index, ...watched }] : []));
+  if (tables.length === 0) return {};
+  const current = PersistentMap.of(tables.flatMap(({ versions }) => [...versions]));
+  const highest = tables.map(({ index, issued }): [number, number] => [index, (issued - 1) * hostsMax + index]);
+  return { watched: { current, highest: PersistentMap.of(highest) } };
+};
 
 /** What hosts have answered, by request, in the order of first sending. */
 const outcomesOf = (cluster: KvCluster): KvSpec['outcomes'] => {
@@ -71,6 +80,7 @@ export const ironkvCluster = (
       mortal: mortalOf(cluster),
       executed: executedOf(cluster.history),
       outcomes: outcomesOf(cluster),
+      ...watchedOf(cluster),
     }),
   },
 });

@@ -11,7 +11,7 @@ import { table } from '../../../src/refinement/host/components.js';
 import type { Component, TableComponent } from '../../../src/refinement/host/host-refinement.js';
 import type { EndPoint } from '../../../src/spec/endpoint.js';
 import { KvHost } from '../host/host.js';
-import { type HostState, placeOf, unackedKey, versionOf } from '../protocol/protocol.js';
+import { type HostState, placeOf, unackedKey, versionOf, watchedIn } from '../protocol/protocol.js';
 import type { Configuration } from '../shared/configuration.js';
 import { healthFrom } from './health.js';
 import { ironkvNodes, newcomersIn } from './nodes.js';
@@ -70,6 +70,12 @@ export const components: readonly Component<KvHost, HostState>[] = [
     host: ({ roster, index }) => ({ roster, index }),
     protocol: ({ roster, index }) => ({ roster, index }),
   },
+  table(
+    'versions',
+    (h) => h.versions.entries,
+    (s) => watchedIn(s).versions,
+  ),
+  { kind: 'whole', name: 'versionsIssued', host: (h) => h.versions.issued, protocol: (s) => watchedIn(s).issued },
   { kind: 'whole', name: 'protocolVersion', host: (h) => h.protocolVersion, protocol: versionOf },
   { kind: 'whole', name: 'map', host: (h) => h.map.entries(), protocol: (s) => s.map },
   table(

@@ -76,7 +76,7 @@ export const ironkvNodes: NodeDefinition<KvTypes> = {
     newcomers: ({ roster, constants }) => newcomersIn(roster, constants.configuration.hosts.length),
   },
   fixed: ['constants'],
-  varying: ['protocolVersion'],
+  varying: ['protocolVersion', 'watched'],
   versions: {
     current: protocolVersion,
     // What version 2 adds to the state is absent until the switch, so there is nothing to migrate or revert.

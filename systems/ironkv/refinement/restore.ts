@@ -4,7 +4,7 @@
  * a piece of a move.
  */
 import type { KvHost, Peer, SessionEntry } from '../host/host.js';
-import { type HostState, unackedKey, versionOf } from '../protocol/protocol.js';
+import { type HostState, unackedKey, versionOf, watchedIn } from '../protocol/protocol.js';
 import type { Body } from '../shared/messages.js';
 
 const peersOf = ({ peers, unacked }: HostState): (readonly [number, Peer])[] =>
@@ -37,5 +37,6 @@ export const restore = (host: KvHost, s: HostState): void => {
     peers: peersOf(s),
     sessions: sessionsOf(s),
     protocolVersion: versionOf(s),
+    watched: watchedIn(s),
   });
 };

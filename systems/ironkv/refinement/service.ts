@@ -7,7 +7,7 @@ import { O } from '../../../src/spec/prelude.js';
 import type { HostState } from '../protocol/protocol.js';
 import { textOfKey } from '../shared/commands.js';
 import type { Configuration } from '../shared/configuration.js';
-import { type Message, textOfSession } from '../shared/messages.js';
+import { hostsMax, type Message, textOfSession } from '../shared/messages.js';
 import { type KvSpec, kvService, requestKey, writeKey } from '../spec.js';
 import { replyIn } from './history/history.js';
 import { specStepsOf } from './spec-steps.js';
@@ -15,13 +15,19 @@ import type { KvTypes } from './types.js';
 
 /** The service before the request, with its keys and its session's record of it alone. */
 const serviceBefore = (
-  { table, ends, sessions, constants }: HostState,
+  { table, ends, sessions, constants, watched, index }: HostState,
   { session, seqno, command }: Message<'request'>,
   keys: readonly string[],
 ): KvSpec => {
   const key = textOfKey(command.key);
   const record = sessions.get(textOfSession(session))?.records.find((r) => r.seqno === seqno);
+  const current = keys.flatMap((one): [string, number][] => {
+    const version = watched?.versions.get(one);
+    return version === undefined ? [] : [[one, version]];
+  });
+  const highest = ((watched?.issued ?? 0) - 1) * hostsMax + index;
   return {
+    watched: { current: PersistentMap.of(current), highest: PersistentMap.of([[index, highest]]) },
     hosts: PersistentMap.of([[constants.me, true as const]]),
     table: PersistentMap.of(
       keys.flatMap((one): [string, Uint8Array][] => {
@@ -41,7 +47,13 @@ export const requestService = (c: Configuration): ServiceCheck<KvTypes> => {
   return ({ before, step, after, sends }) => {
     if (step.tag !== 'request') return undefined;
     const reply = replyIn({ sends });
-    if (reply === undefined && after.table === before.table && after.ends === before.ends) return undefined;
+    if (
+      reply === undefined &&
+      after.table === before.table &&
+      after.ends === before.ends &&
+      after.watched === before.watched
+    )
+      return undefined;
     const { packet } = step;
     const { session, seqno, command } = packet.message;
     const { keys, steps } = specStepsOf({ before, after, consumed: packet, sends });
@@ -54,6 +66,7 @@ export const requestService = (c: Configuration): ServiceCheck<KvTypes> => {
     const isRight =
       keys.every((key) => equalValues(after.table.get(key), spec.table.get(key))) &&
       keys.every((key) => after.ends.has(key) === spec.mortal.has(key)) &&
+      keys.every((key) => after.watched?.versions.get(key) === spec.watched?.current.get(key)) &&
       [...after.table.diff(before.table), ...after.ends.diff(before.ends)].every((changed) => keys.includes(changed)) &&
       reply !== undefined &&
       outcomes.some((outcome) => equalValues(outcome, reply.outcome));

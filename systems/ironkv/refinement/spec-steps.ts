@@ -33,7 +33,8 @@ const ofRequest = (change: Changed, packet: ExecuteRequest['packet'], { outcome,
     if (endsAtMs <= time && !apart) ended.push({ ended: key });
     else left.set(key, Math.max(1, endsAtMs - time));
   }
-  return { keys, steps: [...ended, { packet, left, apart, next }] };
+  const issues = packet.message.command.tag === 'version' && outcome.tag === 'number';
+  return { keys, steps: [...ended, { packet, left, apart, next, ...(issues && { version: outcome.number }) }] };
 };
 
 /** The steps, and the keys that a request concerns. */
@@ -45,8 +46,9 @@ export const specStepsOf = (
   if (packet !== undefined && reply !== undefined) return ofRequest(change, packet, reply);
   // Without a new reply it was a read that was executed before, at the same time: the spec knows all of it.
   const { before, after, consumed } = change;
-  if (before === undefined || after === undefined || consumed !== undefined || before.map !== after.map)
-    return { keys: [], steps: [] };
-  const keys = after.ends.diff(before.ends).filter((key) => !after.ends.has(key));
-  return { keys, steps: keys.map((ended) => ({ ended })) };
+  if (before === undefined || after === undefined || consumed !== undefined) return { keys: [], steps: [] };
+  const keys = before.map === after.map ? after.ends.diff(before.ends).filter((key) => !after.ends.has(key)) : [];
+  // A host that gives a range away, or has too many versions, drops some.
+  const dropped = before.watched === undefined ? [] : (after.watched?.versions.diff(before.watched.versions) ?? []);
+  return { keys, steps: [...keys.map((ended) => ({ ended })), ...dropped.map((unwatched) => ({ unwatched }))] };
 };

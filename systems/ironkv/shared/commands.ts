@@ -3,7 +3,8 @@
  * moment, and which keys there are. What a command does is said by `spec.ts`.
  */
 import * as kv from '../../../src/key-value/commands.js';
-import { type Schema, schema } from '../../../src/network/codec/schema.js';
+import { type ExpectedVersion, expectedVersionSchemaOf } from '../../../src/key-value/versions.js';
+import { type IronSchemable, type Schema, schema } from '../../../src/network/codec/schema.js';
 
 export {
   bytesOfKey,
@@ -34,7 +35,9 @@ export const wireMax = {
 export type Read =
   | kv.Read
   /** Which keys there are from `key` on, at most `count` of them. */
-  | { readonly tag: 'keys'; readonly key: Uint8Array; readonly count: number };
+  | { readonly tag: 'keys'; readonly key: Uint8Array; readonly count: number }
+  /** The key's version, as a `number`; the key gets one unless it has one. From protocol version 2 on. */
+  | { readonly tag: 'version'; readonly key: Uint8Array };
 
 /** What may change the table. */
 export type Write =
@@ -45,7 +48,29 @@ export type Write =
       readonly key: Uint8Array;
       readonly expected: readonly kv.Expected[];
       readonly commands: readonly kv.Write[];
+    }
+  /** A `together` that also requires each of `versions` to be current. From protocol version 2 on. */
+  | {
+      readonly tag: 'togetherIf';
+      readonly key: Uint8Array;
+      readonly versions: readonly ExpectedVersion[];
+      readonly expected: readonly kv.Expected[];
+      readonly commands: readonly kv.Write[];
     };
+
+/** Several writes at one moment. */
+export type Together = Extract<Write, { tag: 'together' | 'togetherIf' }>;
+
+/** Whether the command has several writes, or none, and conditions. */
+export const isTogether = (command: Command): command is Together =>
+  command.tag === 'together' || command.tag === 'togetherIf';
+
+/** The versions that it requires. */
+export const versionsIn = (command: Together): readonly ExpectedVersion[] =>
+  command.tag === 'togetherIf' ? command.versions : [];
+
+/** The first protocol version that has the command. */
+export const protocolVersionOf = ({ tag }: Command): number => (tag === 'version' || tag === 'togetherIf' ? 2 : 1);
 
 /** One operation. */
 export type Command = Read | Write;
@@ -67,13 +92,15 @@ export type Outcome = kv.WriteOutcome | ReadOutcome;
 
 /** Whether the command changes nothing that is there, whatever that is. */
 export const isRead = (command: Command): command is Read =>
-  command.tag === 'keys' || (command.tag !== 'together' && kv.isRead(command));
+  command.tag === 'keys' || command.tag === 'version' || (!isTogether(command) && kv.isRead(command));
 
-/** The operations on one key each of which a command is made; what it expects is read. */
+/** The operations on one key each of which a command is made; a key with a condition is read. */
 export const partsOf = (command: Command): readonly KeyCommand[] => {
   if (command.tag === 'keys') return [];
-  if (command.tag !== 'together') return [command];
-  return [...command.expected.map(({ key }) => ({ tag: 'get', key }) as const), ...command.commands];
+  if (command.tag === 'version') return [{ tag: 'get', key: command.key }];
+  if (!isTogether(command)) return [command];
+  const read = [...versionsIn(command), ...command.expected];
+  return [...read.map(({ key }) => ({ tag: 'get', key }) as const), ...command.commands];
 };
 
 /** Bytes of the longest value that a command on one key carries. */
@@ -85,8 +112,9 @@ export const valueBytesIn = (command: KeyCommand | Read): number => {
 /** Bytes of the longest key and of the longest value that a command carries. */
 export const longestIn = (command: Command): { readonly keyBytes: number; readonly valueBytes: number } => {
   let keyBytes = command.key.length;
-  if (command.tag !== 'together') return { keyBytes, valueBytes: valueBytesIn(command) };
+  if (!isTogether(command)) return { keyBytes, valueBytes: valueBytesIn(command) };
   let valueBytes = 0;
+  for (const { key } of versionsIn(command)) keyBytes = Math.max(keyBytes, key.length);
   for (const { key, value } of command.expected) {
     keyBytes = Math.max(keyBytes, key.length);
     valueBytes = Math.max(valueBytes, value?.length ?? 0);
@@ -98,21 +126,37 @@ export const longestIn = (command: Command): { readonly keyBytes: number; readon
   return { keyBytes, valueBytes };
 };
 
-/** The schema of commands. */
-export const commandSchema: Schema<Command> = schema((S) => {
-  const commands = kv.commandSchemas(S, wireMax);
-  const { get: _get, length: _length, ttl: _ttl, ...writes } = commands;
-  const key = S.bytes(wireMax.keyBytes);
-  return S.sum('tag')({
-    ...commands,
-    keys: S.struct({ tag: S.literal('keys'), key, count: S.int(1, wireMax.keys) }),
-    together: S.struct({
-      ...{ tag: S.literal('together'), key },
-      expected: S.list<kv.Expected>(kv.expectedSchemaOf(wireMax)(S), wireMax.together),
-      commands: S.list<kv.Write>(S.sum('tag')(writes), wireMax.together),
-    }),
-  });
+const togetherFields = <S>(S: IronSchemable<S>) => {
+  const { get: _get, length: _length, ttl: _ttl, ...writes } = kv.commandSchemas(S, wireMax);
+  return {
+    key: S.bytes(wireMax.keyBytes),
+    expected: S.list<kv.Expected>(kv.expectedSchemaOf(wireMax)(S), wireMax.together),
+    commands: S.list<kv.Write>(S.sum('tag')(writes), wireMax.together),
+  };
+};
+
+// A kind is encoded by its index, so those of later protocol versions come after these.
+const firstCommands = <S>(S: IronSchemable<S>) => ({
+  ...kv.commandSchemas(S, wireMax),
+  keys: S.struct({ tag: S.literal('keys'), key: S.bytes(wireMax.keyBytes), count: S.int(1, wireMax.keys) }),
+  together: S.struct({ tag: S.literal('together'), ...togetherFields(S) }),
 });
+
+/** The commands of protocol version 1. */
+export const firstCommandSchema = schema<Command>((S) => S.sum('tag')(firstCommands(S)));
+
+/** The schema of commands. */
+export const commandSchema: Schema<Command> = schema((S) =>
+  S.sum('tag')({
+    ...firstCommands(S),
+    version: S.struct({ tag: S.literal('version'), key: S.bytes(wireMax.keyBytes) }),
+    togetherIf: S.struct({
+      tag: S.literal('togetherIf'),
+      ...togetherFields(S),
+      versions: S.list<ExpectedVersion>(expectedVersionSchemaOf(wireMax)(S), wireMax.together),
+    }),
+  }),
+);
 
 /** The schema of outcomes. */
 export const outcomeSchema: Schema<Outcome> = schema((S) => {

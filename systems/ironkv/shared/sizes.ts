@@ -3,6 +3,8 @@
  * in them; a simulation draws them small, so that a short run takes every way.
  */
 
+import { versionsKept } from '../../../src/key-value/versions.js';
+
 /** What a host has unless told otherwise. */
 export const defaultSizes = {
   /** Keys of a chunk of the table, at most: an even number. A full one is cut in two. */
@@ -19,6 +21,8 @@ export const defaultSizes = {
   slabBytes: 4096,
   /** Bytes of the longest value that lies there: little of a slab is lost at its end. */
   slabValueBytesMax: 512,
+  /** Key versions from which on the oldest are dropped. */
+  versionsKept,
 } as const;
 
 /** A number for each of `defaultSizes`. */

@@ -1,15 +1,21 @@
 /** IronRSM's key-value application behind a gateway of the Redis protocol. */
 import type { GatewaySession } from '../../../src/client/gateway-sessions.js';
-import type { RespStore, StoreFailure, StoreSession, StoreSettlement } from '../../../src/gateway/store.js';
+import {
+  type RespStore,
+  type StoreFailure,
+  type StoreSession,
+  type StoreSettlement,
+  splitConditions,
+} from '../../../src/gateway/store.js';
 import { positions } from '../../../src/protocol/maps/persistent-map.js';
 import {
-  decodeReply,
-  encodeCommand,
   isReading,
-  type KvCommand,
-  type KvReply,
+  type KvOperation,
+  type KvOperationReply,
   type KvState,
   keyBytesMax,
+  operationCodec,
+  operationReplyCodec,
   stateKey,
   valueBytesMax,
 } from '../../../src/replication/shared/applications/kv.js';
@@ -29,29 +35,29 @@ const sentences = {
   REPLY_TOO_LARGE: 'the reply would be larger than the store allows',
 } as const;
 
-const strange = (reply: KvReply): StoreFailure =>
+const strange = (reply: KvOperationReply): StoreFailure =>
   failed(reply.tag === 'refused' ? sentences[reply.error] : 'the replicas answered something else');
 
 /** The reply, which is to be of the kind `tag`, or why there is none. */
-const replyOf = <T extends KvReply['tag']>(
-  reply: E.Either<StoreFailure, KvReply>,
+const replyOf = <T extends KvOperationReply['tag']>(
+  reply: E.Either<StoreFailure, KvOperationReply>,
   tag: T,
-): Extract<KvReply, { tag: T }> | StoreFailure => {
+): Extract<KvOperationReply, { tag: T }> | StoreFailure => {
   if (E.isLeft(reply)) return reply.left;
-  return reply.right.tag === tag ? (reply.right as Extract<KvReply, { tag: T }>) : strange(reply.right);
+  return reply.right.tag === tag ? (reply.right as Extract<KvOperationReply, { tag: T }>) : strange(reply.right);
 };
 
-const settlementOf = (reply: E.Either<StoreFailure, KvReply>): StoreSettlement => {
+const settlementOf = (reply: E.Either<StoreFailure, KvOperationReply>): StoreSettlement => {
   if (E.isLeft(reply)) return reply.left;
   const { right } = reply;
-  const isOfAll = right.tag === 'all' || right.tag === 'keys' || right.tag === 'refused';
+  const isOfAll = right.tag === 'all' || right.tag === 'keys' || right.tag === 'versions' || right.tag === 'refused';
   return isOfAll ? strange(right) : { tag: 'outcome', outcome: right };
 };
 
 /** A session whose commands are operations of the log. */
 const rsmSession = (session: GatewaySession<Asked, Outcome>, requestBytesMax: number): StoreSession => {
-  const ask = (command: KvCommand, settled: (reply: E.Either<StoreFailure, KvReply>) => void): void => {
-    const operation = encodeCommand(command);
+  const ask = (command: KvOperation, settled: (reply: E.Either<StoreFailure, KvOperationReply>) => void): void => {
+    const operation = operationCodec.encode(command);
     const refused = refusedAsTooLarge(operation, requestBytesMax);
     if (refused !== undefined) {
       process.nextTick(() => settled(E.left({ tag: 'failed', error: refused })));
@@ -60,22 +66,32 @@ const rsmSession = (session: GatewaySession<Asked, Outcome>, requestBytesMax: nu
     session.request(isReading(command) ? { reads: operation } : operation, (ended) => {
       if (ended.tag === 'failed') settled(E.left(ended));
       else {
-        const reply = decodeReply(ended.value);
+        const reply = operationReplyCodec.decode(ended.value);
         settled(E.isLeft(reply) ? E.left(failed('the reply cannot be read')) : reply);
       }
     });
   };
-  const answerTo = <T extends KvReply['tag']>(command: KvCommand, tag: T) =>
-    new Promise<Extract<KvReply, { tag: T }> | StoreFailure>((resolve) =>
+  const answerTo = <T extends KvOperationReply['tag']>(command: KvOperation, tag: T) =>
+    new Promise<Extract<KvOperationReply, { tag: T }> | StoreFailure>((resolve) =>
       ask(command, (reply) => resolve(replyOf(reply, tag))),
     );
   const keysFrom = (from: number, count: number) => answerTo({ tag: 'keys', from, count }, 'keys');
   return {
     request: (command, settled) => ask(command, (reply) => settled(settlementOf(reply))),
-    all: (commands, expected, settled) =>
-      ask({ tag: 'all', expected, commands }, (reply) => {
+    all: (commands, conditions, settled) => {
+      const { versions, expected } = splitConditions(conditions);
+      const operation: KvOperation =
+        versions.length === 0 ? { tag: 'all', expected, commands } : { tag: 'allIf', versions, expected, commands };
+      ask(operation, (reply) => {
         const told = replyOf(reply, 'all');
         settled(told.tag === 'failed' ? told : { tag: 'outcomes', outcomes: told.replies });
+      });
+    },
+    // The log decides whether the cluster has switched. This replica may lag behind it.
+    versions: (keys, settled) =>
+      ask({ tag: 'versions', keys }, (reply) => {
+        if (E.isRight(reply) && reply.right.tag === 'refused') settled({ tag: 'versions', versions: null });
+        else settled(replyOf(reply, 'versions'));
       }),
     keys: async (cursor, count) => {
       // Any number is a place to go on from, as in Redis.

@@ -14,8 +14,9 @@ import {
   outcomeSchemaOf,
   outcomeSchemas,
 } from '../../../key-value/commands.js';
+import { type ExpectedVersion, expectedVersionSchemaOf } from '../../../key-value/versions.js';
 import { codecOf } from '../../../network/codec/message-codec.js';
-import { type Schema, schema } from '../../../network/codec/schema.js';
+import { type IronSchemable, type Schema, schema } from '../../../network/codec/schema.js';
 import { positions } from '../../../protocol/maps/persistent-map.js';
 import type { E } from '../../../spec/prelude.js';
 
@@ -50,14 +51,16 @@ export type KvCommand =
   | { readonly tag: 'clear' };
 
 /** Whether a command only reads, whatever the keys hold. */
-export const isReading = (command: KvCommand): boolean => {
+export const isReading = (command: KvOperation): boolean => {
   switch (command.tag) {
     case 'all':
+    case 'allIf':
       return command.commands.every(isRead);
     case 'size':
     case 'keys':
       return true;
     case 'clear':
+    case 'versions':
       return false;
     default:
       return isRead(command);
@@ -84,38 +87,85 @@ export type KvReply =
 
 const bounds = { keyBytes: keyBytesMax, valueBytes: valueBytesMax };
 
+/** What protocol version 2 adds. Until the switch these are `MALFORMED`, as they are for a replica of version 1. */
+export type KvVersionCommand =
+  /** Gives each key a version, unless it has one. */
+  | { readonly tag: 'versions'; readonly keys: readonly Uint8Array[] }
+  /** An `all` that also requires each of `versions` to be current. */
+  | {
+      readonly tag: 'allIf';
+      readonly versions: readonly ExpectedVersion[];
+      readonly expected: readonly Expected[];
+      readonly commands: readonly Command[];
+    };
+
+/** Everything that the application executes. */
+export type KvOperation = KvCommand | KvVersionCommand;
+
+/** Everything that it answers. */
+export type KvOperationReply = KvReply | { readonly tag: 'versions'; readonly versions: readonly number[] };
+
+// A kind is encoded by its index, so those of later protocol versions come after these.
+const firstCommands = <S>(S: IronSchemable<S>) => ({
+  ...commandSchemas(S, bounds),
+  all: S.struct({
+    tag: S.literal('all'),
+    expected: S.list<Expected>(expectedSchemaOf(bounds)(S), allCommandsMax),
+    commands: S.list<Command>(commandSchemaOf(bounds)(S), allCommandsMax),
+  }),
+  size: S.struct({ tag: S.literal('size') }),
+  keys: S.struct({ tag: S.literal('keys'), from: S.int(0, positions - 1), count: S.int(1, keysMax) }),
+  clear: S.struct({ tag: S.literal('clear') }),
+});
+
+const firstReplies = <S>(S: IronSchemable<S>) => ({
+  ...outcomeSchemas(S, bounds),
+  all: S.struct({
+    tag: S.literal('all'),
+    replies: S.nullable(S.list<Outcome>(outcomeSchemaOf(bounds)(S), allCommandsMax)),
+  }),
+  keys: S.struct({
+    tag: S.literal('keys'),
+    // A part of the keys may have more than were asked for.
+    keys: S.list<Uint8Array>(S.bytes(keyBytesMax), allCommandsMax),
+    next: S.nullable(S.int(0, positions - 1)),
+  }),
+  refused: S.struct({ tag: S.literal('refused'), error: S.literal('MALFORMED', 'REPLY_TOO_LARGE') }),
+});
+
 /** The schema of commands. */
-export const kvCommand: Schema<KvCommand> = schema((S) => {
-  return S.sum('tag')({
-    ...commandSchemas(S, bounds),
-    all: S.struct({
-      tag: S.literal('all'),
+export const kvCommand: Schema<KvCommand> = schema((S) => S.sum('tag')(firstCommands(S)));
+
+/** The schema of replies. */
+export const kvReply: Schema<KvReply> = schema((S) => S.sum('tag')(firstReplies(S)));
+
+/** `kvCommand` with the commands on versions. */
+export const kvOperation: Schema<KvOperation> = schema((S) =>
+  S.sum('tag')({
+    ...firstCommands(S),
+    versions: S.struct({ tag: S.literal('versions'), keys: S.list<Uint8Array>(S.bytes(keyBytesMax), allCommandsMax) }),
+    allIf: S.struct({
+      tag: S.literal('allIf'),
+      versions: S.list<ExpectedVersion>(expectedVersionSchemaOf(bounds)(S), allCommandsMax),
       expected: S.list<Expected>(expectedSchemaOf(bounds)(S), allCommandsMax),
       commands: S.list<Command>(commandSchemaOf(bounds)(S), allCommandsMax),
     }),
-    size: S.struct({ tag: S.literal('size') }),
-    keys: S.struct({ tag: S.literal('keys'), from: S.int(0, positions - 1), count: S.int(1, keysMax) }),
-    clear: S.struct({ tag: S.literal('clear') }),
-  });
-});
-
-/** The schema of replies. */
-export const kvReply: Schema<KvReply> = schema((S) =>
-  S.sum('tag')({
-    ...outcomeSchemas(S, bounds),
-    all: S.struct({
-      tag: S.literal('all'),
-      replies: S.nullable(S.list<Outcome>(outcomeSchemaOf(bounds)(S), allCommandsMax)),
-    }),
-    keys: S.struct({
-      tag: S.literal('keys'),
-      // A part of the keys may have more than were asked for.
-      keys: S.list<Uint8Array>(S.bytes(keyBytesMax), allCommandsMax),
-      next: S.nullable(S.int(0, positions - 1)),
-    }),
-    refused: S.struct({ tag: S.literal('refused'), error: S.literal('MALFORMED', 'REPLY_TOO_LARGE') }),
   }),
 );
+
+/** `kvReply` with the reply to `versions`. */
+export const kvOperationReply: Schema<KvOperationReply> = schema((S) =>
+  S.sum('tag')({
+    ...firstReplies(S),
+    versions: S.struct({ tag: S.literal('versions'), versions: S.list(S.nat, allCommandsMax) }),
+  }),
+);
+
+/** Operations as bytes, and back. A `KvCommand` has the same bytes as with `commandCodec`. */
+export const operationCodec = codecOf(kvOperation);
+
+/** Their replies as bytes, and back. */
+export const operationReplyCodec = codecOf(kvOperationReply);
 
 /** Commands as the bytes of an operation, and back. */
 export const commandCodec = codecOf(kvCommand);

@@ -4,25 +4,35 @@
  */
 import { type Applied as AppliedToKey, applied, isOver } from '../../../key-value/applied.js';
 import { textOfKey } from '../../../key-value/commands.js';
+import { isChange } from '../../../key-value/versions.js';
 import { BytePool } from '../../../network/codec/byte-pool.js';
 import { codecOf } from '../../../network/codec/message-codec.js';
 import { type Schema, schema } from '../../../network/codec/schema.js';
 import { PersistentMap } from '../../../protocol/maps/persistent-map.js';
 import { equalBytes } from '../../../spec/bytes.js';
 import { E } from '../../../spec/prelude.js';
-import type { Application, Applied, AppliedMany, Piece } from '../application.js';
+import type { AnyApplication, Application, Applied, AppliedMany, Piece } from '../application.js';
 import {
   allValuesBytesMax,
-  commandCodec,
   isReading,
-  type KvCommand,
   type KvKeyCommand,
   type KvKeyReply,
-  type KvReply,
+  type KvOperation,
+  type KvOperationReply,
   keyBytesMax,
-  replyCodec,
+  operationCodec,
+  operationReplyCodec,
   valueBytesMax,
 } from './kv-commands.js';
+import {
+  isVersionsPiece,
+  joinVersions,
+  nothingWatched,
+  versionsPiece,
+  type Watched,
+  withoutVersion,
+  withVersion,
+} from './kv-versions.js';
 
 export * from './kv-commands.js';
 
@@ -35,7 +45,17 @@ export interface KvState {
   readonly values: PersistentMap<string, Uint8Array>;
   readonly ends: PersistentMap<string, number>;
   readonly swept: number;
+  /** Absent until protocol version 2: replicas of older builds compare their digests of the state with ours. */
+  readonly watched?: Watched;
 }
+
+/** Field by field, because each Set makes a state and a spread costs several times as much. */
+const stateOf = (
+  values: KvState['values'],
+  ends: KvState['ends'],
+  swept: number,
+  watched: Watched | undefined,
+): KvState => (watched === undefined ? { values, ends, swept } : { values, ends, swept, watched });
 
 /** The key under which the state holds `key`. */
 export const stateKey = textOfKey;
@@ -54,38 +74,47 @@ const kept = (value: Uint8Array): Uint8Array =>
 const draftedBytesMax = 1024;
 
 /** The reply to every `set` that took place, encoded once. */
-const stored = replyCodec.encode({ tag: 'done', done: true });
+const stored = operationReplyCodec.encode({ tag: 'done', done: true });
 
 /** What an operation leaves and tells, and whether it would tell the same at any other time. */
 interface Told {
   readonly state: KvState;
-  readonly reply: KvReply;
+  readonly reply: KvOperationReply;
   readonly timeless: boolean;
 }
 
-const bytesOf = (reply: KvReply): Uint8Array =>
-  reply.tag === 'done' && reply.done ? stored : replyCodec.encode(reply);
+const bytesOf = (reply: KvOperationReply): Uint8Array =>
+  reply.tag === 'done' && reply.done ? stored : operationReplyCodec.encode(reply);
 
 const answer = ({ state, reply, timeless }: Told): Applied<KvState> => ({ state, reply: bytesOf(reply), timeless });
 
 const storedAt = (state: KvState, key: string, endsBefore: number, made: AppliedToKey): KvState => {
   const { value, endsAtMs } = made;
   const values = value === undefined ? state.values.delete(key) : state.values.set(key, kept(value));
-  if (endsAtMs === endsBefore) return { values, ends: state.ends, swept: state.swept };
-  return { ...state, values, ends: endsAtMs === Infinity ? state.ends.delete(key) : state.ends.set(key, endsAtMs) };
+  let { ends } = state;
+  if (endsAtMs !== endsBefore) ends = endsAtMs === Infinity ? ends.delete(key) : ends.set(key, endsAtMs);
+  return stateOf(values, ends, state.swept, withoutVersion(state.watched, key));
 };
 
 /** Whether a command does and tells the same whatever its key holds, which then need not be looked up. */
-const isBlind = (command: KvCommand): boolean => command.tag === 'set' && command.when === 'always';
+const isBlind = (command: KvOperation): boolean => command.tag === 'set' && command.when === 'always';
 
 /**
  * The state after an unconditional Set of a short value while no key has a TTL; `undefined` in any other case.
  * Consecutive Sets share one draft of the map.
  */
-const afterPlainSet = ({ values, ends, swept }: KvState, command: KvCommand): KvState | undefined =>
-  command.tag === 'set' && isBlind(command) && ends.size === 0 && command.value.length <= draftedBytesMax
-    ? { values: values.put(stateKey(command.key), kept(command.value)), ends, swept }
-    : undefined;
+const afterPlainSet = ({ values, ends, swept, watched }: KvState, command: KvOperation): KvState | undefined => {
+  if (command.tag !== 'set' || !isBlind(command) || ends.size > 0 || command.value.length > draftedBytesMax)
+    return undefined;
+  const key = stateKey(command.key);
+  return stateOf(values.put(key, kept(command.value)), ends, swept, withoutVersion(watched, key));
+};
+
+/** The state after a write that left the value and TTL of `key` as they were. */
+const rewritten = (state: KvState, key: string): KvState => {
+  const watched = withoutVersion(state.watched, key);
+  return watched === state.watched ? state : stateOf(state.values, state.ends, state.swept, watched);
+};
 
 const applyToKey = (state: KvState, command: KvKeyCommand, timeMs: number): Told & { readonly reply: KvKeyReply } => {
   const key = stateKey(command.key);
@@ -94,17 +123,63 @@ const applyToKey = (state: KvState, command: KvKeyCommand, timeMs: number): Told
   const made = applied({ value, endsAtMs }, command, { timeMs, valueBytesMax });
   // `===` would look into the value of before, which lies cold in memory.
   const isSame = isReading(command) || (Object.is(made.value, value) && made.endsAtMs === endsAtMs);
-  return {
-    state: isSame ? state : storedAt(state, key, endsAtMs, made),
-    reply: made.outcome,
-    timeless: endsAtMs === Infinity,
-  };
+  let after = state;
+  if (!isSame) after = storedAt(state, key, endsAtMs, made);
+  else if (isChange(command, made.outcome)) after = rewritten(state, key);
+  return { state: after, reply: made.outcome, timeless: endsAtMs === Infinity };
+};
+
+const malformed = (state: KvState): Told => ({ state, reply: { tag: 'refused', error: 'MALFORMED' }, timeless: true });
+
+/** An expired key is removed first. Otherwise its later removal, which no client can see, would count as a change. */
+const applyVersions = (before: KvState, keys: readonly Uint8Array[], timeMs: number): Told => {
+  let { values, ends, watched = nothingWatched } = before;
+  const versions: number[] = [];
+  let timeless = true;
+  for (const key of keys.map(stateKey)) {
+    const endsAtMs = ends.get(key) ?? Infinity;
+    timeless &&= endsAtMs === Infinity;
+    if (isOver({ endsAtMs }, timeMs)) {
+      values = values.delete(key);
+      ends = ends.delete(key);
+      watched = withoutVersion(watched, key) ?? watched;
+    }
+    const found = withVersion(watched, key);
+    watched = found.watched;
+    versions.push(found.version);
+  }
+  const state = watched === before.watched ? before : stateOf(values, ends, before.swept, watched);
+  return { state, reply: { tag: 'versions', versions }, timeless };
+};
+
+/** A key that has expired has changed, even while it is still stored. */
+const applyAllIf = (before: KvState, command: Extract<KvOperation, { tag: 'allIf' }>, timeMs: number): Told => {
+  const { watched = nothingWatched, ends } = before;
+  let timeless = true;
+  for (const { key: bytes, version } of command.versions) {
+    const key = stateKey(bytes);
+    const endsAtMs = ends.get(key) ?? Infinity;
+    timeless &&= endsAtMs === Infinity;
+    if (watched.versions.get(key) !== version || isOver({ endsAtMs }, timeMs))
+      return { state: before, reply: { tag: 'all', replies: null }, timeless };
+  }
+  const told = applyAll(before, command, timeMs);
+  return { ...told, timeless: timeless && told.timeless };
+};
+
+/** As in Redis, an absent key keeps its version: nothing happened to it. */
+const cleared = ({ values, watched }: KvState): KvState => {
+  if (watched === undefined) return initial;
+  const versions = watched.versions.withMutations((draft) => {
+    for (const key of watched.versions.keys()) if (values.has(key)) draft.delete(key);
+  });
+  return { ...initial, watched: { ...watched, versions } };
 };
 
 /** One command after the other; nothing where something expected is not so, or the reply would be too large. */
 const applyAll = (
   before: KvState,
-  { expected, commands }: Extract<KvCommand, { tag: 'all' }>,
+  { expected, commands }: Extract<KvOperation, { tag: 'all' | 'allIf' }>,
   timeMs: number,
 ): Told => {
   let timeless = true;
@@ -149,25 +224,30 @@ const sweptAtOnce = 8;
 const swept = (state: KvState, timeMs: number): KvState => {
   if (state.ends.size === 0) return state;
   const { entries, next } = state.ends.partFrom(state.swept, sweptAtOnce);
-  let { values, ends } = state;
+  let { values, ends, watched } = state;
   for (const [key, endsAtMs] of entries) {
     if (!isOver({ endsAtMs }, timeMs)) continue;
     values = values.delete(key);
     ends = ends.delete(key);
+    watched = withoutVersion(watched, key);
   }
-  return { values, ends, swept: next ?? 0 };
+  return stateOf(values, ends, next ?? 0, watched);
 };
 
-const applyCommand = (state: KvState, command: KvCommand, timeMs: number): Told => {
+const applyCommand = (state: KvState, command: KvOperation, timeMs: number): Told => {
   switch (command.tag) {
     case 'all':
       return applyAll(state, command, timeMs);
+    case 'allIf':
+      return applyAllIf(state, command, timeMs);
+    case 'versions':
+      return applyVersions(state, command.keys, timeMs);
     case 'size':
       return { state, reply: { tag: 'number', number: state.values.size }, timeless: true };
     case 'keys':
       return keysAt(state, command.from, command.count, timeMs);
     case 'clear':
-      return { state: initial, reply: { tag: 'done', done: true }, timeless: true };
+      return { state: cleared(state), reply: { tag: 'done', done: true }, timeless: true };
     default:
       return applyToKey(state, command, timeMs);
   }
@@ -179,7 +259,7 @@ const applyMany = (before: KvState, requests: readonly Uint8Array[], timeMs: num
   let state = before;
   // These share their draft with those of other requests too.
   for (const request of requests) {
-    const command = commandCodec.decode(request);
+    const command = operationCodec.decode(request);
     const after = E.isRight(command) ? afterPlainSet(state, command.right) : undefined;
     if (after === undefined) break;
     state = after;
@@ -187,9 +267,10 @@ const applyMany = (before: KvState, requests: readonly Uint8Array[], timeMs: num
   }
   if (state.ends.size > 0 || replies.length === requests.length) return { state, replies };
   const bounds = { timeMs, valueBytesMax };
+  let { watched } = state;
   const values = state.values.withMutations((draft) => {
     for (let bytes = 0; replies.length < requests.length && bytes < valueBytesMax; ) {
-      const command = commandCodec.decode(requests[replies.length] as Uint8Array);
+      const command = operationCodec.decode(requests[replies.length] as Uint8Array);
       if (E.isLeft(command) || !('key' in command.right)) return;
       const key = stateKey(command.right.key);
       const value = isBlind(command.right) ? undefined : draft.get(key);
@@ -197,12 +278,14 @@ const applyMany = (before: KvState, requests: readonly Uint8Array[], timeMs: num
       if (made.endsAtMs !== Infinity) return;
       if (made.value === undefined) draft.delete(key);
       else if (!Object.is(made.value, value)) draft.set(key, kept(made.value));
+      if (isChange(command.right, made.outcome)) watched = withoutVersion(watched, key);
       const reply = bytesOf(made.outcome);
       replies.push(reply);
       bytes += reply.length;
     }
   });
-  return { state: values === state.values ? state : { values, ends: state.ends, swept: state.swept }, replies };
+  const isSame = values === state.values && watched === state.watched;
+  return { state: isSame ? state : stateOf(values, state.ends, state.swept, watched), replies };
 };
 
 const keyBytesOf = (key: string): Uint8Array => Buffer.from(key, 'latin1');
@@ -239,7 +322,7 @@ const kvPiece: Schema<KvPiece> = schema((S) =>
 const pieceCodec = codecOf(kvPiece);
 
 /** The entries behind the key `after` in the order of the map, as many as fit but at least one. */
-const piece = (
+const valuesPiece = (
   { values, ends, swept: sweptTo }: KvState,
   after: Uint8Array | null,
   bytesMax: number,
@@ -258,7 +341,34 @@ const piece = (
   return { bytes: encoded(), next: null };
 };
 
+/** The first byte of a cursor from protocol version 2 on. A key follows it, except for `firstVersion`. */
+const cursorKinds = { afterValue: 0, firstVersion: 1, afterVersion: 2 } as const;
+
+const cursorOf = (kind: number, key: Uint8Array): Uint8Array =>
+  new Uint8Array(Buffer.concat([Uint8Array.of(kind), key]));
+
+/** The pieces of the values, and then at least one of the versions if the state has them. */
+const piece = (state: KvState, after: Uint8Array | null, bytesMax: number): Piece | undefined => {
+  if (state.watched === undefined) return valuesPiece(state, after, bytesMax);
+  const kind = after === null ? cursorKinds.afterValue : after[0];
+  const key = after?.subarray(1) ?? null;
+  if (kind === cursorKinds.afterValue) {
+    const part = valuesPiece(state, key, bytesMax);
+    if (part === undefined) return undefined;
+    const next = part.next === null ? Uint8Array.of(cursorKinds.firstVersion) : cursorOf(kind, part.next);
+    return { bytes: part.bytes, next };
+  }
+  const isFirst = kind === cursorKinds.firstVersion && key?.length === 0;
+  if (!isFirst && kind !== cursorKinds.afterVersion) return undefined;
+  const part = versionsPiece(state.watched, isFirst ? null : key, bytesMax);
+  return part && { bytes: part.bytes, next: part.next && cursorOf(cursorKinds.afterVersion, part.next) };
+};
+
 const join = (state: KvState, bytes: Uint8Array): E.Either<string, KvState> => {
+  if (isVersionsPiece(bytes)) {
+    const watched = joinVersions(state.watched ?? nothingWatched, bytes);
+    return E.isLeft(watched) ? watched : E.right(stateOf(state.values, state.ends, state.swept, watched.right));
+  }
   const decoded = pieceCodec.decode(bytes);
   if (E.isLeft(decoded)) return decoded;
   const { entries, swept: sweptTo } = decoded.right;
@@ -270,7 +380,7 @@ const join = (state: KvState, bytes: Uint8Array): E.Either<string, KvState> => {
     for (const { key, endsAtMs } of entries) if (endsAtMs !== null) draft.set(stateKey(key), endsAtMs);
   });
   const isWhole = values.size === state.values.size + entries.length;
-  return isWhole ? E.right({ values, ends, swept: sweptTo }) : E.left('a key stands there twice');
+  return isWhole ? E.right(stateOf(values, ends, sweptTo, state.watched)) : E.left('a key stands there twice');
 };
 
 const initial: KvState = { values: PersistentMap.empty(), ends: PersistentMap.empty(), swept: 0 };
@@ -281,9 +391,12 @@ export const kv = {
   version: 2,
   initial,
   apply: (state, request, timeMs = 0) => {
-    const command = commandCodec.decode(request);
-    if (E.isLeft(command)) return answer({ state, reply: { tag: 'refused', error: 'MALFORMED' }, timeless: true });
+    const command = operationCodec.decode(request);
+    if (E.isLeft(command)) return answer(malformed(state));
     const { right } = command;
+    // Before the sweep: a replica of version 1 cannot decode these, and leaves its state as it is.
+    if (state.watched === undefined && (right.tag === 'versions' || right.tag === 'allIf'))
+      return answer(malformed(state));
     const after = afterPlainSet(state, right);
     if (after !== undefined) return { state: after, reply: stored, timeless: true };
     return answer(applyCommand(isReading(right) ? state : swept(state, timeMs), right, timeMs));
@@ -291,4 +404,6 @@ export const kv = {
   applyMany,
   piece,
   join,
-} satisfies Application<KvState>;
+  upgraded: (state: KvState): KvState =>
+    stateOf(state.values, state.ends, state.swept, state.watched ?? nothingWatched),
+} satisfies Application<KvState> & Pick<AnyApplication, 'upgraded'>;

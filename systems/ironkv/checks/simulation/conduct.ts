@@ -6,9 +6,9 @@ import type { Conduct, PassedStep } from '../../../../src/checks/simulator/condu
 import type { Transition } from '../../../../src/refinement/host/transition.js';
 import { type Check, holds, violated } from '../../../../src/spec/check.js';
 import { E, O } from '../../../../src/spec/prelude.js';
-import { type HostState, ironkvProtocol } from '../../protocol/protocol.js';
+import { type HostState, ironkvProtocol, versionOf } from '../../protocol/protocol.js';
 import type { KvTypes } from '../../refinement/types.js';
-import { textOfKey } from '../../shared/commands.js';
+import { isTogether, protocolVersionOf, textOfKey, versionsIn } from '../../shared/commands.js';
 import {
   type KvCounters,
   type KvMessage,
@@ -20,6 +20,9 @@ import { defaultSizes } from '../../shared/sizes.js';
 import { isWrite } from '../../spec.js';
 
 type Counter = keyof KvCounters;
+
+/** Whether the host ignores the request, because it has not switched to its command's protocol version yet. */
+const isEarly = (s: HostState, { command }: Message<'request'>): boolean => protocolVersionOf(command) > versionOf(s);
 
 const counterOfRequest = (s: HostState, { session }: Message<'request'>, answer?: KvMessage): Counter | undefined => {
   if (answer === undefined) return s.sessions.has(textOfSession(session)) ? undefined : 'requestsUnannounced';
@@ -33,7 +36,7 @@ const counterOf = ({ before: s, after, step, sends }: Transition<KvTypes>): Coun
   if (packet === undefined) return undefined;
   const { source, message: m } = packet;
   const answer = sends[0]?.message;
-  if (m.tag === 'request') return counterOfRequest(s, m, answer);
+  if (m.tag === 'request') return isEarly(s, m) ? undefined : counterOfRequest(s, m, answer);
   if (m.tag === 'shard') {
     const isRefused = answer?.tag === 'shardReply' && !['moving', 'done'].includes(answer.verdict);
     return isRefused && s.shards.get(source)?.seqno !== m.seqno ? 'shardsRefused' : undefined;
@@ -57,7 +60,8 @@ const isLoad = (s: HostState, { session, seqno, command }: Message<'request'>, a
 /** The keys that a request which is load counts for: its own, and the further ones of a `together` that took place. */
 const loadedKeys = ({ command }: Message<'request'>, answer?: KvMessage): readonly string[] => {
   const isDone = answer?.tag === 'reply' && answer.outcome.tag === 'done' && answer.outcome.done;
-  const further = command.tag === 'together' && isDone ? [...command.commands, ...command.expected].slice(1) : [];
+  const further =
+    isTogether(command) && isDone ? [...command.commands, ...command.expected, ...versionsIn(command)].slice(1) : [];
   return [command, ...further].map(({ key }) => textOfKey(key));
 };
 
@@ -114,7 +118,11 @@ class Books {
     const answer = sends[0]?.message;
     const counter = counterOf(transition);
     if (counter !== undefined) this.#counts.set(counter, (this.#counts.get(counter) ?? 0) + 1);
-    if (step.tag === 'request' && isLoad(before, step.packet.message, answer)) {
+    if (
+      step.tag === 'request' &&
+      !isEarly(before, step.packet.message) &&
+      isLoad(before, step.packet.message, answer)
+    ) {
       const asked = this.#asked.get(period) ?? [];
       asked.push(...loadedKeys(step.packet.message, answer));
       this.#asked.set(period, asked);

@@ -21,7 +21,7 @@ import type { Packet } from '../../../../src/spec/packet.js';
 import type { Settlement } from '../../client/outcome.js';
 import type { HostState } from '../../protocol/protocol.js';
 import { executedIn, type KvChange, replyIn } from '../../refinement/history/history.js';
-import { type Command, type KeyCommand, type Outcome, partsOf } from '../../shared/commands.js';
+import { type Command, isTogether, type KeyCommand, type Outcome, partsOf, versionsIn } from '../../shared/commands.js';
 import { type KvMessage, type Message, textOfSession } from '../../shared/messages.js';
 import { isWrite } from '../../spec.js';
 
@@ -33,6 +33,12 @@ interface AskedWith {
   readonly sequence?: Sequence | undefined;
 }
 
+/** The parts of a command that the table's model knows. It has no key versions: the spec judges those. */
+const judgedPartsOf = (command: Command): readonly KeyCommand[] => {
+  if (command.tag === 'version') return [];
+  return partsOf(command).slice(isTogether(command) ? versionsIn(command).length : 0);
+};
+
 /** Of several commands at one moment. */
 const tookPlace = (outcome: Outcome): boolean => outcome.tag === 'done' && outcome.done;
 
@@ -41,10 +47,10 @@ const tookPlace = (outcome: Outcome): boolean => outcome.tag === 'done' && outco
  * Of several at one moment the model judges each key for itself.
  */
 const resultsOf = (command: Command, outcome: Outcome): readonly (Result | undefined)[] => {
-  if (command.tag !== 'together') return outcome.tag === 'keys' ? [] : [resultOf(outcome)];
+  if (!isTogether(command)) return outcome.tag === 'keys' ? [] : [resultOf(outcome)];
   const found = command.expected.map(({ value }) => (value === null ? null : textIn(value)));
   const made = command.commands.map((one) => (one.tag === 'set' && one.when === 'always' ? true : undefined));
-  return tookPlace(outcome) ? [...found, ...made] : partsOf(command).map(() => undefined);
+  return tookPlace(outcome) ? [...found, ...made] : judgedPartsOf(command).map(() => undefined);
 };
 
 /** A part of a command. What is read along with writes is read once. */
@@ -145,7 +151,7 @@ export class KvClientHistory implements ClientHistory<KvMessage, HostState> {
   strangerSent({ source, message: m }: Packet<KvMessage>): void {
     if (m.tag !== 'request' || !isWrite(m.command)) return;
     // Sent again, it is still executed at most once.
-    const calls = partsOf(m.command).map(callOf);
+    const calls = judgedPartsOf(m.command).map(callOf);
     const request = `${source} ${textOfSession(m.session)}#${m.seqno} ${JSON.stringify(calls)}`;
     if (this.#strangers.has(request)) return;
     this.#strangers.add(request);
@@ -158,9 +164,10 @@ export class KvClientHistory implements ClientHistory<KvMessage, HostState> {
     if (request === undefined || outcome === undefined) return;
     const { source, message } = request;
     const { command } = message;
-    if (command.tag === 'together' && !tookPlace(outcome)) return;
+    if (isTogether(command) && !tookPlace(outcome)) return;
     const results = resultsOf(command, outcome);
-    for (const [i, part] of partsOf(command).entries()) this.#effects.executed(seen(source, command, part), results[i]);
+    for (const [i, part] of judgedPartsOf(command).entries())
+      this.#effects.executed(seen(source, command, part), results[i]);
   }
 
   spoil(): void {
@@ -178,7 +185,7 @@ export class KvClientHistory implements ClientHistory<KvMessage, HostState> {
 
   /** A call for each part; a lane of its own for each but the first, since they are under way together. */
   #call(source: EndPoint, lane: string, command: Command): readonly CallId[] {
-    return partsOf(command).map((part, i) => {
+    return judgedPartsOf(command).map((part, i) => {
       const id = this.#recorder.call(i === 0 ? lane : `${lane}+${i}`, callOf(part));
       this.#effects.asked(id, seen(source, command, part));
       return id;

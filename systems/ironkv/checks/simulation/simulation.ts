@@ -16,8 +16,9 @@ import { crash, networks } from '../../../../src/protocol/network.js';
 import type { Transition } from '../../../../src/refinement/host/transition.js';
 import { endPoint } from '../../../../src/spec/endpoint.js';
 import { versionSource } from '../../../../src/spec/version-source.js';
-import type { HostState, Move } from '../../protocol/protocol.js';
+import { type HostState, type Move, versionOf } from '../../protocol/protocol.js';
 import { ironkvCluster, ironkvDefinition, type KvTypes } from '../../refinement/host.js';
+import { protocolVersionOf } from '../../shared/commands.js';
 import type { Configuration } from '../../shared/configuration.js';
 import { clientKinds, firstKvSchema, textOfSession } from '../../shared/messages.js';
 import { isWrite } from '../../spec.js';
@@ -28,6 +29,7 @@ import { ironkvDetours } from './detours.js';
 import { commandsOn, drawHabits, drawKeys, drawParameters, drawSizes, ofConnection } from './draw.js';
 import { KvClientHistory } from './history.js';
 import { SessionInventor } from './inventor.js';
+import { KeyVersions } from './key-versions.js';
 import { Misuser } from './misuser.js';
 import { answersAndDeliveries } from './progress.js';
 import { SimulatedRegistrar } from './registrar.js';
@@ -67,6 +69,7 @@ const reachedByRequest = (t: Transition<KvTypes>): Goal | undefined => {
   const { session, seqno, until, command } = t.step.packet.message;
   const [answer] = t.sends;
   if (answer === undefined) {
+    if (protocolVersionOf(command) > versionOf(t.before)) return undefined;
     // Without an answer and without an entry: settled it cannot be.
     return t.before.sessions.has(textOfSession(session)) ? undefined : 'request of a session that is not announced';
   }
@@ -189,9 +192,11 @@ const draw = (random: Random, options: DrawOptions): SimulatedCluster<KvTypes> =
   const history = new KvClientHistory(parameters.valueBytesMax);
   // Where there are as many others, all founders may leave, and one join after that: clients know one that stays.
   const heirs = spares.length >= size ? spares.slice(0, 1) : [];
+  const versions = options.holdVersion === 1 || steering.workload !== undefined ? undefined : new KeyVersions();
+  const plainCommand = commandsOn(keys, parameters, steering);
   const parts: MachineParts = {
     hosts: [...hosts, ...heirs],
-    nextCommand: commandsOn(keys, parameters, steering),
+    nextCommand: versions?.mixedInto(plainCommand, keys) ?? plainCommand,
     history,
   };
   const length = steering.machines ?? random.int(1, 3);
@@ -240,7 +245,7 @@ const draw = (random: Random, options: DrawOptions): SimulatedCluster<KvTypes> =
   const progress = (healed: Healed<HostState>): Progress => answersAndDeliveries(resting, healed);
   // Drawn last: they change nothing of the rest of a run.
   const sized = { ...constants, sizes: drawSizes(random) };
-  return { constants: sized, hosts: all, clients: [...resting, ...misusers], progress, history };
+  return { constants: sized, hosts: all, clients: [...resting, ...misusers], progress, history, tally: versions };
 };
 
 /**

@@ -148,11 +148,17 @@ export const replyIn = ({ sends }: Pick<KvChange, 'sends'>): Message<'reply'> | 
 const outcomeOf = (before: HostState, { command }: Message<'request'>, change: KvChange): WriteOutcome => {
   const { map, constants, table, ends } = before;
   const isMine = (key: string): boolean => map.findLast(({ lo }) => lo <= key)?.host === before.index;
-  if (command.tag === 'keys' || !partsOf(command).every(({ key }) => isMine(textOfKey(key))))
+  if (
+    command.tag === 'keys' ||
+    command.tag === 'version' ||
+    !partsOf(command).every(({ key }) => isMine(textOfKey(key)))
+  )
     return { tag: 'failed', error: 'KEYS_APART' };
   const { valueBytesMax } = constants.configuration.parameters;
   const heldAt = (key: string) => ({ value: table.get(key), endsAtMs: ends.get(key) ?? Infinity });
-  return executedOn(heldAt, command, { timeMs: replyIn(change)?.time ?? 0, valueBytesMax }).outcome as WriteOutcome;
+  const timeMs = replyIn(change)?.time ?? 0;
+  const versionAt = (key: string) => (heldAt(key).endsAtMs > timeMs ? before.watched?.versions.get(key) : undefined);
+  return executedOn(heldAt, command, { timeMs, valueBytesMax }, versionAt).outcome as WriteOutcome;
 };
 
 const rememberExecution = (h: KvHistory, change: KvChange, { message: m }: Packet<Message<'request'>>): void => {

@@ -34,6 +34,7 @@ import {
   unackedBytesAreBounded,
   unackedIsSequential,
 } from './streams.js';
+import { versionsAreOwned } from './versions.js';
 
 /** In the order in which they are judged. */
 export const ironkvInvariants: readonly Invariant[] = [
@@ -53,6 +54,7 @@ export const ironkvInvariants: readonly Invariant[] = [
   whoLeftHasNothing,
   storedKeysAreOwned,
   endsAreOfKeys,
+  versionsAreOwned,
   redirectsLeadAway,
   redirectsAreOfTheMap,
   refusalsAreTrue,

@@ -9,7 +9,8 @@ import { defaultParameters, type Limits, type Parameters } from '../../shared/co
 import type { Sizes } from '../../shared/sizes.js';
 import type { KvWorkload } from './steering.js';
 
-const keys = ['a', 'b', 'c'].map((key) => Buffer.from(key));
+/** The keys that clients use. */
+export const keys = ['a', 'b', 'c'].map((key) => Buffer.from(key));
 
 /** The byte of the digit 0. */
 const zero = 0x30;

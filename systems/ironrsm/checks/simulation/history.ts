@@ -17,6 +17,7 @@ import type { Replica } from '../../protocol/protocol.js';
 import type { Configuration } from '../../shared/configuration.js';
 import type { RsmMessage } from '../../shared/messages.js';
 import { operationsIn } from '../../spec.js';
+import type { KeyVersions } from './key-versions.js';
 import { LogOrder } from './log-order.js';
 import { type Recording, recordingOf } from './recording.js';
 
@@ -35,13 +36,16 @@ export class RsmClientHistory implements ClientHistory<RsmMessage, Replica> {
   readonly #guesses = new EffectGuesses();
   readonly #order: LogOrder;
   readonly #recorder: HistoryRecorder<Call, Result>;
+  readonly #versions: KeyVersions | undefined;
   #requests = 0;
   #nowMs = 0;
 
-  constructor(configuration: Configuration) {
+  /** `versions` is for runs whose clients use key versions. */
+  constructor(configuration: Configuration, versions?: KeyVersions) {
+    this.#versions = versions;
     const recording = recordingOf(configuration.app);
     this.#recording = recording;
-    this.#order = new LogOrder(configuration, recording, this.#guesses);
+    this.#order = new LogOrder(configuration, recording, this.#guesses, versions);
     this.#recorder = new HistoryRecorder(() => this.#nowMs * 1e6);
   }
 
@@ -60,8 +64,9 @@ export class RsmClientHistory implements ClientHistory<RsmMessage, Replica> {
           // Also what was executed, but with an answer that nobody saw.
           else this.#gaveUp(id);
         }
-        if (outcome.tag === 'reply') return 'answered';
-        return outcome.error.known === 'not executed' ? 'not executed' : 'unknown';
+        if (outcome.tag !== 'reply') return outcome.error.known === 'not executed' ? 'not executed' : 'unknown';
+        this.#versions?.answered(operation, outcome.value);
+        return 'answered';
       },
     };
   }
@@ -97,6 +102,8 @@ export class RsmClientHistory implements ClientHistory<RsmMessage, Replica> {
    * clock"). Clocks that jump ahead make requests older, which does no harm.
    */
   judge(evenClocks: boolean): HistoryVerdict {
+    const defect = this.#versions?.defect;
+    if (defect !== undefined) return { answer: 'not', violation: { code: 'NOT_LINEARIZABLE', ...defect } };
     for (const [id, place] of this.#guesses.guesses(evenClocks)) this.#recorder.tookEffect(id, place);
     return this.#recording.judge(this.#recorder, { inTime: evenClocks });
   }

@@ -7,10 +7,11 @@ import type { Change } from '../../../../src/refinement/cluster/cluster.js';
 import { equalBytes } from '../../../../src/spec/bytes.js';
 import type { EndPoint } from '../../../../src/spec/endpoint.js';
 import type { Replica } from '../../protocol/protocol.js';
-import { folded, foldOfNothing } from '../../refinement/history/fold.js';
+import { folded, foldOfNothing, type Taken } from '../../refinement/history/fold.js';
 import type { Configuration } from '../../shared/configuration.js';
 import type { Message, RsmMessage } from '../../shared/messages.js';
 import { operationsIn, readName } from '../../spec.js';
+import type { KeyVersions } from './key-versions.js';
 import type { Recording } from './recording.js';
 
 /** Places of one operation number: the first half is that of the reads before it. */
@@ -20,6 +21,7 @@ export class LogOrder {
   readonly #recording: Recording;
   readonly #guesses: EffectGuesses;
   readonly #configuration: Configuration;
+  readonly #versions: KeyVersions | undefined;
   #fold: ReturnType<typeof foldOfNothing>;
   /** The first operation number that nobody has executed. */
   #opn = 0;
@@ -32,7 +34,8 @@ export class LogOrder {
   /** When each read first came to a replica, by its name. */
   readonly #cameAt = new Map<string, number>();
 
-  constructor(configuration: Configuration, recording: Recording, guesses: EffectGuesses) {
+  constructor(configuration: Configuration, recording: Recording, guesses: EffectGuesses, versions?: KeyVersions) {
+    this.#versions = versions;
     this.#configuration = configuration;
     this.#recording = recording;
     this.#guesses = guesses;
@@ -78,8 +81,21 @@ export class LogOrder {
     for (const { step, reply } of taken)
       if (step.tag === 'execute' && reply !== undefined)
         this.#executed(step.client, step.value, reply, () => ({ place: place++, since }));
+    this.#judgeVersions(taken, fold.time);
     this.#fold = fold;
     this.#opn++;
+  }
+
+  #judgeVersions(taken: readonly Taken[], timeMs: number): void {
+    if (this.#versions === undefined) return;
+    let isSwitched = this.#fold.membership.version !== undefined;
+    for (const { step, reply } of taken) {
+      isSwitched ||= step.tag === 'upgrade';
+      if (step.tag !== 'execute' || reply === undefined) continue;
+      const operations = operationsIn(step.value);
+      for (const [i, answer] of operationsIn(reply).entries())
+        this.#versions.executed(operations[i] as Uint8Array, answer, timeMs, isSwitched);
+    }
   }
 
   /** Behind all that is executed below `opn`; it may be answered long after it came, when others are decided. */

@@ -15,12 +15,12 @@ import type { AnyApplication } from '../../../../src/replication/shared/applicat
 import { counter, decodeCount } from '../../../../src/replication/shared/applications/counter.js';
 import { kv, stateKey } from '../../../../src/replication/shared/applications/kv.js';
 import {
-  commandCodec,
   decodeReply,
-  type KvCommand,
   type KvKeyCommand,
   type KvKeyReply,
+  type KvOperation,
   type KvReply,
+  operationCodec,
   valueBytesMax,
 } from '../../../../src/replication/shared/applications/kv-commands.js';
 import { E } from '../../../../src/spec/prelude.js';
@@ -43,10 +43,10 @@ export interface Recording {
 /**
  * The model judges key by key, so that the commands of `all` are told apart: they share a call and a return, and what
  * happens between two of them is the judge's. What `all` expects was found so where it took place. Nothing is said of
- * commands that concern all keys.
+ * commands that concern all keys, and `KeyVersions` judges versions.
  */
-const kvCalls = (command: KvCommand): readonly Call[] => {
-  if (command.tag !== 'all') return 'key' in command ? [callOf(command)] : [];
+const kvCalls = (command: KvOperation): readonly Call[] => {
+  if (!('commands' in command)) return 'key' in command ? [callOf(command)] : [];
   return [...command.expected.map(({ key }) => callOf({ tag: 'get', key })), ...command.commands.map(callOf)];
 };
 
@@ -72,11 +72,13 @@ const keyResult = ({ tag }: KvKeyCommand, reply: KvReply | undefined): Result =>
   return isRight ? resultOf(reply as KvKeyReply) : { error: `a reply of the kind "${reply?.tag}"` };
 };
 
-const kvResults = (command: KvCommand, bytes: Uint8Array): readonly Result[] | undefined => {
+const kvResults = (command: KvOperation, bytes: Uint8Array): readonly Result[] | undefined => {
   const decoded = decodeReply(bytes);
   if (E.isLeft(decoded)) return kvCalls(command).map(() => ({ error: 'UNREADABLE_REPLY' }));
   const reply = decoded.right;
-  if (command.tag !== 'all') return 'key' in command ? [keyResult(command, reply)] : [];
+  if (!('commands' in command)) return 'key' in command ? [keyResult(command, reply)] : [];
+  // Before the switch.
+  if (command.tag === 'allIf' && reply.tag === 'refused') return undefined;
   if (reply.tag !== 'all') return kvCalls(command).map(() => ({ error: `a reply of the kind "${reply.tag}"` }));
   if (reply.replies === null) return undefined;
   const { replies } = reply;
@@ -84,8 +86,8 @@ const kvResults = (command: KvCommand, bytes: Uint8Array): readonly Result[] | u
   return [...found, ...command.commands.map((one, i) => keyResult(one, replies[i]))];
 };
 
-const kvCommandIn = (request: Uint8Array): KvCommand | undefined => {
-  const command = commandCodec.decode(request);
+const kvCommandIn = (request: Uint8Array): KvOperation | undefined => {
+  const command = operationCodec.decode(request);
   return E.isLeft(command) ? undefined : command.right;
 };
 

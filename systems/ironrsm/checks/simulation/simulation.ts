@@ -26,9 +26,10 @@ import { plainWith } from '../plain-constants.js';
 import { clientMachine, type MachineParts, type SessionHabits } from './client.js';
 import { ironrsmConduct } from './conduct.js';
 import { ironrsmDetours } from './detours.js';
-import { drawLimits, drawParameters, drawSizes, increment, kvCommands, requestsOf } from './draw.js';
+import { drawLimits, drawParameters, drawSizes, increment, keys, kvCommands, requestsOf } from './draw.js';
 import { ironrsmGoals, reached } from './goals.js';
 import { RsmClientHistory } from './history.js';
+import { KeyVersions } from './key-versions.js';
 import { MemberLosses } from './losses.js';
 import { Misuser } from './misuser.js';
 import { simulatedApplication } from './module-application.js';
@@ -155,12 +156,15 @@ export const ironrsmSimulationOf = (fixed: Scenario): IronrsmSimulation => ({
     };
     const application: AnyApplication = scenario.application ?? (counts ? counter : kv);
     const founded: Configuration = { replicas, app: application, parameters };
-    const history = new RsmClientHistory(founded);
-    const nextValue = application.requests
+    const usesVersions = application === kv && options.holdVersion !== 1 && scenario.workload === undefined;
+    const versions = usesVersions ? new KeyVersions() : undefined;
+    const history = new RsmClientHistory(founded, versions);
+    const plainValue = application.requests
       ? requestsOf(application.requests)
       : counts
         ? increment
         : kvCommands(parameters.requestBytesMax, scenario);
+    const nextValue = versions?.mixedInto(plainValue, scenario.oneKey === true ? keys.slice(0, 1) : keys) ?? plainValue;
     const { requestBytesMax } = parameters;
     const file = { replicas, joined: () => joined, app: application, requestBytesMax };
     const parts: MachineParts = { ...file, nextValue, history, membersMs: 100 };
@@ -190,9 +194,9 @@ export const ironrsmSimulationOf = (fixed: Scenario): IronrsmSimulation => ({
         if (operator !== undefined) operator.running = healed.running;
         return answersAndAgreement(constants, [...clients, ...operators], history, healed, operator?.book);
       },
-      tally: operator && {
-        observe: ({ after }, isPartitioned) => operator.book.observe(after.executor.machine.membership, isPartitioned),
-        counts: () => operator.book.counts,
+      tally: {
+        observe: ({ after }, isPartitioned) => operator?.book.observe(after.executor.machine.membership, isPartitioned),
+        counts: () => ({ ...operator?.book.counts, ...versions?.counts }),
       },
     };
   },

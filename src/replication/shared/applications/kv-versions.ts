@@ -1,0 +1,113 @@
+/** The key versions of the key-value application (src/key-value/versions.ts), and their form in a state transfer. */
+import { bytesOfKey, textOfKey } from '../../../key-value/commands.js';
+import { type ExpectedVersion, expectedVersionSchemaOf, versionsKept } from '../../../key-value/versions.js';
+import { codecOf } from '../../../network/codec/message-codec.js';
+import { schema } from '../../../network/codec/schema.js';
+import { PersistentMap } from '../../../protocol/maps/persistent-map.js';
+import { successor } from '../../../spec/nat.js';
+import { E } from '../../../spec/prelude.js';
+import type { Piece } from '../application.js';
+import { keyBytesMax } from './kv-commands.js';
+
+/** The keys that were asked for their version and have not changed since. */
+export interface Watched {
+  readonly versions: PersistentMap<string, number>;
+  /** The highest version so far. */
+  readonly issued: number;
+  /** The position in `versions` at which the search for old entries continues. */
+  readonly swept: number;
+}
+
+/** The table at the switch to protocol version 2. */
+export const nothingWatched: Watched = { versions: PersistentMap.empty(), issued: 0, swept: 0 };
+
+/** The table after a change to `key`: the same object if the key has no version. */
+export const withoutVersion = (watched: Watched | undefined, key: string): Watched | undefined => {
+  if (watched === undefined || watched.versions.size === 0) return watched;
+  const versions = watched.versions.delete(key);
+  return versions === watched.versions ? watched : { versions, issued: watched.issued, swept: watched.swept };
+};
+
+/** Entries that a full table inspects for each new one. */
+const sweptAtOnce = 8;
+
+/** Drops old entries from a full table, a few at a time, so that no request pays for all of them. */
+const trimmed = (watched: Watched): Watched => {
+  if (watched.versions.size <= versionsKept) return watched;
+  const { issued } = watched;
+  const { entries, next } = watched.versions.partFrom(watched.swept, sweptAtOnce);
+  let { versions } = watched;
+  for (const [key, version] of entries) if (issued - version >= versionsKept) versions = versions.delete(key);
+  return { versions, issued, swept: next ?? 0 };
+};
+
+/** The version of `key`, and the table that has it. */
+export const withVersion = (watched: Watched, key: string): { readonly watched: Watched; readonly version: number } => {
+  const known = watched.versions.get(key);
+  if (known !== undefined) return { watched, version: known };
+  const version = successor(watched.issued);
+  const versions = watched.versions.set(key, version);
+  return { watched: trimmed({ versions, issued: version, swept: watched.swept }), version };
+};
+
+interface VersionsPiece {
+  readonly issued: number;
+  readonly swept: number;
+  readonly entries: readonly ExpectedVersion[];
+}
+
+const pieceCodec = codecOf(
+  schema((S) =>
+    S.struct<VersionsPiece>({
+      issued: S.nat,
+      swept: S.nat,
+      entries: S.list<ExpectedVersion>(expectedVersionSchemaOf({ keyBytes: keyBytesMax })(S), 0xffff_ffff),
+    }),
+  ),
+);
+
+/** The first byte of a piece of versions. No piece of values begins with it: MessagePack reserves it. */
+const pieceMark = 0xc1;
+
+/** What an entry takes in a piece besides its key, at most. */
+const entryHeaderBytes = 13;
+
+/** As `Application.piece`, for the table. The cursor is the last key of the previous piece. */
+export const versionsPiece = (
+  { versions, issued, swept }: Watched,
+  after: Uint8Array | null,
+  bytesMax: number,
+): Piece | undefined => {
+  const walk = versions.entriesAfter(after === null ? undefined : textOfKey(after));
+  if (walk === undefined) return undefined;
+  const entries: ExpectedVersion[] = [];
+  let next: Uint8Array | null = null;
+  let bytes = 0;
+  for (const [key, version] of walk) {
+    bytes += key.length + entryHeaderBytes;
+    const last = entries.at(-1);
+    if (last !== undefined && bytes > bytesMax) {
+      next = new Uint8Array(last.key);
+      break;
+    }
+    entries.push({ key: bytesOfKey(key), version });
+  }
+  const encoded = pieceCodec.encode({ issued, swept, entries });
+  return { bytes: new Uint8Array(Buffer.concat([Uint8Array.of(pieceMark), encoded])), next };
+};
+
+/** Whether `versionsPiece` made these bytes. */
+export const isVersionsPiece = (bytes: Uint8Array): boolean => bytes[0] === pieceMark;
+
+/** As `Application.join`, for the table. */
+export const joinVersions = (watched: Watched, bytes: Uint8Array): E.Either<string, Watched> => {
+  const decoded = pieceCodec.decode(bytes.subarray(1));
+  if (E.isLeft(decoded)) return decoded;
+  const { issued, swept, entries } = decoded.right;
+  const versions = watched.versions.withMutations((draft) => {
+    for (const { key, version } of entries) draft.set(textOfKey(key), version);
+  });
+  if (versions.size !== watched.versions.size + entries.length) return E.left('a key has two versions');
+  if (entries.some(({ version }) => version > issued)) return E.left('a version is above the highest one issued');
+  return E.right({ versions, issued, swept });
+};

@@ -1,0 +1,62 @@
+/** Clients that use key versions under simulation. The spec judges the replies. */
+import type { Random } from '../../../../src/checks/simulator/random.js';
+import type { ExpectedVersion } from '../../../../src/key-value/versions.js';
+import type { Transition } from '../../../../src/refinement/host/transition.js';
+import { versionOf, watchedIn } from '../../protocol/protocol.js';
+import { executedIn, replyIn } from '../../refinement/history/history.js';
+import type { KvTypes } from '../../refinement/types.js';
+import { bytesOfKey, type Command, protocolVersionOf } from '../../shared/commands.js';
+
+/** The share of commands that use versions. */
+const versionShare = 0.3;
+
+/** Versions that clients remember: few, so that some are still current. */
+const rememberedMax = 3;
+
+/** The versions of one run, and the goals that a campaign must reach with them. */
+export class KeyVersions {
+  readonly #counts = {
+    'key version issued': 0,
+    'unchanged version accepted': 0,
+    'changed version refused': 0,
+    'version dropped by a move': 0,
+    'oldest version dropped': 0,
+  };
+  readonly #remembered: ExpectedVersion[] = [];
+  #isSwitched = false;
+
+  /** `next`, with commands on versions once any host has switched. A gateway on that host does the same. */
+  mixedInto(next: (random: Random) => Command, keys: readonly string[]): (random: Random) => Command {
+    return (random) => (this.#isSwitched && random.chance(versionShare) ? this.#draw(random, keys) : next(random));
+  }
+
+  observe({ before, after, step, sends }: Transition<KvTypes>): void {
+    this.#isSwitched ||= versionOf(after) >= 2;
+    const [was, is] = [watchedIn(before), watchedIn(after)];
+    if (is.issued > was.issued) this.#counts['key version issued']++;
+    if (step.tag === 'dropVersions') this.#counts['oldest version dropped']++;
+    if (step.tag === 'delegate' && is.versions.size < was.versions.size) this.#counts['version dropped by a move']++;
+    if (step.tag !== 'request' || protocolVersionOf(step.packet.message.command) < 2) return;
+    if (executedIn({ before, after, consumed: step.packet, sends }) === undefined) return;
+    const outcome = replyIn({ sends })?.outcome;
+    if (outcome?.tag === 'done')
+      this.#counts[outcome.done ? 'unchanged version accepted' : 'changed version refused']++;
+    if (outcome?.tag !== 'number') return;
+    this.#remembered.push({ key: new Uint8Array(step.packet.message.command.key), version: outcome.number });
+    this.#remembered.splice(0, this.#remembered.length - rememberedMax);
+  }
+
+  counts(): Readonly<Record<string, number>> {
+    return this.#counts;
+  }
+
+  #draw(random: Random, keys: readonly string[]): Command {
+    if (this.#remembered.length === 0 || random.chance(0.55))
+      return { tag: 'version', key: bytesOfKey(random.pick(keys)) };
+    const first = random.pick(this.#remembered);
+    const versions = random.chance(0.3) ? [first, random.pick(this.#remembered)] : [first];
+    const key = random.chance(0.5) ? first.key : bytesOfKey(random.pick(keys));
+    const value = bytesOfKey(String(random.int(0, 9)));
+    return { tag: 'togetherIf', key, versions, expected: [], commands: [{ tag: 'set', key, value, when: 'always' }] };
+  }
+}

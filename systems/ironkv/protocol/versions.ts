@@ -1,0 +1,54 @@
+/** Key versions (README.md, "Key versions"). */
+import { versionsKept } from '../../../src/key-value/versions.js';
+import { OrderedMap } from '../../../src/protocol/maps/ordered-map.js';
+import { add, successor } from '../../../src/spec/nat.js';
+import { hostsMax } from '../shared/messages.js';
+import { isAbove, type KeyRange } from './delegation-map.js';
+import type { Effect, HostState, Watched } from './state.js';
+
+const nothingWatched: Watched = { versions: OrderedMap.empty(), issued: 0 };
+
+/** The host's table, which is empty before its first version. */
+export const watchedIn = ({ watched }: HostState): Watched => watched ?? nothingWatched;
+
+/** The version of an owned key, and the state that has it. The host's index keeps it apart from other hosts' versions. */
+export const withVersion = (s: HostState, key: string): { readonly state: HostState; readonly version: number } => {
+  const { versions, issued } = watchedIn(s);
+  const known = versions.get(key);
+  if (known !== undefined) return { state: s, version: known };
+  const version = add(issued * hostsMax, s.index);
+  return { state: { ...s, watched: { versions: versions.set(key, version), issued: successor(issued) } }, version };
+};
+
+/** The state after a change to these keys: the same object if none of them has a version. */
+export const withoutVersions = (s: HostState, keys: readonly string[]): HostState => {
+  const { watched } = s;
+  if (watched === undefined || watched.versions.size === 0) return s;
+  const versions = keys.reduce((rest, key) => rest.delete(key), watched.versions);
+  return versions.size === watched.versions.size ? s : { ...s, watched: { versions, issued: watched.issued } };
+};
+
+/** The state of a host that gives a range away. Absent keys count too: the next owner may create and delete them. */
+export const withoutVersionsIn = (s: HostState, { lo, hi }: KeyRange): HostState => {
+  const keys: string[] = [];
+  for (const key of watchedIn(s).versions.keysFrom(lo)) {
+    if (!isAbove(hi, key)) break;
+    keys.push(key);
+  }
+  return withoutVersions(s, keys);
+};
+
+/** `undefined` unless there are keys, and each has a version. */
+export const versionsDropped = (s: HostState, keys: readonly string[]): Effect | undefined => {
+  const { versions } = watchedIn(s);
+  const isEnabled = Array.isArray(keys) && keys.length > 0 && keys.every((key) => versions.has(key));
+  return isEnabled ? { state: withoutVersions(s, keys), sends: [] } : undefined;
+};
+
+/** What a protocol without a host drops. It lets the table overflow by an eighth, so that it rarely has to search. */
+export const oldVersions = (s: HostState): readonly (readonly string[])[] => {
+  const { versions, issued } = watchedIn(s);
+  if (versions.size <= versionsKept + versionsKept / 8) return [];
+  const below = (issued - versionsKept) * hostsMax;
+  return [[...versions].flatMap(([key, version]) => (version < below ? [key] : []))];
+};
