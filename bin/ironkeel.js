@@ -5,10 +5,22 @@ import { existsSync } from 'node:fs';
 // Ctrl-C while the command line is still loading; it brings its own handler.
 process.on('SIGINT', () => process.exit(130));
 
+// The kernel ignores a signal to PID 1 that has no handler, as in a container without an init process. Other commands
+// keep the default action where it works, because it also ends a computation that never yields to the event loop.
+const isNode = process.argv[2] === 'serve';
+const terminate = () => {
+  if (isNode) process.exit(0);
+  if (process.listenerCount('SIGTERM') === 1) process.exit(143);
+};
+if (isNode || process.pid === 1) process.on('SIGTERM', terminate);
+
 const built = new URL('../dist/src/cli/main.js', import.meta.url);
 if (!existsSync(built)) {
   process.stderr.write('ironkeel: the build is missing; run `npm run build` in the checkout.\n');
   process.exit(2);
 }
 const { main } = await import(built.href);
-await main(process.argv.slice(2));
+const running = main(process.argv.slice(2));
+// `main` has installed the node's own handler by now.
+if (isNode) process.off('SIGTERM', terminate);
+await running;

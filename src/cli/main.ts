@@ -5,6 +5,7 @@ import { PlantNeeded, runPlanted } from '../harness/processes/planted-process.js
 import { ModuleFault } from '../system/modules.js';
 import { exitCodes, UsageError } from '../system/tools/outcome.js';
 import { printable } from '../text/printable.js';
+import { type ProcessEnd, prepareNodeProcess } from './commands/serve/node-process.js';
 import { completeHelp } from './help/help.js';
 import { listenForInterrupts } from './output/interrupt.js';
 import { addSystems } from './systems/systems.js';
@@ -100,13 +101,15 @@ export const runCommand = async (argv: readonly string[], planted = runPlanted):
  * systems, each as the URL of the module that exports it: `{ queue: new URL('./system.js', import.meta.url) }`.
  */
 export const main = async (argv: readonly string[], systems: Readonly<Record<string, URL>> = {}): Promise<void> => {
-  process.on('uncaughtException', internal);
-  process.on('unhandledRejection', internal);
+  const { exit, fail }: ProcessEnd =
+    argv[0] === 'serve' ? prepareNodeProcess(argv) : { exit: exitWith, fail: internal };
+  process.on('uncaughtException', fail);
+  process.on('unhandledRejection', fail);
   listenForInterrupts();
   addSystems(systems);
   try {
-    exitWith(await runCommand(argv));
+    exit(await runCommand(argv));
   } catch (error) {
-    internal(error);
+    fail(error);
   }
 };

@@ -4,11 +4,12 @@
  * Ironkeel itself is made of is loaded once, and so are modules of Node.
  */
 import { existsSync } from 'node:fs';
-import { createRequire, register } from 'node:module';
+import { createRequire } from 'node:module';
 import { join, resolve } from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
 import { E } from '../spec/prelude.js';
-import { ownFolder } from './modules/hooks.js';
+import { inThreadHooks, ownFolder } from './modules/hooks.js';
+import { registerModuleHooks } from './modules/in-thread.js';
 
 /** What a module exports, by name. */
 export type Exports = Readonly<Record<string, unknown>>;
@@ -53,7 +54,7 @@ export const whyOf = (error: unknown): string => {
 
 const load = async (href: string, path: string): Promise<E.Either<string, Exports>> => {
   if (!isRegistered && !href.startsWith(ownFolder)) {
-    register('./modules/hooks.js', import.meta.url);
+    registerModuleHooks(inThreadHooks, new URL('./modules/hooks.js', import.meta.url));
     isRegistered = true;
   }
   try {

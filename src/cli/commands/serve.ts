@@ -30,6 +30,7 @@ import { runHelp, runnerOf } from './run-flag.js';
 import { connectionBudget, type Descriptors, lowLimitWarning, processDescriptors } from './serve/connection-budget.js';
 import { drained } from './serve/drain.js';
 import { tuneEngine } from './serve/engine.js';
+import { onTerminate } from './serve/node-process.js';
 import { metricsAddress, Operator } from './serve/operator.js';
 import { rememberedByOthers } from './serve/remembered.js';
 import { TakingPart } from './serve/taking-part.js';
@@ -267,12 +268,7 @@ class NodeLife {
 
   /** Before anybody is told that the node is ready: who knows may end it at once. */
   #listen(): void {
-    // Before the command line's own listener, which would not write a log line.
-    process.prependListener('uncaughtException', (error) => {
-      this.#log('error', 'internal', { message: error.message, stack: error.stack });
-      process.exit(exitCodes.internal);
-    });
-    process.on('SIGTERM', () => this.#drain('SIGTERM'));
+    onTerminate(() => this.#drain('SIGTERM'));
     onInterrupt(() => this.#drain('SIGINT'));
     this.#parent.listen({ stats: () => this.#stats(), stop: () => this.#stop('parent gone') });
   }

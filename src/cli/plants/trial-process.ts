@@ -2,11 +2,11 @@
  * The child process of one trial: it receives a plant's patches and a range of seeds, simulates them, and sends back
  * what the checks reported. It imports the simulator only after the patching hooks are registered.
  */
-import { register } from 'node:module';
+import { registerPatches } from './plant-hooks.js';
 import type { Trial, TrialAnswer } from './trial.js';
 
 const answerTo = async (trial: Trial): Promise<TrialAnswer> => {
-  register('./plant-hooks.js', import.meta.url, { data: trial.patches });
+  registerPatches(trial.patches);
   try {
     const { runTrial } = await import('./trial-runs.js');
     return await runTrial(trial);

@@ -1,55 +1,95 @@
 /**
  * Module hooks for modules of the user's (Node's customization hooks): TypeScript loads as it stands, `ironkeel` is the
- * package that runs, and the mark of a copy is handed down to all that the copy loads.
+ * package that runs, and the mark of a copy is handed down to all that the copy loads. The same rules come as
+ * asynchronous hooks (`resolve`, `load`) and as synchronous ones (`inThreadHooks`).
  */
-import type { LoadHook, ResolveFnOutput, ResolveHook, ResolveHookContext } from 'node:module';
+import {
+  createRequire,
+  type LoadFnOutput,
+  type LoadHook,
+  type ResolveFnOutput,
+  type ResolveHook,
+  type ResolveHookContext,
+} from 'node:module';
 import { fileURLToPath } from 'node:url';
+import type { InThreadHooks } from './in-thread.js';
 
 const mark = /[?&](apart=[^&#]+)/;
 const typescript = /\.m?ts(?=$|[?#])/;
 
+/** A second copy of this package, or a folder without any, would have other classes, or none. */
+const ownPackage = /^ironkeel(\/|$)/;
+
 /** Where Ironkeel's own modules lie. They have no copies, unless one is asked for: all know the same classes. */
 export const ownFolder = new URL('../../../', import.meta.url).href;
 
-/** As TypeScript finds them: `./host.js` is `./host.ts` where only that is there. */
-const resolveSource = async (
-  specifier: string,
-  context: ResolveHookContext,
-  next: Parameters<ResolveHook>[2],
-): Promise<ResolveFnOutput> => {
-  try {
-    return await next(specifier, context);
-  } catch (error) {
-    const isSource = typescript.test(context.parentURL ?? '') && /^\.{0,2}\/.*js$/.test(specifier);
-    if (!isSource || (error as NodeJS.ErrnoException).code !== 'ERR_MODULE_NOT_FOUND') throw error;
-    try {
-      return await next(specifier.replace(/js$/, 'ts'), context);
-    } catch {
-      throw error;
-    }
-  }
+/** As TypeScript does, tries `./host.ts` if `./host.js` was not found. Throws `error` in every other case. */
+const sourceSpecifier = (specifier: string, context: ResolveHookContext, error: unknown): string => {
+  const isSource = typescript.test(context.parentURL ?? '') && /^\.{0,2}\/.*js$/.test(specifier);
+  if (!isSource || (error as NodeJS.ErrnoException).code !== 'ERR_MODULE_NOT_FOUND') throw error;
+  return specifier.replace(/js$/, 'ts');
 };
 
-/** Resolves as ever, but for the above, and marks the result where the module that asks for it is marked. */
-export const resolve: ResolveHook = async (specifier, context, nextResolve) => {
-  // A second copy, or a folder without any, would have other classes, or none.
-  if (/^ironkeel(\/|$)/.test(specifier)) return nextResolve(specifier, { ...context, parentURL: import.meta.url });
-  const resolved = await resolveSource(specifier, context, nextResolve);
+/** Marks the result if the importing module is marked. */
+const marked = (resolved: ResolveFnOutput, context: ResolveHookContext): ResolveFnOutput => {
   const copy = mark.exec(context.parentURL ?? '')?.[1];
   const { url } = resolved;
   if (copy === undefined || !url.startsWith('file:') || url.startsWith(ownFolder) || mark.test(url)) return resolved;
   return { ...resolved, url: `${url}${url.includes('?') ? '&' : '?'}${copy}` };
 };
 
+let sucrase: typeof import('sucrase') | undefined;
+
 /** Strips types, and keeps each line where it is. */
-export const load: LoadHook = async (url, context, nextLoad) => {
-  if (!typescript.test(url)) return nextLoad(url, context);
-  const loaded = await nextLoad(url, { ...context, format: 'module' });
-  const { transform } = await import('sucrase');
-  const { code } = transform(String(loaded.source), {
+const withoutTypes = (url: string, loaded: LoadFnOutput): LoadFnOutput => {
+  sucrase ??= createRequire(import.meta.url)('sucrase') as typeof import('sucrase');
+  const { code } = sucrase.transform(String(loaded.source), {
     transforms: ['typescript'],
     disableESTransforms: true,
     filePath: fileURLToPath(url),
   });
   return { ...loaded, format: 'module', source: code };
+};
+
+/** The resolve hook for `module.register`. */
+export const resolve: ResolveHook = async (specifier, context, next) => {
+  if (ownPackage.test(specifier)) return next(specifier, { ...context, parentURL: import.meta.url });
+  try {
+    return marked(await next(specifier, context), context);
+  } catch (error) {
+    try {
+      return marked(await next(sourceSpecifier(specifier, context, error), context), context);
+    } catch {
+      throw error;
+    }
+  }
+};
+
+/** The load hook for `module.register`. */
+export const load: LoadHook = async (url, context, next) =>
+  typescript.test(url) ? withoutTypes(url, await next(url, { ...context, format: 'module' })) : next(url, context);
+
+/** Asynchronous hooks never see `require`, and a marked URL would mean nothing to its cache. */
+const isRequire = ({ conditions }: { readonly conditions?: Iterable<string> }): boolean =>
+  [...(conditions ?? [])].includes('require');
+
+/** The hooks for `module.registerHooks`. */
+export const inThreadHooks: Required<InThreadHooks> = {
+  resolve: (specifier, context, next) => {
+    if (isRequire(context)) return next(specifier, context);
+    if (ownPackage.test(specifier)) return next(specifier, { ...context, parentURL: import.meta.url });
+    try {
+      return marked(next(specifier, context), context);
+    } catch (error) {
+      try {
+        return marked(next(sourceSpecifier(specifier, context, error), context), context);
+      } catch {
+        throw error;
+      }
+    }
+  },
+  load: (url, context, next) =>
+    typescript.test(url) && !isRequire(context)
+      ? withoutTypes(url, next(url, { ...context, format: 'module' }))
+      : next(url, context),
 };

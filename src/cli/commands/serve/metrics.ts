@@ -5,6 +5,7 @@ import { type Durations, durationBounds } from '../../../host/durations.js';
 import type { EndPoint } from '../../../spec/endpoint.js';
 import type { NodeTimes } from '../../../system/node-times.js';
 import type { NodeStats, ObservedNode } from '../../../system/serve.js';
+import { droppedOutputLines } from './node-process.js';
 
 /** What is measured. Absent is what there is not, or not yet. */
 export interface Measured {
@@ -64,6 +65,7 @@ const addProcess = (figures: Figures, stats: NodeStats | undefined): void => {
   figures.add('process_cpu_seconds_total', 'CPU time of the process', (user + system) / 1e6);
   figures.add('process_resident_bytes', 'Resident memory of the process', process.memoryUsage.rss());
   figures.add('process_uptime_seconds', 'Time since the process started', process.uptime());
+  figures.add('log_dropped_lines_total', 'Lines of stderr and stdout that could not be written', droppedOutputLines());
   if (stats === undefined) return;
   figures.add('steps_total', 'Steps that the node has taken', stats.steps);
   figures.add('steps_checked_total', 'Steps that were checked against the protocol', stats.stepsChecked);

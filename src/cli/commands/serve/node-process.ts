@@ -1,0 +1,82 @@
+/**
+ * Process-wide setup of `ironkeel serve`: output streams, warnings, uncaught errors and SIGTERM. It runs before the
+ * command's modules and the cluster configuration are loaded, so it imports little.
+ */
+import { parseArgs } from 'node:util';
+import { exitCodes } from '../../../system/tools/outcome.js';
+import { BoundedOutput } from '../../output/bounded-output.js';
+import { type Log, nodeLog } from '../../output/log.js';
+
+/** How long an exiting node waits for the readers of its output. */
+const flushMsMax = 1_000;
+
+/** How `main` ends a process. */
+export interface ProcessEnd {
+  readonly exit: (code: number) => void;
+  /** Reports an error that is not the caller's, and exits with 3. */
+  readonly fail: (error: unknown) => void;
+}
+
+let outputs: readonly BoundedOutput[] = [];
+let startupHandler: (() => void) | undefined;
+
+/** Lines of stdout and stderr that this process has dropped. */
+export const droppedOutputLines = (): number => outputs.reduce((sum, output) => sum + output.droppedLines, 0);
+
+/** Replaces the SIGTERM handler of the startup phase. The new one is added first, so that no signal falls in between. */
+export const onTerminate = (handler: () => void): void => {
+  process.on('SIGTERM', handler);
+  if (startupHandler !== undefined) process.off('SIGTERM', startupHandler);
+};
+
+/** The value of `--node`. The command itself reports mistakes in the flags. */
+const nodeIdIn = (argv: readonly string[]): string => {
+  const { node } = parseArgs({ args: [...argv], options: { node: { type: 'string' } }, strict: false }).values;
+  return typeof node === 'string' ? node : '';
+};
+
+/** Node.js prints warnings as plain text, from a listener that `--no-warnings` leaves out. */
+const logWarnings = (log: Log): void => {
+  const printer = process.listeners('warning').find(({ name }) => name === 'onWarning');
+  if (printer === undefined) return;
+  process.off('warning', printer);
+  process.on('warning', ({ name, code, message }: NodeJS.ErrnoException) =>
+    log('warn', 'runtimeWarning', { message, name, code }),
+  );
+};
+
+/** Prepares this process to run the node that `argv` describes. Call it once. */
+export const prepareNodeProcess = (argv: readonly string[]): ProcessEnd => {
+  const log = nodeLog(nodeIdIn(argv), (line) => process.stderr.write(line));
+  outputs = (['stdout', 'stderr'] as const).map(
+    (stream) =>
+      new BoundedOutput(process[stream], (lines) =>
+        log('warn', 'logDropped', {
+          message: `${lines} lines were dropped because ${stream} was not writable`,
+          stream,
+          lines,
+        }),
+      ),
+  );
+  logWarnings(log);
+  // The kernel ignores a signal to PID 1 that has no handler. A starting node has acknowledged nothing, and every step
+  // of startup is safe against a crash, so it can exit at once.
+  startupHandler = () => {
+    log('info', 'stopping', { why: 'SIGTERM' });
+    log('info', 'stopped', { exitCode: exitCodes.ok });
+    process.exit(exitCodes.ok);
+  };
+  process.on('SIGTERM', startupHandler);
+  return {
+    exit: (code) => {
+      // The outcome is settled: a signal during the flush must not turn a failure into exit code 0.
+      onTerminate(() => process.exit(code));
+      void Promise.all(outputs.map((output) => output.flush(flushMsMax))).then(() => process.exit(code));
+    },
+    fail: (error) => {
+      const { message, stack } = error instanceof Error ? error : { message: String(error), stack: undefined };
+      log('error', 'internal', { message, stack });
+      process.exit(exitCodes.internal);
+    },
+  };
+};
