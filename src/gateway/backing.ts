@@ -75,18 +75,21 @@ export interface StoreAt {
 /** One connection's access to the store. Its session begins with the first command that needs the store. */
 export class StoreAccess {
   readonly #backing: Backing;
+  readonly #onHeldBytes: () => void;
   readonly reads: ReadBytes;
+  #sessionBytes = 0;
   #at: E.Either<string, StoreAt> | undefined;
 
-  /** `onHeldBytes` is called when `heldBytes` has grown. */
+  /** `onHeldBytes` is called when `heldBytes` changes. */
   constructor(backing: Backing, onHeldBytes: () => void) {
     this.#backing = backing;
+    this.#onHeldBytes = onHeldBytes;
     this.reads = new ReadBytes(onHeldBytes);
   }
 
   /** The memory of what unanswered commands have read. */
   get heldBytes(): number {
-    return this.reads.bytes;
+    return this.reads.bytes + this.#sessionBytes;
   }
 
   /** The store and the session. `Left`: why commands cannot be executed now, in one sentence. */
@@ -95,7 +98,10 @@ export class StoreAccess {
     if (E.isLeft(store)) return store;
     this.#at ??= E.right({
       store: store.right,
-      session: store.right.session(),
+      session: store.right.session((bytes) => {
+        this.#sessionBytes = bytes;
+        this.#onHeldBytes();
+      }),
       reads: this.reads,
       queue: new KeyQueue(this.#backing.lastTurns),
     });

@@ -82,7 +82,8 @@ export interface RespStore {
   readonly valueBytesMax: number;
   /** Commands of many keys that need not happen at one moment are asked one by one, since keys live apart. */
   readonly apart?: boolean;
-  session(): StoreSession;
+  /** A session that holds values before a request settles reports their total size, which counts as the gateway's. */
+  session(onHeldBytes?: (bytes: number) => void): StoreSession;
   /**
    * Why it cannot execute commands yet, in one sentence; `undefined` once it can. Asked before each command: it must be
    * cheap. Absent where the store is ready at once.

@@ -265,7 +265,7 @@ describe('several commands at one moment', () => {
     expect(E.isRight(await administrator.shard(order, 10_000))).toBe(true);
     const raw = client(port);
     const apart =
-      '-ERR KEYS_APART: the keys are with different hosts, and commands at one moment need one; nothing was executed\r\n';
+      '-ERR KEYS_APART: the keys belong to different hosts, so they cannot be used atomically; nothing was executed\r\n';
     const both = command('SET', 'a', '1') + command('SET', 'z', '1');
     await raw.says(`${command('MULTI')}${both}${command('EXEC')}`, `+OK\r\n+QUEUED\r\n+QUEUED\r\n${apart}`);
     await raw.says(command('MSETNX', 'a', '1', 'z', '1'), apart);
@@ -324,7 +324,7 @@ describe('a search', () => {
     expect(found.sort()).toEqual(keys.sort());
     raw.socket.write(command('SCAN', '12345'));
     expect(await raw.line()).toBe(
-      '-ERR invalid cursor: this gateway gave no such one, or forgot it; begin again with 0',
+      '-ERR invalid cursor: this gateway did not issue it, or has forgotten it; restart from 0',
     );
   });
 });

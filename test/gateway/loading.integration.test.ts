@@ -156,9 +156,9 @@ describe('a replica of IronRSM', () => {
 
   it('is loading until it has heard from a majority, also where nothing was executed yet', () => {
     const lone = new LoneReplica();
-    expect(rsmLoading(lone.host)).toBe('the replica waits to hear from a majority');
+    expect(rsmLoading(lone.host)).toBe('the replica is waiting for a majority');
     lone.take(1, heartbeat(view));
-    expect(rsmLoading(lone.host)).toBe('the replica waits to hear from a majority');
+    expect(rsmLoading(lone.host)).toBe('the replica is waiting for a majority');
     lone.take(2, heartbeat(view));
     expect(rsmLoading(lone.host)).toBeUndefined();
   });
@@ -166,11 +166,11 @@ describe('a replica of IronRSM', () => {
   it('is loading until it has executed what others had when it heard from a majority, and never again', () => {
     const lone = new LoneReplica();
     lone.take(0, heartbeat(view, { opsComplete: 2 }));
-    expect(rsmLoading(lone.host)).toBe('the replica catches up: it has executed 0 of 2 operations');
+    expect(rsmLoading(lone.host)).toBe('the replica is catching up: it has executed 0 of 2 operations');
     // What is executed meanwhile does not count: a busy cluster is always a little ahead.
     lone.take(2, heartbeat(view, { opsComplete: 5 }));
     lone.decide(0, open());
-    expect(rsmLoading(lone.host)).toBe('the replica catches up: it has executed 1 of 2 operations');
+    expect(rsmLoading(lone.host)).toBe('the replica is catching up: it has executed 1 of 2 operations');
     lone.decide(0, execute(1));
     expect(rsmLoading(lone.host)).toBeUndefined();
     lone.take(2, heartbeat(view, { opsComplete: 9 }));

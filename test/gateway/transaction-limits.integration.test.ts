@@ -50,7 +50,7 @@ describe('a transaction', () => {
 
   it.each([
     [4, { tag: 'outcomes', outcomes: null }],
-    [5, { tag: 'failed', error: { message: expect.stringContaining('more than one request takes') } }],
+    [5, { tag: 'failed', error: { message: expect.stringContaining('exceed the limits of one request') } }],
   ])('is compared by IronKV with four of the longest values, and keeps no more: %i', async (count, ending) => {
     const value = new Uint8Array(1 << 24);
     const request = ({ tag }: Command, settled: (settlement: Settlement) => void): void => {
@@ -72,7 +72,7 @@ describe('a transaction', () => {
     const { raw } = await connected();
     const round = [command('APPEND', 'k', 'x'), command('GETRANGE', 'k', '0', '0')];
     await transact(raw, [command('SETRANGE', 'k', '1000000', 'x'), ...Array(70).fill(round).flat()]);
-    expect(await raw.line()).toMatch(/^-ERR .* more than one request takes/);
+    expect(await raw.line()).toMatch(/^-ERR .* exceed the limits of one request/);
     await raw.says(command('EXISTS', 'k'), ':0\r\n');
   });
 });

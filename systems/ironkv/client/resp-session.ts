@@ -54,7 +54,7 @@ export interface SessionParts {
 
 const failed = (message: string): StoreFailure => ({ tag: 'failed', error: { message } });
 
-const strange = failed('the host answered something else');
+const strange = failed('the host sent an unexpected reply');
 
 /** How often commands are worked out anew because somebody else changed their keys. */
 const triesMax = 1000;
@@ -62,7 +62,9 @@ const triesMax = 1000;
 /** Bytes of the values that commands at one moment read, and of those that they tell: more than a request takes. */
 const valuesBytesMax = 4 * wireMax.valueBytes;
 
-const tooMuch = failed('the commands and what their keys hold are more than one request takes');
+const tooMuch = failed(
+  'the commands and the values of their keys exceed the limits of one request; nothing was executed',
+);
 
 /** What was read of the keys, and what the commands make of it. */
 interface Draft {
@@ -77,8 +79,11 @@ export class KvRespSession implements StoreSession {
   readonly #parts: SessionParts;
   /** What came while several commands are under way, in order; `undefined` while none are. */
   #waiting: (() => void)[] | undefined;
+  readonly #onHeldBytes: (bytes: number) => void;
 
-  constructor(session: Runs, parts: SessionParts) {
+  /** `onHeldBytes` gets the size of the values that `all` holds, whenever it changes. */
+  constructor(session: Runs, parts: SessionParts, onHeldBytes: (bytes: number) => void = () => undefined) {
+    this.#onHeldBytes = onHeldBytes;
     this.#session = session;
     this.#parts = parts;
   }
@@ -98,6 +103,7 @@ export class KvRespSession implements StoreSession {
     void this.#all(commands, expected).then((settlements) => {
       const waiting = this.#waiting ?? [];
       this.#waiting = undefined;
+      this.#onHeldBytes(0);
       settled(settlements);
       for (const next of waiting) next();
     });
@@ -111,7 +117,7 @@ export class KvRespSession implements StoreSession {
   readonly keys: StoreSession['keys'] = async (cursor, count) => {
     await this.#turn();
     const key = this.#parts.cursors.keyAt(cursor);
-    if (key === undefined) return 'invalid cursor: this gateway gave no such one, or forgot it; begin again with 0';
+    if (key === undefined) return 'invalid cursor: this gateway did not issue it, or has forgotten it; restart from 0';
     const found = await this.#keysFrom(key, count);
     if (found.tag === 'failed') return found.error.message;
     return { keys: found.keys, next: this.#parts.cursors.cursorAt(found.next) };
@@ -203,6 +209,7 @@ export class KvRespSession implements StoreSession {
       if (!isSo) return { tag: 'outcomes', outcomes: null };
       const draft = draftOf(held, read, commands, this.#parts.valueBytesMax);
       if (draft === undefined) return tooMuch;
+      this.#onHeldBytes(bytesHeldBy(draft));
       const command = commitOf(draft, [...keys.values()], found.versions);
       if (command === undefined) return { tag: 'outcomes', outcomes: draft.outcomes };
       if (!fitsMessages(command)) return tooMuch;
@@ -211,7 +218,7 @@ export class KvRespSession implements StoreSession {
       if (ended.outcome.tag === 'failed') return apart;
       if (ended.outcome.tag === 'done' && ended.outcome.done) return { tag: 'outcomes', outcomes: draft.outcomes };
     }
-    return failed(`others changed the keys ${triesMax} times meanwhile; nothing was executed`);
+    return failed(`CONFLICT: other clients changed the keys during each of ${triesMax} attempts; nothing was executed`);
   }
 
   /** What each key holds, and what is left of its TTL, as if the time were 0. */
@@ -227,6 +234,7 @@ export class KvRespSession implements StoreSession {
       if (value.outcome.tag !== 'value' || ttl.outcome.tag !== 'ttl') return strange;
       bytes += value.outcome.value?.length ?? 0;
       if (bytes > valuesBytesMax) return tooMuch;
+      this.#onHeldBytes(bytes);
       return [text, { value: value.outcome.value ?? undefined, endsAtMs: ttl.outcome.endsInMs ?? Infinity }];
     });
     const held = new Map<string, Held>();
@@ -239,8 +247,15 @@ export class KvRespSession implements StoreSession {
 }
 
 const apart = failed(
-  'KEYS_APART: the keys are with different hosts, and commands at one moment need one; nothing was executed',
+  'KEYS_APART: the keys belong to different hosts, so they cannot be used atomically; nothing was executed',
 );
+
+/** The values that were read and those that the reply will contain. A value that is both counts once. */
+const bytesHeldBy = ({ expected, outcomes }: Draft): number => {
+  const values = new Set(expected.map(({ value }) => value));
+  for (const outcome of outcomes) if (outcome.tag === 'value') values.add(outcome.value);
+  return [...values].reduce((sum, value) => sum + (value?.length ?? 0), 0);
+};
 
 const byText = (all: readonly { readonly key: Uint8Array }[]): ReadonlyMap<string, Uint8Array> =>
   new Map(all.map(({ key }) => [textOfKey(key), key]));

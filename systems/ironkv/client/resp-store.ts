@@ -32,7 +32,7 @@ export const kvRespStore = async (of: RespStoreParts<KvTypes>): Promise<E.Either
     keyBytesMax,
     valueBytesMax,
     apart: true,
-    session: () => new KvRespSession(new Runs(gateway.session(), nearby), parts),
+    session: (onHeldBytes) => new KvRespSession(new Runs(gateway.session(), nearby), parts, onHeldBytes),
     sizeOf: guard((key: Uint8Array, slackBytes = 0) => {
       const { longest } = host.table;
       return longest <= slackBytes && isOwnedBy(host, key) ? longest : valueBytesAt(host, key);

@@ -36,7 +36,7 @@ const sentences = {
 } as const;
 
 const strange = (reply: KvOperationReply): StoreFailure =>
-  failed(reply.tag === 'refused' ? sentences[reply.error] : 'the replicas answered something else');
+  failed(reply.tag === 'refused' ? sentences[reply.error] : 'the replicas sent an unexpected reply');
 
 /** The reply, which is to be of the kind `tag`, or why there is none. */
 const replyOf = <T extends KvOperationReply['tag']>(
@@ -126,9 +126,9 @@ const rsmSession = (session: GatewaySession<Asked, Outcome>, requestBytesMax: nu
 /** Why a replica is not caught up with the others since its start; `undefined` for good once it is. */
 export const rsmLoading = ({ firstQuorum, executor }: ReplicaHost): string | undefined => {
   const { checkpoint } = firstQuorum;
-  if (checkpoint === undefined) return 'the replica waits to hear from a majority';
+  if (checkpoint === undefined) return 'the replica is waiting for a majority';
   if (executor.opsComplete >= checkpoint) return undefined;
-  return `the replica catches up: it has executed ${executor.opsComplete} of ${checkpoint} operations`;
+  return `the replica is catching up: it has executed ${executor.opsComplete} of ${checkpoint} operations`;
 };
 
 /** IronRSM's key-value application: each command is one operation, however many keys it has. */
