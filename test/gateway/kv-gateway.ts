@@ -29,6 +29,7 @@ export const openStore = async (
   };
   const store = await kvRespStore({
     ...{ config, constants: configuration, host, hostActs: () => hostActs, me: node.me, timeoutMs },
+    activeVersion: () => host.protocolVersion,
     guard: hostGuard(undefined),
     openDoor: (client, listener) => node.openDoor(client, listener),
   });

@@ -9,6 +9,7 @@ import { E } from '../../src/spec/prelude.js';
 import type { ClusterConfig } from '../../src/system/cluster-file/cluster-file.js';
 import { hostGuard } from '../../src/system/host-guard.js';
 import { rsmRespStore } from '../../systems/ironrsm/client/resp-store.js';
+import { protocolVersion } from '../../systems/ironrsm/shared/messages.js';
 import { clusterName, LoopbackReplicas, type StartedReplica } from '../ironrsm/loopback-replicas.js';
 import { RawClient } from './raw-client.js';
 
@@ -54,10 +55,15 @@ export const openGateway = async (
   return port.right.port;
 };
 
-/** Replicas with a gateway before each. */
-export const startGateways = async (replicas: number, parameters: Readonly<Record<string, number>> = {}) => {
+/** Replicas at protocol `version`, with a gateway before each. */
+export const startGateways = async (
+  replicas: number,
+  parameters: Readonly<Record<string, number>> = {},
+  version = protocolVersion,
+) => {
   const started = await LoopbackReplicas.start(replicas, parameters);
   cluster = started;
+  if (version > 1) await started.upgrade(version);
   const ports: number[] = [];
   for (const replica of started.started) ports.push(await openGateway(started, replica));
   return { cluster: started, ports };

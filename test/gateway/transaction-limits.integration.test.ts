@@ -9,8 +9,8 @@ import { LoopbackCluster } from '../ironkv/loopback-cluster.js';
 import { clientForTest, openGateway } from './kv-gateway.js';
 import { command, type RawClient } from './raw-client.js';
 
-const connected = async (limits = connectionLimits) => {
-  const cluster = await LoopbackCluster.start(1);
+const connected = async (limits = connectionLimits, protocolVersion?: number) => {
+  const cluster = await LoopbackCluster.start(1, {}, protocolVersion);
   const gateway = await openGateway(cluster, 0, limits);
   return { gateway, raw: clientForTest(cluster, gateway) };
 };
@@ -20,8 +20,8 @@ const transact = async (raw: RawClient, commands: readonly string[]): Promise<vo
   raw.says(command('MULTI') + commands.join('') + command('EXEC'), `+OK\r\n${'+QUEUED\r\n'.repeat(commands.length)}`);
 
 describe('a transaction', () => {
-  it('keeps the value of a key once that WATCH names many times, and still watches it', async () => {
-    const { gateway, raw } = await connected();
+  it('keeps the value of a key once that WATCH names many times before key versions, and still watches it', async () => {
+    const { gateway, raw } = await connected(connectionLimits, 1);
     await raw.says(command('SET', 'k', 'v'.repeat(10_000)), '+OK\r\n');
     await raw.says(command('WATCH', ...Array(100).fill('k')), '+OK\r\n');
     expect(gateway.heldBytes).toBeGreaterThan(10_000);

@@ -1,4 +1,5 @@
 /** Hosts of IronKV in this process, on real sockets of the loopback interface, each judged on every step. */
+import { vi } from 'vitest';
 import { freePorts, releasePorts } from '../../src/harness/processes/free-ports.js';
 import { startNode } from '../../src/host/node.js';
 import type { StepEvent } from '../../src/host/step/step-io.js';
@@ -8,12 +9,13 @@ import { HostJudge } from '../../src/refinement/host/host-judge.js';
 import type { Violation } from '../../src/spec/check.js';
 import { type EndPoint, endPoint, portOf } from '../../src/spec/endpoint.js';
 import { E } from '../../src/spec/prelude.js';
+import { versionSource } from '../../src/spec/version-source.js';
 import { Administrator } from '../../systems/ironkv/client/administrator.js';
 import { type ClientOptions, KvStoreClient } from '../../systems/ironkv/client/client.js';
 import { KvHost } from '../../systems/ironkv/host/host.js';
 import { ironkvDefinition } from '../../systems/ironkv/refinement/host.js';
 import { type Configuration, kvConfiguration } from '../../systems/ironkv/shared/configuration.js';
-import { kvCodec } from '../../systems/ironkv/shared/messages.js';
+import { kvCodec, protocolVersion } from '../../systems/ironkv/shared/messages.js';
 
 const cluster = 'test';
 
@@ -71,7 +73,12 @@ export class LoopbackCluster {
     this.observed = observed;
   }
 
-  static async start(hosts: number, parameters: Readonly<Record<string, number>> = {}): Promise<LoopbackCluster> {
+  /** Starts hosts that have switched to protocol `version`. */
+  static async start(
+    hosts: number,
+    parameters: Readonly<Record<string, number>> = {},
+    version = protocolVersion,
+  ): Promise<LoopbackCluster> {
     const ports = await freePorts(hosts + 1);
     const all = ports.map((port) => endPoint(`127.0.0.1:${port}`));
     const configuration = kvConfiguration(all.slice(0, hosts), all.slice(hosts), parameters);
@@ -82,7 +89,16 @@ export class LoopbackCluster {
     for (const me of configuration.right.hosts) {
       started.push(await startHost(configuration.right, me, violations, observed));
     }
-    return new LoopbackCluster(configuration.right, started, violations, observed);
+    const running = new LoopbackCluster(configuration.right, started, violations, observed);
+    if (version > 1) await running.#upgrade(version);
+    return running;
+  }
+
+  async #upgrade(version: number): Promise<void> {
+    const input = { tag: 'upgrade', version } as const;
+    for (const { node } of this.started)
+      node.openDoor(versionSource, () => undefined).put(input, kvCodec.encode(input));
+    await vi.waitUntil(() => this.started.every(({ host }) => host.protocolVersion === version), 30_000);
   }
 
   get options(): ClientOptions {

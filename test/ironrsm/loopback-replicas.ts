@@ -2,6 +2,7 @@
  * Replicas of IronRSM's key-value application in this process, on real sockets of the loopback interface, each judged
  * on every step.
  */
+import { vi } from 'vitest';
 import { freePorts, releasePorts } from '../../src/harness/processes/free-ports.js';
 import { type RunningNode, startNode } from '../../src/host/node.js';
 import { wireName } from '../../src/network/wire-name.js';
@@ -9,6 +10,7 @@ import { HostJudge } from '../../src/refinement/host/host-judge.js';
 import type { Violation } from '../../src/spec/check.js';
 import { type EndPoint, endPoint, portOf } from '../../src/spec/endpoint.js';
 import { E } from '../../src/spec/prelude.js';
+import { versionSource } from '../../src/spec/version-source.js';
 import { type ReplicaAction, ReplicaHost } from '../../systems/ironrsm/host/host.js';
 import { ironrsmConstants } from '../../systems/ironrsm/nodes.js';
 import { ironrsmDefinition } from '../../systems/ironrsm/refinement/host.js';
@@ -69,6 +71,14 @@ export class LoopbackReplicas {
     const started: StartedReplica[] = [];
     for (const { address } of nodes) started.push(await startReplica(constants.right, address, violations));
     return new LoopbackReplicas(constants.right, started, violations);
+  }
+
+  /** Switches the replicas to a protocol version, as their nodes would once all support it. */
+  async upgrade(version: number): Promise<void> {
+    const input = { tag: 'upgrade', version } as const;
+    for (const { node } of this.started)
+      node.openDoor(versionSource, () => undefined).put(input, rsmCodec.encode(input));
+    await vi.waitUntil(() => this.started.every(({ host }) => host.members.version === version), 30_000);
   }
 
   /** The replica that leads. */
