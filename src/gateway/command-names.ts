@@ -1,10 +1,9 @@
 /** Finds the name of a command in what a client sent, in any case, without making text of it. */
 
-/** Setting this bit makes a small letter of a capital, and a letter of nothing else. */
-const smallBit = 0x20;
+const lowerCase = (byte: number): number => (byte >= 0x41 && byte <= 0x5a ? byte | 0x20 : byte);
 
 const isNamed = (bytes: Uint8Array, name: string): boolean => {
-  for (let i = 0; i < bytes.length; i++) if (((bytes[i] as number) | smallBit) !== name.charCodeAt(i)) return false;
+  for (let i = 0; i < bytes.length; i++) if (lowerCase(bytes[i] as number) !== name.charCodeAt(i)) return false;
   return true;
 };
 
@@ -12,10 +11,10 @@ const isNamed = (bytes: Uint8Array, name: string): boolean => {
 export class CommandNames {
   readonly #byLength: string[][] = [];
 
-  /** Throws on a name that is not all small letters. */
+  /** Throws on a name that is not made of lower-case letters and underscores. */
   constructor(names: Iterable<string>) {
     for (const name of names) {
-      if (!/^[a-z]+$/.test(name)) throw new Error(`"${name}" cannot name a command`);
+      if (!/^[a-z_]+$/.test(name)) throw new Error(`"${name}" cannot name a command`);
       this.#byLength[name.length] ??= [];
       this.#byLength[name.length]?.push(name);
     }

@@ -3,6 +3,7 @@ import { E } from '../spec/prelude.js';
 import { type Args, databaseError, notAnInteger, quoted } from './arguments.js';
 import type { StoreAt } from './backing.js';
 import type { KeyPositions } from './commands.js';
+import type { Caller, Scripts } from './lua/scripts.js';
 import { array, errorReply, loadingReply, type Reply, type RespVersion } from './resp-reply.js';
 import type { Transaction } from './transaction.js';
 import type { Users } from './users.js';
@@ -20,7 +21,7 @@ export interface GatewayFigures {
 }
 
 /** The connection that a command is about. */
-export interface ConnectionState {
+export interface ConnectionState extends Caller {
   readonly id: number;
   version: RespVersion;
   name: string;
@@ -32,6 +33,7 @@ export interface ConnectionState {
   isElsewhere: boolean;
   readonly transaction: Transaction;
   readonly figures: GatewayFigures;
+  readonly scripts: Scripts;
   /** Where the client reached the gateway. */
   readonly address: { readonly host: string; readonly port: number };
   /** Bytes of the largest reply. */

@@ -9,6 +9,7 @@ import type { ConnectionState, GatewayFigures } from './connection-state.js';
 import { courseOf } from './dispatch.js';
 import { type ExecutionIo, execute, executeTogether, isOfOne, refusalOf, replyOfOne } from './execution.js';
 import type { HeldBytes } from './held-bytes.js';
+import type { Scripts } from './lua/scripts.js';
 import type { Plan } from './plans.js';
 import { argumentBytes, type Parsed, type RespLimits, RespParser } from './resp-parser.js';
 import { errorReply, type Reply, ReplyWriter } from './resp-reply.js';
@@ -54,6 +55,7 @@ export const connectionLimits: ConnectionLimits = {
 export interface ConnectionParts {
   readonly socket: Socket;
   readonly backing: Backing;
+  readonly scripts: Scripts;
   readonly limits: ConnectionLimits;
   /** What all connections hold. */
   readonly all: HeldBytes;
@@ -113,6 +115,8 @@ export class RespConnection {
   #slots = new Slots();
   /** The command that what follows has to wait for. */
   #waitsFor: Slot | undefined;
+  /** Called once that command is the only one without a reply. */
+  #onEarlierAnswered: (() => void) | undefined;
   #turning = false;
   /** No further command is read; the connection ends with the last reply. */
   #ending = false;
@@ -136,12 +140,19 @@ export class RespConnection {
       isElsewhere: false,
       transaction: new Transaction(),
       figures,
+      scripts: parts.scripts,
       address: { host: socket.localAddress ?? '', port: socket.localPort ?? 0 },
       replyBytesMax: limits.replyBytesMax,
       end: () => {
         this.#ending = true;
       },
       store: () => this.#store.ready(),
+      isClosed: () => this.#released,
+      earlierCommands: () =>
+        new Promise((resolve) => {
+          this.#onEarlierAnswered = resolve;
+          this.#turnSoon();
+        }),
     };
     this.#parser = new RespParser(new ParserLimits(limits, backing, this.#state));
     socket.setNoDelay(true);
@@ -217,6 +228,10 @@ export class RespConnection {
     if (this.#released) return;
     this.#slots.keep(this.#parser.takeViewedBytes());
     this.#writeReplies();
+    if (this.#onEarlierAnswered !== undefined && this.#slots.length === 1) {
+      this.#onEarlierAnswered();
+      this.#onEarlierAnswered = undefined;
+    }
     if (starved && (this.#clientEnded || this.#draining)) this.#ending = true;
     if (starved && !this.#ending) socket.resume();
     else if (!socket.isPaused()) socket.pause();

@@ -10,10 +10,10 @@ import { executeTransaction, pipelinedPlans } from './exec.js';
 import { keyTooLong, refusalOf, valueTooLarge } from './execution.js';
 import { type CommandTable, introspection } from './introspection.js';
 import { keySpaceCommands } from './key-space-commands.js';
+import { scriptCommands } from './lua/commands.js';
 import { executeDependent } from './optimistic.js';
 import type { Plan } from './plans.js';
 import { errorReply, loadingReply, type Reply } from './resp-reply.js';
-import { scriptCommands } from './scripts.js';
 import { serverCommands } from './server-commands.js';
 import type { Gathered, Queued } from './transaction.js';
 

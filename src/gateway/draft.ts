@@ -47,11 +47,11 @@ export class Draft {
     if ('tag' in planned) return replying(planned);
     if ('reads' in planned) return this.#resolve(this.#decide(planned));
     const { commands, reply, expected = [], otherwise = nil } = planned;
-    return expected.every((one) => hasValue(this.#stateOf(one.key), one)) ? { commands, reply } : replying(otherwise);
+    return expected.every((one) => hasValue(this.stateOf(one.key), one)) ? { commands, reply } : replying(otherwise);
   }
 
   #decide({ reads, decide }: DependentPlan): Plan | Reply {
-    return decide(reads.map((key) => this.#stateOf(key)));
+    return decide(reads.map((key) => this.stateOf(key)));
   }
 
   #heldAt(key: Uint8Array): Held {
@@ -60,7 +60,8 @@ export class Draft {
     return held;
   }
 
-  #stateOf(key: Uint8Array): KeyState {
+  /** What a key contains now. Throws if it was not observed. */
+  stateOf(key: Uint8Array): KeyState {
     const { value, endsAtMs } = this.#heldAt(key);
     return { value: value ?? null, ttlMs: endsAtMs === Infinity ? null : endsAtMs };
   }

@@ -3,6 +3,8 @@ import type { StoreAt } from './backing.js';
 import { type ConnectionState, otherDatabase, selectsOtherDatabase } from './connection-state.js';
 import { dependenciesOf } from './draft.js';
 import { droppedReply, executeTogether } from './execution.js';
+import { evalNames } from './lua/commands.js';
+import { commitWithScripts } from './lua/transaction.js';
 import { executeOptimistically } from './optimistic.js';
 import { type Plan, type Planned, replying } from './plans.js';
 import { nil, type Reply, type RespVersion } from './resp-reply.js';
@@ -41,13 +43,15 @@ export const executeTransaction = async (
   at: StoreAt,
   connection: ConnectionState,
 ): Promise<Reply> => {
-  const committed = await commit(gathered, at, connection.replyBytesMax);
+  const committed = gathered.queued.some(({ name }) => evalNames.has(name))
+    ? await commitWithScripts(gathered, at, connection)
+    : await commit(gathered, at, connection.replyBytesMax);
   if (committed.tag !== 'array' || committed.items === null) return committed;
   const items = [...committed.items];
   const versions: RespVersion[] = [];
   let room = connection.replyBytesMax - replyBytes(committed);
-  for (const [i, { command, args }] of gathered.queued.entries()) {
-    if ('run' in command) {
+  for (const [i, { name, command, args }] of gathered.queued.entries()) {
+    if ('run' in command && !evalNames.has(name)) {
       const reply = await command.run(args, connection);
       const bytes = replyBytes(reply);
       items[i] = bytes > room ? droppedReply : reply;

@@ -18,6 +18,8 @@ export type Reply =
       readonly isSet?: boolean;
       readonly versions?: readonly RespVersion[];
     }
+  /** A complete reply that a script's thread has already encoded for this connection. */
+  | { readonly tag: 'encoded'; readonly bytes: Uint8Array }
   /** Pairs of keys and values; in RESP2 a flat array. */
   | { readonly tag: 'map'; readonly pairs: readonly (readonly [Reply, Reply])[] };
 
@@ -74,6 +76,9 @@ export class ReplyWriter {
           for (const [i, item] of reply.items.entries()) this.write(item, reply.versions?.[i] ?? version);
         }
         return;
+      case 'encoded':
+        this.#raw(reply.bytes);
+        return;
       case 'map':
         this.#text += version === 3 ? `%${reply.pairs.length}\r\n` : `*${reply.pairs.length * 2}\r\n`;
         for (const [key, value] of reply.pairs) {
@@ -99,13 +104,18 @@ export class ReplyWriter {
     }
     const bytes = typeof value === 'string' ? Buffer.from(value) : value;
     this.#text += `${type}${bytes.length}\r\n`;
-    if (bytes.length < wholeBytesMin) this.#text += `${textOfKey(bytes)}\r\n`;
+    this.#raw(bytes);
+    this.#text += '\r\n';
+  }
+
+  #raw(bytes: Uint8Array): void {
+    if (bytes.length < wholeBytesMin) this.#text += textOfKey(bytes);
     else {
       // It may wait long in the socket, which counts its length only.
       const { buffer, byteOffset, length } = compact(bytes);
       this.#pieces.push(this.#text, Buffer.from(buffer, byteOffset, length));
       this.#bytes += this.#text.length + bytes.length;
-      this.#text = '\r\n';
+      this.#text = '';
     }
   }
 }

@@ -6,6 +6,9 @@ import { Backing } from './backing.js';
 import { type ConnectionLimits, connectionLimits, RespConnection } from './connection.js';
 import { connectionsMaxDefault, rejectConnection } from './connection-limit.js';
 import { HeldBytes } from './held-bytes.js';
+import { KeyQueue } from './key-queues.js';
+import type { ScriptLimits } from './lua/jobs.js';
+import { Scripts } from './lua/scripts.js';
 import type { RespStore } from './store.js';
 import type { Users } from './users.js';
 
@@ -23,6 +26,8 @@ export interface GatewayOptions {
   readonly onAnswered?: ((ms: number) => void) | undefined;
   /** Connections that may be open at once. Further clients get an error and are disconnected. */
   readonly connectionsMax?: number;
+  /** Overrides the default limits on Lua scripts. */
+  readonly scriptLimits?: Partial<ScriptLimits>;
 }
 
 /** What a gateway counts. */
@@ -43,6 +48,7 @@ export class RespPort {
   readonly #connections = new Map<Socket, RespConnection>();
   readonly #backing = new Backing();
   readonly #held: HeldBytes;
+  readonly #scripts: Scripts;
   /** Changes as it counts. */
   readonly counts: GatewayCounts;
 
@@ -52,6 +58,8 @@ export class RespPort {
     this.#server = server;
     const held = new HeldBytes(limits.allHeldBytesMax);
     this.#held = held;
+    const scripts = new Scripts(() => new KeyQueue(this.#backing.lastTurns), options.scriptLimits);
+    this.#scripts = scripts;
     const open = this.#connections;
     const figures = {
       ...{ serverVersion: version, cluster, connections: 0, commands: 0 },
@@ -75,8 +83,9 @@ export class RespPort {
       const [backing, all, id] = [this.#backing, held, ++figures.connections];
       // A socket that was ended has no address.
       const address = socket.remoteAddress ?? '';
+      const reportHttp = (): void => onHttp?.(address);
       // No spread, which would give the parts of each connection a shape of their own.
-      const parts = { socket, backing, limits, all, id, figures, users, onAnswered, onHttp: () => onHttp?.(address) };
+      const parts = { socket, backing, scripts, limits, all, id, figures, users, onAnswered, onHttp: reportHttp };
       open.set(socket, new RespConnection(parts));
     });
   }
@@ -140,7 +149,7 @@ export class RespPort {
   async close(): Promise<void> {
     const closed = new Promise<void>((resolve) => this.#server.close(() => resolve()));
     for (const socket of this.#connections.keys()) socket.destroy();
-    await closed;
+    await Promise.all([closed, this.#scripts.close()]);
   }
 }
 

@@ -35,6 +35,8 @@ export const replyBytes = (reply: Reply): number => {
       return 0;
     case 'bulk':
       return reply.value?.length ?? 0;
+    case 'encoded':
+      return reply.bytes.length;
     case 'array':
       return (reply.items ?? []).reduce((sum, item) => sum + partBytes + replyBytes(item), 0);
     case 'map':

@@ -36,7 +36,7 @@ const options = 'NX XX GET EX PX EXAT PXAT KEEPTTL GT PERSIST MATCH COUNT REPLAC
 const numbers = ['0', '1', '-1', '1.5', '1e9', '9'.repeat(16), '9'.repeat(19), `-${'9'.repeat(19)}`, '9'.repeat(400)];
 const words = ['', 'a', 'b', 'c', '\x00\xff', '*', '[a', ...numbers];
 const large = 'x'.repeat(70_000);
-const unlock = "if redis.call('get',KEYS[1]) == ARGV[1] then return redis.call('del',KEYS[1]) else return 0 end";
+const script = 'return {KEYS, redis.pcall(unpack(ARGV))}';
 
 it.each(Object.entries(systems))('%s', async (_, start) => {
   const port = await start();
@@ -45,7 +45,7 @@ it.each(Object.entries(systems))('%s', async (_, start) => {
     const args = Array.from({ length: random.int(0, 5) }, () => random.pick(random.chance(0.3) ? options : words));
     if (random.chance(0.01)) args.push(large);
     const name = random.pick(names);
-    return name === 'EVAL' ? command(name, unlock, '1', ...args) : command(name, ...args);
+    return name === 'EVAL' ? command(name, script, '1', 'a', random.pick(names), ...args) : command(name, ...args);
   };
   const errors = new Set<string>();
   for (let round = 0; round < 60; round++) {
@@ -55,7 +55,7 @@ it.each(Object.entries(systems))('%s', async (_, start) => {
     expect(text.slice(-20)).toMatch(/\+RESET\r\n\+OK\r\n$/);
     for (const [error] of text.matchAll(/^-.*$/gm)) errors.add(error);
   }
-  const broken = /unexpected reply|could not read|cannot be read|was not executed/;
+  const broken = /unexpected reply|could not read|cannot be read|was not executed|thread failed/;
   expect([...errors].filter((error) => broken.test(error))).toEqual([]);
   expect(errors.size).toBeGreaterThan(10);
 });

@@ -3,12 +3,12 @@ import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { CommandNames } from '../../src/gateway/command-names.js';
 
-const all = ['get', 'set', 'strlen', 'append'];
+const all = ['get', 'set', 'strlen', 'append', 'eval_ro'];
 const names = new CommandNames(all);
 
 describe('the names of commands', () => {
   it('are found in any case', () => {
-    for (const text of ['get', 'GET', 'Set', 'strLEN', 'APPend']) {
+    for (const text of ['get', 'GET', 'Set', 'strLEN', 'APPend', 'EVAL_ro']) {
       expect(names.find(Buffer.from(text))).toBe(text.toLowerCase());
     }
   });

@@ -67,10 +67,15 @@ describe.skipIf(!isInstalled)(
 
     it.skip.each(redisCases.filter((one) => !isOfToday(one)))('$name (Redis is older)', () => undefined);
 
-    it.each(redisCases.filter(isOfToday))('$name', async ({ sent, differs }) => {
-      const answer = await exchanged(server.socket, sent);
+    it.each(redisCases.filter(isOfToday))('$name', async ({ sent, differs, isResp3 }) => {
+      // The reply to HELLO names the server, so it is cut off.
+      const ask = async (place: number | string): Promise<string> =>
+        isResp3 === true
+          ? (await exchanged(place, command('HELLO', '3') + sent)).replace(/^%7.*?modules/s, '')
+          : exchanged(place, sent);
+      const answer = await ask(server.socket);
       for (const port of ports) {
-        const told = await exchanged(port, sent);
+        const told = await ask(port);
         if (differs === undefined) expect(told).toBe(answer);
         // What becomes the same must leave the list.
         else expect(told).not.toBe(answer);

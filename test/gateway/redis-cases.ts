@@ -1,4 +1,5 @@
 /** What clients send, and how far the answers are those of Redis: for comparison with a redis-server. */
+import { scriptCases } from './lua/cases.js';
 import { command } from './raw-client.js';
 
 /** One exchange on a connection of its own. */
@@ -10,6 +11,8 @@ export interface RedisCase {
   readonly differs?: string;
   /** The first version of Redis that answers so. */
   readonly since?: number;
+  /** The connection switches to RESP3 first. */
+  readonly isResp3?: boolean;
 }
 
 /** Commands in words, one a line of `|`. */
@@ -112,7 +115,6 @@ const others: Readonly<Record<string, string>> = {
   'SADD s a': types,
   'ZADD z 1 a': types,
   'SETBIT b 7 1': 'bits are not served',
-  'EVAL return(1) 0': 'there is no interpreter, but for some known scripts',
   'PUBLISH ch m': 'nothing is published',
   'SELECT 1|SET x 1': 'there is one database, and a client that wants another must not write into it',
   'HELLO 3': 'it says its own version and modules',
@@ -132,6 +134,7 @@ const recent = 'CLIENT NO-TOUCH on|CLIENT SETINFO LIB-NAME ioredis|CLIENT SETINF
 export const redisCases: readonly RedisCase[] = [
   ...same.map((line) => ({ name: line, sent: spoken(line) })),
   ...Object.entries(raw).map(([name, sent]) => ({ name, sent })),
+  ...scriptCases,
   { name: recent, sent: spoken(recent), since: 7.2 },
   ...Object.entries(others).map(([line, differs]) => ({ name: line, sent: spoken(line), differs })),
 ];
