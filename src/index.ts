@@ -62,6 +62,8 @@ export {
   type SealDrop,
 } from './network/counters.js';
 export { type Datum, decodedBytesOf, Inbox } from './network/inbox.js';
+export type { NameEvent, NameOptions } from './network/names/options.js';
+export type { Resolver } from './network/names/resolver.js';
 export type { ClientKeys, KeyRing, PublicKey } from './network/sealed/key-ring.js';
 export type { KeyPair } from './network/sealed/noise.js';
 export type { KeyNews, TransportKeys } from './network/sealed/sealing.js';

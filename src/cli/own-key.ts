@@ -1,4 +1,5 @@
 /** The secret key of this program, for clusters that have keys. */
+import type { NameOptions } from '../network/names/options.js';
 import type { ClientKeys } from '../network/sealed/key-ring.js';
 import { E } from '../spec/prelude.js';
 import { nodeKeyFile, readKeyFile } from '../system/key-file.js';
@@ -28,9 +29,24 @@ const withKeys = (loaded: LoadedCluster, keys: Pick<ClientKeys, 'own' | 'onNews'
 const noKeys = (file: string): UsageError =>
   new UsageError(`--key was given, but ${file} has no node keys. Remove --key.`);
 
+/** Prints each problem with a host name once, however many sockets the command opens. */
+const warningOfNames = ({ config: { nodes } }: LoadedCluster): NameOptions => {
+  const printed = new Set<string>();
+  // Once nodes have joined, the file also lists removed ones, whose addresses may be in use again.
+  const members = nodes.some(({ joined }) => joined === true) ? [] : nodes.map(({ address }) => address);
+  return {
+    members: () => members,
+    onEvent: ({ what, message }) => {
+      if (what !== 'resolved' && !printed.has(message)) process.stderr.write(`ironkeel: ${message}.\n`);
+      printed.add(message);
+    },
+  };
+};
+
 /** The cluster in `--config`, for a program that asks it something. */
 export const loadAsClient = async ({ config: file, key }: ClientClusterFlags): Promise<LoadedCluster> => {
-  const loaded = await loadCluster(file);
+  const described = await loadCluster(file);
+  const loaded = { ...described, config: { ...described.config, names: warningOfNames(described) } };
   const { keys } = loaded.config;
   if (keys === undefined && key !== undefined) throw noKeys(file);
   if (keys?.clients !== undefined && key === undefined)

@@ -1,4 +1,4 @@
-/** Tells the user of a client that a node speaks another wire version, which would otherwise look like an outage. */
+/** Explains a client's timeout that would otherwise look like an outage, such as a node of another wire version. */
 import { wireVersion } from '../network/frame.js';
 import type { OtherWire } from '../network/transport.js';
 import type { Timeout } from './failure.js';
@@ -15,13 +15,14 @@ export const otherWireWords = ({ source, version }: OtherWire): string => {
 const isTimeout = (value: unknown): value is Timeout =>
   typeof value === 'object' && value !== null && 'tag' in value && value.tag === 'Timeout' && 'message' in value;
 
-/** Adds the cause to an outcome that is a timeout, as `{ error }` or as a `Left`. Any other outcome is unchanged. */
-export const withOtherWire = <O>(outcome: O, other: OtherWire): O => {
+/** Adds `cause` to an outcome that is a timeout, as `{ error }` or as a `Left`. Any other outcome is unchanged. */
+export const withCause = <O>(outcome: O, cause: () => string | undefined): O => {
   if (typeof outcome !== 'object' || outcome === null) return outcome;
   for (const field of ['error', 'left']) {
     const failure = (outcome as Readonly<Record<string, unknown>>)[field];
-    if (isTimeout(failure))
-      return { ...outcome, [field]: { ...failure, message: `${failure.message}; ${otherWireWords(other)}` } };
+    if (!isTimeout(failure)) continue;
+    const words = cause();
+    if (words !== undefined) return { ...outcome, [field]: { ...failure, message: `${failure.message}; ${words}` } };
   }
   return outcome;
 };

@@ -3,6 +3,7 @@ import type * as dgram from 'node:dgram';
 import { monotonicNowMs } from '../host/real-time.js';
 import type { Codec } from '../network/codec/codec.js';
 import { wireVersion } from '../network/frame.js';
+import type { NameOptions } from '../network/names/options.js';
 import { type ClientKeys, keysOfClient } from '../network/sealed/key-ring.js';
 import { loadNoise } from '../network/sealed/noise.js';
 import { bundleMessagesDefault, openTransport, type Transport } from '../network/transport.js';
@@ -10,15 +11,20 @@ import { wireName } from '../network/wire-name.js';
 import type { EndPoint } from '../spec/endpoint.js';
 import { E } from '../spec/prelude.js';
 import { lookMsDefault } from './lookout.js';
-import { otherWireWords, withOtherWire } from './other-wire.js';
+import { otherWireWords, withCause } from './other-wire.js';
 import { type Seat, SharedSocket } from './shared-socket.js';
 
 /** The socket of a client. */
 export interface ClientSocketOptions {
   /** The cluster's name, as in its configuration. */
   readonly cluster: string;
-  /** The address of this machine that servers answer to; any free port of it is taken. Default 127.0.0.1. */
+  /**
+   * The local IP address to send from, at any free port. By default the client uses loopback for servers on loopback,
+   * and lets the system choose for all others. With `dgram`, the default is 127.0.0.1.
+   */
   readonly address?: string;
+  /** Another resolver for host names, and a callback for events such as a name that does not resolve. */
+  readonly names?: NameOptions | undefined;
   /** Bytes of the largest datagram to send. Default 1200, which passes every network. */
   readonly datagramBytesMax?: number;
   /** For a cluster that has keys. */
@@ -59,13 +65,15 @@ const warnOfOtherBuild = (): ((source: EndPoint, version: number) => void) => {
 export const openClientSocket = async <M>(
   system: string,
   codec: Codec<M>,
-  { cluster, address = '127.0.0.1', datagramBytesMax = 1200, keys, dgram }: ClientSocketOptions,
+  { cluster, address, datagramBytesMax = 1200, keys, names, dgram }: ClientSocketOptions,
   me?: EndPoint,
 ): Promise<E.Either<string, Transport<M>>> => {
   const noise = keys === undefined ? E.right(undefined) : loadNoise();
   if (E.isLeft(noise)) return noise;
   return openTransport({
-    bind: me ?? { address },
+    bind: me ?? { address: address ?? '127.0.0.1' },
+    opensMoreSockets: me === undefined && dgram === undefined && [undefined, '0.0.0.0', '::'].includes(address),
+    names,
     clusterName: wireName(cluster, system),
     codec,
     datagramBytesMax,
@@ -150,10 +158,7 @@ export class SessionPort<M, A, O, C extends ClientMachine<M, A>> {
       send: this.#send,
       defer: () => this.#seat.defer(),
       know: (server, key) => this.socket.transport.know(server, key),
-      settled: (id, outcome) => {
-        const { otherWire } = this.socket.transport;
-        this.#onSettled(id, otherWire === undefined ? outcome : withOtherWire(outcome, otherWire));
-      },
+      settled: (id, outcome) => this.#onSettled(id, withCause(outcome, this.#causeOfTimeout)),
     });
     this.#seat = this.socket.seat({
       onPacket: (source, message, nowMs) => {
@@ -179,7 +184,7 @@ export class SessionPort<M, A, O, C extends ClientMachine<M, A>> {
     this.#onWake = callback;
   }
 
-  /** This client, as servers know it. */
+  /** This client's local endpoint. If it chose no `address`, it reaches other machines from further sockets. */
   get me(): EndPoint {
     return this.socket.transport.me;
   }
@@ -216,6 +221,11 @@ export class SessionPort<M, A, O, C extends ClientMachine<M, A>> {
     if (this.socket.size > 0) this.socket.transport.flush();
     else await this.socket.close();
   }
+
+  readonly #causeOfTimeout = (): string | undefined => {
+    const { otherWire, obstacle } = this.socket.transport;
+    return otherWire === undefined ? obstacle : otherWireWords(otherWire);
+  };
 
   readonly #send = (targets: readonly EndPoint[], message: M): boolean => {
     const bytes = this.#codec.encode(message);

@@ -1,18 +1,24 @@
-/** Where a gateway listens: apart from the gateway, which a node loads only if it has one. */
+/** Where a gateway listens. This is apart from the gateway, which a node loads only if it has one. */
+import { parseAddress } from '../spec/endpoint.js';
+import { E } from '../spec/prelude.js';
 
 /** Where a gateway listens. */
 export interface GatewayAddress {
+  /** An IP address without brackets, or a host name. */
   readonly host: string;
   readonly port: number;
 }
 
 /**
- * The address in the flag `--resp`: `PORT`, on the loopback interface alone, or `ADDRESS:PORT`; `undefined` where it is
- * neither.
+ * Parses the value of `--resp` or `--metrics`: `PORT` for 127.0.0.1, `HOST:PORT`, or `[IPV6]:PORT`. `undefined` if it
+ * is none of these.
  */
 export const gatewayAddressOf = (text: string): GatewayAddress | undefined => {
-  const match = /^(?:(\d{1,3}(?:\.\d{1,3}){3}):)?(\d{1,5})$/.exec(text);
-  if (match === null) return undefined;
-  const port = Number(match[2]);
-  return port > 65_535 ? undefined : { host: match[1] ?? '127.0.0.1', port };
+  const [, written = '127.0.0.1', digits] = /^(?:(.+):)?(\d{1,5})$/.exec(text) ?? [];
+  const host = parseAddress(written);
+  const port = Number(digits);
+  return E.isRight(host) && port <= 65_535 ? { host: host.right, port } : undefined;
 };
+
+/** A socket's address as its client would write it: a socket on `::` reports IPv4 addresses as `::ffff:a.b.c.d`. */
+export const unmapped = (address: string): string => address.replace(/^::ffff:(?=\d+\.)/, '');

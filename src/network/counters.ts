@@ -2,6 +2,7 @@
 
 /** A datagram that was dropped whole, by what was wrong with it; in the order in which the checks are made. */
 export type DatagramDrop =
+  /** From port 0, or from or for another host than its envelope names. */
   | 'droppedSource'
   | 'droppedTooShort'
   | 'droppedMagic'
@@ -109,7 +110,7 @@ type Other =
   | 'acksSent'
   | 'datagramsSent'
   | 'bytesSent'
-  /** Datagrams that the operating system refused to send. */
+  /** Datagrams that the operating system refused to send, or whose target's name has no address. */
   | 'sendFailures'
   /** Messages above `messageBytesMax`, which were not sent. */
   | 'sendsTooLarge'

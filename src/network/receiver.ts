@@ -2,7 +2,7 @@
  * The way of a datagram into the inbox: cheap checks, messages out of bundles and chunks, decode. Any bytes from anyone
  * end in the inbox or in a counter. The one thing that is answered is a chunk that asks for an ack.
  */
-import { type EndPoint, parseEndPoint } from '../spec/endpoint.js';
+import { type EndPoint, joinAddress, parseEndPoint } from '../spec/endpoint.js';
 import { E } from '../spec/prelude.js';
 import { versionSource } from '../spec/version-source.js';
 import { BytePool } from './codec/byte-pool.js';
@@ -106,9 +106,10 @@ export class Receiver<M> {
 
   /**
    * Takes a datagram, of any bytes, that came from `address` and `port`; `true` if the inbox gained a packet. Keeps
-   * views of `received`, which must not change afterwards. Never throws.
+   * views of `received`, which must not change afterwards. Never throws. `isUnknown`: the sender's identity is a host
+   * name that this node does not know. It may ask about the cluster, but the system must not see it as `address`.
    */
-  take(received: Uint8Array, address: string, port: number): boolean {
+  take(received: Uint8Array, address: string, port: number, isUnknown = false): boolean {
     const { counters, open } = this.#parts;
     counters.datagramsReceived++;
     counters.bytesReceived += received.length;
@@ -147,7 +148,18 @@ export class Receiver<M> {
       this.#parts.aside(source, frame.right.message);
       return false;
     }
-    return this.#hear({ source, datagram, frame: frame.right });
+    if (!isUnknown) return this.#hear({ source, datagram, frame: frame.right });
+    counters.droppedSource++;
+    return false;
+  }
+
+  /** Counts a datagram whose sender or target is not the one that its envelope names. */
+  reject(received: Uint8Array, address: string, port: number): void {
+    const { counters, unopened } = this.#parts;
+    counters.datagramsReceived++;
+    counters.bytesReceived += received.length;
+    counters.droppedSource++;
+    unopened?.(this.#sourceOf(address, port));
   }
 
   /** What came before it was known whom to believe; `true` if the inbox gained a packet. */
@@ -236,7 +248,7 @@ export class Receiver<M> {
   #sourceOf(address: string, port: number): EndPoint | undefined {
     const known = this.#sources.get(address)?.get(port);
     if (known !== undefined) return known;
-    const parsed = parseEndPoint(`${address}:${port}`);
+    const parsed = parseEndPoint(joinAddress(address, port));
     if (E.isLeft(parsed) || parsed.right === versionSource) return undefined;
     if (this.#sourcesCount >= this.#sizes.sourcesMax) {
       this.#sources.clear();

@@ -59,7 +59,7 @@ export class Sender {
   readonly #clusterId: number;
   /** Of frames that this node sends, as long as it speaks as the same. */
   #head: FrameHead;
-  readonly #bodyBytesMax: number;
+  #bodyBytesMax: number;
   readonly #outboxes = new Map<EndPoint, Outbox>();
   #waiting: Outbox[] = [];
   readonly #large: (readonly [target: EndPoint, message: Uint8Array])[] = [];
@@ -98,6 +98,11 @@ export class Sender {
     return this.#outgoing.windowTo(target);
   }
 
+  /** Leaves `bytes` more of each datagram free from now on, for a layer below. */
+  reserve(bytes: number): void {
+    this.#bodyBytesMax -= bytes;
+  }
+
   /** Keeps `bytes`, to which nobody may write any more. */
   send(target: EndPoint, bytes: Uint8Array): void {
     if (bytes.length === 0 || bytes.length > this.#parts.messageBytesMax) {
@@ -119,7 +124,8 @@ export class Sender {
     }
     this.#waiting = [];
     if (this.#large.length > 0)
-      for (const [target, message] of this.#large.splice(0)) this.#outgoing.send(target, message);
+      for (const [target, message] of this.#large.splice(0))
+        this.#outgoing.send(target, message, this.#bodyBytesMax + frameHeaderBytes);
     if (this.#outboxes.size > (this.#parts.sizes ?? transportSizes).outboxesMax) this.#outboxes.clear();
   }
 

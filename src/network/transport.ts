@@ -1,35 +1,42 @@
 /**
- * The transport of a node: one UDP socket, whose life dgram-as-promised owns. Datagrams come from the socket's own
- * events and go out without a promise: a promise per datagram loses packets on the way in and time on the way out.
+ * The transport of a node: its UDP sockets and the layers above them. Datagrams come from a socket's own events and go
+ * out without a promise: a promise per datagram loses packets on the way in and time on the way out.
  */
 import type * as dgram from 'node:dgram';
-import { DgramAsPromised, type SocketAsPromised } from 'dgram-as-promised';
-import { addressOf, type EndPoint, endPoint, portOf } from '../spec/endpoint.js';
+import { isIP } from 'node:net';
+import type { SocketAsPromised } from 'dgram-as-promised';
+import { addressOf, type EndPoint, endPoint, isHostName, joinAddress, portOf } from '../spec/endpoint.js';
 import { E } from '../spec/prelude.js';
 import type { Codec } from './codec/codec.js';
 import { type NetworkCounters, newCounters } from './counters.js';
-import { type Corkable, corkableOf, machineDgram, shieldOf } from './direct/direct.js';
+import { machineDgram } from './direct/direct.js';
 import { outsider, type Speaker, wireVersion } from './frame.js';
 import { Inbox } from './inbox.js';
 import type { Lane, PacingLimits } from './large-messages/lane.js';
 import type { ReassemblyLimits } from './large-messages/reassembly.js';
 import { Membership, type Standing } from './membership.js';
+import { envelopeBytes } from './names/envelope.js';
+import type { NameOptions } from './names/options.js';
+import { bindErrorWords, bindName, followName } from './names/own-name.js';
+import { errorCode } from './names/resolver.js';
+import { Router } from './names/router.js';
 import { Receiver } from './receiver.js';
 import { sealedOverheadBytes } from './sealed/datagrams.js';
 import type { OpenQuietPort } from './sealed/quiet-ports.js';
 import { Sealing, type TransportKeys } from './sealed/sealing.js';
 import { Sender, type SenderParts } from './sender.js';
 import { type TransportSizes, transportSizes } from './sizes.js';
+import { type BoundSocket, bindSocket, Sockets, socketOptionsFor } from './sockets.js';
 import { type After, realAfter } from './transport-time.js';
 import { Wire2Prober } from './wire-2-probe.js';
 
-/** With the system's default a receiver that stalls for a moment keeps few packets. The system may grant less. */
-const recvBufferBytes = 4 * 1024 * 1024;
-
 /** What `openTransport` needs. */
 export interface TransportOptions<M> {
-  /** Where to listen: an end point, or an address with any free port. */
+  /** Where to listen: an endpoint, which may have a host name, or an IP address with any free port. */
   readonly bind: EndPoint | { readonly address: string };
+  /** For clients: whether to open further sockets for targets that cannot be reached from `bind`. */
+  readonly opensMoreSockets?: boolean;
+  readonly names?: NameOptions | undefined;
   /** Only datagrams of the same cluster are heard. */
   readonly clusterName: string;
   readonly codec: Codec<M>;
@@ -115,17 +122,15 @@ export const pacingDefaults: PacingLimits = {
 /** What a message says that is sent for its header's sake. An empty one is none. */
 const anything = Uint8Array.of(0);
 
-/** Every address is a number already: looking it up at once saves a trip through the event loop for each datagram. */
-const lookup: NonNullable<dgram.SocketOptions['lookup']> = (address, _options, callback) => callback(null, address, 4);
-
 /** An open socket with what it received and what waits to be sent. */
 export class Transport<M> {
   /** Where this node listens. */
   readonly me: EndPoint;
   readonly inbox: Inbox<M>;
   readonly counters: NetworkCounters = newCounters();
-  readonly #socket: SocketAsPromised;
-  readonly #corkable: Corkable | undefined;
+  readonly #sockets: Sockets;
+  readonly #router: Router;
+  readonly #stopFollowingName: (() => void) | undefined;
   readonly #options: TransportOptions<M>;
   readonly #receiver: Receiver<M>;
   readonly #sender: Sender;
@@ -141,14 +146,21 @@ export class Transport<M> {
   #silent = false;
   #prober: Wire2Prober | undefined;
   #otherWire: (OtherWire & { readonly messagesBefore: number }) | undefined;
+  #sendError: { readonly code: string; readonly datagramsBefore: number } | undefined;
+  #serverVersion: number | undefined;
   #closed: Promise<void> | undefined;
 
-  /** Takes over `socket`, which is bound to `me`; `openTransport` is the way to make one. */
-  constructor(socket: SocketAsPromised, me: EndPoint, options: TransportOptions<M>) {
+  /** Takes over `socket`, which is bound to `me`, or all of `bound`; `openTransport` is the way to make one. */
+  constructor(socket: SocketAsPromised, me: EndPoint, options: TransportOptions<M>, bound?: readonly BoundSocket[]) {
     this.me = me;
     this.inbox = new Inbox(options.inboxMessagesMax);
-    this.#socket = socket;
-    this.#corkable = corkableOf(socket.socket);
+    this.#sockets = new Sockets(bound ?? [{ socket, address: addressOf(me), port: portOf(me) }], {
+      opensMore: options.opensMoreSockets === true,
+      dgram: options.dgram,
+      onMessage: this.receive,
+      onError: this.#onError,
+      onSent: this.#onSent,
+    });
     this.#options = options;
     const reassembly = { ...reassemblyDefaults, ...options.reassembly };
     const bundleMessagesMax = options.bundleMessagesMax ?? bundleMessagesDefault;
@@ -158,6 +170,7 @@ export class Transport<M> {
     const pacing = { ...pacingDefaults, ...options.pacing };
     const sizes = { ...transportSizes, ...options.sizes };
     const common = { ...options, counters, bundleMessagesMax, time, sizes };
+    const { shield } = this.#sockets;
     // No parts begin with a spread: each such object gets a shape of its own, which slows a process of many clients.
     const sealing =
       options.keys &&
@@ -166,7 +179,7 @@ export class Transport<M> {
         ...common,
         ...options.keys,
         openQuietPort: options.dgram === undefined ? this.#openQuietPort : undefined,
-        shield: shieldOf(socket.socket),
+        shield: shield && { rest: shield.rest, mute: (senders, sieve) => this.#router.mute(shield, senders, sieve) },
       });
     this.#sealing = sealing;
     const datagramBytesMax = options.datagramBytesMax - (sealing === undefined ? 0 : sealedOverheadBytes);
@@ -197,8 +210,54 @@ export class Transport<M> {
       acknowledge: (source, ack) => sender.acknowledge(source, ack),
     });
     if (options.probesWire2 === true) this.#prober = new Wire2Prober(options.clusterName, time.after, this.#emit);
-    socket.socket.on('message', this.receive);
-    socket.socket.on('error', this.#onError);
+    this.#router = this.#newRouter();
+    if (isHostName(addressOf(me)))
+      this.#stopFollowingName = followName(
+        { me, names: options.names ?? {}, dgram: options.dgram },
+        this.#sockets,
+        time.after,
+      );
+  }
+
+  #newRouter(): Router {
+    const { member, names = {}, nowMs } = this.#options;
+    const sockets = this.#sockets;
+    return new Router({
+      me: this.me,
+      isMember: member === true,
+      names,
+      nowMs,
+      ownAddresses: () => sockets.bound.map(({ address }) => address),
+      reaches: (address) => sockets.reaches(address),
+      whyOutOfReach: (addresses) => sockets.whyOutOfReach(addresses),
+      send: (datagram, port, address) => {
+        this.counters.datagramsSent++;
+        this.counters.bytesSent += datagram.length;
+        sockets.send(datagram, port, address);
+      },
+      onUnsent: () => this.counters.sendFailures++,
+      onEnvelopes: () => this.#sender.reserve(envelopeBytes),
+      deliver: (datagram, address, port, isUnknown) => {
+        if (this.#receiver.take(datagram, address, port, isUnknown)) this.#onMessages();
+      },
+      reject: (datagram, address, port) => this.#receiver.reject(datagram, address, port),
+    });
+  }
+
+  /**
+   * Why datagrams may not be leaving, as a sentence without a full stop: a name that does not resolve, or a failed send
+   * after which nothing arrived. `undefined` if no reason is known.
+   */
+  get obstacle(): string | undefined {
+    const failed = this.#sendError?.datagramsBefore === this.counters.datagramsReceived ? this.#sendError : undefined;
+    const from = this.#sockets.bound.map(({ address }) => address).join(' or ');
+    const advice = 'check that the local address and the routes of this machine can reach the servers';
+    return this.#router.obstacle ?? (failed && `sending from the address ${from} failed (${failed.code}): ${advice}`);
+  }
+
+  /** For clients: the highest protocol version that a server reported as agreed; `undefined` before any did. */
+  get serverVersion(): number | undefined {
+    return this.#serverVersion;
   }
 
   /** The last sender of another wire version, unless a valid message has arrived since. */
@@ -268,6 +327,7 @@ export class Transport<M> {
   }
 
   readonly #heardSpeaker = (source: EndPoint, { configuration, birth }: Speaker): void => {
+    this.#serverVersion = Math.max(this.#serverVersion ?? 0, configuration);
     if (birth === this.#birth || !this.#onBirth(source, birth)) return;
     this.#birth = birth;
     this.#sender.speakAs({ configuration, birth, life: outsider.life });
@@ -280,6 +340,7 @@ export class Transport<M> {
   know(member: EndPoint, key: string): void {
     this.#options.keys?.know(member, key);
     this.#membership?.admit(member);
+    this.#router.know(member);
   }
 
   /** Sends a message about who takes part, at once and in one datagram. */
@@ -323,7 +384,7 @@ export class Transport<M> {
   readonly receive = (datagram: Uint8Array, from: { readonly address: string; readonly port: number }): void => {
     if (this.#silent) return;
     if (this.#prober !== undefined) this.#stopProbing();
-    if (this.#receiver.take(datagram, from.address, from.port)) this.#onMessages();
+    this.#router.receive(datagram, from.address, from.port);
   };
 
   /** Queues a message for `target` until `flush`; nobody may write to `bytes` any more. */
@@ -338,13 +399,10 @@ export class Transport<M> {
    * receiver takes them in. A failure is counted, as the loss of a datagram.
    */
   flush(): void {
-    this.#corkable?.cork();
-    try {
-      this.#sender.flush();
-    } finally {
-      this.#corkable?.uncork();
-    }
+    this.#sockets.together(this.#flushSender);
   }
+
+  readonly #flushSender = (): void => this.#sender.flush();
 
   /**
    * Drops all that is not yet sent or acknowledged; nothing leaves and nothing is heard any more. The socket stays
@@ -356,6 +414,8 @@ export class Transport<M> {
     this.#sender.abandon();
     this.#receiver.clear();
     this.#sealing?.clear();
+    this.#router.close();
+    this.#stopFollowingName?.();
   }
 
   /**
@@ -364,32 +424,35 @@ export class Transport<M> {
    */
   successor(change: Pick<TransportOptions<M>, 'messageIdBase' | 'after'>): Transport<M> {
     this.silence();
-    this.#socket.socket.off('message', this.receive);
-    this.#socket.socket.off('error', this.#onError);
-    return new Transport(this.#socket, this.me, { ...this.#options, ...change });
+    const bound = this.#sockets.release();
+    return new Transport((bound[0] as BoundSocket).socket, this.me, { ...this.#options, ...change }, bound);
   }
 
   /** Closes the socket; what has not left is not sent. May be called again. */
   close(): Promise<void> {
     this.silence();
-    this.#closed ??= this.#socket.close();
+    this.#closed ??= this.#sockets.close();
     return this.#closed;
   }
 
   readonly #openQuietPort: OpenQuietPort = (peer, port) => {
-    const socket = machineDgram().createSocket({ type: 'udp4', recvBufferSize: recvBufferBytes, lookup });
+    const { address: remote, enclose } = this.#router.linkTo(peer);
+    const local = remote === undefined ? undefined : this.#sockets.from(remote)?.address;
+    if (remote === undefined || local === undefined) return { send: () => false, close: () => undefined };
+    const socket = machineDgram().createSocket(socketOptionsFor(local));
     let isOpen = false;
     let isClosed = false;
     socket.on('message', this.receive);
     socket.on('error', this.#onError);
-    socket.once('listening', () => isClosed || socket.connect(port, peer));
+    socket.once('listening', () => isClosed || socket.connect(port, remote));
     socket.once('connect', () => {
       isOpen = true;
     });
-    socket.bind({ address: addressOf(this.me), port: 0, exclusive: true });
+    socket.bind({ address: local, port: 0, exclusive: true });
     return {
-      send: (datagram) => {
+      send: (content) => {
         if (!isOpen || isClosed) return false;
+        const datagram = enclose(content);
         this.counters.datagramsSent++;
         this.counters.bytesSent += datagram.length;
         socket.send(datagram, this.#onSent);
@@ -407,46 +470,41 @@ export class Transport<M> {
   };
 
   readonly #onSent = (error: Error | null): void => {
-    if (error !== null) this.counters.sendFailures++;
+    if (error === null) return;
+    this.counters.sendFailures++;
+    this.#sendError = { code: errorCode(error), datagramsBefore: this.counters.datagramsReceived };
   };
 
-  readonly #emit = (datagram: Buffer, port: number, address: string): void => {
-    this.counters.datagramsSent++;
-    this.counters.bytesSent += datagram.length;
-    this.#socket.socket.send(datagram, port, address, this.#onSent);
-  };
+  readonly #emit = (datagram: Buffer, port: number, address: string): void =>
+    this.#router.send(datagram, port, address);
 }
 
-const whyNot = (where: string, error: unknown): string => {
-  const code = error instanceof Error && 'code' in error ? String(error.code) : String(error);
-  if (code === 'EADDRINUSE') return `${where} is in use: stop the other program there, or choose another port`;
-  if (code === 'EADDRNOTAVAIL') return `${where} is not an address of this machine`;
-  if (code === 'EACCES') return `${where} needs a permission that this program lacks: choose a port above 1023`;
-  return `${where} cannot be listened on (${code})`;
+const bindAll = async <M>(options: TransportOptions<M>): Promise<E.Either<string, readonly BoundSocket[]>> => {
+  const { bind, dgram, names = {} } = options;
+  if (typeof bind === 'string' && isHostName(addressOf(bind)))
+    return bindName({ me: bind, names, dgram }, options.member === true);
+  const [address, port] = typeof bind === 'string' ? [addressOf(bind), portOf(bind)] : [bind.address, 0];
+  if (isIP(address) === 0)
+    return E.left(`the local address "${address}" is not an IP address: give one, or leave it out`);
+  const bound = await bindSocket({ address, port }, dgram);
+  if (E.isRight(bound)) return E.right([bound.right]);
+  return E.left(bindErrorWords(typeof bind === 'string' ? bind : address, bound.left));
 };
 
-/** Binds a socket; `Left` says in one sentence why that is not possible. Throws on limits that make no sense. */
+/**
+ * Binds a socket; `Left` says in one sentence why that is not possible. A member with a host name waits until the name
+ * leads to this machine. Throws on limits that make no sense.
+ */
 export const openTransport = async <M>(options: TransportOptions<M>): Promise<E.Either<string, Transport<M>>> => {
+  const bound = await bindAll(options);
+  if (E.isLeft(bound)) return bound;
   const { bind } = options;
-  const [address, port] = typeof bind === 'string' ? [addressOf(bind), portOf(bind)] : [bind.address, 0];
-  const socket = DgramAsPromised.createSocket({
-    type: 'udp4',
-    reuseAddr: false,
-    recvBufferSize: recvBufferBytes,
-    lookup,
-    dgram: options.dgram ?? machineDgram(),
-  });
-  let bound: Awaited<ReturnType<typeof socket.bind>>;
+  const first = bound.right[0] as BoundSocket;
   try {
-    bound = await socket.bind({ address, port, exclusive: true });
+    const me = typeof bind === 'string' ? bind : endPoint(joinAddress(first.address, first.port));
+    return E.right(new Transport(first.socket, me, options, bound.right));
   } catch (error) {
-    await socket.close();
-    return E.left(whyNot(typeof bind === 'string' ? bind : address, error));
-  }
-  try {
-    return E.right(new Transport(socket, endPoint(`${bound.address}:${bound.port}`), options));
-  } catch (error) {
-    await socket.close();
+    await Promise.all(bound.right.map(({ socket }) => socket.close()));
     throw error;
   }
 };

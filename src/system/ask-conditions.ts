@@ -13,11 +13,16 @@ import { type ClusterConfig, clientSocketFor } from './cluster-file/cluster-file
  */
 export type Condition = Pick<Message<'condition'>, 'birth' | 'missing' | 'understudy'>;
 
-/** What each node says, in the file's order, `undefined` where it does not answer. `Left`: no socket. */
-export const askConditions = async (
-  config: ClusterConfig,
-  timeoutMs: number,
-): Promise<E.Either<string, readonly (Condition | undefined)[]>> => {
+/** The answers of a cluster's nodes. */
+export interface Survey {
+  /** In the order of the configuration; `undefined` for a node that does not answer. */
+  readonly conditions: readonly (Condition | undefined)[];
+  /** The protocol version that the cluster has agreed on; `undefined` if no member answers. */
+  readonly version: number | undefined;
+}
+
+/** Asks every node in the configuration. `Left`: no socket. */
+export const surveyNodes = async (config: ClusterConfig, timeoutMs: number): Promise<E.Either<string, Survey>> => {
   const opened = await openClientSocket(config.system, birthCodec, clientSocketFor(config));
   if (E.isLeft(opened)) return opened;
   const question = drawNumber();
@@ -29,5 +34,12 @@ export const askConditions = async (
     timeoutMs,
   });
   await opened.right.close();
-  return E.right(targets.map((target) => answers.get(target)));
+  return E.right({ conditions: targets.map((target) => answers.get(target)), version: opened.right.serverVersion });
 };
+
+/** The `conditions` of `surveyNodes`. */
+export const askConditions = async (
+  config: ClusterConfig,
+  timeoutMs: number,
+): Promise<E.Either<string, Survey['conditions']>> =>
+  E.map(({ conditions }: Survey) => conditions)(await surveyNodes(config, timeoutMs));

@@ -155,6 +155,8 @@ export interface System extends SystemShape, StoredMessages {
   readonly snapshots?: () => Promise<Snapshots>;
   /** Whether a node that has forgotten may be let in again. */
   readonly letsForgottenIn: boolean;
+  /** The newest version of its protocol; absent: 1. */
+  readonly protocolVersion?: number;
   /** Absent where its members never change. */
   readonly members?: () => Promise<MemberOffice>;
   /**
@@ -224,6 +226,7 @@ class DefinedSystem<T extends ActionTypes & SystemTypes> implements TypedSystem<
   readonly hosted: boolean;
   readonly decode: MessageDecoder;
   readonly wire2?: NonNullable<System['wire2']>;
+  readonly protocolVersion?: number;
   readonly letsForgottenIn: boolean;
   readonly explorations: System['explorations'];
   readonly simulationOptions: SimulationOptions;
@@ -246,6 +249,7 @@ class DefinedSystem<T extends ActionTypes & SystemTypes> implements TypedSystem<
     this.administrators = parts.administrators ?? false;
     this.joins = parts.joins ?? false;
     this.letsForgottenIn = letsForgottenIn(parts);
+    this.protocolVersion = currentVersion({ name: this.name, versions: parts.versions });
     this.hosted = parts.host !== undefined;
     this.decode = this.#nodes.codec.decode;
     if (parts.wire2 !== undefined) this.wire2 = parts.wire2;

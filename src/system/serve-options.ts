@@ -2,6 +2,7 @@
 import type * as dgram from 'node:dgram';
 import type { Refusal } from '../birth/host.js';
 import type { Waiting } from '../birth/participation.js';
+import type { NameOptions } from '../network/names/options.js';
 import type { Violation } from '../spec/check.js';
 import type { EndPoint } from '../spec/endpoint.js';
 import type { CheckLevel } from './node-judge.js';
@@ -27,6 +28,8 @@ export interface TakenPart {
 export interface ServeOptions {
   readonly me: EndPoint;
   readonly check: CheckLevel;
+  /** Another resolver for host names, and a callback for their events. */
+  readonly names?: Pick<NameOptions, 'resolve' | 'onEvent'>;
   /** Another dgram module, where datagrams travel otherwise. */
   readonly dgram?: typeof dgram;
   /** Whether the protocol goes on in the host's place once a step of it was refused; else the node stops. */

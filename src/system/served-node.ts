@@ -141,8 +141,11 @@ export class ServedHost<T extends HostTypes> {
     const { me } = options;
     const constants = await definition.constantsFor(config, 'host');
     if (E.isLeft(constants)) return E.left(constants.left.join('; '));
+    let served: ServedHost<T> | undefined;
+    const known = [...config.nodes.map(({ address }) => address), ...(config.administrators ?? [])];
     const transport = await openTransport({
       bind: me,
+      names: { ...options.names, known, members: () => (served === undefined ? [] : served.#members) },
       clusterName: wireName(config.cluster, definition.name),
       codec: definition.refinement.codec,
       ...config.network,
@@ -156,7 +159,6 @@ export class ServedHost<T extends HostTypes> {
       ...(options.dgram && { dgram: options.dgram }),
     });
     if (E.isLeft(transport)) return transport;
-    let served: ServedHost<T> | undefined;
     const lock = new FolderLock(options.onUnlocked);
     try {
       const terms = termsOf(config, shape, definition.agreed(constants.right));

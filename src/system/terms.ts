@@ -2,10 +2,19 @@
  * What the members of a cluster must agree on, from its file: whatever decides what is executed. What is a node's own
  * business, such as a timer, may differ.
  */
-import type { Term } from '../birth/messages.js';
+import { hash } from 'node:crypto';
+import { type Term, termsMax } from '../birth/messages.js';
 import { foundersOf } from '../refinement/definition.js';
+import { type EndPoint, isIpv4EndPoint } from '../spec/endpoint.js';
 import { snapshotTerm } from '../storage/identity.js';
 import type { ClusterConfig, SystemShape } from './cluster-file/cluster-file.js';
+
+/**
+ * A value that lists `endPoints`, or its digest if host names make it too long for a message. IPv4 clusters have stored
+ * their values in full, so those stay as they are.
+ */
+const bounded = (value: string, endPoints: readonly EndPoint[]): string =>
+  value.length <= termsMax.value || endPoints.every(isIpv4EndPoint) ? value : `sha256 ${hash('sha256', value)}`;
 
 /**
  * The terms of a cluster, ascending by name. `agreed`: what the system adds (`NodeDefinition`). `snapshots`: the digest
@@ -20,12 +29,15 @@ export const termsOf = (
   const terms: Term[] = [
     { name: 'system', value: system },
     // Who joined later the cluster itself knows.
-    ...foundersOf(nodes).map(({ id, address }, i) => ({ name: `nodes[${i}]`, value: `${id} at ${address}` })),
+    ...foundersOf(nodes).map(({ id, address }, i) => ({
+      name: `nodes[${i}]`,
+      value: bounded(`${id} at ${address}`, [address]),
+    })),
   ];
   for (const [name, value] of Object.entries(agreed)) terms.push({ name, value });
   if (snapshots !== undefined) terms.push({ name: snapshotTerm, value: snapshots });
   if (administrators !== undefined && shape.administrators !== 'own')
-    terms.push({ name: 'administrators', value: [...administrators].sort().join(' ') });
+    terms.push({ name: 'administrators', value: bounded([...administrators].sort().join(' '), administrators) });
   for (const [name, [value, , , , whose]] of Object.entries(shape.parameters)) {
     if (whose !== 'own') terms.push({ name, value: String(parameters[name] ?? value) });
   }

@@ -63,7 +63,7 @@ describe('a node with keys', () => {
     expect(await ask(...keyOf('web'))).toMatchObject({ code: 0, stdout: '1\n', stderr: '' });
     const unnamed = await ask(...keyOf('stranger'));
     expect(unnamed.code).toBe(4);
-    expect(unnamed.stderr).toContain('does not take the key of this program');
+    expect(unnamed.stderr).toContain("rejected this program's key");
     expect(await ask()).toMatchObject({ code: 2, stderr: expect.stringContaining('--key') });
     expect(await ask(...keyOf('web'))).toMatchObject({ code: 0, stdout: '2\n' });
     // An old program, which knows nothing of keys.
@@ -74,7 +74,7 @@ describe('a node with keys', () => {
     const told = logLines(served.stderr).filter(({ event }) => event === 'key');
     expect(told.map(({ what, message }) => [what, message])).toEqual([
       ['wrongKey', expect.stringContaining(stranger)],
-      ['unsealed', expect.stringContaining('speaks without keys')],
+      ['unsealed', expect.stringContaining('sends unencrypted datagrams')],
     ]);
   });
 
@@ -126,7 +126,7 @@ it('a host of IronKV moves ranges for who has the key of an administrator, and f
   await bench.serveAll(config, ['a', 'b']);
   const shard = (...flags: readonly string[]) =>
     bench.run('client', '--config', config, '--timeout', '2000', ...flags, 'shard', 'a', 'z', 'b');
-  expect(await shard()).toMatchObject({ code: 4, stderr: expect.stringContaining('does not take the key') });
+  expect(await shard()).toMatchObject({ code: 4, stderr: expect.stringContaining("rejected this program's key") });
   expect(await shard('--key', join(bench.folder, 'ops.key'))).toMatchObject({ code: 0, stderr: '' });
 });
 

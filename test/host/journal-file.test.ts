@@ -64,7 +64,9 @@ const read = (
 };
 
 const bytesArb = fc.uint8Array({ minLength: 1, maxLength: 60 });
-const received: fc.Arbitrary<StepEvent> = bytesArb.map((bytes) => ({ tag: 'receive', source: peer, bytes }));
+const received: fc.Arbitrary<StepEvent> = fc
+  .tuple(fc.constantFrom(peer, endPoint('[fd00::1]:7000'), endPoint(`${'a.'.repeat(127)}:65535`)), bytesArb)
+  .map(([source, bytes]) => ({ tag: 'receive', source, bytes }));
 const timed: fc.Arbitrary<StepEvent> = fc.oneof(
   fc.nat().map((timeMs): StepEvent => ({ tag: 'clock', timeMs })),
   fc.constant<StepEvent>({ tag: 'timeout' }),
@@ -75,7 +77,7 @@ const sent: fc.Arbitrary<readonly StepEvent[]> = fc
   .map(([bytes, targets, self]) => [
     ...Array.from(
       { length: targets },
-      (_, i): StepEvent => ({ tag: 'send', target: endPoint(`10.0.0.${i + 3}:1`), bytes }),
+      (_, i): StepEvent => ({ tag: 'send', target: endPoint(i === 1 ? 'node-b:1' : `10.0.0.${i + 3}:1`), bytes }),
     ),
     ...(self ? [{ tag: 'self', bytes } as const] : []),
   ]);

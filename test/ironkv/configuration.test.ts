@@ -34,8 +34,8 @@ describe('a configuration', () => {
     ]);
     const anywhere = endPoint('0.0.0.0:7000');
     expect(mistakes([anywhere], [anywhere])).toEqual([
-      expect.stringContaining('the address of each host is also its name'),
-      expect.stringContaining('the address of each administrator is also its name'),
+      expect.stringContaining('at which the others reach this host'),
+      expect.stringContaining('at which the others reach this administrator'),
       '0.0.0.0:7000 cannot be both a host and an administrator',
     ]);
   });

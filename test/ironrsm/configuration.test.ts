@@ -70,8 +70,6 @@ describe('a configuration', () => {
     expect(of('10.0.0.1:7000', '10.0.0.2:7000', '10.0.0.1:7000')).toEqual([
       'two replicas have the same address: give each replica its own',
     ]);
-    expect(of('0.0.0.0:7000')).toEqual([
-      expect.stringContaining('the address of each replica is also its name to the others'),
-    ]);
+    expect(of('0.0.0.0:7000')).toEqual([expect.stringContaining('at which the others reach this replica')]);
   });
 });

@@ -1,5 +1,6 @@
 /** One replica alone: how it comes to lead, what it proposes, and what it sends again. */
 import { describe, expect, test } from 'vitest';
+import { endPoint } from '../../src/spec/endpoint.js';
 import { E } from '../../src/spec/prelude.js';
 import { batchCodec, digestOf } from '../../systems/ironrsm/shared/messages.js';
 import {
@@ -215,6 +216,13 @@ describe('the proposer', () => {
     const small = leadingWithSessions({ batchBytesMax: 400, pipelineMax: 10 });
     expect(counts(small, [1000, 100, 100, 100, 300])).toEqual([1, 2, 1, 1]);
     expect(bytes(small).filter((n) => n > 400)).toHaveLength(1);
+  });
+
+  test('keeps a batch within its bytes when its clients have long addresses', () => {
+    const lone = leadingWithSessions({ batchBytesMax: 400, pipelineMax: 10 });
+    const client = endPoint(`${'name.'.repeat(20)}example:7001`);
+    const io = lone.step(...[1, 2, 3, 4, 5, 6].map((n) => [client, request(n)] as const));
+    expect(io.actions.flatMap((a) => (a.action === 'nominate' ? [a.witness] : []))).toEqual([2, 2, 2]);
   });
 
   test('proposes no requests beyond the bytes of votes that replicas may hold', () => {

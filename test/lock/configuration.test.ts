@@ -30,7 +30,7 @@ describe('the configuration of a lock', () => {
       'unknown parameter "holdms": choose from holdMs, resendMs, receiveMax',
     ]);
     expect(mistakes([endPoint('0.0.0.0:7000'), b])).toEqual([
-      expect.stringContaining('the address of each node is also its name to the others'),
+      expect.stringContaining('at which the others reach this node'),
     ]);
     expect(mistakes(nodes, { toString: 1 })).toHaveLength(1);
     expect(mistakes(nodes, { receiveMax: -1 })).toHaveLength(1);

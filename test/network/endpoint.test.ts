@@ -2,7 +2,7 @@
 import { isIPv4 } from 'node:net';
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { parseEndPoint } from '../../src/spec/endpoint.js';
+import { addressOf, endPoint, parseEndPoint, portOf } from '../../src/spec/endpoint.js';
 import { E } from '../../src/spec/prelude.js';
 
 describe('an end point', () => {
@@ -22,13 +22,38 @@ describe('an end point', () => {
   });
 
   it.each([
+    ['localhost:7001', 'localhost'],
+    ['my_service:7001', 'my_service'],
+    ['db-0.db.default.svc.cluster.local.:7001', 'db-0.db.default.svc.cluster.local.'],
+    ['1.node1:7001', '1.node1'],
+    ['[::1]:7001', '::1'],
+    ['[2001:db8::8:1]:7001', '2001:db8::8:1'],
+  ])('may be %s', (text, address) => {
+    expect([addressOf(endPoint(text)), portOf(endPoint(text))]).toEqual([address, 7001]);
+  });
+
+  it.each([
     ['10.0.0.1:0', 'has a port outside 1 to 65535'],
     ['10.0.0.1:65536', 'has a port outside 1 to 65535'],
     ['10.0.0.256:1', 'has a part of the address above 255'],
     ['10.0.0.1:080', 'must be written 10.0.0.1:80'],
     ['10.00.0.1:80', 'must be written 10.0.0.1:80'],
-    ['10.0.0.1:80\n', 'is not an IPv4 address and port'],
-    ['1.10.0.0.1:80', 'is not an IPv4 address and port'],
+    ['10.0.0.1:80\n', 'is not an address and a port'],
+    ['1.10.0.0.1:80', 'is not an address and a port'],
+    ['localhost', 'is not an address and a port'],
+    ['127.1:80', 'is not an address and a port'],
+    ['0x7f000001:80', 'is not an address and a port'],
+    ['a..b:80', 'is not an address and a port'],
+    ['-a:80', 'is not an address and a port'],
+    ['udp://a:80', 'is not an address and a port'],
+    ['b\u00fccher.example:80', 'is not an address and a port'],
+    ['Node-A:80', 'must be written node-a:80'],
+    [`${'a'.repeat(64)}.example:80`, 'more than 63 characters'],
+    [`${'a.'.repeat(127)}a:80`, 'more than 253 characters'],
+    ['fd00::1:80', 'needs brackets around its IPv6 address'],
+    ['[FD00:0::01]:80', 'must be written [fd00::1]:80'],
+    ['[fe80::1%eth0]:80', 'has a zone'],
+    ['[10.0.0.1]:80', 'has no valid IPv6 address'],
   ])('is not %j', (text, why) => {
     expect(parseEndPoint(text)).toEqual(E.left(expect.stringContaining(why)));
   });

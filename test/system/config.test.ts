@@ -72,20 +72,20 @@ describe('the configuration of a cluster', () => {
       '    adress: 127.0.0.1:7002',
       [
         'c.yaml:8: nodes[1]: unknown key "adress"; did you mean "address"?',
-        'c.yaml:7: nodes[1]: "address" is missing: say where the node listens, such as 127.0.0.1:7001',
+        'c.yaml:7: nodes[1]: "address" is missing: give a host name or an IP address with a port, such as 127.0.0.1:7001',
       ],
     ],
     [
       'a duplicate id',
       'id: b',
       'id: a',
-      ['c.yaml:7: nodes[1].id "a" is that of nodes[0] too; give each node its own id'],
+      ['c.yaml:7: nodes[1].id "a" is also used by nodes[0]; give each node its own id'],
     ],
     [
       'a duplicate address',
       '7002',
       '7001',
-      ['c.yaml:8: nodes[1].address "127.0.0.1:7001" is that of nodes[0] too; give each node its own address and port'],
+      ['c.yaml:8: nodes[1].address "127.0.0.1:7001" is also used by nodes[0]; give each node its own address and port'],
     ],
     [
       'an address with a bad port',
@@ -99,7 +99,7 @@ describe('the configuration of a cluster', () => {
         '127.0.0.1:7002',
         address,
         [
-          `c.yaml:8: nodes[1].address: "${address.replaceAll('"', '')}" is the address of no single machine, and the address of each node is also its name to the others: give the one at which they reach it`,
+          `c.yaml:8: nodes[1].address: "${address.replaceAll('"', '')}" is a wildcard or multicast address, which identifies no machine: use the address at which the others reach this node`,
         ],
       ],
     ),
@@ -113,22 +113,34 @@ describe('the configuration of a cluster', () => {
       ],
     ],
     [
-      'a host name for an address',
+      'a host name without a port',
       '127.0.0.1:7002',
-      'localhost:7002',
-      ['c.yaml:8: nodes[1].address: "localhost:7002" is not an IPv4 address and port such as 127.0.0.1:7001'],
+      'localhost',
+      [expect.stringContaining('c.yaml:8: nodes[1].address: "localhost" is not an address and a port, such as')],
+    ],
+    [
+      'a link-local address',
+      '127.0.0.1:7002',
+      '"[fe80::1]:7002"',
+      [expect.stringContaining('c.yaml:8: nodes[1].address: "[fe80::1]:7002" is a link-local address')],
+    ],
+    [
+      'IP addresses of two families',
+      '127.0.0.1:7002',
+      '"[::1]:7002"',
+      [expect.stringMatching(/^c.yaml:8: node a has an IPv4 address and node b an IPv6 address, so they cannot reach/)],
     ],
     [
       'a parameter out of its range',
       'viewTimeoutMs: 300',
       'viewTimeoutMs: 3',
-      ['c.yaml:10: parameters.viewTimeoutMs must be a whole number from 20 to 1000, and is 3'],
+      ['c.yaml:10: parameters.viewTimeoutMs must be a whole number from 20 to 1000, but is 3'],
     ],
     [
       'a parameter of the wrong type',
       'viewTimeoutMs: 300',
       'viewTimeoutMs: soon',
-      ['c.yaml:10: parameters.viewTimeoutMs must be a whole number from 20 to 1000, and is the text "soon"'],
+      ['c.yaml:10: parameters.viewTimeoutMs must be a whole number from 20 to 1000, but is the text "soon"'],
     ],
     [
       'an unknown parameter',
@@ -140,26 +152,21 @@ describe('the configuration of a cluster', () => {
       'an unknown system',
       'system: machine',
       'system: machin',
-      ['c.yaml:2: system must be one of ring, machine, and is the text "machin"; did you mean "machine"?'],
+      ['c.yaml:2: system must be one of ring, machine, but is the text "machin"; did you mean "machine"?'],
     ],
     [
       'an unknown application',
       'application: kv',
       'application: kw',
-      ['c.yaml:3: application must be one of kv, counter, and is the text "kw"; did you mean "kv"?'],
+      ['c.yaml:3: application must be one of kv, counter, but is the text "kw"; did you mean "kv"?'],
     ],
     [
       'a missing application',
       'application: kv\n',
       '',
-      ['c.yaml:1: "application" is missing: say what machine replicates, one of kv, counter'],
+      ['c.yaml:1: "application" is missing: choose the application that machine replicates, one of kv, counter'],
     ],
-    [
-      'a missing name',
-      'cluster: one\n',
-      '',
-      ['c.yaml:1: "cluster" is missing: give the cluster a name, which its datagrams carry'],
-    ],
+    ['a missing name', 'cluster: one\n', '', ['c.yaml:1: "cluster" is missing: give the cluster a name']],
   ])('with %s is refused in a sentence', (_, from, to, sentences) => {
     expect(mistakes(from, to)).toEqual(sentences);
   });
@@ -168,7 +175,7 @@ describe('the configuration of a cluster', () => {
     const parsed = parseConfig('cluster: one\nsystem: ring\n', 'c.yaml', shapes);
     expect(parsed).toEqual(E.left(['c.yaml:1: "nodes" is missing: list the nodes, each with id and address']));
     const empty = parseConfig('cluster: one\nsystem: ring\nnodes: []\n', 'c.yaml', shapes);
-    expect(empty).toEqual(E.left(['c.yaml:3: nodes must name at least one node, and is empty']));
+    expect(empty).toEqual(E.left(['c.yaml:3: nodes must list at least one node, but is empty']));
   });
 
   it('that names an application for a system that has none is refused', () => {

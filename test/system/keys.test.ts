@@ -44,10 +44,20 @@ describe("the keys in a cluster's file", () => {
 
   it.each([
     ['a key that is none', `key: ${a}`, 'key: abc', 'c.yaml:5: nodes[0].key must be a public key as ironkeel keys new'],
-    ['a node without one', `, key: ${b}`, '', 'c.yaml:6: nodes[1] has no "key", and nodes[0] has one: give one to'],
-    ['a placeholder of zeros', `key: ${b}`, `key: ${'A'.repeat(43)}=`, "c.yaml:6: nodes[1].key is nobody's public key"],
-    ['two nodes with one key', `key: ${b}`, `key: ${a}`, 'c.yaml:6: nodes[1].key is that of nodes[0] too; give each'],
-    ['no key of an administrator', `  administrators: { ops: ${ops} }\n`, '', 'c.yaml:3: nobody can give orders from'],
+    ['a node without one', `, key: ${b}`, '', 'c.yaml:6: nodes[1] has no "key", but nodes[0] has one: give a key to'],
+    [
+      'a placeholder of zeros',
+      `key: ${b}`,
+      `key: ${'A'.repeat(43)}=`,
+      'c.yaml:6: nodes[1].key is not a valid public key',
+    ],
+    ['two nodes with one key', `key: ${b}`, `key: ${a}`, 'c.yaml:6: nodes[1].key is also used by nodes[0]; give each'],
+    [
+      'no key of an administrator',
+      `  administrators: { ops: ${ops} }\n`,
+      '',
+      'c.yaml:3: "administrators" lists addresses, but no key',
+    ],
     ['clients that are no map', `{ web: ${web} }`, 'web', 'c.yaml:9: keys.clients must be a map from names to public'],
   ])('%s is a mistake, told in a sentence', (_what, from, to, sentence) => {
     expect(good).toContain(from);
@@ -57,6 +67,6 @@ describe("the keys in a cluster's file", () => {
 
   it('mean nothing where the nodes have none', () => {
     const parsed = parseConfig(good.replace(/, key: \S+ /g, ' '), 'c.yaml', shapes);
-    expect(E.isLeft(parsed) && parsed.left).toEqual([expect.stringContaining('c.yaml:7: keys mean something only')]);
+    expect(E.isLeft(parsed) && parsed.left).toEqual([expect.stringContaining('c.yaml:7: "keys" requires a "key"')]);
   });
 });

@@ -4,7 +4,7 @@
  */
 import type * as dgram from 'node:dgram';
 import { EventEmitter } from 'node:events';
-import { addressOf, type EndPoint, endPoint, portOf } from '../../spec/endpoint.js';
+import { addressOf, type EndPoint, endPoint, joinAddress, portOf } from '../../spec/endpoint.js';
 
 /** A datagram on its way. Nobody writes to `bytes`: all deliveries of it share them. */
 export interface SimulatedDatagram {
@@ -52,7 +52,7 @@ class SimulatedSocket extends EventEmitter {
 
   /** Calls back at once, so that a simulation that never awaits piles up nothing. */
   send(bytes: Uint8Array, port: number, address: string, callback?: SendCallback): void {
-    this.#network.onSend({ source: this.#running(), target: endPoint(`${address}:${port}`), bytes });
+    this.#network.onSend({ source: this.#running(), target: endPoint(joinAddress(address, port)), bytes });
     callback?.(null, bytes.length);
   }
 
@@ -97,7 +97,7 @@ export class SimulatedNetwork {
 
   /** For sockets: binds `socket`, port 0 standing for any; `undefined` where the end point is taken. */
   claim(socket: EventEmitter, address: string, port: number): EndPoint | undefined {
-    const wanted = endPoint(`${address}:${port === 0 ? this.#nextEphemeralPort++ : port}`);
+    const wanted = endPoint(joinAddress(address, port === 0 ? this.#nextEphemeralPort++ : port));
     if (this.#bound.has(wanted)) return port === 0 ? this.claim(socket, address, port) : undefined;
     this.#bound.set(wanted, socket);
     return wanted;

@@ -1,8 +1,10 @@
 /** `ironkeel member`: adds, removes and replaces members of a cluster that runs. */
 import type { Command } from 'commander';
-import type { EndPoint } from '../../spec/endpoint.js';
+import { baseVersion } from '../../refinement/versions.js';
+import { type EndPoint, isIpv4EndPoint } from '../../spec/endpoint.js';
 import { E } from '../../spec/prelude.js';
-import { askConditions } from '../../system/ask-conditions.js';
+import { surveyNodes } from '../../system/ask-conditions.js';
+import { addressConflict } from '../../system/cluster-file/conflicts.js';
 import {
   type MemberChange,
   type MemberOffice,
@@ -76,11 +78,22 @@ const objectionWords = (
   }[why];
 };
 
-/** Throws where the node that is to come does not run. */
-const assertAnswers = async ({ config }: Office, address: EndPoint, word: string): Promise<void> => {
-  const conditions = await askConditions(config, answerTimeoutMs);
-  if (E.isLeft(conditions)) throw new UsageError(`Cannot open a client socket: ${conditions.left}.`);
-  if (conditions.right[config.nodes.findIndex((node) => node.address === address)] === undefined)
+/** Throws if the new node has a remaining member's address, does not run, or has an address that members cannot read. */
+const assertCanJoin = async (office: Office, address: EndPoint, remove: EndPoint | null): Promise<void> => {
+  const { config, system, told } = office;
+  const word = idOf(office, address);
+  const conflict = await addressConflict(config, [...told.members.filter((member) => member !== remove), address]);
+  if (conflict !== undefined) throw new UsageError(`Nothing was changed: ${conflict}.`);
+  const survey = await surveyNodes(config, answerTimeoutMs);
+  if (E.isLeft(survey)) throw new UsageError(`Cannot open a client socket: ${survey.left}.`);
+  // Until the cluster has left version 1, a member may run a build that cannot decode the change, and would stall.
+  const mayHaveOldBuilds =
+    (survey.right.version ?? baseVersion) === baseVersion && (system.protocolVersion ?? baseVersion) > baseVersion;
+  if (mayHaveOldBuilds && !isIpv4EndPoint(address) && told.members.every(isIpv4EndPoint))
+    throw new UsageError(
+      `${word} has the address ${address}, but the cluster still uses protocol version 1, whose builds may know only IPv4 addresses. Upgrade every node and remove --hold-version first.`,
+    );
+  if (survey.right.conditions[config.nodes.findIndex((node) => node.address === address)] === undefined)
     throw new UsageError(
       `${word} does not answer at ${address}, so nothing was changed. Start it first, with ironkeel serve --join or --in-memory.`,
     );
@@ -99,7 +112,7 @@ const wantedOf = async (office: Office, file: string, goes?: string, comes?: str
   const isOwnPlace = remove !== null && remove === address && told.members.includes(remove);
   const why = isOwnPlace ? 'known' : objectionTo(told, { add, remove });
   if (why !== undefined) throw new UsageError(objectionWords(office, why, remove, goes, comes));
-  if (add !== null) await assertAnswers(office, add.address, idOf(office, add.address));
+  if (add !== null) await assertCanJoin(office, add.address, remove);
   return { add, remove };
 };
 

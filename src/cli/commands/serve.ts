@@ -30,6 +30,7 @@ import { runHelp, runnerOf } from './run-flag.js';
 import { connectionBudget, type Descriptors, lowLimitWarning, processDescriptors } from './serve/connection-budget.js';
 import { drained } from './serve/drain.js';
 import { tuneEngine } from './serve/engine.js';
+import { assertDistinctAddresses, listenAddress, logNameEvents } from './serve/host-names.js';
 import { onTerminate } from './serve/node-process.js';
 import { metricsAddress, Operator } from './serve/operator.js';
 import { rememberedByOthers } from './serve/remembered.js';
@@ -74,20 +75,20 @@ export const checkLevelOf = (text: string): CheckLevel => {
 /** The address of the flag `--resp`. */
 const respAddress = (text: string): GatewayAddress => {
   const address = gatewayAddressOf(text);
-  if (address === undefined) throw new UsageError(`--resp takes PORT or ADDRESS:PORT, not "${text}".`);
+  if (address === undefined) throw new UsageError(`--resp takes PORT, HOST:PORT or [IPV6]:PORT, not "${text}".`);
   return address;
 };
 
 /** Takes the port of the gateway that `--resp` asks for. Throws a `UsageError` where that is not possible. */
 const gatewayPort = async (
   { config, system }: LoadedCluster,
-  resp: string,
+  resp: GatewayAddress,
   runner: Runner,
   options: GatewayOptions,
 ): Promise<RespPort> => {
   const { RespPort } = await import('../../gateway/server.js');
   const problem = system.gatewayProblem(config, runner);
-  const taken = problem === undefined ? await RespPort.take(respAddress(resp), undefined, options) : E.left(problem);
+  const taken = problem === undefined ? await RespPort.take(resp, undefined, options) : E.left(problem);
   if (E.isLeft(taken)) throw new UsageError(`The gateway cannot start: ${taken.left}.`);
   return taken.right;
 };
@@ -146,8 +147,10 @@ class NodeLife {
     port?.loading(takingPart.waitingWords);
     try {
       await operator.listen(this.#flags.metrics, connectionBudget(descriptors).metrics);
+      await assertDistinctAddresses(config, node, dataDir, join === true);
       const serving: ServeOptions = {
         me: node.address,
+        names: { onEvent: logNameEvents(this.#log) },
         check: this.#check,
         journal,
         join: join === true,
@@ -195,7 +198,7 @@ class NodeLife {
     return ended;
   }
 
-  #takePort(
+  async #takePort(
     loaded: LoadedCluster,
     resp: string,
     times: Operator['times'],
@@ -204,7 +207,7 @@ class NodeLife {
     const connectionsMax = connectionBudget(descriptors).gateway;
     const message = lowLimitWarning(descriptors);
     if (message !== undefined) this.#log('warn', 'connectionLimit', { message, connectionsMax });
-    return gatewayPort(loaded, resp, this.#runner, {
+    return gatewayPort(loaded, await listenAddress(respAddress(resp), '--resp', this.#log), this.#runner, {
       version: packageVersion(),
       cluster: loaded.config.cluster,
       users: loaded.config.users,

@@ -7,6 +7,7 @@
  */
 import { hash } from 'node:crypto';
 import { checksumOf } from '../../network/checksum.js';
+import { isIpv4EndPoint } from '../../spec/endpoint.js';
 import { E } from '../../spec/prelude.js';
 import { upgradeHeaderV1 } from './header-v1.js';
 
@@ -16,7 +17,7 @@ export const magic = 'IKJRNL';
 /** The version of the form. */
 export const version = 6;
 
-/** A file without a `protocolVersion` is written as version 5, which is otherwise the same, so older builds read it. */
+/** Version 5 lacks `protocolVersion` and endpoints as text. A file that needs neither has it, so older builds read it. */
 const versionWithoutProtocol = 5;
 
 /** The oldest that can be read: 4 is the same without a `life`, and 3 without a `salt` too. */
@@ -43,8 +44,11 @@ export const recordHeaderBytes = 9;
 /** Bytes of the checksum of a record. */
 export const checksumBytes = 4;
 
-/** Bytes of an end point: address and port. */
+/** Bytes of an IPv4 endpoint: address and port. Any other has its length there and port 0, and its text follows. */
 export const endPointBytes = 6;
+
+/** The port is the low 16 bits of those bytes. */
+export const portSpan = 65_536;
 
 /** A block is below this: larger lengths are no lengths. */
 export const bodyBytesMax = 2 ** 31;
@@ -160,12 +164,15 @@ export const writeDigest = (bytes: Buffer, from: number, to: number): void => {
 export const recordChecksum = (bytes: Buffer, from: number, to: number, step: number): number =>
   checksumOf(bytes, from, to, step >>> 0);
 
+const fitsVersion5 = ({ protocolVersion, nodes, administrators = [] }: JournalHeader): boolean =>
+  protocolVersion === undefined && [...nodes.map(({ address }) => address), ...administrators].every(isIpv4EndPoint);
+
 /** A header's bytes: preamble, JSON, the digest before the file, and the digest of all that. */
 export const encodeHeader = (header: JournalHeader, before: Uint8Array): Buffer => {
   const json = Buffer.from(JSON.stringify(header));
   const preamble = Buffer.alloc(preambleBytes);
   preamble.write(magic, 0, 'latin1');
-  preamble.writeUInt16BE(header.protocolVersion === undefined ? versionWithoutProtocol : version, magic.length);
+  preamble.writeUInt16BE(fitsVersion5(header) ? versionWithoutProtocol : version, magic.length);
   preamble.writeUInt32BE(json.length, magic.length + 2);
   const bytes = Buffer.concat([preamble, json, before]);
   return Buffer.concat([bytes, digestOf(bytes)]);

@@ -1,6 +1,6 @@
 /** The body of a step's block: its records, each with its number and checksum (docs/audit.md). */
 
-import { unpackEndPoint } from '../../network/codec/packed-endpoint.js';
+import { endPointInText, unpackEndPoint } from '../../network/codec/packed-endpoint.js';
 import type { EndPoint } from '../../spec/endpoint.js';
 import { E } from '../../spec/prelude.js';
 import type { StepEvent, StepRecord } from '../step/step-io.js';
@@ -8,6 +8,7 @@ import {
   actionNumberBytes,
   checksumBytes,
   endPointBytes,
+  portSpan,
   recordChecksum,
   recordHeaderBytes,
   recordKinds,
@@ -80,11 +81,11 @@ export class StepBlock<W> {
     const length = to - from;
     switch (kind) {
       case recordKinds.receive:
-        return this.#packet('receive', record, from, this.#view(from + endPointBytes, to), to);
+        return this.#packet('receive', record, from, to);
       case recordKinds.send:
-        return this.#packet('send', record, from, this.#view(from + endPointBytes, to), to);
+        return this.#packet('send', record, from, to);
       case recordKinds.sameSend:
-        return this.#packet('send', record, from, this.#same(from + endPointBytes, to), to);
+        return this.#packet('sameSend', record, from, to);
       case recordKinds.self:
         return this.#self(record, this.#view(from, to));
       case recordKinds.sameSelf:
@@ -113,15 +114,21 @@ export class StepBlock<W> {
     return to - from === 4 ? this.#messages[this.#bytes.readUInt32BE(from)] : undefined;
   }
 
-  #packet(
-    tag: 'receive' | 'send',
-    record: number,
-    from: number,
-    message: Uint8Array | undefined,
-    to: number,
-  ): string | undefined {
-    const other = to - from < endPointBytes ? undefined : unpackEndPoint(this.#bytes.readUIntBE(from, endPointBytes));
+  /** The endpoint with which a record starts, and where it ends. */
+  #endPoint(from: number, to: number): readonly [EndPoint | undefined, end: number] {
+    const textAt = from + endPointBytes;
+    if (textAt > to) return [undefined, to];
+    const packed = this.#bytes.readUIntBE(from, endPointBytes);
+    if (packed % portSpan !== 0) return [unpackEndPoint(packed), textAt];
+    const end = textAt + packed / portSpan;
+    return [end > to ? undefined : endPointInText(this.#view(textAt, end)), end];
+  }
+
+  #packet(kind: 'receive' | 'send' | 'sameSend', record: number, from: number, to: number): string | undefined {
+    const tag = kind === 'receive' ? kind : 'send';
+    const [other, messageAt] = this.#endPoint(from, to);
     if (other === undefined) return `a ${recordName(recordKinds[tag])} names no end point`;
+    const message = kind === 'sameSend' ? this.#same(messageAt, to) : this.#view(messageAt, to);
     if (message === undefined) return 'it refers to a record that has no message';
     this.#messages[record] = message;
     this.#events.push(tag === 'receive' ? received(other, message) : { tag, target: other, bytes: message });

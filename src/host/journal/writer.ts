@@ -7,8 +7,9 @@
 import { randomBytes } from 'node:crypto';
 import { join } from 'node:path';
 import { checksumOf } from '../../network/checksum.js';
-import { packEndPoint } from '../../network/codec/packed-endpoint.js';
+import { endPointText, packEndPoint } from '../../network/codec/packed-endpoint.js';
 import { firstConfiguration } from '../../network/membership.js';
+import type { EndPoint } from '../../spec/endpoint.js';
 import { type Disk, systemDisk, writeAll } from '../disk.js';
 import { refusalWords } from '../folder.js';
 import type { StepEvent, StepRecord } from '../step/step-io.js';
@@ -25,6 +26,7 @@ import {
   journalFileName,
   noDigest,
   numberedActionsMax,
+  portSpan,
   recordChecksum,
   recordHeaderBytes,
   recordKinds,
@@ -328,18 +330,23 @@ export class JournalWriter<W> {
   #addEvent(event: StepEvent, step: number): void {
     const bytes = 'bytes' in event ? event.bytes : undefined;
     const kind = recordKinds[event.tag];
-    if (event.tag === 'receive') this.#addRecord(kind, step, endPointBytes, packEndPoint(event.source), bytes);
-    else if (event.tag === 'send') this.#addRecord(kind, step, endPointBytes, packEndPoint(event.target), bytes);
+    if (event.tag === 'receive') this.#addPacket(kind, step, event.source, bytes);
+    else if (event.tag === 'send') this.#addPacket(kind, step, event.target, bytes);
     else if (event.tag === 'clock') this.#addRecord(kind, step, endPointBytes, event.timeMs, undefined);
     else this.#addRecord(kind, step, 0, undefined, bytes);
+  }
+
+  #addPacket(kind: number, step: number, other: EndPoint, bytes: Uint8Array | undefined): void {
+    const packed = packEndPoint(other);
+    const text = packed === undefined ? endPointText(other) : undefined;
+    this.#addRecord(kind, step, endPointBytes, text === undefined ? packed : text.length * portSpan, bytes, text);
   }
 
   /** A packet whose bytes stand in the record `same` of this step. */
   #addSame(event: StepEvent, step: number, same: number): void {
     const reference = Buffer.allocUnsafe(4);
     reference.writeUInt32BE(same);
-    if (event.tag === 'send')
-      this.#addRecord(recordKinds.sameSend, step, endPointBytes, packEndPoint(event.target), reference);
+    if (event.tag === 'send') this.#addPacket(recordKinds.sameSend, step, event.target, reference);
     else this.#addRecord(recordKinds.sameSelf, step, 0, undefined, reference);
   }
 
@@ -357,15 +364,16 @@ export class JournalWriter<W> {
     return number;
   }
 
-  /** A record whose payload is `number` in `width` bytes, if there is one, and `bytes`. */
+  /** A record whose payload is `number` in `width` bytes, if there is one, then `text` and `bytes`. */
   #addRecord(
     kind: number,
     step: number,
     width: number,
     number: number | undefined,
     bytes: Uint8Array | undefined,
+    text?: Uint8Array,
   ): void {
-    const length = width + (bytes?.length ?? 0);
+    const length = width + (text?.length ?? 0) + (bytes?.length ?? 0);
     this.#reserve(recordHeaderBytes + length + checksumBytes);
     const buffer = this.#buffer;
     const from = this.#end;
@@ -374,6 +382,10 @@ export class JournalWriter<W> {
     buffer.writeUInt32BE(length, from + 5);
     let at = from + recordHeaderBytes;
     if (width > 0) at = buffer.writeUIntBE(number as number, at, width);
+    if (text !== undefined) {
+      buffer.set(text, at);
+      at += text.length;
+    }
     if (bytes !== undefined) {
       buffer.set(bytes, at);
       at += bytes.length;

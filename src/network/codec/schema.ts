@@ -15,7 +15,7 @@ import {
   type Schemable1,
   type URIS,
 } from '../../spec/prelude.js';
-import { packEndPoint } from './packed-endpoint.js';
+import { endPointText, packEndPoint } from './packed-endpoint.js';
 
 /**
  * The words of which schemas are made. `literal`, `boolean`, `nullable`, `sum` and `struct` are those of io-ts; a
@@ -114,7 +114,7 @@ const guardWords: IronSchemable1<Guard.URI> = {
   nat: { is: (u): u is number => isInt(u, 0, natMax) },
   bytes: (lengthMax) => ({ is: (u): u is Uint8Array => u instanceof Uint8Array && u.length <= lengthMax }),
   text: (lengthMax) => ({ is: (u): u is string => isText(u, lengthMax) }),
-  endPoint: { is: (u): u is EndPoint => packEndPoint(u) !== undefined },
+  endPoint: { is: (u): u is EndPoint => (packEndPoint(u) ?? endPointText(u)) !== undefined },
   list: <A>(item: Guard.Guard<unknown, A>, lengthMax: number) => ({
     is: (u: unknown): u is readonly A[] => {
       if (!Array.isArray(u) || u.length > lengthMax) return false;

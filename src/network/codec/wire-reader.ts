@@ -6,10 +6,10 @@
  * (docs/adr/0007-one-pass-decoding.md).
  */
 import { isUtf8 } from 'node:buffer';
-import type { EndPoint } from '../../spec/endpoint.js';
+import { type EndPoint, endPointLengthMax } from '../../spec/endpoint.js';
 import { natMax } from '../../spec/nat.js';
 import type { Literal } from '../../spec/prelude.js';
-import { unpackEndPoint } from './packed-endpoint.js';
+import { endPointInText, unpackEndPoint } from './packed-endpoint.js';
 import { type IronSchemable1, interpret } from './schema.js';
 
 /** What a reader answers where the bytes are no value of its schema: no allocation, no exception. */
@@ -159,7 +159,14 @@ const text = (lengthMax: number): WireReader<string> => ({
   },
 });
 
-const endPoint: WireReader<EndPoint> = { read: () => unpackEndPoint(readNumber()) ?? FAIL };
+const endPoint: WireReader<EndPoint> = {
+  read: () => {
+    const isText = source[at] === 0xc4 || source[at] === 0xc5;
+    if (!isText) return unpackEndPoint(readNumber()) ?? FAIL;
+    const encoded = readBytes(endPointLengthMax);
+    return (encoded && endPointInText(encoded)) ?? FAIL;
+  },
+};
 
 const literal = <A extends Literal>(values: readonly A[]): WireReader<A> => ({
   read: () => {

@@ -1,13 +1,13 @@
 /**
  * The wire form of a schema: positional arrays of whole numbers, booleans, nulls and byte strings. A sum is
  * `[member's index, ...its other fields]`, a struct the array of its fields, both in declared order; a literal is its
- * index, text its UTF-8 bytes, an end point one number. Here is the way to it; wire-reader.ts is the way back.
+ * index, text its UTF-8 bytes, an IPv4 endpoint one number and any other its text. wire-reader.ts reads this form.
  */
 import type { EndPoint } from '../../spec/endpoint.js';
 import { natMax } from '../../spec/nat.js';
 import type { Literal } from '../../spec/prelude.js';
 import { Bin } from './bin.js';
-import { packEndPoint } from './packed-endpoint.js';
+import { endPointText, packEndPoint } from './packed-endpoint.js';
 import { type IronSchemable1, interpret, isInt, isText } from './schema.js';
 
 /** A value that its schema does not allow was about to be written. */
@@ -61,7 +61,7 @@ const text = (lengthMax: number): Wire<string> => ({
 });
 
 const endPoint: Wire<EndPoint> = {
-  toWire: (value) => packEndPoint(value) ?? refuse('an end point'),
+  toWire: (value) => packEndPoint(value) ?? new Bin(endPointText(value) ?? refuse('an endpoint')),
 };
 
 const literal = <A extends Literal>(values: readonly A[]): Wire<A> => ({

@@ -5,14 +5,14 @@
 import { AsyncResource } from 'node:async_hooks';
 import * as dgram from 'node:dgram';
 import { EventEmitter } from 'node:events';
-import { isIPv4 } from 'node:net';
+import { isIP } from 'node:net';
 import { constants } from 'node:os';
 import { getSystemErrorName } from 'node:util';
 import { slots } from './message-headers.js';
 import { ReceiveArea } from './receive-area.js';
 import { knowsSegments, mayFollow, SendArea } from './send-area.js';
 import { filterOut, type Sieve } from './sender-filter.js';
-import { ipv4, type Place, placeAt, socketAddressBytes, writePlace } from './socket-address.js';
+import { ipv4, ipv6, type Place, placeAt, socketAddressBytes, writePlace } from './socket-address.js';
 import { machineCalls, type Poll, type SystemCalls } from './system-calls.js';
 
 /** `SOCK_DGRAM | SOCK_NONBLOCK | SOCK_CLOEXEC`. */
@@ -20,6 +20,9 @@ const socketType = 2 | 0o4000 | 0o2000000;
 
 /** `SOL_SOCKET` and `SO_RCVBUF`. */
 const receiveBuffer = [1, 8] as const;
+
+/** `IPPROTO_IPV6` and `IPV6_V6ONLY`. */
+const ipv6Only = [41, 26] as const;
 
 /** Datagrams that wait while the system has no room for them; more fail. */
 export const unsentMax = 4096;
@@ -60,6 +63,7 @@ class DirectSocket extends EventEmitter implements Shield, Corkable {
   readonly #area: ReceiveArea;
   readonly #sendArea: SendArea;
   readonly #receiveBytes: number | undefined;
+  readonly #family: 4 | 6;
   readonly #context = new AsyncResource('DirectSocket');
   readonly #place = Buffer.from(new ArrayBuffer(socketAddressBytes));
   readonly #unsent: (readonly [datagram: Uint8Array, port: number, address: string, sent: Sent])[] = [];
@@ -73,16 +77,17 @@ class DirectSocket extends EventEmitter implements Shield, Corkable {
   #corks = 0;
   #gathered: Gathered[] = [];
 
-  constructor(calls: SystemCalls, area: ReceiveArea, sendArea: SendArea, { recvBufferSize }: dgram.SocketOptions) {
+  constructor(calls: SystemCalls, area: ReceiveArea, sendArea: SendArea, options: dgram.SocketOptions) {
     super();
     this.#calls = calls;
     this.#area = area;
     this.#sendArea = sendArea;
-    this.#receiveBytes = recvBufferSize;
+    this.#receiveBytes = options.recvBufferSize;
+    this.#family = options.type === 'udp6' ? 6 : 4;
   }
 
   bind({ address, port }: Place): this {
-    const errno = isIPv4(address) ? this.#open(address, port) : EINVAL;
+    const errno = isIP(address) === this.#family ? this.#open(address, port) : EINVAL;
     // As in Node, whoever waits for the outcome may subscribe after the call.
     queueMicrotask(() => (errno === 0 ? this.emit('listening') : this.emit('error', systemError('bind', errno))));
     return this;
@@ -101,7 +106,7 @@ class DirectSocket extends EventEmitter implements Shield, Corkable {
   }
 
   mute(senders: readonly Place[], sieve?: Sieve): void {
-    filterOut(this.#calls, this.#fd, senders, sieve);
+    filterOut(this.#calls, this.#fd, senders, sieve, this.#family);
   }
 
   address(): Place {
@@ -174,8 +179,10 @@ class DirectSocket extends EventEmitter implements Shield, Corkable {
   /** 0, or why not. */
   #open(address: string, port: number): number {
     const calls = this.#calls;
-    this.#fd = calls.socket(ipv4, socketType, 0);
+    this.#fd = calls.socket(this.#family === 4 ? ipv4 : ipv6, socketType, 0);
     if (this.#fd < 0) return calls.errno();
+    // Otherwise IPv4 senders would appear under a second, mapped address.
+    if (this.#family === 6) calls.setsockopt(this.#fd, ...ipv6Only, Int32Array.of(1), Int32Array.BYTES_PER_ELEMENT);
     // A wish, of which the system grants what it likes.
     if (this.#receiveBytes !== undefined)
       calls.setsockopt(this.#fd, ...receiveBuffer, Int32Array.of(this.#receiveBytes), Int32Array.BYTES_PER_ELEMENT);
@@ -274,8 +281,14 @@ export const corkableOf = (socket: dgram.Socket): Corkable | undefined =>
 
 /** What a transport takes as `dgram`: of that module it has `createSocket` only. */
 export const directDgram = (calls: SystemCalls): typeof dgram => {
-  const [area, sendArea] = [new ReceiveArea(calls), new SendArea(calls)];
-  const createSocket = (options: dgram.SocketOptions): DirectSocket => new DirectSocket(calls, area, sendArea, options);
+  const sendArea = new SendArea(calls);
+  // One per family: the kernel shortens each header's address length to that of IPv4, which would cut off IPv6 senders.
+  const areas = new Map<dgram.SocketType, ReceiveArea>();
+  const createSocket = (options: dgram.SocketOptions): DirectSocket => {
+    const area = areas.get(options.type) ?? new ReceiveArea(calls);
+    areas.set(options.type, area);
+    return new DirectSocket(calls, area, sendArea, options);
+  };
   return { createSocket } as unknown as typeof dgram;
 };
 

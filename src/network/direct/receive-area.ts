@@ -1,4 +1,4 @@
-/** Where the kernel puts what one `recvmmsg` takes. One area serves all sockets, one after the other. */
+/** Where the kernel puts what one `recvmmsg` takes. One area serves all sockets of a family, one after the other. */
 import { BytePool } from '../codec/byte-pool.js';
 import { header, MessageHeaders, slots } from './message-headers.js';
 import { type Place, placeAt } from './socket-address.js';

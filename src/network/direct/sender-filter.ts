@@ -2,7 +2,9 @@
  * Has the kernel drop the datagrams of some senders, by a program of classic BPF, which needs no privilege (Linux,
  * Documentation/networking/filter.rst).
  */
-import type { Place } from './socket-address.js';
+import { randomBytes } from 'node:crypto';
+import { isHostName } from '../../spec/endpoint.js';
+import { bytesOfIpv6, type Place } from './socket-address.js';
 import type { SystemCalls } from './system-calls.js';
 
 /** Three odd words of 32 bits, which the owner of a socket keeps to itself. */
@@ -35,6 +37,8 @@ const codes = {
 
 /** Offsets count from the UDP header; from `SKF_NET_OFF` on lies that of IP, and past `SKF_AD_OFF` a random word. */
 const offsets = { port: 0, payload: 8, address: -0x10_0000 + 12, random: -0x1000 + 56 } as const;
+/** The four words of the source address in an IPv6 header. */
+const ipv6Words = [0, 1, 2, 3].map((word) => -0x10_0000 + 8 + 4 * word);
 const stored = { port: 0, address: 1 } as const;
 
 /** `sock_filter`, as two words. A comparison that fails skips `skipped` instructions. */
@@ -43,7 +47,32 @@ const op = (code: keyof typeof codes, operand = 0, skipped = 0): number[] => [co
 /** The result of a program is how many bytes of a datagram are kept: none, or all. A load past the end drops it too. */
 const [drop, keep] = [op('keep', 0), op('keep', -1)];
 
-const numberOf = (address: string): number => address.split('.').reduce((sum, octet) => 256 * sum + Number(octet), 0);
+let foldKey: readonly [number, number] | undefined;
+
+/** The key by which an IPv6 address is hashed to one word. It is secret, or a sender could get a member muted. */
+const foldKeyOf = (): readonly [number, number] => {
+  foldKey ??= [randomBytes(4).readInt32BE() | 1, randomBytes(4).readInt32BE() | 1];
+  return foldKey;
+};
+
+/** The word by which a filter knows an address. A host name has none: its member is spared by its IP addresses. */
+const numberOf = (address: string): number => {
+  if (isHostName(address)) return 0;
+  if (!address.includes(':')) return address.split('.').reduce((sum, octet) => 256 * sum + Number(octet), 0);
+  const [[a, b], bytes] = [foldKeyOf(), bytesOfIpv6(address)];
+  return ipv6Words.reduce((sum, _, word) => {
+    const mixed = Math.imul(sum ^ bytes.readInt32BE(4 * word), a);
+    return Math.imul(mixed ^ (mixed >>> 16), b);
+  }, 0);
+};
+
+/** Loads `numberOf` the sender's address. */
+const loadAddress = (family: 4 | 6): number[][] => {
+  if (family === 4) return [op('loadWord', offsets.address)];
+  const [a, b] = foldKeyOf();
+  const mix = [op('times', a), op('hold'), op('shiftRight', 16), op('xorHeld'), op('times', b), op('hold')];
+  return ipv6Words.flatMap((at, word) => [op('loadWord', at), ...(word === 0 ? [] : [op('xorHeld')]), ...mix]);
+};
 
 /** A byte. The hash is one that a filter can compute, and no match for who has seen the marks of many addresses. */
 export const markOf = ([a, b, c]: MarkKey, { address, port }: Place): number => {
@@ -76,8 +105,8 @@ const sieving = ({ key, markAt, greeting, spared, anyPortBytes }: Sieve): number
   ];
 };
 
-const programOf = (senders: readonly Place[], sieve: Sieve | undefined): number[][] => [
-  op('loadWord', offsets.address),
+const programOf = (senders: readonly Place[], sieve: Sieve | undefined, family: 4 | 6): number[][] => [
+  ...loadAddress(family),
   op('store', stored.address),
   op('loadHalf', offsets.port),
   op('store', stored.port),
@@ -95,10 +124,21 @@ const programOf = (senders: readonly Place[], sieve: Sieve | undefined): number[
 const headBytes = 16;
 
 /** In place of those before. Where the kernel refuses the program, everybody is heard. */
-export const filterOut = (calls: SystemCalls, fd: number, senders: readonly Place[], sieve?: Sieve): void => {
+export const filterOut = (
+  calls: SystemCalls,
+  fd: number,
+  senders: readonly Place[],
+  sieve?: Sieve,
+  family: 4 | 6 = 4,
+): void => {
   calls.setsockopt(fd, ...detach, Int32Array.of(0), Int32Array.BYTES_PER_ELEMENT);
   if (senders.length === 0 && sieve === undefined) return;
-  const program = programOf(senders, sieve);
+  const isOfFamily = ({ address }: Place): boolean => address.includes(':') === (family === 6);
+  const program = programOf(
+    senders.filter(isOfFamily),
+    sieve && { ...sieve, spared: sieve.spared.filter(isOfFamily) },
+    family,
+  );
   const memory = new ArrayBuffer(headBytes + 8 * program.length);
   const programAt = calls.addressOf(new Uint8Array(memory)) + BigInt(headBytes);
   new BigUint64Array(memory).set([BigInt(program.length), programAt]);

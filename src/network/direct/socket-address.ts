@@ -1,24 +1,61 @@
-/** Linux's `sockaddr_in`: the family in the machine's order, port and address big-endian, and eight zeros. */
+/**
+ * Linux's `sockaddr_in` and `sockaddr_in6`. Both start with the family in the machine's byte order and the port in
+ * big-endian order. An IPv4 address follows at offset 4, and an IPv6 address at offset 8.
+ */
+import { canonicalIpv6 } from '../../spec/endpoint.js';
 
-/** Bytes of one. */
-export const socketAddressBytes = 16;
+/** Bytes of the larger one. The kernel accepts this length for both. */
+export const socketAddressBytes = 28;
 
-/** `AF_INET`. */
+/** `AF_INET` and `AF_INET6`. */
 export const ipv4 = 2;
+export const ipv6 = 10;
 
-/** Where a datagram came from, or a socket is bound. */
+/** The source of a datagram, or where a socket is bound. */
 export interface Place {
   readonly address: string;
   readonly port: number;
 }
 
 const [dot, zero] = [0x2e, 0x30];
+const [ipv6At, ipv6Bytes] = [8, 16];
 
-/** Writes `address`, four decimal numbers with dots between them, and `port` into `bytes`, at `from`. */
+/** Entries per cache. A flood of addresses empties a cache instead of growing it. */
+const cachedMax = 4096;
+const texts = new Map<number | string, string>();
+const ipv6ByText = new Map<string, Buffer>();
+
+const remember = <K, V>(cache: Map<K, V>, key: K, value: V): V => {
+  if (cache.size >= cachedMax) cache.clear();
+  cache.set(key, value);
+  return value;
+};
+
+/** The 16 bytes of a valid IPv6 address. They are shared, so the caller must not change them. */
+export const bytesOfIpv6 = (address: string): Buffer => {
+  const known = ipv6ByText.get(address);
+  if (known !== undefined) return known;
+  const [head = '', tail = ''] = (canonicalIpv6(address) ?? '').split('::').map((half) =>
+    half
+      .split(':')
+      .map((group) => group.padStart(4, '0'))
+      .join(''),
+  );
+  return remember(ipv6ByText, address, Buffer.from(head + tail.padStart(2 * ipv6Bytes - head.length, '0'), 'hex'));
+};
+
+/** Writes an IP address and a port into `bytes`, at `from`. */
 export const writePlace = (bytes: Uint8Array, address: string, port: number, from = 0): void => {
-  bytes[from] = ipv4;
   bytes[from + 2] = port >> 8;
   bytes[from + 3] = port;
+  if (address.includes(':')) {
+    bytes[from] = ipv6;
+    // The flow label shares its bytes with an earlier IPv4 address.
+    bytes.fill(0, from + 4, from + ipv6At);
+    bytes.set(bytesOfIpv6(address), from + ipv6At);
+    return;
+  }
+  bytes[from] = ipv4;
   let at = from + 4;
   let octet = 0;
   for (let i = 0; i < address.length; i++) {
@@ -29,18 +66,18 @@ export const writePlace = (bytes: Uint8Array, address: string, port: number, fro
   bytes[at] = octet;
 };
 
-/** Addresses whose text is remembered: a text that was seen before is looked up without reading it. */
-const textsMax = 4096;
-const texts = new Map<number, string>();
-
-/** The place that stands at `at`. */
-export const placeAt = (bytes: Buffer, at: number): Place => {
-  const packed = bytes.readInt32BE(at + 4);
-  let address = texts.get(packed);
-  if (address === undefined) {
-    if (texts.size >= textsMax) texts.clear();
-    address = bytes.subarray(at + 4, at + 8).join('.');
-    texts.set(packed, address);
-  }
-  return { address, port: bytes.readUInt16BE(at + 2) };
+const ipv4TextAt = (bytes: Buffer, at: number): string => {
+  const packed = bytes.readInt32BE(at);
+  return texts.get(packed) ?? remember(texts, packed, bytes.subarray(at, at + 4).join('.'));
 };
+
+const ipv6TextAt = (bytes: Buffer, at: number): string => {
+  const hex = bytes.toString('hex', at, at + ipv6Bytes);
+  return texts.get(hex) ?? remember(texts, hex, canonicalIpv6(hex.replace(/.{4}(?!$)/g, '$&:')) as string);
+};
+
+/** Reads the socket address at `at`. */
+export const placeAt = (bytes: Buffer, at: number): Place => ({
+  address: bytes[at] === ipv6 ? ipv6TextAt(bytes, at + ipv6At) : ipv4TextAt(bytes, at + 4),
+  port: bytes.readUInt16BE(at + 2),
+});

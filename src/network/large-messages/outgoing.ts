@@ -55,8 +55,8 @@ export class Outgoing {
    * Takes over a message that is larger than a datagram, and at most `unacknowledgedBytesMax` long; nobody may write to
    * it any more.
    */
-  send(target: EndPoint, message: Uint8Array): void {
-    const { counters, datagramBytesMax, time, limits } = this.#parts;
+  send(target: EndPoint, message: Uint8Array, datagramBytesMax = this.#parts.datagramBytesMax): void {
+    const { counters, time, limits } = this.#parts;
     // A broadcast is cut once.
     const last = this.#flights.get(this.#nextId - 1)?.cut;
     const cutUp = last?.message === message ? last : cut(message, datagramBytesMax);

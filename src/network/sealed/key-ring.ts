@@ -36,11 +36,12 @@ export const objectionTo = (
   key: PublicKey,
 ): string | undefined => {
   const ofMember = members.get(source);
-  if (ofMember !== undefined) return ofMember === key ? undefined : 'its key is not the one of the node there';
+  if (ofMember !== undefined)
+    return ofMember === key ? undefined : 'its key is not the key of the node at that address';
   const isAdministrator = administrators.keys.has(key);
-  if (administrators.from.has(source)) return isAdministrator ? undefined : 'its key is none of an administrator';
+  if (administrators.from.has(source)) return isAdministrator ? undefined : "its key is not an administrator's";
   if (clients === undefined || isAdministrator || clients.has(key)) return undefined;
-  return [...members.values()].includes(key) ? undefined : `the cluster's file does not name its key, ${key}`;
+  return [...members.values()].includes(key) ? undefined : `the cluster configuration does not list its key, ${key}`;
 };
 
 /** How a client's transport uses its keys. */

@@ -264,8 +264,8 @@ export class Sealing {
         return this.#onLost(source, datagram, nowMs);
       default:
         if (isPlain(datagram)) {
-          const mend = "it needs the keys in the cluster's file, and a version of Ironkeel that knows keys";
-          this.#tell('unsealed', source, `${source} speaks without keys, and is not heard: ${mend}`, nowMs);
+          const mend = 'give it the cluster configuration with the keys, and a release of Ironkeel that supports keys';
+          this.#tell('unsealed', source, `${source} sends unencrypted datagrams, which are ignored: ${mend}`, nowMs);
         }
         return 'droppedUnsealed';
     }
@@ -277,7 +277,7 @@ export class Sealing {
     const heard = this.#responder.onHello(source, datagram, isKnown, nowMs);
     if (typeof heard === 'string') return heard;
     if ('objection' in heard) {
-      this.#tell('wrongKey', source, `${source} is not heard: ${heard.objection}`, nowMs);
+      this.#tell('wrongKey', source, `${source} is rejected: ${heard.objection}`, nowMs);
       return 'droppedKey';
     }
     // Whoever repeats an old hello gets no further than here: it cannot use the keys.
@@ -291,8 +291,8 @@ export class Sealing {
     if (answered === 'forged') return 'droppedForged';
     if (answered === 'refused') {
       this.#giveUp(source, nowMs + pauseMs.refused);
-      const mend = "the cluster's file there must name it, for this address";
-      this.#tell('refused', source, `the node at ${source} does not take the key of this program: ${mend}`, nowMs);
+      const mend = "that node's cluster configuration must list the key for this address";
+      this.#tell('refused', source, `the node at ${source} rejected this program's key: ${mend}`, nowMs);
     } else this.#adopt(answered, nowMs);
     return 'handshakesReceived';
   }

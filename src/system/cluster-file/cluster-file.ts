@@ -5,9 +5,10 @@
 import { dirname, resolve } from 'node:path';
 import * as t from 'io-ts';
 import type { ClientSocketOptions } from '../../client/session-port.js';
+import type { NameOptions } from '../../network/names/options.js';
 import type { ClientKeys, KeyRing } from '../../network/sealed/key-ring.js';
 import { type ClusterDescription, type ClusterNode, foundersOf } from '../../refinement/definition.js';
-import { addressOf, type EndPoint } from '../../spec/endpoint.js';
+import { addressOf, type EndPoint, isHostName, isIpv4EndPoint, isLoopback } from '../../spec/endpoint.js';
 import { E } from '../../spec/prelude.js';
 import { readTextFile } from '../../text/file.js';
 import { fileKinds } from '../../text/limits.js';
@@ -35,6 +36,8 @@ export interface ClusterConfig extends ClusterDescription {
   readonly keys?: ClientKeys & KeyRing;
   /** Who may use the gateways of its nodes, with the SHA-256 of each password; absent: everybody who reaches them. */
   readonly users?: ReadonlyMap<string, string>;
+  /** How the clients of the program that read the file treat host names. */
+  readonly names?: NameOptions;
 }
 
 /** A loopback interface carries large datagrams whole; across networks 1200 bytes pass without fragments. */
@@ -42,12 +45,14 @@ const datagramBytesMaxOf = (cluster: Pick<ClusterDescription, 'nodes'>): number 
 
 /** Whether all of the cluster is on one machine. */
 export const isLocal = ({ nodes }: Pick<ClusterDescription, 'nodes'>): boolean =>
-  nodes.every((n) => addressOf(n.address).startsWith('127.'));
+  nodes.every((n) => isLoopback(addressOf(n.address)));
 
 /** The socket of a client of the cluster on this machine. */
 export const clientSocketFor = (config: ClusterConfig): ClientSocketOptions => ({
   cluster: config.cluster,
-  address: isLocal(config) ? '127.0.0.1' : '0.0.0.0',
+  // The family of any other cluster is known only once a target is resolved, so the client chooses then.
+  ...(config.nodes.every((n) => isIpv4EndPoint(n.address)) && { address: isLocal(config) ? '127.0.0.1' : '0.0.0.0' }),
+  ...(config.names && { names: config.names }),
   datagramBytesMax: config.network.datagramBytesMax,
   keys: config.keys,
 });
@@ -104,7 +109,7 @@ const nodeMistakes = (nodes: readonly ClusterNode[], where: (path: Path) => stri
   const sentences: string[] = [];
   if (foundersOf(nodes).length === 0)
     sentences.push(
-      `${where(['nodes'])}every node "joined", and none began the cluster: keep those with which it began`,
+      `${where(['nodes'])}every node is marked "joined"; keep the initial nodes of the cluster in the list, without that mark`,
     );
   for (const key of ['id', 'address'] as const) {
     const seen = new Map<string, number>();
@@ -114,12 +119,23 @@ const nodeMistakes = (nodes: readonly ClusterNode[], where: (path: Path) => stri
       else {
         const mend = key === 'id' ? 'give each node its own id' : 'give each node its own address and port';
         sentences.push(
-          `${where(['nodes', i, key])}nodes[${i}].${key} "${node[key]}" is that of nodes[${first}] too; ${mend}`,
+          `${where(['nodes', i, key])}nodes[${i}].${key} "${node[key]}" is also used by nodes[${first}]; ${mend}`,
         );
       }
     }
   }
-  return sentences;
+  return [...sentences, ...familyMistakes(nodes, where)];
+};
+
+/** A node that is given as an IP address has a socket of that family only. Nodes that joined may replace the others. */
+const familyMistakes = (nodes: readonly ClusterNode[], where: (path: Path) => string): readonly string[] => {
+  const founders = foundersOf(nodes).filter(({ address }) => !isHostName(addressOf(address)));
+  const [ipv4, ipv6] = [true, false].map((is) => founders.find(({ address }) => isIpv4EndPoint(address) === is));
+  if (ipv4 === undefined || ipv6 === undefined) return [];
+  const at = where(['nodes', Math.max(nodes.indexOf(ipv4), nodes.indexOf(ipv6)), 'address']);
+  return [
+    `${at}node ${ipv4.id} has an IPv4 address and node ${ipv6.id} an IPv6 address, so they cannot reach each other; use one family, or host names`,
+  ];
 };
 
 /** An application's module lies beside the file that names it. */

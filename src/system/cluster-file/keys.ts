@@ -38,28 +38,30 @@ export const keyRingOf = (
   const has = nodes.findIndex(({ key }) => key !== undefined);
   if (has === -1) {
     if (keys?.administrators === undefined && keys?.clients === undefined) return E.right(undefined);
-    return E.left(
-      `${where(['keys'])}keys mean something only where each node has a "key": ironkeel keys new makes one`,
-    );
+    return E.left(`${where(['keys'])}"keys" requires a "key" for every node: generate them with ironkeel keys new`);
   }
   if (lacks !== -1) {
-    const whose = `nodes[${lacks}] has no "key", and nodes[${has}] has one`;
-    return E.left(`${where(['nodes', lacks])}${whose}: give one to each node, or to none; ironkeel keys new makes it`);
+    const whose = `nodes[${lacks}] has no "key", but nodes[${has}] has one`;
+    return E.left(
+      `${where(['nodes', lacks])}${whose}: give a key to every node or to none, and generate keys with ironkeel keys new`,
+    );
   }
   const members = new Map(nodes.map(({ address, key }) => [address, key as PublicKey]));
   for (const [i, { key }] of nodes.entries()) {
     if (isOfLowOrder(key as PublicKey))
-      return E.left(`${where(['nodes', i, 'key'])}nodes[${i}].key is nobody's public key: ironkeel keys new makes one`);
+      return E.left(
+        `${where(['nodes', i, 'key'])}nodes[${i}].key is not a valid public key: generate one with ironkeel keys new`,
+      );
     const first = nodes.findIndex((node) => node.key === key);
     if (first === i) continue;
-    const whose = `nodes[${i}].key is that of nodes[${first}] too`;
+    const whose = `nodes[${i}].key is also used by nodes[${first}]`;
     return E.left(`${where(['nodes', i, 'key'])}${whose}; give each node its own`);
   }
   const ordering = setOf(keys?.administrators);
   if (administrators.length > 0 && ordering.size === 0) {
-    const mend = 'name the key of who gives them under "keys", "administrators"';
+    const mend = "add an administrator's public key under keys.administrators";
     return E.left(
-      `${where(['administrators'])}nobody can give orders from the end points of "administrators": ${mend}`,
+      `${where(['administrators'])}"administrators" lists addresses, but no key may send admin commands: ${mend}`,
     );
   }
   return E.right({

@@ -30,7 +30,7 @@ const fail = <A>(u: unknown, c: t.Context, message: string): t.Validation<A> => 
 
 const unknownKey = (key: string, known: readonly string[]): string => {
   const near = nearest(key, known);
-  const hint = near === undefined ? `the known ones are ${known.join(', ')}` : `did you mean "${near}"?`;
+  const hint = near === undefined ? `the valid keys are ${known.join(', ')}` : `did you mean "${near}"?`;
   return `unknown key "${key}"; ${hint}`;
 };
 
@@ -51,7 +51,7 @@ export const exactly = <R extends Fields, P extends Fields>(
     name,
     (u): u is Required<R> & Optional<P> => isMap(u) && known.every((k) => !(k in required) || fields[k]?.is(u[k])),
     (u, c) => {
-      if (!isMap(u)) return fail(u, c, `must be a map with ${known.join(', ')}, and is ${kindOf(u)}`);
+      if (!isMap(u)) return fail(u, c, `must be a map with ${known.join(', ')}, but is ${kindOf(u)}`);
       const errors: t.Errors = [];
       const result: Record<string, unknown> = {};
       for (const key of Object.keys(u)) {
@@ -82,9 +82,9 @@ export const wholeNumber = (min: number, max: number): t.Type<number, number, un
     (u): u is number => Number.isSafeInteger(u) && (u as number) >= min && (u as number) <= max,
     (u, c) => {
       const expected = `must be a whole number from ${min} to ${max}`;
-      if (!Number.isSafeInteger(u)) return fail(u, c, `${expected}, and is ${kindOf(u)}`);
+      if (!Number.isSafeInteger(u)) return fail(u, c, `${expected}, but is ${kindOf(u)}`);
       const n = u as number;
-      return n >= min && n <= max ? t.success(n) : fail(u, c, `${expected}, and is ${n}`);
+      return n >= min && n <= max ? t.success(n) : fail(u, c, `${expected}, but is ${n}`);
     },
     t.identity,
   );
@@ -109,9 +109,9 @@ export const nameText = new t.Type<string, string, unknown>(
   'name',
   (u): u is string => typeof u === 'string' && /^[A-Za-z0-9._-]{1,64}$/.test(u),
   (u, c) => {
-    if (typeof u !== 'string') return fail(u, c, `must be a name, and is ${kindOf(u)}`);
+    if (typeof u !== 'string') return fail(u, c, `must be a name, but is ${kindOf(u)}`);
     if (!/^[A-Za-z0-9._-]{1,64}$/.test(u)) {
-      return fail(u, c, `must be a name of 1 to 64 letters, digits, "-", "_" or ".", and is ${kindOf(u)}`);
+      return fail(u, c, `must be a name of 1 to 64 letters, digits, "-", "_" or ".", but is ${kindOf(u)}`);
     }
     return t.success(u);
   },
@@ -127,7 +127,7 @@ export const oneOf = (values: readonly string[]): t.Type<string, string, unknown
       if (typeof u === 'string' && values.includes(u)) return t.success(u);
       const near = typeof u === 'string' ? nearest(u, values) : undefined;
       const hint = near === undefined ? '' : `; did you mean "${near}"?`;
-      return fail(u, c, `must be one of ${values.join(', ')}, and is ${kindOf(u)}${hint}`);
+      return fail(u, c, `must be one of ${values.join(', ')}, but is ${kindOf(u)}${hint}`);
     },
     t.identity,
   );
@@ -155,7 +155,7 @@ const addressOf = (member: string): t.Type<EndPoint, string, unknown> =>
     (u): u is EndPoint => typeof u === 'string' && E.isRight(parseEndPoint(u)),
     (u, c) => {
       if (typeof u !== 'string') {
-        return fail(u, c, `must be an IPv4 address and port such as 127.0.0.1:7001, and is ${kindOf(u)}`);
+        return fail(u, c, `must be an address and a port such as 127.0.0.1:7001 or "[::1]:7001", but is ${kindOf(u)}`);
       }
       const problem = namelessProblem(u, member);
       if (problem !== undefined) return fail(u, c, problem);
@@ -168,7 +168,7 @@ const addressOf = (member: string): t.Type<EndPoint, string, unknown> =>
 const textOf = (pattern: RegExp, expected: string): t.Type<string, string, unknown> => {
   const is = (u: unknown): u is string => typeof u === 'string' && pattern.test(u);
   const validate = (u: unknown, c: t.Context) =>
-    is(u) ? t.success(u) : fail<string>(u, c, `must be ${expected}, and is ${kindOf(u)}`);
+    is(u) ? t.success(u) : fail<string>(u, c, `must be ${expected}, but is ${kindOf(u)}`);
   return new t.Type<string, string, unknown>('text', is, validate, t.identity);
 };
 
@@ -187,7 +187,7 @@ const byName = (value: t.Type<string, string, unknown>, what: string) =>
     (u, c) =>
       isMap(u)
         ? t.record(t.string, value).validate(u, c)
-        : fail(u, c, `must be a map from names to ${what}, and is ${kindOf(u)}`),
+        : fail(u, c, `must be a map from names to ${what}, but is ${kindOf(u)}`),
     t.identity,
   );
 
@@ -196,12 +196,12 @@ const namedKeys = section(byName(publicKey, 'public keys'));
 /** Who else has a key: where there are `clients`, nobody but them may ask. */
 const keys = section(exactly('keys', {}, { administrators: namedKeys, clients: namedKeys }, {}));
 
-const users = section(byName(passwordHash, 'SHA-256s of passwords'));
+const users = section(byName(passwordHash, 'password hashes'));
 
 const trueOrFalse = new t.Type<boolean, unknown, unknown>(
   'trueOrFalse',
   t.boolean.is,
-  (u, c) => (typeof u === 'boolean' ? t.success(u) : fail(u, c, `must be true or false, and is ${kindOf(u)}`)),
+  (u, c) => (typeof u === 'boolean' ? t.success(u) : fail(u, c, `must be true or false, but is ${kindOf(u)}`)),
   t.identity,
 );
 
@@ -219,15 +219,15 @@ const nodesOf = ({ joins }: SystemShape): t.Type<readonly WrittenNode[], unknown
     'node',
     { id: nameText, address: addressOf('node') },
     { key: publicKey, ...(joins === true ? { joined: trueOrFalse } : {}) },
-    { id: 'give the node a name', address: 'say where the node listens, such as 127.0.0.1:7001' },
+    { id: 'give the node a name', address: 'give a host name or an IP address with a port, such as 127.0.0.1:7001' },
   ) as t.Type<WrittenNode, unknown, unknown>;
   return new t.Type<readonly WrittenNode[], unknown, unknown>(
     'nodes',
     (u): u is readonly WrittenNode[] => Array.isArray(u) && u.every((n) => node.is(n)),
     (u, c) => {
       if (!Array.isArray(u))
-        return fail(u, c, `must be a list of nodes, each with id and address, and is ${kindOf(u)}`);
-      if (u.length === 0) return fail(u, c, 'must name at least one node, and is empty');
+        return fail(u, c, `must be a list of nodes, each with id and address, but is ${kindOf(u)}`);
+      if (u.length === 0) return fail(u, c, 'must list at least one node, but is empty');
       return t.array(node).validate(u, c);
     },
     t.identity,
@@ -242,7 +242,7 @@ const administrators = new t.Type<readonly EndPoint[], unknown, unknown>(
   (u, c) =>
     Array.isArray(u)
       ? t.array(administrator).validate(u, c)
-      : fail(u, c, `must be a list of IPv4 addresses and ports, and is ${kindOf(u)}`),
+      : fail(u, c, `must be a list of addresses with ports, but is ${kindOf(u)}`),
   t.identity,
 );
 
@@ -296,10 +296,10 @@ export const clusterFileOf = (shape: SystemShape, systems: readonly string[]) =>
       ...((shape.administrators ?? false) === false ? {} : { administrators: section(administrators, []) }),
     },
     {
-      cluster: 'give the cluster a name, which its datagrams carry',
-      system: `say which system runs, one of ${systems.join(', ')}`,
+      cluster: 'give the cluster a name',
+      system: `choose one of ${systems.join(', ')}`,
       nodes: 'list the nodes, each with id and address',
-      application: `say what ${shape.name} replicates, one of ${shape.applications.join(', ')}${
+      application: `choose the application that ${shape.name} replicates, one of ${shape.applications.join(', ')}${
         shape.applicationFiles === true ? ', or a module of your own such as ./application.js' : ''
       }`,
     },

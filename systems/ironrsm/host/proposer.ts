@@ -1,4 +1,5 @@
 /** The proposer: from promises to proposals of one ballot (IronFleet, SOSP 2015, section 5.1.2). */
+import { endPointExtraBytes } from '../../../src/network/codec/packed-endpoint.js';
 import type { EndPoint } from '../../../src/spec/endpoint.js';
 import { add, successor } from '../../../src/spec/nat.js';
 import {
@@ -35,6 +36,14 @@ export interface PromiseReport {
 // four numbers).
 const listBytesMax = 13;
 const requestBytesMax = 57;
+
+/** What host names and IPv6 addresses add to that. */
+const addressExtraBytes = (request: Request): number => {
+  if ('client' in request) return endPointExtraBytes(request.client);
+  if (request.tag !== 'change') return 0;
+  const { add: added, remove } = request;
+  return (added === null ? 0 : endPointExtraBytes(added.address)) + (remove === null ? 0 : endPointExtraBytes(remove));
+};
 
 /** The proposer's native state and its reactions. */
 export class Proposer {
@@ -207,7 +216,7 @@ export class Proposer {
     let bytes = listBytesMax;
     for (let count = 0; count < countMax; count++) {
       const request = this.queue.at(this.queue.first + count) as Request;
-      bytes += requestBytesMax + bytesOfRequest(request);
+      bytes += requestBytesMax + bytesOfRequest(request) + addressExtraBytes(request);
       if (bytes > batchBytesMax && count > 0) return count;
     }
     return countMax;

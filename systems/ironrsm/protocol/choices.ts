@@ -2,8 +2,10 @@
  * What the protocol leaves open, as a replica that runs by itself decides it: how much goes into a batch, whom to ask,
  * and what comes first. Nothing is safe only because of it: a host may decide otherwise.
  */
+import { endPointExtraBytes } from '../../../src/network/codec/packed-endpoint.js';
+import type { EndPoint } from '../../../src/spec/endpoint.js';
 import type { Packet } from '../../../src/spec/packet.js';
-import type { RsmMessage } from '../shared/messages.js';
+import type { Request, RsmMessage } from '../shared/messages.js';
 import { holdersOfMissing } from './learner.js';
 import type { Asked } from './progress.js';
 import { highestVote, isLeading, nextProposal, votedMax } from './proposer.js';
@@ -14,6 +16,12 @@ import { replicasAhead } from './transfer.js';
 const emptyBatchBytesMax = 16;
 const emptyRequestBytesMax = 64;
 
+/** The endpoints in a request. `emptyRequestBytesMax` allows for IPv4 ones only. */
+const endPointsIn = (r: Request | undefined): readonly EndPoint[] => {
+  if (r?.tag === 'change') return [r.add?.address, r.remove].flatMap((e) => e ?? []);
+  return r !== undefined && 'client' in r ? [r.client] : [];
+};
+
 /** How many of the oldest requests surely fit into one batch; one alone may be larger. */
 const fittingCount = ({ proposer: { queue: q }, constants }: Replica): number => {
   const { batchRequestsMax, batchBytesMax } = constants.configuration.parameters;
@@ -22,6 +30,7 @@ const fittingCount = ({ proposer: { queue: q }, constants }: Replica): number =>
   for (let count = 0; count < countMax; count++) {
     const r = q.items.get(q.first + count);
     bytes += emptyRequestBytesMax + (r?.tag === 'execute' ? r.value.length : 0);
+    for (const e of endPointsIn(r)) bytes += endPointExtraBytes(e);
     if (bytes > batchBytesMax && count > 0) return count;
   }
   return countMax;

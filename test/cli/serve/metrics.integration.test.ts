@@ -98,7 +98,10 @@ describe('a node with --metrics', () => {
   it.each(['nonsense', '70000'])('refuses the address %s in one sentence', async (address) => {
     const flags = ['serve', '--config', await bench.cluster(1), '--node', 'a', '--in-memory', '--metrics'];
     const { code, stderr } = await bench.run(...flags, address);
-    expect([code, stderr]).toEqual([2, `ironkeel: --metrics takes PORT or ADDRESS:PORT, not "${address}".\n`]);
+    expect([code, stderr]).toEqual([
+      2,
+      `ironkeel: --metrics takes PORT, HOST:PORT or [IPV6]:PORT, not "${address}".\n`,
+    ]);
   });
 });
 

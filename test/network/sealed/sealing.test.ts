@@ -189,12 +189,12 @@ describe('who is not heard', () => {
 
   test.each([
     ['a member', a, a, undefined],
-    ['a member in the place of another', a, b, 'the node there'],
-    ['a client in the place of a member', a, 'web', 'the node there'],
+    ['a member in the place of another', a, b, 'the node at that address'],
+    ['a client in the place of a member', a, 'web', 'the node at that address'],
     ['a client', client, 'web', undefined],
     ['an administrator who asks like a client', client, 'ops', undefined],
     ["the gateway in a member's process", client, a, undefined],
-    ['a stranger', client, 'stranger', "the cluster's file does not name"],
+    ['a stranger', client, 'stranger', 'the cluster configuration does not list'],
     ['an administrator', '10.0.0.5:5', 'ops', undefined],
     ["a client in an administrator's place", '10.0.0.5:5', 'web', 'an administrator'],
   ])('%s', (_who, source, key, objection) => {
@@ -232,7 +232,7 @@ describe('who is not heard', () => {
     network.run(100);
     expect(heardBy(atA)).toEqual([]);
     expect(atA.counters).toMatchObject({ droppedUnsealed: 3, datagramsSent: 0 });
-    expect(news).toEqual([{ what: 'unsealed', source: client, message: expect.stringContaining('without keys') }]);
+    expect(news).toEqual([{ what: 'unsealed', source: client, message: expect.stringContaining('unencrypted') }]);
   });
 });
 

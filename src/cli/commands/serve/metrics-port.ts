@@ -2,6 +2,7 @@
 import { createServer, type Server } from 'node:http';
 import type { AddressInfo, Socket } from 'node:net';
 import type { GatewayAddress } from '../../../gateway/address.js';
+import { joinAddress } from '../../../spec/endpoint.js';
 import { E } from '../../../spec/prelude.js';
 
 /** What there is to tell. */
@@ -83,7 +84,8 @@ export class MetricsPort {
       server.on('error', resolve);
       server.listen({ host, port, exclusive: true }, () => resolve(undefined));
     });
-    if (error !== undefined) return E.left(`cannot listen on ${host}:${port} (${error.code ?? error.message})`);
+    if (error !== undefined)
+      return E.left(`cannot listen on ${joinAddress(host, port)} (${error.code ?? error.message})`);
     return E.right(new MetricsPort(server));
   }
 

@@ -9,6 +9,7 @@ import type { ServedNode } from '../../../system/serve.js';
 import { UsageError } from '../../../system/tools/outcome.js';
 import type { LoadedCluster } from '../../cluster-config.js';
 import type { Log } from '../../output/log.js';
+import { listenAddress } from './host-names.js';
 import type { Measured } from './metrics.js';
 import type { MetricsPort } from './metrics-port.js';
 import { NodeWatch } from './watch.js';
@@ -17,7 +18,7 @@ import { NodeWatch } from './watch.js';
 export const metricsAddress = (text: string): GatewayAddress => {
   const address = gatewayAddressOf(text);
   if (address !== undefined) return address;
-  throw new UsageError(`--metrics takes PORT or ADDRESS:PORT, not "${text}".`);
+  throw new UsageError(`--metrics takes PORT, HOST:PORT or [IPV6]:PORT, not "${text}".`);
 };
 
 /** Sees one node, from its start to its end. */
@@ -48,7 +49,11 @@ export class Operator {
     // Only now: these are a sixth of all that a node loads, which is most of the time that it takes to come back.
     const [{ metricsOf }, { MetricsPort }] = await Promise.all([import('./metrics.js'), import('./metrics-port.js')]);
     const told = { unready: () => this.unready(), metrics: async () => metricsOf(this.#measured()) };
-    const taken = await MetricsPort.take(metricsAddress(metrics), told, connectionsMax);
+    const taken = await MetricsPort.take(
+      await listenAddress(metricsAddress(metrics), '--metrics', this.#log),
+      told,
+      connectionsMax,
+    );
     if (E.isLeft(taken)) throw new UsageError(`The metrics server cannot start: ${taken.left}.`);
     this.#port = taken.right;
     // Before the node takes part: until then there is most to ask.

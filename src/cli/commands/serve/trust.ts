@@ -1,6 +1,6 @@
 /** What a node without keys or users rests on, and that somebody said so. */
 import { gatewayAddressOf } from '../../../gateway/address.js';
-import { addressOf } from '../../../spec/endpoint.js';
+import { addressOf, isLoopback } from '../../../spec/endpoint.js';
 import { type ClusterConfig, isLocal } from '../../../system/cluster-file/cluster-file.js';
 import { UsageError } from '../../../system/tools/outcome.js';
 
@@ -10,8 +10,6 @@ interface TrustFlags {
   readonly metrics?: string;
   readonly trustNetwork?: boolean;
 }
-
-const isLoopback = (address: string): boolean => address.startsWith('127.');
 
 const ofNodes = "anyone who can send packets from a node's address can modify or stop the cluster";
 const ofGateway = 'anyone who can reach the Redis port can read and write all data';
