@@ -42,6 +42,15 @@ export interface GatewayCounts {
   readonly heldBytes: number;
 }
 
+const listenAdvice: Readonly<Record<string, string>> = {
+  EADDRINUSE: 'stop the program that uses this port, or choose another port',
+  EADDRNOTAVAIL: 'choose an address of this machine',
+  EACCES: 'choose a port above 1023',
+};
+
+const listenFailure = (address: string, { code, message }: NodeJS.ErrnoException): string =>
+  `listening on ${address} failed (${code ?? message}); ${listenAdvice[code ?? ''] ?? 'check the address'}`;
+
 /** A TCP port, taken before there is a store: until then, commands that need one are answered with `LOADING`. */
 export class RespPort {
   readonly #server: Server;
@@ -104,7 +113,7 @@ export class RespPort {
       server.on('error', resolve);
       server.listen({ host, port, exclusive: true }, () => resolve(undefined));
     });
-    if (error !== undefined) return E.left(`${host}:${port} cannot be listened on (${error.code ?? error.message})`);
+    if (error !== undefined) return E.left(listenFailure(`${host}:${port}`, error));
     return E.right(taken);
   }
 

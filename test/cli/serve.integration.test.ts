@@ -98,7 +98,7 @@ describe('a node', () => {
     taken.close();
     expect([refused.code, refused.stderr]).toEqual([
       2,
-      `ironkeel: The gateway cannot start: 127.0.0.1:${resp} cannot be listened on (EADDRINUSE).\n`,
+      `ironkeel: The gateway cannot start: listening on 127.0.0.1:${resp} failed (EADDRINUSE); stop the program that uses this port, or choose another port.\n`,
     ]);
     expect([existsSync(journal), heard]).toEqual([false, 0]);
     // So that it can be started still.

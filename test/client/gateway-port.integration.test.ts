@@ -39,7 +39,9 @@ describe('the port of a gateway', () => {
     const address = other.address();
     const number = typeof address === 'object' && address !== null ? address.port : 0;
     expect(await RespPort.take({ ...loopback, port: number })).toEqual(
-      E.left(`127.0.0.1:${number} cannot be listened on (EADDRINUSE)`),
+      E.left(
+        `listening on 127.0.0.1:${number} failed (EADDRINUSE); stop the program that uses this port, or choose another port`,
+      ),
     );
   });
 });

@@ -43,6 +43,8 @@ const hugeTimes = split('9223372036854775807 9223372036854776 9223372036854775 9
 /** Any two TTLs of a sequence differ by at least this much, so that latency cannot change their order. */
 const ttlStepSeconds = 10_000;
 
+const forwardingScript = 'return redis.pcall(unpack(ARGV))';
+
 type Template = () => Words;
 
 /** Generates one sequence, which expects an empty store and fresh connections. */
@@ -94,8 +96,16 @@ export class SequenceGenerator {
     if (!inMulti && random.chance(0.06)) return this.#keySpaceCommands();
     // The gateway refuses commands on keys between a failed SELECT and SELECT 0.
     if (random.chance(0.005)) return [['SELECT', this.#integer()], split('SELECT 0')];
+    if (random.chance(0.03)) return [this.#script()];
     const words = this.#fromTemplate(random.chance(0.9) ? this.#keyTemplates : this.#otherTemplates);
     return [random.chance(inMulti ? 0.02 : 0.08) ? this.#damaged(words) : words];
+  }
+
+  /** A command on keys, run by a script. */
+  #script(): Words {
+    const words = this.#fromTemplate(this.#keyTemplates);
+    const declared = [...new Set(words.filter((word) => keys.includes(word)))];
+    return ['EVAL', forwardingScript, String(declared.length), ...declared, ...words];
   }
 
   #fromTemplate(templates: readonly (readonly [string, Template])[]): Words {
@@ -213,6 +223,8 @@ export class SequenceGenerator {
 
   /** Removes an argument, or inserts a word. */
   #damaged(words: Words): Words {
+    // A long value that moves into the place of a key would exceed the store's limit on keys.
+    if (words.some((word) => word.length > 1000)) return words;
     const at = this.#random.int(1, words.length);
     // Without its first argument, WAIT or COMMAND could become one of the listed differences.
     if (this.#random.chance(0.5) && !/^(?:wait|command)$/i.test(words[0] as string)) return words.toSpliced(at, 1);

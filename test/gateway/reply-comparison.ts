@@ -63,6 +63,8 @@ export class ReplyComparison {
 
   #matches(words: Words, expected: Value, actual: Value): boolean {
     const [name = '', subcommand] = words.map((word) => word.toLowerCase());
+    // The generated scripts run the command that follows their keys.
+    if (name === 'eval') return this.#matches(words.slice(3 + Number(words[2])), expected, actual);
     if (name === 'keys') this.#lastKeys = itemsOf(expected);
     if (isDeepStrictEqual(expected, actual)) return true;
     if (typeof expected === 'string' && /^(?:[-+_]|null)/.test(expected)) return false;
