@@ -1,7 +1,8 @@
 /**
  * A rolling upgrade under load. Three nodes of an earlier build are replaced one at a time by nodes of this build,
  * while clients of both builds increment one counter. The first node is killed with SIGKILL, so this build must replay
- * its WAL; it is also the first leader of IronRSM, and the first owner of the counter in IronKV.
+ * its WAL; it is also the first leader of IronRSM, and the first owner of the counter in IronKV. After
+ * the last one the cluster switches to the new protocol version, and both clients go on.
  */
 import { packageRoot } from '../../src/harness/package-root.js';
 import { ProcessCluster } from '../../src/harness/processes/process-cluster.js';
@@ -12,6 +13,7 @@ import * as ironrsm from '../../systems/ironrsm/index.js';
 import { type Increment, Load, longestPauseMs, mistakeIn } from '../restarts/load.js';
 import { earlierBuild } from './earlier-build.js';
 import { processorWaitMs } from './processor-time.js';
+import { awaitKeyVersions, noticesSameValue } from './watch-probe.js';
 
 /** Keys of IronKV wait for their host, which can take a minute to start on a busy machine. */
 const patience = { timeoutMs: 600_000 };
@@ -30,8 +32,10 @@ export interface UpgradeOptions {
 /** What happened. The upgrade worked if `mistake` is null. */
 export interface UpgradeReport {
   readonly answered: number;
-  /** By stage (all nodes old, then after each replacement), the answers to the client of each build. */
+  /** By stage (all nodes old, after each replacement, after the switch), the answers to the client of each build. */
   readonly stages: readonly Readonly<Record<Build, number>>[];
+  /** Whether WATCH noticed a write of the same value: on the first new node while the others were old, and on each node in the end. */
+  readonly keyVersions: { readonly mixed: boolean; readonly upgraded: readonly boolean[] };
   readonly lost: number;
   readonly violations: number;
   readonly mistake: string | null;
@@ -64,8 +68,8 @@ const openClient = async (
     return [store, () => store.increment(Buffer.from('counter'), 1, patience)];
   }
   const client = opened(await libraries.ironrsm.RsmClient.open({ cluster, replicas }));
-  const counter = new libraries.ironrsm.CounterClient(client);
-  return [client, () => counter.increment(patience)];
+  const store = new libraries.ironrsm.KvClient(client);
+  return [client, () => store.incr(Buffer.from('counter'), patience)];
 };
 
 const moveAllKeys = async ({ name, replicas, administrators }: ProcessCluster, recipient: EndPoint): Promise<void> => {
@@ -77,7 +81,7 @@ const moveAllKeys = async ({ name, replicas, administrators }: ProcessCluster, r
 
 const replaceAll = async (cluster: ProcessCluster, before: Libraries, options: UpgradeOptions) => {
   const { system, operations, inFlight } = options;
-  const share = Math.ceil(operations / 4);
+  const share = Math.ceil(operations / 5);
   const load = new Load();
   const stages: Record<Build, number>[] = [];
   let stage = { old: 0, new: 0 };
@@ -103,6 +107,7 @@ const replaceAll = async (cluster: ProcessCluster, before: Libraries, options: U
   await runStage();
   const upgradedMs: number[] = [];
   const waitedMs: (number | null)[] = [];
+  let mixed = false;
   for (const [i, node] of cluster.nodes.entries()) {
     const fromMs = performance.now();
     // The clients keep going, so that requests are in flight when the node ends.
@@ -110,15 +115,19 @@ const replaceAll = async (cluster: ProcessCluster, before: Libraries, options: U
     await node.end(i === 0 ? 'SIGKILL' : 'SIGTERM');
     // A majority keeps answering meanwhile. A host of IronKV is the only one with its keys.
     if (system === 'ironrsm') await load.freshAnswer();
-    const { pid = 0 } = await cluster.restart(node, { bin: undefined });
+    const { pid = 0, respPort = 0 } = await cluster.restart(node, { bin: undefined });
     upgradedMs.push(Math.round(performance.now() - fromMs));
     waitedMs.push(processorWaitMs(pid) ?? null);
     // From a host of this build to one of the earlier build, for as long as there is one.
     if (system === 'ironkv') await moveAllKeys(cluster, cluster.replicas[(i + 1) % 3] as EndPoint);
     await runStage();
+    if (i === 0) mixed = await noticesSameValue(respPort);
   }
+  const upgraded: boolean[] = [];
+  for (const { respPort = 0 } of cluster.nodes) upgraded.push(await awaitKeyVersions(respPort));
+  await runStage();
   await load.close();
-  return { load, stages, upgradedMs, waitedMs };
+  return { load, stages, keyVersions: { mixed, upgraded }, upgradedMs, waitedMs };
 };
 
 /** Runs one upgrade, and ends all its processes. */
@@ -135,9 +144,10 @@ export const rollingUpgrade = async (options: UpgradeOptions): Promise<UpgradeRe
     system,
     check: 'inline',
     durable: true,
+    resp: true,
     within: `${packageRoot}/.ironkeel`,
     bin,
-    ...(system === 'ironrsm' ? { application: 'counter' as const } : { administrators: 1 }),
+    ...(system === 'ironrsm' ? { application: 'kv' } : { administrators: 1 }),
   });
   const [killed] = cluster.nodes;
   const { load, ...timings } = await replaceAll(cluster, before, options).catch(async (error: unknown) => {
@@ -148,8 +158,11 @@ export const rollingUpgrade = async (options: UpgradeOptions): Promise<UpgradeRe
   const reports = await cluster.stop();
   const violations = reports.reduce((sum, { stats }) => sum + (stats?.violations ?? 0), 0);
   const failed = reports.find(({ exit }) => exit !== killedExit && exit.code !== 0);
+  const { mixed, upgraded } = timings.keyVersions;
+  const ofSwitch =
+    mixed || upgraded.includes(false) ? 'key versions did not begin with the last replacement' : undefined;
   const mistake =
-    load.failures[0] ?? mistakeIn(load.answered) ?? (failed && `${failed.id}: ${failed.lastWords}`) ?? null;
+    load.failures[0] ?? mistakeIn(load.answered) ?? ofSwitch ?? (failed && `${failed.id}: ${failed.lastWords}`) ?? null;
   const { answered, failures } = load;
   return {
     answered: answered.length,

@@ -104,6 +104,9 @@ export const stateOf = (host: KvHost): Map<string, string> => {
   };
   for (const [key, value] of host.table) put(`table ${key}`, textOf(value));
   for (const [key, endsAtMs] of host.ends) put(`ends ${key}`, endsAtMs);
+  for (const [key, version] of host.versions.entries) put(`versions ${key}`, version);
+  put('versionsIssued', host.versions.issued);
+  put('protocolVersion', host.protocolVersion);
   put('roster', host.roster);
   put('map', host.map.entries());
   for (const [key, entry] of host.sessions) put(`sessions ${key}`, entry);

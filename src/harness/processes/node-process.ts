@@ -43,6 +43,8 @@ export interface NodeProcessOptions {
   readonly dataDir?: string | undefined;
   /** Whether it serves clients of Redis, on a port that `respPort` tells. */
   readonly resp?: boolean | undefined;
+  /** The highest protocol version that it proposes. */
+  readonly holdVersion?: number | undefined;
   /** Whether it is new, or lost its folder, and the others are to let it in. */
   readonly join?: boolean | undefined;
   /** Where the node's log goes, one JSON object a line. */
@@ -105,6 +107,7 @@ export class NodeProcess {
       ...(options.journal === undefined ? [] : ['--journal', options.journal]),
       ...(options.join === true ? ['--join'] : []),
       ...(options.resp === true ? ['--resp', '0'] : []),
+      ...(options.holdVersion === undefined ? [] : ['--hold-version', String(options.holdVersion)]),
     ];
     const execArgv = [...(loaded?.execArgv ?? []), ...(options.execArgv ?? [])];
     this.#child = spawn(process.execPath, [...execArgv, options.bin ?? binFile, ...flags], {
@@ -202,7 +205,7 @@ export class NodeProcess {
 
   /** The port of its gateway of the Redis protocol, once it is ready; `undefined` where it has none. */
   get respPort(): number | undefined {
-    return this.log().find(({ event }) => event === 'ready')?.resp;
+    return this.log().findLast(({ event }) => event === 'ready')?.resp;
   }
 
   #onMessage(message: NodeMessage, ready: () => void): void {

@@ -51,6 +51,8 @@ export interface ProcessClusterOptions {
   readonly keys?: boolean | undefined;
   /** Whether its nodes serve clients of Redis. */
   readonly resp?: boolean | undefined;
+  /** The highest protocol version that its nodes propose. */
+  readonly holdVersion?: number | undefined;
   /** The nodes' niceness, from 0 to 19, where they are to give way to this process. */
   readonly niceness?: number | undefined;
 }
@@ -164,6 +166,7 @@ export class ProcessCluster {
         journal,
         traceDir,
         resp,
+        holdVersion: options.holdVersion,
         logFile: join(folder, `${node.id}.log`),
         ...(durable && { dataDir: join(folder, node.id) }),
         execArgv: execArgvOf(options),
@@ -213,7 +216,10 @@ export class ProcessCluster {
    * Starts a node that ended again, as a supervisor would; it is ready when this resolves, and throws where it ends.
    * `changed`: what is otherwise than before.
    */
-  async restart(node: NodeProcess, changed: Pick<NodeProcessOptions, 'bin'> = {}): Promise<NodeProcess> {
+  async restart(
+    node: NodeProcess,
+    changed: Pick<NodeProcessOptions, 'bin' | 'holdVersion'> = {},
+  ): Promise<NodeProcess> {
     const again = new NodeProcess({ ...this.#madeFor(node), ...changed });
     this.#before.push(node);
     this.#nodes = this.#nodes.map((other) => (other === node ? again : other));

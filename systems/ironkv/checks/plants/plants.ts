@@ -22,12 +22,14 @@ import { sessionControls, sessionPlants } from './sessions.js';
 import { sizePlants } from './sizes.js';
 import { streamPlants } from './streams.js';
 import { ttlPlants } from './ttls.js';
+import { versionPlants } from './versions.js';
 
 /** The corpus for IronKV: docs/plants.md has the table. */
 export const plants: readonly Plant[] = [
   ...deliveryPlants,
   ...rangePlants,
   ...ttlPlants,
+  ...versionPlants,
   ...memberPlants,
   ...sessionPlants,
   ...orderPlants,

@@ -24,6 +24,7 @@ import { shellPlants } from './shell.js';
 import { sizePlants } from './sizes.js';
 import { storagePlants } from './storage.js';
 import { ttlPlants } from './ttls.js';
+import { versionPlants } from './versions.js';
 
 /** The corpus for IronRSM, by number: docs/plants.md has the table. */
 export const plants: readonly Plant[] = [
@@ -34,6 +35,7 @@ export const plants: readonly Plant[] = [
   ...executionPlants,
   ...readPlants,
   ...ttlPlants,
+  ...versionPlants,
   ...shellPlants,
   ...boundPlants,
   ...sizePlants,
