@@ -1,5 +1,5 @@
 /**
- * Key versions, which let a client notice any change to a key (docs/adr/0034-key-versions.md). A store issues a
+ * Key versions, which let a client notice any change to a key (docs/adr/0035-key-versions.md). A store issues a
  * version when a client asks for one, and deletes it at the key's next change. It never issues a number twice.
  */
 import { type Schema, schema } from '../network/codec/schema.js';

@@ -2,6 +2,7 @@
 import type { Random } from '../../../../src/checks/simulator/random.js';
 import type { ExpectedVersion } from '../../../../src/key-value/versions.js';
 import type { Transition } from '../../../../src/refinement/host/transition.js';
+import type { EndPoint } from '../../../../src/spec/endpoint.js';
 import { versionOf, watchedIn } from '../../protocol/protocol.js';
 import { executedIn, replyIn } from '../../refinement/history/history.js';
 import type { KvTypes } from '../../refinement/types.js';
@@ -23,15 +24,23 @@ export class KeyVersions {
     'oldest version dropped': 0,
   };
   readonly #remembered: ExpectedVersion[] = [];
-  #isSwitched = false;
+  readonly #switched = new Set<EndPoint>();
 
-  /** `next`, with commands on versions once any host has switched. A gateway on that host does the same. */
-  mixedInto(next: (random: Random) => Command, keys: readonly string[]): (random: Random) => Command {
-    return (random) => (this.#isSwitched && random.chance(versionShare) ? this.#draw(random, keys) : next(random));
+  /**
+   * `next`, with commands on versions once any host has switched. A gateway waits for the host that it is `beside`: it
+   * never resends to that host, so a request that the host ignored would wait for ever.
+   */
+  mixedInto(
+    next: (random: Random) => Command,
+    keys: readonly string[],
+    beside?: EndPoint,
+  ): (random: Random) => Command {
+    const isSwitched = (): boolean => (beside === undefined ? this.#switched.size > 0 : this.#switched.has(beside));
+    return (random) => (isSwitched() && random.chance(versionShare) ? this.#draw(random, keys) : next(random));
   }
 
-  observe({ before, after, step, sends }: Transition<KvTypes>): void {
-    this.#isSwitched ||= versionOf(after) >= 2;
+  observe({ host, before, after, step, sends }: Transition<KvTypes>): void {
+    if (versionOf(after) >= 2) this.#switched.add(host);
     const [was, is] = [watchedIn(before), watchedIn(after)];
     if (is.issued > was.issued) this.#counts['key version issued']++;
     if (step.tag === 'dropVersions') this.#counts['oldest version dropped']++;

@@ -208,7 +208,8 @@ const draw = (random: Random, options: DrawOptions): SimulatedCluster<KvTypes> =
       );
       if (beside === undefined) return clientMachine(parts, habits);
       const connections = habits.map((one) => ofConnection(one, parameters, random, steering));
-      return clientMachine({ ...parts, beside }, connections);
+      const nextCommand = versions?.mixedInto(plainCommand, keys, beside) ?? plainCommand;
+      return clientMachine({ ...parts, nextCommand, beside }, connections);
     },
   );
   const isMisused = steering.misuser !== undefined || random.chance(0.6);
