@@ -2,7 +2,7 @@
 import { E } from '../spec/prelude.js';
 import { type Args, databaseError, notAnInteger, quoted } from './arguments.js';
 import type { StoreAt } from './backing.js';
-import type { KeyPositions } from './commands.js';
+import type { KeyCommand, KeyPositions } from './commands.js';
 import type { Caller, Scripts } from './lua/scripts.js';
 import { array, errorReply, loadingReply, type Reply, type RespVersion } from './resp-reply.js';
 import type { Transaction } from './transaction.js';
@@ -31,7 +31,7 @@ export interface ConnectionState extends Caller {
   user: string | undefined;
   /** The client chose a database that there is not: it must not read and write in another one unaware. */
   isElsewhere: boolean;
-  readonly transaction: Transaction;
+  readonly transaction: Transaction<ServedCommand>;
   readonly figures: GatewayFigures;
   readonly scripts: Scripts;
   /** Where the client reached the gateway. */
@@ -56,6 +56,9 @@ export interface ConnectionCommand {
   readonly keysIn?: (words: Args) => Args;
   readonly run: (args: Args, connection: ConnectionState) => Reply | Promise<Reply>;
 }
+
+/** An entry in the command table. */
+export type ServedCommand = KeyCommand | ConnectionCommand;
 
 /** The error for a command on keys after the client has selected a database other than 0. */
 export const otherDatabase = errorReply(

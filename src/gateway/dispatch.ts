@@ -5,7 +5,13 @@ import type { StoreAt } from './backing.js';
 import { CommandNames } from './command-names.js';
 import { isKeyAt, type KeyCommand, keyCommands, keysOf } from './commands.js';
 import { connectionCommands } from './connection-commands.js';
-import { type ConnectionCommand, type ConnectionState, otherDatabase, unknownSubcommand } from './connection-state.js';
+import {
+  type ConnectionCommand,
+  type ConnectionState,
+  otherDatabase,
+  type ServedCommand,
+  unknownSubcommand,
+} from './connection-state.js';
 import { executeTransaction, pipelinedPlans } from './exec.js';
 import { keyTooLong, refusalOf, valueTooLarge } from './execution.js';
 import { type CommandTable, introspection } from './introspection.js';
@@ -23,7 +29,12 @@ export type Course =
   /** Later commands must wait for the reply. `bytes` is the memory of the transaction that is being executed. */
   | { readonly tag: 'later'; readonly reply: Promise<Reply>; readonly bytes?: number }
   | { readonly tag: 'plan'; readonly plan: Plan; readonly at: StoreAt; readonly writes: boolean }
-  | { readonly tag: 'together'; readonly plans: readonly Plan[]; readonly gathered: Gathered; readonly at: StoreAt };
+  | {
+      readonly tag: 'together';
+      readonly plans: readonly Plan[];
+      readonly gathered: Gathered<ServedCommand>;
+      readonly at: StoreAt;
+    };
 
 const replied = (reply: Reply): Course => ({ tag: 'reply', reply });
 
@@ -40,7 +51,7 @@ const ownCommands: Readonly<Record<string, ConnectionCommand>> = {
 };
 
 /** Every served command. */
-export const commandTable: CommandTable = new Map<string, KeyCommand | ConnectionCommand>([
+export const commandTable: CommandTable = new Map<string, ServedCommand>([
   ...keyCommands,
   ...Object.entries(ownCommands),
 ]);
@@ -68,7 +79,7 @@ const tooLong = (connection: ConnectionState, isKey: boolean): Reply => {
 };
 
 /** The error for an unknown subcommand or a wrong number of arguments. */
-const syntaxErrorOf = (name: string, command: KeyCommand | ConnectionCommand, words: Args): Reply | undefined => {
+const syntaxErrorOf = (name: string, command: ServedCommand, words: Args): Reply | undefined => {
   if ('plan' in command || command.subcommands === undefined || words.length < 2)
     return fitsArity(command.arity, words.length) ? undefined : wrongNumber(name);
   const subcommand = lower(words[1]);
@@ -106,7 +117,7 @@ const exec = (connection: ConnectionState): Course => {
 
 /** Why a command cannot be part of a transaction. Invalid options are no reason: Redis reports them in EXEC's reply. */
 const queueingErrorOf = (
-  { name, command, args }: Queued,
+  { name, command, args }: Queued<ServedCommand>,
   words: Args,
   connection: ConnectionState,
 ): Reply | undefined => {
@@ -130,7 +141,7 @@ const refused = ({ transaction }: ConnectionState, name: string | undefined, err
   return replied(errorReply(`EXECABORT Transaction discarded because of: ${error.message.replace(/^ERR /, '')}`));
 };
 
-const inTransaction = (queued: Queued, words: Args, connection: ConnectionState): Course => {
+const inTransaction = (queued: Queued<ServedCommand>, words: Args, connection: ConnectionState): Course => {
   if (queued.name === 'exec') return exec(connection);
   const error = queueingErrorOf(queued, words, connection);
   if (error === undefined) return replied(connection.transaction.add(queued));
@@ -144,7 +155,7 @@ export const courseOf = (words: Args, skipped: number, connection: ConnectionSta
   const args = words.slice(1);
   const name = names.find(first);
   if (name === undefined) return refused(connection, name, unknownCommand(first, args));
-  const command = commandTable.get(name) as KeyCommand | ConnectionCommand;
+  const command = commandTable.get(name) as ServedCommand;
   const error = syntaxErrorOf(name, command, words);
   if (error !== undefined) return refused(connection, name, error);
   if (connection.user === undefined && !allowedBeforeAuth.has(name))

@@ -1,6 +1,6 @@
 /** EXEC: plans the queued commands, has the store execute them atomically, and then runs those about the connection. */
 import type { StoreAt } from './backing.js';
-import { type ConnectionState, otherDatabase, selectsOtherDatabase } from './connection-state.js';
+import { type ConnectionState, otherDatabase, type ServedCommand, selectsOtherDatabase } from './connection-state.js';
 import { dependenciesOf } from './draft.js';
 import { droppedReply, executeTogether } from './execution.js';
 import { evalNames } from './lua/commands.js';
@@ -12,7 +12,7 @@ import { replyBytes } from './slots.js';
 import type { Gathered } from './transaction.js';
 
 /** Planning waits for EXEC, because a date such as EXPIREAT's becomes a TTL that counts from now. */
-const planAll = ({ queued }: Gathered): Planned[] => {
+const planAll = ({ queued }: Gathered<ServedCommand>): Planned[] => {
   let isElsewhere = false;
   return queued.map(({ name, command, args }) => {
     if ('plan' in command) return isElsewhere ? otherDatabase : command.plan(args);
@@ -27,10 +27,10 @@ const unconditional = (planned: readonly Planned[]): Plan[] | undefined =>
     : planned.map((one) => ('tag' in one ? replying(one) : (one as Plan)));
 
 /** The plans of a transaction that is a single request to the store, so that later commands need not wait for it. */
-export const pipelinedPlans = (gathered: Gathered): readonly Plan[] | undefined =>
+export const pipelinedPlans = (gathered: Gathered<ServedCommand>): readonly Plan[] | undefined =>
   gathered.queued.every(({ command }) => 'plan' in command) ? unconditional(planAll(gathered)) : undefined;
 
-const commit = (gathered: Gathered, at: StoreAt, replyBytesMax: number): Promise<Reply> => {
+const commit = (gathered: Gathered<ServedCommand>, at: StoreAt, replyBytesMax: number): Promise<Reply> => {
   const plans = unconditional(planAll(gathered));
   if (plans === undefined) return executeOptimistically(() => planAll(gathered), gathered.watched, at, replyBytesMax);
   const io = { session: at.session, store: at.store, replyBytesMax };
@@ -39,7 +39,7 @@ const commit = (gathered: Gathered, at: StoreAt, replyBytesMax: number): Promise
 
 /** Executes any transaction. The connection's later commands must wait for the reply. */
 export const executeTransaction = async (
-  gathered: Gathered,
+  gathered: Gathered<ServedCommand>,
   at: StoreAt,
   connection: ConnectionState,
 ): Promise<Reply> => {

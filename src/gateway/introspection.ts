@@ -1,12 +1,12 @@
 /** COMMAND: describes the served commands. */
 import { type Args, fitsArity, lower, syntaxError, textOf } from './arguments.js';
-import { type KeyCommand, keysOf } from './commands.js';
-import { type ConnectionCommand, helpOf } from './connection-state.js';
+import { keysOf } from './commands.js';
+import { type ConnectionCommand, helpOf, type ServedCommand } from './connection-state.js';
 import { isMatch } from './glob.js';
 import { array, bulk, errorReply, integer, nil, type Reply } from './resp-reply.js';
 
 /** All commands by name, in lower case. */
-export type CommandTable = ReadonlyMap<string, KeyCommand | ConnectionCommand>;
+export type CommandTable = ReadonlyMap<string, ServedCommand>;
 
 const described = (table: CommandTable, name: string): Reply => {
   const command = table.get(name);

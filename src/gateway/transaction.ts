@@ -2,22 +2,20 @@
 import { textOfKey } from '../key-value/commands.js';
 import { compact } from '../spec/bytes.js';
 import type { Args } from './arguments.js';
-import type { KeyCommand } from './commands.js';
-import type { ConnectionCommand } from './connection-state.js';
 import { argumentBytes } from './resp-parser.js';
 import { errorReply, ok, type Reply } from './resp-reply.js';
 import type { Condition } from './store.js';
 
-/** A command that waits for EXEC. */
-export interface Queued {
+/** A command that waits for EXEC. `C` is the type of an entry in the command table. */
+export interface Queued<C> {
   readonly name: string;
-  readonly command: KeyCommand | ConnectionCommand;
+  readonly command: C;
   readonly args: Args;
 }
 
 /** A transaction that is ready to be executed. */
-export interface Gathered {
-  readonly queued: readonly Queued[];
+export interface Gathered<C> {
+  readonly queued: readonly Queued<C>[];
   readonly watched: readonly Condition[];
   /** The memory that both hold. */
   readonly bytes: number;
@@ -29,8 +27,8 @@ const entryBytes = 512;
 const queuedReply: Reply = { tag: 'simple', text: 'QUEUED' };
 
 /** Nothing is executed before EXEC, and nothing at all if a command was refused or the client disconnects. */
-export class Transaction {
-  #queued: Queued[] | undefined;
+export class Transaction<C> {
+  #queued: Queued<C>[] | undefined;
   #spoilt = false;
   readonly #watched = new Map<string, Condition>();
   #queuedBytes = 0;
@@ -53,7 +51,7 @@ export class Transaction {
   }
 
   /** Queues a command. Its arguments are copied, because a view would keep the whole read buffer in memory. */
-  add({ name, command, args }: Queued): Reply {
+  add({ name, command, args }: Queued<C>): Reply {
     this.#queuedBytes += args.reduce((sum, arg) => sum + arg.length + argumentBytes, entryBytes);
     this.#queued?.push({ name, command, args: args.map((arg) => new Uint8Array(arg)) });
     return queuedReply;
@@ -77,7 +75,7 @@ export class Transaction {
   }
 
   /** EXEC: ends the transaction, and returns it or the reason why it is not executed. */
-  take(): Gathered | Reply {
+  take(): Gathered<C> | Reply {
     const queued = this.#queued;
     if (queued === undefined) return errorReply('ERR EXEC without MULTI');
     const gathered = { queued, watched: [...this.#watched.values()], bytes: this.heldBytes };

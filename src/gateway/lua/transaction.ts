@@ -1,7 +1,7 @@
 /** EXEC of a transaction that contains scripts. All its commands run on a copy of the keys, and commit together. */
 import type { StoreAt } from '../backing.js';
 import { keysOf } from '../commands.js';
-import { type ConnectionState, otherDatabase, selectsOtherDatabase } from '../connection-state.js';
+import { type ConnectionState, otherDatabase, type ServedCommand, selectsOtherDatabase } from '../connection-state.js';
 import { array, nil, type Reply } from '../resp-reply.js';
 import type { Gathered } from '../transaction.js';
 import { evalNames, stepOfEval } from './commands.js';
@@ -9,7 +9,7 @@ import { commandStep, replyStep, type Step } from './steps.js';
 
 /** Returns one reply per queued command, with a placeholder for those about the connection, or EXEC's error. */
 export const commitWithScripts = async (
-  { queued, watched }: Gathered,
+  { queued, watched }: Gathered<ServedCommand>,
   at: StoreAt,
   connection: ConnectionState,
 ): Promise<Reply> => {
