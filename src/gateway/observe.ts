@@ -89,14 +89,13 @@ export const observeKeys = async (
   at: StoreAt,
   keys: readonly Uint8Array[],
 ): Promise<{ readonly tag: 'observed'; readonly observations: readonly Observation[] } | StoreFailure> => {
-  // Versions come first: a write between the two reads then fails the condition, instead of going unnoticed.
-  const found = await versionsOf(at, keys);
-  if (found.tag === 'failed') return found;
   const reads = keys.flatMap((key): Command[] => [
     { tag: 'get', key },
     { tag: 'ttl', key },
   ]);
-  const outcomes = await read(at, reads);
+  // The session keeps this order, so a write between the two fails the condition instead of going unnoticed.
+  const [found, outcomes] = await Promise.all([versionsOf(at, keys), read(at, reads)]);
+  if (found.tag === 'failed') return found;
   if (!Array.isArray(outcomes)) return outcomes;
   const observations = keys.map((key, i): Observation => {
     const value = valueIn(outcomes[2 * i]);

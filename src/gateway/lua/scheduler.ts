@@ -27,10 +27,14 @@ const roundMsMax = 50;
 const sharedBytesMax = 16 * 1024;
 
 /**
- * After one commit in 16, the keys rest for the time of two rounds. Otherwise the gateway with the shortest path to the
- * store could commit back to back, and every round of another gateway would conflict.
+ * How long the keys rest after a commit. Without rests, the gateway with the shortest path to the store could commit back
+ * to back, and every round of another gateway would conflict. The rare long rest is for a much slower gateway.
  */
-const rest = { chance: 1 / 16, rounds: 2, msMax: 250 };
+const restMsAfter = (roundMs: number): number => {
+  const draw = Math.random();
+  const rounds = draw < 1 / 256 ? 16 : draw < 1 / 16 ? 2 : 0;
+  return Math.min(rounds * roundMs, 250);
+};
 
 /** Steps that take effect together. */
 export interface Task {
@@ -140,8 +144,8 @@ export class ScriptScheduler {
       const startMs = performance.now();
       // The values that are read count against the memory of the first task's connection.
       result = await this.#round(group, { ...first.at, session }, first.watched);
-      if (result === 'wrote' && Math.random() < rest.chance)
-        await sleep(Math.min(rest.rounds * (performance.now() - startMs), rest.msMax));
+      const restMs = result === 'wrote' ? restMsAfter(performance.now() - startMs) : 0;
+      if (restMs > 0) await sleep(restMs);
     }
     session.close();
     queue.leave(result === 'storeFailed');
