@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { freePorts, releasePorts } from '../../src/harness/processes/free-ports.js';
 import { sized } from '../campaign-size.js';
+import { command, RawClient } from '../gateway/raw-client.js';
 import { Outside } from './outside.js';
 import { blocksIn } from './read-document.js';
 
@@ -49,6 +50,22 @@ it('plain JavaScript: the program in the client guide stores a value in three re
     const read = await outside.run('npx ironkeel client --config replicas.yaml get greeting', 'mine');
     expect(read).toEqual({ code: 0, said: 'hello\n' });
   });
+});
+
+it('the gateway runs a Lua script', async () => {
+  const [port = 0] = await freePorts(1);
+  releasePorts([port]);
+  file('one.yaml', `cluster: one\nsystem: ironkv\nnodes:\n  - { id: a, address: "127.0.0.1:${ports[0]}" }\n`);
+  await outside.follow(
+    [`npx ironkeel serve --config one.yaml --node a --in-memory --resp ${port}`],
+    'mine',
+    async () => {
+      const raw = new RawClient(port);
+      const script = "redis.call('set', KEYS[1], cjson.encode(ARGV)) return redis.call('get', KEYS[1])";
+      await raw.says(command('EVAL', script, '1', 'k', 'v'), '$5\r\n["v"]\r\n');
+      raw.socket.destroy();
+    },
+  );
 });
 
 it('TypeScript: every program in the documents type-checks, and one is compiled and runs', async () => {

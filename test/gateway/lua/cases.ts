@@ -266,6 +266,20 @@ const sequences: Readonly<Record<string, readonly (readonly string[])[]>> = {
     ['EXEC'],
     ['MGET', 'a', 'b', 'c'],
   ],
+  'what WATCH notices of a script': [
+    "redis.call('set', 'a', 1)",
+    "redis.call('expire', 'a', 1000)",
+    "redis.call('set', 'b', 1) redis.call('del', 'b')",
+    "redis.call('set', 'a', 2, 'nx') redis.call('del', 'b') redis.call('persist', 'a')",
+    "redis.call('setrange', 'a', 0, '')",
+  ].flatMap((script) => [
+    ['SET', 'a', '1'],
+    ['DEL', 'b'],
+    ['WATCH', 'a', 'b'],
+    ['EVAL', script, '2', 'a', 'b'],
+    ['MULTI'],
+    ['EXEC'],
+  ]),
   'a transaction with WATCH': [
     ['MSET', 'a', '1', 'b', '1'],
     ...[[], [['EVAL', increment, '1', 'b']], [['EVAL', "redis.call('get', 'b')", '0']]].flatMap((between) => [

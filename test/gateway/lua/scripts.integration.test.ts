@@ -44,8 +44,12 @@ const intercepted = (store: RespStore, onCommit: OnCommit): RespStore => ({
 type Login = Pick<RedisOptions, 'username' | 'password'>;
 
 /** Starts a gateway on an empty store for one test, and returns a function that connects a client. */
-const start = async (options: GatewayOptions = {}, onCommit?: OnCommit): Promise<(login?: Login) => Redis> => {
-  const store = await openStore(hosts, 0);
+const start = async (
+  options: GatewayOptions = {},
+  onCommit?: OnCommit,
+  cluster = hosts,
+): Promise<(login?: Login) => Redis> => {
+  const store = await openStore(cluster, 0);
   const cleaner = store.session();
   await cleaner.clear();
   cleaner.close();
@@ -205,6 +209,34 @@ describe('a commit', () => {
     await redis.watch('b');
     expect(await run(redis)).toBe(10);
     expect([await redis.get('a'), commits]).toEqual(['10', 2]);
+  });
+
+  it('is retried if only the TTL of a key has changed', async () => {
+    let commits = 0;
+    const connect = await start({}, async (proceed) => {
+      if (++commits === 1) await other.expire('a', 100_000);
+      return proceed();
+    });
+    const [redis, other] = [connect(), connect()];
+    await redis.set('a', 1);
+    expect(await redis.eval("redis.call('incr', 'a') return redis.call('ttl', 'a')", 1, 'a')).toBeGreaterThan(0);
+    expect([await redis.get('a'), commits]).toEqual(['2', 2]);
+  });
+
+  it('compares values before the cluster has key versions', async () => {
+    const old = await LoopbackCluster.start(1, {}, 1);
+    onTestFinished(() => old.stop());
+    let commits = 0;
+    const interfere: OnCommit = async (proceed) => {
+      await (++commits === 1 ? other.set('a', 5) : other.expire('a', 100_000));
+      return proceed();
+    };
+    const connect = await start({}, interfere, old);
+    const [redis, other] = [connect(), connect()];
+    expect(await redis.eval(increment, 1, 'a')).toBe(6);
+    // The new TTL goes unnoticed, but it is not overwritten.
+    expect(commits).toBe(2);
+    expect(await redis.ttl('a')).toBeGreaterThan(0);
   });
 
   it('is never retried if its outcome is unknown', async () => {
