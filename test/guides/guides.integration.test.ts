@@ -16,6 +16,7 @@ const missing = ['redis-cli', 'curl'].filter((program) => spawnSync(program, ['-
 /** Guides that leave the members unchanged share one cluster, which saves starting it again. */
 const sessions: Readonly<Record<string, () => readonly Step[]>> = {
   'the README': () => page('README.md'),
+  'Lua scripts': () => [...localCluster(), ...page('docs/redis-scripts.md')],
   'running, monitoring, using and restoring a cluster': () =>
     [
       'local-cluster',
