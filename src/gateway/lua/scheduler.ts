@@ -27,8 +27,8 @@ const roundMsMax = 50;
 const sharedBytesMax = 16 * 1024;
 
 /**
- * How long the keys rest after a commit. Without rests, the gateway with the shortest path to the store could commit back
- * to back, and every round of another gateway would conflict. The rare long rest is for a much slower gateway.
+ * How long the keys rest after a commit. Without rests, the gateway closest to the data could commit back to back, and
+ * every round of another gateway would conflict. The rare long rest is for a much slower gateway.
  */
 const restMsAfter = (roundMs: number): number => {
   const draw = Math.random();

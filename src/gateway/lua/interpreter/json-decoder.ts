@@ -1,6 +1,6 @@
 /**
- * `cjson.decode`, with the default settings of Lua CJSON 2.1. `JSON.parse` cannot serve: strings are bytes, CJSON accepts
- * more forms of numbers, and scripts see its error messages.
+ * `cjson.decode`, with the default settings of Lua CJSON 2.1. `JSON.parse` cannot serve: strings are bytes, CJSON
+ * accepts more forms of numbers, and scripts see its error messages.
  */
 import { ByteSink } from './byte-sink.js';
 import { jsonDepthMax } from './json-encoder.js';

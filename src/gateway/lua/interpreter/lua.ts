@@ -91,7 +91,7 @@ export class Lua {
     return this.c.lua_tonumber(this.state, at);
   }
 
-  /** The bytes of a string, valid until the next call into Lua. A number is converted in place; other values are empty. */
+  /** A string's bytes, valid until the next call into Lua. A number is converted in place; other values are empty. */
   view(at: number): Buffer {
     const address = this.c.lua_tolstring(this.state, at, this.#scratch);
     const { heap } = this.machine;
@@ -192,7 +192,7 @@ export class Lua {
   /** Compiles source text and pushes the function, or pushes the error and returns false. Never loads bytecode. */
   load(source: string | Uint8Array, name: string): boolean {
     const bytes = typeof source === 'string' ? Buffer.from(source, 'latin1') : source;
-    // Lua treats a chunk that starts with ESC as bytecode, which it does not verify. After a space it is a syntax error.
+    // Lua treats a chunk that starts with ESC as bytecode, which it does not verify. A space prevents that.
     const text = bytes[0] === 0x1b ? Buffer.concat([Buffer.from(' '), bytes]) : bytes;
     const terminatedName = Buffer.from(`${name}\0`, 'latin1');
     const status = this.#withBytes(Buffer.concat([terminatedName, text]), (address) =>

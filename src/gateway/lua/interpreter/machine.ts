@@ -1,6 +1,6 @@
 /**
- * Lua 5.1 as a bare WebAssembly instance. Only the binary of wasmoon-lua5.1 is used. The package's JavaScript would give
- * it a file system, `system()` and a bridge to JavaScript objects, and would decode Lua's byte strings as UTF-8.
+ * Lua 5.1 as a bare WebAssembly instance. Only the binary of wasmoon-lua5.1 is used. Its JavaScript would give
+ * Lua a file system, `system()` and a bridge to JavaScript objects, and would decode Lua's byte strings as UTF-8.
  */
 import { readFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
