@@ -144,6 +144,8 @@ const breaches = [
     imports('../../cli/b.js'),
     'checks-of-birth-know-the-explorer',
   ],
+  ['the TLA+ compiler imports a command', 'src/tla/a.ts', imports('../cli/b.js'), 'tla-stands-on-the-model-checker'],
+  ['a command always loads the TLA+ compiler', 'src/cli/tla.ts', imports('../tla/b.js'), 'tla-loads-on-use'],
   ['the gateway imports a judge', 'src/gateway/a.ts', imports('../refinement/b.js'), 'gateway-knows-its-language'],
   [
     'the language of stores imports a host',
@@ -292,6 +294,7 @@ const targets = {
   'src/host/b.ts': x,
   'src/refinement/b.ts': x,
   'src/cli/b.ts': x,
+  'src/tla/b.ts': x,
   'src/harness/b.ts': x,
   'src/replication/spec.ts': x,
   'src/vitest/b.ts': x,
