@@ -64,6 +64,11 @@ export const systemDisk: Disk = {
   remove: (path) => rmSync(path),
 };
 
+/** Writes all of `bytes` at `position` of a file that `systemDisk` opened. */
+export const overwriteFile = (file: number, bytes: Uint8Array, position: number): void => {
+  for (let at = 0; at < bytes.length; ) at += writeSync(file, bytes, at, bytes.length - at, position + at);
+};
+
 /** Writes the bytes from `from` up to `end` to the end of a file, however many it takes at once. */
 export const writeAll = (disk: Disk, file: number, bytes: Uint8Array, from: number, end: number): void => {
   for (let at = from; at < end; ) at += disk.write(file, bytes, at, end - at);

@@ -44,8 +44,17 @@ const fileName = 'node.json';
 
 export { fileName as identityFileName };
 
-/** Whether `directory` is the folder of some life of a node. */
-export const hasIdentity = (disk: Disk, directory: string): boolean => disk.exists(join(directory, fileName));
+/** The files that hold an identity. `copy` tells whose directory it is if `current` is damaged; see also set-aside.ts. */
+export const identityFiles = {
+  current: fileName,
+  copy: `${fileName}.copy`,
+  next: `${fileName}.next`,
+  ready: `${fileName}.ready`,
+} as const;
+
+/** Whether `directory` is the data directory of some incarnation of a node. */
+export const hasIdentity = (disk: Disk, directory: string): boolean =>
+  Object.values(identityFiles).some((name) => disk.exists(join(directory, name)));
 
 /** The newest version of the form. Only a file with `protocol` has it, so that builds without that field refuse it. */
 export const version = 3;
@@ -79,9 +88,11 @@ export const otherVersion = (found: unknown, known: number): string =>
 
 const digestOf = (identity: Identity): string => createHash('sha256').update(JSON.stringify(identity)).digest('hex');
 
+const altered = 'is not what a node wrote, or was changed since';
+
 /** `Left`: why it is none that can be read, without its first words. */
 const identityIn = (text: string): E.Either<string, Identity> => {
-  const changed = E.left('is not what a node wrote, or was changed since');
+  const changed = E.left(altered);
   try {
     const { digest, ...read } = JSON.parse(text) as Identity & { readonly digest: string };
     if (read.format !== 'ironkeel-node' || digest !== digestOf(read)) return changed;
@@ -107,15 +118,27 @@ const readText = (disk: Disk, path: string): string => {
  * The identity in `directory`; `undefined` where it has none. `Left`: one sentence. Changes nothing, and throws the
  * system's error.
  */
-export const readIdentity = (disk: Disk, directory: string): E.Either<string, Identity | undefined> => {
-  const path = join(directory, fileName);
+export const readIdentity = (
+  disk: Disk,
+  directory: string,
+  name: string = fileName,
+): E.Either<string, Identity | undefined> => {
+  const path = join(directory, name);
   if (!disk.exists(path)) return E.right(undefined);
   return E.mapLeft((why: string) => `${path} ${why}`)(identityIn(readText(disk, path)));
 };
 
-/** On the disk when it returns; until then the file holds what it held. Throws a `JournalWriteError`. */
-export const writeIdentity = (disk: Disk, directory: string, identity: Identity): void => {
+/** Says that `node.json` is missing or corrupt; `undefined` if it is intact. Throws the system's error. */
+export const identityDamage = (disk: Disk, directory: string): string | undefined => {
   const path = join(directory, fileName);
+  if (!disk.exists(path)) return `${path} is missing`;
+  const read = identityIn(readText(disk, path));
+  return E.isLeft(read) && read.left === altered ? `${path} is damaged` : undefined;
+};
+
+/** On the disk when it returns; until then the file holds what it held. Throws a `JournalWriteError`. */
+export const writeIdentity = (disk: Disk, directory: string, identity: Identity, name: string = fileName): void => {
+  const path = join(directory, name);
   const bytes = Buffer.from(`${JSON.stringify({ ...identity, digest: digestOf(identity) })}\n`);
   try {
     const file = disk.open(`${path}.draft`, 'w');
@@ -130,6 +153,25 @@ export const writeIdentity = (disk: Disk, directory: string, identity: Identity)
   } catch (error) {
     throw new JournalWriteError(`${path} cannot be written: ${refusalWords(error)}`);
   }
+};
+
+/** Why `owner` must not use a directory with the identity `found`; `undefined` if it may. */
+export const identityMismatch = (
+  found: Identity,
+  directory: string,
+  owner: StoreOwner,
+  terms: readonly Term[],
+): string | undefined => {
+  const differs = (['system', 'cluster', 'node'] as const).find((name) => found[name] !== owner[name]);
+  if (differs !== undefined)
+    return `${directory} belongs to the ${differs} "${found[differs]}", and not to "${owner[differs]}": name another folder with --data-dir`;
+  const changed = differingTerms(
+    found.terms.filter(({ name }) => name !== snapshotTerm),
+    terms,
+  );
+  if (changed.length > 0)
+    return `it began with other values of ${changed.join(', ')}, which decide what is executed: put them back in the cluster's file, or begin anew in another folder with --data-dir`;
+  return undefined;
 };
 
 /**
@@ -162,19 +204,8 @@ export const openIdentity = (
     writeIdentity(disk, directory, identity);
     return E.right(identity);
   }
-  const differs = (['system', 'cluster', 'node'] as const).find((name) => found[name] !== owner[name]);
-  if (differs !== undefined)
-    return E.left(
-      `${directory} belongs to the ${differs} "${found[differs]}", and not to "${owner[differs]}": name another folder with --data-dir`,
-    );
-  const changed = differingTerms(
-    found.terms.filter(({ name }) => name !== snapshotTerm),
-    terms,
-  );
-  if (changed.length > 0)
-    return E.left(
-      `it began with other values of ${changed.join(', ')}, which decide what is executed: put them back in the cluster's file, or begin anew in another folder with --data-dir`,
-    );
+  const mismatch = identityMismatch(found, directory, owner, terms);
+  if (mismatch !== undefined) return E.left(mismatch);
   // Its process may have been killed before the name was on the disk, and others are about to hear what it says.
   disk.syncFolder(directory);
   return E.right(found);

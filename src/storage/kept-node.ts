@@ -6,9 +6,11 @@ import { actionText } from '../refinement/host/action-text.js';
 import type { HostTypes } from '../refinement/system-types.js';
 import { versionField } from '../refinement/versions.js';
 import { E } from '../spec/prelude.js';
+import type { Identity } from './identity.js';
 import type { StoredClock } from './node-clock.js';
-import type { NodeStore, StoreParts } from './node-store.js';
+import { NodeStore, type StoreParts } from './node-store.js';
 import type { Replay } from './replay.js';
+import type { StorageProblem } from './storage-problem.js';
 import { SyncGate, type Syncing } from './sync-gate.js';
 
 /** Who has the protocol's state while the node runs. */
@@ -34,6 +36,8 @@ export interface KeptParts<T extends HostTypes> extends StoreParts<T> {
   readonly preallocatedBytes?: number;
   /** Called once, where the disk fails: nothing that is not on it leaves any more. */
   readonly onFailure: (error: Error) => void;
+  /** The steps up to `step` are durable, and their packets have not left yet. It may throw a `JournalWriteError`. */
+  readonly onDurable?: (step: number) => void;
   /** A state could not be written, and why. Nothing is lost: the records say the same, and grow until one can be. */
   readonly onStateNotWritten: (message: string) => void;
 }
@@ -59,7 +63,7 @@ export class KeptNode<T extends HostTypes> {
     const mayLeap = recovered !== undefined && parts.definition.toleratesClockLeap?.(recovered) === true;
     this.recoveredClock = { ...store.clock, mayLeap };
     const { afterStep, wallMs: nowMs, waits, heldMax, onFailure } = parts;
-    const syncing: Syncing = { sync: (done, waiting) => this.#writer.sync(done, waiting) };
+    const syncing: Syncing = { sync: (done, waiting) => this.#sync(done, waiting) };
     this.gate = new SyncGate(syncing, { afterStep, nowMs, waits, heldMax }, onFailure);
     this.#parts = parts;
     this.#first = recovered;
@@ -73,11 +77,23 @@ export class KeptNode<T extends HostTypes> {
     store: NodeStore<T>,
     parts: KeptParts<T>,
     replay: Replay,
-  ): E.Either<string, KeptNode<T>> {
+  ): E.Either<StorageProblem, KeptNode<T>> {
     const recovered = store.recover(replay);
     if (E.isLeft(recovered)) return recovered;
     if (recovered.right !== undefined) parts.keeper.resume(recovered.right);
     return E.right(new KeptNode(parts, store, recovered.right));
+  }
+
+  /**
+   * Durably writes the first WAL file and checkpoint of the incarnation `identity`, in a directory that has none.
+   * Throws a `JournalWriteError`.
+   */
+  static seed<T extends HostTypes>(parts: KeptParts<T>, identity: Identity, state: T['state']): void {
+    const node = new KeptNode(parts, new NodeStore(parts, identity), undefined);
+    const begun = node.begin();
+    if (E.isLeft(begun)) throw new JournalWriteError(begun.left);
+    node.beginIn(state);
+    node.end('the incarnation was created');
   }
 
   /**
@@ -98,6 +114,27 @@ export class KeptNode<T extends HostTypes> {
       return E.right(this);
     } catch (error) {
       if (error instanceof JournalWriteError) return E.left(error.message);
+      throw error;
+    }
+  }
+
+  /** How often a process has begun to write this WAL, counting this one. */
+  get start(): number {
+    return this.#writer.incarnation;
+  }
+
+  #sync(done: (error: Error | undefined) => void, waits: boolean): void {
+    // Steps that are appended while the disk works may miss this sync.
+    const step = this.#lastStep;
+    this.#writer.sync((error) => done(error ?? this.#reportDurable(step)), waits);
+  }
+
+  #reportDurable(step: number): Error | undefined {
+    try {
+      this.#parts.onDurable?.(step);
+      return undefined;
+    } catch (error) {
+      if (error instanceof JournalWriteError) return error;
       throw error;
     }
   }

@@ -6,12 +6,13 @@ import { baseVersion, versionField } from '../refinement/versions.js';
 import { E } from '../spec/prelude.js';
 import { type Identity, initialVersion, withVersions, writeIdentity } from './identity.js';
 import { firstPlace, type StateHead, stateFile } from './node-records.js';
+import { type OriginHead, originFile, restoredFrom } from './origin.js';
 import { writeSnapshot } from './snapshot.js';
 
 /**
  * Makes it: on the disk when this returns. `state` is a protocol's, without what constants give, in the form
  * that `stateVersion` and `protocolVersion` name. `Left`: one sentence; what is in a folder that is not empty stays as
- * it is.
+ * it is. `keepsOrigin`: whether the node may have to rejoin from this state later.
  */
 export const makeNodeFolder = (
   disk: Disk,
@@ -20,6 +21,7 @@ export const makeNodeFolder = (
   state: unknown,
   stateVersion: number | undefined,
   protocolVersion: number,
+  keepsOrigin = false,
 ): E.Either<string, void> => {
   try {
     disk.makeFolder(directory);
@@ -34,6 +36,8 @@ export const makeNodeFolder = (
       ...versionField(protocolVersion),
     };
     writeSnapshot(disk, join(directory, name), head, state, true);
+    const origin: OriginHead = { snapshots: restoredFrom(identity), ...versionField(protocolVersion) };
+    if (keepsOrigin) writeSnapshot(disk, join(directory, originFile), origin, state, true);
     // Last: where it is missing the folder is refused, so that no node begins from a part of a state.
     const first: Identity = { format: 'ironkeel-node', version: initialVersion, ...identity, birth: null };
     // The state may be from after a switchover, and then no later checkpoint may be written in an older form.

@@ -3,6 +3,7 @@
  * whoever looks into the folder of a node that runs finds the state by the code by which the node comes back.
  */
 import { basename, join } from 'node:path';
+import type { WalPosition } from '../birth/witness.js';
 import { type Disk, isSystemError } from '../host/disk.js';
 import {
   durableBlocks,
@@ -21,8 +22,9 @@ import type { EndPoint } from '../spec/endpoint.js';
 import { E } from '../spec/prelude.js';
 import { type Identity, otherVersion, type StoreOwner, snapshotTerm, startThat, versionsIn } from './identity.js';
 import type { Replay } from './replay.js';
-import { readSnapshot } from './snapshot.js';
+import { damagedSnapshot, readSnapshot } from './snapshot.js';
 import { strangeField } from './state-form.js';
+import { type Damage, damaged, type StorageProblem } from './storage-problem.js';
 
 /** A file of the journal, in the order in which they were written. */
 export interface Place {
@@ -77,10 +79,15 @@ export interface Recovered<S> {
   readonly lastMs: number;
   /** The protocol version under which its files were written; `undefined` if it has none yet. */
   readonly version: number | undefined;
+  /** Where its WAL ends. */
+  readonly position: WalPosition;
 }
 
+/** The position of a node that has no WAL. */
+export const noPosition: WalPosition = { start: 0, step: 0 };
+
 /** What `read` finds; a disk that fails is a reason to stop, and never one to begin anew. */
-const reading = <A>(directory: string, read: () => E.Either<string, A>): E.Either<string, A> => {
+const reading = <A>(directory: string, read: () => E.Either<StorageProblem, A>): E.Either<StorageProblem, A> => {
   try {
     return read();
   } catch (error) {
@@ -105,21 +112,17 @@ export interface StateHead {
 /** What is said of a file that a node wrote and cannot do without. */
 export const isMissing = 'is missing';
 
-const missing = (path: string): E.Either<string, never> =>
-  E.left(
-    `${path} ${isMissing}, and without it the node would forget what it promised: put it back, or treat the folder as lost`,
-  );
+const missing = (path: string): E.Either<Damage, never> => E.left(damaged(`${path} ${isMissing}`));
 
 /** Why a file that says so of itself does not belong at `path`. Lives are drawn: one tells cluster, birth and node. */
 const misplaced = (
   path: string,
   { life, name }: Pick<StateHead, 'life' | 'name'>,
   identity: Identity,
-): string | undefined => {
-  const mend = 'put back what belongs there, or treat the folder as lost';
+): Damage | undefined => {
   if (life === undefined ? identity.version > 1 : life !== identity.life)
-    return `${path} was written by another node than its folder's, or in another life: ${mend}`;
-  return name === undefined || name === basename(path) ? undefined : `${path} was written as ${name}: ${mend}`;
+    return damaged(`${path} was written by another node or incarnation`);
+  return name === undefined || name === basename(path) ? undefined : damaged(`${path} was written as ${name}`);
 };
 
 /** Where the last whole state stands. */
@@ -132,11 +135,13 @@ const journalAt = ({ directory, owner }: RecordsParts, { incarnation, file }: Pl
   join(directory, journalFileName(owner.node, incarnation, file));
 
 /** `undefined` for a file that is not there, or that had just been made, with nothing in it that was to last. */
-const headerOf = ({ disk }: RecordsParts, journal: string): E.Either<string, JournalHeader | undefined> => {
+const headerOf = ({ disk }: RecordsParts, journal: string): E.Either<StorageProblem, JournalHeader | undefined> => {
   if (!disk.exists(journal)) return E.right(undefined);
   const header = readJournalHeader(journal, disk);
   if (E.isRight(header) || durableBlocks(disk, journal, 0) !== undefined)
-    return E.mapLeft(({ why }: HeaderFault) => `${journal}: ${why}`)(header);
+    return E.mapLeft(({ why, isOtherVersion }: HeaderFault) =>
+      isOtherVersion ? `${journal}: ${why}` : damaged(`${journal}: ${why}`),
+    )(header);
   return E.right(undefined);
 };
 
@@ -145,7 +150,7 @@ const headerAt = (
   parts: RecordsParts,
   identity: Identity,
   place: Place,
-): E.Either<string, JournalHeader | undefined> => {
+): E.Either<StorageProblem, JournalHeader | undefined> => {
   const journal = journalAt(parts, place);
   const header = headerOf(parts, journal);
   if (E.isLeft(header)) return header;
@@ -156,7 +161,7 @@ const headerAt = (
   }
   // Records are begun before their state is written, and before the node takes part.
   if (identity.birth === null) return header;
-  if (parts.disk.exists(journal)) return E.left(`${journal} is damaged: it has no header`);
+  if (parts.disk.exists(journal)) return E.left(damaged(`${journal} is damaged: it has no header`));
   const [later] = journalsAfter(parts, place);
   return missing(
     later === undefined || lastState(parts) !== undefined ? journal : join(parts.directory, stateFile(later)),
@@ -179,7 +184,10 @@ const strayAfter = (parts: RecordsParts, last: Place): Place | undefined =>
  * What the last records say of the cluster in which their steps were taken; `undefined` where there are none. `Left`:
  * one sentence.
  */
-export const headerIn = (parts: RecordsParts, identity: Identity): E.Either<string, JournalHeader | undefined> =>
+export const headerIn = (
+  parts: RecordsParts,
+  identity: Identity,
+): E.Either<StorageProblem, JournalHeader | undefined> =>
   reading(parts.directory, () => headerAt(parts, identity, lastState(parts) ?? firstPlace));
 
 /** A checkpoint in the form of the rules that replay the WAL after it. */
@@ -196,7 +204,7 @@ const runThrough = <T extends HostTypes>(
   reader: JournalReader<unknown>,
   initial: unknown,
   sinceMs: number,
-): E.Either<string, { readonly state: unknown; readonly lastMs: number }> => {
+): E.Either<StorageProblem, { readonly state: unknown; readonly lastMs: number }> => {
   let state = initial;
   let lastMs = sinceMs;
   for (let item = reader.next(); item.tag !== 'nothing'; item = reader.next()) {
@@ -205,7 +213,7 @@ const runThrough = <T extends HostTypes>(
       if (!reader.wasDurable) break;
       // Asked second, so that a write which ends between the two questions is seen by this one.
       if (mayRun === true && reader.wasOverwritten) break;
-      return E.left(`${reader.path} is damaged: ${String(item.violation.evidence.why)}`);
+      return E.left(damaged(`${reader.path} is damaged: ${String(item.violation.evidence.why)}`));
     }
     if (item.tag !== 'step') continue;
     const { record } = item;
@@ -246,15 +254,20 @@ const replayed = <T extends HostTypes>(
   replay: Replay,
   place: Place,
   checkpoint: Checkpoint | undefined,
-): E.Either<string, Recovered<T['state']>> => {
-  const recovered = (state: unknown, lastMs: number, version: number): E.Either<string, Recovered<T['state']>> =>
-    E.map((now: T['state']) => ({ state: now, lastMs, version }))(ofNow(parts, replay, state));
+): E.Either<StorageProblem, Recovered<T['state']>> => {
+  const recovered = (
+    state: unknown,
+    lastMs: number,
+    version: number,
+    position: WalPosition,
+  ): E.Either<string, Recovered<T['state']>> =>
+    E.map((now: T['state']) => ({ state: now, lastMs, version, position }))(ofNow(parts, replay, state));
   const header = headerAt(parts, identity, place);
   if (E.isLeft(header)) return header;
   if (header.right === undefined)
     return checkpoint === undefined
-      ? E.right({ state: undefined, lastMs: 0, version: undefined })
-      : recovered(checkpoint.state, checkpoint.nowMs, checkpoint.protocolVersion);
+      ? E.right({ state: undefined, lastMs: 0, version: undefined, position: noPosition })
+      : recovered(checkpoint.state, checkpoint.nowMs, checkpoint.protocolVersion, noPosition);
   const version = Math.max(header.right.protocolVersion ?? baseVersion, checkpoint?.protocolVersion ?? baseVersion);
   const initial = checkpoint?.state ?? replay.refinement.protocol.init(replay.constants, parts.me);
   const reader = new JournalReader<unknown>([journalAt(parts, place)], actionIn, parts.disk);
@@ -265,7 +278,10 @@ const replayed = <T extends HostTypes>(
     if (stray !== undefined) return missing(join(parts.directory, stateFile(stray)));
     const { state, lastMs } = last.right;
     const isNew = checkpoint === undefined && reader.steps === 0;
-    return isNew ? E.right({ state: undefined, lastMs, version }) : recovered(state, lastMs, version);
+    const position = { start: place.incarnation, step: reader.steps };
+    return isNew
+      ? E.right({ state: undefined, lastMs, version, position })
+      : recovered(state, lastMs, version, position);
   } finally {
     reader.close();
   }
@@ -276,9 +292,12 @@ const readCheckpoint = <T extends HostTypes>(
   identity: Identity,
   replay: Replay,
   path: string,
-): E.Either<string, Checkpoint> => {
+): E.Either<StorageProblem, Checkpoint> => {
   const read = readSnapshot(disk, path);
-  if (E.isLeft(read)) return E.left(`${path}: ${read.left}`);
+  if (E.isLeft(read)) {
+    const finding = `${path}: ${read.left}`;
+    return E.left(read.left === damagedSnapshot ? damaged(finding) : finding);
+  }
   const head = read.right.head as StateHead;
   const { nowMs, version = 1, protocolVersion = baseVersion } = head;
   const foreign = misplaced(path, head, identity);
@@ -325,7 +344,7 @@ export const recoveredFrom = <T extends HostTypes>(
   parts: FollowedParts<T>,
   identity: Identity,
   replay: Replay,
-): E.Either<string, Recovered<T['state']>> =>
+): E.Either<StorageProblem, Recovered<T['state']>> =>
   reading(parts.directory, () => {
     const last = lastState(parts);
     const path = join(parts.directory, stateFile(last ?? firstPlace));

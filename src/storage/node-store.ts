@@ -5,6 +5,7 @@
  */
 import { join } from 'node:path';
 import type { Birth, Term } from '../birth/messages.js';
+import type { WalPosition } from '../birth/witness.js';
 import type { Disk } from '../host/disk.js';
 import { refusalWords } from '../host/folder.js';
 import { type JournalHeader, JournalWriteError, type JournalWriter } from '../host/journal/index.js';
@@ -25,6 +26,7 @@ import {
   type FollowedParts,
   headerIn,
   isBefore,
+  noPosition,
   type Place,
   pinProblem,
   placeOfFile,
@@ -35,6 +37,7 @@ import {
 import type { Replay } from './replay.js';
 import { SnapshotWriter, writeSnapshot } from './snapshot.js';
 import { isStateDue, recordBytesDefault } from './state-due.js';
+import type { StorageProblem } from './storage-problem.js';
 
 /** What a store is made of. */
 export interface StoreParts<T extends HostTypes> extends FollowedParts<T> {
@@ -68,8 +71,10 @@ export class NodeStore<T extends HostTypes> {
   #stateBytes = 0;
   #stateAtMs = 0;
   #recoveredVersion: number | undefined;
+  #recovered = noPosition;
 
-  private constructor(parts: StoreParts<T>, identity: Identity) {
+  /** Reads and checks nothing; `open` does that for a directory that may exist. */
+  constructor(parts: StoreParts<T>, identity: Identity) {
     this.#parts = parts;
     this.#disk = parts.disk;
     this.#identity = identity;
@@ -91,6 +96,15 @@ export class NodeStore<T extends HostTypes> {
       if (error instanceof JournalWriteError) return E.left(error.message);
       return E.left(`its folder ${directory} cannot be used: ${refusalWords(error)}`);
     }
+  }
+
+  get identity(): Identity {
+    return this.#identity;
+  }
+
+  /** Where the WAL that `recover` read ends. */
+  get recovered(): WalPosition {
+    return this.#recovered;
   }
 
   get life(): number {
@@ -144,7 +158,7 @@ export class NodeStore<T extends HostTypes> {
    * What its last records say of the cluster in which their steps were taken; `undefined` where there are none. `Left`:
    * one sentence.
    */
-  recordsHeader(): E.Either<string, JournalHeader | undefined> {
+  recordsHeader(): E.Either<StorageProblem, JournalHeader | undefined> {
     return headerIn(this.#parts, this.#identity);
   }
 
@@ -152,11 +166,12 @@ export class NodeStore<T extends HostTypes> {
    * What the node was when it ended; `undefined` where it never took a step. `replay`: the rules and constants
    * under which its last records were written. `Left`: one sentence.
    */
-  recover(replay: Replay): E.Either<string, T['state'] | undefined> {
+  recover(replay: Replay): E.Either<StorageProblem, T['state'] | undefined> {
     const recovered = recoveredFrom(this.#parts, this.#identity, replay);
     if (E.isLeft(recovered)) return recovered;
     this.#lastMs = recovered.right.lastMs;
     this.#recoveredVersion = recovered.right.version;
+    this.#recovered = recovered.right.position;
     return E.right(recovered.right.state);
   }
 

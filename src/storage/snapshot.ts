@@ -192,7 +192,8 @@ const readValue = (plain: unknown): unknown => {
   return value.right;
 };
 
-const damaged = 'it is damaged or cut off';
+/** What `readSnapshot` says of a file whose content is wrong. */
+export const damagedSnapshot = 'it is damaged or cut off';
 
 /** Reads what `writeSnapshot` wrote. `Left`: why it cannot be read, in one sentence without its first words. */
 export const readSnapshot = (disk: Disk, path: string): E.Either<string, Snapshot> => {
@@ -214,10 +215,10 @@ export const readSnapshot = (disk: Disk, path: string): E.Either<string, Snapsho
       last = line;
     }
     const found = digest.digest('hex');
-    if (first === undefined || last !== `${found}\n`) return E.left(damaged);
+    if (first === undefined || last !== `${found}\n`) return E.left(damagedSnapshot);
     return E.right({ head: first.head, state: built(first.shape, maps), digest: found });
   } catch (error) {
     // Whatever else is thrown comes from what stands in the file.
-    return E.left(isSystemError(error) ? `it cannot be read (${error.code})` : damaged);
+    return E.left(isSystemError(error) ? `it cannot be read (${error.code})` : damagedSnapshot);
   }
 };

@@ -1,7 +1,8 @@
 /** A node that keeps what it does on disk, and goes on from there when it is started again. */
 import { drawNumber } from '../birth/draw.js';
 import type { Term } from '../birth/messages.js';
-import { systemDisk } from '../host/disk.js';
+import type { RollbackEvidence, Witness } from '../birth/witness.js';
+import { overwriteFile, systemDisk } from '../host/disk.js';
 import type { Durations } from '../host/durations.js';
 import { folderProblem, restrictToOwner } from '../host/folder.js';
 import { realTime } from '../host/real-time.js';
@@ -11,9 +12,12 @@ import type { EndPoint } from '../spec/endpoint.js';
 import { E } from '../spec/prelude.js';
 import { DirectoryWatch } from '../storage/directory-watch.js';
 import type { FolderLock } from '../storage/folder-lock.js';
-import { KeptNode, type KeptParts } from '../storage/kept-node.js';
-import { NodeStore } from '../storage/node-store.js';
+import { hasIdentity } from '../storage/identity.js';
+import type { KeptNode, KeptParts, StateKeeper } from '../storage/kept-node.js';
+import { restoredFrom } from '../storage/origin.js';
 import { currentReplay, replayFor } from '../storage/replay.js';
+import { type SetAside, StorageGuard } from '../storage/storage-guard.js';
+import { messageOf, type StorageProblem } from '../storage/storage-problem.js';
 import type { ClusterConfig } from './cluster-file/cluster-file.js';
 import { DurableClock } from './durable-clock.js';
 import { journalIdentity } from './node-journal.js';
@@ -29,6 +33,11 @@ export interface DurableParts<T extends HostTypes>
   readonly terms: readonly Term[];
   /** Whether the node lost its folder, and is to be let in again: it must not remember anything. */
   readonly joins: boolean;
+  /** Whether the node replaces damaged storage by a new incarnation. Otherwise it refuses to start. */
+  readonly mayRejoin: boolean;
+  readonly onSetAside: ((setAside: SetAside) => void) | undefined;
+  /** Started here; the caller stops it, whatever comes of this. */
+  readonly witness: Witness;
   /** Taken here; the caller releases it, whatever comes of this. */
   readonly lock: FolderLock;
   /** Where it counts how long the disk takes, if it does. */
@@ -41,12 +50,55 @@ export interface Durable<T extends HostTypes> {
   readonly clock: DurableClock;
   /** The caller starts and stops it. It reports to `onFailure`. */
   readonly watch: DirectoryWatch;
+  /** The caller begins the WAL through it, and closes it. */
+  readonly guard: StorageGuard<T>;
+  /** Whether this process set files aside, and so is the first of a new incarnation. */
+  readonly isRenewed: boolean;
+  /** With `--join` in a restored cluster: the restored state, from which that cluster's log starts. */
+  readonly joinsFrom: T['state'] | undefined;
 }
 
 const writable = <K>(kept: K, directory: string): E.Either<string, K> => {
   const problem = folderProblem(directory);
   return problem === undefined ? E.right(kept) : E.left(`its folder ${directory} cannot be written: ${problem}`);
 };
+
+type RecoveryParts<T extends HostTypes> = Pick<
+  DurableParts<T>,
+  'definition' | 'constants' | 'directory' | 'config' | 'joins' | 'witness'
+> & { readonly guard: StorageGuard<T> };
+
+/** Recovers the node, and asks its peers whether they saw it further. Only an incarnation with a past waits for them. */
+const recoverChecked = async <T extends HostTypes>(
+  { definition, constants, directory, config, joins, witness, guard }: RecoveryParts<T>,
+  hasPast: boolean,
+): Promise<E.Either<StorageProblem, KeptNode<T>>> => {
+  const store = guard.open();
+  if (E.isLeft(store)) return store;
+  // Only now is it known to be this node's directory. An operator or an earlier release may have created it.
+  restrictToOwner(directory);
+  if (joins && store.right.birth !== null)
+    return E.left(
+      `its folder ${directory} remembers what it promised: start it without --join, or, if it was removed, on a new folder`,
+    );
+  const header = store.right.recordsHeader();
+  if (E.isLeft(header)) return header;
+  const replay =
+    header.right === undefined
+      ? E.right(currentReplay(definition, constants))
+      : await replayFor(definition, directory, header.right);
+  if (E.isLeft(replay)) return replay;
+  const kept = guard.resume(store.right, replay.right);
+  if (E.isLeft(kept)) return kept;
+  witness.start(guard.peerMarks);
+  const checked = new Promise<RollbackEvidence | undefined>((resolve) => witness.check(guard.progress, resolve));
+  const evidence = hasPast ? await checked : undefined;
+  return evidence === undefined ? kept : E.left(guard.rolledBack(evidence.mark, nodeNameIn(config, evidence.witness)));
+};
+
+/** The ID of the node at `address`, or the address if the configuration does not list it. */
+export const nodeNameIn = ({ nodes }: Pick<ClusterConfig, 'nodes'>, address: EndPoint): string =>
+  nodes.find((node) => node.address === address)?.id ?? address;
 
 /**
  * Opens the node's folder, and lets `keeper` resume the state that it holds. A folder that remembers a birth stays as
@@ -56,6 +108,9 @@ const writable = <K>(kept: K, directory: string): E.Either<string, K> => {
 export const openDurable = async <T extends HostTypes>({
   config,
   joins,
+  mayRejoin,
+  onSetAside,
+  witness,
   lock,
   syncTimes,
   ...given
@@ -66,36 +121,61 @@ export const openDurable = async <T extends HostTypes>({
   const identity = journalIdentity(config, me);
   const disk = syncTimes === undefined ? systemDisk : timedDisk(syncTimes);
   const watch = new DirectoryWatch(disk, given.directory, given.onFailure);
-  const parts: KeptParts<T> = {
-    ...{ ...given, identity, owner: identity, disk: watch.disk },
-    ...{ draw: drawNumber, wallMs: Date.now, soon: realTime.soon, afterStep: queueMicrotask, waits: true },
+  let state: T['state'] | undefined;
+  let isRenewed = false;
+  // The host must not resume a state before the peers have confirmed it: it cannot be reset afterwards.
+  const keeper: StateKeeper<T['state']> = {
+    resume: (found) => {
+      state = found;
+    },
+    get state() {
+      return given.keeper.state;
+    },
   };
-  const store = NodeStore.open(parts);
-  if (E.isLeft(store)) return store;
-  // Only now is it known to be this node's directory. An operator or an earlier release may have created it.
-  restrictToOwner(given.directory);
-  if (joins && store.right.birth !== null)
-    return E.left(
-      `its folder ${given.directory} remembers what it promised: start it without --join, or, if it was removed, on a new folder`,
-    );
-  const header = store.right.recordsHeader();
-  if (E.isLeft(header)) return header;
-  const replay =
-    header.right === undefined
-      ? E.right(currentReplay(definition, given.constants))
-      : await replayFor(definition, given.directory, header.right);
-  if (E.isLeft(replay)) return replay;
-  const resumed = KeptNode.resume(store.right, parts, replay.right);
-  if (E.isLeft(resumed)) return resumed;
-  const kept = store.right.birth === null ? resumed.right.begin() : writable(resumed.right, given.directory);
+  const parts: KeptParts<T> = {
+    ...given,
+    keeper,
+    identity,
+    owner: identity,
+    disk: watch.disk,
+    draw: drawNumber,
+    wallMs: Date.now,
+    soon: realTime.soon,
+    afterStep: queueMicrotask,
+    waits: true,
+  };
+  const guard = new StorageGuard(parts, {
+    mayRejoin,
+    overwrite: overwriteFile,
+    time: realTime,
+    onSetAside: (setAside) => {
+      isRenewed = true;
+      onSetAside?.(setAside);
+    },
+  });
+  witness.members = () => (state === undefined ? [] : (definition.health?.state?.(state).members ?? []));
+  const recovery = { ...given, config, joins, witness, guard };
+  let resumed = await recoverChecked(recovery, hasIdentity(disk, given.directory));
+  if (E.isLeft(resumed)) {
+    const setAside = guard.setAside(resumed.left);
+    if (E.isLeft(setAside)) return setAside;
+    resumed = await recoverChecked(recovery, false);
+    if (E.isLeft(resumed)) return E.left(messageOf(resumed.left));
+  }
+  if (state !== undefined) given.keeper.resume(state);
+  const { store } = resumed.right;
+  const joinsFrom = joins && mayRejoin && restoredFrom(store) !== undefined ? state : undefined;
+  // This closure lives as long as the node, and the state may be large.
+  state = undefined;
+  const kept = store.birth === null ? resumed.right.begin() : writable(resumed.right, given.directory);
   if (E.isLeft(kept)) return kept;
   const { gate, recoveredClock: recovered } = kept.right;
   const clock = new DurableClock({
     disk: watch.disk,
     directory: given.directory,
-    life: store.right.life,
+    life: store.life,
     recovered,
     gate,
   });
-  return E.right({ kept: kept.right, clock, watch });
+  return E.right({ kept: kept.right, clock, watch, guard, isRenewed, joinsFrom });
 };

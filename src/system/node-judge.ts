@@ -90,10 +90,10 @@ export class NodeJudge<T extends HostTypes> {
   }
 
   /** The node takes part again in another life, without its memory; before its first step. The state of that. */
-  returnAs(life: number): T['state'] {
+  returnAs(life: number, first?: T['state']): T['state'] {
     const { returning, refinement } = this.#definition;
     if (returning === undefined) throw new Error(`${this.#definition.name} lets nobody in again`);
-    const state = returning.from(refinement.protocol.init(this.#constants, this.#me), life);
+    const state = returning.from(first ?? refinement.protocol.init(this.#constants, this.#me), life);
     this.resume(state);
     return state;
   }

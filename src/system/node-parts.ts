@@ -1,4 +1,5 @@
 import type { Term } from '../birth/messages.js';
+import type { Witness } from '../birth/witness.js';
 import type { JournalWriter } from '../host/journal/index.js';
 import { letsForgottenIn, type SystemDefinition } from '../refinement/definition.js';
 import type { HostOf, HostTypes } from '../refinement/system-types.js';
@@ -30,10 +31,12 @@ export const partsOf = async <T extends HostTypes>(
   definition: SystemDefinition<T>,
   config: ClusterConfig,
   terms: readonly Term[],
-  { me, check, dataDir, join = false, journal: journalDir, times, onStateNotWritten }: ServeOptions,
+  options: ServeOptions,
   constants: T['constants'],
   lock: FolderLock,
+  witness: Witness,
 ): Promise<E.Either<string, NodeParts<T>>> => {
+  const { me, check, dataDir, join = false, journal: journalDir, times, onStateNotWritten } = options;
   const host = definition.createHost(constants, me);
   const judges = await constantsOf(definition, config, 'judge');
   const judge = await NodeJudge.of(definition, config, me, host, check, judges);
@@ -46,22 +49,27 @@ export const partsOf = async <T extends HostTypes>(
       ? E.right(undefined)
       : await openDurable({
           ...{ definition, config, me, constants: judges, keeper: judge, directory: dataDir, terms, joins: join },
+          mayRejoin: letsForgottenIn(definition) && canReturn(definition, config, { ...options, join: true }),
+          onSetAside: options.onStorageSetAside,
+          witness,
           lock,
           syncTimes: times?.sync,
           onFailure: (error) => fail(error),
           onStateNotWritten,
         });
   if (E.isLeft(durable)) return durable;
+  if (durable.right === undefined) witness.start(new Map());
   if (isNew && !join && durable.right?.kept.store.birth === null)
     return E.left(
       'it is none of those with which the cluster began: start it with --join, and then add it, unless it is a member',
     );
-  const cameBack = durable.right?.kept.cameBack === true;
+  const cameBack = durable.right?.kept.cameBack === true && !durable.right.isRenewed;
   const journal =
     journalDir === undefined
       ? E.right(undefined)
       : openNodeJournal<T['action']>(config, me, journalDir, cameBack, currentVersion(definition));
   if (E.isLeft(journal)) return journal;
+  if (durable.right?.isRenewed === true) journal.right?.returned(durable.right.kept.store.life);
   const onDiskFailure = (callback: typeof fail): void => {
     fail = callback;
   };

@@ -5,6 +5,7 @@ import type { Waiting } from '../birth/participation.js';
 import type { NameOptions } from '../network/names/options.js';
 import type { Violation } from '../spec/check.js';
 import type { EndPoint } from '../spec/endpoint.js';
+import type { SetAside } from '../storage/storage-guard.js';
 import type { CheckLevel } from './node-judge.js';
 import type { NodeTimes } from './node-times.js';
 
@@ -65,6 +66,13 @@ export interface ServeOptions {
    * it `onRefused` is told, as of a disk that fails later.
    */
   readonly onFolderFault?: (why: string) => void;
+  /** The node's storage was damaged or rolled back. It has moved the files, and rejoins as a new incarnation. */
+  readonly onStorageSetAside?: (setAside: SetAside) => void;
+  /**
+   * A peer that was silent at the start has shown that the storage was rolled back. The node has stopped, and its next
+   * start treats the storage as lost. Called once; the caller ends the node. Without it, `onRefused` is called.
+   */
+  readonly onStorageRolledBack?: (finding: string) => void;
   /** Nothing but the node's address keeps a second process out of its folder. */
   readonly onUnlocked?: (message: string) => void;
   /** The node was removed from the cluster, which can do without it now. Called once. */

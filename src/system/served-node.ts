@@ -3,6 +3,7 @@ import { type Birth, type Term, violationMax } from '../birth/messages.js';
 import type { Newcomer } from '../birth/newcomer.js';
 import type { Participation } from '../birth/participation.js';
 import { type Peer, PeerWatch } from '../birth/peer-watch.js';
+import { type RollbackEvidence, Witness } from '../birth/witness.js';
 import type { Host } from '../host/host.js';
 import type { JournalWriter } from '../host/journal/index.js';
 import type { LoopTime } from '../host/main-loop.js';
@@ -21,7 +22,7 @@ import type { EndPoint } from '../spec/endpoint.js';
 import { E } from '../spec/prelude.js';
 import { FolderLock } from '../storage/folder-lock.js';
 import type { ClusterConfig, SystemShape } from './cluster-file/cluster-file.js';
-import type { Durable } from './durable-node.js';
+import { type Durable, nodeNameIn } from './durable-node.js';
 import { hostGuard } from './host-guard.js';
 import type { NodeJudge } from './node-judge.js';
 import { canReturn, type NodeParts, objectionToJoin, partsOf } from './node-parts.js';
@@ -47,6 +48,7 @@ export class ServedHost<T extends HostTypes> {
   readonly #transport: Transport<T['message']>;
   readonly #participation: Participation | Newcomer;
   readonly #peers: PeerWatch;
+  readonly #witness: Witness;
   readonly #versions: NodeVersions<T>;
   readonly #healthOfHost: () => NodeHealth | undefined;
   readonly #handsOver: () => boolean;
@@ -57,6 +59,7 @@ export class ServedHost<T extends HostTypes> {
   isUnderstudy = false;
   #halted = false;
   #hasLeft = false;
+  #hasAnnouncedReturn = false;
   /** Whose public keys the transport was told last. */
   #newcomers: NodeJudge<T>['standing']['newcomers'] | undefined;
   #parameters: NodeJudge<T>['standing']['parameters'];
@@ -68,7 +71,11 @@ export class ServedHost<T extends HostTypes> {
     config: ClusterConfig,
     terms: readonly Term[],
     options: ServeOptions,
-    parts: NodeParts<T> & { readonly transport: Transport<T['message']>; readonly forgotten: boolean },
+    parts: NodeParts<T> & {
+      readonly transport: Transport<T['message']>;
+      readonly forgotten: boolean;
+      readonly witness: Witness;
+    },
   ) {
     this.#definition = definition;
     this.#options = options;
@@ -100,7 +107,15 @@ export class ServedHost<T extends HostTypes> {
       },
       onDiskFailure: (error) => this.#diskFailed(error),
     });
-    this.#peers = new PeerWatch(this.#versions.transport, drawNumber(), birth?.id, options.onOtherBirth);
+    this.#witness = parts.witness;
+    this.#witness.members = () => this.#members;
+    this.#witness.onLateEvidence = (evidence) => this.#rolledBack(evidence);
+    this.#peers = new PeerWatch(
+      this.#witness.around(this.#versions.transport),
+      drawNumber(),
+      birth?.id,
+      options.onOtherBirth,
+    );
     this.#participation = participationOf({
       nodes,
       transport: this.#peers.transport,
@@ -160,6 +175,9 @@ export class ServedHost<T extends HostTypes> {
     });
     if (E.isLeft(transport)) return transport;
     const lock = new FolderLock(options.onUnlocked);
+    const contacts = config.nodes.map(({ address }) => address);
+    const witness = new Witness({ transport: transport.right, contacts, time: realTime });
+    transport.right.onAside((source, bytes) => witness.receive(source, bytes));
     try {
       const terms = termsOf(config, shape, definition.agreed(constants.right));
       const objection = (await options.objection()) ?? objectionToJoin(definition, config, options);
@@ -168,13 +186,14 @@ export class ServedHost<T extends HostTypes> {
       const made =
         objection !== undefined && !(letsForgottenIn(definition) && canReturn(definition, config, options))
           ? E.left(objection)
-          : await partsOf(definition, config, terms, options, constants.right, lock);
+          : await partsOf(definition, config, terms, options, constants.right, lock, witness);
       if (E.isLeft(made)) return made;
-      const parts = { ...made.right, transport: transport.right, forgotten };
+      const parts = { ...made.right, transport: transport.right, forgotten, witness };
       served = new ServedHost(definition, config, terms, options, parts);
       return E.right(served);
     } finally {
       if (served === undefined) {
+        witness.stop();
         lock.release();
         await transport.right.close();
       }
@@ -258,11 +277,13 @@ export class ServedHost<T extends HostTypes> {
     const ended = this.#violations > 0 && this.#node?.stopped !== false;
     this.#participation.stop();
     this.#versions.stop();
+    this.#witness.stop();
     this.#transport.silence();
     this.#node?.halt();
     const last = this.#judge.compareAll();
     if (E.isLeft(last)) this.#violations++;
     else if (!ended) this.#durable?.kept.rest();
+    if (!ended) this.#durable?.guard.flush();
     if (!ended) this.#endJournals('the node was stopped');
     return last;
   }
@@ -273,7 +294,9 @@ export class ServedHost<T extends HostTypes> {
     this.#versions.stop();
     this.#node?.halt();
     clearInterval(this.#asking);
+    this.#witness.stop();
     this.#durable?.watch.stop();
+    this.#durable?.guard.close();
     await this.#transport.close();
     this.#lock.release();
   }
@@ -294,6 +317,8 @@ export class ServedHost<T extends HostTypes> {
     // Who takes part in the life that it always had is in.
     if (!this.#participation.returns) this.#enter(birth);
     else this.#lookAtMembers();
+    if (this.#returningTo !== undefined) this.#announceReturn();
+    this.#witness.report();
     const durable = this.#durable;
     const { times } = this.#options;
     const judge = this.#judge.judge.bind(this.#judge);
@@ -333,15 +358,35 @@ export class ServedHost<T extends HostTypes> {
   #startClock(): E.Either<string, LoopTime> {
     const durable = this.#durable;
     if (durable === undefined) return E.right(realTimeAt(0));
-    const begun = durable.kept.begin();
+    const begun = durable.guard.begin(durable.kept);
     return E.isLeft(begun) ? begun : durable.clock.start();
   }
 
   #return(life: number): void {
-    const state = this.#judge.returnAs(life);
+    const state = this.#judge.returnAs(life, this.#durable?.joinsFrom);
     this.#durable?.kept.beginIn(state);
     this.#journal?.returned(life);
-    this.#options.onReturning();
+    this.#announceReturn();
+  }
+
+  #announceReturn(): void {
+    if (!this.#hasAnnouncedReturn) this.#options.onReturning();
+    this.#hasAnnouncedReturn = true;
+  }
+
+  /** The host has resumed the old state and may have clients, so the new incarnation needs a new process. */
+  #rolledBack({ mark, witness }: RollbackEvidence): void {
+    if (this.#durable === undefined) return;
+    this.#halted = true;
+    this.#participation.stop();
+    this.#versions.stop();
+    this.#witness.stop();
+    this.#node?.halt();
+    this.#durable.kept.gate.close();
+    const { finding } = this.#durable.guard.rolledBack(mark, nodeNameIn({ nodes: this.#nodes }, witness));
+    this.#endJournals('its storage was rolled back');
+    const { onStorageRolledBack = (message) => this.#diskFailed({ message }) } = this.#options;
+    onStorageRolledBack(finding);
   }
 
   /** After each step: the log may have let this node in, or out, or others in, or changed a parameter. */
@@ -400,6 +445,8 @@ export class ServedHost<T extends HostTypes> {
     if (!goesOn) {
       this.#participation.stop();
       this.#versions.stop();
+      this.#witness.stop();
+      this.#durable?.guard.close();
       // What a disk holds that failed once is unknown: nothing is written there any more, nor leaves what waits for it.
       this.#durable?.kept.gate.close();
       if (violation.code !== 'JOURNAL_NOT_WRITTEN') this.#endJournals(`step ${step} was refused`);

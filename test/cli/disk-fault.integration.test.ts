@@ -17,7 +17,7 @@ const hasStrace = spawnSync('strace', ['-e', 'trace=none', 'true']).status === 0
 it.skipIf(!hasStrace)('stops its node, which has acknowledged nothing that is not on it (strace)', async () => {
   const config = await bench.cluster(1, 'system: ironrsm\napplication: counter\n');
   const serve = ['serve', '--config', config, '--node', 'a', '--data-dir', `${bench.folder}/a`];
-  const failing = ['-e', 'trace=fdatasync', '-e', 'inject=fdatasync:error=EIO:when=6+'];
+  const failing = ['-e', 'trace=fdatasync', '-e', 'inject=fdatasync:error=EIO:when=12+'];
   const under = ['strace', '-f', '-qq', '-o', '/dev/null', ...failing];
   const node = bench.startWith({ under }, [...serve, '--trace-dir', bench.folder]);
   await node.printed('"event":"ready"');

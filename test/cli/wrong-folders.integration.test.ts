@@ -68,7 +68,7 @@ describe('a durable node', () => {
       [without(state), `${state} is missing`],
       [without(journal), `${journal} is missing`],
       [without(state, journal), 'journal is missing'],
-      [foreign(state), `${state} was written by another node than its folder's, or in another life`],
+      [foreign(state), `${state} was written by another node or incarnation`],
       [foreign(journal), `${journal} was written by another node`],
       [renamed(state, 'state.2.2', journal, 'a.2.000002.journal'), `was written as ${journal}`],
       [foreign('node.json'), 'was written by another node'],

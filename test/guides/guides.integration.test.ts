@@ -29,7 +29,11 @@ const sessions: Readonly<Record<string, () => readonly Step[]>> = {
       'benchmark',
     ].flatMap(guide),
   'securing a cluster': () => guide('secure'),
-  'replacing a node': () => [...localCluster(), ...guide('replace-a-node')],
+  'repairing and replacing a node': () => [
+    ...localCluster(),
+    ...guide('recover-from-disk-damage'),
+    ...guide('replace-a-node'),
+  ],
   'changing members': () => [...localCluster(), ...guide('change-members')],
   'running IronKV': () => page('docs/ironkv.md'),
 };

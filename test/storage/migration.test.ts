@@ -16,6 +16,7 @@ import type { ProtocolRunner } from '../../src/refinement/run/protocol-runner.js
 import { KeptNode, type KeptParts } from '../../src/storage/kept-node.js';
 import { NodeStore } from '../../src/storage/node-store.js';
 import { currentReplay, replayFor } from '../../src/storage/replay.js';
+import { messageOf, type StorageProblem } from '../../src/storage/storage-problem.js';
 import { v1 } from '../upgrade/tally/v1.js';
 import { migrate, rules, tallyV2, v2, v2Eager } from '../upgrade/tally/v2.js';
 
@@ -65,8 +66,8 @@ const start = async (build: Build, disk: SimulatedDisk) => {
     onFailure: (error) => expect.unreachable(error.message),
     onStateNotWritten: (message) => expect.unreachable(message),
   };
-  const right = <A>(result: E.Either<string, A>): A => {
-    if (E.isLeft(result)) throw new Error(result.left);
+  const right = <A>(result: E.Either<StorageProblem, A>): A => {
+    if (E.isLeft(result)) throw new Error(messageOf(result.left));
     return result.right;
   };
   const store = right(NodeStore.open(parts));

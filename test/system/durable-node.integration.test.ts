@@ -111,16 +111,26 @@ describe('a durable node that ended', () => {
       expect(await increment(1)).toBe(count);
     }
     // What came before is in the state with which it began last.
-    expect(readdirSync(dataDir).sort()).toEqual(['a.4.000001.journal', 'clock.json', 'node.json', 'state.4.1']);
+    expect(readdirSync(dataDir).sort()).toEqual([
+      'a.4.000001.journal',
+      'clock.json',
+      'high-water',
+      'node.json',
+      'peer-marks',
+      'state.4.1',
+    ]);
   });
 
   it('goes on without a record that was cut off, of which nothing left', async () => {
     await start();
     await increment(3);
     const length = recordBytes();
+    const mark = readFileSync(join(dataDir, 'high-water'));
     await increment(1);
     await crash();
+    // As if the power had failed before the last write was durable.
     truncateSync(journal(), length + 10);
+    writeFileSync(join(dataDir, 'high-water'), mark);
     await start();
     expect(await increment(1)).toBe(4);
     await crash();
@@ -128,6 +138,18 @@ describe('a durable node that ended', () => {
     appendFileSync(journal(), new Uint8Array(100_000));
     await start();
     expect(await increment(1)).toBe(5);
+  });
+
+  it('refuses to start without a record that it had acknowledged, and changes nothing', async () => {
+    await start();
+    await increment(3);
+    const length = recordBytes();
+    await increment(1);
+    await crash();
+    truncateSync(journal(), length + 10);
+    const names = readdirSync(dataDir);
+    expect(await start()).toEqual(E.left(expect.stringMatching(/is damaged or truncated: it ends at step \d+/)));
+    expect(readdirSync(dataDir)).toEqual(names);
   });
 
   it('says where it could not leave its state, and goes on from its records', async () => {
@@ -171,9 +193,14 @@ describe('a durable node that runs for long', () => {
       count += answers.filter(E.isRight).length;
     }
     await opened.right.close();
+    // The node may have written further checkpoints by now.
+    const stored = (): readonly string[] =>
+      readdirSync(dataDir)
+        .filter((name) => /^(a|state)\./.test(name))
+        .sort();
     await expect
-      .poll(() => readdirSync(dataDir).sort())
-      .toEqual(['a.1.000002.journal', 'clock.json', 'node.json', 'state.1.2']);
+      .poll(stored, { timeout: 30_000 })
+      .toEqual([expect.stringMatching(/^a\.1\.00000[2-9]\.journal$/), expect.stringMatching(/^state\.1\.[2-9]$/)]);
     await end();
     await start();
     expect(await increment(1)).toBe(count + 1);

@@ -4,6 +4,7 @@
  */
 import { fileURLToPath } from 'node:url';
 import { birthSchema } from '../../src/birth/messages.js';
+import { witnessSchema } from '../../src/birth/witness.js';
 import * as journal from '../../src/host/journal/format.js';
 import { type IronSchemable1, interpret } from '../../src/network/codec/schema.js';
 import * as frame from '../../src/network/frame.js';
@@ -11,6 +12,7 @@ import * as sealed from '../../src/network/sealed/datagrams.js';
 import { kv } from '../../src/replication/shared/applications/kv.js';
 import { kvOperation, kvOperationReply } from '../../src/replication/shared/applications/kv-commands.js';
 import { version as identityVersion } from '../../src/storage/identity.js';
+import { markFormat } from '../../src/storage/mark-file.js';
 import { version as snapshotVersion } from '../../src/system/snapshots/snapshot-file.js';
 import { ironkvNodes } from '../../systems/ironkv/refinement/nodes.js';
 import { kvSchema } from '../../systems/ironkv/shared/messages.js';
@@ -123,6 +125,12 @@ export const formatsOfThisBuild = (): readonly Format[] => {
         header: journalHeader,
         bytes: JSON.stringify({ blockKinds, recordKinds, blockHeaderBytes, recordHeaderBytes }),
       },
+    },
+    {
+      name: 'progress-marks',
+      version: markFormat.version,
+      versionIn: 'markFormat in src/storage/mark-file.ts, or a new magic in src/birth/witness.ts',
+      parts: { slot: JSON.stringify(markFormat), witness: formOf(witnessSchema) },
     },
     {
       ...{ name: 'snapshot', version: snapshotVersion, versionIn: 'version, src/system/snapshots/snapshot-file.ts' },

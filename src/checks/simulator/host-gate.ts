@@ -51,7 +51,7 @@ export const controlOf = (
     EndPoint,
     { readonly gate: HostGate; readonly clock: SimulatedClock; readonly machine: SimulatedMachine }
   >,
-): Omit<HostControl, 'crash' | 'forget' | 'restart' | 'spoil' | 'damage'> => ({
+): Omit<HostControl, 'crash' | 'forget' | 'restart' | 'spoil' | 'damage' | 'copyDisk' | 'truncateWal'> => ({
   pause: (host) => nodes.get(host)?.gate.pause(),
   resume: (host) => {
     const gate = nodes.get(host)?.gate;

@@ -33,6 +33,8 @@ export interface NodeParts<T extends HostTypes> {
   readonly members?: readonly EndPoint[] | undefined;
   /** Whether the node keeps its steps on a disk, and comes back by them. */
   readonly durable: boolean;
+  /** Present if disks lose durable data in this run, so that nodes guard their storage. */
+  readonly guarded?: { readonly hosts: readonly EndPoint[]; readonly onGoal: (goal: string) => void } | undefined;
   /** At which calls to its disk a durable node is asked whether it would come back from there. */
   readonly crashPoints: 'all' | 'some';
   /** The protocol version that the members have agreed on by now; absent where it stays 1. */

@@ -24,7 +24,7 @@ import { participationIn } from './participation.js';
 import { Releases } from './releases.js';
 import { SimulatedClock } from './simulated-clock.js';
 import { SimulatedMachine } from './simulated-machine.js';
-import { SimulatedStore } from './storage/simulated-store.js';
+import { type ProcessParts, SimulatedStore } from './storage/simulated-store.js';
 
 /** Limits that keep a simulated node small. */
 const limits = { datagramBytesMax: 1400, inboxMessagesMax: 256, journalSteps: 32 } as const;
@@ -64,6 +64,8 @@ export class SimulatedNode<T extends HostTypes> {
   /** What the step led to that the judge passed last. */
   #judgedNow: readonly Transition<T>[] = [];
   #diskFailed = false;
+  /** Whether the process has yet to finish the check of its storage. */
+  #isUnchecked: boolean;
   #protocolActs = false;
   readonly #releases = new Releases();
 
@@ -82,12 +84,17 @@ export class SimulatedNode<T extends HostTypes> {
       crashPoints,
       withoutChecks,
       wallMs: clock.nowMs,
+      guarded: parts.guarded && {
+        onGoal: parts.guarded.onGoal,
+        onRejoin: (state: T['state']) => parts.onReturn(me, state),
+      },
     };
     this.clock = clock;
     this.machine = past?.machine ?? new SimulatedMachine(clock);
     this.#store =
       past?.store ??
       (parts.durable ? new SimulatedStore({ ...storeParts, agreedVersion, random: random.fork() }) : undefined);
+    this.#isUnchecked = this.#store?.defense !== undefined;
     this.me = me;
     this.#parts = parts;
     this.#transport = transport;
@@ -119,6 +126,7 @@ export class SimulatedNode<T extends HostTypes> {
    * whoever watches over `start` and the steps watches over all of it.
    */
   start(): Check {
+    if (this.#isUnchecked) return this.#checkStorage();
     const resumed = this.#resumed();
     if (this.#diskFailed) return holds;
     if (E.isLeft(resumed)) return resumed;
@@ -128,6 +136,23 @@ export class SimulatedNode<T extends HostTypes> {
     if (members === undefined) this.#begin();
     else this.#askWhoTakesPart(members);
     return init;
+  }
+
+  /** The check may have to wait for the peers, so its verdict goes to `onViolation`. */
+  #checkStorage(): Check {
+    const { me, guarded, onViolation } = this.#parts;
+    const process = {
+      ...this.#processParts(),
+      transport: this.#transport,
+      hosts: guarded?.hosts ?? [],
+      whenRunning: (callback: () => void) => this.gate.pass(callback),
+    };
+    this.#store?.examine(process, () => {
+      this.#isUnchecked = false;
+      const init = this.start();
+      if (E.isLeft(init)) onViolation(me, init.left, undefined);
+    });
+    return holds;
   }
 
   /** Makes host, judge and loop: they go on from `state`, if there is one. */
@@ -201,22 +226,26 @@ export class SimulatedNode<T extends HostTypes> {
 
   /** The state that a durable node finds on its disk, if any. */
   #resumed(): E.Either<Violation, T['state'] | undefined> {
-    const { time, me, onViolation } = this.#parts;
     if (this.#store === undefined) return E.right(undefined);
     try {
-      return this.#store.begin({
-        after: (delayMs, callback) => {
-          time.after(delayMs, () => this.gate.pass(callback));
-        },
-        state: () => this.#judge?.state,
-        onFailure: () => this.#endByDisk(),
-        onViolation: (violation, record) => onViolation(me, violation, record as StepRecord<T['action']> | undefined),
-      });
+      return this.#store.begin(this.#processParts());
     } catch (error) {
       if (!(error instanceof JournalWriteError)) throw error;
       this.#endByDisk();
       return E.right(undefined);
     }
+  }
+
+  #processParts(): ProcessParts<T['state']> {
+    const { time, me, onViolation } = this.#parts;
+    return {
+      after: (delayMs, callback) => {
+        time.after(delayMs, () => this.gate.pass(callback));
+      },
+      state: () => this.#judge?.state,
+      onFailure: () => this.#endByDisk(),
+      onViolation: (violation, record) => onViolation(me, violation, record as StepRecord<T['action']> | undefined),
+    };
   }
 
   #endByDisk(): void {
@@ -246,6 +275,7 @@ export class SimulatedNode<T extends HostTypes> {
 
   /** Whether the host runs, or would if nothing held it up. */
   get begun(): boolean {
+    if (this.#isUnchecked) return false;
     return this.#parts.members === undefined || this.#participation?.begun === true;
   }
 

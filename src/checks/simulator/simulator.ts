@@ -31,6 +31,7 @@ import { SimulatedNode } from './simulated-node.js';
 import type { SimulatedCluster, SimulatedSystem } from './simulated-system.js';
 import type { Steering } from './steering.js';
 import type { DiskFault } from './storage/simulated-store.js';
+import { StorageLosses, withoutCompetingLosses } from './storage/storage-losses.js';
 import { systemOptionsOf } from './system-options.js';
 import { TraceHash } from './trace-hash.js';
 import { drawTransportSizes } from './transport-sizes.js';
@@ -87,6 +88,8 @@ class Run<T extends SystemTypes> {
   readonly #nodes = new Map<EndPoint, SimulatedNode<T>>();
   readonly #hash = new TraceHash();
   readonly #births: Births;
+  /** Absent unless disks lose durable data in this run. */
+  readonly #storageLosses: StorageLosses<T> | undefined;
   readonly #watchdog: Watchdog;
   readonly #detours: DetoursOfRun<T> | undefined;
   readonly #versions: VersionOffers<T> | undefined;
@@ -145,8 +148,9 @@ class Run<T extends SystemTypes> {
       return node && { life: node.life, crashed: node.isGone, begun: node.begun };
     };
     this.#births = new Births(hosts, livingAt, letsForgottenIn(system.definition));
+    const hasMembershipChanges = letsForgottenIn(system.definition) && this.#cluster.losses !== undefined;
     this.#faults = new Faults({
-      strengths,
+      strengths: withoutCompetingLosses(strengths, hasMembershipChanges),
       alwaysCorruptsDisks: this.#steering.alwaysCorruptsDisks,
       random: this.#random.fork(),
       time: this.#time,
@@ -158,15 +162,37 @@ class Run<T extends SystemTypes> {
         restart: (host, losesPower) => this.#restart(host, losesPower),
         spoil: (host, fault) => this.#spoil(host, fault),
         damage: (host) => this.#damage(host),
+        copyDisk: (host) => this.#storageLosses?.copyDisk(host),
+        truncateWal: (host) => this.#storageLosses?.truncateWal(host),
       },
       deliver: (datagram) => this.#deliver(datagram),
     });
     this.#versions = VersionOffers.of(system.definition, options, this.#random, (packet) => this.#offer(packet));
+    this.#storageLosses = this.#storageLossesOfRun();
     for (const goal of this.#versions?.goals ?? []) this.#reached[goal] = 0;
     for (const goal of system.goals) {
       const needed = system.goalsOfFaults?.[goal];
       if (needed === undefined || options.faults.includes(needed)) this.#reached[goal] = 0;
     }
+  }
+
+  #storageLossesOfRun(): StorageLosses<T> | undefined {
+    const { rollback, truncate } = this.#faults.strengths;
+    if (!this.#isDurable || (rollback === 0 && truncate === 0)) return undefined;
+    return new StorageLosses({
+      definition: this.#system.definition,
+      nodes: this.#nodes,
+      random: this.#random.fork(),
+      stateOf: (host) => this.#judge.cluster.hosts.get(host) as T['state'],
+      canEnd: (host) => this.#endable(host) !== undefined,
+      canLose: (host) => this.#canStayDown(host),
+      onLost: (host) => this.#cluster.losses?.lose(host),
+      restart: (host) => this.#restart(host, false),
+    });
+  }
+
+  #count(goal: string): void {
+    this.#reached[goal] = (this.#reached[goal] ?? 0) + 1;
   }
 
   async open(): Promise<void> {
@@ -184,6 +210,7 @@ class Run<T extends SystemTypes> {
         members: this.#faults.strengths.forget > 0 ? this.#cluster.hosts : undefined,
         steering: this.#steering,
         durable: this.#isDurable,
+        guarded: this.#storageLosses && { hosts: this.#cluster.hosts, onGoal: (goal) => this.#count(goal) },
         crashPoints: this.#options.everyCrashPoint === true ? 'all' : 'some',
         agreedVersion: this.#versions?.agreedVersion,
         onBegin: (host, birth) => this.#births.begins(host, birth),
@@ -311,6 +338,7 @@ class Run<T extends SystemTypes> {
   }
 
   *#demandProgress(): Generator<Pace, void> {
+    if (this.#storageLosses !== undefined) yield* this.#awaitProgress(this.#storageLosses.checked());
     const fired = (Object.keys(this.#faults.fired) as FaultName[]).filter((name) => this.#faults.fired[name] > 0);
     // Whose disk was damaged may stay away for good.
     if ([...this.#nodes.values()].some(({ isGone }) => isGone)) fired.push('crash');
@@ -367,6 +395,7 @@ class Run<T extends SystemTypes> {
   }
 
   #canSpare(host: EndPoint): boolean {
+    if (this.#storageLosses?.hasIntactMajorityWithout(host) === false) return false;
     // The cluster's judge is told a step once that is on its disk.
     const stateOf = (other: EndPoint) => this.#judge.cluster.hosts.get(other) as T['state'];
     return this.#cluster.losses?.canSpare(host, stateOf) ?? true;
@@ -403,12 +432,16 @@ class Run<T extends SystemTypes> {
     };
   }
 
-  #damage(host: EndPoint): boolean {
-    // Such a node may stay away for good, as one that crashed.
+  /** Whether the cluster can do without a host whose disk is damaged, as without one that crashed. */
+  #canStayDown(host: EndPoint): boolean {
     const canSpare =
       this.#faults.strengths.crash === 0 && this.#cluster.hosts.length > 2 && this.#births.canSpare(host);
     const isOnly = [...this.#nodes.values()].every(({ store }) => store?.isSpoiled !== true);
-    const isDamaged = canSpare && isOnly && this.#canSpare(host) && this.#endable(host)?.store?.damage() === true;
+    return canSpare && isOnly && this.#canSpare(host);
+  }
+
+  #damage(host: EndPoint): boolean {
+    const isDamaged = this.#canStayDown(host) && this.#endable(host)?.store?.damage() === true;
     if (isDamaged) this.#cluster.losses?.lose(host);
     return isDamaged;
   }
@@ -463,8 +496,7 @@ class Run<T extends SystemTypes> {
 
   #onTransition(transition: Transition<T>): Check {
     const reached = this.#system.reached(transition) ?? [];
-    for (const goal of typeof reached === 'string' ? [reached] : reached)
-      this.#reached[goal] = (this.#reached[goal] ?? 0) + 1;
+    for (const goal of typeof reached === 'string' ? [reached] : reached) this.#count(goal);
     this.#cluster.tally?.observe(transition, this.#faults.isPartitioned);
     const consumed = this.#system.definition.refinement.protocol.consumes(transition.step);
     this.#cluster.history?.handled?.({ ...transition, consumed });

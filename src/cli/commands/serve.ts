@@ -172,7 +172,6 @@ class NodeLife {
         onExcluded: (refusal, mayJoin) => this.#excluded(takingPart.excluded(refusal, mayJoin)),
         onOtherBirth: (members) => this.#excluded(takingPart.ofOtherBirth(members)),
         onFolderFault: (why) => this.#excluded(`The node "${node.id}" cannot start: ${why}.`),
-        onUnlocked: (message) => this.#log('warn', 'unlocked', { message }),
         onLeft: () => this.#stop('removed from the cluster, which no longer needs this node'),
         onParameters: (now) => this.#compareParameters(loaded, now),
         onWaiting: (waiting) => {
@@ -181,6 +180,7 @@ class NodeLife {
         },
         onOtherBuild: (source, version) => takingPart.otherBuild(source, version),
         ...this.#versionOptions(takingPart),
+        ...this.#storageOptions(operator, dataDir),
         onHostThrew: (message) => this.#log('error', 'hostThrew', { message }),
         onStateNotWritten: (message) => this.#log('warn', 'stateNotWritten', { message }),
       };
@@ -215,6 +215,23 @@ class NodeLife {
       onHttp: (address) => this.#spokeHttp(address),
       onAnswered: times && ((ms) => times.command.add(ms)),
     });
+  }
+
+  #storageOptions(operator: Operator, dataDir: string | undefined): Partial<ServeOptions> {
+    operator.dataDir = dataDir;
+    return {
+      onUnlocked: (message) => this.#log('warn', 'unlocked', { message }),
+      onStorageSetAside: ({ cause, finding, directory }) => {
+        operator.storageRejoins++;
+        const message = `${finding}. The files are now in ${directory}. The node rejoins as a new incarnation and copies the data from its peers.`;
+        this.#log('error', 'storageSetAside', { message, cause, directory });
+      },
+      onStorageRolledBack: (finding) => {
+        const message = `${finding}. The node stops, and treats this storage as lost when you restart it.`;
+        this.#log('error', 'storageRolledBack', { message });
+        this.#finish(exitCodes.internal);
+      },
+    };
   }
 
   #versionOptions(takingPart: TakingPart): Partial<ServeOptions> {

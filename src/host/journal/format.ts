@@ -203,6 +203,8 @@ const isHeader = (h: Partial<Record<keyof JournalHeader, unknown>> | null): h is
 export interface HeaderFault {
   readonly kind: 'foreign' | 'altered' | 'cut';
   readonly why: string;
+  /** The file is a journal, in a format version that this build does not read. */
+  readonly isOtherVersion?: boolean;
 }
 
 const noHeader = (kind: HeaderFault['kind'], why: string): E.Either<HeaderFault, never> => E.left({ kind, why });
@@ -215,10 +217,11 @@ export const decodeHeader = (bytes: Buffer): E.Either<HeaderFault, ReadHeader> =
   const found = bytes.readUInt16BE(magic.length);
   // No release wrote version 2.
   if (found !== 1 && (found < oldestVersion || found > version))
-    return noHeader(
-      'foreign',
-      `it is of version ${found}, and this build reads versions 1 and ${oldestVersion} to ${version}: use the release that wrote it`,
-    );
+    return E.left({
+      kind: 'foreign',
+      why: `it is of version ${found}, and this build reads versions 1 and ${oldestVersion} to ${version}: use the release that wrote it`,
+      isOtherVersion: true,
+    });
   const jsonEnd = preambleBytes + bytes.readUInt32BE(magic.length + 2);
   const end = jsonEnd + 2 * digestBytes;
   if (jsonEnd > headerBytesMax) return noHeader('altered', 'its header was altered');

@@ -3,7 +3,12 @@ import { createHash } from 'node:crypto';
 import { drawNumber } from '../../birth/draw.js';
 import { systemDisk } from '../../host/disk.js';
 import { restrictToOwner } from '../../host/folder.js';
-import { nodesOfAll, type SystemDefinition, type WrittenCluster } from '../../refinement/definition.js';
+import {
+  letsForgottenIn,
+  nodesOfAll,
+  type SystemDefinition,
+  type WrittenCluster,
+} from '../../refinement/definition.js';
 import type { HostTypes } from '../../refinement/system-types.js';
 import {
   baseVersion,
@@ -155,7 +160,15 @@ export const makeNode = async <T extends HostTypes>(
   const { state, ...told } = beginning.right;
   const version = writtenVersion(definition, Math.max(...snapshots.map(versionOf)));
   const stored = reverted(definition, constants.right, trace.strip(state), version);
-  const folder = makeNodeFolder(systemDisk, directory, identity, stored, definition.stateVersion, version);
+  const folder = makeNodeFolder(
+    systemDisk,
+    directory,
+    identity,
+    stored,
+    definition.stateVersion,
+    version,
+    letsForgottenIn(definition),
+  );
   if (E.isRight(folder)) restrictToOwner(directory);
   return E.map(() => told)(folder);
 };

@@ -17,6 +17,7 @@ import { headerIn, pinProblem, recoveredFrom } from '../../storage/node-records.
 import { replayFor } from '../../storage/replay.js';
 import { writeSnapshot } from '../../storage/snapshot.js';
 import { readSteadily } from '../../storage/steady-read.js';
+import { messageOf } from '../../storage/storage-problem.js';
 import { headWith, type SnapshotFacts } from './snapshot-file.js';
 import type { ClockAtSave, SnapshotParts } from './snapshot-parts.js';
 
@@ -63,7 +64,7 @@ const found = async <T extends HostTypes>(
   const tooOld = pinProblem({ definition, directory }, owner);
   if (tooOld !== undefined) return E.left(tooOld);
   const header = headerIn({ disk, directory, owner }, owner);
-  if (E.isLeft(header)) return header;
+  if (E.isLeft(header)) return E.left(messageOf(header.left));
   if (header.right === undefined) return nothing;
   const { nodes } = header.right;
   const me = nodes.find(({ id }) => id === owner.node)?.address as EndPoint;
@@ -77,7 +78,7 @@ const found = async <T extends HostTypes>(
   // Before the WAL is read: a key whose TTL is extended while the WAL is being replayed must not count as expired.
   const machine = machineTime();
   const recovered = recoveredFrom(parts, owner, replay.right);
-  if (E.isLeft(recovered)) return recovered;
+  if (E.isLeft(recovered)) return E.left(messageOf(recovered.left));
   // The cluster may have switched since node.json was read. Saving that state in the older form would lose data.
   const after = readIdentity(disk, directory);
   if (E.isLeft(after)) return after;

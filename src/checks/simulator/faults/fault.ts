@@ -36,6 +36,13 @@ export interface HostControl {
   spoil(host: EndPoint, fault: DiskFault): (() => void) | undefined;
   /** Alters bytes on the disk of a host that ended; whether it had any, and the cluster can do without the host. */
   damage(host: EndPoint): boolean;
+  /**
+   * Copies the disk of a running host. The result kills the host and puts the copy back, and its result starts the host
+   * again. Each is `undefined` if the step is not possible, or if no peer could detect the rollback.
+   */
+  copyDisk(host: EndPoint): (() => (() => void) | undefined) | undefined;
+  /** Kills a host and damages the end of its WAL; the result starts it again. `undefined` if that is not possible. */
+  truncateWal(host: EndPoint): (() => void) | undefined;
   setClockRate(host: EndPoint, rate: number): void;
   jumpClock(host: EndPoint, ms: number): void;
   /** From now on the date of the host's machine is ahead by `ms`, which can be negative. */

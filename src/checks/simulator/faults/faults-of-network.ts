@@ -15,7 +15,9 @@ export const faultsOf = (network: NetworkSemantics): readonly FaultName[] => [
   ...(network.drops ? (['loss', 'corrupt'] as const) : []),
   ...(network.duplicates ? (['duplicate'] as const) : []),
   // A node that comes back lost what it had not taken, and may take again a large message that it had.
-  ...(network.drops && network.duplicates ? (['restart', 'power', 'disk', 'date'] as const) : []),
+  ...(network.drops && network.duplicates
+    ? (['restart', 'power', 'disk', 'date', 'rollback', 'truncate'] as const)
+    : []),
   ...(network.partitions ? (['partition', 'one-way'] as const) : []),
   ...(network.crashes ? (['crash', 'forget'] as const) : []),
 ];

@@ -10,6 +10,7 @@ import type { SimulatedDatagram } from '../simulated-network.js';
 import type { VirtualTime } from '../virtual-time.js';
 import { corrupt, delay, duplicate, loss, reorder } from './datagrams.js';
 import { date } from './dates.js';
+import { rollback, truncate } from './disk-losses.js';
 import type { ActiveFault, Fault, FaultWorld, Flight, HostControl } from './fault.js';
 import { crash, disk, forget, jump, jumpMsMax, pause, power, restart, skew } from './hosts.js';
 import { clog, oneWay, partition } from './links.js';
@@ -34,13 +35,15 @@ export const faultNames = [
   'power',
   'disk',
   'date',
+  'rollback',
+  'truncate',
 ] as const;
 
 /** One of `faultNames`. */
 export type FaultName = (typeof faultNames)[number];
 
 /** Those in which something happens to a disk, or is read from it again: with any of them hosts are durable. */
-export const storageFaults: readonly FaultName[] = ['restart', 'power', 'disk', 'date'];
+export const storageFaults: readonly FaultName[] = ['restart', 'power', 'disk', 'date', 'rollback', 'truncate'];
 
 /** How many times each fault really happened. */
 export type FaultsFired = Record<FaultName, number>;
@@ -70,6 +73,8 @@ const faults: Readonly<Record<Exclude<FaultName, 'stranger'>, Fault>> = {
   power,
   disk,
   date,
+  rollback,
+  truncate,
 };
 
 /** Nothing of each. */

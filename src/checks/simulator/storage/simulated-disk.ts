@@ -7,7 +7,7 @@ import { dirname } from 'node:path';
 import type { Disk } from '../../../host/disk.js';
 import type { Random } from '../random.js';
 
-/** What a file holds. Files are only ever written at their end. */
+/** What a file holds. Files are written at their end, except by `overwrite`. */
 interface Inode {
   bytes: Buffer;
   length: number;
@@ -19,6 +19,8 @@ interface Inode {
   settled: number;
   /** Parts below `synced` that are not, since a sync failed that was to bring them there. */
   readonly lost: (readonly [from: number, end: number])[];
+  /** What the disk holds of a file that was overwritten since its last sync. */
+  stale?: Buffer | undefined;
 }
 
 /** Names that were given or taken away at once, which may not be on the disk yet. */
@@ -124,6 +126,20 @@ export class SimulatedDisk implements Disk {
     return length;
   }
 
+  /** Writes in place, or right at the end. */
+  overwrite(file: number, bytes: Uint8Array, position: number): void {
+    const inode = this.#inode(file);
+    if (position >= inode.length) {
+      this.write(file, bytes, 0, bytes.length);
+      return;
+    }
+    this.#changing('write', () => {
+      this.#refuse('write');
+      inode.stale ??= Buffer.from(inode.bytes.subarray(0, inode.synced));
+      inode.bytes.set(bytes, position);
+    });
+  }
+
   // It stands between a write and a sync, whose crash points are its own.
   preallocate(file: number, written: number, length: number): void {
     const inode = this.#inode(file);
@@ -178,6 +194,25 @@ export class SimulatedDisk implements Disk {
   afterProcessEnd(): SimulatedDisk {
     const copy = (inode: Inode): Inode => ({ ...inode, bytes: Buffer.from(inode.bytes), lost: [...inode.lost] });
     return new SimulatedDisk(goodManners, new Map([...this.#now].map(([path, inode]) => [path, copy(inode)] as const)));
+  }
+
+  /** What is left when the process ends now and the system then writes everything back. On a disk of its own. */
+  afterWriteBack(): SimulatedDisk {
+    const disk = this.afterProcessEnd();
+    for (const inode of disk.#now.values()) Object.assign(inode, { synced: inode.length, lost: [], stale: undefined });
+    return disk;
+  }
+
+  /** Removes the bytes of a file from `at` on. */
+  cutAt(path: string, at: number): void {
+    const inode = this.#now.get(path) as Inode;
+    inode.bytes.fill(0, at);
+    Object.assign(inode, { length: at, synced: at, settled: Math.min(inode.settled, at), zerosEnd: 0 });
+  }
+
+  flipBit(path: string, at: number, bit: number): void {
+    const { bytes } = this.#now.get(path) as Inode;
+    bytes[at] = (bytes[at] as number) ^ (1 << bit);
   }
 
   /** What is left when the power fails now, on a disk of its own. */
@@ -236,6 +271,7 @@ export class SimulatedDisk implements Disk {
       if (length > from) inode.lost.push([from, length]);
       throw error;
     }
+    inode.stale = undefined;
   }
 
   #refuse(call: 'write' | 'sync'): void {
@@ -258,12 +294,17 @@ const rename = (names: Map<string, Inode>, change: NameChange): void => {
 };
 
 /** What a file holds after a failure of the power: of what was not synced anything, nothing, or zeros in its place. */
-const afterPowerLoss = ({ bytes: before, length, zerosEnd, synced, settled, lost }: Inode, random: Chances): Inode => {
+const afterPowerLoss = (inode: Inode, random: Chances): Inode => {
+  const { bytes: before, length, zerosEnd, synced, settled, lost, stale } = inode;
   const whole = random.chance(0.3);
   const end = whole ? length : random.int(synced, length);
   const bytes = Buffer.concat([before.subarray(0, end)], Math.max(end, zerosEnd));
   // A later part may be there without an earlier one.
   if (random.chance(0.3)) bytes.fill(0, synced, random.int(synced, end));
+  if (stale !== undefined && !whole) {
+    const tornAt = random.int(0, stale.length);
+    stale.copy(bytes, tornAt, tornAt);
+  }
   for (const [from, to] of lost) bytes.fill(0, from, Math.min(to, end));
   return { bytes, length: end, zerosEnd, synced: end, settled: Math.min(settled, end), lost: [] };
 };

@@ -6,8 +6,9 @@
 import { JournalWriteError } from '../../../host/journal/index.js';
 import type { ReleaseGate } from '../../../host/main-loop.js';
 import type { StepRecord } from '../../../host/step/step-io.js';
+import { wireVersion } from '../../../network/frame.js';
 import { firstConfiguration } from '../../../network/membership.js';
-import type { SystemDefinition } from '../../../refinement/definition.js';
+import { letsForgottenIn, type SystemDefinition } from '../../../refinement/definition.js';
 import type { Transition } from '../../../refinement/host/transition.js';
 import type { HostTypes } from '../../../refinement/system-types.js';
 import { equalValues, firstDifference, showValue } from '../../../refinement/values/index.js';
@@ -19,9 +20,22 @@ import { KeptNode, type KeptParts } from '../../../storage/kept-node.js';
 import { isMissing } from '../../../storage/node-records.js';
 import { NodeStore } from '../../../storage/node-store.js';
 import { currentReplay } from '../../../storage/replay.js';
+import type { StorageGuard } from '../../../storage/storage-guard.js';
+import { messageOf, type StorageProblem } from '../../../storage/storage-problem.js';
 import type { OptionalCheck } from '../optional-check.js';
 import type { Random } from '../random.js';
+import {
+  type DefenseProcess,
+  type DiskCopy,
+  type Examination,
+  guardOn,
+  recoverGuarded,
+  SimulatedDefense,
+  type Witnesses,
+} from './simulated-defense.js';
 import { type DiskManners, SimulatedDisk } from './simulated-disk.js';
+import { storageGoals } from './storage-losses.js';
+import { damageWal } from './wal-damage.js';
 
 /** A step that passed its judge, and whose records may not be on the disk. */
 interface Waiting<T extends HostTypes> {
@@ -46,6 +60,27 @@ export interface SimulatedStoreParts<T extends HostTypes> {
   /** The protocol version that the members have agreed on by now; absent where it stays 1. */
   readonly agreedVersion?: (() => number) | undefined;
   readonly withoutChecks: readonly OptionalCheck[];
+  /** Present in runs in which disks lose durable data. Only there does the node guard its storage. */
+  readonly guarded?: GuardedStoreParts<T['state']> | undefined;
+}
+
+/** What a store that is guarded reports. */
+export interface GuardedStoreParts<S> {
+  readonly onGoal: (goal: string) => void;
+  /** The node is about to begin in `state`, as a new incarnation. */
+  readonly onRejoin: (state: S) => void;
+}
+
+/** A loss that was injected, and from which the node has not recovered yet. */
+type Loss =
+  | { readonly fault: 'truncate' }
+  | { readonly fault: 'rollback'; readonly witnesses: Witnesses; readonly original: SimulatedDisk };
+
+/** What a guarded process has found, before it begins. */
+interface Examined<T extends HostTypes> {
+  readonly guard: StorageGuard<T>;
+  readonly kept: E.Either<string, KeptNode<T>>;
+  readonly state: T['state'] | undefined;
 }
 
 /** What one process lends to its store. */
@@ -69,6 +104,9 @@ const sampledCalls = 1 / 100;
 
 const folder = '/node';
 
+/** Guarded runs skip the bootstrap. */
+const guardedBirth = { id: 1, lives: [], wire: wireVersion };
+
 /**
  * Bytes of records after which a state is written; steps that may wait for the disk, and bytes of them that are not
  * handed to it; zeros behind the records: few, so that each often happens.
@@ -88,7 +126,16 @@ export class SimulatedStore<T extends HostTypes> {
   fault: DiskFault | undefined;
   /** Whether what it holds was damaged: the node may refuse to come back. */
   isSpoiled = false;
+  /** Absent unless the store is guarded. */
+  readonly defense: SimulatedDefense<T> | undefined;
   #disk = new SimulatedDisk();
+  #loss: Loss | undefined;
+  #examined: Examined<T> | undefined;
+  /** The incarnations in which the node has begun. */
+  readonly #lives = new Set<number>();
+  /** The last steps of the running process that were appended, and that took place. */
+  #appendedStep = 0;
+  #durableStep = 0;
   /** The disk as it was when the power failed last. */
   #cut: SimulatedDisk | undefined;
   readonly #parts: SimulatedStoreParts<T>;
@@ -101,6 +148,7 @@ export class SimulatedStore<T extends HostTypes> {
 
   constructor(parts: SimulatedStoreParts<T>) {
     this.#parts = parts;
+    this.defense = parts.guarded && new SimulatedDefense();
     this.#limits = parts.random.pick(limits);
     this.#state = parts.definition.refinement.protocol.init(parts.constants, parts.me);
   }
@@ -120,6 +168,7 @@ export class SimulatedStore<T extends HostTypes> {
    * that is none of the states in which the node may come back. Throws a `JournalWriteError` where the disk fails.
    */
   begin(process: ProcessParts<T['state']>): E.Either<Violation, T['state'] | undefined> {
+    if (this.#examined !== undefined) return this.#beginGuarded(this.#examined);
     this.#onViolation = process.onViolation;
     this.#disk.manners = this.#manners(process.after);
     let resumed: T['state'] | undefined;
@@ -143,8 +192,129 @@ export class SimulatedStore<T extends HostTypes> {
       const check = this.#comeBack(resumed);
       return E.isLeft(check) ? check : E.right(resumed);
     }
-    if (this.fault !== undefined || this.isSpoiled) throw new JournalWriteError(kept.left);
-    return this.#refusal(kept.left, this.#cut);
+    return this.#notBegun(messageOf(kept.left));
+  }
+
+  #notBegun(why: string): E.Either<Violation, never> {
+    if (this.fault !== undefined || this.isSpoiled) throw new JournalWriteError(why);
+    return this.#refusal(why, this.#cut);
+  }
+
+  /** Whether no fault has damaged what the disk holds. */
+  get isIntact(): boolean {
+    return !this.isSpoiled && this.#loss === undefined;
+  }
+
+  /** A process of a guarded node checks its storage, and calls `done` when it is time for `begin`. */
+  examine(process: ProcessParts<T['state']> & DefenseProcess, done: () => void): void {
+    this.#onViolation = process.onViolation;
+    this.#disk.manners = this.#manners(process.after);
+    let state: T['state'] | undefined;
+    const keeper = {
+      resume: (found: T['state']): void => {
+        state = found;
+      },
+      get state() {
+        return process.state();
+      },
+    };
+    const parts = this.#partsOn(this.#disk, { ...process, keeper });
+    const guard = guardOn(this.#disk, parts, process, letsForgottenIn(parts.definition));
+    const loss = this.#loss;
+    const given = {
+      guard,
+      parts,
+      process,
+      hasPast: this.#lives.size > 0,
+      witnesses: loss?.fault === 'rollback' ? loss.witnesses : undefined,
+      isRecording: () => this.#kept !== undefined && this.fault === undefined && this.isIntact,
+      onLateEvidence: (why: string) => this.#reportBlame(why),
+    };
+    this.defense?.examine(given, (examination) => {
+      if (loss?.fault === 'rollback' && this.#wasUndetectable(examination)) {
+        if (this.isSpoiled) return process.onFailure(new Error('no witness of the rollback was reachable'));
+        // That is the documented limit. The node has done nothing yet, so the fault can be taken back.
+        this.#disk = loss.original;
+        this.#loss = undefined;
+        return this.examine(process, done);
+      }
+      this.#countDetection(examination.problem);
+      this.#examined = { guard, kept: examination.kept, state };
+      done();
+    });
+  }
+
+  #wasUndetectable({ kept, wasTold }: Examination<T>): boolean {
+    return !wasTold && E.isRight(kept) && this.#lives.has(kept.right.store.life);
+  }
+
+  #countDetection(problem: StorageProblem | undefined): void {
+    if (typeof problem !== 'object') return;
+    if (this.isIntact) this.#reportBlame(problem.finding);
+    else if (this.#loss !== undefined) this.#parts.guarded?.onGoal(storageGoals[this.#loss.fault]);
+  }
+
+  #reportBlame(why: string): void {
+    const check = violated('NOT_RECOVERED', 'a node whose storage is intact keeps it', { why });
+    if (E.isLeft(check)) this.#onViolation(check.left, undefined);
+  }
+
+  #beginGuarded({ guard, kept: found, state }: Examined<T>): E.Either<Violation, T['state'] | undefined> {
+    const { definition, constants, me, guarded } = this.#parts;
+    this.#examined = undefined;
+    if (E.isLeft(found)) return this.#notBegun(found.left);
+    const { store } = found.right;
+    if (this.#lives.size > 0 && !this.#lives.has(store.life) && definition.returning !== undefined) {
+      this.#state = definition.returning.from(definition.refinement.protocol.init(constants, me), store.life);
+      this.#waiting = [];
+      this.#loss = undefined;
+      this.#cut = undefined;
+      this.isSpoiled = false;
+      this.#lives.add(store.life);
+      guarded?.onGoal(storageGoals.rejoin);
+      guarded?.onRejoin(this.#state);
+    }
+    const opened = found.right.begin();
+    if (E.isRight(opened) && store.birth === null) store.take(guardedBirth);
+    const kept = E.isLeft(opened) ? opened : guard.begin(opened.right);
+    if (E.isLeft(kept)) return this.#notBegun(kept.left);
+    this.#kept = kept.right;
+    this.life = store.life;
+    this.#lives.add(store.life);
+    this.#loss = undefined;
+    this.#appendedStep = 0;
+    this.#durableStep = 0;
+    const check = this.#comeBack(state);
+    if (E.isLeft(check)) return check;
+    this.defense?.report();
+    return E.right(state);
+  }
+
+  /** A copy of the disk of the running node. */
+  copyDisk(): DiskCopy {
+    const position = { start: this.kept.start, step: this.#appendedStep };
+    return { disk: this.#disk.afterWriteBack(), life: this.life, position };
+  }
+
+  /** Replaces the disk by `copy`. The caller must kill the process at once. */
+  rollBack(copy: DiskCopy, witnesses: Witnesses): void {
+    this.#lose({ fault: 'rollback', witnesses, original: this.#disk.afterWriteBack() }, copy.disk);
+  }
+
+  /** Damages the durable end of the WAL, if there is one. The caller must then kill the process at once. */
+  truncateWal(): boolean {
+    const disk = this.#disk.afterWriteBack();
+    const isDamaged = damageWal(disk, folder, this.#durableStep, this.#parts.random);
+    if (isDamaged) this.#lose({ fault: 'truncate' }, disk);
+    return isDamaged;
+  }
+
+  #lose(loss: Loss, disk: SimulatedDisk): void {
+    this.#loss = loss;
+    this.#disk = disk;
+    this.#cut = undefined;
+    this.isSpoiled = !letsForgottenIn(this.#parts.definition);
+    this.defense?.forgetReports();
   }
 
   #partsOn(
@@ -180,7 +350,7 @@ export class SimulatedStore<T extends HostTypes> {
       },
       refusal: (call) => (this.fault === (call === 'sync' ? 'EIO' : 'ENOSPC') ? this.fault : undefined),
       onCall: (_, when) => {
-        if (this.isSpoiled || !(crashPoints === 'all' || random.chance(sampledCalls))) return;
+        if (!this.isIntact || !(crashPoints === 'all' || random.chance(sampledCalls))) return;
         if (when === 'after') this.#crashOn(this.#disk, afterPowerLoss());
         else for (const left of [this.#disk.afterProcessEnd(), cleared(this.#disk)]) this.#crashOn(this.#disk, left);
       },
@@ -197,10 +367,19 @@ export class SimulatedStore<T extends HostTypes> {
 
   /** What a process would find on `disk`. */
   #recovered(disk: SimulatedDisk): E.Either<string, T['state'] | undefined> {
-    const nobody = { keeper: { resume: () => undefined, state: undefined }, after: () => undefined };
+    let resumed: T['state'] | undefined;
+    const resume = (state: T['state']): void => {
+      resumed = state;
+    };
+    const nobody = { keeper: { resume, state: undefined }, after: () => undefined };
     const parts = this.#partsOn(disk, { ...nobody, onFailure: () => undefined });
+    if (this.defense !== undefined) {
+      const kept = recoverGuarded(guardOn(disk, parts, nobody, false), parts);
+      return E.isLeft(kept) ? E.left(messageOf(kept.left)) : E.right(resumed);
+    }
     const store = opened(parts);
-    return E.isLeft(store) ? store : store.right.recover(currentReplay(parts.definition, parts.constants));
+    const found = E.isLeft(store) ? store : store.right.recover(currentReplay(parts.definition, parts.constants));
+    return E.isLeft(found) ? E.left(messageOf(found.left)) : found;
   }
 
   /** The node does not come back, since the power failed on `cut`: would it, without the leavings of its last write? */
@@ -219,9 +398,11 @@ export class SimulatedStore<T extends HostTypes> {
     if (agreed > this.kept.store.versions.agreed) this.kept.store.raiseVersions({ pinned: agreed, agreed });
     // Also a step whose keeping fails may be on the disk.
     this.#waiting.push({ record, transitions, after });
+    this.#appendedStep = record.step;
     this.kept.keep(record);
     this.gate.hold(() => {
       const next = this.#waiting.shift();
+      this.#durableStep = record.step;
       const check = next === undefined ? holds : this.#takesPlace(next);
       if (next !== undefined && E.isLeft(check)) this.#onViolation(check.left, next.record);
     });
@@ -249,16 +430,19 @@ export class SimulatedStore<T extends HostTypes> {
   end(): void {
     this.#kept?.gate.close();
     this.#kept = undefined;
+    this.#examined = undefined;
   }
 
   /** Damages what is on the disk, which a later process finds; whether there was anything. */
   damage(): boolean {
     this.isSpoiled ||= this.#disk.damage(this.#parts.random) !== undefined;
+    this.defense?.forgetReports();
     return this.isSpoiled;
   }
 
   /** The power fails, too. */
   losePower(): void {
+    this.defense?.forgetReports();
     this.#cut = this.#disk;
     this.#disk = this.#cut.afterPowerLoss(this.#parts.random);
   }
@@ -307,7 +491,7 @@ export class SimulatedStore<T extends HostTypes> {
 }
 
 /** The store on a disk, if what stands there can be gone on from. */
-const opened = <T extends HostTypes>(parts: KeptParts<T>): E.Either<string, NodeStore<T>> => {
+const opened = <T extends HostTypes>(parts: KeptParts<T>): E.Either<StorageProblem, NodeStore<T>> => {
   const store = NodeStore.open(parts);
   if (E.isLeft(store)) return store;
   const header = store.right.recordsHeader();

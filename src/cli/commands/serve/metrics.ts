@@ -1,8 +1,11 @@
 /** Figures of a node for Prometheus, read from its real state when a program asks. */
+import { readdirSync } from 'node:fs';
 import { Counter, Gauge, type Metric, Registry } from 'prom-client';
 import type { GatewayCounts } from '../../../gateway/server.js';
+import { isSystemError } from '../../../host/disk.js';
 import { type Durations, durationBounds } from '../../../host/durations.js';
 import type { EndPoint } from '../../../spec/endpoint.js';
+import { setAsideAmong } from '../../../storage/set-aside.js';
 import type { NodeTimes } from '../../../system/node-times.js';
 import type { NodeStats, ObservedNode } from '../../../system/serve.js';
 import { droppedOutputLines } from './node-process.js';
@@ -15,6 +18,7 @@ export interface Measured {
   readonly stats: NodeStats | undefined;
   readonly observed: ObservedNode | undefined;
   readonly gateway: GatewayCounts | undefined;
+  readonly storage?: { readonly directory: string; readonly rejoins: number } | undefined;
   readonly times: NodeTimes & { readonly command: Durations };
   /** What the cluster's file calls the node at an address. */
   readonly nameOf: (address: EndPoint) => string;
@@ -107,6 +111,18 @@ const addObserved = (figures: Figures, { observed, me, nameOf }: Measured): void
   for (const [name, [value, meaning]] of Object.entries(health.figures)) figures.add(name, meaning, value);
 };
 
+const addStorage = (figures: Figures, { storage }: Measured): void => {
+  if (storage === undefined) return;
+  figures.add('storage_rejoins_total', 'Times that the node replaced damaged or rolled-back storage', storage.rejoins);
+  try {
+    const { length } = setAsideAmong(readdirSync(storage.directory));
+    figures.add('storage_set_aside', 'Sets of damaged or rolled-back files in the data directory', length);
+  } catch (error) {
+    // The directory does not exist yet, or the node is about to report what is wrong with it.
+    if (!isSystemError(error)) throw error;
+  }
+};
+
 const addVersions = (figures: Figures, { observed, nameOf }: Measured): void => {
   if (observed?.versions === undefined) return;
   const { supported, stored, agreed, active, waitingFor } = observed.versions;
@@ -129,6 +145,7 @@ export const metricsOf = async (measured: Measured) => {
   addProcess(figures, stats);
   addObserved(figures, measured);
   addVersions(figures, measured);
+  addStorage(figures, measured);
   figures.durations('step_seconds', 'Duration of a host step', times.step);
   figures.durations('judge_seconds', 'Duration of the refinement check of a step', times.judge);
   figures.durations('sync_seconds', 'Duration of a synchronous disk write', times.sync);

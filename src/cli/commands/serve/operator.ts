@@ -27,6 +27,10 @@ export class Operator {
   readonly times: Measured['times'] | undefined;
   /** What its gateway counts, if it has one. */
   gateway: GatewayCounts | undefined;
+  /** Absent for an in-memory node. */
+  dataDir: string | undefined;
+  /** How often this process has replaced damaged or rolled-back storage. */
+  storageRejoins = 0;
   readonly #loaded: LoadedCluster;
   readonly #me: LoadedCluster['config']['nodes'][number];
   readonly #log: Log;
@@ -110,6 +114,7 @@ export class Operator {
       stats: this.#node?.stats(),
       observed: this.#node?.observed(),
       gateway: this.gateway,
+      storage: this.dataDir === undefined ? undefined : { directory: this.dataDir, rejoins: this.storageRejoins },
       times: this.times as Measured['times'],
       nameOf: (address) => this.#nameOf(address),
     };

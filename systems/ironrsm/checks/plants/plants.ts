@@ -12,6 +12,7 @@ import { boundPlants } from './bounds.js';
 import { changePlants } from './change.js';
 import { churnPlants } from './churn.js';
 import { controlPlants } from './controls.js';
+import { diskLossPlants } from './disk-losses.js';
 import { executionPlants } from './execution.js';
 import { ironrsmExplorationPlants } from './exploration.js';
 import { handOverPlants } from './hand-overs.js';
@@ -42,6 +43,7 @@ export const plants: readonly Plant[] = [
   ...answerPlants,
   ...churnPlants,
   ...storagePlants,
+  ...diskLossPlants,
   ...changePlants,
   ...handOverPlants,
   ...controlPlants,

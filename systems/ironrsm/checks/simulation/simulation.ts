@@ -8,6 +8,7 @@ import type {
   SimulatedSystem,
 } from '../../../../src/checks/simulator/simulated-system.js';
 import { drawNumbers } from '../../../../src/checks/simulator/steering.js';
+import { storageGoals } from '../../../../src/checks/simulator/storage/storage-losses.js';
 import { systemOptionsOf } from '../../../../src/checks/simulator/system-options.js';
 import { networks } from '../../../../src/protocol/network.js';
 import type { AnyApplication } from '../../../../src/replication/shared/application.js';
@@ -134,6 +135,13 @@ const administrator = endPoint('10.0.2.1:7000');
 
 type IronrsmSimulation = SimulatedSystem<RsmTypes>;
 
+const goalsOfFaults = {
+  'forgetful replica let in again': 'forget',
+  [storageGoals.rollback]: 'rollback',
+  [storageGoals.truncate]: 'truncate',
+  [storageGoals.rejoin]: 'truncate',
+} as const;
+
 /** Clusters and clients as a scenario wants them, the rest as the seed draws it. */
 export const ironrsmSimulationOf = (fixed: Scenario): IronrsmSimulation => ({
   definition: ironrsmDefinition,
@@ -206,8 +214,8 @@ export const ironrsmSimulationOf = (fixed: Scenario): IronrsmSimulation => ({
   conduct: ironrsmConduct,
   detours: ironrsmDetours,
   strangers,
-  goals: ironrsmGoals,
-  goalsOfFaults: { 'forgetful replica let in again': 'forget' },
+  goals: [...ironrsmGoals, ...Object.values(storageGoals)],
+  goalsOfFaults,
   reached,
 });
 

@@ -1,0 +1,68 @@
+/**
+ * How far the other members had come, in the data directory. The marks must outlive the process: a disk is typically
+ * restored after an outage in which its peers restarted too.
+ */
+import { join } from 'node:path';
+import type { ProgressMark, WitnessMemory } from '../birth/witness.js';
+import { JournalWriteError } from '../host/journal/index.js';
+import { MarkFile, type MarkFileParts, readMarks, slotsMax } from './mark-file.js';
+
+const fileName = 'peer-marks';
+
+interface Entry {
+  readonly slot: number;
+  readonly mark: ProgressMark;
+}
+
+/** One mark per incarnation, so that a copy from before a member's last rejoin is recognized too. */
+export class PeerMarks implements WitnessMemory {
+  readonly #parts: MarkFileParts;
+  /** The least recently updated entry comes first. */
+  readonly #entries = new Map<number, Entry>();
+  #file: MarkFile | undefined;
+
+  constructor(parts: MarkFileParts) {
+    this.#parts = parts;
+  }
+
+  /** Reads the stored marks, and changes nothing on disk. Throws the system's error. */
+  load(): void {
+    const { disk, directory } = this.#parts;
+    for (const mark of readMarks(disk, join(directory, fileName)))
+      if (!this.#entries.has(mark.life)) this.set(mark.life, mark);
+  }
+
+  /** Stores the marks from now on. Throws a `JournalWriteError`. */
+  persist(): void {
+    const marks = [...this.#entries.values()].sort((a, b) => a.slot - b.slot).map(({ mark }) => mark);
+    this.#file = new MarkFile(this.#parts, join(this.#parts.directory, fileName), marks);
+  }
+
+  get(life: number): ProgressMark | undefined {
+    return this.#entries.get(life)?.mark;
+  }
+
+  set(life: number, mark: ProgressMark): void {
+    const [oldest] = this.#entries.keys();
+    const replaced = this.#entries.has(life) || this.#entries.size < slotsMax ? life : (oldest ?? life);
+    const slot = this.#entries.get(replaced)?.slot ?? this.#entries.size;
+    this.#entries.delete(replaced);
+    this.#entries.set(life, { slot, mark });
+    try {
+      this.#file?.write(slot, mark);
+    } catch (error) {
+      if (!(error instanceof JournalWriteError)) throw error;
+      this.close();
+      this.#parts.onFailure(error);
+    }
+  }
+
+  /** Throws the system's error. */
+  flush(): void {
+    this.#file?.flush();
+  }
+
+  close(): void {
+    this.#file?.close();
+  }
+}

@@ -1,0 +1,22 @@
+/** Why a node cannot use its data directory as it is. */
+
+/** Data that was durable is gone: files are corrupt or missing, or the directory is an older copy. */
+export interface Damage {
+  readonly cause: 'damaged' | 'rolledBack';
+  /** What was found, and where. */
+  readonly finding: string;
+  /** The cluster ID, if the evidence names it. A copy from before the bootstrap does not know it. */
+  readonly birth?: number;
+}
+
+/** A plain message means that the files may well be intact: they are unreadable, another node's or another build's. */
+export type StorageProblem = Damage | string;
+
+/** Corrupt or missing files. */
+export const damaged = (finding: string): Damage => ({ cause: 'damaged', finding });
+
+/** One sentence, for a node or a command that cannot go on. */
+export const messageOf = (problem: StorageProblem): string =>
+  typeof problem === 'string'
+    ? problem
+    : `${problem.finding}; put the node's current files back, or treat the data directory as lost (docs/guides/recover-from-disk-damage.md)`;
