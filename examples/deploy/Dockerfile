@@ -1,5 +1,5 @@
 # Runs one node. Build the package first, in a checkout: npm pack --pack-destination examples/deploy
-FROM node:20-bookworm-slim
+FROM node:24-bookworm-slim
 COPY ironkeel-*.tgz /tmp/
 RUN npm install --global --omit=dev /tmp/ironkeel-*.tgz && rm /tmp/ironkeel-*.tgz
 RUN mkdir -p /data && chown node:node /data

@@ -1,8 +1,8 @@
-# The three replicas of compose.yaml. A node's address is its identity, so compose.yaml assigns fixed addresses.
+# The three replicas of compose.yaml. Each is known by the name of its service.
 cluster: composed
 system: ironrsm
 application: kv
 nodes:
-  - { id: a, address: "10.77.0.11:7001" }
-  - { id: b, address: "10.77.0.12:7001" }
-  - { id: c, address: "10.77.0.13:7001" }
+  - { id: a, address: "a:7001" }
+  - { id: b, address: "b:7001" }
+  - { id: c, address: "c:7001" }

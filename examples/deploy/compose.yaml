@@ -12,22 +12,15 @@ services:
     command: serve --config /cluster.yaml --node a --data-dir /data/a --metrics 9464 --resp 0.0.0.0:6379 --trust-network
     volumes: ["./cluster.yaml:/cluster.yaml:ro", "a:/data"]
     ports: ["127.0.0.1:6379:6379"]
-    networks: { cluster: { ipv4_address: 10.77.0.11 } }
   b:
     <<: *node
     command: serve --config /cluster.yaml --node b --data-dir /data/b --metrics 9464 --resp 0.0.0.0:6379 --trust-network
     volumes: ["./cluster.yaml:/cluster.yaml:ro", "b:/data"]
     ports: ["127.0.0.1:6380:6379"]
-    networks: { cluster: { ipv4_address: 10.77.0.12 } }
   c:
     <<: *node
     command: serve --config /cluster.yaml --node c --data-dir /data/c --metrics 9464 --resp 0.0.0.0:6379 --trust-network
     volumes: ["./cluster.yaml:/cluster.yaml:ro", "c:/data"]
     ports: ["127.0.0.1:6381:6379"]
-    networks: { cluster: { ipv4_address: 10.77.0.13 } }
 
 volumes: { a: , b: , c: }
-
-networks:
-  cluster:
-    ipam: { config: [{ subnet: 10.77.0.0/24 }] }

@@ -4,6 +4,7 @@
  */
 import type { Socket } from 'node:net';
 import type { Command } from '../key-value/commands.js';
+import { unmapped } from './address.js';
 import { type Backing, StoreAccess, type StoreAt } from './backing.js';
 import type { ConnectionState, GatewayFigures } from './connection-state.js';
 import { courseOf } from './dispatch.js';
@@ -141,7 +142,7 @@ export class RespConnection {
       transaction: new Transaction(),
       figures,
       scripts: parts.scripts,
-      address: { host: socket.localAddress ?? '', port: socket.localPort ?? 0 },
+      address: { host: unmapped(socket.localAddress ?? ''), port: socket.localPort ?? 0 },
       replyBytesMax: limits.replyBytesMax,
       end: () => {
         this.#ending = true;

@@ -2,7 +2,7 @@
  * The way of a datagram into the inbox: cheap checks, messages out of bundles and chunks, decode. Any bytes from anyone
  * end in the inbox or in a counter. The one thing that is answered is a chunk that asks for an ack.
  */
-import { type EndPoint, joinAddress, parseEndPoint } from '../spec/endpoint.js';
+import { addressOf, type EndPoint, isHostName, joinAddress, parseEndPoint } from '../spec/endpoint.js';
 import { E } from '../spec/prelude.js';
 import { versionSource } from '../spec/version-source.js';
 import { BytePool } from './codec/byte-pool.js';
@@ -24,6 +24,7 @@ import {
 import { decodedBytesOf, type Inbox } from './inbox.js';
 import { Reassembler, type ReassemblyLimits } from './large-messages/reassembly.js';
 import type { Membership } from './membership.js';
+import { envelopeBytes } from './names/envelope.js';
 import { type TransportSizes, transportSizes } from './sizes.js';
 import type { TransportTime } from './transport-time.js';
 import { isWire2Probe } from './wire-2-probe.js';
@@ -81,6 +82,8 @@ export class Receiver<M> {
   readonly #parts: ReceiverParts<M>;
   readonly #sizes: TransportSizes;
   readonly #clusterId: number;
+  /** Bytes of the datagram that `correct` sends. */
+  readonly #correctionBytes: number;
   readonly #reassembler: Reassembler;
   readonly #sources = new Map<string, Map<number, EndPoint>>();
   #sourcesCount = 0;
@@ -96,6 +99,7 @@ export class Receiver<M> {
     this.#sizes = parts.sizes ?? transportSizes;
     this.#pools = parts.readsBytes === false ? undefined : { host: new BytePool(), journal: new BytePool() };
     this.#clusterId = clusterIdOf(parts.clusterName);
+    this.#correctionBytes = frameHeaderBytes + 1 + (isHostName(addressOf(parts.me)) ? envelopeBytes : 0);
     this.#reassembler = new Reassembler(parts.reassembly, parts.counters, parts.time, parts.messageIdBase, this.#sizes);
   }
 
@@ -129,7 +133,7 @@ export class Receiver<M> {
       // A client hears nothing else from a node that does not understand it. What is answered is longer than the
       // answer, or two builds could answer each other for ever.
       const isClient = this.#parts.membership?.isAstray(source) === true;
-      if (isClient && received.length > frameHeaderBytes + 1) this.#parts.correct(source);
+      if (isClient && received.length > this.#correctionBytes) this.#parts.correct(source);
       return false;
     }
     const datagram = open === undefined ? received : open(source, received);

@@ -1,4 +1,6 @@
-/** Endpoints: the identities of hosts and clients (IronFleet, SOSP 2015, section 3.4, there an IPv4 address and a port). */
+/**
+ * Endpoints: the identities of hosts and clients (IronFleet, SOSP 2015, section 3.4, there an IPv4 address and a port).
+ */
 import { E } from './prelude.js';
 
 /**

@@ -19,12 +19,7 @@ const deploy = fileURLToPath(new URL('../../examples/deploy/', import.meta.url))
 const read = (name: string): string => readFileSync(join(deploy, name), 'utf8');
 
 interface Composed {
-  readonly services: Readonly<
-    Record<
-      string,
-      { readonly command: string; readonly networks: { readonly cluster: { readonly ipv4_address: string } } }
-    >
-  >;
+  readonly services: Readonly<Record<string, { readonly command: string }>>;
 }
 
 const compose = parse(read('compose.yaml'), { merge: true }) as Composed;
@@ -89,10 +84,10 @@ describe('examples/deploy', () => {
     expect(Object.keys(compose.services)).toEqual(ids);
     let file = read('cluster.yaml');
     const lines = ids.map((id, i) => {
-      const { command, networks } = compose.services[id] as Composed['services'][string];
+      const { command } = compose.services[id] as Composed['services'][string];
       const address = cluster.nodes[i]?.address ?? '';
-      expect(address.split(':')[0]).toBe(networks.cluster.ipv4_address);
-      file = file.replace(address, `127.0.0.1:${ports[i]}`);
+      expect(address.split(':')[0]).toBe(id);
+      file = file.replace(address, `localhost:${ports[i]}`);
       const [metrics, resp] = [tcpPorts[i], tcpPorts[3 + i]];
       return command
         .replace('/cluster.yaml', join(outside.folder, 'image', 'cluster.yaml'))

@@ -78,7 +78,9 @@ const objectionWords = (
   }[why];
 };
 
-/** Throws if the new node has a remaining member's address, does not run, or has an address that members cannot read. */
+/**
+ * Throws if the new node has a remaining member's address, does not run, or has an address that members cannot read.
+ */
 const assertCanJoin = async (office: Office, address: EndPoint, remove: EndPoint | null): Promise<void> => {
   const { config, system, told } = office;
   const word = idOf(office, address);

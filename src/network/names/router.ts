@@ -178,7 +178,9 @@ export class Router {
     }
   }
 
-  /** The address under which this transport asked the sender. A port that it never asked is a quiet port of a server. */
+  /**
+   * The address under which this transport asked the sender. A port that it never asked is a quiet port of a server.
+   */
   #askedAs(address: string, port: number): string {
     const ports = this.#asked.get(address);
     const host = ports?.has(port) === true ? ports.get(port) : ports?.values().next().value;

@@ -1,4 +1,6 @@
-/** What `serve` does about host names: it logs their changes, checks a new cluster's, and resolves those of its flags. */
+/**
+ * What `serve` does about host names: it logs their changes, checks a new cluster's, and resolves those of its flags.
+ */
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { GatewayAddress } from '../../../gateway/address.js';
 import { systemDisk } from '../../../host/disk.js';
@@ -51,7 +53,9 @@ const localAddressOf = async (host: string): Promise<E.Either<string, string>> =
   return E.left(`the host name ${host} resolves to ${found.right.join(', ')}, which is not an address of this machine`);
 };
 
-/** The address of `flag` with a local IP address, IPv4 if possible, in place of a host name. Waits until there is one. */
+/**
+ * The address of `flag` with a local IP address, IPv4 if possible, in place of a host name. Waits until there is one.
+ */
 export const listenAddress = async (
   { host, port }: GatewayAddress,
   flag: string,
