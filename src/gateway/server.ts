@@ -1,5 +1,6 @@
 /** The gateway's listening socket and its connections. */
 import { createServer, type Server, type Socket } from 'node:net';
+import { joinAddress } from '../spec/endpoint.js';
 import { E } from '../spec/prelude.js';
 import type { GatewayAddress } from './address.js';
 import { Backing } from './backing.js';
@@ -113,7 +114,7 @@ export class RespPort {
       server.on('error', resolve);
       server.listen({ host, port, exclusive: true }, () => resolve(undefined));
     });
-    if (error !== undefined) return E.left(listenFailure(`${host}:${port}`, error));
+    if (error !== undefined) return E.left(listenFailure(joinAddress(host, port), error));
     return E.right(taken);
   }
 

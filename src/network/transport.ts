@@ -255,6 +255,11 @@ export class Transport<M> {
     return this.#router.obstacle ?? (failed && `sending from the address ${from} failed (${failed.code}): ${advice}`);
   }
 
+  /** Whether two endpoints that this transport has sent to lead to one socket, such as a name and its IP address. */
+  isSameHost(one: EndPoint, other: EndPoint): boolean {
+    return this.#router.isSameHost(one, other);
+  }
+
   /** For clients: the highest protocol version that a server reported as agreed; `undefined` before any did. */
   get serverVersion(): number | undefined {
     return this.#serverVersion;

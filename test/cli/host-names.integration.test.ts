@@ -1,5 +1,5 @@
 /** Clusters of real processes on `localhost` and on IPv6 loopback. No other name is resolved. */
-import { appendFileSync } from 'node:fs';
+import { appendFileSync, readFileSync } from 'node:fs';
 import { connect } from 'node:net';
 import { networkInterfaces } from 'node:os';
 import { join } from 'node:path';
@@ -123,6 +123,14 @@ it.skipIf(!hasIpv6)(
     expect(await askGateway('::1', resp, 'GET k')).toBe('$1\r\nv\r\n');
   },
 );
+
+it('a client may use a name for an IronKV cluster of IP addresses', async () => {
+  const config = await bench.cluster(1, 'system: ironkv\n');
+  await bench.serve(config, 'a');
+  const named = bench.file('named.yaml', readFileSync(config, 'utf8').replace('127.0.0.1', 'localhost'));
+  expect(await run(named, 'client', 'set', 'k', 'v')).toMatchObject({ code: 0, stderr: '' });
+  expect(await run(named, 'status')).toMatchObject({ code: 0, stderr: '' });
+});
 
 it('a new cluster in which two nodes resolve to one address does not start', async () => {
   const at = await port();

@@ -3,7 +3,7 @@
  * its sockets (docs/adr/0033-host-names.md). Nothing above it sees the IP address of a host name. Between two IP
  * addresses it changes nothing.
  */
-import { addressOf, type EndPoint, isHostName } from '../../spec/endpoint.js';
+import { addressOf, type EndPoint, isHostName, portOf } from '../../spec/endpoint.js';
 import type { Shield } from '../direct/direct.js';
 import type { Sieve } from '../direct/sender-filter.js';
 import type { Place } from '../direct/socket-address.js';
@@ -79,6 +79,12 @@ export class Router {
     return [...this.#routes.values()].find(({ host }) => host.obstacle !== undefined)?.host.obstacle;
   }
 
+  /** Whether two endpoints lead to one socket, as far as their names were resolved. */
+  isSameHost(one: EndPoint, other: EndPoint): boolean {
+    const ofOther = this.#addressesOf(addressOf(other));
+    return portOf(one) === portOf(other) && this.#addressesOf(addressOf(one)).some((ip) => ofOther.includes(ip));
+  }
+
   /** Recognizes datagrams from `peer` from now on. */
   know(peer: EndPoint): void {
     if (isHostName(addressOf(peer))) this.#routeTo(addressOf(peer));
@@ -124,10 +130,7 @@ export class Router {
   /** Calls `shield.mute` with IP addresses in place of host names. */
   mute(shield: Shield, senders: readonly Place[], sieve: Sieve | undefined): void {
     const resolved = (places: readonly Place[]): readonly Place[] =>
-      places.flatMap(({ address, port }) => {
-        const addresses = isHostName(address) ? (this.#routes.get(address)?.host.addresses ?? []) : [address];
-        return addresses.map((ip) => ({ address: ip, port }));
-      });
+      places.flatMap(({ address, port }) => this.#addressesOf(address).map((ip) => ({ address: ip, port })));
     const envelope = this.#usesEnvelopes ? envelopeBytes : 0;
     const spared = resolved(sieve?.spared ?? []);
     shield.mute(resolved(senders), sieve && { ...sieve, spared, anyPortBytes: sieve.anyPortBytes + envelope });
@@ -137,6 +140,10 @@ export class Router {
   close(): void {
     this.#abort.abort();
     for (const { host } of this.#routes.values()) host.close();
+  }
+
+  #addressesOf(address: string): readonly string[] {
+    return isHostName(address) ? (this.#routes.get(address)?.host.addresses ?? []) : [address];
   }
 
   #routeTo(name: string): Route {

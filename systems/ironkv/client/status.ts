@@ -127,7 +127,13 @@ export const statusOver = async (
   const running = others.filter((other) => named.some((h) => h.address === other && h.standing !== 'left'));
   if (running.length > 0)
     for (const [address, first] of await askPage(transport, running, lowestKey, timeoutMs)) firsts.set(address, first);
-  const asked = [...hosts, ...others];
+  // The caller may know a host under another name than the cluster does. Listed twice, it would seem to contest its keys.
+  const identityOf = (host: EndPoint): EndPoint =>
+    named.some(({ address }) => address === host)
+      ? host
+      : (running.find((other) => transport.isSameHost(host, other)) ?? host);
+  const known = hosts.map(identityOf);
+  const asked = [...known, ...others.filter((other) => !known.includes(other))];
   const statuses: HostStatus[] = [];
   for (const address of asked) {
     const first = firsts.get(address);

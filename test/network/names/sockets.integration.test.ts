@@ -3,6 +3,7 @@ import * as dgram from 'node:dgram';
 import { once } from 'node:events';
 import { networkInterfaces } from 'node:os';
 import { describe, expect, onTestFinished, test, vi } from 'vitest';
+import { unmapped } from '../../../src/gateway/address.js';
 import { freePorts, releasePorts } from '../../../src/harness/processes/free-ports.js';
 import { directDgram, shieldOf } from '../../../src/network/direct/direct.js';
 import { loadSystemCalls, type SystemCalls } from '../../../src/network/direct/system-calls.js';
@@ -73,6 +74,10 @@ describe.skipIf(!hasIpv6).each(variants)('the $name socket, keys: $hasKeys (need
       });
     }
   });
+});
+
+test('an IPv4 client of a socket on :: is told the address that it dialed', () => {
+  expect(['::ffff:10.0.0.1', '::ffff:1', 'fd00::1'].map(unmapped)).toEqual(['10.0.0.1', '::ffff:1', 'fd00::1']);
 });
 
 test('a member waits until its own name leads to its machine', async () => {
