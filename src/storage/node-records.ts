@@ -317,9 +317,11 @@ const readCheckpoint = <T extends HostTypes>(
   const initial = protocol.init(replay.constants, me);
   const strange = varying && strangeField(trace.strip(initial), stored.right, varying);
   if (strange === undefined) return E.right({ state: trace.restore(initial, stored.right), nowMs, protocolVersion });
+  if (protocolVersion === replay.version)
+    return E.left(`${path} has another form than this build's, of the same version (${strange}): ${startThat}`);
   return E.left(
-    protocolVersion === replay.version
-      ? `${path} has another form than this build's, of the same version (${strange}): ${startThat}`
+    stored.right === read.right.state
+      ? `${path} has another form than this build's, and versions.earlier has no migration for it (${strange}): ${startThat}`
       : `${path} does not have the form of version ${replay.version} after its migration (field ${strange}): fix migrate in versions.earlier`,
   );
 };

@@ -63,7 +63,7 @@ describe('a folder of another version', () => {
     [
       'state.1',
       'stopped',
-      /state\.1\.2 has another form than this build's, of the same version \(executor\.machine\.membership\.limits\): start/,
+      /state\.1\.2 has another form than this build's, and versions\.earlier has no migration for it \(executor\.machine\.membership\.limits\): start/,
     ],
     ['journal', 'killed', /\.journal: it is of version 9, and this build reads versions 1 and 3 to 6/],
   ] as const)('(%s) is refused in one sentence, and stays as it is', async (what, end, sentence) => {
