@@ -4,7 +4,7 @@ import { afterOthers } from '../../src/host/host.js';
 import type { StepIo } from '../../src/host/step/step-io.js';
 import { alone } from '../../src/refinement/run/alone.js';
 import { putOffMax } from '../../src/refinement/run/protocol-runner.js';
-import type { EndPoint } from '../../src/spec/endpoint.js';
+import { type EndPoint, endPoint } from '../../src/spec/endpoint.js';
 import { natMax } from '../../src/spec/nat.js';
 import type { Packet } from '../../src/spec/packet.js';
 import { ironrsmNodes } from '../../systems/ironrsm/nodes.js';
@@ -25,10 +25,10 @@ const configurationOf = (size: number, parameters: Partial<Parameters> = {}): Co
 const me = replicaAt(0);
 
 /** The first replica of a cluster, which takes messages of a client. */
-const replicaOf = (size: number, parameters: Partial<Parameters> = {}) => {
+const replicaOf = (size: number, parameters: Partial<Parameters> = {}, client = clientAt(0)) => {
   const host = alone(ironrsmNodes).createHost(configurationOf(size, parameters), me);
   const stepAt = (nowMs: number, ...messages: readonly RsmMessage[]): RecordingIo => {
-    const inbox = messages.map((message): Packet<RsmMessage> => ({ source: clientAt(0), target: me, message }));
+    const inbox = messages.map((message): Packet<RsmMessage> => ({ source: client, target: me, message }));
     const io = new RecordingIo(me, inbox, nowMs);
     host.next(io as StepIo<RsmMessage, never>);
     return io;
@@ -57,6 +57,15 @@ describe('a replica without host code', () => {
       steps++;
     }
     expect(steps).toBeLessThanOrEqual(endMs / heartbeatPeriodMs + endMs / retransmitPeriodMs + 10);
+  });
+
+  it('counts the bytes of an IPv6 client when it fills a batch', () => {
+    const client = endPoint('[2001:db8:1111:2222:3333:4444:5555:6666]:50000');
+    const { host, stepAt } = replicaOf(1, { batchBytesMax: 1024 }, client);
+    stepAt(0, { tag: 'open', token: natMax, ordered: false, opener: '' });
+    const batches = proposed(stepAt(1, ...Array.from({ length: 30 }, (_, i) => request(i + 1, 30))));
+    expect(Math.max(...batches.map(({ length }) => length))).toBeLessThanOrEqual(1024);
+    expect(host.state.proposer.queue.next - host.state.proposer.queue.first).toBe(0);
   });
 
   it('proposes at once what fits into a batch, by number and by bytes, and one request at least', () => {
