@@ -98,9 +98,9 @@ export class BirthHost implements Host<BirthMessage, BirthAction> {
     const { members } = constants;
     this.#indices = new Map(members.map((member, i) => [member, i]));
     const twice = members.find((member, i) => this.#indices.get(member) !== i);
-    if (twice !== undefined) throw new Error(`${twice} is named twice among the members of this cluster`);
+    if (twice !== undefined) throw new Error(`${twice} appears twice in the member list`);
     const index = this.#indices.get(me);
-    if (index === undefined) throw new Error(`${me} is no member of this cluster`);
+    if (index === undefined) throw new Error(`${me} is not a member of this cluster`);
     this.#constants = constants;
     this.#digest = digestOfTerms(constants.terms);
     this.#me = index;

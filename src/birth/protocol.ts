@@ -201,7 +201,7 @@ const effect = (s: Member, step: MemberStep): Effect | undefined => {
 /** A member before its first step. Throws where `me` is none. */
 const init = (constants: BirthConstants, me: EndPoint): Member => {
   const index = constants.members.indexOf(me);
-  if (index < 0) throw new Error(`${me} is no member of this cluster`);
+  if (index < 0) throw new Error(`${me} is not a member of this cluster`);
   return {
     constants,
     me,

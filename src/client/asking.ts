@@ -45,7 +45,7 @@ export class AskingCore<M, Asked, Answer> extends RequestCore<M, Asked, AskingOu
     retries: RetryOptions,
   ) {
     super(retries, effects, seqno);
-    if (words.targets.length === 0) throw new RangeError('a client needs somebody to ask');
+    if (words.targets.length === 0) throw new RangeError('a client needs at least one target node');
     this.#words = words;
   }
 

@@ -66,14 +66,14 @@ export const timedOut = (timeoutMs: number, sent: boolean): Timeout => {
 export const overloaded = (timeoutMs: number): Timeout => ({
   tag: 'Timeout',
   known: 'not executed',
-  message: `OVERLOADED: the service cannot answer all that it is asked within ${timeoutMs} ms; the request was not sent, and will not be executed`,
+  message: `OVERLOADED: the service is too busy to reply within ${timeoutMs} ms; the request was not sent, and will not be executed`,
   timeoutMs,
 });
 
 /** The client was closed; `sent`: whether anybody was asked. */
 export const closedError = (sent: boolean): Closed => {
   const { known, words } = whatIsKnown(sent);
-  return { tag: 'Closed', known, message: `the client was closed before an answer came; ${words}` };
+  return { tag: 'Closed', known, message: `the client was closed before a reply arrived; ${words}` };
 };
 
 /** `what` is no argument for a request; in words, without a full stop. */
@@ -87,24 +87,26 @@ export const badArgument = (what: string): BadArgument => ({
 export const keyTooLong = (bytes: number): KeyTooLong => ({
   tag: 'KeyTooLong',
   known: 'not executed',
-  message: `KEY_TOO_LONG: the key has ${bytes} bytes, more than the cluster takes; nothing was executed`,
+  message: `KEY_TOO_LONG: the key has ${bytes} bytes, which exceeds the cluster's limit; nothing was executed`,
 });
 
 /** A value of so many bytes is longer than the cluster takes. */
 export const valueTooLarge = (bytes: number): ValueTooLarge => ({
   tag: 'ValueTooLarge',
   known: 'not executed',
-  message: `VALUE_TOO_LARGE: the value has ${bytes} bytes, more than the cluster takes; nothing was executed`,
+  message: `VALUE_TOO_LARGE: the value has ${bytes} bytes, which exceeds the cluster's limit; nothing was executed`,
 });
 
 /** Why `timeoutMs` is no time that a request may take, if so. It may be `Infinity`. */
 export const timeoutProblem = (timeoutMs: number): string | undefined =>
-  typeof timeoutMs === 'number' && timeoutMs >= 0 ? undefined : 'a timeout is a number of milliseconds, at least 0';
+  typeof timeoutMs === 'number' && timeoutMs >= 0
+    ? undefined
+    : 'the timeout must be a number of milliseconds, at least 0';
 
 /** The session ended. */
 export const sessionExpired: SessionExpired = {
   tag: 'SessionExpired',
   known: 'unknown',
   message:
-    'SESSION_EXPIRED: the session ended before an answer came; the request will not be executed from now on, and whether it was before is unknown',
+    'SESSION_EXPIRED: the session expired before a reply arrived; the request will not be executed from now on, but whether it already was is unknown',
 };

@@ -54,7 +54,7 @@ export class SessionWindow<S, R extends Numbered> {
 
   /** Gives `request` the next seqno. Throws where the window is full. */
   add(request: R): void {
-    if (this.full) throw new Error('the window of the session is full');
+    if (this.full) throw new Error('the session window is full');
     request.seqno = this.#next;
     this.#ring[this.#next % this.#ring.length] = request;
     this.#next = successor(this.#next);

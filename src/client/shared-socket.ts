@@ -75,7 +75,7 @@ export class SharedSocket<M> {
 
   /** Takes a client in. Throws where the socket is closed. */
   seat(tenant: Tenant<M>): Seat<M> {
-    if (this.#isClosed) throw new Error('the socket is closed, since all its clients are: open another one');
+    if (this.#isClosed) throw new Error('the shared socket closed with its last client; open a new one');
     const tenancy: Tenancy<M> = { tenant, names: new Set(), isDeferred: false };
     this.#all.add(tenancy);
     if (this.#birth !== undefined) tenant.onBirth?.(...this.#birth, monotonicNowMs());

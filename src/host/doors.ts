@@ -54,7 +54,7 @@ export class DooredTransport<M> implements LoopTransport {
 
   /** Opens a door for `client`, which has none yet; `wake` asks the node for a step. */
   open(client: EndPoint, listener: DoorListener, wake: () => void): LocalDoor<M> {
-    if (this.#doors.has(client)) throw new Error(`${client} has a door already`);
+    if (this.#doors.has(client)) throw new Error(`${client} is already connected in this process`);
     this.#doors.set(client, { listener, messages: [] });
     const { inbox, me } = this.#transport;
     return {

@@ -18,19 +18,19 @@ const known: Readonly<Record<string, string>> = {
   EIO: 'the disk reported an I/O error',
   EMFILE: 'the process has too many open files',
   ESTALE: 'its directory was removed or replaced',
-  EFBIG: 'it would be larger than the system allows',
-  EACCES: 'it may not be written',
-  EPERM: 'it may not be written',
+  EFBIG: 'the file would exceed the size limit',
+  EACCES: 'permission denied',
+  EPERM: 'permission denied',
   EROFS: 'the file system is read-only',
-  EEXIST: 'it exists already',
-  ENOTDIR: 'it, or a part of its path, is no folder',
-  ENOENT: 'the system makes no files there',
+  EEXIST: 'it already exists',
+  ENOTDIR: 'it, or a part of its path, is not a directory',
+  ENOENT: 'files cannot be created there',
 };
 
 /** Why the system did not write something, in words and by its code. */
 export const refusalWords = (error: unknown): string => {
   const code = error instanceof Error && 'code' in error ? String(error.code) : String(error);
-  return `${known[code] ?? 'the system refused'} (${code})`;
+  return `${known[code] ?? 'the operating system reported an error'} (${code})`;
 };
 
 /**

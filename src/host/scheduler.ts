@@ -24,7 +24,7 @@ export class Scheduler {
    * after each action that was taken. Throws where two actions have one name.
    */
   constructor(actions: readonly NamedAction[], roundsMax: number, afterAction: () => void) {
-    if (new Set(actions.map((a) => a.name)).size !== actions.length) throw new Error('two actions have one name');
+    if (new Set(actions.map((a) => a.name)).size !== actions.length) throw new Error('two actions have the same name');
     this.#actions = actions;
     this.#roundsMax = roundsMax;
     this.#afterAction = afterAction;

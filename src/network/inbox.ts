@@ -41,7 +41,7 @@ export class Inbox<M> {
 
   /** Holds at most `capacity` packets, of at most `bytesMax` bytes together (but one packet of any size). */
   constructor(capacity: number, bytesMax: number = 64 * 1024 * 1024) {
-    if (!Number.isSafeInteger(capacity) || capacity < 1) throw new RangeError('an inbox holds at least one packet');
+    if (!Number.isSafeInteger(capacity) || capacity < 1) throw new RangeError('an inbox must hold at least one packet');
     this.#capacity = capacity;
     this.#bytesMax = bytesMax;
   }

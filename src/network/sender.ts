@@ -69,12 +69,13 @@ export class Sender {
     const { datagramBytesMax, messageIdBase, messageBytesMax, pacing } = parts;
     if (!(datagramBytesMax >= datagramBytesMin && datagramBytesMax <= datagramBytesLimit)) {
       throw new RangeError(
-        `a datagram has ${datagramBytesMin} to ${datagramBytesLimit} bytes, not ${datagramBytesMax}`,
+        `the datagram size must be from ${datagramBytesMin} to ${datagramBytesLimit} bytes, not ${datagramBytesMax}`,
       );
     }
-    if (!Number.isSafeInteger(messageIdBase) || messageIdBase < 0) throw new RangeError('message ids are naturals');
+    if (!Number.isSafeInteger(messageIdBase) || messageIdBase < 0)
+      throw new RangeError('a message ID must be a non-negative integer');
     if (!(messageBytesMax >= 1 && messageBytesMax <= Math.min(chunkableBytesMax, pacing.unacknowledgedBytesMax))) {
-      throw new RangeError(`a message of ${messageBytesMax} bytes does not fit the limits`);
+      throw new RangeError(`a message of ${messageBytesMax} bytes exceeds the transport's limits`);
     }
     this.#parts = parts;
     this.#clusterId = clusterIdOf(parts.clusterName);

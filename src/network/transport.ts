@@ -357,7 +357,7 @@ export class Transport<M> {
   /** A member takes part from now on: it speaks as its life in this birth, and hears the others in theirs. */
   enter(standing: Standing): void {
     const life = standing.lives.get(this.me);
-    if (this.#membership === undefined || life === undefined) throw new Error(`${this.me} is no member`);
+    if (this.#membership === undefined || life === undefined) throw new Error(`${this.me} is not a member`);
     this.#membership.enter(standing);
     this.#speaker = { configuration: standing.configuration, birth: standing.birth, life };
     this.#sender.speakAs(this.#speaker);
@@ -366,7 +366,7 @@ export class Transport<M> {
 
   /** After `enter`: the members have agreed on a later protocol version, and nodes below it are not heard any more. */
   raiseVersion(version: number): void {
-    if (this.#speaker === undefined) throw new Error(`${this.me} has not entered a cluster`);
+    if (this.#speaker === undefined) throw new Error(`${this.me} has not joined a cluster`);
     this.#membership?.raiseVersion(version);
     this.#speaker = { ...this.#speaker, configuration: version };
     this.#sender.speakAs(this.#speaker);

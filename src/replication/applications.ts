@@ -21,14 +21,15 @@ const asText = wholeState<unknown>(
 const applicationIn = (exported: unknown): E.Either<string, AnyApplication> => {
   const { name, initial, apply, piece, join } = (exported ?? {}) as Partial<Application<unknown>>;
   if (typeof name !== 'string' || name === '' || typeof apply !== 'function' || initial === undefined)
-    return E.left('is no application: one is an object with name, initial and apply');
+    return E.left('is not an application: expected an object with name, initial and apply');
   if ((piece === undefined) !== (join === undefined))
-    return E.left('has one of piece and join, and needs both or none');
+    return E.left('defines only one of piece and join: define both or neither');
   if (Object.hasOwn(applications, name))
-    return E.left(`has the name of one of IronRSM's own, ${name}: give it another`);
+    return E.left(`has the name of the built-in application ${name}: choose another name`);
   return E.tryCatch(
     () => heldToContract({ ...asText, ...(exported as Application<unknown>) }),
-    (error) => `begins with ${error instanceof Error ? error.message.replace(/\.$/, '') : String(error)}`,
+    (error) =>
+      `has an invalid initial state: ${error instanceof Error ? error.message.replace(/\.$/, '') : String(error)}`,
   );
 };
 

@@ -55,7 +55,7 @@ export class FolderLock {
     const outcome = lock(this.#fd, this.#load);
     if (outcome === 'unknown')
       this.#onUnlocked?.(
-        `${directory} is not locked, which needs the package koffi and a file system with flock: see to it that no second process uses it`,
+        `cannot lock ${directory}, because locking needs the package koffi and a file system with flock: make sure that no other process uses it`,
       );
     return outcome !== 'held';
   }

@@ -53,6 +53,6 @@ export const replayFor = async <T extends HostTypes>(
   const rules = await rulesAt(definition, version);
   if (E.isLeft(rules)) return rules;
   const constants = await rules.right.constantsFor(clusterIn(header), 'judge');
-  if (E.isLeft(constants)) return E.left(`its records cannot be followed: ${constants.left.join('; ')}`);
+  if (E.isLeft(constants)) return E.left(`its WAL cannot be replayed: ${constants.left.join('; ')}`);
   return E.right({ version, refinement: rules.right.refinement, constants: constants.right });
 };

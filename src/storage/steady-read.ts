@@ -31,6 +31,6 @@ export const readSteadily = async <A>(
     if (E.isRight(found) || ++faults === 2) return found;
   }
   return E.left(
-    `${directory} changed each of the ${triesMax} times that it was read: try again when its node has less to do`,
+    `${directory} changed during each of ${triesMax} attempts to read it. Try again when the node is less busy`,
   );
 };

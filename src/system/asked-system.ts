@@ -30,8 +30,7 @@ export const askOnceOf =
     if (E.isLeft(known)) return E.left(known.left.join('; '));
     const parts = clients(known.right);
     const asked = asks.find((name) => name === operation);
-    if (asked === undefined)
-      return E.left(`a cluster of ${system} is asked for ${asks.join(', ')}, and not for ${operation}`);
+    if (asked === undefined) return E.left(`${system} has no request "${operation}": use one of ${asks.join(', ')}`);
     const { AskingClient } = await import('../client/asking-client.js');
     const opened = await AskingClient.open(system, codec, parts, clientSocketFor(config));
     if (E.isLeft(opened)) return opened;

@@ -189,13 +189,13 @@ export type TypesOf<S> = S extends TypedSystem<infer T> ? T : never;
 
 /** Without each of these there is no system; what it is, for who forgot it. */
 const needed = {
-  protocol: 'what protocolOf gives',
-  schema: 'what schema gives for its messages',
+  protocol: 'the result of protocolOf',
+  schema: 'the schema of its messages',
   parameters: 'a table of parameters, which may be empty',
-  constants: 'how a cluster gives them (membersOf)',
+  constants: 'a function from a cluster configuration to the constants, which membersOf provides',
   fixed: "the fields of a node's state that never change",
-  cluster: 'its invariants and its service',
-  simulation: 'how a seed draws a cluster',
+  cluster: 'its invariants and its mapping to the spec',
+  simulation: 'the clusters that the simulator generates',
 } as const;
 
 const assertWhole = (parts: Readonly<Record<string, unknown>>): void => {
@@ -285,8 +285,8 @@ class DefinedSystem<T extends ActionTypes & SystemTypes> implements TypedSystem<
 
   gatewayProblem(config: ClusterConfig, runner: Runner): string | undefined {
     const { gateway } = this.parts;
-    if (gateway === undefined) return `${this.name} has no gateway: leave out --resp`;
-    return runner === 'protocol' ? '--resp needs the host code: leave out --run protocol' : gateway.problem?.(config);
+    if (gateway === undefined) return `${this.name} has no Redis gateway: remove --resp`;
+    return runner === 'protocol' ? '--resp requires host code: remove --run protocol' : gateway.problem?.(config);
   }
 
   async tools(): Promise<SystemTools> {
@@ -360,7 +360,7 @@ class DefinedSystem<T extends ActionTypes & SystemTypes> implements TypedSystem<
       throw new ModuleFault(`the host code of ${this.name} cannot be loaded: ${whyOf(error)}`);
     });
     if (hosted !== undefined && (typeof hosted.createHost !== 'function' || !Array.isArray(hosted.components)))
-      throw new ModuleFault(`the host code of ${this.name} needs two exports, createHost and components`);
+      throw new ModuleFault(`the host code of ${this.name} must export createHost and components`);
     // Without host code the protocol's runner stands in for it.
     return hosted === undefined
       ? (alone(this.#nodes) as unknown as SystemDefinition<T>)

@@ -22,12 +22,12 @@ const stillWorks = '`ironkeel inspect FILE` lists it, and `--export` writes it a
 /** Why today's protocol cannot judge a journal or node trace of this format version; `undefined` if it can. */
 export const whyNotJudged = (system: StoredMessages, version: number): string | undefined =>
   version === 1 && system.wire2 !== undefined
-    ? `it is of format version 1, and the protocol of ${system.name} has changed since, so its steps cannot be judged again. ${stillWorks}. To judge it, use the release that wrote it (docs/compatibility.md)`
+    ? `it has format version 1, and the protocol of ${system.name} has changed since, so its steps cannot be checked again. ${stillWorks}. To check it, use the release that wrote it (docs/compatibility.md)`
     : undefined;
 
 /** For a version 1 file that fails today's checks, of a system that does not say whether its protocol has changed. */
 export const mayHaveChanged = (system: string): string =>
-  `an earlier release wrote this file (format version 1). If the protocol of ${system} has changed since, this result means nothing: judge the file with that release. ${stillWorks}`;
+  `an earlier release wrote this file (format version 1). If the protocol of ${system} has changed since, this result is not valid: check the file with that release. ${stillWorks}`;
 
 /** Why the journals cannot be audited, naming the first such file; `undefined` if they can. */
 export const whyNotAudited = (system: StoredMessages, { nodes }: ClusterJournals): string | undefined => {

@@ -20,11 +20,11 @@ export const readKeyFile = (path: string): E.Either<string, KeyPair> => {
     text = readTextFile(path, fileKinds.key).text.trim();
   } catch (error) {
     if (!(error instanceof TextError)) throw error;
-    return E.left(`${error.in(path)}; ironkeel keys new makes a key, and --key names its file`);
+    return E.left(`${error.in(path)}; generate a key with ironkeel keys new, or pass its file with --key`);
   }
   const secret = Buffer.from(text, 'base64');
   if (secret.length === 32 && secret.toString('base64') === text) return E.right(keyPairOf(secret));
-  return E.left(`${path} holds no secret key; ironkeel keys new makes one`);
+  return E.left(`${path} does not contain a secret key; generate one with ironkeel keys new`);
 };
 
 /** Draws a key into a new file that its owner alone may read; the public half. `Left`: why not, in one sentence. */
@@ -38,7 +38,7 @@ export const newKeyFile = (path: string): E.Either<string, string> => {
     const { code, syscall } = error as NodeJS.ErrnoException;
     // Only a failed write has made the file; an empty one would stand in the way of the next try.
     if (syscall === 'write') rmSync(path, { force: true });
-    const why = code === 'EEXIST' ? 'is there already: a key is never overwritten' : `cannot be written (${code})`;
+    const why = code === 'EEXIST' ? 'already exists, and a key is never overwritten' : `cannot be written (${code})`;
     return E.left(`${path} ${why}`);
   }
   return E.right(keyPairOf(secret).publicKey.toString('base64'));
@@ -49,5 +49,5 @@ export const readersOf = (path: string): string | undefined => {
   const mode = statSync(path, { throwIfNoEntry: false })?.mode ?? 0;
   // Windows has no such bits.
   if (process.platform === 'win32' || (mode & 0o077) === 0) return undefined;
-  return `${path} holds a secret key, and others on this machine can read it: chmod 600 ${path}`;
+  return `${path} contains a secret key, and other users of this machine can read it: run chmod 600 ${path}`;
 };

@@ -14,7 +14,7 @@ export const membersOf = <T extends ParameterTable>(parameters: T, [least, most]
     const mistakes = [...memberMistakes(nodes, 'node'), ...parameterMistakes(parameters, cluster.parameters)];
     const size = least === most ? String(least) : `${least} to ${most}`;
     if (nodes.length < least || nodes.length > most)
-      mistakes.push(`a cluster has ${size} nodes, and not ${nodes.length}`);
+      mistakes.push(`a cluster must have ${size} nodes, not ${nodes.length}`);
     if (mistakes.length > 0) return E.left(mistakes);
     return E.right({ nodes, parameters: { ...defaultsIn(parameters), ...cluster.parameters } });
   };

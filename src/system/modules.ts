@@ -66,13 +66,13 @@ const load = async (href: string, path: string): Promise<E.Either<string, Export
 
 /** What the module at the absolute path `file` exports. `Left`: why it cannot be loaded, in one sentence. */
 export const importModule = async (file: string): Promise<E.Either<string, Exports>> =>
-  existsSync(file) ? load(pathToFileURL(file).href, file) : E.left(`there is no file ${file}`);
+  existsSync(file) ? load(pathToFileURL(file).href, file) : E.left(`${file} does not exist`);
 
 /**
  * The same in the copy `copy`. CommonJS is refused: there, writing into what is frozen fails without a word.
  */
 export const importApart = async (file: string, copy: string): Promise<E.Either<string, Exports>> => {
-  if (!existsSync(file)) return E.left(`there is no file ${file}`);
+  if (!existsSync(file)) return E.left(`${file} does not exist`);
   const known = new Set(Object.keys(cache));
   const loaded = await load(`${pathToFileURL(file).href}?apart=${copy}`, file);
   const isCommonJs = Object.hasOwn(cache, file);

@@ -41,7 +41,7 @@ export class LockHost implements Host<LockMessage, LockAction> {
   /** The node at `me` as it starts; throws where the configuration does not name it. */
   constructor({ nodes, parameters }: LockConfiguration, me: EndPoint) {
     const index = nodes.indexOf(me);
-    if (index < 0) throw new Error(`${me} is no node of this lock`);
+    if (index < 0) throw new Error(`${me} is not a node of this lock`);
     const around = (steps: number): EndPoint => nodes[(index + steps + nodes.length) % nodes.length] ?? me;
     this.ring = { me, before: around(-1), after: around(1) };
     this.parameters = parameters;

@@ -39,7 +39,7 @@ const initNode = ({ nodes, parameters }: LockConfiguration, me: EndPoint): Node 
   const index = nodes.indexOf(me);
   const previous = nodes.at(index - 1);
   const next = nodes[(index + 1) % nodes.length];
-  if (index < 0 || previous === undefined || next === undefined) throw new Error(`${me} is no node of this lock`);
+  if (index < 0 || previous === undefined || next === undefined) throw new Error(`${me} is not a node of this lock`);
   return {
     place: { me, previous, next, parameters },
     role: index === 0 ? { tag: 'holding', grantAtMs: 0 } : { tag: 'waiting' },

@@ -104,8 +104,8 @@ describe('members without state', () => {
   });
 
   test('must be named in their cluster, once', () => {
-    expect(() => new TestMember(stranger, newDraw())).toThrow('127.0.0.1:9000 is no member of this cluster');
-    expect(() => new TestMember(a, newDraw(), {}, [a, b, b])).toThrow('127.0.0.1:7002 is named twice');
+    expect(() => new TestMember(stranger, newDraw())).toThrow('127.0.0.1:9000 is not a member of this cluster');
+    expect(() => new TestMember(a, newDraw(), {}, [a, b, b])).toThrow('127.0.0.1:7002 appears twice');
   });
 });
 

@@ -111,8 +111,8 @@ describe('an application that keeps its contract', () => {
 
   it('is refused at the start where it is none, in one sentence', async () => {
     for (const [name, why] of [
-      ['nativeMap', /begins with a value of type Map .* Use PersistentMap\.\n/],
-      ['nothing', /is no application: one is an object with name, initial and apply\.\n/],
+      ['nativeMap', /has an invalid initial state: a value of type Map .* Use PersistentMap\.\n/],
+      ['nothing', /is not an application: expected an object with name, initial and apply\.\n/],
     ] as const) {
       const config = await bench.cluster(1, `system: ironrsm\napplication: ${broken}#${name}\n`);
       const { code, stderr } = await bench.startNode(config, 'a').ended;

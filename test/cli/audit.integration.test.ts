@@ -157,7 +157,7 @@ describe('a node whose journal cannot be written', () => {
     const violation = logLines(stderr).find((line) => line.event === 'violation');
     expect(violation).toMatchObject({ code: 'JOURNAL_NOT_WRITTEN' });
     expect(String(violation?.message)).toContain(
-      'a.1.000001.journal cannot be written: it would be larger than the system allows (EFBIG)',
+      'a.1.000001.journal cannot be written: the file would exceed the size limit (EFBIG)',
     );
     expect(readdirSync(folder)).toEqual(['a.1.000001.journal']);
   });

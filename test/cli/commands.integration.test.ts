@@ -105,7 +105,7 @@ describe('the command line', () => {
     );
     await expectUsage(/bad\.yaml:4: nodes\[0\]: unknown key "extra"/, 'config', 'check', bad);
     const one = bench.file('one.yaml', 'cluster: x\nsystem: lock\nnodes:\n  - { id: a, address: "127.0.0.1:1" }\n');
-    await expectUsage(/a cluster has 2 to 64 nodes, and not 1/, 'config', 'check', one);
+    await expectUsage(/a cluster must have 2 to 64 nodes, not 1/, 'config', 'check', one);
     await expectUsage(/no such file/, 'config', 'check', `${bench.folder}/none.yaml`);
   });
 

@@ -30,12 +30,12 @@ describe('a folder', () => {
   it('may not be one', () => {
     const file = bench.file('file', '');
     for (const path of [file, join(file, 'below', 'it')])
-      expect(folderProblem(path)).toBe('it, or a part of its path, is no folder (ENOTDIR)');
+      expect(folderProblem(path)).toBe('it, or a part of its path, is not a directory (ENOTDIR)');
   });
 
   it.runIf(hasProc)('may lie where the system makes no files', () => {
     for (const path of ['/proc', '/proc/ironkeel', '/proc/ironkeel/journals'])
-      expect(folderProblem(path)).toBe('the system makes no files there (ENOENT)');
+      expect(folderProblem(path)).toBe('files cannot be created there (ENOENT)');
   });
 
   // The system forbids its administrator nothing.
@@ -43,8 +43,7 @@ describe('a folder', () => {
     const folder = join(bench.folder, 'closed');
     mkdirSync(folder);
     chmodSync(folder, 0o500);
-    for (const path of [folder, join(folder, 'below')])
-      expect(folderProblem(path)).toBe('it may not be written (EACCES)');
+    for (const path of [folder, join(folder, 'below')]) expect(folderProblem(path)).toBe('permission denied (EACCES)');
   });
 });
 

@@ -40,7 +40,7 @@ describe('ironkeel keys', () => {
     const { code, stderr } = await bench.run('config', 'check', config);
     expect([code, stderr]).toEqual([
       0,
-      `ironkeel: ${file} holds a secret key, and others on this machine can read it: chmod 600 ${file}.\n`,
+      `ironkeel: ${file} contains a secret key, and other users of this machine can read it: run chmod 600 ${file}.\n`,
     ]);
   });
 
@@ -86,7 +86,7 @@ describe('a node with keys', () => {
     await newKey('a');
     expect(await serve()).toMatchObject({ code: 2, stderr: expect.stringContaining('does not match the public key') });
     const wrong = await serve('--key', config);
-    expect(wrong).toMatchObject({ code: 2, stderr: expect.stringContaining('holds no secret key') });
+    expect(wrong).toMatchObject({ code: 2, stderr: expect.stringContaining('does not contain a secret key') });
   });
 });
 
@@ -145,7 +145,7 @@ describe("where sodium's binary does not load", () => {
     const node = bench.startWith({ execArgv }, ['serve', '--config', config, '--node', 'a', '--in-memory']);
     await node.printed('"event":"ready"');
     const { code, stderr } = await bench.startWith({ execArgv }, ['keys', 'new', join(bench.folder, 'x.key')]).ended;
-    expect([code, stderr]).toEqual([2, expect.stringContaining('does not load on this machine (no binary)')]);
+    expect([code, stderr]).toEqual([2, expect.stringContaining('failed to load on this machine (no binary)')]);
   });
 });
 

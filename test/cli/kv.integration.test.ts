@@ -134,8 +134,8 @@ describe('a cluster of IronKV', () => {
     );
     const none = await bench.cluster(1, 'system: ironkv\n');
     for (const [config, why] of [
-      [taken, `no end point of "administrators" is free on this machine: 127.0.0.1:${port} is in use`],
-      [none, 'the configuration names no administrators: '],
+      [taken, `no address under "administrators" is available on this machine: 127.0.0.1:${port} is in use`],
+      [none, 'the cluster configuration has no administrators. '],
     ] as const) {
       // Nobody would wait for so many periods.
       const { code, stderr } = await bench.run('rebalance', '--config', config, '--apply', '--periods', '1000');

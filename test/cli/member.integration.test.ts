@@ -107,15 +107,18 @@ describe('ironkeel member', () => {
     expect(ended).toEqual(E.left(expect.stringContaining('another change was made first')));
     for (const { child } of nodes.slice(1, 3)) child.kill('SIGKILL');
     const open = await bench.run('parameter', 'set', 'sessionsMax', '77', '--config', file, '--timeout', '300');
-    expect([open.code, open.stderr]).toEqual([4, expect.stringContaining('has taken the order, and one may still')]);
+    expect([open.code, open.stderr]).toEqual([
+      4,
+      expect.stringContaining('a majority accepted it, but it may still take effect'),
+    ]);
   });
 
   it('is for systems whose members change, and for administrators', async () => {
     const lock = await bench.cluster(2, 'system: lock\n');
     expect((await member(lock, 'list')).stderr).toContain('The system lock does not support membership changes');
     const config = await bench.cluster(2);
-    expect((await member(config, 'list')).stderr).toContain('no replica answers');
+    expect((await member(config, 'list')).stderr).toContain('no reachable replica');
     await bench.serveAll(config, ['a', 'b']);
-    expect((await member(config, 'remove', 'a')).stderr).toContain('names no "administrators"');
+    expect((await member(config, 'remove', 'a')).stderr).toContain('has no "administrators"');
   });
 });

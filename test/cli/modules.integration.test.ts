@@ -109,7 +109,7 @@ const mistakes: readonly (readonly [string, readonly string[], string, RegExp])[
     'lacks a part',
     ['simulate'],
     "import { defineSystem, protocolOf } from 'ironkeel';\nexport default defineSystem({ protocol: protocolOf('p', () => 0, {}) });",
-    /m\.ts cannot be loaded: a system needs "schema": what schema gives for its messages/,
+    /m\.ts cannot be loaded: a system needs "schema": the schema of its messages/,
   ],
   [
     'has host code that does not load',
@@ -121,7 +121,7 @@ const mistakes: readonly (readonly [string, readonly string[], string, RegExp])[
     'has host code without a part',
     ['simulate', '--jobs', '1'],
     "import { lock } from 'ironkeel/systems/lock';\nimport { defineSystem } from 'ironkeel';\nexport default defineSystem({ ...lock.parts, host: async () => ({}) });",
-    /the host code of lock needs two exports, createHost and components/,
+    /the host code of lock must export createHost and components/,
   ],
 ];
 
@@ -152,7 +152,7 @@ describe('a module that cannot be used', () => {
   });
 
   it('is told so where there is no such file, and no such package', async () => {
-    expect((await bench.run('simulate', './none.ts')).stderr).toMatch(/there is no file .*none\.ts\.\n$/);
+    expect((await bench.run('simulate', './none.ts')).stderr).toMatch(/none\.ts does not exist\.\n$/);
     expect((await bench.run('simulate', 'none')).stderr).toMatch(/no system "none": .* or name a module such as/);
   });
 });

@@ -120,7 +120,7 @@ describe('a node', () => {
   });
 
   it.each([
-    ['lock', 'system: lock\n', /^ironkeel: The gateway cannot start: lock has no gateway: /],
+    ['lock', 'system: lock\n', /^ironkeel: The gateway cannot start: lock has no Redis gateway: /],
     [
       'the counter',
       'system: ironrsm\napplication: counter\n',

@@ -73,9 +73,13 @@ describe('ironkeel snapshot save', () => {
 
   it('refuses what is no folder of a node, and systems that have no snapshots', async () => {
     const file = `${bench.folder}/never`;
-    await save(`${bench.folder}/none`, file, /holds no node: name the folder of one that is served/);
+    await save(
+      `${bench.folder}/none`,
+      file,
+      /is not an Ironkeel data directory\. Pass the directory of a node that runs/,
+    );
     expect(readdirSync(bench.folder)).not.toContain('none');
-    await save(bench.folder, file, /holds no node/);
+    await save(bench.folder, file, /is not an Ironkeel data directory/);
     await save(clusters.folderOf('locks', 'a'), file, /lock does not support snapshots/);
     expect(readdirSync(bench.folder)).not.toContain('never');
   });
@@ -111,17 +115,17 @@ describe('ironkeel snapshot check', () => {
     const changed = Buffer.from(whole);
     changed.write('9', whole.length >> 1);
     for (const [bytes, sentence] of [
-      [changed, /is no whole snapshot/],
-      [whole.subarray(0, whole.length >> 1), /is no whole snapshot: it is damaged or cut off/],
+      [changed, /is not an intact snapshot/],
+      [whole.subarray(0, whole.length >> 1), /is not an intact snapshot: it is damaged or cut off/],
       [whole.subarray(0, whole.indexOf('\n') + 1), /cut off/],
       [Buffer.alloc(0), /cut off/],
-      [Buffer.from('cluster: test\nsystem: lock\n'), /is no whole snapshot/],
+      [Buffer.from('cluster: test\nsystem: lock\n'), /is not an intact snapshot/],
     ] as const)
       await expectRefused(sentence, 'check', bench.file('bad', bytes.toString()));
     await expectRefused(/none does not exist/, 'check', `${bench.folder}/none`);
-    await expectRefused(/is no whole snapshot/, 'check', bench.folder);
+    await expectRefused(/is not an intact snapshot/, 'check', bench.folder);
     const folder = clusters.folderOf('keys', 'a');
-    await expectRefused(/is no whole snapshot/, 'check', `${folder}/node.json`);
+    await expectRefused(/is not an intact snapshot/, 'check', `${folder}/node.json`);
   });
 });
 
@@ -137,11 +141,11 @@ describe('ironkeel snapshot restore', () => {
     await restore(/is of a cluster of ironkv, and "next" runs ironrsm/, 'next', keys[0] as string);
     await restore(/is of the application counter 1, and "store" runs kv 2/, 'store', counted);
     await restore(/cannot be called "old" as the old one was/, 'old', counted);
-    await restore(/name the snapshots of b as well/, 'more', keys[0] as string);
+    await restore(/the snapshots of b are needed too/, 'more', keys[0] as string);
     await restore(/two of the snapshots are of node a: name one of them/, 'more', ...keys, keys[0] as string);
     await restore(/are of two clusters/, 'next', counted, keys[0] as string);
     await restore(/lock does not support snapshots/, 'locks', counted);
-    await restore(/is no whole snapshot/, 'next', clusters.configOf('old'));
+    await restore(/is not an intact snapshot/, 'next', clusters.configOf('old'));
     await expectRefused(
       /The node "x" is not in/,
       'restore',

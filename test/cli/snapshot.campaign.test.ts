@@ -96,7 +96,7 @@ it('hold all that was answered before, or do not add up, while keys move from ho
     const table = tableOf(await clusters.save('old', 'ab'));
     for (const id of 'ab') rmSync(`${clusters.folderOf('old', id)}.snapshot`);
     if (typeof table === 'string') {
-      expect(table).toMatch(/ranges moved while the hosts were saved/);
+      expect(table).toMatch(/ranges moved between the snapshots/);
       outcomes.refused++;
       continue;
     }

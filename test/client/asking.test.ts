@@ -130,6 +130,6 @@ describe('a client without a session', () => {
   });
 
   it('needs somebody to ask', () => {
-    expect(() => clientOf([])).toThrow('somebody to ask');
+    expect(() => clientOf([])).toThrow('at least one target');
   });
 });

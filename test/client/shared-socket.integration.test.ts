@@ -130,7 +130,7 @@ describe('clients on one socket', () => {
     await Promise.all(others.map((client) => client.close()));
     expect(await new KvClient(last).get(keyOf(0), options)).toEqual(E.right(new Uint8Array(Buffer.from('20'))));
     await last.close();
-    expect(() => last.another()).toThrow('the socket is closed, since all its clients are');
+    expect(() => last.another()).toThrow('the shared socket closed with its last client');
     expect(cluster.violations).toEqual([]);
   });
 

@@ -55,7 +55,7 @@ it.each(Object.entries(systems))('%s', async (_, start) => {
     expect(text.slice(-20)).toMatch(/\+RESET\r\n\+OK\r\n$/);
     for (const [error] of text.matchAll(/^-.*$/gm)) errors.add(error);
   }
-  const broken = /unexpected reply|could not read|cannot be read|was not executed|thread failed/;
+  const broken = /unexpected reply|could not (read|decode)|cannot be (read|decoded)|was not executed|thread failed/;
   expect([...errors].filter((error) => broken.test(error))).toEqual([]);
   expect(errors.size).toBeGreaterThan(10);
 });

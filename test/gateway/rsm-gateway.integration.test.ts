@@ -225,7 +225,7 @@ describe('the gateway before IronRSM', () => {
     }
     raw.socket.write(command('MSET', 'a', 'x'.repeat(1000), 'b', 'y'.repeat(1000)) + command('PING'));
     expect(await raw.line()).toMatch(
-      /^-ERR REQUEST_TOO_LARGE: the request has 20\d\d bytes, more than the cluster takes/,
+      /^-ERR REQUEST_TOO_LARGE: the request has 20\d\d bytes, which exceeds the cluster's limit/,
     );
     expect(await raw.line()).toBe('+PONG');
     await raw.says(command('DBSIZE'), ':0\r\n');

@@ -169,7 +169,7 @@ describe('a journal on disk', () => {
     writeFileSync(join(folder, 'a.1.1.000003.journal'), '');
     expect(() => {
       for (let n = 2; n < 5; n++) writer.append({ step: n, ...step });
-    }).toThrow(/000003.journal cannot be written: it exists already \(EEXIST\)/);
+    }).toThrow(/000003.journal cannot be written: it already exists \(EEXIST\)/);
   });
 });
 
@@ -236,7 +236,7 @@ describe('a journal that is not what its node wrote', () => {
     bytes[at] = 9;
     const { steps: passed, last } = readBytes(bytes);
     expect(passed).toHaveLength(2);
-    const evidence = { step: 3, record: 3, why: 'its checksum does not fit it', node: 'a.1' };
+    const evidence = { step: 3, record: 3, why: 'it fails its checksum', node: 'a.1' };
     expect(last).toMatchObject({ tag: 'fault', violation: { code: 'JOURNAL_ALTERED', evidence } });
   });
 
@@ -261,10 +261,13 @@ describe('a journal that is not what its node wrote', () => {
     const swapped = withBlocks(block(0), block(2), block(1), block(3)).last;
     expect(swapped).toMatchObject({ tag: 'fault', violation: { code: 'JOURNAL_GAP' } });
     const twice = withBlocks(block(0), block(1), block(1)).last;
-    const again = 'block 2 stands where block 3 belongs';
+    const again = 'found block 2; expected block 3';
     expect(twice).toMatchObject({ tag: 'fault', violation: { code: 'JOURNAL_ALTERED', evidence: { why: again } } });
     const after = withBlocks(block(0), block(1), block(2), block(3), block(4), block(4)).last;
-    expect(after).toMatchObject({ tag: 'fault', violation: { evidence: { why: 'the journal had ended' } } });
+    expect(after).toMatchObject({
+      tag: 'fault',
+      violation: { evidence: { why: 'data follows the end of the journal' } },
+    });
   });
 
   it('is cut off: torn inside of a block, without an end between two, and never complete', () => {
@@ -296,7 +299,7 @@ describe('a journal that is not what its node wrote', () => {
     });
     const [[a1, a2] = [], [, , b3] = []] = two as string[][];
     const files = [a1, a2, b3] as string[];
-    const why = 'the file does not continue the one before';
+    const why = 'the file does not continue the previous one';
     expect(read(files).last).toMatchObject({ tag: 'fault', violation: { code: 'JOURNAL_ALTERED', evidence: { why } } });
   });
 
@@ -330,7 +333,7 @@ describe('a journal that is not what its node wrote', () => {
     const cut = read(filesIn(directory)).last;
     expect(cut).toMatchObject({
       tag: 'fault',
-      violation: { evidence: { why: 'the file is cut off here, and another follows' } },
+      violation: { evidence: { why: 'the file is truncated here, but a later file exists' } },
     });
     // Without its last block, which said that another follows.
     writeFileSync(second, bytes.subarray(0, bytes.length - 21 - 32));

@@ -49,6 +49,6 @@ describe('the scheduler', () => {
 
   test('refuses two actions of one name', () => {
     const action = countdown('a', 0, []);
-    expect(() => new Scheduler([action, action], 1, () => undefined)).toThrow('one name');
+    expect(() => new Scheduler([action, action], 1, () => undefined)).toThrow('the same name');
   });
 });

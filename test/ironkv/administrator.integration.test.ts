@@ -81,7 +81,9 @@ describe('an order to move a range', () => {
     // Long enough for the first order, and then it waits for the recipient to the end.
     const refused = await administrator.shard(order, 4000);
     expect(refused).toMatchObject(E.left({ tag: 'RecipientSilent' }));
-    expect(E.isLeft(refused) && refused.left.message).toMatch(/^RECIPIENT_SILENT: h2 .*so nothing more was ordered/);
+    expect(E.isLeft(refused) && refused.left.message).toMatch(
+      /^RECIPIENT_SILENT: h2 .*so no further moves were started/,
+    );
     expect([first.orders.length, second.orders.length]).toEqual([1, 0]);
   });
 
@@ -95,13 +97,13 @@ describe('an order to move a range', () => {
     const ended = await administrator.shard(order, 500);
     expect(ended).toMatchObject(E.left({ tag: 'Timeout' }));
     expect(E.isLeft(ended) && ended.left.message).toMatch(
-      /^the range was not moved within 500 ms: h1 does not answer any more, and what was handed over to it waits for it/,
+      /^the range was not moved within 500 ms: h1 has stopped answering, and the keys already sent to it are unavailable/,
     );
     // A recipient that answers is not to blame.
     recipient.onStatus = () => ({ ranges: nothing });
     const slow = await administrator.shard(order, 500);
     expect(E.isLeft(slow) && slow.left.message).toBe(
-      'the range was not moved within 500 ms (moving); what hosts took on goes on',
+      'the range was not moved within 500 ms (moving); the moves that hosts have accepted continue',
     );
   });
 
@@ -112,7 +114,9 @@ describe('an order to move a range', () => {
     recipient.onStatus = () => ({ ranges: nothing });
     const order = { lo: bytes('m'), hi: null, recipient: recipient.address };
     const ended = await administrator.shard(order, 500);
-    expect(E.isLeft(ended) && ended.left.message).toMatch(/with no host that answers; silent: h2/);
+    expect(E.isLeft(ended) && ended.left.message).toMatch(
+      /no reachable host owns part of the range; no answer from h2/,
+    );
     expect(source.orders).toEqual([]);
   });
 });

@@ -174,7 +174,7 @@ describe('a client of IronKV over real sockets', () => {
     const nobody = await administrator.shard({ ...order, recipient: administrator.me }, patienceMs);
     expect(nobody).toMatchObject(E.left({ tag: 'Refused', reason: 'UNKNOWN_HOST' }));
     // Its own socket is taken: a second one has nowhere to listen.
-    await expect(cluster.administrator()).rejects.toThrow(/no end point of "administrators" is free/);
+    await expect(cluster.administrator()).rejects.toThrow(/no address under "administrators" is available/);
   });
 
   it('tells an administrator whose clock went back why nobody obeys', async () => {
@@ -190,8 +190,8 @@ describe('a client of IronKV over real sockets', () => {
       const refused = await administrator.shard({ lo: bytes('c'), hi: bytes('d'), recipient: second }, 3000);
       if (E.isRight(refused)) throw new Error('it was obeyed');
       expect(refused.left.tag).toBe('Timeout');
-      expect(refused.left.message).toMatch(/later order of this administrator.*clock/);
-      expect(refused.left.message).not.toMatch(/goes on/);
+      expect(refused.left.message).toMatch(/clock has gone back since an earlier command/);
+      expect(refused.left.message).not.toMatch(/continue|resumes/);
     } finally {
       clock.mockRestore();
     }

@@ -62,7 +62,7 @@ describe('hosts of a new cluster', () => {
 
 describe('snapshots of hosts', () => {
   it('are refused where one is missing', () => {
-    expect(refusal(hostWith(1, ''))).toMatch(/name the snapshots of a, c as well/);
+    expect(refusal(hostWith(1, ''))).toMatch(/the snapshots of a, c are needed too/);
   });
 
   it('are refused where a range moved between them, so that two have it, or none', () => {
@@ -70,17 +70,19 @@ describe('snapshots of hosts', () => {
     const before = hostWith(0, 'amn');
     const after = hostWith(0, 'a', ['m', 'p', 1]);
     const taker = hostWith(1, 'mn', ['m', 'p', 1]);
-    expect(refusal(before, taker, none)).toMatch(/two snapshots have the key "m".*save all of them again/);
-    expect(refusal(after, hostWith(1, ''), none)).toMatch(/no snapshot has the key "m".*save all of them again/);
+    expect(refusal(before, taker, none)).toMatch(/two snapshots contain the key "m".*Save all hosts again/);
+    expect(refusal(after, hostWith(1, ''), none)).toMatch(/no snapshot contains the key "m".*Save all hosts again/);
     const all = hostWith(0, '', ['', null, 1]);
-    expect(refusal(all, hostWith(1, ''), none)).toMatch(/no snapshot has the key ""/);
-    expect(refusal(hostWith(0, '', ['p', null, 1]), hostWith(1, ''), none)).toMatch(/no snapshot has the key "p"/);
+    expect(refusal(all, hostWith(1, ''), none)).toMatch(/no snapshot contains the key ""/);
+    expect(refusal(hostWith(0, '', ['p', null, 1]), hostWith(1, ''), none)).toMatch(/no snapshot contains the key "p"/);
     expect(refusal(after, taker, none)).toBe('nothing is refused');
   });
 
   it('do without a host that is gone for good, whose keys are lost, where that is asked for', () => {
     const then = [hostWith(0, 'a', ['m', 'p', 1], ['p', null, 2]), hostWith(2, 'xyz', ['p', null, 2])];
-    expect(refusal(...then)).toMatch(/name the snapshots of b as well, or, of those that are gone for good, --lose/);
+    expect(refusal(...then)).toMatch(
+      /the snapshots of b are needed too\. List hosts that are permanently lost in --lose/,
+    );
     const made = ironkvSnapshots.restored(hostAt(0), then, was, ['b']);
     if (E.isLeft(made)) throw new Error(made.left);
     expect([...made.right.state.table.keys()].join('')).toBe('axyz');
@@ -91,7 +93,7 @@ describe('snapshots of hosts', () => {
     // The first gave it to the third, whose snapshot was taken before it came.
     const given = hostWith(0, 'a', ['m', 'p', 2], ['p', null, 1]);
     expect(refusalWithout(['b'], given, hostWith(2, ''))).toMatch(
-      /no snapshot has the key "m".*save all of them again/,
+      /no snapshot contains the key "m".*Save all hosts again/,
     );
     // And here the third gave it to the one that is lost.
     expect(refusalWithout(['b'], given, hostWith(2, '', ['m', null, 1]))).toBe('nothing is refused');
@@ -113,10 +115,12 @@ describe('snapshots of hosts', () => {
         ironkvSnapshots.restored(hostAt(0), then, { ...was, nodes }, lost),
       );
     expect(keysAndLack([ofB, ofC], [])).toEqual(E.right(['dxy', undefined]));
-    expect(refusal(ofB)).toMatch(/name the snapshots of c as well/);
+    expect(refusal(ofB)).toMatch(/the snapshots of c are needed too/);
     expect(keysAndLack([ofB], ['c'])).toEqual(E.right(['xy', 'every key from "" up to "m", which only c had']));
     // No file names it.
-    expect(keysAndLack([ofB], [], was.nodes.slice(0, 2))).toEqual(E.left(expect.stringContaining(`of ${c} as well`)));
+    expect(keysAndLack([ofB], [], was.nodes.slice(0, 2))).toEqual(
+      E.left(expect.stringContaining(`of ${c} are needed too`)),
+    );
     expect(keysAndLack([ofB], [c], was.nodes.slice(0, 2))).toEqual(E.right(['xy', expect.stringContaining(c)]));
   });
 

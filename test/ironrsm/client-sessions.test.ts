@@ -190,7 +190,7 @@ describe('a client', () => {
       [1, { error: { tag: 'ReplyGone', known: 'executed' } }],
       [2, { tag: 'reply' }],
     ]);
-    expect(JSON.stringify(outcomes[0])).toContain('REPLY_GONE: the request was executed, once');
+    expect(JSON.stringify(outcomes[0])).toContain('REPLY_GONE: the request was executed exactly once');
     expect(core.session).toEqual({ id: 9, floor: 3, next: 3 });
   });
 });

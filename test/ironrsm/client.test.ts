@@ -294,7 +294,7 @@ describe('a client', () => {
       ...['unknown', 'unknown', 'unknown', 'unknown', 'not executed'],
     ]);
     expect(core.busy).toBe(false);
-    expect(() => clientWith({ window: 0 })).toThrow('at least one');
+    expect(() => clientWith({ window: 0 })).toThrow('at least 1');
   });
 });
 

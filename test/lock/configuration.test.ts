@@ -24,7 +24,7 @@ describe('the configuration of a lock', () => {
   });
 
   test('says what to mend', () => {
-    expect(mistakes([a])).toEqual(['a cluster has 2 to 64 nodes, and not 1']);
+    expect(mistakes([a])).toEqual(['a cluster must have 2 to 64 nodes, not 1']);
     expect(mistakes([a, b, a])).toEqual(['two nodes have the same address: give each node its own']);
     expect(mistakes(nodes, { holdms: 1 })).toEqual([
       'unknown parameter "holdms": choose from holdMs, resendMs, receiveMax',

@@ -145,7 +145,7 @@ describe('the transport over loopback UDP', () => {
     await a.close();
     await expect(tryOpen({ bind: a.me, datagramBytesMax: 70_000 })).rejects.toThrow(/256 to 65507 bytes/);
     const pacing = { unacknowledgedBytesMax: 1_000 };
-    await expect(tryOpen({ bind: a.me, pacing })).rejects.toThrow(/does not fit the limits/);
+    await expect(tryOpen({ bind: a.me, pacing })).rejects.toThrow(/exceeds the transport's limits/);
     await opened({ bind: a.me });
   });
 

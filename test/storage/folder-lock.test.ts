@@ -17,5 +17,5 @@ test('a folder that cannot be locked on this machine is used, and that is said',
     rmSync(folder, { recursive: true });
   });
   expect(lock.take(folder)).toBe(true);
-  expect(said).toEqual([expect.stringContaining(`${folder} is not locked`)]);
+  expect(said).toEqual([expect.stringContaining(`cannot lock ${folder}`)]);
 });

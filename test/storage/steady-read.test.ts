@@ -38,5 +38,5 @@ it('believes a fault that it finds twice', async () => {
 it('gives up where the folder changes each time', async () => {
   let file = 0;
   const restless = { ...systemDisk, names: () => [`state.1.${++file}`] };
-  expect(await readSteadily(restless, 'x', reads(E.right(1)))).toEqual(E.left(expect.stringMatching(/try again/)));
+  expect(await readSteadily(restless, 'x', reads(E.right(1)))).toEqual(E.left(expect.stringMatching(/Try again/)));
 });

@@ -43,7 +43,12 @@ describe("the keys in a cluster's file", () => {
   });
 
   it.each([
-    ['a key that is none', `key: ${a}`, 'key: abc', 'c.yaml:5: nodes[0].key must be a public key as ironkeel keys new'],
+    [
+      'a key that is none',
+      `key: ${a}`,
+      'key: abc',
+      'c.yaml:5: nodes[0].key must be a public key from ironkeel keys new',
+    ],
     ['a node without one', `, key: ${b}`, '', 'c.yaml:6: nodes[1] has no "key", but nodes[0] has one: give a key to'],
     [
       'a placeholder of zeros',

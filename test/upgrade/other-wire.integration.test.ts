@@ -80,6 +80,6 @@ describe('a client of another wire', () => {
     const client = ['client', '--config', config, '--timeout', '3000', 'get', 'greeting'];
     const { code, stderr } = await bench.startWith(ofNext, client).ended;
     expect(code).toBe(4);
-    expect(stderr).toMatch(`speaks version ${wireVersion} of Ironkeel's wire, this program ${next}, and neither hears`);
+    expect(stderr).toMatch(`uses wire version ${wireVersion} and this program uses ${next}, so they cannot`);
   });
 });

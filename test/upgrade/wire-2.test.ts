@@ -17,7 +17,7 @@ const recorded = expectedOf[firstRelease]?.wire as NonNullable<Expected['wire']>
 const bytesOf = (base64: string | null): Buffer => Buffer.from(base64 ?? '', 'base64');
 const node = endPoint('127.0.0.1:7001');
 const key = Buffer.from('greeting');
-const cause = `the node at ${node} speaks version 2 of Ironkeel's wire, this program 3, and neither hears the other: use the client of the cluster's release`;
+const cause = `the node at ${node} uses wire version 2 and this program uses 3, so they cannot communicate: use the client of the cluster's release`;
 
 let warnings: unknown[];
 beforeEach(() => {

@@ -27,7 +27,8 @@ export class StepWindow<T> {
    * last.
    */
   constructor(stepsMax: number, bytesMax = Infinity) {
-    if (!Number.isSafeInteger(stepsMax) || stepsMax < 1) throw new RangeError('a window keeps at least one step');
+    if (!Number.isSafeInteger(stepsMax) || stepsMax < 1)
+      throw new RangeError('a journal window must keep at least one step');
     this.#stepsMax = stepsMax;
     this.#bytesMax = bytesMax;
   }

@@ -111,12 +111,12 @@ export class JournalReader<W> {
         if (item !== undefined) return item;
         continue;
       }
-      if (block === 'garbled') return this.#altered('the header of this block does not fit its checksum');
+      if (block === 'garbled') return this.#altered('the header of this block fails its checksum');
       if (this.#ended)
-        return block === 'end' ? { tag: 'nothing', torn: false } : this.#altered('the journal had ended');
+        return block === 'end' ? { tag: 'nothing', torn: false } : this.#altered('data follows the end of the journal');
       const following = this.#following();
       if (following === undefined) return { tag: 'nothing', torn: block === 'torn' || this.#rotated };
-      if (block === 'torn') return this.#altered('the file is cut off here, and another follows');
+      if (block === 'torn') return this.#altered('the file is truncated here, but a later file exists');
       if (!this.#rotated) return this.#gap('the end of this file is missing');
       const fault = this.#open(following);
       if (fault !== undefined) return fault;
@@ -153,9 +153,11 @@ export class JournalReader<W> {
       return this.#altered('the file belongs to another journal');
     if (header.file !== this.#file + 1)
       return this.#gap(`file ${header.file} follows file ${this.#file}`, { file: header.file });
-    if (!before.equals(this.#digest)) return this.#altered('the file does not continue the one before');
+    if (!before.equals(this.#digest)) return this.#altered('the file does not continue the previous one');
     if (header.firstStep !== this.#steps + 1 || header.firstBlock !== this.#blocks + 1)
-      return this.#gap(`the file begins at step ${header.firstStep}, and step ${this.#steps} came before`);
+      return this.#gap(
+        `the file begins at step ${header.firstStep}, but the previous file ends at step ${this.#steps}`,
+      );
     this.#file++;
     this.#rotated = false;
     this.#digest = digest;
@@ -166,11 +168,11 @@ export class JournalReader<W> {
   /** `undefined` for a block that says nothing to the reader of steps. */
   #read(block: RawBlock): JournalItem<W> | undefined {
     const at = { block: block.number, step: block.step, offset: block.offset };
-    if (this.#ended) return this.#altered('the journal had ended', at);
+    if (this.#ended) return this.#altered('data follows the end of the journal', at);
     if (block.number > this.#blocks + 1)
       return this.#gap(`block ${block.number} (step ${block.step}) follows block ${this.#blocks}`, at);
     if (block.number <= this.#blocks)
-      return this.#altered(`block ${block.number} stands where block ${this.#blocks + 1} belongs`, at);
+      return this.#altered(`found block ${block.number}; expected block ${this.#blocks + 1}`, at);
     const isStep = block.kind === blockKinds.step || block.kind === blockKinds.queuedStep;
     if (isStep && block.step !== this.#steps + 1)
       return this.#gap(`step ${block.step} follows step ${this.#steps}`, at);
@@ -182,7 +184,7 @@ export class JournalReader<W> {
     const chained =
       bytes.subarray(0, digestBytes).equals(this.#digest) && digestOf(bytes.subarray(0, end)).equals(digest);
     if (!chained)
-      return this.#altered('the block does not continue the chain: it, or the end of the one before, is another', at);
+      return this.#altered('the checksum chain is broken: this block, or the end of the previous one, was altered', at);
     this.#digest = digest;
     this.#blocks++;
     if (isStep) this.#steps++;
@@ -214,7 +216,7 @@ export class JournalReader<W> {
       case blockKinds.returned:
         return { tag: 'returned', life: Number(words()) };
       default:
-        return this.#altered(`its kind ${kind} is not known`, { block: number, step });
+        return this.#altered(`it has the unknown kind ${kind}`, { block: number, step });
     }
   }
 

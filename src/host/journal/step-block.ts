@@ -69,9 +69,9 @@ export class StepBlock<W> {
     const end = from + length;
     const whole = end + checksumBytes <= to;
     const intact = whole && bytes.readUInt32BE(end) === recordChecksum(bytes, at, end, this.#step);
-    if (!intact) return fault(record, 'its checksum does not fit it');
+    if (!intact) return fault(record, 'it fails its checksum');
     if (index > record) return fault(record, `it is missing: record ${index} follows`);
-    if (index < record) return fault(record, `record ${index} stands in its place`);
+    if (index < record) return fault(record, `found record ${index} in its place`);
     return E.right({ kind: bytes[at] as number, from, to: end });
   }
 
@@ -91,7 +91,7 @@ export class StepBlock<W> {
       case recordKinds.sameSelf:
         return this.#self(record, this.#same(from, to));
       case recordKinds.clock:
-        if (length !== endPointBytes) return 'a clock reading has six bytes';
+        if (length !== endPointBytes) return 'a clock reading must have six bytes';
         this.#events.push({ tag: 'clock', timeMs: bytes.readUIntBE(from, endPointBytes) });
         return undefined;
       case recordKinds.timeout:
@@ -102,7 +102,7 @@ export class StepBlock<W> {
       case recordKinds.actions:
         return this.#act(from, to, table);
       default:
-        return `its kind ${kind} is not known`;
+        return `it has the unknown kind ${kind}`;
     }
   }
 
@@ -127,7 +127,7 @@ export class StepBlock<W> {
   #packet(kind: 'receive' | 'send' | 'sameSend', record: number, from: number, to: number): string | undefined {
     const tag = kind === 'receive' ? kind : 'send';
     const [other, messageAt] = this.#endPoint(from, to);
-    if (other === undefined) return `a ${recordName(recordKinds[tag])} names no end point`;
+    if (other === undefined) return `a ${recordName(recordKinds[tag])} has no endpoint`;
     const message = kind === 'sameSend' ? this.#same(messageAt, to) : this.#view(messageAt, to);
     if (message === undefined) return 'it refers to a record that has no message';
     this.#messages[record] = message;
@@ -143,7 +143,7 @@ export class StepBlock<W> {
   }
 
   #define(from: number, to: number, table: ActionTable<W>): string | undefined {
-    if (to - from < actionNumberBytes) return 'an action has a number';
+    if (to - from < actionNumberBytes) return 'an action has no number';
     const action = this.#actionOf(this.#bytes.toString('utf8', from + actionNumberBytes, to));
     if (E.isLeft(action)) return `an action cannot be read (${action.left})`;
     table.set(this.#bytes.readUInt32BE(from), action.right);
@@ -154,7 +154,7 @@ export class StepBlock<W> {
     for (let at = from; at + actionNumberBytes <= to; at += actionNumberBytes) {
       const number = this.#bytes.readUInt32BE(at);
       const action = table.get(number);
-      if (action === undefined) return `the action ${number} was not written before`;
+      if (action === undefined) return `action ${number} is used before it is defined`;
       this.#actions.push(action);
     }
     return undefined;

@@ -63,7 +63,7 @@ export class PhasedStepIo<M, W> implements StepIo<M, W> {
    */
   finish(): StepRecord<W> {
     if (this.#broken !== undefined) throw this.#broken;
-    if (this.#phase === 'outside') throw new PhaseError('no step was begun');
+    if (this.#phase === 'outside') throw new PhaseError('no step is in progress');
     this.#phase = 'outside';
     return { step: this.#step, events: this.#events, actions: this.#actions, touches: this.#touches };
   }
@@ -167,7 +167,11 @@ export class PhasedStepIo<M, W> implements StepIo<M, W> {
   }
 
   #refuse(what: string): never {
-    const where = { receiving: 'receives', timed: 'has read the clock or timed out', sending: 'has sent' };
+    const where = {
+      receiving: 'receives',
+      timed: 'has already read the clock or timed out',
+      sending: 'has already sent a packet',
+    };
     const error = new PhaseError(
       this.#phase === 'outside'
         ? `a host may not ${what} outside of a step`

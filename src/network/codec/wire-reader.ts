@@ -13,7 +13,7 @@ import { endPointInText, unpackEndPoint } from './packed-endpoint.js';
 import { type IronSchemable1, interpret } from './schema.js';
 
 /** What a reader answers where the bytes are no value of its schema: no allocation, no exception. */
-export const FAIL: unique symbol = Symbol('not of the schema');
+export const FAIL: unique symbol = Symbol('the bytes do not match the schema');
 
 /** Reads one value at the cursor. Past the end it may answer anything: `readWhole` compares the cursor with the end. */
 type Read<A> = () => A | typeof FAIL;

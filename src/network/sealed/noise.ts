@@ -54,7 +54,7 @@ export const loadNoise = (): E.Either<string, unknown> => {
     return E.right(undefined);
   } catch (error) {
     const why = error instanceof Error ? error.message.split('\n')[0] : String(error);
-    return E.left(`keys need the package sodium-native, which does not load on this machine (${why})`);
+    return E.left(`encryption needs the package sodium-native, which failed to load on this machine (${why})`);
   }
 };
 

@@ -215,5 +215,5 @@ export const locateMistake = (mistake: string, text: string, name: string, { par
 /** The text of the file at `path`. */
 export const readConfig = (path: string): E.Either<readonly string[], string> => {
   const text = attempt(path, () => readTextFile(path, fileKinds.configuration).text);
-  return E.isRight(text) ? text : E.left([`${text.left[0]}; name the cluster's YAML file with --config`]);
+  return E.isRight(text) ? text : E.left([`${text.left[0]}; pass the cluster configuration file with --config`]);
 };

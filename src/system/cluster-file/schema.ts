@@ -172,11 +172,10 @@ const textOf = (pattern: RegExp, expected: string): t.Type<string, string, unkno
   return new t.Type<string, string, unknown>('text', is, validate, t.identity);
 };
 
-const publicKey = textOf(/^[A-Za-z0-9+/]{42}[AEIMQUYcgkosw048]=$/, 'a public key as ironkeel keys new prints it');
+const publicKey = textOf(/^[A-Za-z0-9+/]{42}[AEIMQUYcgkosw048]=$/, 'a public key from ironkeel keys new');
 
-const passwordHash = spelled(
-  textOf(/^[0-9a-f]{64}$/, 'the SHA-256 of a password as ironkeel keys password prints it'),
-  (u) => (typeof u === 'string' ? u.toLowerCase() : u),
+const passwordHash = spelled(textOf(/^[0-9a-f]{64}$/, 'a SHA-256 password hash from ironkeel keys password'), (u) =>
+  typeof u === 'string' ? u.toLowerCase() : u,
 );
 
 /** Values by the names of who has them. */

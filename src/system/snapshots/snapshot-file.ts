@@ -60,15 +60,15 @@ export interface SnapshotFile {
 export const readSnapshotFile = (path: string): E.Either<string, SnapshotFile> => {
   if (!systemDisk.exists(path)) return E.left(`${path} does not exist`);
   const read = readSnapshot(systemDisk, path);
-  if (E.isLeft(read)) return E.left(`${path} is no whole snapshot: ${read.left}`);
+  if (E.isLeft(read)) return E.left(`${path} is not an intact snapshot: ${read.left}`);
   const { head, state, digest } = read.right;
   const found = { ...(head as { readonly format?: unknown; readonly version?: unknown }) };
-  if (found.format !== format) return E.left(`${path} is no snapshot: \`ironkeel snapshot save\` makes them`);
+  if (found.format !== format) return E.left(`${path} is not a snapshot. Create one with \`ironkeel snapshot save\``);
   if (found.version !== version && found.version !== versionWithoutProtocol)
     return E.left(
       `${path} is a snapshot of version ${String(found.version)}, and this build reads versions 1 to ${version}`,
     );
   const decoded = facts.decode(head);
-  if (E.isLeft(decoded)) return E.left(`${path} is no snapshot: what it says of itself is incomplete`);
+  if (E.isLeft(decoded)) return E.left(`${path} is not a valid snapshot: its header is incomplete`);
   return E.right({ path, facts: decoded.right, state, digest });
 };

@@ -33,7 +33,7 @@ export const snapshotsOf = <T extends HostTypes>(
 
 /** The name of the system whose node has the folder. `Left`: one sentence. */
 export const systemAt = (directory: string): E.Either<string, string> => {
-  const none = `${directory} holds no node: name the folder of one that is served without --in-memory`;
+  const none = `${directory} is not an Ironkeel data directory. Pass the directory of a node that runs without --in-memory`;
   const read = E.tryCatch(
     () => readIdentity(systemDisk, directory),
     () => none,

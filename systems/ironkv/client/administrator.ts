@@ -53,15 +53,15 @@ const pollMsMin = 10;
 const pollMsMax = 250;
 
 const words: Readonly<Record<ShardRefusal, string>> = {
-  NOT_ADMINISTRATOR: "the host's configuration does not name this end point among its administrators",
+  NOT_ADMINISTRATOR: 'the host\'s configuration does not list this address under "administrators"',
   BAD_RANGE: 'a bound is too long, or the lower bound is not below the upper one',
-  UNKNOWN_HOST: 'the recipient is no host of the cluster',
+  UNKNOWN_HOST: 'the recipient is not a host of the cluster',
   HAS_LEFT: 'the recipient is leaving the cluster, or has left it',
-  TAKEN_BACK: 'an administrator took the range back while it was moved',
-  SAME_HOST: 'the recipient owns the range already',
-  NOT_OWNER: 'the host does not own all of the range',
-  ALREADY_MOVING: 'a part of the range is being moved already',
-  TOO_MANY_MOVES: 'the host has as many moves under way as it may have',
+  TAKEN_BACK: 'an administrator took the range back during the move',
+  SAME_HOST: 'the recipient already owns the range',
+  NOT_OWNER: 'the host does not own the whole range',
+  ALREADY_MOVING: 'part of the range is already being moved',
+  TOO_MANY_MOVES: 'the host has reached its limit of concurrent moves (movesMax)',
 };
 
 const refused = (reason: ShardRefusal): ShardError => ({
@@ -77,7 +77,7 @@ const passing: ReadonlySet<ShardVerdict> = new Set(['NOT_OWNER', 'ALREADY_MOVING
 type OrderEnd = ShardVerdict | 'silent';
 
 const silence = (host: string): string =>
-  `${host} does not answer the order: it has stopped, or it had a later order of this administrator, and the clock here has gone back since`;
+  `${host} does not answer the command: either it has stopped, or this machine's clock has gone back since an earlier command from this address`;
 
 /** What came of the orders for one range so far. */
 interface Progress {
@@ -113,7 +113,9 @@ export class Administrator {
   static async open(options: AdministratorOptions): Promise<E.Either<string, Administrator>> {
     const { administrators } = options;
     if (administrators.length === 0) {
-      return E.left('the configuration names no administrators: add end points of this machine under "administrators"');
+      return E.left(
+        'the cluster configuration has no administrators. Add an address of this machine under "administrators"',
+      );
     }
     const reasons: string[] = [];
     for (const me of administrators) {
@@ -121,7 +123,7 @@ export class Administrator {
       if (E.isRight(transport)) return E.right(new Administrator(transport.right, options));
       reasons.push(transport.left);
     }
-    return E.left(`no end point of "administrators" is free on this machine: ${reasons.join('; ')}`);
+    return E.left(`no address under "administrators" is available on this machine: ${reasons.join('; ')}`);
   }
 
   /** The end point that orders come from. */
@@ -209,8 +211,10 @@ export class Administrator {
     const silent = silentHosts(statuses)
       .flatMap((host) => statuses[host]?.address ?? [])
       .map(this.nameOf);
-    const where = 'a part of the range is with no host that answers';
-    return silent.length === 0 ? `${where}: it is on its way, or lost` : `${where}; silent: ${silent.join(', ')}`;
+    const where = 'no reachable host owns part of the range';
+    return silent.length === 0
+      ? `${where}: it is in transit, or lost`
+      : `${where}; no answer from ${silent.join(', ')}`;
   }
 
   /**
@@ -222,8 +226,8 @@ export class Administrator {
   }
 
   #silentRecipient(recipient: EndPoint, timeoutMs: number, { given }: Progress): string {
-    const what = given === 0 ? 'nothing was moved' : 'nothing more was ordered';
-    return `RECIPIENT_SILENT: ${this.nameOf(recipient)} did not answer within ${timeoutMs} ms, so ${what}: order again once it answers, or choose another host if it has ended`;
+    const what = given === 0 ? 'nothing was moved' : 'no further moves were started';
+    return `RECIPIENT_SILENT: ${this.nameOf(recipient)} did not answer within ${timeoutMs} ms, so ${what}. Retry once it answers, or choose another host if it is permanently down`;
   }
 
   async #timeout(recipient: EndPoint, timeoutMs: number, progress: Progress): Promise<ShardError> {
@@ -231,10 +235,13 @@ export class Administrator {
     const notMoved = `the range was not moved within ${timeoutMs} ms`;
     if (waiting && !(await this.#answers(recipient, 0))) {
       const name = this.nameOf(recipient);
-      const message = `${notMoved}: ${name} does not answer any more, and what was handed over to it waits for it and is served by nobody; the move goes on once it answers`;
+      const message = `${notMoved}: ${name} has stopped answering, and the keys already sent to it are unavailable; the move resumes once it answers`;
       return { tag: 'Timeout', message };
     }
-    return { tag: 'Timeout', message: `${notMoved} (${last})${takenOn ? '; what hosts took on goes on' : ''}` };
+    return {
+      tag: 'Timeout',
+      message: `${notMoved} (${last})${takenOn ? '; the moves that hosts have accepted continue' : ''}`,
+    };
   }
 
   /** Orders one part to be moved and notes what came of it; why it was refused for good, if it was. */

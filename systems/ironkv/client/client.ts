@@ -172,7 +172,7 @@ export class KvStoreClient {
     const { keyBytes, valueBytes } = longestIn(command);
     if (keyBytes > this.#keyBytesMax) return keyTooLong(keyBytes);
     if (valueBytes > this.#valueBytesMax) return valueTooLarge(valueBytes);
-    return fitsMessages(command) ? undefined : badArgument('that many commands do not fit one request');
+    return fitsMessages(command) ? undefined : badArgument('the commands do not fit in one request');
   }
 
   #ask<A>(command: Command, options: RequestOptions | undefined, answerIn: (o: Outcome) => A | undefined): Answer<A> {
@@ -199,6 +199,6 @@ const answered = <A>(
   if (outcome.tag === 'failed') return E.left(commandFailure(outcome.error));
   const answer = answerIn(outcome);
   // The core passes on only outcomes of the command's kind.
-  if (answer === undefined) throw new Error(`an outcome of kind ${outcome.tag} answers no such command`);
+  if (answer === undefined) throw new Error(`unexpected outcome of kind ${outcome.tag} for this command`);
   return E.right(answer);
 };

@@ -45,7 +45,7 @@ export class ClientCore extends RequestCore<KvMessage, Command, Settlement> {
   constructor(options: ClientCoreOptions, effects: ClientEffects) {
     // What keeps an order waits in one queue, whose one pace would suit no two hosts.
     super({ ...options, paced: options.paced === true && options.ordered && options.hosts.length === 1 }, effects);
-    if (!(options.window >= 1)) throw new RangeError('a window holds at least one request');
+    if (!(options.window >= 1)) throw new RangeError('the window must be at least 1');
     const { hosts, random, reliableHost } = options;
     this.#options = options;
     this.#directory = options.directory ?? new HostDirectory(hosts);
@@ -78,7 +78,7 @@ export class ClientCore extends RequestCore<KvMessage, Command, Settlement> {
   override request(nowMs: number, command: Command, timeoutMs: number): number {
     const problem = problemOf(command);
     if (problem !== undefined) throw new RangeError(problem);
-    if (!fitsMessages(command)) throw new RangeError('no message has room for the key or the value');
+    if (!fitsMessages(command)) throw new RangeError('the key or the value is too large for a message');
     return super.request(nowMs, command, timeoutMs);
   }
 

@@ -14,14 +14,15 @@ import { askStatus, type HostStatus } from './status.js';
 const pollMs = 50;
 
 const words: Readonly<Record<MemberRefusal, string>> = {
-  NOT_ADMINISTRATOR: "the hosts' configuration does not name this end point among its administrators",
-  NOT_KEEPER: 'no host that answers owns the lowest key, and only its owner lets hosts in and out',
-  UNDER_WAY: 'another host is joining or leaving; wait until that is done, or remove the one that is leaving again',
+  NOT_ADMINISTRATOR: 'the hosts\' configuration does not list this address under "administrators"',
+  NOT_KEEPER: 'no reachable host owns the lowest key, and only its owner can change the membership',
+  UNDER_WAY:
+    'another host is joining or leaving. Wait for that to finish, or repeat the removal of the host that is leaving',
   IS_ADMINISTRATOR: 'an administrator cannot be a host',
-  HAS_LEFT: 'it has left this cluster, and its address is never used again there: start the host at another port',
-  TOO_MANY_HOSTS: 'there have been 256 hosts, and there is no place for another',
-  UNKNOWN_HOST: 'it is no host of the cluster',
-  LAST_HOST: 'it is the last host, and nobody would have its keys',
+  HAS_LEFT: 'that address has left the cluster, and cannot be reused. Start the host on another port',
+  TOO_MANY_HOSTS: 'the cluster has reached its lifetime limit of 256 hosts',
+  UNKNOWN_HOST: 'it is not a host of the cluster',
+  LAST_HOST: 'it is the last host, so no other host could take its keys',
 };
 
 const optionsFor = (config: ClusterConfig): AdministratorOptions => ({
@@ -45,7 +46,7 @@ const ask: MemberOffice['ask'] = async (config, timeoutMs) => {
   const statuses = await askStatus(optionsFor(config), timeoutMs);
   if (E.isLeft(statuses)) return statuses;
   const told = toldBy(statuses.right);
-  return told === undefined ? E.left('no host answers that could know the others') : E.right(told);
+  return told === undefined ? E.left('no reachable host knows the member list') : E.right(told);
 };
 
 /** Moves what the leaver owns, each range to the member with the fewest keys; why not, if it could not. */
@@ -60,7 +61,7 @@ const emptied = async (by: Administrator, leaver: EndPoint, deadlineMs: number):
     const mine = ownedParts(statuses, '', null).find(({ owner }) => statuses[owner]?.address === leaver);
     if (mine === undefined) return undefined;
     const [recipient] = [...keysAt].sort(([, a], [, b]) => a - b)[0] ?? [];
-    if (recipient === undefined) return 'no other host answers that could have its keys';
+    if (recipient === undefined) return 'no other reachable host can take its keys';
     const hi = mine.hi === null ? null : bytesOfKey(mine.hi);
     const leftMs = Math.max(1, deadlineMs - monotonicNowMs());
     const moved = await by.shard({ lo: bytesOfKey(mine.lo), hi, recipient }, leftMs);
@@ -96,7 +97,7 @@ type End = E.Either<string, string | undefined>;
 
 /** How a change ends that is not known to be begun; `undefined` where it is under way or done. */
 const unbegun = (verdict: MemberVerdict | undefined): End | undefined => {
-  if (verdict === undefined) return E.right(`${words.NOT_KEEPER}; it may have taken the order`);
+  if (verdict === undefined) return E.right(`${words.NOT_KEEPER}; the owner may have accepted the change`);
   return isRefusal(verdict) ? E.left(words[verdict]) : undefined;
 };
 
@@ -106,14 +107,14 @@ const silence = (statuses: readonly HostStatus[], by: Administrator): string | u
   const names = silent.flatMap(({ address, standing }) => (standing === undefined ? [] : [by.nameOf(address)]));
   return names.length === 0
     ? undefined
-    : `${names.join(', ')} did not answer, and a host leaves once all others know, with all that it has: start what has stopped first`;
+    : `${names.join(', ')} did not answer. A host can leave only after it has moved its keys and notified every other host. Restart the stopped hosts first`;
 };
 
 const removed = async (by: Administrator, host: EndPoint, deadlineMs: number): Promise<End> => {
   const early = unbegun(await ordered(by, host, '', 'leave', { until: ['changing', 'done'], deadlineMs }));
   if (early !== undefined) return early;
   const unmoved = await emptied(by, host, deadlineMs);
-  const again = 'it leaves once its ranges are moved: remove it again';
+  const again = 'the host leaves once its ranges have moved, so repeat the removal';
   if (unmoved !== undefined) return E.right(`${again} (${unmoved})`);
   const end = await ordered(by, host, '', 'leave', { until: ['done'], deadlineMs });
   return E.right(end === 'done' ? undefined : again);
@@ -128,10 +129,10 @@ const changed = async (by: Administrator, { add, remove }: MemberChange, timeout
   const joined = await ordered(by, add.address, add.key, 'join', { until: ['done'], deadlineMs });
   const early = unbegun(joined);
   if (early !== undefined) return early;
-  const stays = remove === null ? '' : `; ${by.nameOf(remove)} is a host still: remove it then`;
-  if (joined !== 'done') return E.right(`some hosts have not heard of the new one yet, and will${stays}`);
+  const stays = remove === null ? '' : `; ${by.nameOf(remove)} is still a member, so remove it afterwards`;
+  if (joined !== 'done') return E.right(`some hosts have yet to learn of the new host${stays}`);
   const left = remove === null ? E.right(undefined) : await removed(by, remove, deadlineMs);
-  return E.isLeft(left) ? E.right(`the new host has joined, and ${left.left}${stays}`) : left;
+  return E.isLeft(left) ? E.right(`the new host has joined, but ${left.left}${stays}`) : left;
 };
 
 const order: MemberOffice['order'] = async (config, told, change, timeoutMs) => {

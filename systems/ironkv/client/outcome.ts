@@ -27,10 +27,10 @@ export interface CommandFailure {
 }
 
 const failureWords: Readonly<Record<CommandError, string>> = {
-  NOT_AN_INTEGER: 'the value is no decimal integer, or beyond 2^53 - 1',
-  OUT_OF_RANGE: 'the sum would be beyond 2^53 - 1',
-  NOT_A_NUMBER: 'the value is no decimal number',
-  KEYS_APART: 'the keys are with different hosts',
+  NOT_AN_INTEGER: 'the value is not a decimal integer, or exceeds 2^53 - 1',
+  OUT_OF_RANGE: 'the sum would exceed 2^53 - 1',
+  NOT_A_NUMBER: 'the value is not a decimal number',
+  KEYS_APART: 'the keys are on different hosts',
   VALUE_TOO_LARGE: 'the result would be longer than the cluster allows',
 };
 
@@ -54,7 +54,7 @@ export const orderLost: ClientError = {
   tag: 'OrderLost',
   known: 'unknown',
   message:
-    'an earlier request of the ordered session was given up, and the session with it; whether this one was executed is unknown',
+    'an earlier request of this ordered session was abandoned, which ended the session; whether this request was executed is unknown',
 };
 
 /**
@@ -65,5 +65,5 @@ export const sessionGone: ClientError = {
   tag: 'SessionExpired',
   known: 'unknown',
   message:
-    'SESSION_EXPIRED: the session ended before an answer came; whether the request was executed, or still will be, is unknown',
+    'SESSION_EXPIRED: the session expired before a reply arrived; whether the request was executed, or still will be, is unknown',
 };

@@ -48,7 +48,7 @@ export const fits = ({ tag }: Command, outcome: Outcome): boolean =>
   outcome.tag === outcomeTags[tag] || (outcome.tag === 'failed' && fallible.has(tag));
 
 const bytesProblem = (bytes: unknown): string | undefined =>
-  bytes instanceof Uint8Array ? undefined : 'a key and a value are Uint8Arrays';
+  bytes instanceof Uint8Array ? undefined : 'keys and values must be Uint8Arrays';
 
 const isWireInteger = (n: number): boolean => Number.isSafeInteger(n) && !Object.is(n, -0);
 
@@ -77,11 +77,9 @@ export const problemOf = (command: Command): string | undefined => {
   if (problem !== undefined) return problem;
   switch (command.tag) {
     case 'increment':
-      return isWireInteger(command.by) ? undefined : 'an increment is by an integer within ±(2^53 - 1), and not by -0';
+      return isWireInteger(command.by) ? undefined : 'the increment must be an integer within ±(2^53 - 1), and not -0';
     case 'set':
-      return whens.includes(command.when)
-        ? bytesProblem(command.value)
-        : 'a value is set always, where it is absent, or where it is present';
+      return whens.includes(command.when) ? bytesProblem(command.value) : '"when" must be always, absent or present';
     case 'append':
     case 'overwrite':
       return bytesProblem(command.value);
@@ -89,7 +87,7 @@ export const problemOf = (command: Command): string | undefined => {
     case 'expire':
       return command.ttlMs === null || isInt(command.ttlMs, 0, ttlMsMax)
         ? undefined
-        : 'a TTL is a whole number of milliseconds, up to 2^52';
+        : 'a TTL must be a whole number of milliseconds, up to 2^52';
     case 'compareAndSet':
       return bytesProblem(command.value) ?? (command.old === null ? undefined : bytesProblem(command.old));
     case 'together':

@@ -27,7 +27,7 @@ export class Cluster {
     this.parameters = parameters;
     this.sizes = { ...defaultSizes, ...sizes };
     this.roster = { version: 0, hosts: hosts.map((address) => ({ address, key: '', standing: 'member' })) };
-    if (this.indexOf.size !== hosts.length) throw new Error('the configuration names one host twice');
+    if (this.indexOf.size !== hosts.length) throw new Error('the configuration lists a host twice');
   }
 
   /** The list of hosts, never changed in place. */

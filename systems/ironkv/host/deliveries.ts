@@ -108,7 +108,7 @@ export class Deliveries {
   /** The peer at `index`, which is another host's. */
   peer(index: number): Peer {
     const peer = this.peers.get(index);
-    if (peer === undefined) throw new Error(`host ${index} is no peer`);
+    if (peer === undefined) throw new Error(`host ${index} is not a peer`);
     return peer;
   }
 

@@ -23,7 +23,7 @@ const hostsOf = (then: Then, { nodes }: WrittenCluster) => {
 const claimedBy = ({ index, map }: HostState): readonly KeyRange[] =>
   map.flatMap(({ host }, position) => (host === index ? [rangeAt(map, position)] : []));
 
-const saveAgain = 'ranges moved while the hosts were saved: save all of them again';
+const saveAgain = 'ranges moved between the snapshots. Save all hosts again';
 
 /** The ranges that no host has, ascending. `Left`: why some key has two owners. */
 const unclaimed = (then: Then): E.Either<string, readonly KeyRange[]> => {
@@ -31,7 +31,8 @@ const unclaimed = (then: Then): E.Either<string, readonly KeyRange[]> => {
   const gaps: KeyRange[] = [];
   let end: string | null = '';
   for (const { lo, hi } of claims) {
-    if (end === null || lo < end) return E.left(`two snapshots have the key ${JSON.stringify(lo)}: ${saveAgain}`);
+    if (end === null || lo < end)
+      return E.left(`two snapshots contain the key ${JSON.stringify(lo)}, because ${saveAgain}`);
     if (lo > end) gaps.push({ lo: end, hi: lo });
     end = hi;
   }
@@ -99,18 +100,20 @@ export const ironkvSnapshots: SnapshotParts<HostState> = {
   rebased,
   restored: (initial, saved, was, lost) => {
     const then = saved.flatMap(({ state }) => (state.index < 0 ? [] : [state]));
-    if (then.length === 0) return E.left('none of these nodes had joined its cluster: name the snapshots of its hosts');
+    if (then.length === 0)
+      return E.left('none of these nodes had joined its cluster. Pass the snapshots of its member hosts');
     const unsaved = hostsOf(then, was).filter(({ index }) => then.every((host) => host.index !== index));
     const gone = new Set(unsaved.flatMap((h) => (lost.includes(h.id) || lost.includes(h.address) ? [h.index] : [])));
     const missing = unsaved.flatMap(({ id, index }) => (gone.has(index) ? [] : [id]));
     if (missing.length > 0)
       return E.left(
-        `each host has keys of its own: name the snapshots of ${missing.join(', ')} as well, or, of those that are gone for good, --lose`,
+        `each host has its own keys, so the snapshots of ${missing.join(', ')} are needed too. List hosts that are permanently lost in --lose`,
       );
     const gaps = unclaimed(then);
     if (E.isLeft(gaps)) return gaps;
     const moved = gaps.right.flatMap((gap) => partsOf(then, gap)).find((key) => !wentToLost(then, gone, key));
-    if (moved !== undefined) return E.left(`no snapshot has the key ${JSON.stringify(moved)}: ${saveAgain}`);
+    if (moved !== undefined)
+      return E.left(`no snapshot contains the key ${JSON.stringify(moved)}, because ${saveAgain}`);
     const wrong = oversize(then, initial);
     if (wrong !== undefined) return E.left(wrong);
     const { map, index } = initial;

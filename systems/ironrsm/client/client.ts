@@ -71,7 +71,7 @@ export class RsmClient implements Requester {
   request(value: Uint8Array, options: RequestOptions = {}): Promise<E.Either<ClientError, Uint8Array>> {
     if (this.#client.closed) return Promise.resolve(E.left(closedError(false)));
     const { timeoutMs = requestTimeoutMsDefault, reads = false } = options;
-    const problem = value instanceof Uint8Array ? timeoutProblem(timeoutMs) : 'an operation is a Uint8Array';
+    const problem = value instanceof Uint8Array ? timeoutProblem(timeoutMs) : 'an operation must be a Uint8Array';
     if (problem !== undefined) return Promise.resolve(E.left(badArgument(problem)));
     const refused = refusedAsTooLarge(value, this.#requestBytesMax);
     if (refused !== undefined) return Promise.resolve(E.left(refused));

@@ -63,7 +63,7 @@ export class ClientCore extends RequestCore<RsmMessage, Asked, Outcome> {
 
   constructor(options: ClientCoreOptions, effects: ClientEffects) {
     super(options, effects);
-    if (!(options.window >= 1)) throw new RangeError('a window holds at least one request');
+    if (!(options.window >= 1)) throw new RangeError('the window must be at least 1');
     this.#options = options;
     this.#leader = new Leader(options.replicas);
     this.#members = new MembersWatch(this.#leader, effects, options.membersMs ?? Infinity);

@@ -52,7 +52,7 @@ const look = async (
 
 const contactsOf = ({ nodes }: ClusterConfig): readonly EndPoint[] => nodes.map(({ address }) => address);
 
-const nobody = 'no replica answers that could know the members';
+const nobody = 'no reachable replica knows the member list';
 
 const ask: MemberOffice['ask'] = async (config, timeoutMs) => {
   const opened = await openClientSocket('ironrsm', rsmCodec, clientSocketFor(config));
@@ -73,15 +73,15 @@ const openAdministrator = async (config: ClusterConfig): Promise<E.Either<string
   }
   return E.left(
     reasons.length === 0
-      ? 'the cluster\'s file names no "administrators", the end points from which replicas hear orders: name one of this machine, and start the replicas again, one after the other'
-      : `no end point of "administrators" is free on this machine: ${reasons.join('; ')}`,
+      ? 'the cluster configuration has no "administrators", the addresses from which replicas accept admin commands. Add an address of this machine, and restart the replicas one at a time'
+      : `no address under "administrators" is available on this machine: ${reasons.join('; ')}`,
   );
 };
 
-const overtaken = 'others were made meanwhile, before it or after it, and it is not in force: order it again';
+const overtaken = 'other changes were made concurrently, and this one is not in effect. Repeat the command';
 
 const notTaken =
-  'no replica said that a majority has taken the order, and one may still; they hear orders only from the end points and keys that their own files name';
+  'no replica reported that a majority accepted it, but it may still take effect. Replicas accept admin commands only from the addresses and keys in their own configuration files';
 
 const watched = async (
   transport: Transport<RsmMessage>,
@@ -106,7 +106,7 @@ const watched = async (
     // Who answers may lag.
     if (seen !== undefined && seen.configuration >= now.configuration) now = seen;
     const fate = fateOf(configuration, change, now);
-    if (fate === 'lost') return E.left('another change was made first: look at the members, and order it again');
+    if (fate === 'lost') return E.left('another change was made first. Check the member list, and repeat the command');
     if (fate === 'overtaken') return E.right({ told: now, late: true, rest: overtaken });
     if (fate === 'done') return E.right({ told: now, late: false });
     if (isLast) return E.right({ told: now, late: true, ...(fate === 'open' && { rest: notTaken }) });

@@ -26,7 +26,7 @@ export const failed = (error: ClientError): Outcome => ({ tag: 'failed', error }
 export const tooLarge = (bytes: number): ClientError => ({
   tag: 'TooLarge',
   known: 'not executed',
-  message: `REQUEST_TOO_LARGE: the request has ${bytes} bytes, more than the cluster takes; it was not executed`,
+  message: `REQUEST_TOO_LARGE: the request has ${bytes} bytes, which exceeds the cluster's limit; it was not executed`,
 });
 
 /**
@@ -41,7 +41,7 @@ export const replyTooLarge: ClientError = {
   tag: 'ReplyTooLarge',
   known: 'not executed',
   message:
-    'REPLY_TOO_LARGE: no message has room for the replies to this operation and those that were sent with it; none of them was executed',
+    'REPLY_TOO_LARGE: the replies to this operation and those sent with it are too large for one message; none of them was executed',
 };
 
 /** Another value was executed under the request's seqno: another program uses the session. */
@@ -49,7 +49,7 @@ export const seqnoReused: ClientError = {
   tag: 'SeqnoReused',
   known: 'not executed',
   message:
-    'SEQNO_REUSED: another request was executed under the seqno of this one, which was not executed; a session belongs to one client',
+    'SEQNO_REUSED: another request was already executed with this sequence number, so this one was not; only one client may use a session',
 };
 
 /** As many sessions are open as the cluster allows, and all are in use. */
@@ -63,5 +63,5 @@ export const noRoom = (timeoutMs: number): ClientError => ({
 export const replyGone: ClientError = {
   tag: 'ReplyGone',
   known: 'executed',
-  message: 'REPLY_GONE: the request was executed, once, and its reply is no longer kept',
+  message: 'REPLY_GONE: the request was executed exactly once, but its reply is no longer stored',
 };

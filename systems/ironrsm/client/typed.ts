@@ -54,14 +54,14 @@ export type CommandError = ClientError | KeyTooLong | ValueTooLarge | Applicatio
 type Result<A> = Promise<E.Either<CommandError, A>>;
 
 const sentences: Readonly<Record<KvError | 'UNREADABLE_REPLY', string>> = {
-  MALFORMED: 'the replicas could not read the command; is this a cluster of the application kv?',
+  MALFORMED: 'the replicas could not decode the command; check that the cluster runs the application kv',
   NOT_AN_INTEGER: 'the value is not a decimal integer; it was not changed',
-  OUT_OF_RANGE: 'the value or the sum leaves the safe integers; it was not changed',
-  NOT_A_NUMBER: 'the value is no decimal number; it was not changed',
-  KEYS_APART: 'the keys live apart; none was changed',
-  VALUE_TOO_LARGE: 'the result would be longer than a value may be; the value was not changed',
-  REPLY_TOO_LARGE: 'what the commands read together is more than one reply takes; none was executed',
-  UNREADABLE_REPLY: 'the reply is not one of this application; does the cluster run another one?',
+  OUT_OF_RANGE: 'the value or the sum is outside the safe integer range; the value was not changed',
+  NOT_A_NUMBER: 'the value is not a decimal number; it was not changed',
+  KEYS_APART: 'the keys are on different hosts; none was changed',
+  VALUE_TOO_LARGE: 'the result would exceed the maximum value size; the value was not changed',
+  REPLY_TOO_LARGE: 'the values that the commands read are too large for one reply; none was executed',
+  UNREADABLE_REPLY: "the reply does not match this client's application; check which application the cluster runs",
 };
 
 const refused = (error: ApplicationError['error']): E.Either<CommandError, never> =>
@@ -92,13 +92,13 @@ const excessOf = (command: KvCommand): CommandError | undefined => {
 
 const keyCommandProblem = (command: KvKeyCommand): string | undefined => {
   const isBytes = [command.key, ...valuesIn(command)].every((bytes) => bytes instanceof Uint8Array);
-  if (!isBytes) return 'keys and values are Uint8Arrays';
+  if (!isBytes) return 'keys and values must be Uint8Arrays';
   if (command.tag === 'increment' && !Number.isSafeInteger(command.by))
-    return 'what is added is an integer within ±(2^53 - 1)';
+    return 'the increment must be an integer within ±(2^53 - 1)';
   if (command.tag === 'set' && !['always', 'absent', 'present'].includes(command.when))
-    return 'a value is set always, where it is absent, or where it is present';
+    return '"when" must be always, absent or present';
   if (command.tag === 'setWithTtl' && command.ttlMs !== null && !isInt(command.ttlMs, 0, ttlMsMax))
-    return 'a TTL is a whole number of milliseconds, up to 2^52';
+    return 'a TTL must be a whole number of milliseconds, up to 2^52';
   return undefined;
 };
 

@@ -24,9 +24,9 @@ export class Cluster {
    * a window with which the keys of requests would leave the safe integers.
    */
   constructor({ replicas, parameters, sizes }: Configuration, me: EndPoint) {
-    if (new Set(replicas).size !== replicas.length) throw new Error('the configuration names one replica twice');
+    if (new Set(replicas).size !== replicas.length) throw new Error('the configuration lists a replica twice');
     const windowMax = Math.floor(natMax / sessionIdsMax);
-    if (parameters.sessionWindow > windowMax) throw new Error(`a session's window is at most ${windowMax}`);
+    if (parameters.sessionWindow > windowMax) throw new Error(`the session window must be at most ${windowMax}`);
     this.me = me;
     this.parameters = parameters;
     this.sizes = { ...defaultSizes, ...sizes };

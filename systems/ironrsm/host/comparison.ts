@@ -17,7 +17,7 @@ export class StateDiffers extends StopNode {
 
   constructor(opn: number, alike: number, different: number) {
     super(
-      `STATE_DIFFERS: after ${opn} batches this replica has another state than ${different} others, and only ${alike} may have the same; ` +
+      `STATE_DIFFERS: after ${opn} batches, the state of this replica differs from that of ${different} others, and at most ${alike} can share it; ` +
         'the application is not deterministic, or the builds or machines differ',
     );
     this.opn = opn;

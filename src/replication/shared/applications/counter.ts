@@ -17,9 +17,9 @@ const encodeCount = (count: number): Uint8Array => {
 
 /** The count in a reply, or in a state on the wire; `Left` says why there is none. */
 export const decodeCount = (bytes: Uint8Array): E.Either<string, number> => {
-  if (bytes.length !== countBytes) return E.left(`a count has ${countBytes} bytes, not ${bytes.length}`);
+  if (bytes.length !== countBytes) return E.left(`a count must have ${countBytes} bytes, not ${bytes.length}`);
   const count = Number(new DataView(bytes.buffer, bytes.byteOffset, bytes.length).getBigUint64(0));
-  return Number.isSafeInteger(count) ? E.right(count) : E.left('the count leaves the safe integers');
+  return Number.isSafeInteger(count) ? E.right(count) : E.left('the count exceeds the safe integer range');
 };
 
 /** The counter. Its state is how many requests were applied. */
