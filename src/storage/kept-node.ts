@@ -1,6 +1,7 @@
 /** A node whose steps are kept: each stands on the disk before anything of it leaves. */
 import { refusalWords } from '../host/folder.js';
 import { type JournalIdentity, JournalWriteError, JournalWriter } from '../host/journal/index.js';
+import { nextIncarnation } from '../host/journal/writer.js';
 import type { StepRecord } from '../host/step/step-io.js';
 import { actionText } from '../refinement/host/action-text.js';
 import type { HostTypes } from '../refinement/system-types.js';
@@ -118,9 +119,10 @@ export class KeptNode<T extends HostTypes> {
     }
   }
 
-  /** How often a process has begun to write this WAL, counting this one. */
+  /** How often a process has begun to write this WAL, counting this one, even before `begin`. */
   get start(): number {
-    return this.#writer.incarnation;
+    const { disk, directory, identity } = this.#parts;
+    return this.#records?.incarnation ?? nextIncarnation(disk, directory, identity.node);
   }
 
   #sync(done: (error: Error | undefined) => void, waits: boolean): void {

@@ -1,15 +1,14 @@
 import type { Term } from '../birth/messages.js';
 import type { Witness } from '../birth/witness.js';
-import type { JournalWriter } from '../host/journal/index.js';
 import { letsForgottenIn, type SystemDefinition } from '../refinement/definition.js';
 import type { HostOf, HostTypes } from '../refinement/system-types.js';
 import { currentVersion } from '../refinement/versions.js';
 import type { EndPoint } from '../spec/endpoint.js';
 import { E } from '../spec/prelude.js';
 import type { FolderLock } from '../storage/folder-lock.js';
+import { AuditJournal } from './audit-journal.js';
 import type { ClusterConfig } from './cluster-file/cluster-file.js';
 import { type Durable, openDurable } from './durable-node.js';
-import { openNodeJournal } from './node-journal.js';
 import { constantsOf, NodeJudge } from './node-judge.js';
 import { InitViolation, type ServeOptions } from './serve-options.js';
 
@@ -19,7 +18,7 @@ export interface NodeParts<T extends HostTypes> {
   readonly host: HostOf<T>;
   readonly judge: NodeJudge<T>;
   /** For audits. */
-  readonly journal: JournalWriter<T['action']> | undefined;
+  readonly journal: AuditJournal<T['action']> | undefined;
   readonly durable: Durable<T> | undefined;
   readonly lock: FolderLock;
   /** Hands over who is told that the disk fails. */
@@ -63,11 +62,11 @@ export const partsOf = async <T extends HostTypes>(
     return E.left(
       'it is none of those with which the cluster began: start it with --join, and then add it, unless it is a member',
     );
-  const cameBack = durable.right?.kept.cameBack === true && !durable.right.isRenewed;
+  const kept = durable.right?.kept;
   const journal =
     journalDir === undefined
       ? E.right(undefined)
-      : openNodeJournal<T['action']>(config, me, journalDir, cameBack, currentVersion(definition));
+      : AuditJournal.open({ config, me, directory: journalDir, protocolVersion: currentVersion(definition), kept });
   if (E.isLeft(journal)) return journal;
   if (durable.right?.isRenewed === true) journal.right?.returned(durable.right.kept.store.life);
   const onDiskFailure = (callback: typeof fail): void => {

@@ -5,7 +5,6 @@ import type { Participation } from '../birth/participation.js';
 import { type Peer, PeerWatch } from '../birth/peer-watch.js';
 import { type RollbackEvidence, Witness } from '../birth/witness.js';
 import type { Host } from '../host/host.js';
-import type { JournalWriter } from '../host/journal/index.js';
 import type { LoopTime } from '../host/main-loop.js';
 import { RunningNode } from '../host/node.js';
 import { realTime, realTimeAt } from '../host/real-time.js';
@@ -21,6 +20,7 @@ import { type Check, holds, type Violation } from '../spec/check.js';
 import type { EndPoint } from '../spec/endpoint.js';
 import { E } from '../spec/prelude.js';
 import { FolderLock } from '../storage/folder-lock.js';
+import type { AuditJournal } from './audit-journal.js';
 import type { ClusterConfig, SystemShape } from './cluster-file/cluster-file.js';
 import { type Durable, nodeNameIn } from './durable-node.js';
 import { hostGuard } from './host-guard.js';
@@ -42,7 +42,7 @@ export class ServedHost<T extends HostTypes> {
   readonly #options: ServeOptions;
   readonly #nodes: ClusterConfig['nodes'];
   readonly #judge: NodeJudge<T>;
-  readonly #journal: JournalWriter<T['action']> | undefined;
+  readonly #journal: AuditJournal<T['action']> | undefined;
   readonly #durable: Durable<T> | undefined;
   readonly #lock: FolderLock;
   readonly #transport: Transport<T['message']>;
@@ -333,11 +333,13 @@ export class ServedHost<T extends HostTypes> {
         ghost: this.#judge.compares || durable !== undefined || this.#journal !== undefined,
         keep: (record) => {
           this.#lookAtMembers();
+          this.#journal?.append(record);
           durable?.kept.keep(record);
           durable?.clock.stepped();
-          this.#journal?.append(record);
         },
-        gate: durable?.kept.gate,
+        gate:
+          durable &&
+          (this.#journal?.marking(durable.kept.gate, (error) => this.#diskFailed(error)) ?? durable.kept.gate),
         time: time.right,
         journalStepsMax: traceStepsMax,
         journalBytesMax: traceBytesMax,

@@ -99,7 +99,7 @@ describe('the journals of a lock', () => {
 });
 
 describe('the journal of a node that came back', () => {
-  it('is not judged, since the state from which it goes on is in no journal', async () => {
+  it('is inconclusive without the journal from before the restart', async () => {
     const config = await bench.cluster(1, 'system: ironrsm\napplication: counter\n');
     const flags = ['serve', '--config', config, '--node', 'a', '--data-dir', join(bench.folder, 'data')];
     for (const journal of ['first', 'second'].map((name) => join(bench.folder, name))) {
@@ -112,7 +112,7 @@ describe('the journal of a node that came back', () => {
     expect(await auditJson(join(bench.folder, 'first'))).toMatchObject({ code: 0 });
     const { code, result } = await auditJson(join(bench.folder, 'second'));
     expect(code).toBe(4);
-    expect(String(result.notKnown)).toContain('it recovered from the state after step 0');
+    expect(String(result.notKnown)).toContain('is in none of the given journals');
   });
 });
 

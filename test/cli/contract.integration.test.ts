@@ -112,17 +112,17 @@ it.each(systemNames())('%s serves, answers, recovers after a crash, and passes a
   const reached = await advance(cluster, row, 0);
   await stop(crashed, 'SIGKILL');
 
-  const recovered = await serve(cluster);
+  const recovered = await serve(cluster, '--journal', journals);
   await advance(cluster, row, reached);
   await stop(recovered, 'SIGTERM');
   expect(recovered.map(identityOf)).toEqual(crashed.map(identityOf));
   for (const { child, stderr } of recovered)
     expect([child.exitCode, logLines(stderr).at(-1)]).toMatchObject([0, { event: 'stopped', violations: 0 }]);
 
-  // An audit starts from the initial state, so it covers the time before the crash.
   const { code, stdout } = await bench.run('audit', journals, '--json');
   const audit = lastJson(stdout);
   expect({ code, ...audit }).toMatchObject({ code: 0, violations: 0, notKnown: [], stepsChecked: audit.steps });
   expect(audit.steps).toBeGreaterThan(0);
+  expect(audit.rows).toHaveLength(crashed.length + recovered.length);
   if (reached > 0) expect(audit.specSteps).toBeGreaterThan(0);
 });

@@ -1,6 +1,6 @@
 import { createSocket } from 'node:dgram';
 import { once } from 'node:events';
-import { existsSync, readFileSync } from 'node:fs';
+import { existsSync, readFileSync, statSync } from 'node:fs';
 import { type AddressInfo, connect, createServer } from 'node:net';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
@@ -173,6 +173,7 @@ describe('a node', () => {
     );
     expect(logLines(stderr).at(-1)).toMatchObject({ event: 'stopped', exitCode: 1, violations: 1 });
     const trace = String(violation?.trace);
+    expect(statSync(trace).mode & 0o777).toBe(0o600);
     expect(trace.startsWith(bench.folder)).toBe(true);
     const replayed = await bench.run('replay', trace, '--json');
     expect(replayed.code).toBe(1);

@@ -2,10 +2,8 @@
  * An audit: the journals of a cluster's nodes, merged into one behavior of atomic steps without trusting any clock, and
  * judged step by step (docs/audit.md; docs/reduction.md, "Merging journals").
  */
-import { type JournalHeader, JournalReader } from '../../host/journal/index.js';
-import type { StepRecord } from '../../host/step/step-io.js';
+import type { JournalHeader } from '../../host/journal/index.js';
 import { clusterIn } from '../../refinement/definition.js';
-import { actionIn } from '../../refinement/host/action-text.js';
 import type { SystemTypes } from '../../refinement/system-types.js';
 import { showValue } from '../../refinement/values/index.js';
 import type { Violation } from '../../spec/check.js';
@@ -13,10 +11,11 @@ import { type EndPoint, endPoint } from '../../spec/endpoint.js';
 import { E } from '../../spec/prelude.js';
 import { describeStep, type ShownStep } from '../simulator/shown-step.js';
 import type { AuditedSystem } from './audited-system.js';
-import type { ClusterJournals } from './journals.js';
-import { type Head, Lane, type LaneEnd } from './lane.js';
+import { type ClusterJournals, headersOf, whyNotPartOf } from './journals.js';
+import { type Head, Lane } from './lane.js';
 import { DigestedPackets } from './packet-digests.js';
-import { StepJudge, type StepJudgeParts } from './step-judge.js';
+import type { LaneEnd, Start } from './restarts.js';
+import { StepJudge } from './step-judge.js';
 import { explainStuck, type LaneViolation } from './stuck.js';
 
 /** A violation, and where it is. */
@@ -30,7 +29,7 @@ export interface AuditFound extends Violation {
   readonly shown: ShownStep | undefined;
 }
 
-/** What was read of one node. */
+/** What was read of one process of a node. */
 export interface AuditedNode {
   readonly node: string;
   readonly incarnation: number;
@@ -87,13 +86,6 @@ export interface AuditOptions {
  */
 const forgetEvents = 20_000;
 
-interface LaneCount {
-  steps: number;
-  events: number;
-}
-
-type AllConstants<T extends SystemTypes> = Pick<StepJudgeParts<T>, 'constants' | 'constantsOf'>;
-
 const writerOf = ({ nodes, node }: JournalHeader): EndPoint =>
   endPoint((nodes.find(({ id }) => id === node) as { address: string }).address);
 
@@ -104,15 +96,15 @@ class Audit<T extends SystemTypes> implements RunningAudit {
   readonly #sent: DigestedPackets<T['message']>;
   readonly #judge: StepJudge<T>;
   readonly #lanes: readonly Lane<T['message'], T['action']>[];
-  readonly #counts = new Map<Lane<T['message'], T['action']>, LaneCount>();
   #found: LaneViolation<T['message'], T['action']> | undefined;
   #turn = 0;
   #steps = 0;
   #events = 0;
   /** Events when something was last forgotten. */
   #eventsForgotten = 0;
+  #hasForgotten = false;
 
-  constructor(system: AuditedSystem<T>, constants: AllConstants<T>, journals: ClusterJournals, options: AuditOptions) {
+  constructor(system: AuditedSystem<T>, constants: T['constants'], journals: ClusterJournals, options: AuditOptions) {
     this.#system = system;
     this.#journals = journals;
     this.#options = options;
@@ -120,13 +112,18 @@ class Audit<T extends SystemTypes> implements RunningAudit {
     const hosts = journals.cluster.nodes.map((node) => endPoint(node.address));
     const members = new Set(hosts);
     this.#sent = new DigestedPackets(codec.encode, members);
-    this.#judge = new StepJudge({ system, ...constants, hosts, sent: this.#sent });
-    this.#lanes = journals.nodes.map(({ header, files }) => {
-      const me = writerOf(header);
-      const returned = (life: number): void => this.#judge.returned(me, life);
-      return new Lane(new JournalReader<T['action']>(files, actionIn), me, members, this.#sent, returned);
-    });
-    for (const lane of this.#lanes) this.#counts.set(lane, { steps: 0, events: 0 });
+    this.#judge = new StepJudge({ system, constants, hosts, sent: this.#sent });
+    this.#lanes = journals.nodes.map(
+      (journal) =>
+        new Lane({
+          journal,
+          me: writerOf(journal.header),
+          members,
+          sent: this.#sent,
+          follow: options.follow,
+          onStart: (header, start, isRestart) => this.#start(header, start, isRestart),
+        }),
+    );
   }
 
   get events(): number {
@@ -158,6 +155,8 @@ class Audit<T extends SystemTypes> implements RunningAudit {
 
   conclude(): AuditReport {
     const open: string[] = [];
+    for (const lane of this.#lanes.filter((each) => each.finish()))
+      while (this.#found === undefined && lane.ready()) this.#take(lane);
     if (this.#found === undefined) this.#explain(open);
     if (this.#found === undefined) this.#full();
     for (const lane of this.#lanes) lane.close();
@@ -177,22 +176,32 @@ class Audit<T extends SystemTypes> implements RunningAudit {
     };
   }
 
+  #start(header: JournalHeader, start: Start, isRestart: boolean): string | undefined {
+    const stranger = whyNotPartOf(this.#journals.cluster, header);
+    if (stranger !== undefined) return stranger;
+    if (isRestart && start.tag === 'returned' && this.#hasForgotten)
+      return 'the node rejoined without its state, and needs history that the audit has dropped: run the audit again';
+    const constants = this.#system.definition.constants(clusterIn(header));
+    if (E.isLeft(constants)) return `its cluster configuration is not valid (${constants.left.join('; ')})`;
+    this.#judge.start(writerOf(header), constants.right, start, isRestart);
+    return undefined;
+  }
+
   #take(lane: Lane<T['message'], T['action']>): void {
     const head = lane.head() as Head<T['action']>;
-    const { record } = head;
-    this.#count(lane, record);
+    const { record, path } = head;
+    this.#count(head);
     const violation = this.#judge.judge(lane.me, head);
-    if (violation !== undefined) this.#found = { lane, record, violation };
+    if (violation !== undefined) this.#found = { lane, record, path, violation };
     lane.shift();
     if (this.#found !== undefined) return;
     if (this.#steps % this.#options.every === 0) this.#full();
     else if (this.#events - this.#eventsForgotten >= forgetEvents) this.#forget();
   }
 
-  #count(lane: Lane<T['message'], T['action']>, { events }: StepRecord<T['action']>): void {
-    const count = this.#counts.get(lane) as LaneCount;
-    count.steps++;
-    count.events += events.length;
+  #count({ record: { events }, incarnation }: Head<T['action']>): void {
+    incarnation.steps++;
+    incarnation.events += events.length;
     this.#steps++;
     this.#events += events.length;
   }
@@ -205,10 +214,11 @@ class Audit<T extends SystemTypes> implements RunningAudit {
   }
 
   #forget(): void {
-    const over = (lane: Lane<T['message'], T['action']>): boolean =>
-      lane.head() === undefined && !(this.#options.follow && lane.end === 'open');
-    this.#judge.forget(new Set(this.#lanes.filter(over).map((lane) => lane.me)));
     this.#eventsForgotten = this.#events;
+    const over = this.#lanes.filter((lane) => lane.head() === undefined && !lane.mayGoOn);
+    if (this.#lanes.some((lane) => lane.mayLoseState)) return;
+    this.#judge.forget(new Set(over.map((lane) => lane.me)));
+    this.#hasForgotten = this.#system.forget !== undefined;
   }
 
   #explain(open: string[]): void {
@@ -222,7 +232,7 @@ class Audit<T extends SystemTypes> implements RunningAudit {
         return E.isRight(message) ? showValue(message.right) : `${bytes.length} bytes that are no message`;
       },
       refine: (lane, head) => {
-        this.#count(lane, head.record);
+        this.#count(head);
         const verdict = this.#judge.refine(lane.me, head);
         return E.isLeft(verdict) ? verdict.left : undefined;
       },
@@ -251,6 +261,8 @@ class Audit<T extends SystemTypes> implements RunningAudit {
         notes.push(
           `The journal of ${id} has no end: its node was killed, or still runs, or its last records are missing.`,
         );
+      if (lane !== undefined && lane.undone > 0)
+        notes.push(`Steps of ${id} that were not synced before a restart, and count as not taken: ${lane.undone}.`);
       if (lane !== undefined && lane.end !== 'unread' && lane.unreleased > 0)
         notes.push(
           `The last ${lane.unreleased} steps of ${id} were never released: nothing of them left, and they count as not taken.`,
@@ -260,17 +272,21 @@ class Audit<T extends SystemTypes> implements RunningAudit {
   }
 
   #nodes(): readonly AuditedNode[] {
-    return this.#lanes.map((lane, i) => {
-      const incarnation = this.#journals.nodes[i]?.header.incarnation ?? 1;
-      const { steps, events } = this.#counts.get(lane) as LaneCount;
-      return { node: lane.id, incarnation, steps, events, end: lane.end };
-    });
+    return this.#lanes.flatMap(({ id, incarnations }) =>
+      incarnations.map(({ header, steps, events, end }) => ({
+        node: id,
+        incarnation: header.incarnation,
+        steps,
+        events,
+        end,
+      })),
+    );
   }
 
-  #shown({ lane, record, violation }: LaneViolation<T['message'], T['action']>): AuditFound {
+  #shown({ lane, record, path, violation }: LaneViolation<T['message'], T['action']>): AuditFound {
     const { codec } = this.#system.definition.refinement;
     const step = record?.step ?? Number(violation.evidence.step ?? 0);
-    const file = String(violation.evidence.file ?? lane?.place.file ?? '');
+    const file = String(violation.evidence.file ?? path ?? lane?.place.file ?? '');
     return { ...violation, node: lane?.id ?? 'cluster', step, file, shown: record && describeStep(record, codec) };
   }
 }
@@ -288,13 +304,10 @@ export const auditsOf = <T extends SystemTypes>(system: AuditedSystem<T>): Audit
   open: (journals, options) => {
     const constants = system.definition.constants(clusterIn(journals.cluster));
     if (E.isLeft(constants)) return constants;
-    const own = new Map<EndPoint, T['constants']>();
-    for (const { header } of journals.nodes) {
+    for (const header of headersOf(journals.nodes)) {
       const named = system.definition.constants(clusterIn(header));
       if (E.isLeft(named)) return named;
-      own.set(writerOf(header), named.right);
     }
-    const constantsOf = (host: EndPoint): T['constants'] => own.get(host) ?? constants.right;
-    return E.right(new Audit(system, { constants: constants.right, constantsOf }, journals, options));
+    return E.right(new Audit(system, constants.right, journals, options));
   },
 });

@@ -1,19 +1,21 @@
 /** Finds the journals of a cluster among files and directories, before anything of them is judged. */
-import { readdirSync, statSync } from 'node:fs';
+import { existsSync, readdirSync, statSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
-import { commonDigest, type JournalHeader } from '../../host/journal/index.js';
+import { commonDigest, type JournalHeader, journalFileName } from '../../host/journal/index.js';
 import { readJournalStart } from '../../host/journal/reader.js';
 import { firstConfiguration } from '../../network/membership.js';
 import { foundersOf, nodesOfAll } from '../../refinement/definition.js';
 import type { Violation } from '../../spec/check.js';
 import { E } from '../../spec/prelude.js';
 
-/** One node's journal: its files in order. */
+/** The journal of one process of a node: its files in order. */
 export interface NodeJournal {
   readonly header: JournalHeader;
   readonly files: readonly string[];
   /** The format version of its first file. */
   readonly version?: number;
+  /** The journals of the node's later processes, in order. */
+  readonly restarts?: readonly NodeJournal[];
 }
 
 /** The journals of one cluster, and the recorded histories of clients that lie beside them. */
@@ -45,10 +47,14 @@ const expanded = (path: string): readonly string[] => {
   return names.sort().map((name) => join(path, name));
 };
 
-/** Whether `path` is, by its name, a later file of a journal of which another file was found beside it. */
+/** The incarnation in the name of a journal file of `node`; 0 for any other name. */
+const incarnationIn = (name: string, node: string): number =>
+  name.startsWith(`${node}.`) ? Number(/^(\d+)\.\d+\.journal$/.exec(name.slice(node.length + 1))?.[1] ?? 0) : 0;
+
+/** Whether `path` is, by its name, a file of a node of which another file was found beside it. */
 const continues = (path: string, found: readonly FoundFile[]): boolean =>
-  found.some(({ path: other, header: { node, incarnation } }) => {
-    return dirname(other) === dirname(path) && basename(path).startsWith(`${node}.${incarnation}.`);
+  found.some(({ path: other, header: { node } }) => {
+    return dirname(other) === dirname(path) && incarnationIn(basename(path), node) > 0;
   });
 
 const readFiles = (paths: readonly string[]): E.Either<Unauditable, readonly FoundFile[]> => {
@@ -85,15 +91,10 @@ const ofOneCluster = ([first, ...others]: readonly FoundFile[]): string | undefi
   return undefined;
 };
 
-const nodeJournal = (files: readonly FoundFile[]): E.Either<Unauditable, NodeJournal> => {
+const processJournal = (files: readonly FoundFile[]): E.Either<Unauditable, NodeJournal> => {
   const sorted = [...files].sort((a, b) => a.header.file - b.header.file);
   const [first] = sorted as [FoundFile];
   const { node, nodes, file, firstStep } = first.header;
-  const incarnations = [...new Set(files.map((f) => f.header.incarnation))].sort((a, b) => a - b);
-  if (incarnations.length > 1)
-    return mistake(
-      `The journals of node "${node}" are of ${incarnations.length} lives (incarnations ${incarnations.join(', ')}): name the files of one.`,
-    );
   if (!nodes.some(({ id }) => id === node))
     return mistake(`${first.path} is of node "${node}", which its cluster does not have.`);
   if (file !== 1)
@@ -102,8 +103,44 @@ const nodeJournal = (files: readonly FoundFile[]): E.Either<Unauditable, NodeJou
     );
   const twice = sorted.find((f, i) => i > 0 && f.header.file === sorted[i - 1]?.header.file);
   if (twice !== undefined)
-    return mistake(`File ${twice.header.file} of node "${node}" is given twice, once as ${twice.path}.`);
+    return mistake(
+      `File ${twice.header.file} of node "${node}" is given twice, once as ${twice.path}. To audit across restarts, keep the same --journal directory.`,
+    );
   return E.right({ header: first.header, files: sorted.map((f) => f.path), version: first.version });
+};
+
+const nodeJournal = (files: readonly FoundFile[]): E.Either<Unauditable, NodeJournal> => {
+  const journals: NodeJournal[] = [];
+  for (const incarnation of [...new Set(files.map(({ header }) => header.incarnation))].sort((a, b) => a - b)) {
+    const journal = processJournal(files.filter(({ header }) => header.incarnation === incarnation));
+    if (E.isLeft(journal)) return journal;
+    journals.push(journal.right);
+  }
+  const [first, ...restarts] = journals as [NodeJournal, ...NodeJournal[]];
+  return E.right(restarts.length === 0 ? first : { ...first, restarts });
+};
+
+/** The headers of all processes of these nodes. */
+export const headersOf = (nodes: readonly NodeJournal[]): readonly JournalHeader[] =>
+  nodes.flatMap((journal) => [journal, ...(journal.restarts ?? [])]).map(({ header }) => header);
+
+/** The next journal of the same node that lies beside `path`, a file of the journal with this header, if there is one. */
+export const journalAfter = ({ node, incarnation }: JournalHeader, path: string): NodeJournal | undefined => {
+  const numbers = readdirSync(dirname(path)).map((name) => incarnationIn(name, node));
+  for (const number of [...new Set(numbers)].filter((n) => n > incarnation).sort((a, b) => a - b)) {
+    const first = join(dirname(path), journalFileName(node, number, 1));
+    const read = existsSync(first) ? readJournalStart(first) : undefined;
+    if (read !== undefined && E.isRight(read)) return { ...read.right, files: [first] };
+  }
+  return undefined;
+};
+
+/** Why a journal that appeared during an audit of `cluster` cannot be part of it; `undefined` if it can. */
+export const whyNotPartOf = (cluster: JournalHeader, header: JournalHeader): string | undefined => {
+  const isKnown = header.nodes.every(({ address }) => cluster.nodes.some((node) => node.address === address));
+  return isKnown && digestAtBirth(header) === digestAtBirth(cluster)
+    ? undefined
+    : 'the node restarted with another cluster configuration: run the audit again';
 };
 
 /** The journals in `paths`, each a file or a directory. Reads the headers alone. */
@@ -134,6 +171,6 @@ export const findJournals = (paths: readonly string[]): E.Either<Unauditable, Cl
     if (E.isLeft(journal)) return journal;
     nodes.push(journal.right);
   }
-  const cluster = { ...first.header, nodes: nodesOfAll(nodes.map(({ header }) => header)) };
+  const cluster = { ...first.header, nodes: nodesOfAll(headersOf(nodes)) };
   return E.right({ cluster, nodes, histories });
 };

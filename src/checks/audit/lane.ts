@@ -1,16 +1,13 @@
-/** The steps of one node's journal, in the order in which they were released. */
-import type { JournalItem, JournalReader } from '../../host/journal/index.js';
+/** The steps of one node's journals, in the order in which they were released, across its restarts. */
+import { type JournalHeader, type JournalItem, JournalReader } from '../../host/journal/index.js';
 import type { StepRecord } from '../../host/step/step-io.js';
 import type { Tagged } from '../../refinement/cluster/cluster.js';
+import { actionIn } from '../../refinement/host/action-text.js';
 import type { Violation } from '../../spec/check.js';
 import type { EndPoint } from '../../spec/endpoint.js';
+import { journalAfter, type NodeJournal } from './journals.js';
 import type { DigestedPackets, DigestPair } from './packet-digests.js';
-
-/**
- * What the end of a journal says: nothing yet, since it was not read so far; there is none; the node ended by itself;
- * or the last bytes are no whole block.
- */
-export type LaneEnd = 'unread' | 'open' | 'complete' | 'torn';
+import { type Incarnation, type LaneEnd, mayHaveLostState, restartOf, type Start, tracksWal } from './restarts.js';
 
 /** A packet of a member that a step received, and the digest of its message. */
 export interface Need {
@@ -19,55 +16,93 @@ export interface Need {
   readonly digest: DigestPair;
 }
 
-/** A step that may be the next of its node, and the packets of members that it waits for. */
-export interface Head<W> {
+/** A step, and where it was read. */
+export interface ReadStep<W> {
   readonly record: StepRecord<W>;
+  readonly path: string;
+  readonly incarnation: Incarnation;
+}
+
+/** A step that may be the next of its node, and the packets of members that it waits for. */
+export interface Head<W> extends ReadStep<W> {
   readonly needs: readonly Need[];
   /** Of `needs`, how many were found. */
   met: number;
-  readonly path: string;
+}
+
+/** What a lane reads, and whom it tells. */
+export interface LaneParts<M extends Tagged> {
+  readonly journal: NodeJournal;
+  readonly me: EndPoint;
+  readonly members: ReadonlySet<EndPoint>;
+  readonly sent: DigestedPackets<M>;
+  /** Whether journals may still grow, and new ones appear. */
+  readonly follow: boolean;
+  /**
+   * Called before the first step of each incarnation, once all earlier steps were taken from the lane. Returns why the
+   * audit cannot go on from there, if it cannot.
+   */
+  readonly onStart: (header: JournalHeader, start: Start, isRestart: boolean) => string | undefined;
 }
 
 /**
- * A step takes place when it is released (docs/reduction.md, "Merging journals"): until then it waits here, and what
- * was never released never happened.
+ * A step takes place when it is released (docs/reduction.md, "Merging journals"): until then it waits here. If the node
+ * restarts meanwhile, the step took place only if it was recovered.
  */
 export class Lane<M extends Tagged, W> {
   readonly id: string;
   readonly me: EndPoint;
-  readonly #reader: JournalReader<W>;
-  readonly #members: ReadonlySet<EndPoint>;
-  readonly #sent: DigestedPackets<M>;
-  readonly #onReturned: (life: number) => void;
-  readonly #executed: StepRecord<W>[] = [];
-  #releasedStep = 0;
+  /** Those that were opened so far, in order. */
+  readonly incarnations: Incarnation[] = [];
+  readonly #parts: LaneParts<M>;
+  /** Journals that were not opened yet. */
+  readonly #later: NodeJournal[];
+  #reader: JournalReader<W>;
+  /** Steps that may or may not have taken place, all of one incarnation. */
+  #queued: ReadStep<W>[] = [];
+  /** Steps that took place, and the starts of incarnations between them. */
+  readonly #due: (ReadStep<W> | (() => void))[] = [];
   #head: Head<W> | undefined;
-  #end: LaneEnd = 'unread';
   #dry = false;
   #fault: Violation | undefined;
   #unjudged: string | undefined;
+  #hasLostState = false;
+  /** Incarnations that `onStart` was told of, or that were skipped because they took no step. */
+  #started = 0;
+  #undone = 0;
 
-  /** `onReturned`: the node begins in this life, before any step of it is judged. */
-  constructor(
-    reader: JournalReader<W>,
-    me: EndPoint,
-    members: ReadonlySet<EndPoint>,
-    sent: DigestedPackets<M>,
-    onReturned: (life: number) => void,
-  ) {
-    this.#onReturned = onReturned;
-    this.id = reader.header.node;
-    this.me = me;
-    this.#reader = reader;
-    this.#members = members;
-    this.#sent = sent;
+  constructor(parts: LaneParts<M>) {
+    this.#parts = parts;
+    this.id = parts.journal.header.node;
+    this.me = parts.me;
+    this.#later = [...(parts.journal.restarts ?? [])];
+    this.#reader = this.#open(parts.journal);
   }
 
+  /** Of the incarnation that is being read. */
   get end(): LaneEnd {
-    return this.#end;
+    return this.#current.end;
   }
 
-  /** What is wrong with the journal itself. */
+  /** Whether every packet that the node sent is in its journals. A process that lost its state may have left none. */
+  get isComplete(): boolean {
+    return this.end === 'complete' && !this.#hasLostState;
+  }
+
+  /** Whether the node may take further steps that are in no journal yet. */
+  get mayGoOn(): boolean {
+    return this.#parts.follow && (this.end === 'open' || tracksWal(this.#current.header));
+  }
+
+  /** Whether a restart without the node's state lies ahead. The node may then need all of the cluster's history. */
+  get mayLoseState(): boolean {
+    if (this.#unjudged !== undefined) return false;
+    const read = this.incarnations.slice(Math.max(0, this.#started - 1));
+    const headers = [...read, ...this.#later].map(({ header }) => header);
+    return headers.slice(1).some((header, i) => mayHaveLostState(headers[i] as JournalHeader, header));
+  }
+
+  /** What is wrong with the journal itself, or with a recovery. */
   get fault(): Violation | undefined {
     return this.#fault;
   }
@@ -84,20 +119,39 @@ export class Lane<M extends Tagged, W> {
 
   /** Steps that were read and never released. */
   get unreleased(): number {
-    return this.#executed.length;
+    return this.#queued.length;
   }
 
-  /** Asks the file again for more, where it had none. */
+  /** Steps that were neither released nor recovered after a restart. */
+  get undone(): number {
+    return this.#undone;
+  }
+
+  /** Asks the files again for more, where they had none. */
   refresh(): void {
-    const over = this.#end === 'complete' || this.#fault !== undefined || this.#unjudged !== undefined;
-    if (over) return;
+    if (this.#fault !== undefined || this.#unjudged !== undefined) return;
+    const last = this.#later.at(-1);
+    const next = journalAfter(last?.header ?? this.#current.header, last?.files[0] ?? this.#reader.path);
+    if (next !== undefined) this.#later.push(next);
+    // The journal is read to its end once more before the next one is opened: it may have grown since the last read.
     this.#dry = false;
-    this.#end = 'unread';
+    if (this.end !== 'complete') this.#current.end = 'unread';
+  }
+
+  /**
+   * No journal grows any more. If the lane is at its end, its last queued steps count as taken and their packets as
+   * lost, which is what happens if the node recovers them. Returns whether the lane was at its end.
+   */
+  finish(): boolean {
+    if (!this.#dry || this.#fault !== undefined || this.#unjudged !== undefined) return false;
+    const [first] = this.#queued;
+    if (first !== undefined && tracksWal(first.incarnation.header)) this.#takeUpTo(Number.POSITIVE_INFINITY);
+    return true;
   }
 
   /** The next step; none where the journal has none, for now or for ever. */
   head(): Head<W> | undefined {
-    while (this.#head === undefined && !this.#dry) this.#pull();
+    while (this.#head === undefined && (this.#due.length > 0 || !this.#dry)) this.#pull();
     return this.#head;
   }
 
@@ -106,7 +160,7 @@ export class Lane<M extends Tagged, W> {
     const head = this.head();
     if (head === undefined) return false;
     for (let need = head.needs[head.met]; need !== undefined; need = head.needs[head.met]) {
-      if (!this.#sent.hasDigest(need.source, this.me, need.digest)) return false;
+      if (!this.#parts.sent.hasDigest(need.source, this.me, need.digest)) return false;
       head.met++;
     }
     return true;
@@ -121,35 +175,58 @@ export class Lane<M extends Tagged, W> {
     this.#reader.close();
   }
 
+  get #current(): Incarnation {
+    return this.incarnations.at(-1) as Incarnation;
+  }
+
+  #open({ files }: NodeJournal): JournalReader<W> {
+    const reader = new JournalReader<W>(files, actionIn);
+    this.incarnations.push({
+      header: reader.header,
+      path: reader.path,
+      hasRecovered: false,
+      returnedAs: undefined,
+      lastStep: 0,
+      releasedStep: 0,
+      end: 'unread',
+      steps: 0,
+      events: 0,
+    });
+    return reader;
+  }
+
   #pull(): void {
-    const [first] = this.#executed;
-    if (first !== undefined && first.step <= this.#releasedStep) {
-      this.#executed.shift();
-      this.#head = { record: first, needs: this.#needs(first), met: 0, path: this.#reader.path };
-      return;
+    const next = this.#due.shift();
+    if (next === undefined) this.#take(this.#reader.next());
+    else if (typeof next === 'function') next();
+    else {
+      const { record, path, incarnation } = next;
+      this.#head = { record, path, incarnation, needs: this.#needs(record), met: 0 };
     }
-    this.#take(this.#reader.next());
   }
 
   #take(item: JournalItem<W>): void {
+    const incarnation = this.#current;
     switch (item.tag) {
       case 'step':
-        this.#executed.push(item.record);
-        if (item.released) this.#releasedStep = item.record.step;
+        if (incarnation.lastStep === 0 && !this.#start()) return;
+        incarnation.lastStep = item.record.step;
+        this.#queued.push({ record: item.record, path: this.#reader.path, incarnation });
+        if (item.released) this.#release(item.record.step);
         return;
       case 'mark':
-        if (item.mark === 'released') this.#releasedStep = Math.max(this.#releasedStep, item.step);
-        if (item.mark === 'recovered') this.#stopAt(item.step);
+        if (item.mark === 'recovered') incarnation.hasRecovered = true;
+        else if (incarnation.lastStep > 0) this.#release(item.step);
         return;
       case 'returned':
-        this.#onReturned(item.life);
+        incarnation.returnedAs = item.life;
         return;
       case 'ended':
-        this.#end = 'complete';
+        incarnation.end = 'complete';
         return;
       case 'nothing':
-        if (this.#end !== 'complete') this.#end = item.torn ? 'torn' : 'open';
-        this.#dry = true;
+        if (incarnation.end !== 'complete') incarnation.end = item.torn ? 'torn' : 'open';
+        this.#leaveJournal();
         return;
       case 'fault':
         this.#fault = item.violation;
@@ -158,17 +235,63 @@ export class Lane<M extends Tagged, W> {
     }
   }
 
-  #stopAt(step: number): void {
-    this.#unjudged = `it recovered from the state after step ${step}, and recovery is not judged yet`;
-    this.#dry = true;
+  #leaveJournal(): void {
+    const next = this.#later.shift();
+    if (next === undefined) {
+      this.#dry = true;
+      if (!this.#parts.follow) this.finish();
+      return;
+    }
+    this.#reader.close();
+    this.#reader = this.#open(next);
+  }
+
+  #release(step: number): void {
+    this.#current.releasedStep = Math.max(this.#current.releasedStep, step);
+    this.#takeUpTo(step);
+  }
+
+  #takeUpTo(step: number): void {
+    const later = this.#queued.findIndex(({ record }) => record.step > step);
+    for (const taken of this.#queued.splice(0, later < 0 ? this.#queued.length : later)) this.#due.push(taken);
+  }
+
+  /**
+   * Joins the current incarnation to the earlier ones, and returns whether that worked. This waits for its first step,
+   * because a process that took none did no harm, whichever data directory it was given.
+   */
+  #start(): boolean {
+    const restart = restartOf(this.incarnations);
+    if (restart.tag === 'violation') this.#fault = restart.violation;
+    if (restart.tag === 'unknown') this.#unjudged = restart.why;
+    if (restart.tag === 'violation' || restart.tag === 'unknown') {
+      this.#dry = true;
+      return false;
+    }
+    if (restart.tag === 'recovered') this.#takeUpTo(restart.step);
+    this.#undone += this.#queued.length;
+    this.#queued = [];
+    const { header } = this.#current;
+    const count = this.incarnations.length;
+    const isRestart = this.#started > 0;
+    this.#hasLostState ||= isRestart && restart.tag === 'returned';
+    this.#due.push(() => {
+      this.#started = count;
+      this.#unjudged = this.#parts.onStart(header, restart, isRestart);
+      if (this.#unjudged === undefined) return;
+      this.#dry = true;
+      this.#due.length = 0;
+    });
+    return true;
   }
 
   #needs({ events }: StepRecord<W>): readonly Need[] {
+    const { members, sent } = this.#parts;
     const needs: Need[] = [];
     for (const event of events) {
-      if (event.tag !== 'receive' || !this.#members.has(event.source)) continue;
+      if (event.tag !== 'receive' || !members.has(event.source)) continue;
       const { source, bytes } = event;
-      needs.push({ source, bytes, digest: this.#sent.digest(bytes) });
+      needs.push({ source, bytes, digest: sent.digest(bytes) });
     }
     return needs;
   }

@@ -16,14 +16,13 @@ import type { AuditedSystem } from './audited-system.js';
 import type { Head } from './lane.js';
 import { nearestAllowedStep } from './nearest-step.js';
 import type { DigestedPackets } from './packet-digests.js';
+import type { Start } from './restarts.js';
 import { SharedMessages, sharedBytesMin } from './shared-messages.js';
 
 /** What the judge works on. */
 export interface StepJudgeParts<T extends SystemTypes> {
   readonly system: AuditedSystem<T>;
   readonly constants: T['constants'];
-  /** Those under which a host took its steps: it may have known of fewer others. */
-  readonly constantsOf: (host: EndPoint) => T['constants'];
   readonly hosts: readonly EndPoint[];
   readonly sent: DigestedPackets<T['message']>;
 }
@@ -43,7 +42,7 @@ export class StepJudge<T extends SystemTypes> {
 
   constructor(parts: StepJudgeParts<T>) {
     this.#parts = parts;
-    const { system, constants, constantsOf, hosts, sent } = parts;
+    const { system, constants, hosts, sent } = parts;
     const { protocol, codec } = system.definition.refinement;
     const model = system.model(constants);
     const { steps } = model.refinement;
@@ -71,7 +70,7 @@ export class StepJudge<T extends SystemTypes> {
     };
     this.#refinement = { ...system.definition.refinement, codec: { ...codec, decode } };
     this.#onSame = (protocol, host) => sent.same(protocol.message, host.message);
-    this.#states = new Map(hosts.map((host): [EndPoint, T['state']] => [host, protocol.init(constantsOf(host), host)]));
+    this.#states = new Map(hosts.map((host): [EndPoint, T['state']] => [host, protocol.init(constants, host)]));
   }
 
   /** Steps that refine the protocol. */
@@ -98,11 +97,16 @@ export class StepJudge<T extends SystemTypes> {
     return this.#requests;
   }
 
-  /** The host at `me`, which took no step yet, begins in another life, as its system has it. */
-  returned(me: EndPoint, life: number): void {
-    const { definition } = this.#parts.system;
-    const state = definition.returning?.from(this.#states.get(me) as T['state'], life);
-    if (state !== undefined) this.#states.set(me, state);
+  /** A process of the node at `me` starts with these constants. `isRestart`: an earlier one took steps. */
+  start(me: EndPoint, constants: T['constants'], start: Start, isRestart: boolean): void {
+    const { refinement, returning } = this.#parts.system.definition;
+    const { protocol, trace } = refinement;
+    let state = protocol.init(constants, me);
+    // As on the node: the configuration may have gained members since the state was stored.
+    if (start.tag === 'recovered') state = trace.restore(state, trace.strip(this.#states.get(me) as T['state']));
+    if (start.tag === 'returned') state = returning?.from(state, start.life) ?? state;
+    this.#states.set(me, state);
+    if (isRestart && start.tag === 'returned') this.#cluster.returns(me, state);
   }
 
   /** The next step of the behavior. */

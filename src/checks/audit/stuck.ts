@@ -14,6 +14,8 @@ import type { DigestedPackets, DigestPair } from './packet-digests.js';
 export interface LaneViolation<M extends Tagged, W> {
   readonly lane: Lane<M, W> | undefined;
   readonly record: StepRecord<W> | undefined;
+  /** The file that holds `record`. */
+  readonly path?: string;
   readonly violation: Violation;
 }
 
@@ -37,6 +39,7 @@ export interface StuckParts<M extends Tagged, W> {
 interface Waiting<M extends Tagged, W> {
   readonly lane: Lane<M, W>;
   readonly record: StepRecord<W>;
+  readonly path: string;
   readonly need: Need;
 }
 
@@ -64,12 +67,12 @@ class Later<M extends Tagged, W> {
   read(lane: Lane<M, W>): void {
     let refined = true;
     for (let head = lane.head(); head !== undefined; head = lane.head()) {
-      const { record } = head;
+      const { record, path } = head;
       this.#look(lane, record);
       const violation = refined ? this.#parts.refine(lane, head) : undefined;
       if (violation !== undefined) {
         refined = false;
-        this.found ??= { lane, record, violation };
+        this.found ??= { lane, record, path, violation };
       }
       lane.shift();
     }
@@ -87,12 +90,12 @@ class Later<M extends Tagged, W> {
 
 const unsent = <M extends Tagged, W>(
   { nameOf, show }: StuckParts<M, W>,
-  { lane, record, need }: Waiting<M, W>,
+  { lane, record, path, need }: Waiting<M, W>,
 ): LaneViolation<M, W> => {
   const why = `the journal of ${nameOf(need.source)} is complete, and no step of it sent this packet`;
   const evidence = { source: nameOf(need.source), message: show(need.bytes), why };
   const rule = 'a packet is received only if it was sent';
-  return { lane, record, violation: { code: 'RECEIVED_UNSENT', rule, evidence } };
+  return { lane, record, path, violation: { code: 'RECEIVED_UNSENT', rule, evidence } };
 };
 
 const cycleFrom = <M extends Tagged, W>(
@@ -113,7 +116,12 @@ const cycleFrom = <M extends Tagged, W>(
     return `step ${each.record.step} of ${each.lane.id} received what step ${sender?.step} of ${sender?.lane.id} sent`;
   });
   const rule = 'no packet is received before it is sent';
-  return { lane: at.lane, record: at.record, violation: { code: 'CAUSAL_CYCLE', rule, evidence: { cycle } } };
+  return {
+    lane: at.lane,
+    record: at.record,
+    path: at.path,
+    violation: { code: 'CAUSAL_CYCLE', rule, evidence: { cycle } },
+  };
 };
 
 /**
@@ -126,7 +134,8 @@ export const explainStuck = <M extends Tagged, W>(parts: StuckParts<M, W>): Expl
   for (const lane of lanes) {
     const head = lane.head();
     const need = head?.needs[head.met];
-    if (head !== undefined && need !== undefined) waiting.set(lane, { lane, record: head.record, need });
+    if (head !== undefined && need !== undefined)
+      waiting.set(lane, { lane, record: head.record, path: head.path, need });
   }
   const later = new Later(parts, [...waiting.values()]);
   for (const lane of waiting.keys()) later.read(lane);
@@ -134,10 +143,12 @@ export const explainStuck = <M extends Tagged, W>(parts: StuckParts<M, W>): Expl
   for (const at of waiting.values()) {
     if (later.steps.has(wantedBy(at))) continue;
     const sender = lanes.find((lane) => lane.me === at.need.source);
-    if (sender?.end === 'complete') return { found: unsent(parts, at), open };
+    if (sender?.isComplete === true) return { found: unsent(parts, at), open };
     const name = nameOf(at.need.source);
     let why = `the end of the journal of ${name} is missing`;
     if (sender === undefined) why = `no journal of ${name} is given`;
+    else if (sender.end === 'complete')
+      why = `${name} lost its state, and a journal from before that may be incomplete`;
     else if (sender.end === 'unread') why = `the audit ended before it had read the journal of ${name}`;
     open.push(
       `Step ${at.record.step} of ${at.lane.id} received a packet of ${name} that is not known to be sent: ${why}.`,

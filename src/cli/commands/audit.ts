@@ -9,6 +9,7 @@ import {
   findJournals,
   type RunningAudit,
 } from '../../checks/audit/index.js';
+import { headersOf } from '../../checks/audit/journals.js';
 import { monotonicNowMs } from '../../host/real-time.js';
 import type { Violation } from '../../spec/check.js';
 import { E } from '../../spec/prelude.js';
@@ -139,7 +140,7 @@ const open = async (paths: readonly string[], flags: AuditFlags, found: ReturnTy
   const system = await systemOf(cluster.system, flags.system, `The journals in ${paths.join(', ')} are`);
   const refusal = whyNotAudited(system, found.right);
   if (refusal !== undefined) throw new UsageError(`${refusal}.`);
-  const each = nodes.map(({ header }) => header);
+  const each = headersOf(nodes);
   const opened = (await system.audits(cluster, each)).open(found.right, {
     every: flags.every,
     follow: flags.follow === true,

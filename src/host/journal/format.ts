@@ -95,6 +95,20 @@ export const actionNumberBytes = 4;
 /** A file with more numbered action records than this begins to number them anew. */
 export const numberedActionsMax = 0xffff;
 
+/** A step in a node's WAL. `wal` is the incarnation number in the names of the WAL's files. Step 0 is its checkpoint. */
+export interface WalStep {
+  readonly wal: number;
+  readonly step: number;
+}
+
+/** How the audit journal of a durable node relates to its WAL. */
+export interface Recovery {
+  /** The WAL to which this process writes the same steps, under the same numbers. */
+  readonly wal: number;
+  /** The last step that the process recovered, or the state from which it starts instead. */
+  readonly from: WalStep | 'initial' | 'snapshot';
+}
+
 /** Whose journal it is, and of which cluster: what the configuration file says, so that an audit needs nothing else. */
 export interface JournalIdentity {
   readonly system: string;
@@ -110,6 +124,8 @@ export interface JournalIdentity {
   readonly node: string;
   /** Of a durable node: that of its folder, in which records of any other are refused. */
   readonly life?: number;
+  /** Only in the audit journal of a durable node. Releases that do not know this field ignore it. */
+  readonly recovery?: Recovery;
   /** The version of the system's protocol whose rules the steps follow; absent: 1. */
   readonly protocolVersion?: number;
   /** From 1: how often the node has begun to write a journal. */

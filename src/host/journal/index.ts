@@ -6,6 +6,8 @@ export {
   type JournalHeader,
   type JournalIdentity,
   journalFileName,
+  type Recovery,
+  type WalStep,
 } from './format.js';
 export { type JournalItem, JournalReader, readJournalHeader } from './reader.js';
 export { JournalWriteError, JournalWriter, type JournalWriterOptions } from './writer.js';

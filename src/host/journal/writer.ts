@@ -69,7 +69,7 @@ const because = (path: string, error: unknown): JournalWriteError =>
   new JournalWriteError(`${path} cannot be written: ${refusalWords(error)}`);
 
 /** The number of the incarnation that begins now: one more than the largest of `node` in `directory`. */
-const nextIncarnation = (disk: Disk, directory: string, node: string): number => {
+export const nextIncarnation = (disk: Disk, directory: string, node: string): number => {
   const numbers = disk.names(directory).flatMap((name) => {
     const match = /^(.*)\.(\d+)\.\d{6,}\.journal$/.exec(name);
     return match?.[1] === node ? [Number(match[2])] : [];

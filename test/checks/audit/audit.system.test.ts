@@ -424,12 +424,6 @@ describe('what cannot be audited', () => {
     expect(mistakesIn(join(folder, 'missing')).join()).toContain('ENOENT');
   });
 
-  it('is a node with two lives', () => {
-    const folder = lockJournals();
-    journalWriter(folder, identityIn('b')).end('over');
-    expect(mistakesIn(folder).join()).toContain('The journals of node "b" are of 2 lives');
-  });
-
   it('is a journal from the middle, of which the base is named', () => {
     const folder = rsmJournals({ fileBytesMax: 4096 });
     rmSync(fileOf(folder, 'b', 1));
@@ -442,7 +436,7 @@ describe('what cannot be audited', () => {
     expect(mistakesIn(folder).join()).toContain('File 1 of node "a" is given twice');
   });
 
-  it('is a recovery, and a journal without any step', () => {
+  it('is a recovery under an earlier release, and a journal without any step', () => {
     const folder = lockJournals();
     rewrite(folder, 'a', (steps) => steps.slice(0, 0), false);
     const writer = journalWriter(newFolder(), identityIn('a'));
@@ -453,8 +447,9 @@ describe('what cannot be audited', () => {
     expect(reportOn(empty).open).toEqual(['The journals hold no step.']);
     const recovered = newFolder();
     const again = journalWriter(recovered, identityIn('a'));
-    again.mark('recovered', 12);
-    expect(reportOn(recovered).open.join()).toContain('recovered from the state after step 12');
+    again.mark('recovered', 0);
+    for (const step of stepsOf(lockJournals(), 'a')) again.append(step);
+    expect(reportOn(recovered).open.join()).toContain('did not record what it recovered');
   });
 });
 
