@@ -80,15 +80,15 @@ export const snapshotTerm = 'snapshot digest';
 const bytesMax = 1 << 20;
 
 /** What to do with what another build wrote. */
-export const startThat = 'start the build that wrote it';
+export const startThat = 'use the build that wrote it';
 
 /** What is said of a file that another build wrote. */
 export const otherVersion = (found: unknown, known: number): string =>
-  `is of version ${String(found)}, and this build reads version ${known}: ${startThat}`;
+  `has format version ${String(found)}, and this build reads version ${known}: ${startThat}`;
 
 const digestOf = (identity: Identity): string => createHash('sha256').update(JSON.stringify(identity)).digest('hex');
 
-const altered = 'is not what a node wrote, or was changed since';
+const altered = 'is damaged, or was not written by an Ironkeel node';
 
 /** `Left`: why it is none that can be read, without its first words. */
 const identityIn = (text: string): E.Either<string, Identity> => {
@@ -164,13 +164,13 @@ export const identityMismatch = (
 ): string | undefined => {
   const differs = (['system', 'cluster', 'node'] as const).find((name) => found[name] !== owner[name]);
   if (differs !== undefined)
-    return `${directory} belongs to the ${differs} "${found[differs]}", and not to "${owner[differs]}": name another folder with --data-dir`;
+    return `${directory} belongs to the ${differs} "${found[differs]}", not to "${owner[differs]}". Choose another directory with --data-dir`;
   const changed = differingTerms(
     found.terms.filter(({ name }) => name !== snapshotTerm),
     terms,
   );
   if (changed.length > 0)
-    return `it began with other values of ${changed.join(', ')}, which decide what is executed: put them back in the cluster's file, or begin anew in another folder with --data-dir`;
+    return `its data directory was created with different values of ${changed.join(', ')}, which cannot change. Restore them in the cluster configuration, or start a new cluster in another directory with --data-dir`;
   return undefined;
 };
 
@@ -187,12 +187,14 @@ export const openIdentity = (
 ): E.Either<string, Identity> => {
   disk.makeFolder(directory);
   const read = readIdentity(disk, directory);
-  if (E.isLeft(read)) return E.left(`${read.left}: name another folder with --data-dir`);
+  if (E.isLeft(read)) return E.left(`${read.left}. Choose another directory with --data-dir`);
   const found = read.right;
   if (found === undefined) {
     // A crash may have come before the first one had its name.
     if (withoutLostAndFound(disk.names(directory)).some((name) => name !== `${fileName}.draft`))
-      return E.left(`${directory} is not empty, and holds no node: name another folder with --data-dir`);
+      return E.left(
+        `${directory} is not empty, and is not an Ironkeel data directory. Choose another directory with --data-dir`,
+      );
     const identity = {
       format: 'ironkeel-node',
       version: initialVersion,

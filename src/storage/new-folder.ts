@@ -26,7 +26,7 @@ export const makeNodeFolder = (
   try {
     disk.makeFolder(directory);
     if (withoutLostAndFound(disk.names(directory)).length > 0)
-      return E.left(`${directory} is not empty, and nothing in it is overwritten: name another folder`);
+      return E.left(`${directory} is not empty. Choose an empty or new directory`);
     const name = stateFile(firstPlace);
     const head: StateHead = {
       nowMs: 0,
@@ -44,6 +44,6 @@ export const makeNodeFolder = (
     writeIdentity(disk, directory, withVersions(first, { pinned: protocolVersion, agreed: baseVersion }));
     return E.right(undefined);
   } catch (error) {
-    return E.left(`the folder ${directory} cannot be written: ${refusalWords(error)}`);
+    return E.left(`the data directory ${directory} cannot be written: ${refusalWords(error)}`);
   }
 };

@@ -92,7 +92,7 @@ const reading = <A>(directory: string, read: () => E.Either<StorageProblem, A>):
     return read();
   } catch (error) {
     if (!isSystemError(error)) throw error;
-    return E.left(`its folder ${directory} cannot be read (${error.code})`);
+    return E.left(`its data directory ${directory} cannot be read (${error.code})`);
   }
 };
 
@@ -220,7 +220,7 @@ const runThrough = <T extends HostTypes>(
     const verdict = refineStep(replay.refinement, me, state, record);
     if (E.isLeft(verdict))
       return E.left(
-        `step ${record.step} in ${reader.path} is none of this build's protocol (${verdict.left.code} under version ${replay.version} of ${definition.name}): if the protocol has changed, declare the earlier rules in versions.earlier, or start the build that wrote the WAL and stop it with SIGTERM`,
+        `step ${record.step} in ${reader.path} is not allowed by this build's protocol (${verdict.left.code} under version ${replay.version} of ${definition.name}): if the protocol has changed, declare the earlier rules in versions.earlier, or start the build that wrote the WAL and stop it with SIGTERM`,
       );
     state = verdict.right.at(-1)?.after ?? state;
     for (const event of record.events) if (event.tag === 'clock') lastMs = event.timeMs;
@@ -309,7 +309,7 @@ const readCheckpoint = <T extends HostTypes>(
   // The build that wrote these files declared no rules for the WAL's version, and so moved on within one WAL.
   if (protocolVersion > replay.version)
     return E.left(
-      `${path} is of protocol version ${protocolVersion}, but this build would replay its WAL under version ${replay.version}: restore versions.earlier[${replay.version}] to what was released`,
+      `${path} has protocol version ${protocolVersion}, but this build would replay its WAL under version ${replay.version}: restore versions.earlier[${replay.version}] to what was released`,
     );
   const stored = migrated(definition, constants, read.right.state, protocolVersion, replay.version);
   if (E.isLeft(stored)) return E.left(`${path} cannot be read: ${stored.left}`);
@@ -318,10 +318,12 @@ const readCheckpoint = <T extends HostTypes>(
   const strange = varying && strangeField(trace.strip(initial), stored.right, varying);
   if (strange === undefined) return E.right({ state: trace.restore(initial, stored.right), nowMs, protocolVersion });
   if (protocolVersion === replay.version)
-    return E.left(`${path} has another form than this build's, of the same version (${strange}): ${startThat}`);
+    return E.left(
+      `${path} has the same version as this build's state, but a different structure (${strange}): ${startThat}`,
+    );
   return E.left(
     stored.right === read.right.state
-      ? `${path} has another form than this build's, and versions.earlier has no migration for it (${strange}): ${startThat}`
+      ? `${path} has a different structure from this build's state, and versions.earlier has no migration for it (${strange}): ${startThat}`
       : `${path} does not have the form of version ${replay.version} after its migration (field ${strange}): fix migrate in versions.earlier`,
   );
 };

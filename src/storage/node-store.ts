@@ -94,7 +94,7 @@ export class NodeStore<T extends HostTypes> {
       return problem === undefined ? E.right(new NodeStore(parts, identity.right)) : E.left(problem);
     } catch (error) {
       if (error instanceof JournalWriteError) return E.left(error.message);
-      return E.left(`its folder ${directory} cannot be used: ${refusalWords(error)}`);
+      return E.left(`its data directory ${directory} cannot be used: ${refusalWords(error)}`);
     }
   }
 

@@ -193,7 +193,7 @@ const readValue = (plain: unknown): unknown => {
 };
 
 /** What `readSnapshot` says of a file whose content is wrong. */
-export const damagedSnapshot = 'it is damaged or cut off';
+export const damagedSnapshot = 'it is damaged or truncated';
 
 /** Reads what `writeSnapshot` wrote. `Left`: why it cannot be read, in one sentence without its first words. */
 export const readSnapshot = (disk: Disk, path: string): E.Either<string, Snapshot> => {

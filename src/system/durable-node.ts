@@ -60,7 +60,9 @@ export interface Durable<T extends HostTypes> {
 
 const writable = <K>(kept: K, directory: string): E.Either<string, K> => {
   const problem = folderProblem(directory);
-  return problem === undefined ? E.right(kept) : E.left(`its folder ${directory} cannot be written: ${problem}`);
+  return problem === undefined
+    ? E.right(kept)
+    : E.left(`its data directory ${directory} cannot be written: ${problem}`);
 };
 
 type RecoveryParts<T extends HostTypes> = Pick<
@@ -79,7 +81,7 @@ const recoverChecked = async <T extends HostTypes>(
   restrictToOwner(directory);
   if (joins && store.right.birth !== null)
     return E.left(
-      `its folder ${directory} remembers what it promised: start it without --join, or, if it was removed, on a new folder`,
+      `--join needs an empty data directory, but ${directory} holds this node's state. Start it without --join. If the node was removed from the cluster, use a new directory`,
     );
   const header = store.right.recordsHeader();
   if (E.isLeft(header)) return header;
@@ -117,7 +119,9 @@ export const openDurable = async <T extends HostTypes>({
 }: DurableParts<T>): Promise<E.Either<string, Durable<T>>> => {
   const { definition, me } = given;
   if (!lock.take(given.directory))
-    return E.left(`its folder ${given.directory} is in use by another process: stop that one, or name another folder`);
+    return E.left(
+      `its data directory ${given.directory} is in use by another process. Stop that process, or choose another directory`,
+    );
   const identity = journalIdentity(config, me);
   const disk = syncTimes === undefined ? systemDisk : timedDisk(syncTimes);
   const watch = new DirectoryWatch(disk, given.directory, given.onFailure);

@@ -33,7 +33,8 @@ export const constantsOf = async <T extends HostTypes>(
   side: Side,
 ): Promise<T['constants']> => {
   const constants = await constantsFor(config, side);
-  if (E.isLeft(constants)) throw new Error(`the ${side} cannot have what the host has: ${constants.left.join()}`);
+  if (E.isLeft(constants))
+    throw new Error(`the ${side} cannot load the constants that the host uses: ${constants.left.join()}`);
   return constants.right;
 };
 
@@ -92,7 +93,7 @@ export class NodeJudge<T extends HostTypes> {
   /** The node takes part again in another life, without its memory; before its first step. The state of that. */
   returnAs(life: number, first?: T['state']): T['state'] {
     const { returning, refinement } = this.#definition;
-    if (returning === undefined) throw new Error(`${this.#definition.name} lets nobody in again`);
+    if (returning === undefined) throw new Error(`${this.#definition.name} does not support rejoining`);
     const state = returning.from(first ?? refinement.protocol.init(this.#constants, this.#me), life);
     this.resume(state);
     return state;

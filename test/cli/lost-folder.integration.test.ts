@@ -37,7 +37,7 @@ describe('a replica that lost its folder', () => {
     await isReady(joining);
     await killed(joining);
     const again = await start(config, 'c', '--join').ended;
-    expect([again.code, again.stderr]).toEqual([2, expect.stringContaining('remembers what it promised')]);
+    expect([again.code, again.stderr]).toEqual([2, expect.stringContaining('--join needs an empty data directory')]);
     await isReady(start(config, 'c'));
     // What it holds counts: with it alone the third one has a majority.
     await killed(nodes[0]);

@@ -55,10 +55,10 @@ describe('ironkeel snapshot save', () => {
 
   it('overwrites nothing, and never writes where the node does', async () => {
     const before = readFileSync(counted);
-    await save(clusters.folderOf('old', 'a'), counted, /exists already, and is not overwritten/);
+    await save(clusters.folderOf('old', 'a'), counted, /already exists\. Choose a new file name/);
     expect(readFileSync(counted)).toEqual(before);
     const held = readdirSync(clusters.folderOf('old', 'a'));
-    await save(clusters.folderOf('old', 'a'), `${clusters.folderOf('old', 'a')}/state.9.1`, /name a file elsewhere/);
+    await save(clusters.folderOf('old', 'a'), `${clusters.folderOf('old', 'a')}/state.9.1`, /Choose a file elsewhere/);
     expect(readdirSync(clusters.folderOf('old', 'a'))).toEqual(held);
     await save(clusters.folderOf('old', 'a'), `${bench.folder}/no/where`, /cannot be written: .*ENOENT/);
   });
@@ -116,9 +116,9 @@ describe('ironkeel snapshot check', () => {
     changed.write('9', whole.length >> 1);
     for (const [bytes, sentence] of [
       [changed, /is not an intact snapshot/],
-      [whole.subarray(0, whole.length >> 1), /is not an intact snapshot: it is damaged or cut off/],
-      [whole.subarray(0, whole.indexOf('\n') + 1), /cut off/],
-      [Buffer.alloc(0), /cut off/],
+      [whole.subarray(0, whole.length >> 1), /is not an intact snapshot: it is damaged or truncated/],
+      [whole.subarray(0, whole.indexOf('\n') + 1), /truncated/],
+      [Buffer.alloc(0), /truncated/],
       [Buffer.from('cluster: test\nsystem: lock\n'), /is not an intact snapshot/],
     ] as const)
       await expectRefused(sentence, 'check', bench.file('bad', bytes.toString()));
@@ -138,12 +138,12 @@ describe('ironkeel snapshot restore', () => {
   it('refuses snapshots that do not fit the cluster', async () => {
     await clusters.add('store', 1, 'system: ironrsm\napplication: kv\n');
     await clusters.add('more', 1, ironkv);
-    await restore(/is of a cluster of ironkv, and "next" runs ironrsm/, 'next', keys[0] as string);
-    await restore(/is of the application counter 1, and "store" runs kv 2/, 'store', counted);
-    await restore(/cannot be called "old" as the old one was/, 'old', counted);
+    await restore(/is a snapshot of ironkv, but "next" runs ironrsm/, 'next', keys[0] as string);
+    await restore(/was saved with the application counter 1, but "store" runs kv 2/, 'store', counted);
+    await restore(/has the same name as the old one, "old"/, 'old', counted);
     await restore(/the snapshots of b are needed too/, 'more', keys[0] as string);
-    await restore(/two of the snapshots are of node a: name one of them/, 'more', ...keys, keys[0] as string);
-    await restore(/are of two clusters/, 'next', counted, keys[0] as string);
+    await restore(/two of the snapshots are from node a\. Pass only one of them/, 'more', ...keys, keys[0] as string);
+    await restore(/are from different clusters/, 'next', counted, keys[0] as string);
     await restore(/lock does not support snapshots/, 'locks', counted);
     await restore(/is not an intact snapshot/, 'next', clusters.configOf('old'));
     await expectRefused(
@@ -161,7 +161,7 @@ describe('ironkeel snapshot restore', () => {
   it('overwrites nothing', async () => {
     mkdirSync(`${bench.folder}/made`);
     writeFileSync(`${bench.folder}/made/mine`, 'mine');
-    await restore(/made is not empty, and nothing in it is overwritten/, 'next', counted);
+    await restore(/made is not empty\. Choose an empty or new directory/, 'next', counted);
     expect(readdirSync(`${bench.folder}/made`)).toEqual(['mine']);
   });
 });

@@ -220,7 +220,7 @@ describe('a cluster file that was changed between two starts', () => {
     await start();
     await end();
     expect(await start({ parameters: { sessionWindow: 8 } })).toEqual(
-      E.left(expect.stringMatching(/began with other values of sessionWindow, .*put them back/)),
+      E.left(expect.stringMatching(/created with different values of sessionWindow, .*Restore them/)),
     );
   });
 });
@@ -261,7 +261,7 @@ describe('a folder', () => {
     expect(E.isRight(await start())).toBe(true);
     await end();
     rmSync(join(dataDir, 'node.json'));
-    expect(await start()).toEqual(E.left(expect.stringMatching(/is not empty, and holds no node/)));
+    expect(await start()).toEqual(E.left(expect.stringMatching(/is not empty, and is not an Ironkeel data directory/)));
     appendFileSync(join(dataDir, 'node.json'), '{');
     expect(E.isLeft(await start())).toBe(true);
   });

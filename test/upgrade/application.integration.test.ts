@@ -29,6 +29,6 @@ it('is never replayed under another version, neither by a node nor for a snapsho
     bench.start(...serve).ended,
     bench.start('snapshot', 'save', ...data, join(bench.folder, 'a.snapshot')).ended,
   ]);
-  expect([served.code, served.stderr]).toEqual([2, expect.stringContaining('other values of application')]);
+  expect([served.code, served.stderr]).toEqual([2, expect.stringContaining('different values of application')]);
   expect([saved.code, saved.stderr]).toEqual([2, expect.stringContaining('the application app 1, which is now app 2')]);
 });

@@ -57,13 +57,17 @@ describe('a folder of another version', () => {
     [
       'node.json',
       'stopped',
-      /node\.json is of version 9, and this build reads version 3: start the build that wrote it/,
+      /node\.json has format version 9, and this build reads version 3: use the build that wrote it/,
     ],
-    ['state', 'stopped', /state\.1\.2 is of version 9, and this build reads version 1: start the build that wrote it/],
+    [
+      'state',
+      'stopped',
+      /state\.1\.2 has format version 9, and this build reads version 1: use the build that wrote it/,
+    ],
     [
       'state.1',
       'stopped',
-      /state\.1\.2 has another form than this build's, and versions\.earlier has no migration for it \(executor\.machine\.membership\.limits\): start/,
+      /state\.1\.2 has a different structure from this build's state, and versions\.earlier has no migration for it \(executor\.machine\.membership\.limits\): use/,
     ],
     ['journal', 'killed', /\.journal: it is of version 9, and this build reads versions 1 and 3 to 6/],
   ] as const)('(%s) is refused in one sentence, and stays as it is', async (what, end, sentence) => {
@@ -84,7 +88,7 @@ describe('a folder of another version', () => {
     const config = (await bench.cluster(1)).toString();
     const flags = ['--config', config, '--node', 'a', '--data-dir', folder, '--trace-dir', bench.folder];
     const { code, stderr } = await bench.run('serve', ...flags);
-    expect(stderr).toMatch(/^ironkeel: The node "a" cannot start: [^\n]*node\.json is of version 9, [^\n]*\.\n$/);
+    expect(stderr).toMatch(/^ironkeel: The node "a" cannot start: [^\n]*node\.json has format version 9, [^\n]*\.\n$/);
     expect(code).toBe(2);
     expect(contentsOf(folder)).toEqual(before);
   });

@@ -51,9 +51,9 @@ const notLost = (lost: readonly string[], snapshots: readonly SnapshotFile[]): s
   // One that joined may stand in no file of the others, who know it by its address.
   const stranger = lost.find((id) => !id.includes(':') && facts.nodes.every((node) => node.id !== id));
   if (stranger !== undefined)
-    return `"${stranger}" was no node of "${facts.cluster}": its nodes were ${facts.nodes.map(({ id }) => id).join(', ')}, as far as the snapshots name them; name one that joined later by its address`;
+    return `"${stranger}" was not a node of "${facts.cluster}". The snapshots list ${facts.nodes.map(({ id }) => id).join(', ')}. For a node that joined later, give its address`;
   const saved = lost.find((id) => snapshots.some((snapshot) => snapshot.facts.node === id));
-  return saved && `${saved} is not lost, since one of the snapshots is its own: leave one of both out`;
+  return saved && `${saved} is listed in --lose, but one of the snapshots is from that node. Remove one or the other`;
 };
 
 /** Why no cluster can begin from these snapshots, or not this one; `undefined` where nothing is wrong. */
@@ -64,21 +64,21 @@ const misfit = (
 ): string | undefined => {
   const [first] = snapshots as readonly [SnapshotFile];
   const { facts: was } = first;
-  if (was.system !== system) return `${first.path} is of a cluster of ${was.system}, and "${cluster}" runs ${system}`;
+  if (was.system !== system) return `${first.path} is a snapshot of ${was.system}, but "${cluster}" runs ${system}`;
   const stranger = snapshots.find(({ facts }) => facts.cluster !== was.cluster || facts.birth !== was.birth);
   if (stranger !== undefined)
-    return `${stranger.path} and ${first.path} are of two clusters: name the snapshots of one`;
+    return `${stranger.path} and ${first.path} are from different clusters. Pass the snapshots of only one`;
   const again = snapshots.find(({ facts }, i) => snapshots.findIndex((other) => other.facts.node === facts.node) < i);
-  if (again !== undefined) return `two of the snapshots are of node ${again.facts.node}: name one of them`;
+  if (again !== undefined) return `two of the snapshots are from node ${again.facts.node}. Pass only one of them`;
   // Else clients of the old cluster could ask the new one again for what is in the snapshot, and it would not know.
   if (was.cluster === cluster)
-    return `the new cluster cannot be called "${cluster}" as the old one was, whose clients and nodes could take it for theirs: give it another name`;
+    return `the new cluster has the same name as the old one, "${cluster}", so old clients and nodes could mistake it for theirs. Give it another name`;
   const differs = Object.keys(agreed).find(
     (name) => was.terms.find((term) => term.name === name)?.value !== agreed[name],
   );
   if (differs === undefined) return undefined;
   const then = was.terms.find((term) => term.name === differs)?.value ?? 'none';
-  return `${first.path} is of the ${differs} ${then}, and "${cluster}" runs ${agreed[differs]}`;
+  return `${first.path} was saved with the ${differs} ${then}, but "${cluster}" runs ${agreed[differs]}`;
 };
 
 const thenOf = <S>(

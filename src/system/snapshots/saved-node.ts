@@ -56,7 +56,7 @@ const found = async <T extends HostTypes>(
   definition: SystemDefinition<T>,
   directory: string,
 ): Promise<E.Either<string, Found<T['state']>>> => {
-  const nothing = E.left(`${directory} holds nothing yet: its node has not taken part in its cluster`);
+  const nothing = E.left(`${directory} has no state to save, because its node has not joined a cluster yet`);
   const identity = readIdentity(disk, directory);
   if (E.isLeft(identity)) return identity;
   const owner = identity.right;
@@ -69,7 +69,7 @@ const found = async <T extends HostTypes>(
   const { nodes } = header.right;
   const me = nodes.find(({ id }) => id === owner.node)?.address as EndPoint;
   const constants = await definition.constantsFor(clusterIn(header.right), 'judge');
-  if (E.isLeft(constants)) return E.left(`its records cannot be followed: ${constants.left.join('; ')}`);
+  if (E.isLeft(constants)) return E.left(`its WAL cannot be replayed: ${constants.left.join('; ')}`);
   const changed = changedTerm(owner, definition.agreed(constants.right));
   if (changed !== undefined) return E.left(`${directory} ${changed}`);
   const parts = { disk, directory, owner, definition, me, constants: constants.right, mayRun: true };
@@ -120,8 +120,9 @@ export const saveNode = async <T extends HostTypes>(
   directory: string,
   path: string,
 ): Promise<E.Either<string, Saved>> => {
-  if (disk.exists(path)) return E.left(`${path} exists already, and is not overwritten: name another file`);
-  if (isWithin(directory, path)) return E.left(`${directory} is its node's own: name a file elsewhere`);
+  if (disk.exists(path)) return E.left(`${path} already exists. Choose a new file name`);
+  if (isWithin(directory, path))
+    return E.left(`the snapshot cannot be written inside the data directory ${directory}. Choose a file elsewhere`);
   const read = await readSteadily(disk, directory, () => found(definition, directory)).catch((error: unknown) => {
     if (!isSystemError(error)) throw error;
     return E.left(`${directory} cannot be read (${error.code})`);

@@ -57,7 +57,8 @@ const whens: readonly unknown[] = ['always', 'absent', 'present'];
 const togetherProblem = (together: Together): string | undefined => {
   const { expected, commands } = together;
   for (const { key, version } of versionsIn(together)) {
-    const problem = bytesProblem(key) ?? (isInt(version, 0, natMax) ? undefined : 'a version is a natural number');
+    const problem =
+      bytesProblem(key) ?? (isInt(version, 0, natMax) ? undefined : 'a version must be a non-negative integer');
     if (problem !== undefined) return problem;
   }
   for (const { key, value } of expected) {
