@@ -158,7 +158,7 @@ export interface NodeDefinition<T extends HostTypes> {
   readonly constantsFor?: ConstantsFor<T['constants']>;
   /** What of the constants all members must have alike, and no parameter says: values by name. */
   readonly agreed?: (constants: T['constants']) => Readonly<Record<string, string>>;
-  /** Fields of a node's state that its constants give, and no step changes: they are in no trace. */
+  /** The fields of a node's state that come from the constants and never change. Traces and checkpoints omit them. */
   readonly fixed: readonly (keyof T['state'])[];
   readonly stepInvariants?: readonly StepInvariant<T['state']>[];
   /** The key that a message says its sender has, empty for none; `undefined` where it says nothing of it. */
@@ -205,9 +205,9 @@ export interface Hosted<T extends HostTypes> {
   /** The abstraction function, in parts: together they cover the protocol's state. */
   readonly components: readonly Component<T['host'], T['state']>[];
   /**
-   * The inverse of the abstraction function, for a node that comes back: brings `host`, as `createHost` made it, into
-   * the state that abstracts to `state`, with whatever it keeps besides. All in `state` but what its constants give is
-   * the host's own. Where a system has none, its protocol acts in such a node.
+   * The inverse of the abstraction function, used after a restart. It updates `host`, fresh from `createHost`, so that
+   * it abstracts to `state`, and rebuilds any derived data. The host owns everything in `state` except the constants.
+   * Without `restore`, a restarted node runs the protocol instead of the host.
    */
   readonly restore?: (host: T['host'], state: T['state']) => void;
   /** As `Returning` says it of the protocol's state: where nobody keeps that, the host alone knows. */

@@ -99,7 +99,7 @@ export const namelessProblem = (text: string, member: string): string | undefine
   return ipv4Mapped.test(text) ? `"${text}" is an IPv4 address in IPv6 form: write it as IPv4` : undefined;
 };
 
-/** Like `parseEndPoint`, but throws. */
+/** Parses an endpoint such as `10.0.0.1:7000`, and throws if it is invalid. For user input, use `parseEndPoint`. */
 export const endPoint = (text: string): EndPoint => {
   const parsed = parseEndPoint(text);
   if (E.isLeft(parsed)) throw new Error(parsed.left);

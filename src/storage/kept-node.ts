@@ -142,7 +142,7 @@ export class KeptNode<T extends HostTypes> {
   }
 
   get #writer(): JournalWriter<T['action']> {
-    if (this.#records === undefined) throw new Error('the records of this process are not begun');
+    if (this.#records === undefined) throw new Error('the WAL has not been opened yet');
     return this.#records;
   }
 

@@ -60,7 +60,7 @@ export const partsOf = async <T extends HostTypes>(
   if (durable.right === undefined) witness.start(new Map());
   if (isNew && !join && durable.right?.kept.store.birth === null)
     return E.left(
-      'it is none of those with which the cluster began: start it with --join, and then add it, unless it is a member',
+      'it is not a founding node, and has no state. Start it with --join, and then run ironkeel member add unless it is already a member',
     );
   const kept = durable.right?.kept;
   const journal =
@@ -101,5 +101,5 @@ export const objectionToJoin = <T extends HostTypes>(
   options: ServeOptions,
 ): string | undefined =>
   options.join === true && !canReturn(definition, config, options)
-    ? '--join is for replicas of ironrsm, of which there must be three or more, and for nodes that the file calls "joined"; where the cluster has grown, name its members in this file'
+    ? '--join applies only to nodes marked "joined", and to ironrsm clusters of three or more replicas. If the cluster has grown, list all its members in the configuration'
     : undefined;

@@ -79,7 +79,7 @@ describe('the journals of a lock', () => {
     const strange = await auditJson(changed('strange', (file) => writeFileSync(file, '{}')));
     expect(strange.code).toBe(2);
     expect(sentences(strange.stderr)).toEqual([
-      expect.stringMatching(/^ironkeel: .*journal cannot be audited: it is not a journal of a node\.$/),
+      expect.stringMatching(/^ironkeel: .*journal cannot be audited: it is not an Ironkeel journal\.$/),
     ]);
   });
 

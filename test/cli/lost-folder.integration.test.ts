@@ -45,8 +45,8 @@ describe('a replica that lost its folder', () => {
   });
 
   it.each([
-    ['in a cluster of two', 2, undefined, 'of which there must be three or more'],
-    ['of another system', 3, 'system: ironkv\n', '--join is for replicas of ironrsm'],
+    ['in a cluster of two', 2, undefined, 'ironrsm clusters of three or more replicas'],
+    ['of another system', 3, 'system: ironkv\n', '--join applies only to nodes marked'],
   ])('is not let in %s', async (_, count, system, why) => {
     const config = await bench.cluster(count, system);
     const { code, stderr } = await start(config, 'a', '--join').ended;

@@ -130,7 +130,7 @@ describe('the transport over loopback UDP', () => {
   test('refuses a port in use with one sentence that names it', async () => {
     const a = await opened();
     const second = await tryOpen({ bind: a.me });
-    expect(second).toEqual(E.left(`${a.me} is in use: stop the other program there, or choose another port`));
+    expect(second).toEqual(E.left(`${a.me} is in use: stop the program that uses it, or choose another port`));
     await a.close();
     expect((await opened({ bind: a.me })).me).toBe(a.me);
   });
@@ -252,7 +252,7 @@ describe('the transport over the simulated network', () => {
     const bind = endPoint('10.0.0.1:1');
     const a = await opened({ dgram: network.dgram, bind });
     expect(await tryOpen({ dgram: network.dgram, bind })).toEqual(
-      E.left(`${bind} is in use: stop the other program there, or choose another port`),
+      E.left(`${bind} is in use: stop the program that uses it, or choose another port`),
     );
     send(a, a.me, [ping(1)]);
     await a.close();

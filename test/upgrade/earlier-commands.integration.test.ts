@@ -230,7 +230,7 @@ describe('inspect', () => {
       () => bench.file('cut', 'IKEXPLOR and a few bytes'),
       /is a truncated or damaged checkpoint/,
     ],
-    ['a newer journal', () => bench.file('new', 'IKJRNL\x00\x63\x00\x00\x00\x00'), /it is of version 99/],
+    ['a newer journal', () => bench.file('new', 'IKJRNL\x00\x63\x00\x00\x00\x00'), /it has format version 99/],
   ])('refuses %s in one sentence', async (_, path, sentence) => {
     const { code, stderr } = await bench.run('inspect', path());
     expect([code, stderr.split('\n').length, stderr]).toEqual([2, 2, expect.stringMatching(sentence)]);

@@ -228,27 +228,27 @@ const noHeader = (kind: HeaderFault['kind'], why: string): E.Either<HeaderFault,
 /** Reads the header at the start of a file's bytes, of which there may be too few. */
 export const decodeHeader = (bytes: Buffer): E.Either<HeaderFault, ReadHeader> => {
   if (!magic.startsWith(bytes.toString('latin1', 0, magic.length)))
-    return noHeader('foreign', 'it is not a journal of a node');
-  if (bytes.length < preambleBytes) return noHeader('cut', 'its header is cut off');
+    return noHeader('foreign', 'it is not an Ironkeel journal');
+  if (bytes.length < preambleBytes) return noHeader('cut', 'its header is truncated');
   const found = bytes.readUInt16BE(magic.length);
   // No release wrote version 2.
   if (found !== 1 && (found < oldestVersion || found > version))
     return E.left({
       kind: 'foreign',
-      why: `it is of version ${found}, and this build reads versions 1 and ${oldestVersion} to ${version}: use the release that wrote it`,
+      why: `it has format version ${found}, and this build reads versions 1 and ${oldestVersion} to ${version}: use the release that wrote it`,
       isOtherVersion: true,
     });
   const jsonEnd = preambleBytes + bytes.readUInt32BE(magic.length + 2);
   const end = jsonEnd + 2 * digestBytes;
   if (jsonEnd > headerBytesMax) return noHeader('altered', 'its header was altered');
-  if (bytes.length < end) return noHeader('cut', 'its header is cut off');
+  if (bytes.length < end) return noHeader('cut', 'its header is truncated');
   const digest = bytes.subarray(end - digestBytes, end);
   if (!digestOf(bytes.subarray(0, end - digestBytes)).equals(digest))
     return noHeader('altered', 'its header was altered');
   try {
     const written = JSON.parse(bytes.toString('utf8', preambleBytes, jsonEnd)) as JournalHeader;
     const header = found === 1 ? upgradeHeaderV1(written) : written;
-    if (!isHeader(header)) return noHeader('altered', 'its header lacks a field');
+    if (!isHeader(header)) return noHeader('altered', 'its header is missing a field');
     const before = bytes.subarray(jsonEnd, jsonEnd + digestBytes);
     return E.right({ header, version: found, before, digest, length: end });
   } catch {

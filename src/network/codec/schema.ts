@@ -18,8 +18,8 @@ import {
 import { endPointText, packEndPoint } from './packed-endpoint.js';
 
 /**
- * The words of which schemas are made. `literal`, `boolean`, `nullable`, `sum` and `struct` are those of io-ts; a
- * struct is read-only and allows no key that is not declared.
+ * The building blocks of a schema. `literal`, `boolean`, `nullable`, `sum` and `struct` come from io-ts. A struct is
+ * read-only, and rejects fields that it does not declare.
  */
 export interface IronSchemable<S> extends Pick<Schemable<S>, 'URI' | 'literal' | 'boolean' | 'nullable' | 'sum'> {
   readonly struct: <A>(fields: { [K in keyof A]: HKT<S, A[K]> }) => HKT<S, { readonly [K in keyof A]: A[K] }>;
@@ -55,8 +55,8 @@ export type Schema<A> = <S>(S: IronSchemable<S>) => HKT<S, A>;
 export type TypeOf<S> = S extends Schema<infer A> ? A : never;
 
 /**
- * Makes a schema:
- * `schema((S) => S.sum('tag')({ ping: S.struct({ tag: S.literal('ping'), epoch: S.nat }), ... }))`.
+ * Defines a message type. Its codec, validator, equality and test generator are derived from the result. For example:
+ * `schema((S) => S.sum('tag')({ ping: S.struct({ tag: S.literal('ping'), epoch: S.nat }) }))`.
  */
 export const schema = <A>(make: Schema<A>): Schema<A> => make;
 

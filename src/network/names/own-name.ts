@@ -26,9 +26,9 @@ interface NotBound {
 
 /** The error `code` of binding `where`, as a sentence. */
 export const bindErrorWords = (where: string, code: string): string => {
-  if (code === 'EADDRINUSE') return `${where} is in use: stop the other program there, or choose another port`;
+  if (code === 'EADDRINUSE') return `${where} is in use: stop the program that uses it, or choose another port`;
   if (code === 'EADDRNOTAVAIL') return `${where} is not an address of this machine`;
-  if (code === 'EACCES') return `${where} needs a permission that this program lacks: choose a port above 1023`;
+  if (code === 'EACCES') return `no permission to bind ${where}: choose a port above 1023`;
   return `cannot listen on ${where} (${code})`;
 };
 

@@ -384,7 +384,7 @@ describe('what cannot be audited', () => {
   it('is a file that is no journal', () => {
     const folder = lockJournals();
     writeFileSync(fileOf(folder, 'd'), 'no journal');
-    expect(mistakesIn(folder)).toEqual([`${fileOf(folder, 'd')} cannot be audited: it is not a journal of a node.`]);
+    expect(mistakesIn(folder)).toEqual([`${fileOf(folder, 'd')} cannot be audited: it is not an Ironkeel journal.`]);
   });
 
   it('is a journal of another version', () => {
@@ -392,7 +392,7 @@ describe('what cannot be audited', () => {
     const bytes = readFileSync(fileOf(folder, 'a'));
     bytes.writeUInt16BE(7, 6);
     writeFileSync(fileOf(folder, 'a'), bytes);
-    expect(mistakesIn(folder).join()).toContain('it is of version 7, and this build reads versions 1 and 3 to 6');
+    expect(mistakesIn(folder).join()).toContain('it has format version 7, and this build reads versions 1 and 3 to 6');
   });
 
   it('is a mixture of two clusters or configurations', () => {
