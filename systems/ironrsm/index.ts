@@ -131,6 +131,7 @@ export {
   sessionsCodec,
   sessionsSchema,
   stampOf,
+  type TickRequest,
   type UpgradeRequest,
   wireMax,
 } from './shared/messages.js';

@@ -143,7 +143,8 @@ export const ironrsmNodes: NodeDefinition<RsmTypes> = {
     parameters: ({ executor }) => executor.machine.membership.limits,
   },
   fixed: ['constants'],
-  varying: ['app', 'version'],
+  varying: ['app', 'version', 'pausedMs'],
+  toleratesClockLeap: ({ executor }) => versionOf(executor.machine.membership) >= 2,
   versions: {
     current: protocolVersion,
     // What version 2 adds to the state is absent until the switch, so there is nothing to migrate or revert.

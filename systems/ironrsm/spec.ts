@@ -11,7 +11,7 @@ import { O } from '../../src/spec/prelude.js';
 import type { SentSet, Service } from '../../src/spec/service.js';
 import { versionSource } from '../../src/spec/version-source.js';
 import { type Configuration, firstLimits, type Limits, limitNames, type Parameters } from './shared/configuration.js';
-import { type Message, type RsmMessage, sessionIdsMax, wireMax } from './shared/messages.js';
+import { batchGapMsMax, type Message, type RsmMessage, sessionIdsMax, wireMax } from './shared/messages.js';
 
 /** A request that was executed. */
 export interface Executed {
@@ -41,6 +41,8 @@ export interface SpecSession {
 export interface RsmSpec {
   /** The log's, which never goes back. */
   readonly time: number;
+  /** How far the application's time is behind `time`. Absent while it is 0. */
+  readonly pausedMs?: number;
   /** What bounds sessions. */
   readonly limits: Limits;
   readonly app: unknown;
@@ -56,7 +58,7 @@ export interface RsmSpec {
   readonly highs: PersistentMap<number, number>;
   /** Ghost: every request ever executed, by `requestName`. */
   readonly executed: PersistentMap<string, Executed>;
-  /** Ghost: the application's states by number, a further one with each execution or upgrade; the last is `version`. */
+  /** Ghost: the application's states by number, a further one with each execution, tick or upgrade; the last is `version`. */
   readonly apps: PersistentMap<number, unknown>;
   readonly version: number;
   /** Ghost: by `readName`, the version when it was asked first. */
@@ -66,6 +68,10 @@ export interface RsmSpec {
 /** One atomic step. */
 export type RsmStep =
   | { readonly tag: 'advance'; readonly time: number }
+  /** The log's time moves past an outage, and the application's stands still. */
+  | { readonly tag: 'skip'; readonly time: number }
+  /** The application removes expired entries. */
+  | { readonly tag: 'tick' }
   /** An administrator sets other bounds: of those who are served nobody is told, and what is live stays. */
   | { readonly tag: 'limit'; readonly limits: Limits }
   /** The cluster switches to a protocol version, which a built-in application may convert its state for. */
@@ -206,12 +212,16 @@ export const replyOf = (replies: readonly Uint8Array[]): Uint8Array => {
   return bytes;
 };
 
+/** The time that the application sees. */
+export const timeOfApplication = ({ time, pausedMs = 0 }: Pick<RsmSpec, 'time' | 'pausedMs'>): number =>
+  time - pausedMs;
+
 /**
  * The operations of `value`, one after the other; or none of them, with an empty reply, where no message has room for
  * their replies.
  */
 const applied = (
-  s: Pick<RsmSpec, 'app' | 'time'>,
+  s: Pick<RsmSpec, 'app' | 'time' | 'pausedMs'>,
   value: Uint8Array,
   c: Configuration,
 ): { app: unknown; reply: Uint8Array } => {
@@ -219,7 +229,7 @@ const applied = (
   let bytes = 0;
   const replies: Uint8Array[] = [];
   for (const operation of operationsIn(value)) {
-    const { state, reply } = c.app.apply(app, operation, s.time);
+    const { state, reply } = c.app.apply(app, operation, timeOfApplication(s));
     app = state;
     replies.push(reply);
     bytes += lengthBytes + reply.length;
@@ -286,10 +296,22 @@ const upgraded = (s: RsmSpec, { version }: RsmStep & { tag: 'upgrade' }, c: Conf
   return { ...s, app, version: s.version + 1, apps: s.apps.set(s.version + 1, app) };
 };
 
+const skipped = (s: RsmSpec, { time }: RsmStep & { tag: 'skip' }): RsmSpec | undefined =>
+  time - s.time > batchGapMsMax ? { ...s, time, pausedMs: time - timeOfApplication(s) } : undefined;
+
+const ticked = (s: RsmSpec, c: Configuration): RsmSpec => {
+  const app = c.app.expiry?.sweep(s.app, timeOfApplication(s)) ?? s.app;
+  return { ...s, app, version: s.version + 1, apps: s.apps.set(s.version + 1, app) };
+};
+
 const next = (s: RsmSpec, step: RsmStep, c: Configuration): RsmSpec | undefined => {
   switch (step.tag) {
     case 'advance':
       return step.time > s.time ? { ...s, time: step.time } : undefined;
+    case 'skip':
+      return skipped(s, step);
+    case 'tick':
+      return ticked(s, c);
     case 'limit':
       return { ...s, limits: step.limits };
     case 'upgrade':
@@ -391,7 +413,7 @@ const misread = (
   const isAnswer = (question: Uint8Array): boolean => {
     for (let version = asked; version <= s.version; version++) {
       const app = s.apps.get(version);
-      const read = applied({ app, time: s.time }, question, c);
+      const read = applied({ app, time: timeOfApplication(s) }, question, c);
       if (read.app === app && equalBytes(read.reply, value)) return true;
     }
     return false;
@@ -436,7 +458,7 @@ export const rsmService = (c: Configuration): Service<RsmSpec, RsmStep, RsmMessa
     });
   },
   asked: (step, sent) => {
-    if (step.tag === 'forget' || step.tag === 'advance') return holds;
+    if (step.tag === 'forget' || step.tag === 'advance' || step.tag === 'skip' || step.tag === 'tick') return holds;
     if (step.tag === 'upgrade') {
       if (didSend(sent, versionSource, (m) => m.tag === 'upgrade' && m.version === step.version)) return holds;
       const rule = 'the cluster switches only to a version that all members support';

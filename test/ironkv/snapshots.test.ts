@@ -45,6 +45,16 @@ const refusalWithout = (lost: readonly string[], ...then: readonly NodeThen<Host
 };
 
 describe('hosts of a new cluster', () => {
+  it('begin without the keys that had expired at the save, and with the remaining TTL of the others', () => {
+    const { state } = hostWith(0, 'abcd');
+    const ends = state.ends.set('a', 900).set('b', 1030).set('c', 5000);
+    const saved = ironkvSnapshots.rebased?.({ ...state, ends }, { lastMs: 1000, elapsedMs: 30 }) as HostState;
+    const then = [{ index: 0, state: saved }, hostWith(1, ''), hostWith(2, '')];
+    const made = ironkvSnapshots.restored(hostAt(0), then, was, []);
+    if (E.isLeft(made)) throw new Error(made.left);
+    expect([[...made.right.state.table.keys()], [...made.right.state.ends]]).toEqual([['c', 'd'], [['c', 3970]]]);
+  });
+
   it('begin with all keys at the first, and none at the others', () => {
     const then = [
       hostWith(0, 'ab', ['m', 'p', 1], ['p', null, 2]),

@@ -125,7 +125,7 @@ describe('the switch', () => {
     const second = { ...first, membership: { ...membership, version: 2 } };
     const encoded = sessionsCodec.encode(second);
     expect(right(sessionsCodec.decode(encoded))).toEqual(second);
-    expect(right(sessionsCodec.decode(encoded.subarray(2)))).toStrictEqual(first);
+    expect(right(sessionsCodec.decode(encoded.subarray(10)))).toStrictEqual(first);
     expect(sessionsCodec.decode(encoded.with(1, 3))).toEqual(E.left('unsupported protocol version 3'));
   });
 });

@@ -73,6 +73,24 @@ describe('a replica of a new cluster', () => {
     });
   });
 
+  it.each([
+    { version: 1, idleMs: 500, time: 1004 + 500 + 30 },
+    { version: 1, idleMs: 3_600_000, time: 1004 + 3_600_000 + 30 },
+    { version: 2, idleMs: 500, time: 1004 - 200 + 500 + 30 },
+    { version: 2, idleMs: 2 ** 31, time: 1004 - 200 + 30 },
+  ])("begins at the application's time of the save: version $version, $idleMs ms after a batch", (then) => {
+    const { state: s } = replicaThat(0, { executed: 5 });
+    const { machine } = s.executor;
+    const membership = { ...machine.membership, ...(then.version === 2 && { version: 2, pausedMs: 200 }) };
+    const running: Replica = {
+      ...s,
+      acceptor: { ...s.acceptor, clock: { stamp: 1004, atMs: 70 } },
+      executor: { ...s.executor, machine: { ...machine, membership } },
+    };
+    const state = ironrsmSnapshots.rebased?.(running, { lastMs: 70 + then.idleMs, elapsedMs: 30 }) as Replica;
+    expect(restored({ index: 0, state }).executor.machine.time).toBe(then.time);
+  });
+
   it('begins from the replica that had executed most', () => {
     expect(countIn(replicaThat(0, { executed: 3 }), replicaThat(2, { executed: 6 }))).toBe(5);
   });

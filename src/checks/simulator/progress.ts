@@ -62,3 +62,9 @@ export const noProgress = (progress: Progress, steps: number, ms: number): Viola
     withinMs: progress.withinMs,
   },
 });
+
+/** Demands `first` with all that follows it, and then `last`. */
+export const followedBy = (first: Progress, last: () => Progress): Progress => {
+  const { afterwards } = first;
+  return { ...first, afterwards: afterwards === undefined ? last : () => followedBy(afterwards(), last) };
+};

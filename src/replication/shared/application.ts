@@ -19,7 +19,7 @@ export interface Application<A> {
    * Applies one request. Must not change `state` or `request`. A request that makes no sense gets a reply that says so;
    * throwing stops the node. What only reads should give the very `state` that it was given: then the leader may answer
    * it without the log, unless `apply` takes the time, and does not say that this reply is `timeless`. `timeMs` is the
-   * log's time, the same on every replica: it never goes back, and counts from nowhere in particular.
+   * application's time (docs/clocks.md), the same on every replica: it never goes back, and counts from nowhere in particular.
    */
   apply(state: A, request: Uint8Array, timeMs: number): Applied<A>;
   /**
@@ -76,6 +76,16 @@ export interface AppliedMany<A> {
   readonly replies: readonly Uint8Array[];
 }
 
+/** How a built-in application removes expired entries in the background. */
+export interface Expiry<A> {
+  /** Whether any entry has an expiry time. */
+  isPending(state: A): boolean;
+  /** Whether so many entries have expired that `sweep` should run now. It reads a small sample. */
+  hasBacklog(state: A, timeMs: number): boolean;
+  /** Removes a bounded number of expired entries. Repeated calls reach all of them. It must be deterministic. */
+  sweep(state: A, timeMs: number): A;
+}
+
 /** An application whose state the replica does not look into. */
 export interface AnyApplication extends Application<unknown> {
   /** Whether its answers may depend on the log's time. */
@@ -85,4 +95,6 @@ export interface AnyApplication extends Application<unknown> {
    * state of that version unchanged, because a restored cluster switches again.
    */
   upgraded?(state: unknown, protocolVersion: number): unknown;
+  /** Built-in applications only. */
+  readonly expiry?: Expiry<unknown>;
 }

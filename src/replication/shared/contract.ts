@@ -96,8 +96,8 @@ export const heldToContract = <A>(application: Application<A>): AnyApplication =
     settle(state, applied.state);
     return applied;
   };
-  // A module that spreads a built-in application may have another state than the one that this hook converts.
-  const { upgraded: _builtInOnly, ...fields } = application as AnyApplication;
+  // A module that spreads a built-in application may have another state than the one that these hooks expect.
+  const { upgraded: _upgraded, expiry: _expiry, ...fields } = application as AnyApplication;
   return {
     ...fields,
     takesTime: application.apply.length > 2,

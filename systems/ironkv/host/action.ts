@@ -26,11 +26,15 @@ export type KvAction = ActionRecord<
   | 'resend'
   | 'expire'
   | 'bury'
+  | 'tick'
   | 'dropVersions'
 >;
 
 /** The action that carries nothing. */
 export const expireAction: KvAction = { action: 'expire' };
+
+/** The host has noted the time, for its TTLs. */
+export const tickAction: KvAction = { action: 'tick' };
 
 /** The records of packets taken with nothing left open, each made once: they cost no allocation. */
 export class TakenPackets {

@@ -61,6 +61,7 @@ export interface PastState extends KnownSessions {
   readonly moves: readonly Move[];
   readonly shards: Iterable<readonly [EndPoint, ShardOrder]>;
   readonly protocolVersion?: number;
+  readonly seenMs?: number | undefined;
   readonly watched?: { readonly versions: Iterable<readonly [string, number]>; readonly issued: number };
 }
 
@@ -158,6 +159,7 @@ export class KvHost implements Host<KvMessage, KvAction> {
     this.#mover.moves.push(...moves);
     for (const [administrator, order] of shards) this.#mover.shards.set(administrator, order);
     this.#sessions.resume(held);
+    this.#ttls.seenMs = held.seenMs;
     this.#protocolVersion = held.protocolVersion ?? 1;
     if (held.watched !== undefined) this.#versions.resume(held.watched.versions, held.watched.issued);
   }
@@ -165,6 +167,11 @@ export class KvHost implements Host<KvMessage, KvAction> {
   /** The protocol version whose semantics this host uses. */
   get protocolVersion(): number {
     return this.#protocolVersion;
+  }
+
+  /** The clock reading of the last `tick`, while any key has a TTL. */
+  get seenMs(): number | undefined {
+    return this.#ttls.seenMs;
   }
 
   /** All hosts that this one has heard of. */
@@ -204,6 +211,7 @@ export class KvHost implements Host<KvMessage, KvAction> {
   next(io: KvIo): void {
     const packets = this.#intake.take(io);
     this.#scope.begin(io, io.clock());
+    this.#ttls.skipLeap();
     this.#loads.begin(this.#scope.now);
     for (let i = 0; i < packets.length; i++) {
       const { source, message } = packets[i] as (typeof packets)[number];
@@ -214,6 +222,7 @@ export class KvHost implements Host<KvMessage, KvAction> {
       }
     }
     this.#ttls.bury();
+    if (this.#protocolVersion >= 2) this.#ttls.sweep();
     this.#versions.dropOldest();
     while (this.#sessions.expire());
     this.#members.introduce();
@@ -222,11 +231,12 @@ export class KvHost implements Host<KvMessage, KvAction> {
     this.#mover.handOver();
     this.#members.takeLeave();
     this.#deliveries.resend();
+    if (this.#protocolVersion >= 2) this.#ttls.tick();
   }
 
-  /** The earliest time to hand over the next piece, or to send something again: an idle host sleeps. */
+  /** The earliest time to hand over the next piece, to send something again, or to look after TTLs. */
   wakeAtMs(): number {
-    return Math.min(this.#mover.wakeAtMs(), this.#deliveries.wakeAtMs());
+    return Math.min(this.#mover.wakeAtMs(), this.#deliveries.wakeAtMs(), this.#ttls.wakeAtMs());
   }
 
   /** Consumes one packet; what is out of place has no effect. */

@@ -16,6 +16,7 @@ export type WholeComponent =
   | 'counts'
   | 'moves'
   | 'protocolVersion'
+  | 'seenMs'
   | 'versionsIssued';
 
 /** The components that are compared by key. */

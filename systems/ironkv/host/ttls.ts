@@ -1,20 +1,36 @@
 /** The keys that do not live for ever, and their removal (README.md, "Commands", "bury"). */
+import { clockLeapMsMin } from '../../../src/spec/clock-leap.js';
 import { add } from '../../../src/spec/nat.js';
+import { tickPeriodMs } from '../shared/configuration.js';
 import type { Sizes } from '../shared/sizes.js';
+import { tickAction } from './action.js';
 import type { KeyVersions } from './key-versions.js';
 import type { OrderedTable } from './ordered-table.js';
 import type { StepScope } from './step-scope.js';
+
+/** A sweep inspects and removes so many times the keys that an ordinary step inspects. */
+const sweepFactors = { inspected: 2048, removed: 32 } as const;
+
+/** Between two sweeps, unless the first one removed as many keys as it may. */
+const sweepPeriodMs = 100;
 
 /** When keys end, by the host's clock. */
 export class Ttls {
   /** In milliseconds of the host's time, by key text. */
   readonly ends = new Map<string, number>();
+  /** The clock reading of the last `tick`; `undefined` at version 1, and while no key has a TTL. */
+  seenMs: number | undefined;
   readonly #table: OrderedTable;
   readonly #versions: KeyVersions;
   readonly #scope: StepScope;
   readonly #lookedAtMax: number;
   /** Goes round all of them, whatever comes and goes meanwhile. */
   #round = this.ends.entries();
+  /** No key expires before this time. */
+  #earliestMs = 0;
+  /** The earliest expiry time that the current round has met. */
+  #roundEarliestMs = Infinity;
+  #nextSweepMs = 0;
 
   constructor(table: OrderedTable, versions: KeyVersions, scope: StepScope, { lookedAtMax }: Sizes) {
     this.#lookedAtMax = lookedAtMax;
@@ -31,9 +47,15 @@ export class Ttls {
 
   /** From now on the key lives so long; null: for ever. */
   give(key: string, ttlMs: number | null): void {
-    if (ttlMs !== null) this.ends.set(key, add(this.#scope.now, ttlMs));
+    if (ttlMs !== null) this.#expireAt(key, add(this.#scope.now, ttlMs));
     else if (this.ends.size === 0 || !this.ends.delete(key)) return;
     this.#scope.touchAt('ends', key);
+  }
+
+  #expireAt(key: string, endsAtMs: number): void {
+    this.ends.set(key, endsAtMs);
+    this.#earliestMs = Math.min(this.#earliestMs, endsAtMs);
+    this.#roundEarliestMs = Math.min(this.#roundEarliestMs, endsAtMs);
   }
 
   /** Removes a key with its value and its version. */
@@ -57,17 +79,64 @@ export class Ttls {
    * does not stay.
    */
   bury(): void {
-    for (let n = Math.min(this.#lookedAtMax, this.ends.size); n > 0; n--) {
+    this.#buryAmong(this.#lookedAtMax, Infinity);
+  }
+
+  /** As `bury`, for many keys, if a sweep is due. */
+  sweep(): void {
+    const { now } = this.#scope;
+    if (now < Math.max(this.#earliestMs, this.#nextSweepMs)) return;
+    const removedMax = sweepFactors.removed * this.#lookedAtMax;
+    const removed = this.#buryAmong(sweepFactors.inspected * this.#lookedAtMax, removedMax);
+    this.#nextSweepMs = removed === removedMax ? now : now + sweepPeriodMs;
+  }
+
+  #buryAmong(inspectedMax: number, removedMax: number): number {
+    let removed = 0;
+    for (let n = Math.min(inspectedMax, this.ends.size); n > 0 && removed < removedMax; n--) {
       let next = this.#round.next();
       if (next.done === true) {
+        this.#earliestMs = this.#roundEarliestMs;
+        this.#roundEarliestMs = Infinity;
         this.#round = this.ends.entries();
         next = this.#round.next();
-        if (next.done === true) return;
+        if (next.done === true) break;
       }
-      const [key] = next.value;
-      if (!this.isOver(key)) continue;
+      const [key, endsAtMs] = next.value;
+      if (endsAtMs > this.#scope.now) {
+        this.#roundEarliestMs = Math.min(this.#roundEarliestMs, endsAtMs);
+        continue;
+      }
       this.#scope.record({ action: 'bury', witness: key });
       this.remove(key);
+      removed++;
     }
+    return removed;
+  }
+
+  /** Action, first in a step: after a leap of the clock, every key gets back the TTL that it had in the last step. */
+  skipLeap(): void {
+    const gapMs = this.#scope.now - (this.seenMs ?? Infinity);
+    if (gapMs < clockLeapMsMin) return;
+    for (const [key, endsAtMs] of this.ends) {
+      this.ends.set(key, add(endsAtMs, gapMs));
+      this.#scope.touchAt('ends', key);
+    }
+    this.tick();
+  }
+
+  /** Action, last in a step from version 2 on: notes the time while any key has a TTL. */
+  tick(): void {
+    const seenMs = this.ends.size === 0 ? undefined : this.#scope.now;
+    if (seenMs === this.seenMs) return;
+    this.#scope.record(tickAction);
+    this.seenMs = seenMs;
+    this.#scope.touch('seenMs');
+  }
+
+  /** When the next sweep or tick is due. */
+  wakeAtMs(): number {
+    if (this.seenMs === undefined) return Infinity;
+    return Math.min(this.seenMs + tickPeriodMs, Math.max(this.#earliestMs, this.#nextSweepMs));
   }
 }

@@ -179,6 +179,12 @@ export const buried = (s: HostState, now: number, key: string) =>
     ? { state: { ...withoutVersions(s, [key]), ...withoutKeys(s, [key]) }, sends: [] }
     : undefined;
 
-/** Keys to look at that a protocol without a host chooses where some end: a few, others after each write. */
-export const perhapsOver = ({ ends, counts }: HostState): readonly string[] =>
-  ends.size === 0 ? [] : [...ends.part(counts.stamp, 8)].map(([key]) => key);
+/**
+ * The expired keys that a host without host code removes. It inspects another few keys after each write, after each
+ * removal and in each second, so it goes on for as long as it finds some.
+ */
+export const perhapsOver = ({ ends, counts }: HostState, _: unknown, nowMs: number): readonly string[] => {
+  if (ends.size === 0) return [];
+  const turn = counts.stamp + ends.size + Math.floor(nowMs / 1000);
+  return [...ends.part(turn, 32)].flatMap(([key, endsAtMs]) => (isOver({ endsAtMs }, nowMs) ? [key] : []));
+};

@@ -13,6 +13,7 @@ import { processMember } from './roster.js';
 import { expired } from './sessions.js';
 import { nothingObserved, processShard, processStatusRequest, processTakeBack } from './shards.js';
 import { type HostState, initHost } from './state.js';
+import { hasLeaped, nextTickMs, ticked } from './ticks.js';
 import { processUpgrade } from './upgrade.js';
 import { oldVersions, versionsDropped } from './versions.js';
 
@@ -21,7 +22,7 @@ export { hasLeft } from './roster.js';
 export * from './state.js';
 export { watchedIn } from './versions.js';
 
-const { on, onAt, when, choosing } = actionsOf<HostState, KvMessage>();
+const { on, onAt, at, when, choosing } = actionsOf<HostState, KvMessage>();
 
 /** Positions of the moves, the oldest first. */
 const moves = (s: HostState): readonly number[] => [...s.moves.keys()];
@@ -31,28 +32,32 @@ const peers = (s: HostState): readonly number[] => [...s.peers.keys()];
 
 /**
  * The protocol that judges every host. Each action that consumes a packet takes every one of its kind, if only without
- * effect, so that none is ignored of which a host has a use.
+ * effect, so that none is ignored of which a host has a use, except between a leap of its clock and the next `tick`.
  */
 export const ironkvProtocol = protocolOf('ironkv', initHost, {
-  request: onAt('request', processRequest),
+  request: onAt('request', (s, packet, now) => (hasLeaped(s, now) ? undefined : processRequest(s, packet, now))),
   open: onAt('open', processOpen),
   shard: on('shard', processShard),
-  takeBack: onAt('takeBack', processTakeBack),
+  takeBack: onAt('takeBack', (s, packet, now) => (hasLeaped(s, now) ? undefined : processTakeBack(s, packet, now))),
   member: on('member', processMember),
   answerStatus: choosing(nothingObserved).on('statusRequest', processStatusRequest),
-  deliver: onAt('deliver', processDeliver),
+  deliver: onAt('deliver', (s, packet, now) => (hasLeaped(s, now) ? undefined : processDeliver(s, packet, now))),
   ack: on('ack', processAck),
   upgrade: on('upgrade', processUpgrade),
   expire: when(expired),
-  bury: choosing(perhapsOver).at(anytime, buried),
+  bury: choosing(perhapsOver).at(anytime, (s, now, key) => (hasLeaped(s, now) ? undefined : buried(s, now, key))),
   dropVersions: choosing(oldVersions).when(versionsDropped),
   introduce: choosing(peers).at(anytime, introduced),
   announce: choosing(peers).at(anytime, announced),
   settle: choosing(peers).at(anytime, toldWhose),
   inform: choosing(moves).at(anytime, informed),
-  delegate: choosing(moves).at(anytime, delegated),
+  delegate: choosing(moves).at(anytime, (s, now, move) => (hasLeaped(s, now) ? undefined : delegated(s, now, move))),
   farewell: choosing(peers).at(anytime, tookLeave),
   resend: choosing(peers).at(firstResendMs, resent),
+  // The same as `tick`. Its time wakes a host that has no host code.
+  wake: at(nextTickMs, ticked),
+  // Last, so that `seenMs` is up to date when a step ends.
+  tick: at(anytime, ticked),
 });
 
 /** One step of a host. */

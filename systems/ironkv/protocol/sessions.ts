@@ -41,6 +41,7 @@ export const stored = (
     moves: s.moves,
     shards: s.shards,
   };
+  if (s.seenMs !== undefined) state.seenMs = s.seenMs;
   if (s.protocolVersion !== undefined) state.protocolVersion = s.protocolVersion;
   if (s.watched !== undefined) state.watched = s.watched;
   return state;

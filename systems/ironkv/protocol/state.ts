@@ -107,6 +107,8 @@ export interface HostState {
   readonly shards: PersistentMap<EndPoint, ShardEntry>;
   /** The active protocol version. Absent at version 1, so that those states keep the form that older builds have. */
   readonly protocolVersion?: number;
+  /** The clock reading of the last `tick`. Absent at version 1, and while no key has a TTL. */
+  readonly seenMs?: number;
   /** Absent until the host issues its first key version. */
   readonly watched?: Watched;
 }

@@ -77,6 +77,7 @@ export const components: readonly Component<KvHost, HostState>[] = [
   ),
   { kind: 'whole', name: 'versionsIssued', host: (h) => h.versions.issued, protocol: (s) => watchedIn(s).issued },
   { kind: 'whole', name: 'protocolVersion', host: (h) => h.protocolVersion, protocol: versionOf },
+  { kind: 'whole', name: 'seenMs', host: (h) => h.seenMs ?? null, protocol: (s) => s.seenMs ?? null },
   { kind: 'whole', name: 'map', host: (h) => h.map.entries(), protocol: (s) => s.map },
   table(
     'sessions',

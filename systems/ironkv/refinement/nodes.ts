@@ -76,7 +76,8 @@ export const ironkvNodes: NodeDefinition<KvTypes> = {
     newcomers: ({ roster, constants }) => newcomersIn(roster, constants.configuration.hosts.length),
   },
   fixed: ['constants'],
-  varying: ['protocolVersion', 'watched'],
+  toleratesClockLeap: (s) => versionOf(s) >= 2,
+  varying: ['protocolVersion', 'seenMs', 'watched'],
   versions: {
     current: protocolVersion,
     // What version 2 adds to the state is absent until the switch, so there is nothing to migrate or revert.

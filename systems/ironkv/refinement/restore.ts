@@ -37,6 +37,7 @@ export const restore = (host: KvHost, s: HostState): void => {
     peers: peersOf(s),
     sessions: sessionsOf(s),
     protocolVersion: versionOf(s),
+    seenMs: s.seenMs,
     watched: watchedIn(s),
   });
 };

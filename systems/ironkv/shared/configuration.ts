@@ -113,3 +113,6 @@ export const kvConfiguration = (
   if (mistakes.length > 0) return E.left(mistakes);
   return E.right({ hosts, administrators, parameters: { ...defaultParameters, ...parameters } });
 };
+
+/** A host with TTLs takes a step at least this often, so that its WAL records how far they have run. */
+export const tickPeriodMs = 1000;

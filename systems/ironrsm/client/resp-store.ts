@@ -14,6 +14,7 @@ import {
   type KvOperationReply,
   type KvState,
   keyBytesMax,
+  keysMax,
   operationCodec,
   operationReplyCodec,
   stateKey,
@@ -101,8 +102,9 @@ const rsmSession = (session: GatewaySession<Asked, Outcome>, requestBytesMax: nu
     randomKey: async () => {
       // From somewhere on to the end, and then all the way round.
       let from = Math.floor(Math.random() * positions);
-      for (let ends = 0; ends < 2; ) {
-        const found = await keysFrom(from, 1);
+      // Each search may cost a batch, so it widens quickly where keys have expired and are still stored.
+      for (let ends = 0, count = 1; ends < 2; count = Math.min(32 * count, keysMax)) {
+        const found = await keysFrom(from, count);
         if (found.tag === 'failed') return found.error.message;
         const key = found.keys[Math.floor(Math.random() * found.keys.length)];
         if (key !== undefined) return key;

@@ -21,10 +21,10 @@ export const actions = {
 /**
  * One action of a replica, in the order in which it happened. `process`: it consumed a packet. The others' witnesses:
  * how many requests a nomination took from the queue; what was told of the state; whom a progress check asked; who is
- * to lead next.
+ * to lead next; the position until which a tick is owed.
  */
 export type ReplicaAction = ActionRecord<
-  keyof typeof actions | 'process' | 'nominate' | 'tellDigest' | 'checkProgress' | 'handOver'
+  keyof typeof actions | 'process' | 'nominate' | 'tellDigest' | 'checkProgress' | 'handOver' | 'tick'
 >;
 
 /** The records of processing by index, each made once: of packets that came, or that the replica sent `toSelf`. */

@@ -10,6 +10,7 @@ import { E } from '../../../src/spec/prelude.js';
 import {
   type Ballot,
   batchCodec,
+  batchGapMsMax,
   type DoneRecord,
   type ExecuteRequest,
   isOfMembers,
@@ -80,11 +81,17 @@ export class Executor {
     this.#scope = scope;
   }
 
+  /** The time that the application sees. */
+  get applicationTime(): number {
+    return this.time - (this.members.current.pausedMs ?? 0);
+  }
+
   /** Whether this replica should see that `request` is executed. */
   owes(request: Request): boolean {
     if (request.tag === 'open') return !this.sessions.tokens.has(request.token);
     if (isOfMembers(request)) return request.configuration === this.members.current.configuration;
     if (request.tag === 'upgrade') return request.version > this.members.version;
+    if (request.tag === 'tick') return request.opn >= this.opsComplete;
     // A session whose close is lost gives room once it is idle: no leader is suspected for it.
     if (request.tag === 'close') return false;
     const session = this.sessions.live.get(request.session);
@@ -207,17 +214,34 @@ export class Executor {
     const decoded = batchCodec.decode(batch);
     if (E.isLeft(decoded)) return [];
     const { stamp, requests } = decoded.right;
-    if (stamp > this.time) this.time = stamp;
+    if (stamp > this.time) this.#advance(stamp);
     for (let i = 0; i < requests.length; i++) {
       const request = requests[i] as Request;
       if (request.tag === 'execute') this.#execute(request, answering);
       else if (request.tag === 'open') this.#open(request, answering);
       else if (request.tag === 'close') this.sessions.drop(request.session);
       else if (request.tag === 'upgrade') this.#upgrade(request.version);
+      else if (request.tag === 'tick') this.#tick();
       else this.members.execute(request, this.opsComplete);
     }
     this.sessions.limits = this.members.current.limits;
     return requests;
+  }
+
+  // A replica's clock leaps after a reboot, and takes the log's time along. That must not expire any key.
+  #advance(stamp: number): void {
+    const { members } = this;
+    const gapMs = stamp - this.time;
+    if (gapMs > batchGapMsMax && members.version >= 2)
+      members.current = { ...members.current, pausedMs: (members.current.pausedMs ?? 0) + gapMs };
+    this.time = stamp;
+  }
+
+  #tick(): void {
+    const { expiry } = this.#application;
+    if (expiry === undefined) return;
+    this.app = expiry.sweep(this.app, this.applicationTime);
+    this.#scope.touch('executor.app');
   }
 
   #upgrade(version: number): void {
@@ -271,7 +295,8 @@ export class Executor {
     const replies = new Array<Uint8Array>(operations.length);
     const before = this.app;
     // What this throws is no failure of `apply`, by which the protocol may go on.
-    const first = operations.length > 1 ? this.#application.applyMany?.(before, operations, this.time) : undefined;
+    const first =
+      operations.length > 1 ? this.#application.applyMany?.(before, operations, this.applicationTime) : undefined;
     if (first !== undefined) this.app = first.state;
     let bytes = 0;
     try {
@@ -292,7 +317,7 @@ export class Executor {
   }
 
   #applyOne(operation: Uint8Array): Uint8Array {
-    const { state, reply } = this.#application.apply(this.app, operation, this.time);
+    const { state, reply } = this.#application.apply(this.app, operation, this.applicationTime);
     this.app = state;
     return reply;
   }

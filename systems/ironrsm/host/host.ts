@@ -34,6 +34,7 @@ import { Proposer } from './proposer.js';
 import { Reads } from './reads.js';
 import { type RsmIo, StepScope } from './step-scope.js';
 import { Successor } from './successor.js';
+import { Ticker } from './ticker.js';
 import { newTimers, type Timers } from './timers.js';
 import { Transfer } from './transfer.js';
 
@@ -65,6 +66,7 @@ export class ReplicaHost implements Host<RsmMessage, ReplicaAction> {
   readonly firstQuorum: FirstQuorum;
   readonly #successor: Successor;
   readonly #progress: ProgressCheck;
+  readonly #ticker: Ticker;
   readonly #cluster: Cluster;
   readonly #scope: StepScope;
   readonly #scheduler: Scheduler;
@@ -94,6 +96,7 @@ export class ReplicaHost implements Host<RsmMessage, ReplicaAction> {
     this.reads = new Reads(app, cluster, scope, this);
     this.#successor = new Successor(cluster);
     this.#progress = new ProgressCheck(cluster, scope, this.timers, this);
+    this.#ticker = new Ticker(app, scope, this.executor, this.proposer);
     this.#scheduler = this.#newScheduler();
   }
 
@@ -131,14 +134,15 @@ export class ReplicaHost implements Host<RsmMessage, ReplicaAction> {
 
   /**
    * The earliest timer; at once where the last step put something off, or ended before everything was done, or it is
-   * to hand over. A quiet replica wakes for heartbeats alone, and for fewer.
+   * to hand over. A quiet replica wakes only for ticks and for fewer heartbeats.
    */
   wakeAtMs(): number {
     if (this.#hasPutOff) return afterOthers;
     if (this.#unfinished || this.#successor.isWanted) return 0;
     if (this.#isQuiet()) {
       const { heartbeatPeriodMs, quietHeartbeatPeriodMs } = this.#cluster.parameters;
-      return this.timers.nextHeartbeatMs + Math.max(0, quietHeartbeatPeriodMs - heartbeatPeriodMs);
+      const heartbeatMs = this.timers.nextHeartbeatMs + Math.max(0, quietHeartbeatPeriodMs - heartbeatPeriodMs);
+      return Math.min(heartbeatMs, this.#ticker.dueMs);
     }
     return Math.min(this.timers.nextHeartbeatMs, this.timers.nextProgressCheckMs, this.election.epochEndMs);
   }
@@ -189,6 +193,7 @@ export class ReplicaHost implements Host<RsmMessage, ReplicaAction> {
       { name: 'execute', run: () => this.#execute() },
       { name: 'catchUp', run: () => this.transfer.catchUp() },
       { name: 'tellDigest', run: () => this.#tellDigest() },
+      { name: 'tick', run: () => this.#tick() },
       { name: 'nominate', run: () => this.proposer.nominate() },
       { name: 'beginThriftyRound', run: () => this.reads.beginThriftyRound() },
       { name: 'beginRound', run: () => this.reads.beginRound() },
@@ -438,6 +443,7 @@ export class ReplicaHost implements Host<RsmMessage, ReplicaAction> {
     const { opsComplete } = this.executor;
     this.learner.drop(opsComplete - 1);
     this.transfer.executed(opsComplete);
+    this.#ticker.executed(requests);
     // Also those that were not executed: their clients ask again if they still want it.
     for (let i = 0; i < requests.length; i++) this.election.forget(requests[i] as Request);
     this.#enterConfiguration(before);
@@ -473,6 +479,16 @@ export class ReplicaHost implements Host<RsmMessage, ReplicaAction> {
     const index = leader === undefined ? undefined : this.#cluster.indexOf.get(leader.address);
     if (index === undefined) return proposer % members.length;
     return members[index]?.life === leader?.life ? index : (index + 1) % members.length;
+  }
+
+  #tick(): boolean {
+    if (!this.#ticker.poll()) return false;
+    const request = { tag: 'tick', opn: this.executor.opsComplete } as const;
+    const isMine = this.proposer.isMine();
+    if ((isMine && !this.proposer.hasRoomFor(request)) || !this.election.hold(request)) return false;
+    this.#scope.record({ action: 'tick', witness: request.opn });
+    if (isMine) this.proposer.enqueue(request);
+    return true;
   }
 
   #tellDigest(): boolean {

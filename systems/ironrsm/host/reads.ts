@@ -212,7 +212,7 @@ export class Reads {
   }
 
   #applied(client: EndPoint, operation: Uint8Array): Applied<unknown> {
-    const { app, time } = this.#roles.executor;
+    const { app, applicationTime: time } = this.#roles.executor;
     try {
       return this.#application.apply(app, operation, time);
     } catch (cause) {

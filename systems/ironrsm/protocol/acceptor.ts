@@ -47,7 +47,7 @@ export const truncatedTo = (a: Acceptor, point: number): Acceptor => {
 const slowly = (elapsedMs: number): number => elapsedMs - Math.floor(elapsedMs / 2048);
 
 /** What the log's time is at `now`, as this replica knows it. */
-const estimated = ({ clock: { stamp, atMs } }: Acceptor, now: number): number => add(stamp, slowly(now - atMs));
+export const estimated = ({ clock: { stamp, atMs } }: Acceptor, now: number): number => add(stamp, slowly(now - atMs));
 
 const reported = (a: Acceptor): readonly ReportedVote[] =>
   [...a.votes].map(([opn, vote]) => ({ opn, ballot: vote.ballot, batch: vote.batch })).sort((x, y) => x.opn - y.opn);

@@ -51,6 +51,7 @@ export const keyOf = (r: Request, window: number): RequestKey => {
   if (r.tag === 'execute') return slotOf(r.session, r.seqno, window);
   if (r.tag === 'replace') return `${r.configuration}/${r.member}/${r.life}`;
   if (r.tag === 'upgrade') return `v${r.version}`;
+  if (r.tag === 'tick') return 'tick';
   if (r.tag === 'change')
     return `${r.configuration}/${r.add?.address ?? ''}/${r.remove ?? ''}/${r.limits === null ? '' : limitsText(r.limits)}`;
   return r.tag === 'open' ? `${r.client}#${r.token}` : `${r.session}`;
@@ -111,6 +112,10 @@ const owed = (s: Replica, table: Requests): Requests => {
       }
       if (r.tag === 'upgrade') {
         if (r.version <= versionOf(membership)) draft.delete(key);
+        continue;
+      }
+      if (r.tag === 'tick') {
+        if (r.opn < s.executor.opsComplete) draft.delete(key);
         continue;
       }
       if (r.tag !== 'execute') {

@@ -9,8 +9,10 @@ import { successor } from '../../../src/spec/nat.js';
 import { E } from '../../../src/spec/prelude.js';
 import type { Configuration, Limits } from '../shared/configuration.js';
 import {
+  applicationTime,
   type Batch,
   batchCodec,
+  batchGapMsMax,
   type CloseRequest,
   type DoneRecord,
   type ExecuteRequest,
@@ -93,6 +95,7 @@ class BatchRun {
   oldestReplies: UseOrder;
   readonly answers: Answer[] = [];
   readonly #time: number;
+  readonly #applicationTime: number;
   readonly #application: AnyApplication;
   readonly #parameters: Limits;
   readonly #window: number;
@@ -108,6 +111,7 @@ class BatchRun {
   ) {
     this.app = state;
     this.#time = time;
+    this.#applicationTime = applicationTime({ time, membership });
     this.uses = s.uses;
     this.tokens = s.tokens;
     this.openers = s.openers;
@@ -144,6 +148,10 @@ class BatchRun {
     this.openers = counted(this.openers, opener, 1);
     this.tokens = this.tokens.set(token, session);
     this.#opened(client, token, session);
+  }
+
+  tick(): void {
+    this.app = this.#application.expiry?.sweep(this.app, this.#applicationTime) ?? this.app;
   }
 
   close({ session }: CloseRequest): void {
@@ -193,7 +201,7 @@ class BatchRun {
     let { app } = this;
     let room: number = wireMax.valueBytes;
     for (let i = 0; i < operations.length; i++) {
-      const { state, reply } = this.#application.apply(app, operations[i] as Uint8Array, this.#time);
+      const { state, reply } = this.#application.apply(app, operations[i] as Uint8Array, this.#applicationTime);
       room -= reply.length + partHeaderBytes;
       if (room < 0) return new Uint8Array();
       app = state;
@@ -297,13 +305,22 @@ const noBatch: Batch = { stamp: 0, requests: [] };
 /** The batch in these bytes; an empty one in bytes that are none. */
 export const batchIn = (bytes: Uint8Array): Batch => E.getOrElse(() => noBatch)(batchCodec.decode(bytes));
 
+/** `m` just before its time moves to `stamp`: a long gap does not count for the application. */
+const pausedUntil = (m: Machine, stamp: number): Machine => {
+  const { membership } = m;
+  const gapMs = stamp - m.time;
+  if (gapMs <= batchGapMsMax || versionOf(membership) < 2) return m;
+  return { ...m, membership: { ...membership, pausedMs: (membership.pausedMs ?? 0) + gapMs } };
+};
+
 /** The machine after the batch, which is operation `opn`, and the answers in order. */
 export const ran = (
   c: Configuration,
-  from: Machine,
+  before: Machine,
   opn: number,
   { stamp, requests }: Batch,
 ): { readonly machine: Machine; readonly answers: readonly Answer[] } => {
+  const from = pausedUntil(before, stamp);
   const time = Math.max(from.time, stamp);
   if (requests.length === 0) return { machine: { ...from, time }, answers: [] };
   let run: BatchRun | undefined;
@@ -317,6 +334,7 @@ export const ran = (
         else if (r.tag === 'close') run.close(r);
         else if (isOfMembers(r)) membership = changed(membership, r, opn);
         else if (r.tag === 'execute') run.execute(r);
+        else if (r.tag === 'tick') run.tick();
         else if (r.version > versionOf(membership)) {
           membership = { ...membership, version: r.version };
           run.app = c.app.upgraded?.(run.app, r.version) ?? run.app;

@@ -58,7 +58,8 @@ const holding = (s: Replica, fresh: Election['fresh'], queue: Queue<Request>): R
     election: withHeld(s.election, fresh, s.election.waiting),
   });
 
-const held = (s: Replica, r: Request): Effect => {
+/** Holds a request until it is executed, and queues it if this replica leads. */
+export const held = (s: Replica, r: Request): Effect => {
   const mine = isMine(s);
   const { view } = s.election;
   const elsewhere = !mine && view.proposer !== indexOf(s);

@@ -36,6 +36,7 @@ import {
   turnedAway,
 } from './reads.js';
 import { type Effect, indexIn, initReplica, membershipOf, nothing, packetTo, type Replica, toOthers } from './state.js';
+import { ticked, tickPositions } from './ticks.js';
 import {
   catchUpContinued,
   newsHeard,
@@ -52,6 +53,7 @@ export { isLeading, votedMax } from './proposer.js';
 export type { Session, Sessions } from './sessions.js';
 export { encodeSessions } from './sessions.js';
 export * from './state.js';
+export { awaitsTime } from './ticks.js';
 
 type StateDigest = Omit<Message<'stateDigest'>, 'tag'>;
 
@@ -171,6 +173,7 @@ export const ironrsmProtocol = protocolOf('ironrsm', initReplica, {
     state: s,
     sends: toOthers(s, { tag: 'stateDigest', opn, digest }),
   })),
+  tick: choosing(tickPositions).at(anytime, (s, _, opn) => ticked(s, opn)),
   nominate: choosing(batchCounts).at(anytime, nominated),
   beginThriftyRound: when(thriftyRoundBegun),
   beginRound: when(roundBegun),

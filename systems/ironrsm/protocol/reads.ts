@@ -6,6 +6,7 @@ import type { EndPoint } from '../../../src/spec/endpoint.js';
 import { successor } from '../../../src/spec/nat.js';
 import type { Packet } from '../../../src/spec/packet.js';
 import {
+  applicationTime,
   ballotOrd,
   joined,
   type Message,
@@ -100,7 +101,8 @@ export const thriftyRoundBegun = (s: Replica): Effect | undefined => {
  */
 const readOf = (s: Replica, value: Uint8Array): Uint8Array | null => {
   const { app: application } = s.constants.configuration;
-  const { app, time } = s.executor.machine;
+  const { app } = s.executor.machine;
+  const time = applicationTime(s.executor.machine);
   const replies: Uint8Array[] = [];
   let room: number = wireMax.valueBytes;
   for (const operation of parted(value)) {

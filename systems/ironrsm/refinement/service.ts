@@ -14,6 +14,7 @@ import { E, O } from '../../../src/spec/prelude.js';
 import type { Replica } from '../protocol/protocol.js';
 import type { Configuration } from '../shared/configuration.js';
 import {
+  applicationTime,
   type Batch,
   batchCodec,
   type ExecuteRequest,
@@ -21,6 +22,7 @@ import {
   type Message,
   type RsmMessage,
   rsmCodec,
+  versionOf,
 } from '../shared/messages.js';
 import {
   type Executed,
@@ -31,6 +33,7 @@ import {
   requestName,
   rsmService,
   type SpecSession,
+  timeOfApplication,
 } from '../spec.js';
 import type { RsmTypes } from './types.js';
 
@@ -65,11 +68,17 @@ const serviceBefore = (machine: Machine, init: RsmSpec, window: number, batch: B
     return session === undefined ? [] : [[id, session]];
   });
   const { time, app, membership } = machine;
-  return { ...init, time, limits: membership.limits, app, sessions: PersistentMap.of(sessions) };
+  const { limits, pausedMs = 0 } = membership;
+  return { ...init, time, pausedMs, limits, app, sessions: PersistentMap.of(sessions) };
 };
 
 /** The service after the batch, of which each request does what the spec allows; and the replies, by request. */
-const served = (service: ReturnType<typeof rsmService>, before: RsmSpec, { stamp, requests }: Batch) => {
+const served = (
+  service: ReturnType<typeof rsmService>,
+  before: RsmSpec,
+  { stamp, requests }: Batch,
+  version: number,
+) => {
   const executions: Execution[] = [];
   const replies = new Map<string, Uint8Array>();
   let s = before;
@@ -78,16 +87,17 @@ const served = (service: ReturnType<typeof rsmService>, before: RsmSpec, { stamp
     if (O.isSome(after)) s = after.value;
     return O.isSome(after);
   };
-  next({ tag: 'advance', time: stamp });
+  if (version < 2 || !next({ tag: 'skip', time: stamp })) next({ tag: 'advance', time: stamp });
   for (const r of requests) {
-    if (r.tag === 'upgrade') next(r);
+    if (r.tag === 'upgrade' || r.tag === 'tick') next(r);
     if (r.tag === 'open' || !isOfClient(r)) continue;
     const token = s.sessions.get(r.session)?.token;
     if (token === undefined) continue;
     if (r.tag === 'close') next({ ...r, token });
     else if (r.floor <= r.seqno) {
       next({ tag: 'raise', client: r.client, session: r.session, token, floor: r.floor });
-      const { app, time } = s;
+      const { app } = s;
+      const time = timeOfApplication(s);
       if (next({ ...r, token })) executions.push({ request: r, app, time });
       // At once: a later request of the session may say that its client has this one's outcome.
       const entry = s.sessions.get(r.session)?.done.get(r.seqno);
@@ -117,7 +127,8 @@ const applicationAtFault = (theirs: AnyApplication, ours: AnyApplication, execut
 /** Judges what a replica answers without the log: each answer is the spec's, from the replica's state. */
 const readService = (c: Configuration, { before, after, sends }: Transition<RsmTypes>): Check => {
   const service = rsmService(c);
-  const { app, time } = before.executor.machine;
+  const { app } = before.executor.machine;
+  const time = applicationTime(before.executor.machine);
   // Those that left the queue: thousands more may wait in it.
   const { first, items } = before.reads.queue;
   const waiting = Array.from({ length: after.reads.queue.first - first }, (_, i) => items.get(first + i) ?? []).flat();
@@ -155,7 +166,12 @@ export const batchService = (c: Configuration): ServiceCheck<RsmTypes> => {
       after: spec,
       executions,
       replies,
-    } = served(service, serviceBefore(machine, service.init, sessionWindow, batch), batch);
+    } = served(
+      service,
+      serviceBefore(machine, service.init, sessionWindow, batch),
+      batch,
+      versionOf(machine.membership),
+    );
     const wrong = sends
       .map(({ message }) => message)
       .find((m): m is Message<'reply'> => {

@@ -8,6 +8,7 @@ import type { ClockAtSave, NodeThen, SnapshotParts } from '../../../src/system/s
 import { batchIn, type Machine, ran } from '../protocol/machine.js';
 import { quorumSize, type Replica, type Vote } from '../protocol/protocol.js';
 import { type Configuration, defaultParameters } from '../shared/configuration.js';
+import { applicationTime, batchGapMsMax, versionOf } from '../shared/messages.js';
 import { ballotOrder, configurationIn } from './history/history.js';
 
 type Then = readonly NodeThen<Replica>[];
@@ -42,11 +43,15 @@ const chosen = (then: Then, c: Configuration, { executor }: Replica): E.Either<s
 
 /**
  * The log's time stands still between batches, so a key can expire after the last one. The acceptor's clock therefore
- * records the time at which the snapshot is saved.
+ * records the application's time at which the snapshot is saved.
  */
 const rebased = (s: Replica, { lastMs, elapsedMs }: ClockAtSave): Replica => {
   const { stamp, atMs } = s.acceptor.clock;
-  return { ...s, acceptor: { ...s.acceptor, clock: { stamp: stamp + (lastMs - atMs) + elapsedMs, atMs: 0 } } };
+  const { machine } = s.executor;
+  const gapMs = stamp + (lastMs - atMs) - machine.time;
+  const isSkipped = gapMs > batchGapMsMax && versionOf(machine.membership) >= 2;
+  const savedAtMs = applicationTime(machine) + (isSkipped ? 0 : Math.max(0, gapMs)) + elapsedMs;
+  return { ...s, acceptor: { ...s.acceptor, clock: { stamp: savedAtMs, atMs: 0 } } };
 };
 
 /** The application's state goes on, and the log's time with it; sessions, votes and views were the old cluster's. */
@@ -77,7 +82,7 @@ export const ironrsmSnapshots: SnapshotParts<Replica> = {
     const machine = isQuorum ? chosen(voters, was, ahead.state) : E.right(ahead.state.executor.machine);
     const lacks = `what replica ${nodes[ahead.index]?.id} had not executed yet when it was saved; snapshots of ${quorum} of the ${members.length} replicas have all that was answered before${voters.length < then.length ? ', but none counts that was no member any more, or not yet' : ''}`;
     if (E.isLeft(machine)) return machine;
-    const time = Math.max(machine.right.time, ...then.map(({ state }) => state.acceptor.clock.stamp));
+    const time = Math.max(applicationTime(machine.right), ...then.map(({ state }) => state.acceptor.clock.stamp));
     return E.right({ state: begunFrom(initial, machine.right, time), ...(!isQuorum && { lacks }) });
   },
 };

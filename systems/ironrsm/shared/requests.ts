@@ -80,6 +80,12 @@ export interface UpgradeRequest {
   readonly version: number;
 }
 
+/** Moves the application's time, and removes expired keys. A replica owes it until it has executed position `opn`. */
+export interface TickRequest {
+  readonly tag: 'tick';
+  readonly opn: number;
+}
+
 /** What clients ask for. */
 export type ClientRequest = OpenRequest | ExecuteRequest | CloseRequest;
 
@@ -87,7 +93,7 @@ export type ClientRequest = OpenRequest | ExecuteRequest | CloseRequest;
 export type MembersRequest = ReplaceRequest | ChangeRequest;
 
 /** What a batch is made of. */
-export type Request = ClientRequest | MembersRequest | UpgradeRequest;
+export type Request = ClientRequest | MembersRequest | UpgradeRequest | TickRequest;
 
 /** Whether a request is about who belongs to the cluster. No client asks for it. */
 export const isOfMembers = (r: Request): r is MembersRequest => r.tag === 'replace' || r.tag === 'change';
@@ -124,6 +130,8 @@ export interface Membership {
   readonly limits: Limits;
   /** The active protocol version. Absent at version 1, so that those states keep the form that older builds have. */
   readonly version?: number;
+  /** How far the application's time is behind the log's. Absent while it is 0, as it always is at version 1. */
+  readonly pausedMs?: number;
 }
 
 /** The protocol version of this build. */
@@ -131,6 +139,19 @@ export const protocolVersion = 2;
 
 /** The protocol version under which the next request executes. */
 export const versionOf = ({ version }: Pick<Membership, 'version'>): number => version ?? 1;
+
+/** From version 2 on, a longer gap between two batches is an outage or a leap, and the application's time skips it. */
+export const batchGapMsMax = 60_000;
+
+/** Between two ticks of a leader whose application waits for some time to come. */
+export const tickPeriodMs = 1000;
+
+/** After so long without a batch a follower asks for a tick itself, and so comes to suspect a dead leader. */
+export const tickSilenceMsMax = 3 * tickPeriodMs;
+
+/** The time that the application sees. */
+export const applicationTime = ({ time, membership }: Pick<SessionsRecord, 'time' | 'membership'>): number =>
+  time - (membership.pausedMs ?? 0);
 
 /** The fields of `upgrade`, as an input and in the log. */
 export const upgradeFields = <S>(S: IronSchemable<S>) => ({
@@ -228,6 +249,7 @@ export const requestsSchema: Schema<readonly Request[]> = schema((S) =>
         limits: S.nullable(limitsOf(S)),
       }),
       upgrade: S.struct(upgradeFields(S)),
+      tick: S.struct({ tag: S.literal('tick'), opn: S.nat }),
     }),
     wireMax.batchRequests,
   ),
@@ -358,21 +380,30 @@ const firstSessionsCodec = codecOf(sessionsSchema);
 /** No encoded record begins with this byte: MessagePack reserves it. */
 const versionMark = 0xc1;
 
-/** Sessions as bytes and back. From protocol version 2 on, `versionMark` and the version come first. */
+/** Bytes of the mark, the version and `pausedMs`. */
+const prefixBytes = 10;
+
+/** Sessions as bytes and back. From protocol version 2 on, `versionMark`, the version and `pausedMs` come first. */
 export const sessionsCodec: Codec<SessionsRecord> = {
   encode: (record) => {
-    const { version, ...membership } = record.membership;
+    const { version, pausedMs = 0, ...membership } = record.membership;
     const bytes = firstSessionsCodec.encode({ ...record, membership });
-    return version === undefined ? bytes : new Uint8Array(Buffer.concat([Uint8Array.of(versionMark, version), bytes]));
+    if (version === undefined) return bytes;
+    const prefix = Buffer.alloc(prefixBytes);
+    prefix.set([versionMark, version]);
+    prefix.writeBigUInt64BE(BigInt(pausedMs), 2);
+    return new Uint8Array(Buffer.concat([prefix, bytes]));
   },
   decode: (bytes) => {
     if (bytes[0] !== versionMark) return firstSessionsCodec.decode(bytes);
     const version = bytes[1] ?? 0;
     if (version < 2 || version > protocolVersion) return E.left(`unsupported protocol version ${version}`);
-    const record = firstSessionsCodec.decode(bytes.subarray(2));
-    return E.isLeft(record)
-      ? record
-      : E.right({ ...record.right, membership: { ...record.right.membership, version } });
+    const record = firstSessionsCodec.decode(bytes.subarray(prefixBytes));
+    if (E.isLeft(record)) return record;
+    const { time, membership } = record.right;
+    const pausedMs = Number(Buffer.from(bytes.subarray(2, prefixBytes)).readBigUInt64BE());
+    if (pausedMs > time) return E.left(`the pause of ${pausedMs} ms is longer than the log's time, ${time} ms`);
+    return E.right({ ...record.right, membership: { ...membership, version, ...(pausedMs > 0 && { pausedMs }) } });
   },
 };
 

@@ -24,6 +24,7 @@ import {
   operationReplyCodec,
   valueBytesMax,
 } from './kv-commands.js';
+import { kvExpiry } from './kv-expiry.js';
 import {
   isVersionsPiece,
   joinVersions,
@@ -406,4 +407,5 @@ export const kv = {
   join,
   upgraded: (state: KvState): KvState =>
     stateOf(state.values, state.ends, state.swept, state.watched ?? nothingWatched),
-} satisfies Application<KvState> & Pick<AnyApplication, 'upgraded'>;
+  expiry: kvExpiry,
+} satisfies Application<KvState> & Pick<AnyApplication, 'upgraded' | 'expiry'>;

@@ -10,6 +10,7 @@ import { answerPlants } from './answers.js';
 import { boundPlants } from './bounds.js';
 import { checkPlants } from './checks.js';
 import { clientControls, clientPlants } from './clients.js';
+import { clockPlants } from './clocks.js';
 import { commandPlants } from './commands.js';
 import { controlPlants } from './controls.js';
 import { deliveryPlants } from './deliveries.js';
@@ -30,6 +31,7 @@ export const plants: readonly Plant[] = [
   ...rangePlants,
   ...ttlPlants,
   ...versionPlants,
+  ...clockPlants,
   ...memberPlants,
   ...sessionPlants,
   ...orderPlants,

@@ -3,7 +3,7 @@
  * several users.
  */
 import type { Random } from '../../../../src/checks/simulator/random.js';
-import { SimulatedUsers, type UserHabits } from '../../../../src/checks/simulator/simulated-users.js';
+import { SimulatedUsers, type UserHabits, type UsersParts } from '../../../../src/checks/simulator/simulated-users.js';
 import type { EndPoint } from '../../../../src/spec/endpoint.js';
 import { ClientCore } from '../../client/core.js';
 import { HostDirectory } from '../../client/directory.js';
@@ -33,26 +33,30 @@ export interface MachineParts {
   readonly beside?: EndPoint;
 }
 
-/** A machine with a session for each of `habits`, which share what they know of ranges and clocks. */
-export const clientMachine = (parts: MachineParts, habits: readonly SessionHabits[]) => {
+/** The users of a session for each of `habits`. The sessions share what they know of ranges and clocks. */
+export const usersOf = (
+  parts: MachineParts,
+  habits: readonly SessionHabits[],
+): readonly UsersParts<KvMessage, Command, Settlement, ClientCore>[] => {
   const { hosts, nextCommand, history, beside } = parts;
   const shared = { hosts, ranges: new RangeCache(), directory: new HostDirectory(hosts), times: new HostTimes() };
   const reliable = beside === undefined ? {} : { reliableHost: hosts.indexOf(beside) };
-  return new SimulatedUsers<KvMessage, Command, Settlement, ClientCore>(
-    habits.map((one) => {
-      const sequence = one.ordered ? new Sequence() : undefined;
-      return {
-        habits: one,
-        client: (effects, random, before) => {
-          before?.close();
-          const drawn = { random: () => random.next(), nonce: () => random.int(0, wireMax.nonce) };
-          return new ClientCore({ ...one, ...shared, ...reliable, ...drawn }, effects);
-        },
-        next: nextCommand,
-        record: ({ me, nowMs }, user, command, deadlineMs) =>
-          history.asked(me, user, command, nowMs(), { deadlineMs, sequence }),
-      };
-    }),
-    beside,
-  );
+  return habits.map((one) => {
+    const sequence = one.ordered ? new Sequence() : undefined;
+    return {
+      habits: one,
+      client: (effects, random, before) => {
+        before?.close();
+        const drawn = { random: () => random.next(), nonce: () => random.int(0, wireMax.nonce) };
+        return new ClientCore({ ...one, ...shared, ...reliable, ...drawn }, effects);
+      },
+      next: nextCommand,
+      record: ({ me, nowMs }, user, command, deadlineMs) =>
+        history.asked(me, user, command, nowMs(), { deadlineMs, sequence }),
+    };
+  });
 };
+
+/** A machine with those users. */
+export const clientMachine = (parts: MachineParts, habits: readonly SessionHabits[]) =>
+  new SimulatedUsers(usersOf(parts, habits), parts.beside);

@@ -9,6 +9,7 @@ import { E, O } from '../../../../src/spec/prelude.js';
 import { type HostState, ironkvProtocol, versionOf } from '../../protocol/protocol.js';
 import type { KvTypes } from '../../refinement/types.js';
 import { isTogether, protocolVersionOf, textOfKey, versionsIn } from '../../shared/commands.js';
+import { tickPeriodMs } from '../../shared/configuration.js';
 import {
   type KvCounters,
   type KvMessage,
@@ -106,6 +107,12 @@ class Books {
       const check = this.#enter(transition, nowMs);
       if (E.isLeft(check)) return check;
     }
+    if (versionOf(state) >= 2 && state.ends.size > 0 && (state.seenMs !== nowMs || wakeAtMs > nowMs + tickPeriodMs))
+      return violated('POLICY_BROKEN', 'a host with TTLs ends each step with a tick, and wakes for the next', {
+        seenMs: state.seenMs,
+        nowMs,
+        wakeAtMs: `${wakeAtMs}`,
+      });
     const dueMs = Math.max(nowMs, this.#restEndMs);
     if (wakeAtMs <= dueMs || !canSendPiece(state, nowMs)) return holds;
     return violated('POLICY_BROKEN', 'a host wakes for the next piece of a move', { dueMs, wakeAtMs: `${wakeAtMs}` });

@@ -14,7 +14,7 @@ import type {
 import { drawNumber } from '../../../../src/checks/simulator/steering.js';
 import { crash, networks } from '../../../../src/protocol/network.js';
 import type { Transition } from '../../../../src/refinement/host/transition.js';
-import { endPoint } from '../../../../src/spec/endpoint.js';
+import { type EndPoint, endPoint } from '../../../../src/spec/endpoint.js';
 import { versionSource } from '../../../../src/spec/version-source.js';
 import { type HostState, type Move, versionOf } from '../../protocol/protocol.js';
 import { ironkvCluster, ironkvDefinition, type KvTypes } from '../../refinement/host.js';
@@ -34,6 +34,7 @@ import { Misuser } from './misuser.js';
 import { answersAndDeliveries } from './progress.js';
 import { SimulatedRegistrar } from './registrar.js';
 import type { KvSteering } from './steering.js';
+import { probed } from './ttl-probe.js';
 
 const goals = [
   'executed write',
@@ -173,6 +174,24 @@ const changingShare = 0.6;
 /** Machines of clients that are like a gateway, as a part of all. */
 const gatewayShare = 0.3;
 
+const drawAdministrators = (
+  random: Random,
+  steering: KvSteering,
+  administrators: readonly EndPoint[],
+  hosts: readonly EndPoint[],
+  bounds: readonly string[],
+): readonly SimulatedAdministrator[] =>
+  administrators.map(
+    (bind) =>
+      new SimulatedAdministrator({
+        bind,
+        hosts,
+        bounds,
+        pauseMsMax: steering.busyAdministrators === true ? 10 : random.pick([10, 50, 200]),
+        triesMax: steering.busyAdministrators === true ? 1000 : random.pick([3, 20, 1000]),
+      }),
+  );
+
 const draw = (random: Random, options: DrawOptions): SimulatedCluster<KvTypes> => {
   const steering: KvSteering = (options.systemOptions ?? {}) as KvSteering;
   const size = options.nodes ?? random.pick([2, 2, 3, 3, 4]);
@@ -214,16 +233,7 @@ const draw = (random: Random, options: DrawOptions): SimulatedCluster<KvTypes> =
   );
   const isMisused = steering.misuser !== undefined || random.chance(0.6);
   const misusers = isMisused ? [new Misuser(parts, parameters, steering.misuser)] : [];
-  const orderers = administrators.map(
-    (bind) =>
-      new SimulatedAdministrator({
-        bind,
-        hosts: [...hosts, ...spares],
-        bounds,
-        pauseMsMax: steering.busyAdministrators === true ? 10 : random.pick([10, 50, 200]),
-        triesMax: steering.busyAdministrators === true ? 1000 : random.pick([3, 20, 1000]),
-      }),
-  );
+  const orderers = drawAdministrators(random, steering, administrators, [...hosts, ...spares], bounds);
   const inventors = random.chance(steering.attackedShare ?? attackedShare)
     ? [
         new SessionInventor({
@@ -246,7 +256,15 @@ const draw = (random: Random, options: DrawOptions): SimulatedCluster<KvTypes> =
   const progress = (healed: Healed<HostState>): Progress => answersAndDeliveries(resting, healed);
   // Drawn last: they change nothing of the rest of a run.
   const sized = { ...constants, sizes: drawSizes(random) };
-  return { constants: sized, hosts: all, clients: [...resting, ...misusers], progress, history, tally: versions };
+  const cluster = {
+    constants: sized,
+    hosts: all,
+    clients: [...resting, ...misusers],
+    progress,
+    history,
+    tally: versions,
+  };
+  return options.wrongDates === true ? probed(cluster, parts) : cluster;
 };
 
 /**

@@ -11,6 +11,7 @@ import { ballotPlants } from './ballots.js';
 import { boundPlants } from './bounds.js';
 import { changePlants } from './change.js';
 import { churnPlants } from './churn.js';
+import { clockPlants } from './clocks.js';
 import { controlPlants } from './controls.js';
 import { diskLossPlants } from './disk-losses.js';
 import { executionPlants } from './execution.js';
@@ -37,6 +38,7 @@ export const plants: readonly Plant[] = [
   ...readPlants,
   ...ttlPlants,
   ...versionPlants,
+  ...clockPlants,
   ...shellPlants,
   ...boundPlants,
   ...sizePlants,

@@ -3,7 +3,7 @@
  * and several users.
  */
 import type { Random } from '../../../../src/checks/simulator/random.js';
-import { SimulatedUsers, type UserHabits } from '../../../../src/checks/simulator/simulated-users.js';
+import { SimulatedUsers, type UserHabits, type UsersParts } from '../../../../src/checks/simulator/simulated-users.js';
 import type { AnyApplication } from '../../../../src/replication/shared/application.js';
 import type { EndPoint } from '../../../../src/spec/endpoint.js';
 import { natMax } from '../../../../src/spec/nat.js';
@@ -44,28 +44,34 @@ const readShareOf = (app: AnyApplication, operation: Uint8Array): number => {
   return app.apply(app.initial, operation, 0).state === app.initial ? 0.8 : 0.05;
 };
 
-/** A machine with a session for each of `habits`, and a key, if `opener` names one. */
-export const clientMachine = (parts: MachineParts, habits: readonly SessionHabits[], opener = '') => {
+/** The users of a session for each of `habits`. They have a key if `opener` names one. */
+export const usersOf = (
+  parts: MachineParts,
+  habits: readonly SessionHabits[],
+  opener = '',
+): readonly UsersParts<RsmMessage, Asked, Outcome, ClientCore>[] => {
   const { requestBytesMax, app, nextValue, history, membersMs = Infinity } = parts;
-  return new SimulatedUsers<RsmMessage, Asked, Outcome, ClientCore>(
-    habits.map((one) => ({
-      habits: one,
-      client: (effects, random, before) => {
-        if (before?.busy === true) return before;
-        before?.close();
-        const drawn = {
-          random: () => random.next(),
-          // Even, which the tokens of a stranger's requests are not.
-          token: () => 2 * random.int(0, Math.floor(natMax / 2)),
-        };
-        const replicas = [...parts.replicas, ...(parts.joined?.() ?? [])];
-        return new ClientCore({ ...one, replicas, requestBytesMax, opener, membersMs, ...drawn }, effects);
-      },
-      next: (random) => {
-        const value = nextValue(random);
-        return random.chance(readShareOf(app, value)) ? { reads: value } : value;
-      },
-      record: ({ me, nowMs }, _, asked) => history.asked(me, operationIn(asked), nowMs()).settled,
-    })),
-  );
+  return habits.map((one) => ({
+    habits: one,
+    client: (effects, random, before) => {
+      if (before?.busy === true) return before;
+      before?.close();
+      const drawn = {
+        random: () => random.next(),
+        // Even, which the tokens of a stranger's requests are not.
+        token: () => 2 * random.int(0, Math.floor(natMax / 2)),
+      };
+      const replicas = [...parts.replicas, ...(parts.joined?.() ?? [])];
+      return new ClientCore({ ...one, replicas, requestBytesMax, opener, membersMs, ...drawn }, effects);
+    },
+    next: (random) => {
+      const value = nextValue(random);
+      return random.chance(readShareOf(app, value)) ? { reads: value } : value;
+    },
+    record: ({ me, nowMs }, _, asked) => history.asked(me, operationIn(asked), nowMs()).settled,
+  }));
 };
+
+/** A machine with those users. */
+export const clientMachine = (parts: MachineParts, habits: readonly SessionHabits[], opener = '') =>
+  new SimulatedUsers(usersOf(parts, habits, opener));

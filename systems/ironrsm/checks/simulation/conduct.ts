@@ -3,9 +3,17 @@ import type { Conduct, PassedStep } from '../../../../src/checks/simulator/condu
 import { type Check, holds, violated } from '../../../../src/spec/check.js';
 import type { EndPoint } from '../../../../src/spec/endpoint.js';
 import { E, O } from '../../../../src/spec/prelude.js';
-import { ironrsmProtocol, isLeading, isMember, membershipOf, type Replica } from '../../protocol/protocol.js';
+import {
+  awaitsTime,
+  ironrsmProtocol,
+  isLeading,
+  isMember,
+  membershipOf,
+  type Replica,
+} from '../../protocol/protocol.js';
 import { configurationIn, sameBallot } from '../../refinement/history/history.js';
 import type { RsmTypes } from '../../refinement/types.js';
+import { tickPeriodMs, tickSilenceMsMax } from '../../shared/messages.js';
 
 /** Whether it has called for promises in its view, and lacks them, or has requests that are not executed. */
 const isProposing = ({ proposer: p, election, executor }: Replica): boolean =>
@@ -34,8 +42,9 @@ const wakesInTime = ({ state: s, nowMs, wakeAtMs }: PassedStep<RsmTypes>): Check
   const dueMs = isQuiet
     ? nextHeartbeatMs - heartbeatPeriodMs + Math.max(heartbeatPeriodMs, quietHeartbeatPeriodMs)
     : Math.min(nextHeartbeatMs, nextProgressCheckMs, s.election.epochEndMs);
-  if (isQuiet ? wakeAtMs === dueMs : wakeAtMs <= dueMs) return holds;
-  const rule = 'a replica wakes for its next timer, a quiet one for its next quiet heartbeat';
+  const tickMs = isQuiet && awaitsTime(s) ? nowMs + (isLeading(s) ? tickPeriodMs : tickSilenceMsMax) : Infinity;
+  if (isQuiet && tickMs === Infinity ? wakeAtMs === dueMs : wakeAtMs <= Math.min(dueMs, tickMs)) return holds;
+  const rule = 'a replica wakes for its next timer, a quiet one for its next quiet heartbeat or tick';
   return violated('POLICY_BROKEN', rule, { isQuiet, dueMs, wakeAtMs });
 };
 

@@ -94,7 +94,7 @@ const ofChange = ({ election, executor }: RsmTransition['before'], is: Membershi
 
 const ofExecution = ({ before, after, sends }: RsmTransition): Goal | readonly Goal[] | undefined => {
   const { membership } = after.executor.machine;
-  if (membership !== before.executor.machine.membership) {
+  if (membership.configuration !== before.executor.machine.membership.configuration) {
     const voids = [...before.acceptor.votes.keys()].some((opn) => opn > before.executor.opsComplete);
     return [ofChange(before, membership), ...(voids ? (['batch of an earlier configuration void'] as const) : [])];
   }

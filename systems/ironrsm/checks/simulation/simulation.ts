@@ -38,6 +38,7 @@ import { Operator } from './operator.js';
 import { answersAndAgreement } from './progress.js';
 import { RsmScheduledClients } from './scheduled-clients.js';
 import type { RsmSteering } from './steering.js';
+import { probed } from './ttl-probe.js';
 
 /** What a campaign fixes, where the seed would draw it otherwise. */
 export interface Scenario extends Omit<RsmSteering, 'changes' | 'handOvers'> {
@@ -194,7 +195,7 @@ export const ironrsmSimulationOf = (fixed: Scenario): IronrsmSimulation => ({
       : [];
     const [operator] = operators;
     const constants = changes ? { ...founded, joined, administrators: [administrator] } : founded;
-    return {
+    const cluster: Cluster = {
       constants: { ...constants, sizes: drawSizes(random) },
       ...{ hosts, history, clients: [...clients, ...misusers, ...operators] },
       losses: operator && losses,
@@ -207,6 +208,7 @@ export const ironrsmSimulationOf = (fixed: Scenario): IronrsmSimulation => ({
         counts: () => ({ ...operator?.book.counts, ...versions?.counts }),
       },
     };
+    return options.wrongDates === true && application === kv ? probed(cluster, parts) : cluster;
   },
   claims: { safeUnder: networks, liveUnder: networks },
   scheduledClients: (constants) => new RsmScheduledClients(constants),

@@ -8,6 +8,7 @@ import { E } from '../../../../src/spec/prelude.js';
 import { type Configuration, firstLimits, type Parameters } from '../../shared/configuration.js';
 import {
   batchCodec,
+  batchGapMsMax,
   type CloseRequest,
   configurationsMax,
   type DoneRecord,
@@ -137,8 +138,21 @@ class Operation {
   /** The log's time is `stamp` from now on, or later. */
   advance(stamp: number): void {
     if (stamp <= this.#fold.time) return;
-    this.#fold = { ...this.#fold, time: stamp };
-    this.#took({ tag: 'advance', time: stamp });
+    const { time, membership: m } = this.#fold;
+    const skips = (m.version ?? 1) >= 2 && stamp > time + batchGapMsMax;
+    const membership = skips ? { ...m, pausedMs: stamp - this.#applicationTime } : m;
+    this.#fold = { ...this.#fold, time: stamp, membership };
+    this.#took({ tag: skips ? 'skip' : 'advance', time: stamp });
+  }
+
+  get #applicationTime(): number {
+    return this.#fold.time - (this.#fold.membership.pausedMs ?? 0);
+  }
+
+  tick(): void {
+    const { app } = this.#fold;
+    this.#fold = { ...this.#fold, app: this.#c.app.expiry?.sweep(app, this.#applicationTime) ?? app };
+    this.#took({ tag: 'tick' });
   }
 
   open({ client, token, ordered, opener }: OpenRequest): void {
@@ -249,7 +263,7 @@ class Operation {
   /** Replies that no message has room for undo what they answer. */
   #answered(value: Uint8Array): { readonly app: unknown; readonly reply: Uint8Array } {
     let { app } = this.#fold;
-    const { time } = this.#fold;
+    const time = this.#applicationTime;
     let length = 0;
     const replies: Uint8Array[] = [];
     for (const operation of operationsIn(value)) {
@@ -358,6 +372,7 @@ export const folded = (
     else if (r.tag === 'close') operation.close(r);
     else if (r.tag === 'replace' || r.tag === 'change') operation.changeMembers(r, opn);
     else if (r.tag === 'upgrade') operation.upgrade(r.version);
+    else if (r.tag === 'tick') operation.tick();
     else operation.execute(r);
   }
   operation.end();

@@ -202,8 +202,8 @@ export class RsmHistory {
       this.folds.push(fold);
       this.steps.push(taken);
       for (const { step } of taken) {
-        // It adds a state of the application, as an execution does.
-        if (step.tag === 'upgrade') this.#executions++;
+        // Each adds a state of the application, as an execution does.
+        if (step.tag === 'upgrade' || step.tag === 'tick') this.#executions++;
         if (step.tag !== 'execute') continue;
         this.#executions++;
         this.executed.set(requestName(step.session, step.seqno), step.value);
@@ -239,7 +239,7 @@ const ghostsOf = (
   const reached = new Map<number, number>();
   const executed = new Map<string, Executed>();
   for (const { step, reply, app } of history.steps.flat()) {
-    if (step.tag === 'execute' || step.tag === 'upgrade') apps.push(app);
+    if (step.tag === 'execute' || step.tag === 'upgrade' || step.tag === 'tick') apps.push(app);
     if (step.tag === 'open') {
       opened.push([opened.length, step.token]);
       if (step.instead !== null) highs.set(step.instead, reached.get(step.instead) ?? 0);
@@ -273,6 +273,7 @@ export const specOf = (history: RsmHistory): RsmSpec => {
   }
   return {
     time,
+    ...(membership.pausedMs !== undefined && { pausedMs: membership.pausedMs }),
     limits: membership.limits,
     app,
     nextSession,

@@ -1,0 +1,17 @@
+/** Wrong ways for a node's clock to resume after a restart, for the plants of any system with TTLs. */
+import type { Patch } from './plant.js';
+
+const file = 'src/storage/node-clock.js';
+
+/** Within one boot, the downtime is taken from the date. */
+export const dateInsteadOfUptime: Patch = {
+  file,
+  find: 'return machine.uptimeMs - anchor.zeroUptimeMs;',
+  replace: 'return machine.dateMs - anchor.zeroDateMs;',
+};
+
+/** After a reboot, the downtime is taken from the date. */
+export const dateInsteadOfLeap: Patch = { file, find: 'mayLeap ? lastMs + leapMs(lastMs, random) :', replace: '' };
+
+/** After a reboot, the clock continues where it stopped. */
+export const pauseInsteadOfLeap: Patch = { file, find: 'lastMs + leapMs(lastMs, random)', replace: 'lastMs' };

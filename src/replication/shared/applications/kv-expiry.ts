@@ -1,0 +1,58 @@
+/** Removes the expired keys of the key-value application in bulk, when the log executes a tick. */
+import { isOver } from '../../../key-value/applied.js';
+import type { PersistentMap } from '../../../protocol/maps/persistent-map.js';
+import type { Expiry } from '../application.js';
+import { type Watched, withoutVersion } from './kv-versions.js';
+
+/** The application's state. `swept` is the position in `ends` at which the next search starts. */
+export interface Swept {
+  readonly values: PersistentMap<string, Uint8Array>;
+  readonly ends: PersistentMap<string, number>;
+  readonly swept: number;
+  readonly watched?: Watched;
+}
+
+/** Keys with a TTL that one tick inspects. Changing it changes what a log executes to, and needs a protocol version. */
+const sweptPerTick = 1024;
+
+const sampledKeys = 32;
+
+/** A sample with at least this share of expired keys is a backlog. */
+const backlogShare = 1 / 8;
+
+/** Inspects about `count` keys from the cursor on, wrapping around at the end. */
+const inspect = ({ ends, swept }: Swept, count: number, timeMs: number) => {
+  const expired = new Set<string>();
+  let inspected = 0;
+  let position = swept;
+  while (inspected < Math.min(count, ends.size)) {
+    const { entries, next } = ends.partFrom(position, sampledKeys);
+    for (const [key, endsAtMs] of entries) {
+      inspected++;
+      if (isOver({ endsAtMs }, timeMs)) expired.add(key);
+    }
+    position = next ?? 0;
+  }
+  return { expired, inspected, position };
+};
+
+const without = <V>(map: PersistentMap<string, V>, keys: ReadonlySet<string>): PersistentMap<string, V> =>
+  map.withMutations((draft) => {
+    for (const key of keys) draft.delete(key);
+  });
+
+/** Like Redis's active expiry, it works through the keys with a TTL, and hurries while many of them have expired. */
+export const kvExpiry: Expiry<Swept> = {
+  isPending: ({ ends }) => ends.size > 0,
+  hasBacklog: (state, timeMs) => {
+    const { expired, inspected } = inspect(state, sampledKeys, timeMs);
+    return expired.size > 0 && expired.size >= inspected * backlogShare;
+  },
+  sweep: (state, timeMs) => {
+    const { expired, position } = inspect(state, sweptPerTick, timeMs);
+    let { watched } = state;
+    for (const key of expired) watched = withoutVersion(watched, key);
+    const values = without(state.values, expired);
+    return { values, ends: without(state.ends, expired), swept: position, ...(watched && { watched }) };
+  },
+};

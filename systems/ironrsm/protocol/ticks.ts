@@ -1,0 +1,35 @@
+/** Ticks keep the application's time moving, and remove expired keys (README.md, "tick"). */
+import { applicationTime, type TickRequest, tickPeriodMs, tickSilenceMsMax, versionOf } from '../shared/messages.js';
+import { estimated } from './acceptor.js';
+import { isMember } from './configurations.js';
+import { heldOrFull, keyOf } from './election.js';
+import { held, isLeading, isMine } from './proposer.js';
+import { isQueueFull } from './room.js';
+import { type Effect, membershipOf, type Replica } from './state.js';
+
+/** `undefined` before version 2, for a position other than the next one, or if the replica cannot hold another tick. */
+export const ticked = (s: Replica, opn: number): Effect | undefined => {
+  if (versionOf(membershipOf(s)) < 2 || !isMember(s) || opn !== s.executor.opsComplete) return undefined;
+  const r: TickRequest = { tag: 'tick', opn };
+  const key = keyOf(r, s.constants.configuration.parameters.sessionWindow);
+  return heldOrFull(s, key, r) || (isMine(s) && isQueueFull(s, r)) ? undefined : held(s, r);
+};
+
+/** Whether a replica has a reason to tick at all: its application is waiting for some time to come. */
+export const awaitsTime = (s: Replica): boolean => {
+  const { app } = s.constants.configuration;
+  if (versionOf(membershipOf(s)) < 2 || !isMember(s)) return false;
+  return app.expiry?.isPending(s.executor.machine.app) ?? app.takesTime === true;
+};
+
+/** When a replica without host code ticks. It has no timer for that, and goes by the age of the last batch. */
+export const tickPositions = (s: Replica, _: unknown, nowMs: number): readonly number[] => {
+  if (!awaitsTime(s)) return [];
+  const { machine, opsComplete } = s.executor;
+  if (!isLeading(s)) return estimated(s.acceptor, nowMs) - machine.time >= tickSilenceMsMax ? [opsComplete] : [];
+  if (s.proposer.nextOpn > opsComplete) return [];
+  const isDue =
+    nowMs + s.proposer.ahead - machine.time >= tickPeriodMs ||
+    s.constants.configuration.app.expiry?.hasBacklog(machine.app, applicationTime(machine)) === true;
+  return isDue ? [opsComplete] : [];
+};
