@@ -130,6 +130,7 @@ export class SimulatedStore<T extends HostTypes> {
   readonly defense: SimulatedDefense<T> | undefined;
   #disk = new SimulatedDisk();
   #loss: Loss | undefined;
+  #countedLoss: Loss | undefined;
   #examined: Examined<T> | undefined;
   /** The incarnations in which the node has begun. */
   readonly #lives = new Set<number>();
@@ -251,7 +252,11 @@ export class SimulatedStore<T extends HostTypes> {
   #countDetection(problem: StorageProblem | undefined): void {
     if (typeof problem !== 'object') return;
     if (this.isIntact) this.#reportBlame(problem.finding);
-    else if (this.#loss !== undefined) this.#parts.guarded?.onGoal(storageGoals[this.#loss.fault]);
+    // A node that refuses to start finds the same loss at every later attempt.
+    else if (this.#loss !== undefined && this.#loss !== this.#countedLoss) {
+      this.#countedLoss = this.#loss;
+      this.#parts.guarded?.onGoal(storageGoals[this.#loss.fault]);
+    }
   }
 
   #reportBlame(why: string): void {
