@@ -2,7 +2,7 @@
 import { expect } from 'vitest';
 import { faultNames } from '../../src/checks/simulator/faults/faults.js';
 import { simulate } from '../../src/checks/simulator/simulator.js';
-import { storageGoals } from '../../src/checks/simulator/storage/storage-losses.js';
+import { storageGoals } from '../../src/checks/simulator/storage/storage-goals.js';
 import { ironrsmSimulation } from '../../systems/ironrsm/checks/simulation/simulation.js';
 
 /** Expects no violation in any of the runs, and that together they reach every goal. Seeds draw the other faults. */

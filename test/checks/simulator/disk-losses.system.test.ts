@@ -3,7 +3,7 @@ import { afterEach, describe, expect, it, vi } from 'vitest';
 import { Witness } from '../../../src/birth/witness.js';
 import { noFaults } from '../../../src/checks/simulator/faults/faults.js';
 import { simulate } from '../../../src/checks/simulator/simulator.js';
-import { storageGoals } from '../../../src/checks/simulator/storage/storage-losses.js';
+import { storageGoals } from '../../../src/checks/simulator/storage/storage-goals.js';
 import { MarkFile } from '../../../src/storage/mark-file.js';
 import { lockSimulation } from '../../lock/lock.js';
 

@@ -46,6 +46,17 @@ const world = (name: FaultName | undefined, seed = 1) => {
       return () => calls.push(`mend ${host}`);
     },
     damage: (host) => calls.push(`damage ${host}`) > 0,
+    copyDisk: (host) => {
+      calls.push(`copy ${host}`);
+      return () => {
+        calls.push(`restore ${host}`);
+        return () => calls.push(`start ${host}`);
+      };
+    },
+    truncateWal: (host) => {
+      calls.push(`truncate ${host}`);
+      return () => calls.push(`start ${host}`);
+    },
     setClockRate: (host, rate) => calls.push(`rate ${host} ${rate}`),
     jumpClock: (host, ms) => calls.push(`jump ${host} ${ms}`),
     setDateError: (host, ms) => calls.push(`date ${host} ${ms}`),

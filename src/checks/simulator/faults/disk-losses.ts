@@ -18,25 +18,31 @@ export const rollback: Fault = {
     const { hosts, control, random, time, fired } = world;
     let victim = random.pick(hosts);
     let restore: ReturnType<typeof control.copyDisk>;
+    let isHealed = false;
     const copySoon = (): void => {
       restore = undefined;
       time.after(random.between(0, schedule.wait.minMs), () => {
+        if (isHealed) return;
         victim = random.pick(hosts);
         restore = control.copyDisk(victim);
       });
     };
     copySoon();
+    const endSpells = onSchedule(world, schedule, () => {
+      const start = restore?.();
+      if (start === undefined) return copySoon;
+      fired();
+      return () => {
+        if (random.chance(outageShare)) restartOthers(world, victim);
+        start();
+        copySoon();
+      };
+    });
     return {
-      heal: onSchedule(world, schedule, () => {
-        const start = restore?.();
-        if (start === undefined) return copySoon;
-        fired();
-        return () => {
-          if (random.chance(outageShare)) restartOthers(world, victim);
-          start();
-          copySoon();
-        };
-      }),
+      heal: () => {
+        isHealed = true;
+        endSpells();
+      },
     };
   },
 };

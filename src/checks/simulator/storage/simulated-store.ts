@@ -34,7 +34,7 @@ import {
   type Witnesses,
 } from './simulated-defense.js';
 import { type DiskManners, SimulatedDisk } from './simulated-disk.js';
-import { storageGoals } from './storage-losses.js';
+import { storageGoals } from './storage-goals.js';
 import { damageWal } from './wal-damage.js';
 
 /** A step that passed its judge, and whose records may not be on the disk. */

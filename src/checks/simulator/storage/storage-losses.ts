@@ -12,13 +12,6 @@ import type { Random } from '../random.js';
 import type { SimulatedNode } from '../simulated-node.js';
 import type { SimulatedStore } from './simulated-store.js';
 
-/** What the simulator counts in `reached`. A system can list these among its goals. */
-export const storageGoals = {
-  rollback: 'rollback detected by a peer',
-  truncate: 'damaged end of a WAL detected',
-  rejoin: 'new incarnation after lost storage',
-} as const;
-
 /** A node that stays down ends the liveness checks of its run, so most runs are spared. */
 const permanentLossShare = 0.2;
 

@@ -8,7 +8,7 @@ import type {
   SimulatedSystem,
 } from '../../../../src/checks/simulator/simulated-system.js';
 import { drawNumbers } from '../../../../src/checks/simulator/steering.js';
-import { storageGoals } from '../../../../src/checks/simulator/storage/storage-losses.js';
+import { storageGoals } from '../../../../src/checks/simulator/storage/storage-goals.js';
 import { systemOptionsOf } from '../../../../src/checks/simulator/system-options.js';
 import { networks } from '../../../../src/protocol/network.js';
 import type { AnyApplication } from '../../../../src/replication/shared/application.js';

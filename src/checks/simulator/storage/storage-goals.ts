@@ -1,0 +1,8 @@
+/** The coverage goals of the `rollback` and `truncate` faults. */
+
+/** What the simulator counts in `reached`. A system can list these among its goals. */
+export const storageGoals = {
+  rollback: 'rollback detected by a peer',
+  truncate: 'damaged end of a WAL detected',
+  rejoin: 'new incarnation after lost storage',
+} as const;
