@@ -44,7 +44,7 @@ const fileName = 'node.json';
 
 export { fileName as identityFileName };
 
-/** The files that hold an identity. `copy` tells whose directory it is if `current` is damaged; see also set-aside.ts. */
+/** The files that hold an identity. `copy` stands in for a damaged `current`; set-aside.ts explains the others. */
 export const identityFiles = {
   current: fileName,
   copy: `${fileName}.copy`,

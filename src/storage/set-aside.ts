@@ -1,6 +1,6 @@
 /**
- * Moves the files of a lost incarnation into a subdirectory, and puts a new incarnation in their place. The new identity
- * doubles as the record of intent, and its file name tells how far the work has come:
+ * Moves the files of a lost incarnation into a subdirectory, and puts a new incarnation in their place. The new
+ * identity doubles as the record of intent, and its file name tells how far the work has come:
  *
  * 1. `node.json.next`: the old files are being moved.
  * 2. `node.json.ready`: they are all moved, and the new files are being written.

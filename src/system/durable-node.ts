@@ -70,7 +70,7 @@ type RecoveryParts<T extends HostTypes> = Pick<
   'definition' | 'constants' | 'directory' | 'config' | 'joins' | 'witness'
 > & { readonly guard: StorageGuard<T> };
 
-/** Recovers the node, and asks its peers whether they saw it further. Only an incarnation with a past waits for them. */
+/** Recovers the node, and asks its peers whether they saw it further. A new incarnation does not wait for them. */
 const recoverChecked = async <T extends HostTypes>(
   { definition, constants, directory, config, joins, witness, guard }: RecoveryParts<T>,
   hasPast: boolean,
