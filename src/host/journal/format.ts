@@ -17,7 +17,7 @@ export const magic = 'IKJRNL';
 /** The version of the form. */
 export const version = 6;
 
-/** Version 5 lacks `protocolVersion` and endpoints as text. A file that needs neither has it, so older builds read it. */
+/** Version 5 lacks `protocolVersion` and text endpoints. It is written if possible, so that older builds can read. */
 const versionWithoutProtocol = 5;
 
 /** The oldest that can be read: 4 is the same without a `life`, and 3 without a `salt` too. */
