@@ -225,6 +225,15 @@ describe('the proposer', () => {
     expect(io.actions.flatMap((a) => (a.action === 'nominate' ? [a.witness] : []))).toEqual([2, 2, 2]);
   });
 
+  test('keeps a batch within its bytes when sessions are opened with public keys', () => {
+    const lone = leadingWithSessions({ batchBytesMax: 400, pipelineMax: 10 });
+    const opens = [1, 2, 3, 4, 5, 6].map(
+      (n) => [clientAt(n), { tag: 'open', token: 2 ** 52 + n, ordered: false, opener: `${n}`.padEnd(44) }] as const,
+    );
+    const io = lone.step(...opens);
+    expect(io.actions.flatMap((a) => (a.action === 'nominate' ? [a.witness] : []))[0]).toBe(5);
+  });
+
   test('proposes no requests beyond the bytes of votes that replicas may hold', () => {
     const lone = leadingWithSessions({ voteBytesMax: 2000, batchRequestsMax: 1, pipelineMax: 100 });
     const text = 'x'.repeat(900);

@@ -68,6 +68,20 @@ describe('a replica without host code', () => {
     expect(host.state.proposer.queue.next - host.state.proposer.queue.first).toBe(0);
   });
 
+  it("counts the bytes of the clients' public keys when it fills a batch", () => {
+    const { host, stepAt } = replicaOf(1, { batchBytesMax: 1024 });
+    const open = (i: number): RsmMessage => ({
+      tag: 'open',
+      token: natMax - i,
+      ordered: false,
+      opener: `${i}`.padEnd(64),
+    });
+    const batches = proposed(stepAt(0, ...Array.from({ length: 30 }, (_, i) => open(i))));
+    expect(batches.length).toBeGreaterThan(1);
+    expect(Math.max(...batches.map(({ length }) => length))).toBeLessThanOrEqual(1024);
+    expect(host.state.proposer.queue.next - host.state.proposer.queue.first).toBe(0);
+  });
+
   it('proposes at once what fits into a batch, by number and by bytes, and one request at least', () => {
     const { host, stepAt } = replicaOf(1, { batchRequestsMax: 8, batchBytesMax: 1024 });
     stepAt(0, { tag: 'open', token: natMax, ordered: false, opener: '' });

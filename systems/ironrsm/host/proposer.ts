@@ -45,6 +45,12 @@ const addressExtraBytes = (request: Request): number => {
   return (added === null ? 0 : endPointExtraBytes(added.address)) + (remove === null ? 0 : endPointExtraBytes(remove));
 };
 
+/** What a public key adds. The allowance for a request leaves 32 bytes for the opener of an `open`. */
+const keyExtraBytes = (request: Request): number => {
+  if (request.tag === 'open') return Math.max(0, Buffer.byteLength(request.opener) - 32);
+  return request.tag === 'change' && request.add !== null ? Buffer.byteLength(request.add.key) : 0;
+};
+
 /** The proposer's native state and its reactions. */
 export class Proposer {
   phase: Phase = 'idle';
@@ -216,7 +222,7 @@ export class Proposer {
     let bytes = listBytesMax;
     for (let count = 0; count < countMax; count++) {
       const request = this.queue.at(this.queue.first + count) as Request;
-      bytes += requestBytesMax + bytesOfRequest(request) + addressExtraBytes(request);
+      bytes += requestBytesMax + bytesOfRequest(request) + addressExtraBytes(request) + keyExtraBytes(request);
       if (bytes > batchBytesMax && count > 0) return count;
     }
     return countMax;

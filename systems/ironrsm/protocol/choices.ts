@@ -22,6 +22,12 @@ const endPointsIn = (r: Request | undefined): readonly EndPoint[] => {
   return r !== undefined && 'client' in r ? [r.client] : [];
 };
 
+/** The bytes of a request's public key that `emptyRequestBytesMax` does not cover. */
+const keyBytesIn = (r: Request | undefined): number => {
+  if (r?.tag === 'change') return Buffer.byteLength(r.add?.key ?? '');
+  return r?.tag === 'open' ? Math.max(0, Buffer.byteLength(r.opener) - 32) : 0;
+};
+
 /** How many of the oldest requests surely fit into one batch; one alone may be larger. */
 const fittingCount = ({ proposer: { queue: q }, constants }: Replica): number => {
   const { batchRequestsMax, batchBytesMax } = constants.configuration.parameters;
@@ -29,7 +35,7 @@ const fittingCount = ({ proposer: { queue: q }, constants }: Replica): number =>
   let bytes = emptyBatchBytesMax;
   for (let count = 0; count < countMax; count++) {
     const r = q.items.get(q.first + count);
-    bytes += emptyRequestBytesMax + (r?.tag === 'execute' ? r.value.length : 0);
+    bytes += emptyRequestBytesMax + (r?.tag === 'execute' ? r.value.length : 0) + keyBytesIn(r);
     for (const e of endPointsIn(r)) bytes += endPointExtraBytes(e);
     if (bytes > batchBytesMax && count > 0) return count;
   }
