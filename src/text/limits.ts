@@ -20,6 +20,7 @@ const MiB = 1024 * KiB;
 export const fileKinds = {
   configuration: { name: 'a cluster configuration', bytesMax: MiB, allowsLatin1: true },
   scenario: { name: 'a scenario', bytesMax: 16 * MiB, allowsLatin1: true },
+  tla: { name: 'a TLA+ module or configuration', bytesMax: 16 * MiB, allowsLatin1: true },
   key: { name: 'a key file', bytesMax: 4 * KiB, allowsLatin1: false },
   // Ironkeel writes each of these files from one string, and V8's longest string is just below this size.
   json: { name: 'a trace or counterexample', bytesMax: 512 * MiB, allowsLatin1: false },

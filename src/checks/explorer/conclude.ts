@@ -11,6 +11,9 @@ import { shownAction, shownState } from './shown.js';
 import { inSlices, rest } from './slices.js';
 import { type StateGraph, stateGraph } from './state-graph.js';
 import type { StateTable } from './state-table.js';
+import { AtomFault, behaviorGraph } from './temporal/behavior-graph.js';
+import { prepareSearch } from './temporal/counterexample.js';
+import { conjunctsOf } from './temporal/formula.js';
 import type { Totals } from './totals.js';
 import { Retrace, type TraceStep } from './trace.js';
 import type { Watch } from './watch.js';
@@ -62,6 +65,7 @@ class Conclusion<S, A extends ActionValue> {
       for (const at of found) this.#violation(at);
       for (const [name, id] of totals.witnesses) this.witnesses[name] = this.#shown(this.#retrace.to(id));
       if (stopped === undefined) await this.#judgeAll();
+      if ((stopped ?? this.stopped) === undefined) await this.#judgeTemporal();
     });
   }
 
@@ -75,7 +79,7 @@ class Conclusion<S, A extends ActionValue> {
         return;
       }
       if (!(error instanceof ModelFault)) throw error;
-      this.fault = { kind: error.kind, sentence: error.message, trace: [] };
+      this.#report(error, error instanceof AtomFault ? error.id : -1);
     }
   }
 
@@ -103,12 +107,35 @@ class Conclusion<S, A extends ActionValue> {
     });
   }
 
+  readonly #mustStop = (): boolean => {
+    this.stopped = this.#explored.stop();
+    return this.stopped !== undefined;
+  };
+
+  async #judgeTemporal(): Promise<void> {
+    const { model, table, watch } = this.#explored;
+    const { temporal } = model;
+    if (temporal === undefined || temporal.properties.length === 0) return;
+    const graph = await inSlices(watch, behaviorGraph(model, temporal, table), this.#mustStop);
+    if (graph === undefined) return;
+    for (const { name, formula } of temporal.properties) {
+      for (const conjunct of conjunctsOf(formula)) {
+        await rest();
+        if (this.#mustStop()) return;
+        const search = await inSlices(watch, prepareSearch(graph, temporal, conjunct, table), this.#mustStop);
+        if (search === undefined) return;
+        const behavior = search();
+        if (behavior === undefined) continue;
+        const trace = this.#shown(this.#retrace.along(behavior.states));
+        this.found.push({ code: 'TEMPORAL_PROPERTY', rule: name, evidence: {}, trace, loopFrom: behavior.loopFrom });
+        break;
+      }
+    }
+  }
+
   async #judgeAll(): Promise<void> {
-    const { model, table, totals, stop, watch } = this.#explored;
-    const stopped = (): boolean => {
-      this.stopped = stop();
-      return this.stopped !== undefined;
-    };
+    const { model, table, totals, watch } = this.#explored;
+    const stopped = this.#mustStop;
     const where = totals.cut === 0 ? 'no reachable state' : 'no state within the bounds';
     for (const [name, count] of totals.reached)
       if (count === 0) this.#vacuous('NEVER_REACHED', name, `${where} has this property`);

@@ -69,13 +69,11 @@ export class Judge<S, A extends ActionValue> {
   enter(id: number, state: S): boolean {
     if (!this.#isWithin(state)) {
       this.totals.cut++;
+      if (this.#model.checksBeyondBounds === true) this.#checkInvariants(id, state);
       return false;
     }
     this.totals.distinct++;
-    for (const property of this.#always) {
-      const verdict = this.#guarded(property.what, state, property.holds);
-      if (verdict !== true) this.#judged(id, false, 'INVARIANT', property.name, verdict);
-    }
+    this.#checkInvariants(id, state);
     for (const { name, what, holds } of this.#sometimes) {
       if (this.#guarded(what, state, holds)) {
         const before = this.totals.reached.get(name) ?? 0;
@@ -92,7 +90,7 @@ export class Judge<S, A extends ActionValue> {
 
   /** Judges a step from `before`, the state `id`. */
   step(id: number, before: S, action: A, after: S): void {
-    if (!this.#isWithin(after)) return;
+    if (this.#model.checksBeyondBounds !== true && !this.#isWithin(after)) return;
     for (const { name, holds } of this.#steps) {
       const verdict = this.#guarded(`the step property "${name}"`, after, () => holds(before, action, after));
       if (verdict !== true) this.#judged(id, true, 'STEP_INVARIANT', name, verdict);
@@ -105,6 +103,13 @@ export class Judge<S, A extends ActionValue> {
     if (this.#noDeadlock === undefined) return;
     const { name, mayEnd } = this.#noDeadlock;
     if (!this.#guarded(`the property "${name}"`, state, mayEnd)) this.#judged(id, false, 'DEADLOCK', name, false);
+  }
+
+  #checkInvariants(id: number, state: S): void {
+    for (const property of this.#always) {
+      const verdict = this.#guarded(property.what, state, property.holds);
+      if (verdict !== true) this.#judged(id, false, 'INVARIANT', property.name, verdict);
+    }
   }
 
   #isWithin(state: S): boolean {

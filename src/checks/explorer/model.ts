@@ -4,6 +4,7 @@
  * so that a step leads to one state, and properties are named values.
  */
 import { type Check, holds, violated } from '../../spec/check.js';
+import type { TemporalSpec } from './temporal/formula.js';
 
 /** A number, or a plain value with a `tag`. Two actions that differ in any field are two instances of one action. */
 export type ActionValue = string | number | { readonly tag: string };
@@ -98,6 +99,12 @@ interface ModelParts<S, A> {
   readonly properties: readonly Property<S, A>[];
   /** False for states beyond the bounds: they are counted as cut, and neither judged nor explored. */
   readonly within?: (state: S) => boolean;
+  /** Checks `always` and `alwaysStep` properties also on the first states beyond the bounds, as TLC does. */
+  readonly checksBeyondBounds?: boolean;
+  /** Temporal formulas, with their own fairness conditions. They do not use `fair`. */
+  readonly temporal?: TemporalSpec<S>;
+  /** Converts states that are not plain data, so that they can be sent to another thread. */
+  readonly transfer?: { readonly pack: (state: S) => unknown; readonly unpack: (packed: unknown) => S };
   /**
    * Tells states apart. By default a state that is a natural number up to 2^53 - 1 is its own key, and any other state
    * is known by 64 bits of a hash over its value (primitives, bytes, arrays, plain objects, `PersistentMap`). A key

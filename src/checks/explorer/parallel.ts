@@ -225,7 +225,8 @@ class ParallelSearch {
     const current: WaitingState[] = [];
     const next: WaitingState[] = [];
     const waits = (id: number, state: unknown): void => {
-      if (!this.#numeric) (id < this.#to ? current : next).push({ id, state });
+      if (!this.#numeric)
+        (id < this.#to ? current : next).push({ id, state: this.#model.transfer?.pack(state) ?? state });
     };
     const [model, judge, key, symmetry] = [this.#model, this.#earlier, this.#key, this.#symmetry];
     const table = new StateTable(this.#memory, false);
@@ -330,6 +331,11 @@ const asShared = (memory: TableMemory): TableMemory => {
   return shared;
 };
 
+const requireWorkerFile = (): void => {
+  if (!existsSync(fileURLToPath(new URL('./worker.js', import.meta.url))))
+    throw new ExploreRefusal('Multiple workers need the built package: build it, or use one worker.');
+};
+
 /**
  * As `explore`, on `workers` threads. Counts of a complete exploration are those of one thread; of several violations
  * of one length any may be reported. States that are no numbers travel between threads in their plain form. Checkpoints
@@ -340,9 +346,19 @@ export const exploreInParallel = async (
   workers: number,
   options: ExploreOptions = {},
 ): Promise<Exploration> => {
-  if (!existsSync(fileURLToPath(new URL('./worker.js', import.meta.url))))
-    throw new ExploreRefusal('Multiple workers need the built package: build it, or use one worker.');
-  const model = await loadModel(source);
+  requireWorkerFile();
+  return exploreLoadedInParallel(await loadModel(source), source, workers, options);
+};
+
+/** Like `exploreInParallel`, for a caller that has already loaded its own copy of the model from `source`. */
+export const exploreLoadedInParallel = async <S, A extends ActionValue>(
+  model: StateModel<S, A>,
+  source: ModelSource,
+  workers: number,
+  options: ExploreOptions,
+): Promise<Exploration<S, A>> => {
+  requireWorkerFile();
   refuseMisfits(model, options);
-  return new ParallelSearch(model, source, workers, options).run();
+  const search = new ParallelSearch(model as unknown as StateModel<unknown, ActionValue>, source, workers, options);
+  return (await search.run()) as Exploration<S, A>;
 };

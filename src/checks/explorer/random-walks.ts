@@ -82,7 +82,7 @@ class Walks<S, A extends ActionValue> {
     this.#first = random.pick(this.#initial);
     let state = this.#first;
     const taken: A[] = [];
-    if (!this.#judge.enter(0, state)) return undefined;
+    if (!this.#judge.enter(0, state) && this.#judge.found.length === 0) return undefined;
     while (this.#judge.found.length === 0 && taken.length < stepsMax && signal?.aborted !== true) {
       const next = this.#next(random, state);
       if (next === undefined) break;
@@ -101,9 +101,10 @@ class Walks<S, A extends ActionValue> {
     while (left.length > 0) {
       const [emission] = left.splice(random.int(0, left.length - 1), 1) as [Emission<S, A>];
       const { action, next } = emission;
-      if (!this.#judge.enter(0, next)) continue;
+      const known = this.#judge.found.length;
+      const isWithin = this.#judge.enter(0, next);
       this.#judge.step(0, state, action, next);
-      return emission;
+      if (isWithin || this.#judge.found.length > known) return emission;
     }
     return undefined;
   }
@@ -140,10 +141,10 @@ class Walks<S, A extends ActionValue> {
     if (states === undefined) return false;
     const judge = new Judge(this.#model);
     const last = states.at(-1) as S;
-    if (!judge.enter(0, last)) return false;
+    const isWithin = judge.enter(0, last);
     const [before, action] = [states.at(-2), actions.at(-1)];
     if (before !== undefined && action !== undefined) judge.step(0, before, action, last);
-    if (this.#isEnd(last, this.#stepsFrom(last))) judge.end(0, last);
+    if (isWithin && this.#isEnd(last, this.#stepsFrom(last))) judge.end(0, last);
     return judge.found.some((found) => found.property === property);
   }
 }

@@ -11,7 +11,7 @@ export const refuseMisfits = <S, A extends ActionValue>(model: StateModel<S, A>,
   if (options.symmetry !== true) return;
   if (model.canonical === undefined)
     throw new ExploreRefusal(`The model ${model.name} declares no symmetry: explore it without symmetry reduction.`);
-  const leadsTo = model.properties.find(({ kind }) => kind === 'leadsTo');
+  const leadsTo = model.properties.find(({ kind }) => kind === 'leadsTo') ?? model.temporal?.properties[0];
   // States that stand for others break the paths on which fairness rests.
   if (leadsTo !== undefined)
     throw new ExploreRefusal(

@@ -27,6 +27,7 @@ export class Share {
   readonly #frontier: Frontier<unknown>;
   readonly #numeric: boolean;
   readonly #watch: Watch;
+  readonly #transfer: StateModel<unknown, ActionValue>['transfer'];
   /** The states of this level and the next that this worker holds, by number. */
   #current: number[] = [];
   #next: number[] = [];
@@ -40,6 +41,7 @@ export class Share {
 
   constructor(data: ShareData, model: StateModel<unknown, ActionValue>) {
     this.#data = data;
+    this.#transfer = model.transfer;
     this.#watch = watchOver(model, data.stepMsMax);
     this.#numeric = hasNumericStates(model, this.#watch);
     this.#table = new StateTable(data.memory, true);
@@ -71,7 +73,7 @@ export class Share {
         return { tag: 'given', states: this.#give(command.count) };
       case 'take':
         for (const { id, state } of command.states) {
-          this.#frontier.add(id, state);
+          this.#frontier.add(id, this.#transfer === undefined ? state : this.#transfer.unpack(state));
           (command.next ? this.#next : this.#current).push(id);
         }
         return this.#rest('done', undefined);
@@ -87,7 +89,8 @@ export class Share {
   #give(count: number): readonly WaitingState[] {
     const ids = this.#current.splice(Math.max(this.#at + 1, this.#current.length - count));
     this.#report();
-    return ids.map((id) => ({ id, state: this.#frontier.take(id) }));
+    const pack = this.#transfer?.pack ?? ((state: unknown) => state);
+    return ids.map((id) => ({ id, state: pack(this.#frontier.take(id)) }));
   }
 
   /** States of this level that this share holds and has not explored. */

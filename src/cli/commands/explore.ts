@@ -1,20 +1,12 @@
 /** `ironkeel explore`: all states of a model within bounds, breadth first, with every property judged. */
 
 import type { Command } from 'commander';
-import {
-  type Exploration,
-  type ExploreOptions,
-  ExploreRefusal,
-  explore,
-  exploreInParallel,
-  type Progress,
-} from '../../checks/explorer/index.js';
+import { type Exploration, ExploreRefusal, explore, exploreInParallel } from '../../checks/explorer/index.js';
 import { stepMsMaxDefault } from '../../checks/simulator/ends-within.js';
 import { PlantNeeded } from '../../harness/processes/planted-process.js';
 import type { ExplorationEntry, ModelNumber } from '../../system/exploration-entry.js';
 import { conclude, type ExitCode, exitCodes, UsageError, wholeFlag } from '../../system/tools/outcome.js';
 import { table } from '../../system/tools/table.js';
-import { onInterrupt } from '../output/interrupt.js';
 import { explorationPlantNamed } from '../plants/plants.js';
 import {
   explorationNamed,
@@ -24,33 +16,10 @@ import {
   modelNamed,
   modelsCalled,
 } from '../systems/explorations.js';
+import { type ExploreFlags, optionsOf, stopWords } from './explore/flags.js';
 import { runInduction } from './explore/induction.js';
 import { runRandom } from './explore/random.js';
 import { plainTrace, tellTrace, tellViolations, writeTraces } from './explore/traces.js';
-
-/** The flags of `explore`. */
-export interface ExploreFlags {
-  readonly size: number | undefined;
-  readonly bound: number | undefined;
-  readonly operations: number | undefined;
-  readonly plant: string | undefined;
-  readonly workers: number;
-  readonly symmetry: boolean | undefined;
-  readonly inductive: boolean | undefined;
-  readonly hosts: boolean | undefined;
-  readonly property: string | undefined;
-  readonly maxStates: number | undefined;
-  readonly timeLimit: number | undefined;
-  readonly stepLimit: number;
-  readonly all: boolean | undefined;
-  readonly random: number | undefined;
-  readonly seed: number | undefined;
-  readonly steps: number | undefined;
-  readonly traces: string | undefined;
-  readonly checkpoint: string | undefined;
-  readonly resume: string | undefined;
-  readonly json: boolean | undefined;
-}
 
 const say = (line: string): void => {
   process.stdout.write(`${line}\n`);
@@ -129,25 +98,6 @@ const again = (model: string, request: ModelRequest, entry: ExplorationEntry, fl
     .join(' ');
 };
 
-const progressLine = (): ((progress: Progress) => void) | undefined => {
-  if (!process.stderr.isTTY) return undefined;
-  return ({ generated, distinct, queue, depth, seconds }) => {
-    const rate = Math.round(generated / seconds);
-    process.stderr.write(
-      `\r\x1b[2K${distinct} states, ${queue} in the queue, depth ${depth}, ${rate} states/s generated`,
-    );
-  };
-};
-
-const stopWords: Readonly<Record<NonNullable<Exploration['stopped']>, string>> = {
-  states: 'reached --max-states',
-  time: 'reached --time-limit',
-  memory: 'out of memory',
-  interrupted: 'interrupted',
-  violation: 'stopped at the first violation (--all continues)',
-  fault: 'the model has an error',
-};
-
 const tell = (result: Exploration, replay: string): void => {
   const { generated, distinct, depth, seconds, cut, collisionProbability: chance } = result;
   const bounds = cut === 0 ? '' : ` within bounds, ${cut} cut off beyond them`;
@@ -193,23 +143,6 @@ const exitCodeOf = ({ found, fault, complete, stopped }: Exploration): ExitCode 
   return complete ? exitCodes.ok : exitCodes.inconclusive;
 };
 
-const optionsOf = (flags: ExploreFlags): ExploreOptions => {
-  const interrupted = new AbortController();
-  onInterrupt(() => interrupted.abort());
-  const onProgress = progressLine();
-  return {
-    signal: interrupted.signal,
-    symmetry: flags.symmetry === true,
-    all: flags.all === true,
-    stepMsMax: flags.stepLimit * 1_000,
-    ...(onProgress === undefined ? {} : { onProgress }),
-    ...(flags.maxStates === undefined ? {} : { statesMax: flags.maxStates }),
-    ...(flags.timeLimit === undefined ? {} : { timeLimitMs: flags.timeLimit * 1_000 }),
-    ...(flags.checkpoint === undefined ? {} : { checkpoint: flags.checkpoint }),
-    ...(flags.resume === undefined ? {} : { resume: flags.resume }),
-  };
-};
-
 const modelOf = async (name: string, request: ModelRequest): ReturnType<typeof modelNamed> => {
   const model = await modelNamed(name, JSON.stringify(request));
   if (model.properties.length === 0 && request.property !== '')
@@ -237,6 +170,8 @@ const run = async (name: string, request: ModelRequest, flags: ExploreFlags): Pr
 };
 
 const runExplore = async (explorations: Explorations, name: string, flags: ExploreFlags): Promise<void> => {
+  if (flags.config !== undefined || flags.library !== undefined)
+    throw new UsageError('--config and --library apply only to a .tla file. Remove them.');
   const entry = await entryOf(explorations, name);
   await noteNamesakes(name);
   if (flags.plant !== undefined && process.env.IRONKEEL_PLANT === undefined) {
@@ -294,13 +229,17 @@ const meanings = (explorations: Explorations, number: 'size' | 'bound'): string 
     .flatMap(([name, { [number]: known }]) => (known === undefined ? [] : [`${name}: ${known.what}`]))
     .join(', ');
 
+const appended = (item: string, earlier: readonly string[] = []): readonly string[] => [...earlier, item];
+
 /** Adds `explore` to the command line. */
 export const registerExplore = async (program: Command): Promise<void> => {
   const explorations = await loadExplorations();
   program
     .command('explore')
-    .argument('<system>', `SYSTEM/MODEL, a module path, or one of: ${Object.keys(explorations).join(', ')}`)
-    .description('Model-check a protocol. Visits every state of a bounded model, and checks its properties.')
+    .argument('<system>', `FILE.tla, SYSTEM/MODEL, a module path, or one of: ${Object.keys(explorations).join(', ')}`)
+    .description(
+      'Model-check a protocol or a TLA+ spec. Visits every state of a bounded model, and checks its properties.',
+    )
     .option(
       '--size <n>',
       `model size. The unit depends on the model (${meanings(explorations, 'size')})`,
@@ -316,6 +255,8 @@ export const registerExplore = async (program: Command): Promise<void> => {
       'number of log positions (ironrsm) or sessions (ironkv-sessions)',
       wholeFlag('--operations', 1),
     )
+    .option('--config <file>', "for FILE.tla: TLC's configuration file (default: FILE.cfg)")
+    .option('--library <dir>', 'for FILE.tla: a directory with other modules (repeatable)', appended)
     .option('--plant <bug>', 'inject a known protocol bug, and use bounds large enough to find it')
     .option('--workers <n>', 'worker threads', wholeFlag('--workers', 1, 64), 1)
     .option('--symmetry', 'merge states that differ only in the names of interchangeable parts')
@@ -344,5 +285,9 @@ export const registerExplore = async (program: Command): Promise<void> => {
     .option('--checkpoint <file>', 'save progress to this file every minute, and when a limit is reached')
     .option('--resume <file>', 'continue from a file that --checkpoint wrote')
     .option('--json', 'print one JSON object as the last line')
-    .action((name: string, flags: ExploreFlags) => runExplore(explorations, name, flags));
+    .action(async (name: string, flags: ExploreFlags, command: Command) => {
+      if (!/\.tla$/i.test(name)) return runExplore(explorations, name, flags);
+      const { runTla } = await import('./explore/tla/run.js');
+      return runTla(name, flags, command.getOptionValueSource('stepLimit') !== 'default');
+    });
 };

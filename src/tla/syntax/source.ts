@@ -6,8 +6,11 @@ const tabWidth = 8;
 export class Source {
   readonly path: string;
   readonly text: string;
+  /** Whether it is the text of a built-in module, which users cannot open. */
+  readonly isBuiltIn: boolean;
 
-  constructor(path: string, text: string) {
+  constructor(path: string, text: string, isBuiltIn = false) {
+    this.isBuiltIn = isBuiltIn;
     this.path = path;
     this.text = text;
   }

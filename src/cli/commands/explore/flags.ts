@@ -1,0 +1,67 @@
+/** The flags of `ironkeel explore`, and the search options that they mean for any model. */
+import type { Exploration, ExploreOptions, Progress } from '../../../checks/explorer/exploration.js';
+import { onInterrupt } from '../../output/interrupt.js';
+
+/** The flags of `explore`. */
+export interface ExploreFlags {
+  readonly size: number | undefined;
+  readonly bound: number | undefined;
+  readonly operations: number | undefined;
+  readonly plant: string | undefined;
+  readonly workers: number;
+  readonly symmetry: boolean | undefined;
+  readonly inductive: boolean | undefined;
+  readonly hosts: boolean | undefined;
+  readonly property: string | undefined;
+  readonly maxStates: number | undefined;
+  readonly timeLimit: number | undefined;
+  readonly stepLimit: number;
+  readonly all: boolean | undefined;
+  readonly random: number | undefined;
+  readonly seed: number | undefined;
+  readonly steps: number | undefined;
+  readonly traces: string | undefined;
+  readonly checkpoint: string | undefined;
+  readonly resume: string | undefined;
+  readonly config: string | undefined;
+  readonly library: readonly string[] | undefined;
+  readonly json: boolean | undefined;
+}
+
+const progressLine = (): ((progress: Progress) => void) | undefined => {
+  if (!process.stderr.isTTY) return undefined;
+  return ({ generated, distinct, queue, depth, seconds }) => {
+    const rate = Math.round(generated / seconds);
+    process.stderr.write(
+      `\r\x1b[2K${distinct} states, ${queue} in the queue, depth ${depth}, ${rate} states/s generated`,
+    );
+  };
+};
+
+/** Why a search is incomplete. */
+export const stopWords: Readonly<Record<NonNullable<Exploration['stopped']>, string>> = {
+  states: 'reached --max-states',
+  time: 'reached --time-limit',
+  memory: 'out of memory',
+  interrupted: 'interrupted',
+  violation: 'stopped at the first violation (--all continues)',
+  fault: 'the model has an error',
+};
+
+/** From now on, Ctrl-C stops the search. */
+export const optionsOf = (flags: ExploreFlags): ExploreOptions => {
+  const interrupted = new AbortController();
+  onInterrupt(() => interrupted.abort());
+  const onProgress = progressLine();
+  return {
+    signal: interrupted.signal,
+    symmetry: flags.symmetry === true,
+    all: flags.all === true,
+    stepMsMax: flags.stepLimit * 1_000,
+    ...(onProgress === undefined ? {} : { onProgress }),
+    ...(flags.maxStates === undefined ? {} : { statesMax: flags.maxStates }),
+    ...(flags.timeLimit === undefined ? {} : { timeLimitMs: flags.timeLimit * 1_000 }),
+    ...(flags.checkpoint === undefined ? {} : { checkpoint: flags.checkpoint }),
+    ...(flags.resume === undefined ? {} : { resume: flags.resume }),
+  };
+};

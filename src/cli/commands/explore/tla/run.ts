@@ -1,0 +1,141 @@
+/** `ironkeel explore FILE.tla`. */
+import { runInNewContext } from 'node:vm';
+import { ExploreRefusal } from '../../../../checks/explorer/exploration.js';
+import { ModelFault } from '../../../../checks/explorer/fault.js';
+import { conclude, type ExitCode, exitCodes, UsageError } from '../../../../system/tools/outcome.js';
+import { PreparedSpec } from '../../../../tla/model/check.js';
+import { TlaError } from '../../../../tla/syntax/source.js';
+import { type ExploreFlags, optionsOf, stopWords } from '../flags.js';
+import { complain, exitCodeFor, printCounts, printViolations, say, violationFields, writeItfFiles } from './output.js';
+
+interface Request {
+  readonly path: string;
+  readonly flags: ExploreFlags;
+  readonly stepMsMax: number | undefined;
+  /** The command that shows the same again. */
+  readonly replay: string;
+}
+
+interface Outcome {
+  readonly exitCode: ExitCode;
+  readonly fields: Readonly<Record<string, unknown>>;
+}
+
+const refuseOtherFlags = (flags: ExploreFlags): void => {
+  const other = (['size', 'bound', 'operations', 'plant', 'inductive', 'hosts'] as const).find(
+    (flag) => flags[flag] !== undefined,
+  );
+  if (other !== undefined)
+    throw new UsageError(`--${other} does not apply to a .tla file. Set constants in its configuration.`);
+  if (flags.symmetry === true)
+    throw new UsageError('--symmetry does not apply to a .tla file. Write SYMMETRY in its configuration.');
+  if (flags.random === undefined && (flags.seed ?? flags.steps) !== undefined)
+    throw new UsageError('--seed and --steps require --random.');
+};
+
+const quoted = (word: string): string => (/^[\w./@:+-]+$/.test(word) ? word : `'${word.replaceAll("'", "'\\''")}'`);
+
+const replayOf = (
+  path: string,
+  { config, library = [], property, random, seed = 1, steps = 200 }: ExploreFlags,
+): string =>
+  [
+    ['ironkeel', 'explore', path],
+    config === undefined ? [] : ['--config', config],
+    library.flatMap((directory) => ['--library', directory]),
+    property === undefined ? [] : ['--property', property],
+    random === undefined ? [] : ['--random', `${random}`, '--seed', `${seed}`, '--steps', `${steps}`],
+  ]
+    .flat()
+    .map(quoted)
+    .join(' ');
+
+/** Assumptions and initial states are computed in one piece, so V8 itself must watch for Ctrl-C and the time limit. */
+const prepare = ({ path, flags }: Request): PreparedSpec | 'time' | 'interrupted' => {
+  const { config, library: libraries, property, timeLimit } = flags;
+  const work = (): PreparedSpec => new PreparedSpec(path, { config, libraries, property, print: say });
+  const limit = timeLimit === undefined ? {} : { timeout: Math.min(timeLimit * 1_000, 2 ** 31 - 1) };
+  try {
+    return runInNewContext('work()', { work }, { breakOnSigint: true, displayErrors: false, ...limit }) as PreparedSpec;
+  } catch (error) {
+    const { code } = error as NodeJS.ErrnoException;
+    if (code === 'ERR_SCRIPT_EXECUTION_TIMEOUT') return 'time';
+    if (code === 'ERR_SCRIPT_EXECUTION_INTERRUPTED') return 'interrupted';
+    throw error;
+  }
+};
+
+const search = async (prepared: PreparedSpec, { flags, stepMsMax, replay }: Request): Promise<Outcome> => {
+  const { workers, traces } = flags;
+  const result = await prepared.explore({ ...optionsOf(flags), stepMsMax, workers }).finally(() => {
+    if (process.stderr.isTTY) process.stderr.write('\r\x1b[2K');
+  });
+  const { found, fault, actions, ...counts } = result;
+  const { complete, stopped, cut, generated, model } = counts;
+  printCounts(result);
+  printViolations(found, replay);
+  if (traces !== undefined) writeItfFiles(model, found, traces);
+  if (fault !== undefined) complain(`the spec cannot be explored: ${fault}`);
+  if (found.length === 0 && complete)
+    say(
+      generated === 0
+        ? `${model}: the assumptions hold; the configuration names no behavior`
+        : `0 violations; complete${cut === 0 ? '' : ' within the constraints'}`,
+    );
+  else if (found.length === 0 && stopped !== undefined) say(`incomplete: ${stopWords[stopped]}`);
+  const unfinished = stopped === 'interrupted' ? exitCodes.interrupted : exitCodes.inconclusive;
+  const symmetry = prepared.spec.config.sections.SYMMETRY.length > 0;
+  const fields = {
+    workers,
+    symmetry,
+    ...counts,
+    ...violationFields(found, replay),
+    fault: fault === undefined ? null : { sentence: fault },
+    rows: actions,
+  };
+  return { exitCode: exitCodeFor(found) ?? (complete ? exitCodes.ok : unfinished), fields };
+};
+
+const walk = async (prepared: PreparedSpec, walks: number, { flags, stepMsMax, replay }: Request): Promise<Outcome> => {
+  const { seed = 1, steps = 200, traces } = flags;
+  const signal = optionsOf(flags).signal as AbortSignal;
+  const { found, ...counts } = await prepared.walk({ seed, walks, steps, stepMsMax, signal });
+  const { name } = prepared.spec;
+  say(`${name}: ${counts.walks} random behaviors, ${counts.steps} steps, from seed ${seed}`);
+  if (prepared.livenessProperties.length > 0)
+    say(`not checked on random behaviors: the liveness of ${prepared.livenessProperties.join(', ')}`);
+  printViolations(found, replay);
+  if (traces !== undefined) writeItfFiles(name, found, traces);
+  if (found.length === 0) say('0 violations; random sampling does not cover every state');
+  const fields = { seed, random: true, ...counts, ...violationFields(found, replay) };
+  return { exitCode: exitCodeFor(found) ?? (signal.aborted ? exitCodes.interrupted : exitCodes.ok), fields };
+};
+
+const run = async (request: Request): Promise<Outcome> => {
+  const prepared = prepare(request);
+  if (typeof prepared === 'string') {
+    say(`incomplete: ${stopWords[prepared]} while evaluating the assumptions and initial states`);
+    const fields = { complete: false, stopped: prepared, generated: 0, distinct: 0, violations: 0, found: [] };
+    return { exitCode: prepared === 'time' ? exitCodes.inconclusive : exitCodes.interrupted, fields };
+  }
+  const { random } = request.flags;
+  return random === undefined ? search(prepared, request) : walk(prepared, random, request);
+};
+
+/** Checks the spec and concludes the command. Without `--step-limit`, a step may take longer than in other models. */
+export const runTla = async (path: string, flags: ExploreFlags, hasStepLimit: boolean): Promise<void> => {
+  refuseOtherFlags(flags);
+  const stepMsMax = hasStepLimit ? flags.stepLimit * 1_000 : undefined;
+  const { exitCode, fields } = await run({ path, flags, stepMsMax, replay: replayOf(path, flags) }).catch(
+    (error: unknown): Outcome => {
+      if (error instanceof ExploreRefusal) throw new UsageError(error.message);
+      if (!(error instanceof TlaError || error instanceof ModelFault)) throw error;
+      complain(error.message);
+      return {
+        exitCode: error instanceof TlaError ? exitCodes.usage : exitCodes.inconclusive,
+        fields: { violations: 0, found: [], error: error.message },
+      };
+    },
+  );
+  conclude({ command: 'explore', exitCode, json: flags.json === true, fields: { system: path, ...fields } });
+};

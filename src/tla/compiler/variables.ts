@@ -1,0 +1,64 @@
+/** Reads variables, and finds the variables behind definitions, substitutions and tuples. */
+import { levels } from '../modules/facts.js';
+import { substituted } from '../modules/substitute.js';
+import { argOf, type Operator, type Term, type Variable, variableDeclaredBy } from '../modules/terms.js';
+import type { Span } from '../syntax/source.js';
+import { isSame } from '../values/compare.js';
+import { type Emitter, type Place, primedPlace, type StateName } from './emitter.js';
+import { fail } from './support.js';
+
+/** The variable that `operator` declares, if `state` has a slot for it. Other variables stand for their substitutes. */
+export const storedVariable = (operator: Operator, state: StateName): Variable | undefined => {
+  const variable = variableDeclaredBy(operator);
+  return variable?.instance === undefined || variable.instance === state.instance ? variable : undefined;
+};
+
+export const readVariable = ({ code }: Emitter, { name, slot }: Variable, state: StateName, span: Span): string => {
+  const sentence = `the variable ${name} is read before this step or initial predicate has given it a value`;
+  return code.define(`${state.name}[${slot}] ?? ${code.at(span, `${code.use(fail)}(${code.use(sentence)})`)}`);
+};
+
+/** `term` without the definitions that only name it. */
+export const unfolded = (emitter: Emitter, term: Term, state: StateName): Term => {
+  if (term.kind !== 'call') return term;
+  const { operator, args } = term;
+  const { analysis } = emitter;
+  if (operator.body === undefined || storedVariable(operator, state) !== undefined) return term;
+  if (analysis.isRecursive(operator) || analysis.of(term).level === levels.constant) return term;
+  return unfolded(
+    emitter,
+    args.length === 0 ? operator.body : substituted(operator.body, operator.parameters, args),
+    state,
+  );
+};
+
+/** The variable of `state` that `term` stands for, if any. */
+export const variableOf = (emitter: Emitter, term: Term, state: StateName): Variable | undefined => {
+  const inner = unfolded(emitter, term, state);
+  if (inner.kind === 'let') return variableOf(emitter, argOf(inner, 0), state);
+  return inner.kind === 'call' ? storedVariable(inner.operator, state) : undefined;
+};
+
+/** The components of nested tuples such as `vars`. The whole is unchanged if each of them is. */
+export const componentsOf = (emitter: Emitter, term: Term, state: StateName): Term[] => {
+  if (emitter.analysis.of(term).level === levels.constant) return [];
+  const inner = unfolded(emitter, term, state);
+  return inner.kind === 'tuple' ? inner.args.flatMap((arg) => componentsOf(emitter, arg, state)) : [term];
+};
+
+/** Writes the test `UNCHANGED term`. If `mayBeOpen`, a variable that is not assigned counts as changed. */
+export const testUnchanged = (emitter: Emitter, term: Term, place: Place, mayBeOpen: boolean): string => {
+  const { code } = emitter;
+  const { next } = place.frame;
+  const [result, label] = [code.fresh('v'), code.fresh('b')];
+  code.nest(`let ${result} = false; ${label}: {`, () => {
+    for (const component of componentsOf(emitter, term, next)) {
+      const variable = mayBeOpen ? variableOf(emitter, component, next) : undefined;
+      if (variable !== undefined) code.line(`if (${next.name}[${variable.slot}] === undefined) break ${label};`);
+      const [before, after] = [emitter.value(component, place), emitter.value(component, primedPlace(place))];
+      code.line(`if (!${code.call(component.span, isSame, before, after)}) break ${label};`);
+    }
+    code.line(`${result} = true;`);
+  });
+  return result;
+};

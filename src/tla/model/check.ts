@@ -1,0 +1,162 @@
+/** Checks a spec: its assumptions, and then all of its states or some random behaviors. */
+import type { Exploration, ExploreOptions } from '../../checks/explorer/exploration.js';
+import { exploreLoadedInParallel } from '../../checks/explorer/parallel.js';
+import { randomWalks, type Walked, type WalkOptions } from '../../checks/explorer/random-walks.js';
+import { explore } from '../../checks/explorer/search.js';
+import type { Violation } from '../../spec/check.js';
+import type { E } from '../../spec/prelude.js';
+import { EvaluationError } from '../compiler/compiler.js';
+import { excerptOf, placeOf } from '../syntax/source.js';
+import { asBoolean } from '../values/expect.js';
+import { type Behavior, behaviorOf } from './behavior.js';
+import { asEvaluationError, violationOf } from './failures.js';
+import { type CompiledModel, compileModel } from './model.js';
+import { loadSpec, type Spec, type SpecOptions, withinStack } from './spec.js';
+import { constantAs } from './temporal.js';
+import { type SpecViolation, violationReader } from './traces.js';
+
+export interface PrepareOptions extends SpecOptions {
+  /** Checks only the invariants and properties whose names contain this text. */
+  readonly property?: string | undefined;
+}
+
+export interface SearchOptions extends Omit<ExploreOptions, 'symmetry'> {
+  /** The number of threads; 1 by default. */
+  readonly workers?: number;
+}
+
+/** The model checker's counts, and the violations in the terms of the spec. `fault` is an error that is not the spec's. */
+export interface SpecResult
+  extends Omit<Exploration, 'found' | 'open' | 'witnesses' | 'reached' | 'classes' | 'fault'> {
+  readonly found: readonly SpecViolation[];
+  readonly fault: string | undefined;
+}
+
+export interface SpecWalks extends Pick<Walked, 'walks' | 'steps'> {
+  readonly found: readonly SpecViolation[];
+}
+
+/** Evaluation always ends, but one step may enumerate a great deal. */
+export const tlaStepMsMaxDefault = 300_000;
+
+const violationFrom = (error: EvaluationError): Violation => (violationOf(error) as E.Left<Violation>).left;
+
+const withoutTrace = (violation: Violation): SpecViolation => ({
+  ...violation,
+  trace: [],
+  loopFrom: undefined,
+  failedAction: undefined,
+});
+
+const falseAssumptions = (spec: Spec): Violation[] => {
+  const term = spec.modules.assumptions.find((assumption) => !constantAs(spec, assumption, asBoolean));
+  if (term === undefined) return [];
+  return [
+    {
+      code: 'ASSUMPTION',
+      rule: 'this assumption is false',
+      evidence: { at: placeOf(term.span), excerpt: excerptOf(term.span).join('\n') },
+    },
+  ];
+};
+
+/** The model for a worker thread. `options` is `PrepareOptions` in JSON. */
+export const workerModel = (path: string, options: string): CompiledModel['model'] => {
+  const parsed = JSON.parse(options) as PrepareOptions & { readonly prints: boolean };
+  const spec = loadSpec(path, { ...parsed, print: parsed.prints ? console.log : undefined });
+  return compileModel(spec, behaviorOf(spec) as Behavior, parsed.property).model;
+};
+
+/** A compiled spec whose assumptions have been checked and whose initial states are known. */
+export class PreparedSpec {
+  readonly spec: Spec;
+  readonly #path: string;
+  readonly #options: PrepareOptions;
+  readonly #compiled: (CompiledModel & { readonly read: ReturnType<typeof violationReader> }) | undefined;
+  /** What went wrong before the first state. */
+  readonly #early: readonly SpecViolation[];
+
+  /** Throws a `TlaError` for a mistake in the text of the spec or of its configuration. */
+  constructor(path: string, options: PrepareOptions = {}) {
+    const spec = loadSpec(path, options);
+    this.spec = spec;
+    this.#path = path;
+    this.#options = options;
+    try {
+      const behavior = withinStack(() => behaviorOf(spec));
+      this.#early = withinStack(() => falseAssumptions(spec)).map(withoutTrace);
+      if (behavior === undefined || this.#early.length > 0) return;
+      const compiled = withinStack(() => compileModel(spec, behavior, options.property));
+      this.#compiled = { ...compiled, read: violationReader(spec, compiled.steps) };
+    } catch (error) {
+      this.#early = [withoutTrace(violationFrom(asEvaluationError(error)))];
+    }
+  }
+
+  /** The names of the properties that only a complete search can check. */
+  get livenessProperties(): readonly string[] {
+    return this.#compiled?.model.temporal?.properties.map(({ name }) => name) ?? [];
+  }
+
+  /** Visits every state. Throws an `ExploreRefusal` if a checkpoint cannot be used. */
+  async explore({ workers = 1, ...given }: SearchOptions = {}): Promise<SpecResult> {
+    if (this.#compiled === undefined) {
+      const found = this.#early;
+      const counts = { generated: 0, distinct: 0, depth: 0, cut: 0, ends: 0, seconds: 0, collisionProbability: 0 };
+      const stopped = found.length === 0 ? undefined : 'violation';
+      return {
+        model: this.spec.name,
+        ...counts,
+        complete: found.length === 0,
+        stopped,
+        actions: [],
+        found,
+        fault: undefined,
+      };
+    }
+    const { model, read, temporalError } = this.#compiled;
+    const options = {
+      ...given,
+      stepMsMax: given.stepMsMax ?? tlaStepMsMaxDefault,
+      symmetry: model.canonical !== undefined,
+    };
+    const args = [this.#path, JSON.stringify({ ...this.#options, prints: this.#options.print !== undefined })];
+    const source = { module: import.meta.url, name: 'workerModel', args };
+    const result =
+      workers === 1 ? await explore(model, options) : await exploreLoadedInParallel(model, source, workers, options);
+    const {
+      found,
+      fault,
+      open: _open,
+      witnesses: _witnesses,
+      reached: _reached,
+      classes: _classes,
+      ...counts
+    } = result;
+    const error = temporalError();
+    if (fault === undefined || !(error instanceof EvaluationError))
+      return { ...counts, found: found.map(read), fault: fault?.sentence };
+    return {
+      ...counts,
+      found: [...found, { ...violationFrom(error), trace: fault.trace, loopFrom: undefined }].map(read),
+      fault: undefined,
+    };
+  }
+
+  /** Checks everything but liveness on random behaviors. Throws a `ModelFault` if a step takes too long. */
+  async walk(options: WalkOptions = {}): Promise<SpecWalks> {
+    if (this.#compiled === undefined) return { walks: 0, steps: 0, found: this.#early };
+    const { model, read } = this.#compiled;
+    const { walks, steps, found } = await randomWalks(model, {
+      ...options,
+      stepMsMax: options.stepMsMax ?? tlaStepMsMaxDefault,
+    });
+    return { walks, steps, found: found.map(read) };
+  }
+}
+
+/** Checks every state of the spec in the file `path`. Throws a `TlaError` for a mistake in the text. */
+export const checkSpec = async (path: string, options: PrepareOptions & SearchOptions = {}): Promise<SpecResult> => {
+  const { config, configText, libraries, print, property, ...search } = options;
+  return new PreparedSpec(path, { config, configText, libraries, print, property }).explore(search);
+};

@@ -1,0 +1,108 @@
+/** Parses TLC's configuration files. */
+import { Cursor } from '../syntax/cursor.js';
+import { parseOperatorName } from '../syntax/definitions.js';
+import { tokenize } from '../syntax/lexer.js';
+import { isStackOverflow, type Source, TlaError } from '../syntax/source.js';
+import type { Name } from '../syntax/tree.js';
+import type { Atoms } from '../values/atoms.js';
+import { setOf } from '../values/sets.js';
+import type { Value } from '../values/value.js';
+
+/** `name = value` or `name <- definition`. With `[module]`, the name is one of that module. */
+export interface Override {
+  readonly name: Name;
+  readonly module: Name | undefined;
+  readonly replacement: { readonly value: Value } | { readonly definition: Name };
+}
+
+const singleSections = ['SPECIFICATION', 'INIT', 'NEXT', 'SYMMETRY', 'VIEW', 'ALIAS'] as const;
+const listSections = ['INVARIANT', 'PROPERTY', 'CONSTRAINT', 'ACTION_CONSTRAINT'] as const;
+
+type Section = (typeof singleSections)[number] | (typeof listSections)[number];
+
+export interface Config {
+  readonly overrides: readonly Override[];
+  /** The definitions that each section names. */
+  readonly sections: Readonly<Record<Section, readonly Name[]>>;
+  readonly checksDeadlock: boolean;
+}
+
+const plurals: ReadonlyMap<string, string> = new Map([
+  ['CONSTANTS', 'CONSTANT'],
+  ['INVARIANTS', 'INVARIANT'],
+  ['PROPERTIES', 'PROPERTY'],
+  ['CONSTRAINTS', 'CONSTRAINT'],
+  ['ACTION_CONSTRAINTS', 'ACTION_CONSTRAINT'],
+  ['POSTCONDITIONS', 'POSTCONDITION'],
+]);
+
+const keywords: readonly string[] = ['CONSTANT', ...singleSections, ...listSections, 'CHECK_DEADLOCK'];
+
+const keywordAt = (cursor: Cursor): string | undefined => {
+  const { kind, text } = cursor.peek();
+  const word = plurals.get(text) ?? text;
+  return kind !== 'string' && (keywords.includes(word) || word === 'POSTCONDITION') ? word : undefined;
+};
+
+const parseValue = (cursor: Cursor, atoms: Atoms): Value => {
+  if (cursor.accept('{')) {
+    const items = cursor.is('}') ? [] : cursor.list(() => parseValue(cursor, atoms));
+    cursor.expect('}', '"," or "}"');
+    return setOf(items);
+  }
+  const sign = cursor.accept('-') ? -1 : 1;
+  const { kind, text } = cursor.peek();
+  const isInteger = kind === 'number' && Number.isSafeInteger(Number(text));
+  if (!isInteger && (sign < 0 || (kind !== 'string' && kind !== 'name') || keywordAt(cursor) !== undefined))
+    throw cursor.unexpected('an integer, a string, a model value or a set. For other values, write Name <- Definition');
+  cursor.next();
+  if (isInteger) return sign * Number(text) + 0;
+  if (kind === 'string') return atoms.literal(text);
+  return text === 'TRUE' || text === 'FALSE' ? text === 'TRUE' : atoms.modelValue(text);
+};
+
+const parseOverride = (cursor: Cursor, atoms: Atoms): Override => {
+  const name = parseOperatorName(cursor);
+  const isValue = cursor.accept('=');
+  if (!isValue) cursor.expect('<-', `"=" or "<-" after ${name.text}`);
+  const module = cursor.accept('[') ? cursor.name('the name of a module') : undefined;
+  if (module !== undefined) cursor.expect(']');
+  return { name, module, replacement: isValue ? { value: parseValue(cursor, atoms) } : { definition: cursor.name() } };
+};
+
+const parseSections = (cursor: Cursor, atoms: Atoms): Config => {
+  const overrides: Override[] = [];
+  const sections = Object.fromEntries(
+    [...singleSections, ...listSections].map((section) => [section, [] as Name[]]),
+  ) as Record<Section, Name[]>;
+  let checksDeadlock = true;
+  const hasMore = (): boolean => cursor.peek().kind !== 'end' && keywordAt(cursor) === undefined;
+  while (cursor.peek().kind !== 'end') {
+    const keyword = keywordAt(cursor);
+    if (keyword === undefined) throw cursor.unexpected(`one of ${keywords.join(', ')}`);
+    const token = cursor.next();
+    if (keyword === 'POSTCONDITION') throw new TlaError(token, 'POSTCONDITION is not supported; remove it');
+    if (keyword === 'CONSTANT') while (hasMore()) overrides.push(parseOverride(cursor, atoms));
+    else if (keyword === 'CHECK_DEADLOCK') {
+      checksDeadlock = cursor.accept('TRUE');
+      if (!checksDeadlock) cursor.expect('FALSE', 'TRUE or FALSE');
+    } else {
+      const names = sections[keyword as Section];
+      const isSingle = singleSections.some((section) => section === keyword);
+      if (isSingle && names.length > 0) throw new TlaError(token, `found a second ${keyword}; expected only one`);
+      if (isSingle && !hasMore()) throw cursor.unexpected('the name of a definition');
+      while (hasMore() && !(isSingle && names.length > 0)) names.push(cursor.name('the name of a definition'));
+    }
+  }
+  return { overrides, sections, checksDeadlock };
+};
+
+/** Throws a `TlaError`. Model values are ordered as they appear, so parse the configuration before the modules. */
+export const parseConfig = (source: Source, atoms: Atoms): Config => {
+  const cursor = new Cursor(tokenize({ source, start: 0, end: source.text.length }).tokens);
+  try {
+    return parseSections(cursor, atoms);
+  } catch (error) {
+    throw isStackOverflow(error) ? new TlaError(cursor.lookAhead(), 'these sets are nested too deeply') : error;
+  }
+};

@@ -1,0 +1,120 @@
+/** A spec as a model for the model checker. */
+import { noDeadlock, type SuccessorModel } from '../../checks/explorer/model.js';
+import type { State } from '../compiler/emitter.js';
+import { levels } from '../modules/facts.js';
+import { TlaError } from '../syntax/source.js';
+import { hashA, hashB, mixA, mixB, settled } from '../values/hash.js';
+import { type Packed, pack, unpack } from '../values/plain.js';
+import { show } from '../values/show.js';
+import type { Value } from '../values/value.js';
+import type { Behavior } from './behavior.js';
+import { Failures, marks } from './failures.js';
+import { Properties } from './properties.js';
+import { type Spec, termNamed } from './spec.js';
+import { Steps } from './steps.js';
+import { canonicalForm } from './symmetry.js';
+import { constantAs } from './temporal.js';
+
+export interface CompiledModel {
+  readonly model: SuccessorModel<State, number>;
+  readonly steps: Steps;
+  /** The error that a temporal formula threw, if the model checker reports a fault. */
+  readonly temporalError: () => unknown;
+}
+
+const words = new Int32Array(2);
+
+/** The fingerprint of a list of values. It is valid until the next call. */
+const fingerprintOf = (values: readonly Value[]): Int32Array => {
+  let a = 0;
+  let b = 0;
+  for (let i = 0; i < values.length; i++) {
+    a = mixA((Math.imul(a, 0x9e3779b1) + hashA(values[i] as Value)) | 0);
+    b = mixB((Math.imul(b, 0x27d4eb2f) + hashB(values[i] as Value)) | 0);
+  }
+  words[0] = a;
+  words[1] = b;
+  return words;
+};
+
+const keyOf = (spec: Spec, failures: Failures): ((state: State) => Int32Array) => {
+  const [name] = spec.config.sections.VIEW;
+  if (name === undefined) return fingerprintOf;
+  const view = spec.compiler.value(termNamed(spec, name, levels.state), [], true);
+  const { length } = spec.modules.variables;
+  return (state) => {
+    try {
+      return fingerprintOf([view(state), ...state.slice(length)]);
+    } catch (error) {
+      failures.add(state, error);
+      return fingerprintOf([...state, marks.failed]);
+    }
+  };
+};
+
+const boundsOf = (spec: Spec, failures: Failures): ((state: State) => boolean) => {
+  const constraints = spec.config.sections.CONSTRAINT.map((name) =>
+    spec.compiler.predicate(termNamed(spec, name, levels.state)),
+  );
+  const { length } = spec.modules.variables;
+  return (state) => {
+    try {
+      return state.length === length && constraints.every((holds) => holds(state));
+    } catch (error) {
+      failures.add(state, error);
+      return false;
+    }
+  };
+};
+
+/** Compiles the spec and computes its initial states. Throws a `TlaError`. `filter` selects properties by name. */
+export const compileModel = (spec: Spec, behavior: Behavior, filter = ''): CompiledModel => {
+  const { compiler, config, modules } = spec;
+  const failures = new Failures();
+  const initial: State[] = [];
+  let initialSet: ReadonlySet<State> | undefined;
+  let temporalError: unknown;
+  const isInitial = (state: State): boolean => {
+    initialSet ??= new Set(initial);
+    return initialSet.has(state);
+  };
+  const onTemporalError = (error: unknown): void => {
+    temporalError = error;
+  };
+  const init = compiler.generator(behavior.init, true, 'Init');
+  const steps = new Steps(spec, behavior.next, failures);
+  const { safety, temporal } = new Properties({ spec, failures, isInitial, filter, onTemporalError }, behavior);
+  const [symmetry] = config.sections.SYMMETRY;
+  if (symmetry !== undefined && temporal.properties.length > 0)
+    throw new TlaError(
+      symmetry.span,
+      `SYMMETRY can hide violations of the liveness property ${temporal.properties[0]?.name}; remove one of the two`,
+    );
+  const model: SuccessorModel<State, number> = {
+    name: spec.name,
+    init: () => initial,
+    successors: steps.successors,
+    properties: config.checksDeadlock ? [...safety, noDeadlock(steps.hasStep)] : safety,
+    temporal,
+    within: boundsOf(spec, failures),
+    checksBeyondBounds: true,
+    key: keyOf(spec, failures),
+    ...(symmetry !== undefined && {
+      canonical: constantAs(spec, termNamed(spec, symmetry, levels.constant), canonicalForm),
+    }),
+    transfer: {
+      pack: (state) => state.map(pack),
+      unpack: (packed) => (packed as Packed[]).map((value) => settled(unpack(value, modules.atoms))),
+    },
+    actionName: (action) => steps.definitionOf(action).name,
+    showAction: (action) => steps.definitionOf(action).name,
+    show: (state) => Object.fromEntries(modules.variables.map(({ name, slot }) => [name, show(state[slot] as Value)])),
+  };
+  init([], (state) => {
+    initial.push(state);
+    return false;
+  });
+  if (initial.length === 0)
+    throw new TlaError(behavior.init.span, 'no state satisfies the initial predicate, so there is nothing to check');
+  return { model, steps, temporalError: () => temporalError };
+};

@@ -1,0 +1,63 @@
+/** Counterexamples as text in TLA+ syntax, and as ITF files. */
+import { isSame } from '../values/compare.js';
+import { itfOf } from '../values/plain.js';
+import { show } from '../values/show.js';
+import type { SpecViolation, TraceState } from './traces.js';
+
+const headlines: Readonly<Record<string, (rule: string) => string>> = {
+  INVARIANT: (rule) => `the invariant ${rule} is violated`,
+  STEP_INVARIANT: (rule) => `the last step violates the property ${rule}`,
+  INITIAL_PREDICATE: (rule) => `an initial state violates the property ${rule}`,
+  TEMPORAL_PROPERTY: (rule) => `the temporal property ${rule} is violated`,
+  DEADLOCK: () => 'deadlock: no step is possible in the last state',
+  ASSERTION: (rule) => `an assertion failed: ${rule}`,
+};
+
+/** What is wrong, with the place and the marked line if they are known. */
+export const headlineOf = ({ code, rule, evidence: { at, excerpt } }: SpecViolation): string[] => {
+  const sentence = headlines[code]?.(rule) ?? rule;
+  if (typeof excerpt !== 'string') return [at === undefined ? sentence : `${sentence} (${String(at)})`];
+  return [`${String(at)}: ${sentence}`, ...excerpt.split('\n').map((line) => `  ${line}`)];
+};
+
+const stateLines = (state: TraceState, before: TraceState | undefined, isWhole: boolean): string[] =>
+  [...state.shown].flatMap(([name, value]) => {
+    const old = before?.shown.get(name);
+    const isChanged = old === undefined || !isSame(old, value);
+    if (!isChanged && !isWhole) return [];
+    return [`  /\\ ${name} = ${show(value)}${isChanged || before === undefined ? '' : '  \\* unchanged'}`];
+  });
+
+/** The first and last states are printed whole. For the others, only the variables that changed are printed. */
+export const traceLines = ({ trace, loopFrom, failedAction }: SpecViolation): string[] => {
+  const isCycle = loopFrom !== undefined && loopFrom < trace.length - 1;
+  const states = isCycle ? trace.slice(0, -1) : trace;
+  const title = ({ action }: TraceState): string =>
+    action === undefined ? 'initial state' : `${action.name} at ${action.at}`;
+  const lines = states.flatMap((state, i) => [
+    `State ${i + 1}: ${title(state)}`,
+    ...stateLines(state, states[i - 1], i === states.length - 1),
+  ]);
+  if (isCycle) lines.push(`Back to state ${loopFrom + 1}: ${title(trace.at(-1) as TraceState)}`);
+  else if (loopFrom !== undefined) lines.push(`State ${trace.length} stutters forever`);
+  if (failedAction !== undefined) lines.push(`The next step fails: ${failedAction.name} at ${failedAction.at}`);
+  return lines;
+};
+
+/** The text of an ITF file, with one ITF variable for each variable of the spec. */
+export const violationItf = (module: string, { rule, trace, loopFrom }: SpecViolation): string => {
+  const meta = {
+    format: 'ITF',
+    'format-description': 'https://apalache-mc.org/docs/adr/015adr-trace.html',
+    source: module,
+    description: rule,
+    status: 'violation',
+  };
+  const states = trace.map(({ action, variables }, index) => ({
+    '#meta': { index },
+    'mbt::actionTaken': action?.name ?? 'init',
+    ...Object.fromEntries([...variables].map(([name, value]) => [name, itfOf(value)])),
+  }));
+  const vars = ['mbt::actionTaken', ...(trace[0]?.variables.keys() ?? [])];
+  return `${JSON.stringify({ '#meta': meta, vars, ...(loopFrom !== undefined && { loop: loopFrom }), states }, null, 1)}\n`;
+};

@@ -1,0 +1,92 @@
+/** Loads a spec with its configuration: parsed, linked and checked, and ready to be compiled. */
+import { existsSync } from 'node:fs';
+import { Compiler } from '../compiler/compiler.js';
+import { Analysis, levelNames } from '../modules/facts.js';
+import { ModuleFiles, readSource } from '../modules/files.js';
+import { LinkedModules } from '../modules/link.js';
+import { counted } from '../modules/references.js';
+import { callOf, type Term } from '../modules/terms.js';
+import { isStackOverflow, Source, TlaError } from '../syntax/source.js';
+import type { Name } from '../syntax/tree.js';
+import { Atoms } from '../values/atoms.js';
+import { type Config, parseConfig } from './config.js';
+import { applyOverrides, operatorNamed } from './overrides.js';
+
+export interface SpecOptions {
+  /** The path of the configuration file. By default it is the spec's path with the extension `.cfg`. */
+  readonly config?: string | undefined;
+  /** The text of the configuration, instead of a file. */
+  readonly configText?: string | undefined;
+  /** Directories in which to look for other modules. */
+  readonly libraries?: readonly string[] | undefined;
+  /** Receives the output of `Print` and `PrintT`, which is dropped by default. */
+  readonly print?: ((line: string) => void) | undefined;
+}
+
+export interface Spec {
+  /** The name of the module. */
+  readonly name: string;
+  readonly config: Config;
+  readonly modules: LinkedModules;
+  readonly analysis: Analysis;
+  readonly compiler: Compiler;
+}
+
+const configSourceOf = (path: string, { config, configText }: SpecOptions): Source => {
+  if (configText !== undefined) return new Source('the configuration', configText);
+  const beside = `${path.replace(/\.tla$/i, '')}.cfg`;
+  if (config === undefined && !existsSync(beside))
+    throw new TlaError(
+      undefined,
+      `there is no configuration ${beside}; write one, such as "SPECIFICATION Spec", or name one with --config`,
+    );
+  return readSource(config ?? beside);
+};
+
+const link = (source: Source, options: SpecOptions): Spec => {
+  const files = new ModuleFiles(source, options.libraries ?? []);
+  const atoms = new Atoms();
+  const config = parseConfig(configSourceOf(source.path, options), atoms);
+  const modules = new LinkedModules(files, atoms);
+  applyOverrides(modules, config.overrides);
+  const analysis = new Analysis();
+  for (const { scope } of modules.scopes)
+    for (const meaning of scope.names.values())
+      if (meaning.kind === 'operator' && !meaning.operator.span.source.isBuiltIn) analysis.ofBody(meaning.operator);
+  const { variables, substitutedVariables } = modules;
+  const runtime = { atoms, print: options.print ?? (() => undefined), draws: 0 };
+  const compiler = new Compiler(analysis, runtime, variables, variables.length + substitutedVariables.length);
+  return { name: files.root.name.text, config, modules, analysis, compiler };
+};
+
+/** Runs a pass that recurses over terms. A stack overflow in it becomes a `TlaError`. */
+export const withinStack = <T>(pass: () => T): T => {
+  try {
+    return pass();
+  } catch (error) {
+    if (!isStackOverflow(error)) throw error;
+    throw new TlaError(
+      undefined,
+      'an expression or a chain of definitions is nested too deeply to compile; simplify it',
+    );
+  }
+};
+
+/** Loads the module in a file, or in a `Source`. Throws a `TlaError`. */
+export const loadSpec = (file: string | Source, options: SpecOptions = {}): Spec =>
+  withinStack(() => link(typeof file === 'string' ? readSource(file) : file, options));
+
+/** The definition that a section of the configuration names. It must have no parameters, and at most this level. */
+export const termNamed = ({ modules, analysis }: Spec, name: Name, levelMax: number): Term => {
+  const operator = operatorNamed(modules, name);
+  if (operator.parameters.length > 0)
+    throw new TlaError(
+      name.span,
+      `${name.text} takes ${counted(operator.parameters.length)}; expected a definition without parameters`,
+    );
+  const term = callOf(operator, [], operator.span.source.isBuiltIn ? name.span : operator.span);
+  const { level } = analysis.of(term);
+  if (level > levelMax)
+    throw new TlaError(name.span, `${name.text} is ${levelNames[level]}; expected at most ${levelNames[levelMax]}`);
+  return term;
+};

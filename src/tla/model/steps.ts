@@ -1,0 +1,82 @@
+/** The steps of a spec. An action is a number, which identifies one successor of a state and knows its name. */
+import type { Evaluator, Generator } from '../compiler/compiler.js';
+import type { State } from '../compiler/emitter.js';
+import { levels } from '../modules/facts.js';
+import type { Term } from '../modules/terms.js';
+import type { Span } from '../syntax/source.js';
+import { show } from '../values/show.js';
+import { type Failures, marks } from './failures.js';
+import { type Spec, termNamed } from './spec.js';
+
+export class Steps {
+  readonly #spec: Spec;
+  readonly #failures: Failures;
+  readonly #next: Generator;
+  readonly #constraints: readonly Evaluator<boolean>[];
+  /** The number of named actions. The n-th successor by the action `index` is `index + n * count`. */
+  readonly #count: number;
+
+  constructor(spec: Spec, next: Term, failures: Failures) {
+    const { compiler, config } = spec;
+    this.#spec = spec;
+    this.#failures = failures;
+    this.#next = compiler.generator(next, false, 'Next');
+    this.#count = compiler.shared.actions.length;
+    this.#constraints = config.sections.ACTION_CONSTRAINT.map((name) =>
+      compiler.predicate(termNamed(spec, name, levels.action)),
+    );
+  }
+
+  readonly successors = (state: State, emit: (action: number, next: State) => void): void => {
+    const { probe } = this.#spec.compiler.shared;
+    const seen: number[] = [];
+    for (let i = 0; i < this.#count; i++) seen.push(0);
+    const action = (): number => probe.index + this.#count * (seen[probe.index] as number)++;
+    probe.index = 0;
+    try {
+      this.#next(state, (next) => {
+        emit(action(), this.#isAllowed(state, next) ? next : [...next, marks.excluded]);
+        return false;
+      });
+    } catch (error) {
+      const failed = [...state, marks.failed];
+      this.#failures.add(failed, error);
+      emit(action(), failed);
+    }
+  };
+
+  /** As in TLC, a step that changes nothing is a step, so its state is no deadlock. */
+  readonly hasStep = (state: State): boolean => this.#next(state, () => true);
+
+  definitionOf(action: number): { readonly name: string; readonly span: Span } {
+    return this.#spec.compiler.shared.actions[action % this.#count] as { name: string; span: Span };
+  }
+
+  /** The name of the action with its arguments, which are found by taking the step again. */
+  describe(state: State, action: number): string {
+    const { probe, runtime } = this.#spec.compiler.shared;
+    let args: string[] = [];
+    const argumentOf = (arg: (typeof probe.args)[number]): string => {
+      try {
+        return show(typeof arg === 'function' ? arg() : arg);
+      } catch {
+        // The step itself did not need this argument, or failed on it.
+        return '_';
+      }
+    };
+    const { print } = runtime;
+    runtime.print = () => undefined;
+    probe.isTracing = true;
+    this.successors(state, (taken) => {
+      if (taken === action) args = probe.args.map(argumentOf);
+    });
+    probe.isTracing = false;
+    runtime.print = print;
+    return this.definitionOf(action).name + (args.length === 0 ? '' : `(${args.join(', ')})`);
+  }
+
+  #isAllowed(state: State, next: State): boolean {
+    for (const holds of this.#constraints) if (!holds(state, next)) return false;
+    return true;
+  }
+}

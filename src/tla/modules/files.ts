@@ -1,0 +1,74 @@
+/** Finds and reads the files of a spec. A module's name is an identifier, so it cannot point outside a directory. */
+import { existsSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import { readTextFile } from '../../text/file.js';
+import { fileKinds } from '../../text/limits.js';
+import { TextError } from '../../text/text-error.js';
+import { optionalModules, standardModules } from '../library/modules.js';
+import type { BuiltInModule } from '../library/native.js';
+import { parseModule, parseModuleNamed } from '../syntax/module.js';
+import { Source, TlaError } from '../syntax/source.js';
+import type { Module, Name } from '../syntax/tree.js';
+import { withAlgorithm } from './algorithm.js';
+
+/** Throws a `TlaError` if the file cannot be read as text. */
+export const readSource = (path: string): Source => {
+  try {
+    return new Source(path, readTextFile(path, fileKinds.tla).text);
+  } catch (error) {
+    if (!(error instanceof TextError)) throw error;
+    throw new TlaError(undefined, error.in(path));
+  }
+};
+
+export class ModuleFiles {
+  /** The module that is checked. */
+  readonly root: Module;
+  readonly #source: Source;
+  readonly #libraries: readonly string[];
+  readonly #found = new Map<string, Module | BuiltInModule>();
+
+  constructor(source: Source, libraries: readonly string[]) {
+    this.#source = source;
+    this.#libraries = libraries;
+    this.root = withAlgorithm(parseModule(source));
+    if (!standardModules.has(this.root.name.text)) this.#found.set(this.root.name.text, this.root);
+  }
+
+  /** Looks among the standard modules, beside the spec, among the other built-in modules, and in the libraries. */
+  find(name: Name): Module | BuiltInModule {
+    const { text } = name;
+    const directories = [dirname(this.#source.path), ...this.#libraries];
+    const module =
+      this.#found.get(text) ??
+      standardModules.get(text) ??
+      this.#read(text, directories.slice(0, 1)) ??
+      this.#inSameFile(text) ??
+      optionalModules.get(text) ??
+      this.#read(text, this.#libraries);
+    if (module === undefined)
+      throw new TlaError(
+        name.span,
+        `the module ${text} is not built in, and there is no ${text}.tla in ${directories.join(' or ')}; name its directory with --library`,
+      );
+    this.#found.set(text, module);
+    return module;
+  }
+
+  #inSameFile(name: string): Module | undefined {
+    const module = parseModuleNamed(this.#source, name);
+    return module === undefined ? undefined : withAlgorithm(module);
+  }
+
+  #read(name: string, directories: readonly string[]): Module | undefined {
+    const path = directories.map((directory) => join(directory, `${name}.tla`)).find((file) => existsSync(file));
+    if (path === undefined) return undefined;
+    const module = parseModule(readSource(path));
+    if (module.name.text !== name)
+      throw new TlaError(
+        module.name.span,
+        `found the module ${module.name.text}; expected ${name}, as the file is named`,
+      );
+    return withAlgorithm(module);
+  }
+}

@@ -1,0 +1,48 @@
+/** The strings and model values of one spec. */
+import { mixA, mixB } from './hash.js';
+import { Atom, type StringTable } from './value.js';
+
+/** The rank of every string that does not appear in the spec. */
+const computedRank = 2 ** 30;
+
+export class Atoms implements StringTable {
+  readonly #ranks = new Map<string, number>();
+  readonly #strings = new Map<string, Atom>();
+  readonly #modelValues = new Map<string, Atom>();
+
+  /** Gives `text` the next place in the order of atoms, unless it has one. Call it before the atom is made. */
+  rank(text: string): void {
+    if (!this.#ranks.has(text)) this.#ranks.set(text, this.#ranks.size);
+  }
+
+  /** A string that appears in the spec. */
+  literal(text: string): Atom {
+    this.rank(text);
+    return this.string(text);
+  }
+
+  string(text: string): Atom {
+    return this.#strings.get(text) ?? this.#add(this.#strings, text, false);
+  }
+
+  modelValue(name: string): Atom {
+    this.rank(name);
+    return this.#modelValues.get(name) ?? this.#add(this.#modelValues, name, true);
+  }
+
+  existingModelValue(name: string): Atom | undefined {
+    return this.#modelValues.get(name);
+  }
+
+  #add(table: Map<string, Atom>, text: string, isModelValue: boolean): Atom {
+    let a = isModelValue ? 0x1b873593 : 0x0e6546b6;
+    let b = isModelValue ? 0x165667b1 : 0x61c88647;
+    for (let i = 0; i < text.length; i++) {
+      a = mixA((a + text.charCodeAt(i) + 1) | 0);
+      b = mixB((b + text.charCodeAt(i) + 1) | 0);
+    }
+    const atom = new Atom({ text, isModelValue, rank: this.#ranks.get(text) ?? computedRank, table: this }, a, b);
+    table.set(text, atom);
+    return atom;
+  }
+}

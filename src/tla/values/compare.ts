@@ -1,0 +1,97 @@
+/** Equality, and the total order that keeps sets sorted and decides CHOOSE. Within one kind it is TLC's order. */
+import { asFunction } from './expect.js';
+import { keyAt } from './hash.js';
+import { brief } from './show.js';
+import { Atom, FunctionValue, itemsOf, SetValue, type Value, ValueError } from './value.js';
+
+const kinds = { modelValue: 0, boolean: 1, number: 2, string: 3, set: 4, function: 5 } as const;
+
+const kindOf = (value: Value): number => {
+  if (typeof value === 'number') return kinds.number;
+  if (typeof value === 'boolean') return kinds.boolean;
+  if (value instanceof Atom) return value.isModelValue ? kinds.modelValue : kinds.string;
+  return value instanceof SetValue ? kinds.set : kinds.function;
+};
+
+const compareLists = (a: readonly Value[], b: readonly Value[]): number => {
+  if (a.length !== b.length) return a.length - b.length;
+  for (let i = 0; i < a.length; i++) {
+    const x = a[i] as Value;
+    const y = b[i] as Value;
+    const order = x === y ? 0 : compare(x, y);
+    if (order !== 0) return order;
+  }
+  return 0;
+};
+
+const compareFunctions = (a: FunctionValue, b: FunctionValue): number => {
+  if (a.domain !== b.domain && !(a.isSequence && b.isSequence) && a.values.length === b.values.length) {
+    for (let i = 0; i < a.values.length; i++) {
+      const order = compare(keyAt(a, i), keyAt(b, i));
+      if (order !== 0) return order;
+    }
+  }
+  return compareLists(a.values, b.values);
+};
+
+/** Negative if `a` comes first, zero if the values are equal, and positive otherwise. */
+export const compare = (a: Value, b: Value): number => {
+  if (a === b) return 0;
+  if (typeof a === 'number' && typeof b === 'number') return a - b;
+  if (a instanceof FunctionValue && b instanceof FunctionValue) return compareFunctions(a, b);
+  if (a instanceof Atom && b instanceof Atom && a.isModelValue === b.isModelValue)
+    return a.rank - b.rank || (a.text < b.text ? -1 : 1);
+  if (a instanceof SetValue && b instanceof SetValue) return compareLists(itemsOf(a), itemsOf(b));
+  const order = kindOf(a) - kindOf(b);
+  if (order !== 0) return order;
+  return typeof a === 'boolean' ? (a ? 1 : -1) : compareFunctions(asFunction(a), asFunction(b));
+};
+
+/** Whether the values are equal. Values of different kinds are not. */
+export const isSame = (a: Value, b: Value): boolean => {
+  if (a === b) return true;
+  if (typeof a !== 'object' || typeof b !== 'object' || a instanceof Atom || b instanceof Atom) return false;
+  if (a instanceof FunctionValue && b instanceof FunctionValue) {
+    if (a.isHashed && b.isHashed && a.hashA !== b.hashA) return false;
+  } else if (a instanceof SetValue && b instanceof SetValue) {
+    if (a.isHashed && b.isHashed && a.hashA !== b.hashA) return false;
+    if (a.rule?.isSizeExact === true && b.items !== undefined && a.rule.sizeMax !== b.items.length) return false;
+    if (b.rule?.isSizeExact === true && a.items !== undefined && b.rule.sizeMax !== a.items.length) return false;
+  }
+  return compare(a, b) === 0;
+};
+
+/** `a = b`. As in TLC, only a model value may be compared with a value of another kind. */
+export const equal = (a: Value, b: Value): boolean => {
+  if (a === b) return true;
+  const kindA = kindOf(a);
+  const kindB = kindOf(b);
+  if (kindA === kindB) return kindA >= kinds.set && isSame(a, b);
+  if (kindA === kinds.modelValue || kindB === kinds.modelValue) return false;
+  throw new ValueError(`${brief(a)} cannot be compared with ${brief(b)}, which is another kind of value`);
+};
+
+/** Lists up to this length are scanned for an atom or a number, which is faster than comparing. */
+const scanLengthMax = 16;
+
+/** The index of `value` in sorted `items`, or `-1 - i` if it would be inserted at `i`. */
+export const search = (items: readonly Value[], value: Value): number => {
+  let low = 0;
+  let high = items.length - 1;
+  while (low <= high) {
+    const middle = (low + high) >>> 1;
+    const order = compare(items[middle] as Value, value);
+    if (order === 0) return middle;
+    if (order < 0) low = middle + 1;
+    else high = middle - 1;
+  }
+  return -1 - low;
+};
+
+/** The index of `value` in sorted `items`; negative if it is not there. */
+export const indexIn = (items: readonly Value[], value: Value): number => {
+  if (items.length > scanLengthMax || (typeof value === 'object' && !(value instanceof Atom)))
+    return search(items, value);
+  for (let i = 0; i < items.length; i++) if (items[i] === value) return i;
+  return -1;
+};

@@ -1,0 +1,42 @@
+/** Narrows a value to the kind that an operator needs, or throws a `ValueError`. */
+import { brief } from './show.js';
+import { Atom, FunctionValue, itemsOf, LazyFunction, SetValue, tableOf, type Value, ValueError } from './value.js';
+
+export const mismatch = (value: Value, expected: string): never => {
+  throw new ValueError(`found ${brief(value)}; expected ${expected}`);
+};
+
+export const asBoolean = (value: Value): boolean =>
+  typeof value === 'boolean' ? value : mismatch(value, 'TRUE or FALSE');
+
+export const asInteger = (value: Value): number => (typeof value === 'number' ? value : mismatch(value, 'an integer'));
+
+export const isString = (value: Value): value is Atom & { readonly isModelValue: false } =>
+  value instanceof Atom && !value.isModelValue;
+
+export const asSet = (value: Value): SetValue => (value instanceof SetValue ? value : mismatch(value, 'a set'));
+
+/** The elements of a set, in ascending order. */
+export const elementsOf = (value: Value): readonly Value[] => itemsOf(asSet(value));
+
+/** `undefined` if `value` is no function. */
+export const toFunction = (value: Value): FunctionValue | undefined => {
+  if (value instanceof FunctionValue) return value;
+  return value instanceof LazyFunction ? tableOf(value) : undefined;
+};
+
+export const asFunction = (value: Value): FunctionValue => toFunction(value) ?? mismatch(value, 'a function');
+
+/** The elements of a sequence. */
+export const asSequence = (value: Value): readonly Value[] => {
+  const f = toFunction(value);
+  return f?.isSequence === true ? f.values : mismatch(value, 'a sequence');
+};
+
+/** The components of a value that is bound to a pattern such as `<<x, y>>`. */
+export const asTuple = (value: Value, length: number): readonly Value[] => {
+  const f = toFunction(value);
+  return f?.isSequence === true && f.values.length === length
+    ? f.values
+    : mismatch(value, `a tuple of ${length} values`);
+};

@@ -1,0 +1,131 @@
+/**
+ * The values of TLA+. They are immutable, except that they cache their hash, and that a lazy set or function caches its
+ * contents. Tuples, records and bags are all functions.
+ */
+
+export type Value = boolean | number | Atom | SetValue | FunctionValue | LazyFunction;
+
+/** A value cannot be computed. The compiled code adds the place. */
+export class ValueError extends Error {
+  override readonly name: string = 'ValueError';
+}
+
+/** The most elements that a set may have if it must be enumerated. */
+export const elementsMax = 5_000_000;
+
+/** The table that keeps the strings of one spec unique. */
+export interface StringTable {
+  string(text: string): Atom;
+}
+
+/** A string or a model value. Equal atoms are the same object. */
+export interface AtomParts {
+  readonly text: string;
+  readonly isModelValue: boolean;
+  /** Atoms are ordered by first appearance, as in TLC. Strings that are computed come last, in alphabetical order. */
+  readonly rank: number;
+  readonly table: StringTable;
+}
+
+export class Atom implements AtomParts {
+  readonly hashA: number;
+  readonly hashB: number;
+  readonly text: string;
+  readonly isModelValue: boolean;
+  readonly rank: number;
+  readonly table: StringTable;
+
+  constructor({ text, isModelValue, rank, table }: AtomParts, hashA: number, hashB: number) {
+    this.hashA = hashA;
+    this.hashB = hashB;
+    this.text = text;
+    this.isModelValue = isModelValue;
+    this.rank = rank;
+    this.table = table;
+  }
+}
+
+/** A set that is known by a rule, such as `Nat` or `SUBSET S`, so that membership needs no enumeration. */
+export interface SetRule {
+  /** An upper bound for the number of elements; `Infinity` only if the set may be infinite. */
+  readonly sizeMax: number;
+  /** Whether `sizeMax` is the number of elements. */
+  readonly isSizeExact: boolean;
+  has(value: Value): boolean;
+  /** The elements, sorted and without duplicates. */
+  list(): readonly Value[];
+  show(): string;
+}
+
+/** It has either `items`, sorted and without duplicates, or a `rule`. */
+export class SetValue {
+  hashA = 0;
+  hashB = 0;
+  isHashed = false;
+  items: readonly Value[] | undefined;
+  rule: SetRule | undefined;
+
+  constructor(items: readonly Value[] | undefined, rule: SetRule | undefined = undefined) {
+    this.items = items;
+    this.rule = rule;
+  }
+}
+
+/** `values` follows the order of the domain's elements. */
+export class FunctionValue {
+  hashA = 0;
+  hashB = 0;
+  isHashed = false;
+  readonly domain: SetValue;
+  readonly values: readonly Value[];
+  /** Whether the domain is `1..n`, for some n >= 0. */
+  readonly isSequence: boolean;
+
+  constructor(domain: SetValue, values: readonly Value[], isSequence: boolean) {
+    this.domain = domain;
+    this.values = values;
+    this.isSequence = isSequence;
+  }
+}
+
+/** A function whose values are computed on demand, because it is recursive or its domain may be huge. */
+export class LazyFunction {
+  readonly domain: SetValue;
+  /** The value for an element of the domain. */
+  readonly at: (key: Value) => Value;
+  table: FunctionValue | undefined = undefined;
+
+  constructor(domain: SetValue, at: (key: Value) => Value) {
+    this.domain = domain;
+    this.at = at;
+  }
+}
+
+export const emptySet = new SetValue([]);
+
+const enumerate = (set: SetValue): readonly Value[] => {
+  const rule = set.rule as SetRule;
+  if (rule.sizeMax === Number.POSITIVE_INFINITY)
+    throw new ValueError(`the infinite set ${rule.show()} cannot be enumerated; use a finite set`);
+  if (rule.isSizeExact && rule.sizeMax > elementsMax)
+    throw new ValueError(`the set ${rule.show()} cannot be enumerated: it has more than ${elementsMax} elements`);
+  set.items = rule.list();
+  set.rule = undefined;
+  return set.items;
+};
+
+/** The elements in ascending order. Throws a `ValueError` if there are too many. */
+export const itemsOf = (set: SetValue): readonly Value[] => set.items ?? enumerate(set);
+
+/** The function from the elements of `domain`, in their order, to `values`. */
+export const functionFrom = (domain: SetValue, values: readonly Value[]): FunctionValue => {
+  const keys = itemsOf(domain);
+  const { length } = keys;
+  return new FunctionValue(domain, values, length === 0 || (keys[0] === 1 && keys[length - 1] === length));
+};
+
+/** All values of a lazy function. */
+export const tableOf = (lazy: LazyFunction): FunctionValue => {
+  lazy.table ??= functionFrom(lazy.domain, itemsOf(lazy.domain).map(lazy.at));
+  return lazy.table;
+};
