@@ -117,13 +117,23 @@ describe('the format versions that are written only when needed', () => {
   });
 });
 
+/** Builds with protocol version 2 rebase these fields to the moment at which they save a snapshot. */
+const withoutClocks = ({ ends: _ends, ...state }: Record<string, unknown>): Record<string, unknown> => {
+  if (state.acceptor === undefined) return state;
+  const { clock: _clock, ...acceptor } = state.acceptor as Record<string, unknown>;
+  return { ...state, acceptor };
+};
+
 describe('the snapshots of an earlier release', () => {
   const pathOf = unpackedFixtures();
 
   it.each(clusters.filter(({ snapshots }) => snapshots))('restore a new cluster: $release, $name', async (row) => {
     const snapshots = (row.snapshots ?? []).map((file) => must(readSnapshotFile(pathOf(row.release, file))));
-    for (const [i, { state }] of snapshots.entries())
-      expect(ironkeel.toPlain(state)).toMatchObject(jsonIn(pathOf(row.release, row.nodes[i]?.state as string)));
+    for (const [i, { state, facts }] of snapshots.entries()) {
+      const recovered = jsonIn(pathOf(row.release, row.nodes[i]?.state as string));
+      const isRebased = facts.protocolVersion !== undefined;
+      expect(ironkeel.toPlain(state)).toMatchObject(isRebased ? withoutClocks(recovered) : recovered);
+    }
 
     const old = pathOf(row.release, row.config);
     const { system, application } = parse(readFileSync(old, 'utf8'));
