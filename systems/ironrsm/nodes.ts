@@ -26,13 +26,13 @@ import { type Awaited, type Membership, protocolVersion, replicasMax, rsmCodec, 
 const mistakesIn = (p: Parameters): readonly string[] => {
   const mistakes: string[] = [];
   const notAbove = (low: keyof Parameters, high: keyof Parameters): void => {
-    if (p[low] > p[high]) mistakes.push(`${low} (${p[low]}) must not be above ${high} (${p[high]})`);
+    if (p[low] > p[high]) mistakes.push(`${low} (${p[low]}) must not exceed ${high} (${p[high]})`);
   };
   notAbove('viewTimeoutMs', 'viewTimeoutMsMax');
   notAbove('retransmitPeriodMs', 'retransmitPeriodMsMax');
   if (p.viewTimeoutMs < 2 * p.heartbeatPeriodMs) {
     mistakes.push(
-      `viewTimeoutMs (${p.viewTimeoutMs}) must be at least twice heartbeatPeriodMs (${p.heartbeatPeriodMs}), or suspicions do not arrive within an epoch`,
+      `viewTimeoutMs (${p.viewTimeoutMs}) must be at least twice heartbeatPeriodMs (${p.heartbeatPeriodMs}), so that a heartbeat can report a suspected leader before the timeout`,
     );
   }
   if (p.pipelineMax >= p.logLengthMax) {
@@ -63,7 +63,7 @@ const configurationOf = (
     ...parameterMistakes(parameterTable, cluster.parameters),
   ];
   if (replicas.length < 1 || replicas.length > replicasMax)
-    mistakes.push(`a cluster has 1 to ${replicasMax} replicas, and not ${replicas.length}`);
+    mistakes.push(`a cluster must have 1 to ${replicasMax} replicas, not ${replicas.length}`);
   const parameters: Parameters = { ...defaultParameters, ...cluster.parameters };
   // Of parameters out of their ranges nothing else can be said.
   if (mistakes.length === 0) mistakes.push(...mistakesIn(parameters));

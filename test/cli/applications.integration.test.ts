@@ -26,10 +26,10 @@ const threw = (mistake: RegExp) => ['HOST_THREW', mistake] as const;
 type Mistake = readonly [string, (n: number) => string | undefined, readonly [string, RegExp]];
 
 const mistakes: readonly Mistake[] = [
-  ['oneBuffer', numbers, threw(/wrote into the bytes of the reply that it had given before/)],
-  ['inPlace', list, threw(/changed its state in place/)],
+  ['oneBuffer', numbers, threw(/modified the bytes of a reply that it had already returned/)],
+  ['inPlace', list, threw(/modified its state in place/)],
   ['drawsAtLoad', () => undefined, differs],
-  ['wipesRequest', list, threw(/wrote into the bytes of the request/)],
+  ['wipesRequest', list, threw(/modified the bytes of the request/)],
   ['answersLater', numbers, threw(/must not be asynchronous/)],
   ...campaignOnly<Mistake>(
     ['countsBeside', numbers, differs],

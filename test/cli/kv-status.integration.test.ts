@@ -68,7 +68,7 @@ describe('the status of a cluster of IronKV', () => {
       const refused = await client(config, 'shard', 'd', 'm', 'b', '--timeout', '300', '--json');
       expect(refused.code).toBe(4);
       expect(refused.stderr).toMatch(
-        /^ironkeel: RECIPIENT_SILENT: b \([\d.:]+\) did not answer [^\n]* nothing was moved: /,
+        /^ironkeel: RECIPIENT_SILENT: b \([\d.:]+\) did not answer [^\n]* nothing was moved\. /,
       );
       expect(lastJson(refused.stdout)).toMatchObject({ ok: false, command: 'client', error: 'RECIPIENT_SILENT' });
       expect(await status(config)).toMatchObject({

@@ -46,7 +46,7 @@ describe('a system in a module', () => {
     const unknown = await bench.run('replay', file);
     expect(unknown).toMatchObject({ code: 2, stderr: expect.stringContaining('Pass its module with --system.\n') });
     const other = await bench.run('replay', file, '--system', 'lock');
-    expect(other).toMatchObject({ code: 2, stderr: expect.stringContaining('of the system "tickets", and lock is') });
+    expect(other).toMatchObject({ code: 2, stderr: expect.stringContaining('of the system "tickets", but lock is') });
     expect(await bench.run('replay', file, '--system', system)).toMatchObject({ code: 1 });
   });
 

@@ -40,7 +40,7 @@ describe('an order to move a range', () => {
     const refused = await (await real.administrator()).shard(order, 300);
     expect(refused).toMatchObject(E.left({ tag: 'RecipientSilent' }));
     expect(E.isLeft(refused) && refused.left.message).toMatch(
-      `RECIPIENT_SILENT: ${second} did not answer within 300 ms, so nothing was moved: `,
+      `RECIPIENT_SILENT: ${second} did not answer within 300 ms, so nothing was moved. `,
     );
     expect(real.hostAt(0).moves).toEqual([]);
     expect(real.hostAt(0).shards.size).toBe(0);

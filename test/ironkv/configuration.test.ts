@@ -26,7 +26,7 @@ describe('a configuration', () => {
   });
 
   it('names hosts and administrators once each', () => {
-    expect(mistakes([])).toEqual(['a cluster has 1 to 256 hosts']);
+    expect(mistakes([])).toEqual(['a cluster must have 1 to 256 hosts']);
     expect(mistakes([...hosts, ...hosts])).toEqual(['two hosts have the same address: give each host its own']);
     expect(mistakes(hosts, hosts.slice(1))).toEqual(['10.0.0.2:7000 cannot be both a host and an administrator']);
     expect(mistakes(hosts, [...administrators, ...administrators])).toEqual([
@@ -47,14 +47,14 @@ describe('a configuration', () => {
       'movesMax must be a whole number from 1 to 1024, but is 0',
       'receiveMax must be a whole number from 1 to 65536, but is 1.5',
     ]);
-    expect(mistakes(hosts, [], { resendMs: 3000 })).toEqual(['resendMs (3000) must not be above resendMsMax (2000)']);
+    expect(mistakes(hosts, [], { resendMs: 3000 })).toEqual(['resendMs (3000) must not exceed resendMsMax (2000)']);
     expect(mistakes(hosts, [], { sessionsAnnounced: 0 })).toEqual([
       'sessionsAnnounced must be a whole number from 1 to 1048576, but is 0',
     ]);
     const status = { rangesPerStatusMax: 1968, movesMax: 64 };
     expect(mistakes(hosts, [], status)).toEqual([]);
     expect(mistakes(hosts, [], { ...status, movesMax: 66 })).toEqual([
-      'a status may hold 16793600 bytes of keys, and must hold at most 16777216: lower rangesPerStatusMax, movesMax or keyBytesMax',
+      'a status reply could hold 16793600 bytes of keys, but the limit is 16777216: lower rangesPerStatusMax, movesMax or keyBytesMax',
     ]);
     expect(mistakes(hosts, [], { rangesPerStatusMax: 4096, keyBytesMax: 1024 })).toEqual([]);
     expect(mistakes(hosts, [], { sessionsPerMessageMax: 4096, sessionWindowMax: 4096 })[0]).toContain('16777216');

@@ -26,14 +26,14 @@ describe('a configuration', () => {
 
   it('says which parameters contradict each other', () => {
     expect(mistakes({ viewTimeoutMs: 3000, viewTimeoutMsMax: 2000 })).toEqual([
-      'viewTimeoutMs (3000) must not be above viewTimeoutMsMax (2000)',
+      'viewTimeoutMs (3000) must not exceed viewTimeoutMsMax (2000)',
     ]);
     expect(mistakes({ retransmitPeriodMs: 3000, retransmitPeriodMsMax: 2000 })).toEqual([
-      'retransmitPeriodMs (3000) must not be above retransmitPeriodMsMax (2000)',
+      'retransmitPeriodMs (3000) must not exceed retransmitPeriodMsMax (2000)',
     ]);
     expect(mistakes({ heartbeatPeriodMs: 300, viewTimeoutMs: 500 })[0]).toContain('must be at least twice heartbeat');
     expect(mistakes({ logLengthMax: 100, catchUpOpsMax: 101, pipelineMax: 99 })).toEqual([
-      'catchUpOpsMax (101) must not be above logLengthMax (100)',
+      'catchUpOpsMax (101) must not exceed logLengthMax (100)',
     ]);
     expect(mistakes({ logLengthMax: 100, catchUpOpsMax: 100, pipelineMax: 100 })).toEqual([
       'pipelineMax (100) must be below logLengthMax (100)',
@@ -65,7 +65,7 @@ describe('a configuration', () => {
       const made = ironrsmConstants({ application: 'kv', nodes: replicas, parameters: {} });
       return E.isLeft(made) ? made.left : [];
     };
-    expect(of()).toEqual(['a cluster has 1 to 256 replicas, and not 0']);
+    expect(of()).toEqual(['a cluster must have 1 to 256 replicas, not 0']);
     expect(of(...Array.from({ length: 257 }, (_, i) => `10.0.0.1:${7000 + i}`))).toHaveLength(1);
     expect(of('10.0.0.1:7000', '10.0.0.2:7000', '10.0.0.1:7000')).toEqual([
       'two replicas have the same address: give each replica its own',

@@ -101,7 +101,7 @@ describe('a replica of a new cluster', () => {
       return E.isRight(made) ? made.right.lacks : made.left;
     };
     const [first, second] = [replicaThat(0, { executed: 3 }), replicaThat(1, { executed: 3 })];
-    expect(lacksWith(first)).toMatch(/what replica a had not executed yet .* snapshots of 2 of the 3 replicas/);
+    expect(lacksWith(first)).toMatch(/whatever replica a had not yet executed .* snapshots of 2 of the 3 replicas/);
     expect(lacksWith(first, second)).toBeUndefined();
   });
 });
@@ -129,7 +129,7 @@ describe('snapshots of a majority', () => {
     const early = replicaThat(0, { executed: 3 });
     const late = replicaThat(1, { executed: 2, truncated: 8 });
     expect(ironrsmSnapshots.restored(initial, [early, late], was, [])).toEqual(
-      E.left(expect.stringMatching(/went on between .*save all of them again/)),
+      E.left(expect.stringMatching(/advanced too far between .*save all of them again/)),
     );
   });
 

@@ -44,9 +44,9 @@ const isWriteRefused = (error: unknown): boolean =>
 const appliedIn = (value: unknown): Applied<unknown> => {
   if (typeof value !== 'object' || value === null || !('reply' in value && 'state' in value)) {
     const hint = value instanceof Promise ? '; it must not be asynchronous' : '';
-    throw new BrokenContract(`apply did not give an object with state and reply${hint}`);
+    throw new BrokenContract(`apply did not return an object with state and reply${hint}`);
   }
-  if (!(value.reply instanceof Uint8Array)) throw new BrokenContract('the reply is no Uint8Array');
+  if (!(value.reply instanceof Uint8Array)) throw new BrokenContract('the reply is not a Uint8Array');
   return value as Applied<unknown>;
 };
 
@@ -59,15 +59,15 @@ interface Given {
 /** What `applyMany` gave, in bytes of its own; whether it is right is for the judge to say. */
 const manyIn = (applied: AppliedMany<unknown> | undefined, pool: BytePool): AppliedMany<unknown> => {
   if (!Array.isArray(applied?.replies) || !applied.replies.every((reply) => reply instanceof Uint8Array))
-    throw new TypeError('applyMany did not give a state and replies, each a Uint8Array');
+    throw new TypeError('applyMany did not return a state and an array of Uint8Array replies');
   return { state: applied.state, replies: applied.replies.map((reply) => pool.copy(reply)) };
 };
 
 /** What `apply` threw, as the breach of its contract that it is; else as it was. */
 const breachIn = (error: unknown): unknown => {
-  if (error instanceof UnsupportedValue) return new BrokenContract(`its state holds ${error.message}`);
+  if (error instanceof UnsupportedValue) return new BrokenContract(`its state contains ${error.message}`);
   return isWriteRefused(error)
-    ? new BrokenContract(`it changed its state in place (${(error as Error).message})`)
+    ? new BrokenContract(`it modified its state in place (${(error as Error).message})`)
     : error;
 };
 
@@ -80,9 +80,9 @@ export const heldToContract = <A>(application: Application<A>): AnyApplication =
   const apply = (state: unknown, request: Uint8Array, timeMs: number): Applied<unknown> => {
     const own = requests.copy(request);
     const applied = appliedIn(application.apply(state as A, own, timeMs));
-    if (!equalBytes(own, request)) throw new BrokenContract('it wrote into the bytes of the request');
+    if (!equalBytes(own, request)) throw new BrokenContract('it modified the bytes of the request');
     if (given !== undefined && !equalBytes(given.theirs, given.ours))
-      throw new BrokenContract('it wrote into the bytes of the reply that it had given before');
+      throw new BrokenContract('it modified the bytes of a reply that it had already returned');
     const { reply: theirs } = applied;
     given = { theirs, ours: replies.copy(theirs) };
     settle(state, applied.state);

@@ -75,19 +75,19 @@ export interface Configuration {
 const mistakesInParameters = (chosen: Readonly<Record<string, number>>): readonly string[] => {
   const mistakes = [...parameterMistakes(parameterTable, chosen)];
   const { keyBytesMax, rangesPerStatusMax, movesMax, resendMs, resendMsMax } = { ...defaultParameters, ...chosen };
-  if (resendMs > resendMsMax) mistakes.push(`resendMs (${resendMs}) must not be above resendMsMax (${resendMsMax})`);
+  if (resendMs > resendMsMax) mistakes.push(`resendMs (${resendMs}) must not exceed resendMsMax (${resendMsMax})`);
   // Two keys of a range, two of a move, and the cuts: a status must fit a message whatever the keys.
   const statusBytes = (2 * rangesPerStatusMax + 2 * movesMax + wireMax.cuts) * keyBytesMax;
   if (statusBytes > statusKeyBytesMax) {
     mistakes.push(
-      `a status may hold ${statusBytes} bytes of keys, and must hold at most ${statusKeyBytesMax}: lower rangesPerStatusMax, movesMax or keyBytesMax`,
+      `a status reply could hold ${statusBytes} bytes of keys, but the limit is ${statusKeyBytesMax}: lower rangesPerStatusMax, movesMax or keyBytesMax`,
     );
   }
   const { sessionsPerMessageMax, sessionWindowMax } = { ...defaultParameters, ...chosen };
   // What a host tells another must fit a message even when every session has every seqno of its window outstanding.
   if (sessionsPerMessageMax * sessionWindowMax > recordsPerMessageMax) {
     mistakes.push(
-      `sessionsPerMessageMax times sessionWindowMax is ${sessionsPerMessageMax * sessionWindowMax}, and must be at most ${recordsPerMessageMax}: lower one of them`,
+      `sessionsPerMessageMax times sessionWindowMax is ${sessionsPerMessageMax * sessionWindowMax}, but must be at most ${recordsPerMessageMax}: lower one of them`,
     );
   }
   return mistakes;
@@ -106,7 +106,7 @@ export const kvConfiguration = (
   parameters: Readonly<Record<string, number>> = {},
 ): E.Either<readonly string[], Configuration> => {
   const mistakes = [...mistakesInParameters(parameters)];
-  if (hosts.length < 1 || hosts.length > hostsMax) mistakes.push(`a cluster has 1 to ${hostsMax} hosts`);
+  if (hosts.length < 1 || hosts.length > hostsMax) mistakes.push(`a cluster must have 1 to ${hostsMax} hosts`);
   mistakes.push(...memberMistakes(hosts, 'host'), ...memberMistakes(administrators, 'administrator'));
   const both = administrators.filter((a) => hosts.includes(a));
   if (both.length > 0) mistakes.push(`${both.join(', ')} cannot be both a host and an administrator`);

@@ -32,7 +32,7 @@ import type { Asked } from './pending.js';
 const failed = (message: string): StoreFailure => ({ tag: 'failed', error: { message } });
 
 const sentences = {
-  MALFORMED: 'the replicas could not read the command',
+  MALFORMED: 'the replicas could not decode the command',
   REPLY_TOO_LARGE: 'the reply would be larger than the store allows',
 } as const;
 
@@ -68,7 +68,7 @@ const rsmSession = (session: GatewaySession<Asked, Outcome>, requestBytesMax: nu
       if (ended.tag === 'failed') settled(E.left(ended));
       else {
         const reply = operationReplyCodec.decode(ended.value);
-        settled(E.isLeft(reply) ? E.left(failed('the reply cannot be read')) : reply);
+        settled(E.isLeft(reply) ? E.left(failed('the reply cannot be decoded')) : reply);
       }
     });
   };

@@ -21,19 +21,19 @@ const highestVote = (then: Then, opn: number, { membership }: Machine): Vote | u
   return votes.sort((a, b) => ballotOrder(b.ballot, a.ballot))[0];
 };
 
-const saveAgain = 'let the replicas run, and save all of them again';
+const saveAgain = 'Let the replicas run, and save all of them again';
 
 /** The machine after all that a majority of replicas voted for; `c` is their configuration. */
 const chosen = (then: Then, c: Configuration, { executor }: Replica): E.Either<string, Machine> => {
   let { machine, opsComplete: opn } = executor;
   // Below its truncation point an acceptor has no votes: silence does not mean there that none was chosen.
   if (then.some(({ state }) => state.acceptor.truncationPoint > opn))
-    return E.left(`replicas went on between the first snapshot and the last: ${saveAgain}`);
+    return E.left(`the replicas advanced too far between the first snapshot and the last. ${saveAgain}`);
   let before: Vote | undefined;
   for (let vote = highestVote(then, opn, machine); vote !== undefined; vote = highestVote(then, opn, machine)) {
     // Whoever proposed it in a higher ballot had proposed the one before anew, perhaps with another batch.
     if (before !== undefined && ballotOrder(vote.ballot, before.ballot) > 0)
-      return E.left(`the leader changed while they were saved: ${saveAgain}`);
+      return E.left(`the leader changed between the snapshots. ${saveAgain}`);
     machine = ran(c, machine, opn, batchIn(vote.batch)).machine;
     before = vote;
     opn++;
@@ -68,7 +68,9 @@ export const ironrsmSnapshots: SnapshotParts<Replica> = {
   rebased,
   restored: (initial, then, { nodes, parameters }, lost) => {
     if (lost.length > 0)
-      return E.left(`no replica has anything alone, so that a majority of them suffices: leave out ${lost.join(', ')}`);
+      return E.left(
+        `--lose does not apply, because the snapshots of a majority of replicas are enough. Remove ${lost.join(', ')}`,
+      );
     const ahead = then.reduce((a, b) => (b.state.executor.opsComplete > a.state.executor.opsComplete ? b : a));
     const { configuration } = initial.constants;
     const was = { ...configuration, parameters: { ...defaultParameters, ...parameters } };
@@ -80,7 +82,7 @@ export const ironrsmSnapshots: SnapshotParts<Replica> = {
     const quorum = quorumSize(members.length);
     const isQuorum = voters.length >= quorum;
     const machine = isQuorum ? chosen(voters, was, ahead.state) : E.right(ahead.state.executor.machine);
-    const lacks = `what replica ${nodes[ahead.index]?.id} had not executed yet when it was saved; snapshots of ${quorum} of the ${members.length} replicas have all that was answered before${voters.length < then.length ? ', but none counts that was no member any more, or not yet' : ''}`;
+    const lacks = `whatever replica ${nodes[ahead.index]?.id} had not yet executed when it was saved. To recover every acknowledged write, pass snapshots of ${quorum} of the ${members.length} replicas${voters.length < then.length ? '. Snapshots of nodes that were not members at the time do not count' : ''}`;
     if (E.isLeft(machine)) return machine;
     const time = Math.max(applicationTime(machine.right), ...then.map(({ state }) => state.acceptor.clock.stamp));
     return E.right({ state: begunFrom(initial, machine.right, time), ...(!isQuorum && { lacks }) });

@@ -381,7 +381,7 @@ const join = (state: KvState, bytes: Uint8Array): E.Either<string, KvState> => {
     for (const { key, endsAtMs } of entries) if (endsAtMs !== null) draft.set(stateKey(key), endsAtMs);
   });
   const isWhole = values.size === state.values.size + entries.length;
-  return isWhole ? E.right(stateOf(values, ends, sweptTo, state.watched)) : E.left('a key stands there twice');
+  return isWhole ? E.right(stateOf(values, ends, sweptTo, state.watched)) : E.left('a key appears twice');
 };
 
 const initial: KvState = { values: PersistentMap.empty(), ends: PersistentMap.empty(), swept: 0 };
