@@ -2,6 +2,7 @@
 import { levels } from '../modules/facts.js';
 import { argOf, type Local, type Operator, ownParameters, type Term, type TermOf } from '../modules/terms.js';
 import { TlaError } from '../syntax/source.js';
+import { cachedConstant, writeValueBody } from './caches.js';
 import {
   assigningLevel,
   constantFrame,
@@ -13,7 +14,7 @@ import {
   topPlace,
   withLocals,
 } from './emitter.js';
-import { constantValue, lazily } from './support.js';
+import { lazily } from './support.js';
 import { readVariable, storedVariable } from './variables.js';
 
 /** What a function for an operator does: compute its value, satisfy it as an action, or also name the step. */
@@ -64,28 +65,11 @@ export const enterLet = (emitter: Emitter, term: TermOf<'let'>, place: Place, is
   return inner;
 };
 
-/** Keeps the values for the last two complete states, because refinement mappings are evaluated again and again. */
-const writeCachedBody = (emitter: Emitter, home: Home, body: Term, place: Place): void => {
-  const { code } = emitter;
-  const [state, newer, older] = [place.frame.current.name, code.fresh('c'), code.fresh('c')];
-  home.block.unshift(`var ${newer}, ${newer}v, ${older}, ${older}v;`);
-  const remember = (value: string): string =>
-    `${older} = ${newer}; ${older}v = ${newer}v; ${newer} = ${state}; ${newer}v = ${value};`;
-  code.line(`if (${state} === ${newer}) return ${newer}v;`);
-  code.line(`if (${state} === ${older}) { const found = ${older}v; ${remember('found')} return found; }`);
-  const value = emitter.value(body, place);
-  code.line(`if (${state}.length === ${emitter.variableCount}) { ${remember(value)} }`);
-  code.line(`return ${value};`);
-};
-
 const writeBody = (emitter: Emitter, operator: Operator, home: Home, place: Place, mode: Mode): void => {
-  const { code, analysis } = emitter;
+  const { code } = emitter;
   const body = operator.body as Term;
   if (mode === 'value') {
-    const { level, isImpure } = analysis.ofBody(operator);
-    const isCached = home.block === code.top && operator.parameters.length === 0 && level === levels.state && !isImpure;
-    if (isCached) writeCachedBody(emitter, home, body, place);
-    else code.line(`return ${emitter.value(body, place)};`);
+    writeValueBody(emitter, operator, home, place);
     return;
   }
   const args = ownParameters(operator).map((local) => place.locals.get(local)?.name as string);
@@ -148,9 +132,11 @@ export const argumentsOf = (
   mode: Mode,
 ): string[] => {
   const { code, analysis } = emitter;
-  const { needed } = analysis.ofBody(operator);
+  const { needed, free } = analysis.ofBody(operator);
   return args.map((arg, i) => {
     const parameter = operator.parameters[i] as Local;
+    // A trace shows every argument of an action, even one that the action does not use.
+    if (!free.has(parameter) && mode !== 'namedAction') return 'undefined';
     const isVolatile = mode !== 'value' && analysis.of(arg).level >= assigningLevel(place);
     if (parameter.arity > 0 || (!isVolatile && (needed.has(parameter) || isTrivial(arg, place))))
       return emitter.value(arg, place);
@@ -177,23 +163,6 @@ export const mustInline = ({ analysis }: Emitter, call: TermOf<'call'>): boolean
     call.span,
     `the recursive operator ${call.operator.name} primes a parameter, which is not supported; pass the primed value`,
   );
-};
-
-/** A constant term or definition, evaluated when it is first needed. */
-export const cachedConstant = (emitter: Emitter, key: Term | Operator, write: (place: Place) => string): string => {
-  const { code } = emitter;
-  let expression = emitter.cached.get(key);
-  if (expression === undefined) {
-    const name = code.fresh('c');
-    expression = `${name} ?? (${name} = ${'kind' in key ? `${name}f()` : `${code.use(constantValue)}(${code.use(emitter)}, ${code.use(key)}, ${name}f)`})`;
-    emitter.cached.set(key, expression);
-    code.into(code.top, () =>
-      code.nest(`var ${name}; function ${name}f() {`, () =>
-        code.line(`return ${write(topPlace(constantFrame, true))};`),
-      ),
-    );
-  }
-  return code.define(expression);
 };
 
 /** The value of a call of an operator that is not native. */

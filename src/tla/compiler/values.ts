@@ -11,7 +11,8 @@ import { setOf, unionOf } from '../values/sets.js';
 import { functionFrom } from '../values/value.js';
 import { binderValue, mappedList } from './binders.js';
 import { type Emitter, type LocalBinding, newState, type Place, primedPlace } from './emitter.js';
-import { cachedConstant, callValue, enterLet } from './operators.js';
+import { cachedConstant } from './caches.js';
+import { callValue, enterLet } from './operators.js';
 import { fail } from './support.js';
 import { testUnchanged } from './variables.js';
 

@@ -3,10 +3,12 @@ import type { State } from '../compiler/emitter.js';
 import { compare } from '../values/compare.js';
 import { asFunction, elementsOf, mismatch } from '../values/expect.js';
 import { entriesOf, functionOfEntries } from '../values/functions.js';
+import { hashA, hashB, keyAt, mixA, mixB } from '../values/hash.js';
 import { setOf } from '../values/sets.js';
 import { Atom, FunctionValue, itemsOf, SetValue, type Value } from '../values/value.js';
 
 type Permutation = ReadonlyMap<Value, Value>;
+
 
 const permutationOf = (value: Value): Permutation => {
   const permutation = new Map(entriesOf(asFunction(value)));
@@ -17,7 +19,7 @@ const permutationOf = (value: Value): Permutation => {
     : mismatch(value, 'a permutation of model values');
 };
 
-/** The group that `generators` generate, without the identity. */
+/** The group that `generators` generate, starting with the identity. */
 const groupOf = (generators: readonly Permutation[]): Permutation[] => {
   const points = [...new Set(generators.flatMap((generator) => [...generator.keys()]))];
   const keyOf = (images: readonly Value[]): string => images.map((image) => (image as Atom).rank).join();
@@ -34,7 +36,7 @@ const groupOf = (generators: readonly Permutation[]): Permutation[] => {
       }
     }
   }
-  return [...group.values()].slice(1).map((images) => new Map(points.map((point, i) => [point, images[i] as Value])));
+  return [...group.values()].map((images) => new Map(points.map((point, i) => [point, images[i] as Value])));
 };
 
 /** `items` itself if the permutation changes none of them. */
@@ -63,18 +65,65 @@ const permuted = (value: Value, permutation: Permutation): Value => {
   return values === f.values ? f : new FunctionValue(f.domain, values, f.isSequence);
 };
 
-/** Maps a state to the one that stands for it. Throws a `ValueError` unless `symmetry` is a set of permutations. */
-export const canonicalForm = (symmetry: Value): ((state: State) => State) => {
+/** A hash of `permuted(value, permutation)` that does not build the value. `mix` selects one of two independent hashes. */
+const permutedHash = (value: Value, permutation: Permutation, mix: (word: number) => number): number => {
+  if (typeof value !== 'object' || value instanceof Atom) {
+    const image = value instanceof Atom && value.isModelValue ? (permutation.get(value) ?? value) : value;
+    return mix === mixA ? hashA(image) : hashB(image);
+  }
+  let sum = 1;
+  if (value instanceof SetValue) {
+    for (const item of itemsOf(value)) sum = (sum + mix((permutedHash(item, permutation, mix) + 2) | 0)) | 0;
+    return sum;
+  }
+  const f = asFunction(value);
+  for (let i = 0; i < f.values.length; i++) {
+    const key = Math.imul(permutedHash(keyAt(f, i), permutation, mix), 0x9e3779b1);
+    sum = (sum + mix((key + permutedHash(f.values[i] as Value, permutation, mix)) | 0)) | 0;
+  }
+  return ~sum;
+};
+
+/** The candidates that give `value` its least hash. */
+const leastFor = (value: Value, candidates: readonly Permutation[], mix: (word: number) => number): readonly Permutation[] => {
+  if (candidates.length === 1 || typeof value !== 'object') return candidates;
+  let best: Permutation[] = [];
+  let least = Number.POSITIVE_INFINITY;
+  for (const permutation of candidates) {
+    const hash = permutedHash(value, permutation, mix);
+    if (hash < least) best = [];
+    least = Math.min(least, hash);
+    if (hash === least) best.push(permutation);
+  }
+  return best;
+};
+
+/** Orders states by their hashes. Sets tend to be large, so they are hashed last, when few candidates are left. */
+const leastByHash = (group: readonly Permutation[], state: State): State => {
+  let candidates = group;
+  for (const mix of [mixA, mixB]) {
+    for (const value of state) if (!(value instanceof SetValue)) candidates = leastFor(value, candidates, mix);
+    for (const value of state) if (value instanceof SetValue) candidates = leastFor(value, candidates, mix);
+  }
+  return candidates[0] === group[0] ? state : permutedList(state, candidates[0] as Permutation);
+};
+
+/** Orders states as TLC does. */
+const leastByValue = (group: readonly Permutation[], state: State): State => {
+  let least = state;
+  for (const permutation of group) {
+    let order = 0;
+    for (let i = 0; order === 0 && i < state.length; i++) order = compare(permuted(state[i] as Value, permutation), least[i] as Value);
+    if (order < 0) least = permutedList(state, permutation);
+  }
+  return least;
+};
+
+/**
+ * Maps a state to the one that stands for it. Throws a `ValueError` unless `symmetry` is a set of permutations. A VIEW
+ * is applied to that state, and then the number of states depends on the order, so it must be TLC's.
+ */
+export const canonicalForm = (symmetry: Value, hasView: boolean): ((state: State) => State) => {
   const group = groupOf(elementsOf(symmetry).map(permutationOf));
-  return (state) => {
-    let least = state;
-    for (const permutation of group) {
-      // Most permutations lose at an early variable, so the later ones are permuted only for a winner.
-      let order = 0;
-      for (let i = 0; order === 0 && i < state.length; i++)
-        order = compare(permuted(state[i] as Value, permutation), least[i] as Value);
-      if (order < 0) least = permutedList(state, permutation);
-    }
-    return least;
-  };
+  return (state) => (hasView ? leastByValue(group, state) : leastByHash(group, state));
 };

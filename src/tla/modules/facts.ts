@@ -150,17 +150,18 @@ export class Analysis {
       const facts = this.#all(args, args.length);
       return operator.native.isImpure ? { ...facts, isImpure: true } : facts;
     }
+    for (const arg of args) this.of(arg);
     const body = this.ofBody(operator);
     const isInlined =
       this.needsSubstitution(call) && !this.isRecursive(operator) && variableDeclaredBy(operator) === undefined;
-    // The free locals of an unused argument stay, because the compiler may pass it all the same.
-    if (isInlined) return joined(this.of(this.inlined(call)), { ...noFacts, free: this.#all(args, 0).free });
+    if (isInlined) return this.of(this.inlined(call));
     let facts = binding(body, operator.parameters);
     if (args.length === 0 && operator.isNested) facts = { ...facts, needed: both(facts.needed, new Set([operator])) };
     // A constant definition is evaluated once, even if it prints or draws a random element.
     if (args.length === 0 && facts.level === levels.constant && facts.free.size === 0) return noFacts;
     for (const [i, arg] of args.entries()) {
       const parameter = operator.parameters[i] as Local;
+      if (!body.free.has(parameter)) continue;
       const own = body.needed.has(parameter) ? this.of(arg) : optional(this.of(arg));
       facts = joined(facts, body.primed.has(parameter) ? { ...own, primed: own.free } : own);
     }

@@ -3,7 +3,7 @@ import { compare, indexIn, isSame } from './compare.js';
 import { asFunction, asSet, mismatch } from './expect.js';
 import { hashA, hashReplaced, keyAt } from './hash.js';
 import { range } from './ranges.js';
-import { has, isCheap, sortedSet } from './sets.js';
+import { has, sizeMaxOf, sortedSet } from './sets.js';
 import { brief } from './show.js';
 import { FunctionValue, functionFrom, itemsOf, LazyFunction, type SetValue, type Value, ValueError } from './value.js';
 
@@ -57,10 +57,12 @@ export const replaced = (f: FunctionValue, index: number, value: Value): Functio
   return changed;
 };
 
+const eagerSizeMax = 1_024;
+
 /** `[x \in domain |-> at(x)]`. It is lazy if the domain is large and has not been enumerated. */
 export const mapped = (domain: Value, at: (key: Value) => Value): Value => {
   const set = asSet(domain);
-  if (!isCheap(set)) return new LazyFunction(set, (key) => at(key));
+  if (set.items === undefined && sizeMaxOf(set) > eagerSizeMax) return new LazyFunction(set, (key) => at(key));
   const values: Value[] = [];
   for (const key of itemsOf(set)) values.push(at(key));
   return functionFrom(set, values);

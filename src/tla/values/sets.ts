@@ -1,19 +1,15 @@
-/** The operations of set theory. They enumerate a lazy set only if it is small, or if the answer needs it. */
+/** The operations of set theory. They enumerate a lazy set only if the answer needs it. */
 import { compare, indexIn, search } from './compare.js';
 import { asSet, elementsOf } from './expect.js';
 import { hashAdded } from './hash.js';
 import { brief } from './show.js';
 import { emptySet, itemsOf, type SetRule, SetValue, type Value } from './value.js';
 
-/** A lazy set up to this size is enumerated by the first operation on it. */
-const smallSizeMax = 128;
-
 export const sizeMaxOf = (set: SetValue): number => set.rule?.sizeMax ?? itemsOf(set).length;
 
 export const isSizeExact = (set: SetValue): boolean => set.rule?.isSizeExact ?? true;
 
-/** Whether the elements are at hand, or few. */
-export const isCheap = ({ rule }: SetValue): boolean => rule === undefined || rule.sizeMax <= smallSizeMax;
+const isListed = (set: SetValue): boolean => set.items !== undefined;
 
 export const lazySet = (rule: SetRule): SetValue => new SetValue(undefined, rule);
 
@@ -86,7 +82,7 @@ const allElements = (sets: readonly SetValue[]): Value[] => {
 /** The union of a list of sets. */
 export const unionOf = (values: readonly Value[]): SetValue => {
   const sets = values.map(asSet);
-  if (sets.every(isCheap)) return sortedSet(allElements(sets));
+  if (sets.every(isListed)) return sortedSet(allElements(sets));
   return lazySet({
     sizeMax: sets.reduce((sum, set) => sum + sizeMaxOf(set), 0),
     isSizeExact: false,
@@ -99,13 +95,13 @@ export const unionOf = (values: readonly Value[]): SetValue => {
 export const union = (a: Value, b: Value): SetValue => {
   const left = asSet(a);
   const right = asSet(b);
-  return isCheap(left) && isCheap(right) ? merged(left, right) : unionOf([a, b]);
+  return isListed(left) && isListed(right) ? merged(left, right) : unionOf([a, b]);
 };
 
 /** `{x \in set : keeps(x)}`. */
 export const filtered = (value: Value, keeps: (item: Value) => boolean): SetValue => {
   const set = asSet(value);
-  if (isCheap(set)) {
+  if (isListed(set)) {
     const items = itemsOf(set);
     const kept: Value[] = [];
     for (const item of items) if (keeps(item)) kept.push(item);
