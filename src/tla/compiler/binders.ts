@@ -178,7 +178,14 @@ export const binderValue = (emitter: Emitter, term: Binder, place: Place): strin
       return except(emitter, term, place);
     case 'lambda':
       return closure(emitter, last.locals.length, (names) =>
-        emitter.value(body, bindValues(place, last.locals, names)),
+        emitter.value(
+          body,
+          withLocals(
+            place,
+            last.locals,
+            names.map((name) => ({ name, isLazy: true })),
+          ),
+        ),
       );
   }
 };

@@ -23,10 +23,15 @@ export const cachedConstant = (emitter: Emitter, key: Term | Operator, write: (p
   let expression = emitter.cached.get(key);
   if (expression === undefined) {
     const name = code.fresh('c');
-    const compute = 'kind' in key ? `${name}f()` : `${code.use(constantValue)}(${code.use(emitter)}, ${code.use(key)}, ${name}f)`;
+    const compute =
+      'kind' in key ? `${name}f()` : `${code.use(constantValue)}(${code.use(emitter)}, ${code.use(key)}, ${name}f)`;
     expression = `${name} ?? (${name} = ${compute})`;
     emitter.cached.set(key, expression);
-    code.into(code.top, () => code.nest(`var ${name}; function ${name}f() {`, () => code.line(`return ${write(topPlace(constantFrame, true))};`)));
+    code.into(code.top, () =>
+      code.nest(`var ${name}; function ${name}f() {`, () =>
+        code.line(`return ${write(topPlace(constantFrame, true))};`),
+      ),
+    );
   }
   return code.define(expression);
 };
@@ -36,7 +41,8 @@ const writeStateCache = (emitter: Emitter, body: Term, place: Place): void => {
   const { code } = emitter;
   const [state, newer, older] = [place.frame.current.name, code.fresh('c'), code.fresh('c')];
   code.top.push(`var ${newer}, ${newer}v, ${older}, ${older}v;`);
-  const remember = (value: string): string => `${older} = ${newer}; ${older}v = ${newer}v; ${newer} = ${state}; ${newer}v = ${value};`;
+  const remember = (value: string): string =>
+    `${older} = ${newer}; ${older}v = ${newer}v; ${newer} = ${state}; ${newer}v = ${value};`;
   code.line(`if (${state} === ${newer}) return ${newer}v;`);
   code.line(`if (${state} === ${older}) { const found = ${older}v; ${remember('found')} return found; }`);
   const value = emitter.value(body, place);
@@ -77,7 +83,12 @@ export const writeValueBody = (emitter: Emitter, operator: Operator, home: Home,
   const used = operator.parameters.filter((local) => free.has(local));
   const isCacheable = home.block === code.top && !isImpure;
   if (isCacheable && level === levels.state && used.length === 0) writeStateCache(emitter, body, place);
-  else if (isCacheable && level === levels.constant && used.every((local) => local.arity === 0 && needed.has(local)) && buildsLargeSet(body)) {
+  else if (
+    isCacheable &&
+    level === levels.constant &&
+    used.every((local) => local.arity === 0 && needed.has(local)) &&
+    buildsLargeSet(body)
+  ) {
     const calls = code.use(new RecentCalls());
     const args = code.define(`[${used.map((local) => place.locals.get(local)?.name).join(', ')}]`);
     const known = code.define(`${calls}.recall(${args})`);

@@ -124,27 +124,33 @@ export const calleeOf = (
 const isTrivial = (term: Term, place: Place): boolean =>
   term.kind === 'value' || (term.kind === 'call' && place.homes.get(term.operator)?.value !== undefined);
 
-/** The arguments of a call. One that the operator may not need is passed as a function. */
+/** A value, or a function that computes it on demand. A volatile argument is computed again on every use. */
+export const lazyArgument = (emitter: Emitter, arg: Term, place: Place, isVolatile: boolean): string => {
+  const { code } = emitter;
+  if (arg.kind === 'local' && arg.args.length === 0) return place.locals.get(arg.local)?.name as string;
+  if (!isVolatile && isTrivial(arg, place)) return emitter.value(arg, place);
+  const name = code.fresh('v');
+  const open = `const ${name} = ${isVolatile ? '' : code.use(lazily)}(() => {`;
+  code.nest(open, () => code.line(`return ${emitter.value(arg, place)};`), '});');
+  return name;
+};
+
+/** The arguments of a call. Only those that the operator is sure to need are evaluated. */
 export const argumentsOf = (
   emitter: Emitter,
   { operator, args }: TermOf<'call'>,
   place: Place,
   mode: Mode,
 ): string[] => {
-  const { code, analysis } = emitter;
+  const { analysis } = emitter;
   const { needed, free } = analysis.ofBody(operator);
   return args.map((arg, i) => {
     const parameter = operator.parameters[i] as Local;
     // A trace shows every argument of an action, even one that the action does not use.
     if (!free.has(parameter) && mode !== 'namedAction') return 'undefined';
     const isVolatile = mode !== 'value' && analysis.of(arg).level >= assigningLevel(place);
-    if (parameter.arity > 0 || (!isVolatile && (needed.has(parameter) || isTrivial(arg, place))))
-      return emitter.value(arg, place);
-    if (arg.kind === 'local' && arg.args.length === 0) return place.locals.get(arg.local)?.name as string;
-    const name = code.fresh('v');
-    const open = `const ${name} = ${isVolatile ? '' : code.use(lazily)}(() => {`;
-    code.nest(open, () => code.line(`return ${emitter.value(arg, place)};`), '});');
-    return name;
+    const isEager = parameter.arity > 0 || (!isVolatile && needed.has(parameter));
+    return isEager ? emitter.value(arg, place) : lazyArgument(emitter, arg, place, isVolatile);
   });
 };
 

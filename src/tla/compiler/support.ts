@@ -3,7 +3,6 @@
 import { brief } from '../values/show.js';
 import { type Value, ValueError } from '../values/value.js';
 
-
 /** Throws the error for a construct that cannot be evaluated. */
 export const fail = (sentence: string): never => {
   throw new ValueError(sentence);

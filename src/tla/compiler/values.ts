@@ -10,9 +10,9 @@ import { cartesianProduct, functionSet, recordSet } from '../values/products.js'
 import { setOf, unionOf } from '../values/sets.js';
 import { functionFrom } from '../values/value.js';
 import { binderValue, mappedList } from './binders.js';
-import { type Emitter, type LocalBinding, newState, type Place, primedPlace } from './emitter.js';
 import { cachedConstant } from './caches.js';
-import { callValue, enterLet } from './operators.js';
+import { type Emitter, type LocalBinding, newState, type Place, primedPlace } from './emitter.js';
+import { callValue, enterLet, lazyArgument } from './operators.js';
 import { fail } from './support.js';
 import { testUnchanged } from './variables.js';
 
@@ -66,7 +66,7 @@ const localValue = (emitter: Emitter, term: TermOf<'local'>, place: Place): stri
   const { code } = emitter;
   const { name, isLazy } = place.locals.get(term.local) as LocalBinding;
   if (term.args.length > 0)
-    return code.define(`${name}(${term.args.map((arg) => emitter.value(arg, place)).join(', ')})`);
+    return code.define(`${name}(${term.args.map((arg) => lazyArgument(emitter, arg, place, false)).join(', ')})`);
   return isLazy ? code.define(`typeof ${name} === 'function' ? ${name}() : ${name}`) : name;
 };
 

@@ -100,7 +100,9 @@ export const compileModel = (spec: Spec, behavior: Behavior, filter = ''): Compi
     checksBeyondBounds: true,
     key: keyOf(spec, failures),
     ...(symmetry !== undefined && {
-      canonical: constantAs(spec, termNamed(spec, symmetry, levels.constant), (value) => canonicalForm(value, config.sections.VIEW.length > 0)),
+      canonical: constantAs(spec, termNamed(spec, symmetry, levels.constant), (value) =>
+        canonicalForm(value, config.sections.VIEW.length > 0),
+      ),
     }),
     transfer: {
       pack: (state) => state.map(pack),

@@ -8,6 +8,11 @@ import { show } from '../values/show.js';
 import { type Failures, marks } from './failures.js';
 import { type Spec, termNamed } from './spec.js';
 
+const isIdentical = (a: State, b: State): boolean => {
+  for (let i = 0; i < a.length; i++) if (a[i] !== b[i]) return false;
+  return true;
+};
+
 export class Steps {
   readonly #spec: Spec;
   readonly #failures: Failures;
@@ -34,7 +39,9 @@ export class Steps {
     const action = (): number => probe.index + this.#count * (seen[probe.index] as number)++;
     probe.index = 0;
     try {
-      this.#next(state, (next) => {
+      this.#next(state, (found) => {
+        // The model checker need not fingerprint a successor that is the state itself.
+        const next = isIdentical(state, found) ? state : found;
         emit(action(), this.#isAllowed(state, next) ? next : [...next, marks.excluded]);
         return false;
       });

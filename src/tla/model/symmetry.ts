@@ -9,7 +9,6 @@ import { Atom, FunctionValue, itemsOf, SetValue, type Value } from '../values/va
 
 type Permutation = ReadonlyMap<Value, Value>;
 
-
 const permutationOf = (value: Value): Permutation => {
   const permutation = new Map(entriesOf(asFunction(value)));
   const images = [...permutation.values()];
@@ -85,7 +84,11 @@ const permutedHash = (value: Value, permutation: Permutation, mix: (word: number
 };
 
 /** The candidates that give `value` its least hash. */
-const leastFor = (value: Value, candidates: readonly Permutation[], mix: (word: number) => number): readonly Permutation[] => {
+const leastFor = (
+  value: Value,
+  candidates: readonly Permutation[],
+  mix: (word: number) => number,
+): readonly Permutation[] => {
   if (candidates.length === 1 || typeof value !== 'object') return candidates;
   let best: Permutation[] = [];
   let least = Number.POSITIVE_INFINITY;
@@ -113,7 +116,8 @@ const leastByValue = (group: readonly Permutation[], state: State): State => {
   let least = state;
   for (const permutation of group) {
     let order = 0;
-    for (let i = 0; order === 0 && i < state.length; i++) order = compare(permuted(state[i] as Value, permutation), least[i] as Value);
+    for (let i = 0; order === 0 && i < state.length; i++)
+      order = compare(permuted(state[i] as Value, permutation), least[i] as Value);
     if (order < 0) least = permutedList(state, permutation);
   }
   return least;

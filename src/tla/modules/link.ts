@@ -36,10 +36,12 @@ const isDeclaration = (meaning: Meaning): boolean =>
   meaning.kind === 'operator' && meaning.operator.declares !== undefined;
 
 /** As in TLC, overriding `Op` leaves `I!Op` as it is written, so that the replacement can call it. */
-const detached = (meaning: Meaning): Meaning =>
-  meaning.kind === 'operator' && !meaning.operator.span.source.isBuiltIn
-    ? { ...meaning, operator: { ...meaning.operator } }
-    : meaning;
+const detached = (meaning: Meaning, nested: Operator[] | undefined): Meaning => {
+  if (meaning.kind !== 'operator' || meaning.operator.span.source.isBuiltIn) return meaning;
+  const operator = { ...meaning.operator };
+  nested?.push(operator);
+  return { ...meaning, operator };
+};
 
 const definedBy = (unit: Unit): Name | undefined =>
   unit.kind === 'definition' && unit.definition.kind !== 'recursive' ? unit.definition.name : undefined;
@@ -119,7 +121,7 @@ export class LinkedModules implements Linker {
         `${name.text} is substituted twice, or is no constant or variable of ${module.text}; remove it`,
       );
     const definitions = [...names].filter(([, meaning]) => !isDeclaration(meaning));
-    return new Map(definitions.map(([name, meaning]) => [name, nested === undefined ? detached(meaning) : meaning]));
+    return new Map(definitions.map(([name, meaning]) => [name, detached(meaning, nested)]));
   }
 
   #exportsOf(name: Name, from: Scope, context: Context): Names {

@@ -1,9 +1,9 @@
 /** The operations of set theory. They enumerate a lazy set only if the answer needs it. */
 import { compare, indexIn, search } from './compare.js';
 import { asSet, elementsOf } from './expect.js';
-import { hashAdded } from './hash.js';
+import { hashA, hashAdded } from './hash.js';
 import { brief } from './show.js';
-import { emptySet, itemsOf, type SetRule, SetValue, type Value } from './value.js';
+import { emptySet, FunctionValue, itemsOf, type SetRule, SetValue, type Value } from './value.js';
 
 export const sizeMaxOf = (set: SetValue): number => set.rule?.sizeMax ?? itemsOf(set).length;
 
@@ -28,8 +28,18 @@ export const setOf = (items: Value[]): SetValue => (items.length === 0 ? emptySe
 /** The set of `items`, which are sorted and distinct. */
 export const sortedSet = (items: readonly Value[]): SetValue => (items.length === 0 ? emptySet : new SetValue(items));
 
-export const has = (set: SetValue, value: Value): boolean =>
-  set.items === undefined ? (set.rule as SetRule).has(value) : indexIn(set.items, value) >= 0;
+/** In a set up to this size whose elements have their hashes, scanning the hashes is faster than a binary search. */
+const scanSizeMax = 32;
+
+export const has = (set: SetValue, value: Value): boolean => {
+  const { items } = set;
+  if (items === undefined) return (set.rule as SetRule).has(value);
+  if (!set.isHashed || items.length > scanSizeMax || !(value instanceof FunctionValue))
+    return indexIn(items, value) >= 0;
+  const hash = hashA(value);
+  for (const item of items) if (hashA(item) === hash && compare(item, value) === 0) return true;
+  return false;
+};
 
 export const isMember = (value: Value, set: Value): boolean => has(asSet(set), value);
 
