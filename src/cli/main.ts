@@ -14,7 +14,9 @@ import { addSystems } from './systems/systems.js';
  * Every command, in the order in which help lists them. Each is loaded when it is called: a node that runs its protocol
  * by itself has no host code, and none has the code of a benchmark.
  */
-const commands: Readonly<Record<string, () => Promise<(program: Command) => void | Promise<void>>>> = {
+const commands: Readonly<
+  Record<string, () => Promise<(program: Command, argv?: readonly string[]) => void | Promise<void>>>
+> = {
   demo: async () => (await import('./commands/demo.js')).registerDemo,
   serve: async () => (await import('./commands/serve.js')).registerServe,
   client: async () => (await import('./commands/client.js')).registerClient,
@@ -51,7 +53,7 @@ const newProgram = async (argv: readonly string[]): Promise<Command> => {
     .exitOverride();
   const [called = ''] = argv;
   if (Object.hasOwn(commands, called)) {
-    await (await commands[called]?.())?.(program);
+    await (await commands[called]?.())?.(program, argv);
     return program;
   }
   const { registerCalledCommand, registerSystemCommands } = await import('./system-commands.js');

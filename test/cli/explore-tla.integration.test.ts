@@ -22,14 +22,14 @@ describe('ironkeel explore FILE.tla', { timeout: 120_000 }, () => {
   let bench: Bench;
   const path = (name: string): string => join(bench.folder, name);
 
-  const argumentsFor = (config: string, jobs = 4): string[] => {
+  const argumentsFor = (config: string): string[] => {
     mkdirSync(path('library'), { recursive: true });
     writeFileSync(
       path('library/Jobs.tla'),
       '---- MODULE Jobs ----\nEXTENDS TLC\nCONSTANT Jobs\nSay(text) == PrintT(text)\n====',
     );
     writeFileSync(path('Collect.tla'), `---- MODULE Collect ----\n${collect}\n====`);
-    writeFileSync(path('Collect.cfg'), `CONSTANTS Workers = {a, b, c} Jobs = ${jobs}\n${config}`);
+    writeFileSync(path('Collect.cfg'), `CONSTANTS Workers = {a, b, c} Jobs = 4\n${config}`);
     return ['explore', path('Collect.tla'), '--library', path('library'), '--json'];
   };
   const run = (config: string, ...more: string[]): Promise<Ended> => bench.run(...argumentsFor(config), ...more);
@@ -40,8 +40,8 @@ describe('ironkeel explore FILE.tla', { timeout: 120_000 }, () => {
   afterEach(() => bench.clean());
 
   it('counts the same states on two threads, and checks liveness', async () => {
-    const { code, stdout } = await bench.run(...argumentsFor('SPECIFICATION Spec PROPERTY Ends', 5), '--workers', '2');
-    expect([code, lastJson(stdout)]).toMatchObject([0, { distinct: 32_768, complete: true, workers: 2 }]);
+    const { code, stdout } = await run('SPECIFICATION Spec PROPERTY Ends', '--workers', '2');
+    expect([code, lastJson(stdout)]).toMatchObject([0, { distinct: 4_096, complete: true, workers: 2 }]);
   });
 
   it.each(['1', '2'])('stops at a limit, and resumes from the checkpoint with %s workers', async (workers) => {

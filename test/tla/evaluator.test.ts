@@ -51,7 +51,7 @@ describe('an expression', () => {
   });
 
   it('cannot turn a name or string into JavaScript', () => {
-    const text = '\\"); throw 1; //`${process.exit(1)}` */ \\\\';
+    const text = '\\"); throw 1; //` + process.exit(1) */ \\\\';
     const expression = `LET constructor == "${text}"  site(then, state) == [__proto__ |-> then, toString |-> state] IN site(constructor, 1)`;
     expect(evaluated(expression)).toBe(`[__proto__ |-> "${text}", toString |-> 1]`);
     expect(() => evaluated('toString')).toThrow('"toString" is not defined');

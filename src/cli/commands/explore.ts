@@ -229,11 +229,15 @@ const meanings = (explorations: Explorations, number: 'size' | 'bound'): string 
     .flatMap(([name, { [number]: known }]) => (known === undefined ? [] : [`${name}: ${known.what}`]))
     .join(', ');
 
+const isTlaFile = (name: string): boolean => /\.tla$/i.test(name);
+
 const appended = (item: string, earlier: readonly string[] = []): readonly string[] => [...earlier, item];
 
 /** Adds `explore` to the command line. */
-export const registerExplore = async (program: Command): Promise<void> => {
-  const explorations = await loadExplorations();
+export const registerExplore = async (program: Command, argv: readonly string[] = []): Promise<void> => {
+  // Loading every system's models takes longer than checking a small TLA+ spec.
+  const needsModels = !isTlaFile(argv[1] ?? '') || argv.includes('--help') || argv.includes('-h');
+  const explorations = needsModels ? await loadExplorations() : {};
   program
     .command('explore')
     .argument('<system>', `FILE.tla, SYSTEM/MODEL, a module path, or one of: ${Object.keys(explorations).join(', ')}`)
@@ -286,7 +290,7 @@ export const registerExplore = async (program: Command): Promise<void> => {
     .option('--resume <file>', 'continue from a file that --checkpoint wrote')
     .option('--json', 'print one JSON object as the last line')
     .action(async (name: string, flags: ExploreFlags, command: Command) => {
-      if (!/\.tla$/i.test(name)) return runExplore(explorations, name, flags);
+      if (!isTlaFile(name)) return runExplore(explorations, name, flags);
       const { runTla } = await import('./explore/tla/run.js');
       return runTla(name, flags, command.getOptionValueSource('stepLimit') !== 'default');
     });

@@ -3,11 +3,11 @@ import type { State } from '../compiler/emitter.js';
 import { compare } from '../values/compare.js';
 import { asFunction, elementsOf, mismatch } from '../values/expect.js';
 import { entriesOf, functionOfEntries } from '../values/functions.js';
-import { hashA, hashB, keyAt, mixA, mixB } from '../values/hash.js';
+
 import { setOf } from '../values/sets.js';
 import { Atom, FunctionValue, itemsOf, SetValue, type Value } from '../values/value.js';
 
-type Permutation = ReadonlyMap<Value, Value>;
+import { type Permutation, PermutedHashes } from './permuted-hashes.js';
 
 const permutationOf = (value: Value): Permutation => {
   const permutation = new Map(entriesOf(asFunction(value)));
@@ -64,53 +64,6 @@ const permuted = (value: Value, permutation: Permutation): Value => {
   return values === f.values ? f : new FunctionValue(f.domain, values, f.isSequence);
 };
 
-/** A hash of `permuted(value, permutation)` that does not build the value. `mix` selects one of two independent hashes. */
-const permutedHash = (value: Value, permutation: Permutation, mix: (word: number) => number): number => {
-  if (typeof value !== 'object' || value instanceof Atom) {
-    const image = value instanceof Atom && value.isModelValue ? (permutation.get(value) ?? value) : value;
-    return mix === mixA ? hashA(image) : hashB(image);
-  }
-  let sum = 1;
-  if (value instanceof SetValue) {
-    for (const item of itemsOf(value)) sum = (sum + mix((permutedHash(item, permutation, mix) + 2) | 0)) | 0;
-    return sum;
-  }
-  const f = asFunction(value);
-  for (let i = 0; i < f.values.length; i++) {
-    const key = Math.imul(permutedHash(keyAt(f, i), permutation, mix), 0x9e3779b1);
-    sum = (sum + mix((key + permutedHash(f.values[i] as Value, permutation, mix)) | 0)) | 0;
-  }
-  return ~sum;
-};
-
-/** The candidates that give `value` its least hash. */
-const leastFor = (
-  value: Value,
-  candidates: readonly Permutation[],
-  mix: (word: number) => number,
-): readonly Permutation[] => {
-  if (candidates.length === 1 || typeof value !== 'object') return candidates;
-  let best: Permutation[] = [];
-  let least = Number.POSITIVE_INFINITY;
-  for (const permutation of candidates) {
-    const hash = permutedHash(value, permutation, mix);
-    if (hash < least) best = [];
-    least = Math.min(least, hash);
-    if (hash === least) best.push(permutation);
-  }
-  return best;
-};
-
-/** Orders states by their hashes. Sets tend to be large, so they are hashed last, when few candidates are left. */
-const leastByHash = (group: readonly Permutation[], state: State): State => {
-  let candidates = group;
-  for (const mix of [mixA, mixB]) {
-    for (const value of state) if (!(value instanceof SetValue)) candidates = leastFor(value, candidates, mix);
-    for (const value of state) if (value instanceof SetValue) candidates = leastFor(value, candidates, mix);
-  }
-  return candidates[0] === group[0] ? state : permutedList(state, candidates[0] as Permutation);
-};
-
 /** Orders states as TLC does. */
 const leastByValue = (group: readonly Permutation[], state: State): State => {
   let least = state;
@@ -129,5 +82,10 @@ const leastByValue = (group: readonly Permutation[], state: State): State => {
  */
 export const canonicalForm = (symmetry: Value, hasView: boolean): ((state: State) => State) => {
   const group = groupOf(elementsOf(symmetry).map(permutationOf));
-  return (state) => (hasView ? leastByValue(group, state) : leastByHash(group, state));
+  if (hasView) return (state) => leastByValue(group, state);
+  const hashes = new PermutedHashes(group);
+  return (state) => {
+    const index = hashes.leastFor(state);
+    return index === 0 ? state : permutedList(state, group[index] as Permutation);
+  };
 };

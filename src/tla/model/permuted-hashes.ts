@@ -1,0 +1,78 @@
+/**
+ * The hashes that a value would have under every permutation of a group, computed without building the permuted values.
+ * The same parts recur in many states, so their hashes are cached.
+ */
+import { asFunction } from '../values/expect.js';
+import { hashA, hashB, keyAt, mixA, mixB } from '../values/hash.js';
+import { Atom, itemsOf, SetValue, type Value } from '../values/value.js';
+
+export type Permutation = ReadonlyMap<Value, Value>;
+
+/** The cache is emptied when it holds this many 32-bit words, counting each entry's overhead. */
+const cachedWordsMax = 2 ** 24;
+const entryWords = 64;
+
+export class PermutedHashes {
+  readonly #group: readonly Permutation[];
+  /** By the first lane of the value's own hash. `words` has two lanes per permutation. */
+  readonly #cache = new Map<number, { readonly hashB: number; readonly words: readonly number[] }>();
+
+  constructor(group: readonly Permutation[]) {
+    this.#group = group;
+  }
+
+  /** The index of a permutation under which the list has its least hash. Permuted lists have the same least hash. */
+  leastFor(values: readonly Value[]): number {
+    const sums = this.#zeros();
+    for (const value of values) {
+      const words = this.#of(value);
+      for (let i = 0; i < sums.length; i++)
+        sums[i] = (Math.imul(sums[i] as number, 0x9e3779b1) + (words[i] as number)) | 0;
+    }
+    let best = 0;
+    for (let i = 2; i < sums.length; i += 2) {
+      const order =
+        (sums[i] as number) - (sums[best] as number) || (sums[i + 1] as number) - (sums[best + 1] as number);
+      if (order < 0) best = i;
+    }
+    return best / 2;
+  }
+
+  #zeros(): number[] {
+    return new Array<number>(2 * this.#group.length).fill(0);
+  }
+
+  #of(value: Value): readonly number[] {
+    const known = this.#cache.get(hashA(value));
+    if (known?.hashB === hashB(value)) return known.words;
+    const words = this.#compute(value);
+    if (this.#cache.size * (words.length + entryWords) >= cachedWordsMax) this.#cache.clear();
+    this.#cache.set(hashA(value), { hashB: hashB(value), words });
+    return words;
+  }
+
+  #compute(value: Value): readonly number[] {
+    if (typeof value !== 'object' || value instanceof Atom)
+      return this.#group
+        .map((permutation) => permutation.get(value) ?? value)
+        .flatMap((image) => [hashA(image), hashB(image)]);
+    const sums = this.#zeros();
+    const add = (key: readonly number[], item: readonly number[]): void => {
+      for (let i = 0; i < sums.length; i += 2) {
+        sums[i] = ((sums[i] as number) + mixA((Math.imul(key[i] as number, 0x9e3779b1) + (item[i] as number)) | 0)) | 0;
+        sums[i + 1] =
+          ((sums[i + 1] as number) +
+            mixB((Math.imul(key[i + 1] as number, 0x27d4eb2f) + (item[i + 1] as number)) | 0)) |
+          0;
+      }
+    };
+    // A set is hashed as a function to a constant. The last term tells the two kinds apart.
+    if (value instanceof SetValue) for (const item of itemsOf(value)) add(this.#of(item), this.#of(true));
+    else
+      for (const [i, item] of asFunction(value).values.entries())
+        add(this.#of(keyAt(asFunction(value), i)), this.#of(item));
+    const kind = value instanceof SetValue ? 0x3f84d5b5 : 0x2ffd72db;
+    for (let i = 0; i < sums.length; i++) sums[i] = ((sums[i] as number) + kind) | 0;
+    return sums;
+  }
+}
