@@ -10,6 +10,7 @@ import type { Replica } from '../../protocol/protocol.js';
 import { folded, foldOfNothing, type Taken } from '../../refinement/history/fold.js';
 import type { Configuration } from '../../shared/configuration.js';
 import type { Message, RsmMessage } from '../../shared/messages.js';
+import { applicationTime } from '../../shared/requests.js';
 import { operationsIn, readName } from '../../spec.js';
 import type { KeyVersions } from './key-versions.js';
 import type { Recording } from './recording.js';
@@ -81,7 +82,8 @@ export class LogOrder {
     for (const { step, reply } of taken)
       if (step.tag === 'execute' && reply !== undefined)
         this.#executed(step.client, step.value, reply, () => ({ place: place++, since }));
-    this.#judgeVersions(taken, fold.time);
+    // Keys expire by the application's time, which leaves out the leaps of the log's clock.
+    this.#judgeVersions(taken, applicationTime(fold));
     this.#fold = fold;
     this.#opn++;
   }
