@@ -29,6 +29,7 @@ const formatsOf = (path: string): readonly string[] => {
   if (name.endsWith('.journal')) return [`journal ${readFileSync(path).readUInt16BE(6)}`];
   if (name.endsWith('.snapshot')) return [`snapshot ${firstLineIn(path).head.version}`];
   if (name.endsWith('.checkpoint')) return [`checkpoint ${/"version":(\d+)/.exec(readFileSync(path, 'latin1'))?.[1]}`];
+  if (name === 'high-water') return [`progress-marks ${Number(readFileSync(path, 'latin1').slice(6, 8))}`];
   if (name.endsWith('.key')) return ['key file'];
   if (name.endsWith('.life')) return ['.life file'];
   if (name.endsWith('.yaml')) return ['cluster configuration'];
