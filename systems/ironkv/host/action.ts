@@ -27,6 +27,7 @@ export type KvAction = ActionRecord<
   | 'expire'
   | 'bury'
   | 'tick'
+  | 'wake'
   | 'dropVersions'
 >;
 
@@ -35,6 +36,9 @@ export const expireAction: KvAction = { action: 'expire' };
 
 /** The host has noted the time, for its TTLs. */
 export const tickAction: KvAction = { action: 'tick' };
+
+/** The same, after a second or more without a step. */
+export const wakeAction: KvAction = { action: 'wake' };
 
 /** The records of packets taken with nothing left open, each made once: they cost no allocation. */
 export class TakenPackets {

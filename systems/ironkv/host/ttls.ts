@@ -3,7 +3,7 @@ import { clockLeapMsMin } from '../../../src/spec/clock-leap.js';
 import { add } from '../../../src/spec/nat.js';
 import { tickPeriodMs } from '../shared/configuration.js';
 import type { Sizes } from '../shared/sizes.js';
-import { tickAction } from './action.js';
+import { tickAction, wakeAction } from './action.js';
 import type { KeyVersions } from './key-versions.js';
 import type { OrderedTable } from './ordered-table.js';
 import type { StepScope } from './step-scope.js';
@@ -129,7 +129,8 @@ export class Ttls {
   tick(): void {
     const seenMs = this.ends.size === 0 ? undefined : this.#scope.now;
     if (seenMs === this.seenMs) return;
-    this.#scope.record(tickAction);
+    const isDue = this.#scope.now >= (this.seenMs ?? Infinity) + tickPeriodMs;
+    this.#scope.record(isDue ? wakeAction : tickAction);
     this.seenMs = seenMs;
     this.#scope.touch('seenMs');
   }

@@ -54,7 +54,7 @@ export const ironkvProtocol = protocolOf('ironkv', initHost, {
   delegate: choosing(moves).at(anytime, (s, now, move) => (hasLeaped(s, now) ? undefined : delegated(s, now, move))),
   farewell: choosing(peers).at(anytime, tookLeave),
   resend: choosing(peers).at(firstResendMs, resent),
-  // The same as `tick`. Its time wakes a host that has no host code.
+  // The same as `tick`. Its due time also wakes a host that has no host code.
   wake: at(nextTickMs, ticked),
   // Last, so that `seenMs` is up to date when a step ends.
   tick: at(anytime, ticked),
