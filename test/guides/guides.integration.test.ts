@@ -28,6 +28,7 @@ const sessions: Readonly<Record<string, () => readonly Step[]>> = {
       'deploy',
       'benchmark',
     ].flatMap(guide),
+  'checking a TLA+ spec': () => guide('check-a-tla-spec'),
   'using host names': () => guide('host-names'),
   'securing a cluster': () => guide('secure'),
   'repairing and replacing a node': () => [

@@ -74,6 +74,14 @@ Live == <>(last = 1)`;
     expect(await checked('ASSUME 1 = 1', '')).toMatchObject({ distinct: 0, complete: true });
   });
 
+  it('lists an action that is never taken', async () => {
+    const { actions } = await checked(
+      `${counter}Never == x > 9 /\\ x' = 0\nBoth == Next \\/ Never`,
+      'INIT Init NEXT Both',
+    );
+    expect(actions).toMatchObject([{ action: 'Add' }, { action: 'Never', generated: 0 }]);
+  });
+
   it('composes actions', async () => {
     expect(
       await checked(`${counter}Twice == Add(2) \\cdot Add(1)`, 'INIT Init NEXT Twice CHECK_DEADLOCK FALSE'),

@@ -134,13 +134,17 @@ export class PreparedSpec {
       ...counts
     } = result;
     const error = temporalError();
-    if (fault === undefined || !(error instanceof EvaluationError))
-      return { ...counts, found: found.map(read), fault: fault?.sentence };
-    return {
-      ...counts,
-      found: [...found, { ...violationFrom(error), trace: fault.trace, loopFrom: undefined }].map(read),
-      fault: undefined,
-    };
+    const names = [...new Set(this.spec.compiler.shared.actions.map(({ name }) => name))].sort();
+    // An action that was never taken is often a mistake, so it gets a row too.
+    const actions = names.map(
+      (action) => result.actions.find((row) => row.action === action) ?? { action, generated: 0, distinct: 0 },
+    );
+    const isSpecError = fault !== undefined && error instanceof EvaluationError;
+    const all = isSpecError ? [...found, { ...violationFrom(error), trace: fault.trace, loopFrom: undefined }] : found;
+    const violations = all.map(read);
+    // For the model checker, a step that fails leads to a state beyond the bounds.
+    const cut = counts.cut - violations.filter(({ failedAction }) => failedAction !== undefined).length;
+    return { ...counts, cut, actions, found: violations, fault: isSpecError ? undefined : fault?.sentence };
   }
 
   /** Checks everything but liveness on random behaviors. Throws a `ModelFault` if a step takes too long. */

@@ -12,6 +12,8 @@ interface Request {
   readonly path: string;
   readonly flags: ExploreFlags;
   readonly stepMsMax: number | undefined;
+  /** When `--time-limit` ends the command, on `performance.now()`. */
+  readonly endMs: number;
   /** The command that shows the same again. */
   readonly replay: string;
 }
@@ -65,9 +67,10 @@ const prepare = ({ path, flags }: Request): PreparedSpec | 'time' | 'interrupted
   }
 };
 
-const search = async (prepared: PreparedSpec, { flags, stepMsMax, replay }: Request): Promise<Outcome> => {
+const search = async (prepared: PreparedSpec, { flags, stepMsMax, endMs, replay }: Request): Promise<Outcome> => {
   const { workers, traces } = flags;
-  const result = await prepared.explore({ ...optionsOf(flags), stepMsMax, workers }).finally(() => {
+  const timeLimitMs = endMs - performance.now();
+  const result = await prepared.explore({ ...optionsOf(flags), timeLimitMs, stepMsMax, workers }).finally(() => {
     if (process.stderr.isTTY) process.stderr.write('\r\x1b[2K');
   });
   const { found, fault, actions, ...counts } = result;
@@ -126,7 +129,8 @@ const run = async (request: Request): Promise<Outcome> => {
 export const runTla = async (path: string, flags: ExploreFlags, hasStepLimit: boolean): Promise<void> => {
   refuseOtherFlags(flags);
   const stepMsMax = hasStepLimit ? flags.stepLimit * 1_000 : undefined;
-  const { exitCode, fields } = await run({ path, flags, stepMsMax, replay: replayOf(path, flags) }).catch(
+  const endMs = performance.now() + (flags.timeLimit ?? Number.POSITIVE_INFINITY) * 1_000;
+  const { exitCode, fields } = await run({ path, flags, stepMsMax, endMs, replay: replayOf(path, flags) }).catch(
     (error: unknown): Outcome => {
       if (error instanceof ExploreRefusal) throw new UsageError(error.message);
       if (!(error instanceof TlaError || error instanceof ModelFault)) throw error;
