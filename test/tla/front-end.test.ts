@@ -119,6 +119,12 @@ describe('a configuration', () => {
     );
   });
 
+  it('warns of a value for a name that the spec does not have', () => {
+    expect(specOf('', 'CONSTANT a = a K = 2').warnings).toEqual([
+      expect.stringContaining('1:16: the spec has no constant'),
+    ]);
+  });
+
   it('lets a replacement call the original through an instance', async () => {
     const body = 'EXTENDS Base\nOriginal == INSTANCE Base\nLarger == Original!Limit + 1\nASSUME Limit = 2';
     expect(await checked(body, 'CONSTANT Limit <- Larger', { Base: 'EXTENDS Naturals\nLimit == 1' })).toMatchObject({
@@ -128,7 +134,7 @@ describe('a configuration', () => {
 
   it.each([
     ['INIT Init NEXT Next', 'M.tla:2:10: the constant N has no value'],
-    ['CONSTANT N = 1 K = 2', 'M.cfg:1:16: the spec has no constant or definition "K"'],
+    ['CONSTANT N = 1 K <- F', 'M.cfg:1:16: the spec has no constant or definition "K"'],
     ['CONSTANT N = <<1>>', 'M.cfg:1:14: found "<<"; expected an integer, a string, a model value or a set'],
     ['CONSTANT N <- F', 'M.cfg:1:15: F takes 1 argument'],
     ['CONSTANT N = 1 INIT Init', 'the configuration names no behavior'],

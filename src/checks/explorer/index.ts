@@ -62,4 +62,5 @@ export {
 } from './protocol-model.js';
 export { randomWalks, type Walked, type WalkOptions } from './random-walks.js';
 export { explore } from './search.js';
+export type { FairnessCondition, Formula, StateAtom, StepAtom, TemporalSpec } from './temporal/formula.js';
 export type { ModelSource } from './worker-protocol.js';

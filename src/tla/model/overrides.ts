@@ -11,7 +11,7 @@ import {
   valueTerm,
   variableDeclaredBy,
 } from '../modules/terms.js';
-import { TlaError } from '../syntax/source.js';
+import { placeOf, TlaError } from '../syntax/source.js';
 import type { Name } from '../syntax/tree.js';
 import type { Override } from './config.js';
 
@@ -38,7 +38,7 @@ const targetsOf = (modules: LinkedModules, { name, module }: Override): Operator
     module === undefined ? modules.scope : modules.scopes.find((linked) => linked.module === module.text)?.scope;
   if (scope === undefined) throw new TlaError(module?.span, `the spec does not use a module ${module?.text}`);
   const named = operatorIn(scope, name.text);
-  // TLC accepts a value for a name that the spec does not have. It only introduces a model value.
+
   if (named === undefined) return [];
   if (variableDeclaredBy(named) !== undefined)
     throw new TlaError(name.span, `${name.text} is a variable; expected a constant or a definition`);
@@ -64,17 +64,19 @@ const bodyFor = (modules: LinkedModules, target: Operator, { name, replacement }
   );
 };
 
-/** Changes the operators in place. Throws a `TlaError`, also if a constant is left without a value. */
-export const applyOverrides = (modules: LinkedModules, overrides: readonly Override[]): void => {
+/** Changes the operators in place, and returns warnings. Throws a `TlaError`, also if a constant has no value. */
+export const applyOverrides = (modules: LinkedModules, overrides: readonly Override[]): string[] => {
+  const warnings: string[] = [];
   for (const override of overrides) {
     const targets = targetsOf(modules, override);
     const { name, replacement } = override;
+    // TLC accepts a value for a name that the spec does not have. `a = a` is the usual way to declare a model value.
     const isModelValue = 'value' in replacement && replacement.value === modules.atoms.existingModelValue(name.text);
-    if (targets.length === 0 && !isModelValue)
-      throw new TlaError(
-        name.span,
-        `the spec has no constant or definition "${name.text}"; remove this line or correct the name`,
-      );
+    if (targets.length === 0 && !isModelValue) {
+      const sentence = `the spec has no constant or definition "${name.text}"; remove this line or correct the name`;
+      if ('definition' in replacement) throw new TlaError(name.span, sentence);
+      warnings.push(`${placeOf(name.span)}: ${sentence}`);
+    }
     for (const target of targets) {
       target.body = bodyFor(modules, target, override);
       target.native = undefined;
@@ -91,4 +93,5 @@ export const applyOverrides = (modules: LinkedModules, overrides: readonly Overr
       );
     constant.body = valueTerm(modules.atoms.modelValue(name), constant.span);
   }
+  return warnings;
 };

@@ -30,6 +30,8 @@ export interface Spec {
   readonly modules: LinkedModules;
   readonly analysis: Analysis;
   readonly compiler: Compiler;
+  /** Likely mistakes in the configuration that TLC accepts, each with its place. */
+  readonly warnings: readonly string[];
 }
 
 const configSourceOf = (path: string, { config, configText }: SpecOptions): Source => {
@@ -48,7 +50,7 @@ const link = (source: Source, options: SpecOptions): Spec => {
   const atoms = new Atoms();
   const config = parseConfig(configSourceOf(source.path, options), atoms);
   const modules = new LinkedModules(files, atoms);
-  applyOverrides(modules, config.overrides);
+  const warnings = applyOverrides(modules, config.overrides);
   const analysis = new Analysis();
   for (const { scope } of modules.scopes)
     for (const meaning of scope.names.values())
@@ -56,7 +58,7 @@ const link = (source: Source, options: SpecOptions): Spec => {
   const { variables, substitutedVariables } = modules;
   const runtime = { atoms, print: options.print ?? (() => undefined), draws: 0 };
   const compiler = new Compiler(analysis, runtime, variables, variables.length + substitutedVariables.length);
-  return { name: files.root.name.text, config, modules, analysis, compiler };
+  return { name: files.root.name.text, config, modules, analysis, compiler, warnings };
 };
 
 /** Runs a pass that recurses over terms. A stack overflow in it becomes a `TlaError`. */

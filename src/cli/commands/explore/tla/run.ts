@@ -121,6 +121,7 @@ const run = async (request: Request): Promise<Outcome> => {
     const fields = { complete: false, stopped: prepared, generated: 0, distinct: 0, violations: 0, found: [] };
     return { exitCode: prepared === 'time' ? exitCodes.inconclusive : exitCodes.interrupted, fields };
   }
+  for (const warning of prepared.spec.warnings) complain(`warning: ${warning}`);
   const { random } = request.flags;
   return random === undefined ? search(prepared, request) : walk(prepared, random, request);
 };
