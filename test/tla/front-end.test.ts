@@ -125,6 +125,14 @@ describe('a configuration', () => {
     ]);
   });
 
+  it('overrides a definition of an instantiated module', async () => {
+    const body = 'I == INSTANCE Base\nASSUME I!None = I!Alias';
+    const result = await checked(body, 'CONSTANT None = [Base]none', {
+      Base: 'None == CHOOSE x : TRUE\nAlias == None',
+    });
+    expect(result).toMatchObject({ complete: true });
+  });
+
   it('lets a replacement call the original through an instance', async () => {
     const body = 'EXTENDS Base\nOriginal == INSTANCE Base\nLarger == Original!Limit + 1\nASSUME Limit = 2';
     expect(await checked(body, 'CONSTANT Limit <- Larger', { Base: 'EXTENDS Naturals\nLimit == 1' })).toMatchObject({

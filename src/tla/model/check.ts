@@ -118,7 +118,6 @@ export class PreparedSpec {
     const options = {
       ...given,
       stepMsMax: given.stepMsMax ?? tlaStepMsMaxDefault,
-      symmetry: model.canonical !== undefined,
     };
     const args = [this.#path, JSON.stringify({ ...this.#options, prints: this.#options.print !== undefined })];
     const source = { module: import.meta.url, name: 'workerModel', args };

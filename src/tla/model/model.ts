@@ -3,17 +3,16 @@ import { noDeadlock, type SuccessorModel } from '../../checks/explorer/model.js'
 import type { State } from '../compiler/emitter.js';
 import { levels } from '../modules/facts.js';
 import { TlaError } from '../syntax/source.js';
-import { hashA, hashB, mixA, mixB, settled } from '../values/hash.js';
+import { settled } from '../values/hash.js';
 import { type Packed, pack, unpack } from '../values/plain.js';
 import { show } from '../values/show.js';
 import type { Value } from '../values/value.js';
 import type { Behavior } from './behavior.js';
-import { Failures, marks } from './failures.js';
+import { Failures } from './failures.js';
+import { keyOf } from './key.js';
 import { Properties } from './properties.js';
 import { type Spec, termNamed } from './spec.js';
 import { Steps } from './steps.js';
-import { canonicalForm } from './symmetry.js';
-import { constantAs } from './temporal.js';
 
 export interface CompiledModel {
   readonly model: SuccessorModel<State, number>;
@@ -21,36 +20,6 @@ export interface CompiledModel {
   /** The error that a temporal formula threw, if the model checker reports a fault. */
   readonly temporalError: () => unknown;
 }
-
-const words = new Int32Array(2);
-
-/** The fingerprint of a list of values. It is valid until the next call. */
-const fingerprintOf = (values: readonly Value[]): Int32Array => {
-  let a = 0;
-  let b = 0;
-  for (let i = 0; i < values.length; i++) {
-    a = mixA((Math.imul(a, 0x9e3779b1) + hashA(values[i] as Value)) | 0);
-    b = mixB((Math.imul(b, 0x27d4eb2f) + hashB(values[i] as Value)) | 0);
-  }
-  words[0] = a;
-  words[1] = b;
-  return words;
-};
-
-const keyOf = (spec: Spec, failures: Failures): ((state: State) => Int32Array) => {
-  const [name] = spec.config.sections.VIEW;
-  if (name === undefined) return fingerprintOf;
-  const view = spec.compiler.value(termNamed(spec, name, levels.state), [], true);
-  const { length } = spec.modules.variables;
-  return (state) => {
-    try {
-      return fingerprintOf([view(state), ...state.slice(length)]);
-    } catch (error) {
-      failures.add(state, error);
-      return fingerprintOf([...state, marks.failed]);
-    }
-  };
-};
 
 const boundsOf = (spec: Spec, failures: Failures): ((state: State) => boolean) => {
   const constraints = spec.config.sections.CONSTRAINT.map((name) =>
@@ -99,11 +68,6 @@ export const compileModel = (spec: Spec, behavior: Behavior, filter = ''): Compi
     within: boundsOf(spec, failures),
     checksBeyondBounds: true,
     key: keyOf(spec, failures),
-    ...(symmetry !== undefined && {
-      canonical: constantAs(spec, termNamed(spec, symmetry, levels.constant), (value) =>
-        canonicalForm(value, config.sections.VIEW.length > 0),
-      ),
-    }),
     transfer: {
       pack: (state) => state.map(pack),
       unpack: (packed) => (packed as Packed[]).map((value) => settled(unpack(value, modules.atoms))),

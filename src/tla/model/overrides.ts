@@ -33,7 +33,7 @@ export const operatorNamed = (modules: LinkedModules, { text, span }: Name): Ope
 };
 
 /** All copies of the named operator: instances have their own. */
-const targetsOf = (modules: LinkedModules, { name, module }: Override): Operator[] => {
+const targetsOf = (modules: LinkedModules, { name, module, replacement }: Override): Operator[] => {
   const scope =
     module === undefined ? modules.scope : modules.scopes.find((linked) => linked.module === module.text)?.scope;
   if (scope === undefined) throw new TlaError(module?.span, `the spec does not use a module ${module?.text}`);
@@ -44,6 +44,8 @@ const targetsOf = (modules: LinkedModules, { name, module }: Override): Operator
     throw new TlaError(name.span, `${name.text} is a variable; expected a constant or a definition`);
   if (named.declares === 'constant') return [named];
   const copies = modules.scopes.map((linked) => operatorIn(linked.scope, name.text));
+  // As in TLC, `Op <- Other` leaves `I!Op` as it is written, so that `Other` can call it.
+  if (module !== undefined || 'value' in replacement) copies.push(...modules.instanceExports);
   return [...new Set(copies)].filter((copy): copy is Operator => copy?.origin === named.origin);
 };
 

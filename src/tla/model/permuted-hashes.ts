@@ -21,21 +21,22 @@ export class PermutedHashes {
     this.#group = group;
   }
 
-  /** The index of a permutation under which the list has its least hash. Permuted lists have the same least hash. */
-  leastFor(values: readonly Value[]): number {
+  /** Writes into `result` a fingerprint of the list that no permutation changes: the sum over the whole group. */
+  fingerprint(values: readonly Value[], result: Int32Array): void {
     const sums = this.#zeros();
     for (const value of values) {
       const words = this.#of(value);
       for (let i = 0; i < sums.length; i++)
         sums[i] = (Math.imul(sums[i] as number, 0x9e3779b1) + (words[i] as number)) | 0;
     }
-    let best = 0;
-    for (let i = 2; i < sums.length; i += 2) {
-      const order =
-        (sums[i] as number) - (sums[best] as number) || (sums[i + 1] as number) - (sums[best + 1] as number);
-      if (order < 0) best = i;
+    let a = 0;
+    let b = 0;
+    for (let i = 0; i < sums.length; i += 2) {
+      a = (a + mixA(sums[i] as number)) | 0;
+      b = (b + mixB(sums[i + 1] as number)) | 0;
     }
-    return best / 2;
+    result[0] = a;
+    result[1] = b;
   }
 
   #zeros(): number[] {

@@ -1,4 +1,4 @@
-/** Symmetry reduction: of all states that differ by a permutation of model values, the least stands for the rest. */
+/** The permutation group of a SYMMETRY set, and its action on states. */
 import type { State } from '../compiler/emitter.js';
 import { compare } from '../values/compare.js';
 import { asFunction, elementsOf, mismatch } from '../values/expect.js';
@@ -7,7 +7,7 @@ import { entriesOf, functionOfEntries } from '../values/functions.js';
 import { setOf } from '../values/sets.js';
 import { Atom, FunctionValue, itemsOf, SetValue, type Value } from '../values/value.js';
 
-import { type Permutation, PermutedHashes } from './permuted-hashes.js';
+import type { Permutation } from './permuted-hashes.js';
 
 const permutationOf = (value: Value): Permutation => {
   const permutation = new Map(entriesOf(asFunction(value)));
@@ -64,8 +64,8 @@ const permuted = (value: Value, permutation: Permutation): Value => {
   return values === f.values ? f : new FunctionValue(f.domain, values, f.isSequence);
 };
 
-/** Orders states as TLC does. */
-const leastByValue = (group: readonly Permutation[], state: State): State => {
+/** The least of the permuted states, in TLC's order. */
+export const leastPermuted = (group: readonly Permutation[], state: State): State => {
   let least = state;
   for (const permutation of group) {
     let order = 0;
@@ -76,16 +76,5 @@ const leastByValue = (group: readonly Permutation[], state: State): State => {
   return least;
 };
 
-/**
- * Maps a state to the one that stands for it. Throws a `ValueError` unless `symmetry` is a set of permutations. A VIEW
- * is applied to that state, and then the number of states depends on the order, so it must be TLC's.
- */
-export const canonicalForm = (symmetry: Value, hasView: boolean): ((state: State) => State) => {
-  const group = groupOf(elementsOf(symmetry).map(permutationOf));
-  if (hasView) return (state) => leastByValue(group, state);
-  const hashes = new PermutedHashes(group);
-  return (state) => {
-    const index = hashes.leastFor(state);
-    return index === 0 ? state : permutedList(state, group[index] as Permutation);
-  };
-};
+/** The group that a SYMMETRY set generates. Throws a `ValueError` unless it is a set of permutations. */
+export const symmetryGroup = (symmetry: Value): Permutation[] => groupOf(elementsOf(symmetry).map(permutationOf));

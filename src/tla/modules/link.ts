@@ -35,14 +35,6 @@ interface Context {
 const isDeclaration = (meaning: Meaning): boolean =>
   meaning.kind === 'operator' && meaning.operator.declares !== undefined;
 
-/** As in TLC, overriding `Op` leaves `I!Op` as it is written, so that the replacement can call it. */
-const detached = (meaning: Meaning, nested: Operator[] | undefined): Meaning => {
-  if (meaning.kind !== 'operator' || meaning.operator.span.source.isBuiltIn) return meaning;
-  const operator = { ...meaning.operator };
-  nested?.push(operator);
-  return { ...meaning, operator };
-};
-
 const definedBy = (unit: Unit): Name | undefined =>
   unit.kind === 'definition' && unit.definition.kind !== 'recursive' ? unit.definition.name : undefined;
 
@@ -57,6 +49,8 @@ export class LinkedModules implements Linker {
   readonly variables: Variable[] = [];
   /** The variables of instances. */
   readonly substitutedVariables: Variable[] = [];
+  /** The operators that instances export. */
+  readonly instanceExports: Operator[] = [];
   readonly assumptions: Term[] = [];
   readonly #files: ModuleFiles;
   readonly #core: Scope;
@@ -121,7 +115,16 @@ export class LinkedModules implements Linker {
         `${name.text} is substituted twice, or is no constant or variable of ${module.text}; remove it`,
       );
     const definitions = [...names].filter(([, meaning]) => !isDeclaration(meaning));
-    return new Map(definitions.map(([name, meaning]) => [name, detached(meaning, nested)]));
+    return new Map(definitions.map(([name, meaning]) => [name, this.#exported(meaning, nested)]));
+  }
+
+  /** `I!Op` is a copy of the `Op` that the module itself uses, so that an override can change only one of the two. */
+  #exported(meaning: Meaning, nested: Operator[] | undefined): Meaning {
+    if (meaning.kind !== 'operator' || meaning.operator.span.source.isBuiltIn) return meaning;
+    const operator = { ...meaning.operator };
+    nested?.push(operator);
+    this.instanceExports.push(operator);
+    return { ...meaning, operator };
   }
 
   #exportsOf(name: Name, from: Scope, context: Context): Names {
