@@ -174,7 +174,7 @@ export {
   type PlantKind,
 } from './plants/plant.js';
 export { arbitraryOf, codePoints } from './simulator/arbitrary.js';
-export { type AskingUsers, type AskingWords, askingUsers } from './simulator/asking-users.js';
+export { type AskingUsers, type AskingWords, askingUsers, checkedBy } from './simulator/asking-users.js';
 export {
   CampaignFailure,
   type CampaignOptions,
@@ -192,6 +192,7 @@ export type { Detours, Fork, Leg } from './simulator/detours.js';
 export { type DrivenClient, DrivenClients } from './simulator/driven-clients.js';
 export type { FaultSteering } from './simulator/faults/faults.js';
 export { type FaultName, type FaultStrengths, type FaultsFired, faultNames } from './simulator/faults/faults.js';
+export type { Trigger } from './simulator/faults/triggers.js';
 export type { Healed, Progress } from './simulator/progress.js';
 export type { Random } from './simulator/random.js';
 export { type SimulatedDatagram, SimulatedNetwork } from './simulator/simulated-network.js';

@@ -20,6 +20,16 @@ export interface ClientWords<M, Asked, Answer> {
   readonly request: (asked: Asked, seqno: number) => M;
   /** Extracts the answer from a target's message. Returns `undefined` if it is not the reply to this request. */
   readonly answer: (asked: Asked, seqno: number, message: M) => Answer | undefined;
+  /**
+   * Extracts a leader hint from a target's message: the node that should get this request instead. The client resends
+   * it there at once. A hint that names no other node of `targets` is ignored.
+   */
+  readonly redirect?: (asked: Asked, seqno: number, message: M) => EndPoint | undefined;
+  /**
+   * For transformers: marks one transmission of a request. `transmission` starts at the first `seqno`, and grows with
+   * every packet that the client sends, retries included.
+   */
+  readonly stamp?: (message: M, transmission: number) => M;
 }
 
 /** How a request ends: with its answer, or why there is none and what is known then. */
@@ -35,6 +45,9 @@ export class AskingCore<M, Asked, Answer> extends RequestCore<M, Asked, AskingOu
   #outstanding: Question<Asked> | undefined;
   /** The index of the target that is asked. */
   #target = 0;
+  #transmission: number;
+  /** Hints followed since the request or its last timed retry was sent. */
+  #redirects = 0;
   protected readonly failed = E.left;
 
   /** `seqno`: that of the first request, above all that were used from this end point before; they are the ids. */
@@ -47,13 +60,17 @@ export class AskingCore<M, Asked, Answer> extends RequestCore<M, Asked, AskingOu
     super(retries, effects, seqno);
     if (words.targets.length === 0) throw new RangeError('a client needs at least one target node');
     this.#words = words;
+    this.#transmission = seqno;
   }
 
   onPacket(source: EndPoint, message: M, nowMs: number): void {
     const question = this.#outstanding;
     if (question === undefined || !this.isServer(source)) return;
     const answer = this.#words.answer(question.asked, question.id, message);
-    if (answer === undefined) return;
+    if (answer === undefined) {
+      this.#follow(question, source, message);
+      return;
+    }
     this.#target = this.#words.targets.indexOf(source);
     this.clock.answeredAfter(nowMs - question.sentAtMs, nowMs);
     this.#outstanding = undefined;
@@ -70,6 +87,7 @@ export class AskingCore<M, Asked, Answer> extends RequestCore<M, Asked, AskingOu
     if (request === undefined) return;
     const waitMs = this.clock.firstWaitMs;
     this.#outstanding = { sentAtMs: nowMs, waitMs, retryAtMs: this.clock.after(nowMs, waitMs), ...request };
+    this.#redirects = 0;
     this.#send(this.#outstanding);
   }
 
@@ -86,6 +104,7 @@ export class AskingCore<M, Asked, Answer> extends RequestCore<M, Asked, AskingOu
     if (question === undefined || nowMs < question.retryAtMs) return;
     this.#askNext();
     this.clock.backOff(question, nowMs);
+    this.#redirects = 0;
     this.#send(question);
   }
 
@@ -100,6 +119,17 @@ export class AskingCore<M, Asked, Answer> extends RequestCore<M, Asked, AskingOu
     return question === undefined ? [] : [[question.id, E.left(closedError(true))]];
   }
 
+  #follow(question: Question<Asked>, source: EndPoint, message: M): void {
+    const { targets, redirect } = this.#words;
+    const leader = redirect?.(question.asked, question.id, message);
+    if (leader === undefined || leader === source || source !== targets[this.#target] || !this.isServer(leader)) return;
+    // During an election two nodes may name each other. Without a limit, the request would bounce between them at
+    // network speed.
+    if (this.#redirects++ >= targets.length) return;
+    this.#target = targets.indexOf(leader);
+    this.#send(question);
+  }
+
   /** Who was asked is silent. */
   #askNext(): void {
     this.#target = (this.#target + 1) % this.#words.targets.length;
@@ -108,6 +138,7 @@ export class AskingCore<M, Asked, Answer> extends RequestCore<M, Asked, AskingOu
 
   #send({ asked, id }: Question<Asked>): void {
     const target = this.#words.targets[this.#target] as EndPoint;
-    this.effects.send([target], this.#words.request(asked, id));
+    const message = this.#words.request(asked, id);
+    this.effects.send([target], this.#words.stamp?.(message, this.#transmission++) ?? message);
   }
 }

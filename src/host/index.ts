@@ -2,8 +2,10 @@
  * `ironkeel/host`: what host code may see, and what it shares with its protocol: messages, configuration, the words of
  * the spec. Nothing that judges a host can be reached from here.
  */
+export { bootSchema } from '../network/codec/boot-schema.js';
 export { BytePool } from '../network/codec/byte-pool.js';
 export type { Codec } from '../network/codec/codec.js';
+export { joinSchemas, tagsOf } from '../network/codec/join.js';
 export { codecOf } from '../network/codec/message-codec.js';
 export {
   eqOf,

@@ -3,6 +3,7 @@
  * be enabled, which packet and which clock reading each depends on, when a host wants a step without a packet, and what
  * may be ignored.
  */
+import { type Boot, bootSource } from '../spec/boot.js';
 import type { EndPoint } from '../spec/endpoint.js';
 import type { Packet } from '../spec/packet.js';
 import { O } from '../spec/prelude.js';
@@ -27,6 +28,8 @@ export interface Action<S, M, W = unknown, Fields = unknown> {
   readonly on: Kinds | undefined;
   /** Whether it depends on the clock. */
   readonly timed: boolean;
+  /** Set by `onBoot`. */
+  readonly boots?: true;
   /** Of an action without a packet: the clock reading in milliseconds before which it is not enabled. */
   readonly dueMs: (state: S) => number;
   /** Witnesses worth trying, the best one first; a host may choose others. */
@@ -90,14 +93,38 @@ const nothingOpen = [undefined];
 /** The witnesses of an action that leaves nothing open. */
 const settled = (): readonly undefined[] => nothingOpen;
 
+/** What an `onBoot` action learns: the clock, and a new random seed. */
+export interface Booted {
+  readonly nowMs: number;
+  readonly seed: number;
+}
+
+type BootAction<S, M> = Action<S, M, undefined, { readonly packet: Packet<Boot> } & Timed>;
+
+const onBoot = <S, M>(act: (s: S, booted: Booted) => Successor<S, M>): BootAction<S, M> => ({
+  on: ['boot'],
+  boots: true,
+  timed: true,
+  dueMs: anytime,
+  witnesses: settled,
+  act: (s, { source, message }, nowMs) =>
+    source === bootSource ? act(s, { nowMs, seed: (message as Boot).seed }) : undefined,
+});
+
 /**
  * Returns the functions that define the actions of a protocol with states `S` and messages `M`: `on`, `onAt`, `when`,
- * `at` and `choosing`. An action returns the next state and the packets to send, or `undefined` if it is not enabled.
+ * `at`, `choosing` and `onBoot`. An action returns the next state and the packets to send, or `undefined` if it is not
+ * enabled.
  */
 export const actionsOf = <S, M extends Tagged>(): Builders<S, M, undefined> & {
   /** For an action that leaves a choice to the host. `witnesses` lists the choices worth trying, best first. */
   choosing<W>(witnesses: Action<S, M, W>['witnesses']): Builders<S, M, W>;
-} => ({ ...buildersFor<S, M, undefined>(settled), choosing: buildersFor });
+  /**
+   * The first action of every process, on a new node and after each restart. It resets volatile state, starts timers
+   * and seeds `drawInt`. The protocol's schema must include `bootSchema`.
+   */
+  onBoot(act: (s: S, booted: Booted) => Successor<S, M>): BootAction<S, M>;
+} => ({ ...buildersFor<S, M, undefined>(settled), choosing: buildersFor, onBoot });
 
 /** A step as whoever runs it sees it: an action by its name, with what it depends on. */
 export interface ActionStep<M> {
@@ -281,6 +308,7 @@ export const protocolOf = <C, S, T extends Table<S>, M extends Tagged = MessageI
         actions.namesFor(packet).flatMap((action) => actions.stepsFor(action, s, packet, nowMs)),
       ),
     wakeAtMs: (s, nowMs) => actions.wakeAtMs(s, nowMs),
+    ...(Object.values(table).some(({ boots }) => boots) && { boot: (seed) => ({ tag: 'boot', seed }) as Boot & M }),
   };
   return protocol as unknown as ActionProtocol<C, S, M, StepsIn<T, M>>;
 };

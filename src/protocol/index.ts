@@ -7,6 +7,7 @@ export {
   actionsOf,
   anyKind,
   anytime,
+  type Booted,
   ignoring,
   type Next,
   protocolOf,

@@ -23,4 +23,9 @@ export interface ProtocolHost<C, S, M, Step> {
   readonly consumes: (step: Step) => Packet<M> | undefined;
   /** The clock reading in milliseconds on which the step depends, if it does. */
   readonly reads: (step: Step) => number | undefined;
+  /**
+   * The message that a node receives from `bootSource`, before any other, each time that its process starts. Absent if
+   * the protocol needs neither volatile state nor randomness.
+   */
+  readonly boot?: (seed: number) => M;
 }

@@ -1,4 +1,5 @@
 /** The trusted words, which every layer may use. */
+export { type Boot, bootSource, type Drawn, drawInt } from './boot.js';
 export { compact, equalBytes } from './bytes.js';
 export {
   type Check,

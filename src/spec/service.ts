@@ -20,6 +20,8 @@ export interface SentSet<M> {
 export interface Service<S, Step, M> {
   readonly name: string;
   readonly init: S;
+  /** Set by a system that states no spec. The simulator then leaves out its self-tests of spec checks. */
+  readonly unspecified?: true;
   /** The state after `step`, or `O.none` if the spec does not allow the step. */
   readonly next: (state: S, step: Step) => O.Option<S>;
   /**

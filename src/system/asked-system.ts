@@ -5,12 +5,16 @@ import type { AskingWords } from '../checks/simulator/asking-users.js';
 import type { ClientWords } from '../client/asking.js';
 import type { Codec } from '../network/codec/codec.js';
 import { E } from '../spec/prelude.js';
+import { askForms, isAsk, type KnownAsks } from './ask-words.js';
 import { type ClusterConfig, clientSocketFor } from './cluster-file/cluster-file.js';
 
 /** How named requests map to messages, and to the operations of a linearizability model. */
 export interface ClientParts<M>
   extends ClientWords<M, string, Result>,
-    Pick<AskingWords<M, string, Result>, 'model' | 'call'> {}
+    Pick<AskingWords<M, string, Result>, 'model' | 'ownModel' | 'call'> {
+  /** Extracts what the simulator records of a reply for the linearizability check. By default, its `answer`. */
+  readonly recorded?: ClientWords<M, string, Result>['answer'];
+}
 
 /** What came of a request; `known` is what is known of one without an answer. */
 export type Told = E.Either<{ readonly message: string }, Result>;
@@ -22,19 +26,26 @@ export const askOnceOf =
   <C, M>(
     system: string,
     { codec, constants }: { readonly codec: Codec<M>; readonly constants: ConstantsOf<C> },
-    asks: readonly string[],
+    asks: KnownAsks,
     clients: (constants: C) => ClientParts<M>,
   ) =>
   async (config: ClusterConfig, operation: string, timeoutMs: number): Promise<E.Either<string, Told>> => {
     const known = constants(config);
     if (E.isLeft(known)) return E.left(known.left.join('; '));
     const parts = clients(known.right);
-    const asked = asks.find((name) => name === operation);
-    if (asked === undefined) return E.left(`${system} has no request "${operation}": use one of ${asks.join(', ')}`);
+    if (!isAsk(asks, operation)) {
+      const forms = Object.entries(askForms(asks)).map(([name, args]) => [name, ...args].join(' '));
+      return E.left(`${system} has no request "${operation}": use one of ${forms.join(', ')}`);
+    }
+    try {
+      codec.encode(parts.request(operation, 0));
+    } catch (error) {
+      return E.left(`The arguments are not valid for ${system}: ${error instanceof Error ? error.message : error}`);
+    }
     const { AskingClient } = await import('../client/asking-client.js');
     const opened = await AskingClient.open(system, codec, parts, clientSocketFor(config));
     if (E.isLeft(opened)) return opened;
-    const told = await opened.right.ask(asked, timeoutMs);
+    const told = await opened.right.ask(operation, timeoutMs);
     await opened.right.close();
     return E.right(told);
   };

@@ -6,12 +6,12 @@ import type { AuditedSystem, Audits } from '../checks/audit/index.js';
 import type { Counterexamples } from '../checks/counterexamples/counterexamples.js';
 import type { PlainConstants } from '../checks/counterexamples/plain-constants.js';
 import type { Simulation } from '../checks/simulator/campaign/simulation.js';
-import type { SimulatedSystem } from '../checks/simulator/simulated-system.js';
+import type { Claims, SimulatedSystem } from '../checks/simulator/simulated-system.js';
 import type { Steering } from '../checks/simulator/steering.js';
 import type { SimulationOptions } from '../checks/simulator/system-options.js';
 import type { ActionRecord } from '../host/action-record.js';
 import { codecOf } from '../network/codec/message-codec.js';
-import type { Schema } from '../network/codec/schema.js';
+import { guardOf, type Schema } from '../network/codec/schema.js';
 import { ignoring } from '../protocol/actions.js';
 import type { Tagged } from '../refinement/cluster/cluster.js';
 import {
@@ -26,7 +26,7 @@ import {
   type WrittenCluster,
 } from '../refinement/definition.js';
 import { type NodeTrace, type Replayed, replayNodeTrace } from '../refinement/host/node-trace.js';
-import { alone } from '../refinement/run/alone.js';
+import { type Alone, alone } from '../refinement/run/alone.js';
 import type { ModelOf, SystemTypes } from '../refinement/system-types.js';
 import {
   baseVersion,
@@ -37,10 +37,12 @@ import {
   versionsMistake,
 } from '../refinement/versions.js';
 import { E } from '../spec/prelude.js';
+import { type AskArguments, isAsk } from './ask-words.js';
 import { askOnceOf, type ClientParts, type Told } from './asked-system.js';
 import type { ClusterConfig, SystemShape } from './cluster-file/cluster-file.js';
 import { type MessageDecoder, refusingEarlier, type StoredMessages, whyNotJudged } from './earlier-files.js';
 import type { ExplorationEntry } from './exploration-entry.js';
+import { withNetworks } from './explored-networks.js';
 import type { MemberOffice } from './member-office.js';
 import type { ExploredHosts, ExploredProtocol, Models } from './models.js';
 import { ModuleFault, whyOf } from './modules.js';
@@ -70,7 +72,9 @@ export interface Bundle<C, H, S, M, Step, G, Spec, SpecStep> {
 
 /** What only a simulation needs; `goals` are by default all actions of the protocol but `ignore`. */
 export type SimulationParts<T extends SystemTypes> = Pick<SimulatedSystem<T>, 'draw' | 'claims'> &
-  Partial<Pick<SimulatedSystem<T>, 'goals' | 'reached' | 'withoutRight' | 'scheduledClients'>> & {
+  Partial<
+    Pick<SimulatedSystem<T>, 'goals' | 'goalsOfFaults' | 'triggers' | 'reached' | 'withoutRight' | 'scheduledClients'>
+  > & {
     /** Where it is another than that of the system. */
     readonly plain?: PlainConstants<T['constants']>;
   };
@@ -101,6 +105,18 @@ export interface SystemParts<T extends ActionTypes & SystemTypes>
   readonly tools?: () => Promise<SystemTools>;
   /** The names of the requests that clients without a session can send, as in `ironkeel client NAME`. */
   readonly asks?: readonly string[];
+  /**
+   * The requests that take arguments, such as `{ put: ['KEY', 'VALUE'] }`. `clients` gets each as one line, which
+   * `wordsOf` splits. `asks` then holds the examples that simulated clients send, such as `put a 1`.
+   */
+  readonly askArguments?: AskArguments;
+  /**
+   * Whether nodes recognize a client's retry: they execute the request at most once, and reply again. Transformers ask
+   * for it. By default true for a system that claims to be safe under duplicates.
+   */
+  readonly toleratesRetries?: boolean;
+  /** The claims of a `simulation` that is a function, so that transformers know them without loading it. */
+  readonly claims?: Claims;
   /** How clients turn each of `asks` into a message, and how they recognize the reply. */
   readonly clients?: (constants: T['constants']) => ClientParts<T['message']>;
   /** What a client of a story sends who says `words`, where it is none of `asks`; `undefined` for no such words. */
@@ -149,6 +165,8 @@ export interface System extends SystemShape, StoredMessages {
   readonly ask?: (config: ClusterConfig, operation: string, timeoutMs: number) => Promise<E.Either<string, Told>>;
   /** The names of the requests that `ask` takes. */
   readonly asks?: readonly string[];
+  /** The arguments of those that have some. */
+  readonly askArguments?: AskArguments;
   /** Loads what it adds to the command line. Throws a `ModuleFault` if that fails. */
   tools?(): Promise<SystemTools>;
   /** Absent where it has none. */
@@ -231,6 +249,7 @@ class DefinedSystem<T extends ActionTypes & SystemTypes> implements TypedSystem<
   readonly explorations: System['explorations'];
   readonly simulationOptions: SimulationOptions;
   readonly asks: readonly string[];
+  readonly askArguments: AskArguments;
   readonly status?: NonNullable<System['status']>;
   readonly ask?: NonNullable<System['ask']>;
   readonly snapshots?: NonNullable<System['snapshots']>;
@@ -240,6 +259,11 @@ class DefinedSystem<T extends ActionTypes & SystemTypes> implements TypedSystem<
     assertWhole(parts as unknown as Readonly<Record<string, unknown>>);
     const mistake = parts.versions && versionsMistake(parts.versions);
     if (mistake !== undefined) throw new ModuleFault(mistake);
+    const { name, boot } = parts.protocol;
+    if (boot !== undefined && !guardOf(parts.schema).is(boot(0)))
+      throw new ModuleFault(
+        `${name} has an onBoot action, but no boot message: use joinSchemas(yourSchema, bootSchema)`,
+      );
     this.parts = parts;
     this.#nodes = { ...parts, codec: codecOf(parts.schema) };
     this.name = parts.protocol.name;
@@ -255,14 +279,15 @@ class DefinedSystem<T extends ActionTypes & SystemTypes> implements TypedSystem<
     if (parts.wire2 !== undefined) this.wire2 = parts.wire2;
     this.simulationOptions = parts.simulationOptions ?? {};
     this.asks = parts.clients === undefined ? [] : (parts.asks ?? []);
-    this.explorations = this.explorationsOf(this);
+    this.askArguments = parts.clients === undefined ? {} : (parts.askArguments ?? {});
+    this.explorations = withNetworks<T>(this, (models) => this.explorationsOf(models));
     if (parts.status !== undefined) this.status = askStatus(this.name, this.#nodes.codec, parts.status);
     const { snapshots, members } = parts;
     if (members !== undefined) this.members = members;
     if (snapshots !== undefined)
       this.snapshots = async () =>
         (await import('./snapshots/snapshots.js')).snapshotsOf(alone(this.#nodes), this, snapshots);
-    if (parts.clients !== undefined) this.ask = askOnceOf(this.name, this.#nodes, parts.asks ?? [], parts.clients);
+    if (parts.clients !== undefined) this.ask = askOnceOf(this.name, this.#nodes, parts, parts.clients);
   }
 
   explorationsOf(models: Models<T>): Readonly<Record<string, ExplorationEntry>> {
@@ -278,15 +303,19 @@ class DefinedSystem<T extends ActionTypes & SystemTypes> implements TypedSystem<
 
   async serve(config: ClusterConfig, options: ServeOptions, runner: Runner): Promise<E.Either<string, ServedNode>> {
     const { gateway } = this.parts;
-    return runner === 'protocol'
-      ? serveNode(alone(this.#nodes), this, config, options, undefined)
-      : serveNode(await this.definition(), this, config, options, gateway);
+    if (runner === 'host') return serveNode(await this.definition(), this, config, options, gateway);
+    // As behind an understudy, the gateway gets a host that does not act.
+    const open: GatewayParts<Alone<T>>['open'] = async (parts) => {
+      const host = (await this.definition()).createHost(parts.constants, parts.me);
+      return (gateway as GatewayParts<T>).open({ ...parts, host, hostActs: () => false });
+    };
+    return serveNode(alone(this.#nodes), this, config, options, gateway && { open });
   }
 
-  gatewayProblem(config: ClusterConfig, runner: Runner): string | undefined {
+  gatewayProblem(config: ClusterConfig): string | undefined {
     const { gateway } = this.parts;
     if (gateway === undefined) return `${this.name} has no Redis gateway: remove --resp`;
-    return runner === 'protocol' ? '--resp requires host code: remove --run protocol' : gateway.problem?.(config);
+    return gateway.problem?.(config);
   }
 
   async tools(): Promise<SystemTools> {
@@ -322,13 +351,13 @@ class DefinedSystem<T extends ActionTypes & SystemTypes> implements TypedSystem<
   async scenario(text: string): Promise<string> {
     const { tellScenario } = await import('../checks/scenarios/teller.js');
     const { plain = this.parts.plain, ...system } = await this.simulated();
-    const { asks = [], clients, said } = this.parts;
+    const { clients, said } = this.parts;
     return tellScenario<T>(
       {
         system,
         constants: plain?.restore ?? this.parts.constants,
         said: (constants, words, seqno) =>
-          asks.includes(words) ? clients?.(constants).request(words, seqno) : said?.(words),
+          isAsk(this.parts, words) ? clients?.(constants).request(words, seqno) : said?.(words),
       },
       text,
     );
@@ -343,9 +372,12 @@ class DefinedSystem<T extends ActionTypes & SystemTypes> implements TypedSystem<
     const asked = clients === undefined || E.isLeft(constants) ? [] : asks.map(clients(constants.right).request);
     const clientMessages = asked.map(({ tag }) => tag);
     const own = (await audit?.()) ?? { clientMessages, requestsIn: () => 0 };
-    // The input of a switchover comes from outside the cluster too.
-    const input = definition.versions?.switchover?.message(currentVersion(definition));
-    const parts = input === undefined ? own : { ...own, clientMessages: [...own.clientMessages, input.tag] };
+    // The inputs of a switchover and of a boot come from outside the cluster too.
+    const inputs = [
+      definition.versions?.switchover?.message(currentVersion(definition)),
+      this.parts.protocol.boot?.(0),
+    ];
+    const parts = { ...own, clientMessages: [...own.clientMessages, ...inputs.flatMap((input) => input?.tag ?? [])] };
     // An audit does not wait, and constants may have to be loaded.
     const loaded = new Map<string, typeof constants>();
     for (const one of each.map(clusterIn))
@@ -382,11 +414,12 @@ class DefinedSystem<T extends ActionTypes & SystemTypes> implements TypedSystem<
 
   async simulated(application?: string): Promise<SimulatedSystem<T> & Pick<SimulationParts<T>, 'plain'>> {
     const { arbitraryOf } = await import('../checks/simulator/arbitrary.js');
-    const { shortSimulation } = await import('./short-simulation.js');
+    const { shortGoals, shortSimulation } = await import('./short-simulation.js');
     const { cluster: model, protocol, schema, simulation, asks = [], clients } = this.parts;
+    const actions = protocol.names.filter((name) => name !== ignoring);
     return {
       ...{ definition: await this.definition(), model, strangers: arbitraryOf(schema) },
-      ...{ goals: protocol.names.filter((name) => name !== ignoring), reached: ({ step }) => step.tag },
+      ...shortGoals<T>(actions, typeof simulation === 'function' ? {} : simulation),
       ...(typeof simulation === 'function'
         ? await simulation(application)
         : shortSimulation<T>(this.parts.constants, asks, clients, simulation)),

@@ -1,5 +1,6 @@
 /** Models as the command line takes them: by name, with a few whole numbers. */
 import type { ActionValue, InductionResult, StateModel } from '../checks/explorer/index.js';
+import type { NetworkSemantics } from '../protocol/network.js';
 
 /** An integer setting of a model. `what` completes the phrase "the number of ..." in help and errors. */
 export interface ModelNumber {
@@ -17,6 +18,13 @@ export interface ExplorationEntry {
   /** Operations of a log, or sessions; none where the model has none. */
   readonly operations?: ModelNumber;
   readonly make: (size: number, bound: number, operations: number) => Promise<StateModel<never, ActionValue>>;
+  /** `make` under another network; `undefined` for a model with a network of its own. `defineSystem` adds it. */
+  readonly under?: (
+    network: NetworkSemantics,
+    size: number,
+    bound: number,
+    operations: number,
+  ) => Promise<StateModel<never, ActionValue> | undefined>;
   /** Small clusters of the system's real host code: `--hosts`. */
   readonly hosts?: {
     readonly size: ModelNumber;

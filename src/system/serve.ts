@@ -76,6 +76,8 @@ export interface RespStoreParts<T extends HostTypes> {
   readonly host: T['host'];
   /** Whether `host` still acts: once an understudy does in its place, `host` changes no longer. */
   readonly hostActs: () => boolean;
+  /** The protocol's state after the last step; `undefined` if host code runs with `--check off`. */
+  readonly state?: () => T['state'] | undefined;
   /** The protocol version that this node has switched to. */
   readonly activeVersion?: () => number;
   /** For whatever asks `host`. */
@@ -118,6 +120,7 @@ export const serveNode = async <T extends HostTypes>(
           constants,
           host,
           hostActs: () => served.hostActs,
+          state: () => served.state,
           activeVersion: () => served.versions.active ?? 1,
           guard,
           me,

@@ -1,3 +1,4 @@
+import { randomInt } from 'node:crypto';
 import { drawNumber } from '../birth/draw.js';
 import { type Birth, type Term, violationMax } from '../birth/messages.js';
 import type { Newcomer } from '../birth/newcomer.js';
@@ -16,6 +17,7 @@ import { letsForgottenIn, type SystemDefinition } from '../refinement/definition
 import type { NodeHealth } from '../refinement/health.js';
 import { traceBytesMax, traceStepsMax } from '../refinement/host/host-judge.js';
 import type { HostOf, HostTypes } from '../refinement/system-types.js';
+import { bootSource, seedMax } from '../spec/boot.js';
 import { type Check, holds, type Violation } from '../spec/check.js';
 import type { EndPoint } from '../spec/endpoint.js';
 import { E } from '../spec/prelude.js';
@@ -211,6 +213,11 @@ export class ServedHost<T extends HostTypes> {
     return this.#judge.hostActs;
   }
 
+  /** The protocol's state after the last step, if the node keeps it. */
+  get state(): T['state'] | undefined {
+    return this.#judge.state;
+  }
+
   /** Steps of the system's host, those that its judge passed, and violations; what the network side counted. */
   get counts() {
     return {
@@ -322,6 +329,7 @@ export class ServedHost<T extends HostTypes> {
     const durable = this.#durable;
     const { times } = this.#options;
     const judge = this.#judge.judge.bind(this.#judge);
+    this.#boot();
     this.#node = new RunningNode(
       {
         host: this.#acting(this.#judge.actor),
@@ -351,6 +359,15 @@ export class ServedHost<T extends HostTypes> {
       this.#transport,
     );
     this.#versions.attach(this.#node);
+  }
+
+  /** The input goes ahead of packets that already wait, which would otherwise meet the last process's volatile state. */
+  #boot(): void {
+    const { protocol, codec } = this.#definition.refinement;
+    const message = protocol.boot?.(randomInt(seedMax + 1));
+    if (message === undefined) return;
+    const packet = { source: bootSource, target: this.#options.me, message };
+    this.#transport.inbox.putBack({ packet, bytes: codec.encode(message) });
   }
 
   /**

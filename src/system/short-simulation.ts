@@ -1,5 +1,6 @@
 /** A simulation of which a system states little: its clients are those that it describes. */
 import { askingUsers } from '../checks/simulator/asking-users.js';
+import type { Trigger } from '../checks/simulator/faults/triggers.js';
 import type { Healed, Progress } from '../checks/simulator/progress.js';
 import type { Random } from '../checks/simulator/random.js';
 import { type DrawOptions, drawNodes, type SimulatedSystem } from '../checks/simulator/simulated-system.js';
@@ -7,6 +8,7 @@ import { drawNumbers } from '../checks/simulator/steering.js';
 import { type SystemOptions, systemOptionsOf } from '../checks/simulator/system-options.js';
 import { type NetworkSemantics, networks } from '../protocol/network.js';
 import type { ClusterDescription } from '../refinement/definition.js';
+import type { Transition } from '../refinement/host/transition.js';
 import type { SystemTypes } from '../refinement/system-types.js';
 import { E } from '../spec/prelude.js';
 import type { ClientParts } from './asked-system.js';
@@ -23,7 +25,27 @@ export interface ShortSimulation<T extends SystemTypes> {
   readonly liveUnder: readonly NetworkSemantics[];
   /** What must happen after the faults heal, in addition to one more reply for every client. */
   readonly progress?: (constants: T['constants'], healed: Healed<T['state']>) => Progress;
+  /** Steps of interest, such as winning an election, by name. A campaign must reach each, and a trigger can name it. */
+  readonly events?: Readonly<Record<string, (transition: Transition<T>) => boolean>>;
+  /** Faults that strike a node just after an action, one of `events`, or `sync`. */
+  readonly triggers?: readonly Trigger[];
 }
+
+/** The goals of a short simulation, which are the protocol's `actions` and its own events, and its triggers. */
+export const shortGoals = <T extends SystemTypes>(
+  actions: readonly string[],
+  { events = {}, triggers }: Pick<ShortSimulation<T>, 'events' | 'triggers'>,
+): Pick<SimulatedSystem<T>, 'goals' | 'reached' | 'triggers'> => {
+  const named = Object.entries(events);
+  return {
+    goals: [...actions, ...Object.keys(events)],
+    reached: (transition) =>
+      named.length === 0
+        ? transition.step.tag
+        : [transition.step.tag, ...named.flatMap(([name, happens]) => (happens(transition) ? [name] : []))],
+    ...(triggers && { triggers }),
+  };
+};
 
 /** All that has to happen. */
 const both = (one: Progress, other: Progress): Progress => ({
@@ -54,7 +76,8 @@ export const shortSimulation = <T extends SystemTypes>(
     const cluster = { constants: constants.right, hosts };
     if (clientsOf === undefined) return { ...cluster, clients: [], ...(progress && { progress: own as never }) };
     const parts = clientsOf(constants.right);
-    const users = askingUsers(random, options, { ...parts, asks, words: parts, result: (answer) => answer });
+    const words = { ...parts, answer: parts.recorded ?? parts.answer };
+    const users = askingUsers(random, options, { ...parts, asks, words, result: (answer) => answer });
     const demanded = (healed: Healed<T['state']>): Progress => {
       const [one, other] = [users.progress(), own(healed)];
       return other === undefined ? one : both(one, other);

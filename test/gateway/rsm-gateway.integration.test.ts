@@ -334,6 +334,6 @@ describe('the gateway before IronRSM', () => {
       'the application counter has no Redis gateway: --resp requires the application kv',
     );
     expect(ironrsm.gatewayProblem({ ...counting, application: 'kv' }, 'host')).toBeUndefined();
-    expect(ironrsm.gatewayProblem({ ...counting, application: 'kv' }, 'protocol')).toContain('host code');
+    expect(ironrsm.gatewayProblem({ ...counting, application: 'kv' }, 'protocol')).toBeUndefined();
   });
 });

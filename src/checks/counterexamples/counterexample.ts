@@ -8,13 +8,14 @@ import { fieldError } from '../../refinement/field-error.js';
 import { writtenNodeType } from '../../refinement/written-node.js';
 import { parseEndPoint } from '../../spec/endpoint.js';
 import { E } from '../../spec/prelude.js';
+import { triggeredFaults } from '../simulator/faults/triggers.js';
 
 export const counterexampleFormat = 'ironkeel-counterexample';
 /** Version 1 had no clients and no requests in its runs, and no steps of clients. */
 export const counterexampleVersion = 2;
 /**
- * Adds `run.systemOptions` and `run.protocolVersion`. Only a run that needs one of them is written so: an older reader
- * would replay it without them.
+ * Adds `run.systemOptions`, `run.protocolVersion`, `run.strengths` and `run.triggers`. Only a run that needs one of
+ * them is written so: an older reader would replay it without them.
  */
 export const counterexampleVersionWithOptions = 3;
 
@@ -59,6 +60,10 @@ const body = t.type({
       handOvers: t.boolean,
       systemOptions: t.UnknownRecord,
       protocolVersion: wholeNumber(1),
+      strengths: t.record(t.string, t.number),
+      triggers: t.array(
+        t.intersection([t.type({ after: t.string, fault: t.keyof(triggeredFaults) }), t.partial({ chance: t.number })]),
+      ),
     }),
   ]),
   /** The constants; null where the run's seed draws them again. */

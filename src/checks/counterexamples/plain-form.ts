@@ -28,17 +28,18 @@ export const headOf = (
   const { aliases, others } = splitAliases(run);
   const hasOthers = Object.keys(others).length > 0;
   // The digest is computed over what JSON keeps of the values.
-  const options = {
-    ...aliases,
+  const added = {
     ...(hasOthers && { systemOptions: JSON.parse(JSON.stringify(others)) as Record<string, unknown> }),
     ...(protocolVersion > baseVersion && { protocolVersion }),
+    ...(run.strengths && { strengths: { ...run.strengths } }),
+    ...(run.triggers && { triggers: [...run.triggers] }),
   };
   return {
     format: counterexampleFormat,
-    version: hasOthers || protocolVersion > baseVersion ? counterexampleVersionWithOptions : counterexampleVersion,
+    version: Object.keys(added).length > 0 ? counterexampleVersionWithOptions : counterexampleVersion,
     system,
     plant: plant ?? null,
-    run: { seed, steps, simulatedMs, faults: [...faults], nodes, rate, clients, requests, ...options },
+    run: { seed, steps, simulatedMs, faults: [...faults], nodes, rate, clients, requests, ...aliases, ...added },
   };
 };
 
@@ -110,7 +111,7 @@ const encoded = <M>(message: unknown, codec: Codec<M>): E.Either<string, Uint8Ar
 /** The run again. `Left`: a fault that is not known here. */
 export const runOptionsOf = (run: Counterexample['run']): E.Either<string, RunOptions> => {
   const known = (name: string): name is FaultName => (faultNames as readonly string[]).includes(name);
-  const unknown = run.faults.find((name) => !known(name));
+  const unknown = [...run.faults, ...Object.keys(run.strengths ?? {})].find((name) => !known(name));
   if (unknown !== undefined) return E.left(`the run uses the unknown fault ${JSON.stringify(unknown)}`);
   const { seed, steps, simulatedMs, nodes, rate, clients, requests } = run;
   return E.right({
@@ -122,6 +123,8 @@ export const runOptionsOf = (run: Counterexample['run']): E.Either<string, RunOp
     rate: rate ?? undefined,
     clients: clients ?? undefined,
     requests: requests ?? undefined,
+    ...(run.strengths && { strengths: run.strengths }),
+    ...(run.triggers && { triggers: run.triggers }),
     // A later release of the system may have a higher version, which the recorded run did not switch to.
     holdVersion: run.protocolVersion ?? baseVersion,
     ...splitAliases({ ...run, systemOptions: undefined }).aliases,

@@ -66,7 +66,7 @@ export class Recorder<T extends SystemTypes> {
   /** `system` with hosts and clients that this recorder watches: run it once. */
   watch(system: SimulatedSystem<T>): SimulatedSystem<T> {
     const { definition } = system;
-    const { returning, refinement } = definition;
+    const { returning, refinement, understudy } = definition;
     const { codec } = refinement;
     // Who comes back is made at once after its first state.
     let returned: number | undefined;
@@ -79,6 +79,15 @@ export class Recorder<T extends SystemTypes> {
       definition: {
         ...definition,
         ...(returning && { returning: { ...returning, from } }),
+        // Without `restore`, the protocol runs after a restart. Its boot step belongs in the schedule.
+        ...(understudy &&
+          refinement.protocol.boot && {
+            understudy: (me, state) => {
+              this.#isFromDisk = true;
+              const runner = understudy(me, state);
+              return watched(runner as never, me, codec, (step) => this.#add(step)) as typeof runner;
+            },
+          }),
         createHost: (constants, me) => {
           if (returned !== undefined) this.#lives.set(me, returned);
           else if (this.#made.has(me)) this.#isFromDisk = true;

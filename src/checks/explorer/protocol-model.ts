@@ -1,7 +1,7 @@
 /**
  * Any protocol of `src/protocol` as a model: hosts that step on the set of all packets ever sent, which only grows, so
- * that every packet may be delivered never, once or often, in any order. Judged in every state and on every step: the
- * cluster's invariants, and the refinement of its service.
+ * that every packet may be delivered never, once or often, in any order; or under another network that the model names.
+ * Judged in every state and on every step: the cluster's invariants, and the refinement of its service.
  */
 import type { EnabledSteps } from '../../protocol/behavior.js';
 import {
@@ -13,19 +13,28 @@ import {
   withSent,
 } from '../../protocol/global-state.js';
 import type { PersistentMap } from '../../protocol/maps/persistent-map.js';
+import type { NetworkSemantics } from '../../protocol/network.js';
 import type { ProtocolHost } from '../../protocol/protocol.js';
 import { listed, SentPackets } from '../../protocol/sent-packets.js';
 import type { Change, Cluster, ClusterModel, Tagged } from '../../refinement/cluster/cluster.js';
 import { equalValues, firstDifference, showValue } from '../../refinement/values/index.js';
+import { bootSource } from '../../spec/boot.js';
 import { type Check, firstViolation, holds, violated } from '../../spec/check.js';
 import type { EndPoint } from '../../spec/endpoint.js';
 import type { Packet } from '../../spec/packet.js';
 import { E, O } from '../../spec/prelude.js';
-import { type ActionModel, always, alwaysStep, type Property, type StateProperty } from './model.js';
+import { type ActionModel, always, alwaysStep, type Fairness, type Property, type StateProperty } from './model.js';
+import { arriving, hasFewCopies, type InFlight, tracksPackets, withoutOne, withSends } from './model-network.js';
 
 /** A state of the model: hosts, packets, and the ghost history, which is part of it. */
 export interface ExploredCluster<S, M, G> extends SystemState<S, M> {
   readonly history: G;
+  /** Only under a network in which a packet can leave the network. */
+  readonly inFlight?: InFlight;
+  /** Only under a network with crashes: the hosts that have stopped, sorted. */
+  readonly crashed?: readonly EndPoint[];
+  /** Only for a protocol with `onBoot`: the hosts that have not started yet, and the reboots that may still happen. */
+  readonly boots?: { readonly waiting: readonly EndPoint[]; readonly rebootsLeft: number };
 }
 
 /** A step of one host. */
@@ -33,6 +42,8 @@ export interface HostStep<Step> {
   readonly tag: string;
   readonly host: EndPoint;
   readonly step: Step;
+  /** Set if a fault causes it. `lose` and `crash` are no steps of the protocol. */
+  readonly fault?: 'lose' | 'crash' | 'reboot';
 }
 
 /** What is explored. */
@@ -47,6 +58,15 @@ export interface ProtocolModelParts<C, S, M extends Tagged, Step extends Tagged,
    */
   readonly enabledSteps: EnabledSteps<S, M, Step>;
   readonly timeMs?: number;
+  /**
+   * The network. Without one, every packet stays deliverable forever: that covers `busy` for safety, and is `repeating`
+   * for liveness. With one that drops, a packet that is sent again and again eventually arrives.
+   */
+  readonly network?: NetworkSemantics;
+  /** For a protocol with `onBoot`: reboots of all hosts together, if the network drops and duplicates. Default 1. */
+  readonly rebootsMax?: number;
+  /** For a protocol with `onBoot`: the seeds that a boot may bring. Default `[0]`. */
+  readonly bootSeeds?: readonly number[];
   readonly encode: (message: M) => Uint8Array;
   /** What clients have sent, from the start: whether and when it arrives is a free choice. */
   readonly clientPackets?: readonly Packet<M>[];
@@ -73,66 +93,146 @@ interface View<S, M extends Tagged, G, Spec> {
 class ProtocolExplorer<C, S, M extends Tagged, Step extends Tagged, G, Spec, SpecStep> {
   readonly #parts: ProtocolModelParts<C, S, M, Step, G, Spec, SpecStep>;
   readonly #keyOf: PacketKey<M>;
+  /** The network, if states hold the packets in flight. */
+  readonly #tracked: NetworkSemantics | undefined;
   /** Views of the states looked at last: the one explored, and a successor. */
   readonly #views = new WeakMap<object, View<S, M, G, Spec>>();
 
   constructor(parts: ProtocolModelParts<C, S, M, Step, G, Spec, SpecStep>) {
     this.#parts = parts;
     this.#keyOf = cachedKeys(packetKeyBy(parts.encode));
+    this.#tracked = parts.network && tracksPackets(parts.network) ? parts.network : undefined;
   }
 
   model(): ActionModel<ExploredCluster<S, M, G>, HostStep<Step>> {
-    const { name, within, fair, canonical, showHost = (state: S): unknown => state, properties = [] } = this.#parts;
+    const { name, within, fair, canonical, network, protocol, properties = [] } = this.#parts;
+    const { showHost = (state: S): unknown => state } = this.#parts;
+    const hasFaults = network !== undefined || protocol.boot !== undefined;
     return {
-      name,
+      name: network === undefined ? name : `${name}, network ${network.name}`,
       init: () => [this.#initial()],
       actions: (state) => this.#actions(state),
       next: (state, action) => this.#next(state, action),
       properties: [...this.#judges(), ...properties],
       ...(within === undefined ? {} : { within }),
       ...(fair === undefined ? {} : { fair }),
-      ...(canonical === undefined ? {} : { canonical }),
+      // A symmetry of the system's own does not permute the fields of faults.
+      ...(canonical === undefined || hasFaults ? {} : { canonical }),
+      ...(hasFaults && {
+        within: (state) => hasFewCopies(state.inFlight ?? []) && (within?.(state) ?? true),
+        fair: (action) => this.#fairness(action),
+      }),
       showAction: ({ host, step }) => `${host} ${showValue(step)}`,
-      show: ({ hosts, sent }) => ({
+      show: ({ hosts, sent, inFlight, crashed }) => ({
         hosts: Object.fromEntries([...hosts].map(([host, state]) => [host, showHost(state)])),
-        sent: [...sent.values()],
+        ...(inFlight ? { inFlight: inFlight.map((key) => sent.get(key)) } : { sent: [...sent.values()] }),
+        ...(crashed && { crashed }),
       }),
     };
   }
 
   #initial(): ExploredCluster<S, M, G> {
-    const { protocol, constants, hosts, clientPackets = [], cluster } = this.#parts;
+    const { protocol, constants, hosts, clientPackets = [], cluster, network, rebootsMax = 1 } = this.#parts;
     const system = systemInit(protocol, constants, hosts);
     const history = cluster.history(new Map(system.hosts));
-    return { ...withSent(system, clientPackets, this.#keyOf), history };
+    // As in the simulator: a restart loses the packets that wait, and may repeat some.
+    const rebootsLeft = network === undefined || (network.drops && network.duplicates) ? rebootsMax : 0;
+    return {
+      ...withSent(system, clientPackets, this.#keyOf),
+      history,
+      ...(this.#tracked && { inFlight: withSends(this.#tracked, [], clientPackets.map(this.#keyOf)) }),
+      ...(network?.crashes && { crashed: [] }),
+      ...(protocol.boot && { boots: { waiting: hosts, rebootsLeft } }),
+    };
   }
 
-  *#actions({ hosts, sent }: ExploredCluster<S, M, G>): Iterable<HostStep<Step>> {
+  #fairness(action: HostStep<Step>): Fairness {
+    if (action.fault !== undefined || this.#parts.fair?.(action) === false) return false;
+    // A packet that is lost and sent again is deliverable infinitely often, but not continuously.
+    return this.#tracked?.drops === true ? 'strong' : true;
+  }
+
+  *#actions({ hosts, sent, inFlight, crashed, boots }: ExploredCluster<S, M, G>): Iterable<HostStep<Step>> {
     const { enabledSteps, timeMs = 0 } = this.#parts;
-    const packets = [...sent.values()];
+    const network = this.#tracked;
+    const all =
+      network && inFlight ? arriving(network, inFlight).map((key) => sent.get(key) as Packet<M>) : sent.values();
+    const packets = [...all].filter(({ source }) => boots === undefined || source !== bootSource);
     for (const host of this.#parts.hosts) {
+      if (crashed?.includes(host)) continue;
+      const state = hosts.get(host) as S;
+      if (boots?.waiting.includes(host)) {
+        yield* this.#boots(host, state);
+        continue;
+      }
       const inbox = packets.filter(({ target }) => target === host);
-      for (const step of enabledSteps(hosts.get(host) as S, { inbox, nowMs: timeMs }))
-        yield { tag: step.tag, host, step };
+      for (const step of enabledSteps(state, { inbox, nowMs: timeMs })) yield { tag: step.tag, host, step };
+      const fault = (tag: 'lose' | 'crash', fields: object): HostStep<Step> => ({
+        tag,
+        host,
+        step: { tag, ...fields } as Step,
+        fault: tag,
+      });
+      // A node consumes its packets to itself within its step, so they cannot be lost.
+      if (network?.drops) for (const packet of inbox) if (packet.source !== host) yield fault('lose', { packet });
+      if (crashed && 2 * (crashed.length + 1) < hosts.size) yield fault('crash', {});
+      if (boots && boots.rebootsLeft > 0)
+        for (const boot of this.#boots(host, state)) yield { ...boot, fault: 'reboot' };
     }
   }
 
+  *#boots(host: EndPoint, state: S): Iterable<HostStep<Step>> {
+    const { enabledSteps, protocol, timeMs = 0, bootSeeds = [0] } = this.#parts;
+    const inbox = bootSeeds.map((seed) => ({ source: bootSource, target: host, message: protocol.boot?.(seed) as M }));
+    for (const step of enabledSteps(state, { inbox, nowMs: timeMs }))
+      if (protocol.consumes(step) !== undefined) yield { tag: step.tag, host, step };
+  }
+
   #next(state: ExploredCluster<S, M, G>, action: HostStep<Step>): ExploredCluster<S, M, G> | undefined {
-    const { host, step } = action;
+    const { host, step, fault } = action;
+    if (fault === 'crash') return { ...state, crashed: [...(state.crashed ?? []), host].sort() };
+    if (fault === 'lose') {
+      const { packet } = step as Step & { readonly packet: Packet<M> };
+      return { ...state, inFlight: withoutOne(state.inFlight ?? [], this.#keyOf(packet)) };
+    }
     const { protocol, cluster, copyHistory } = this.#parts;
-    const taken = systemStep(protocol, this.#keyOf, state, host, step);
+    const consumed = protocol.consumes(step);
+    const isBoot = state.boots !== undefined && consumed?.source === bootSource;
+    const from = isBoot ? withSent(state, [consumed], this.#keyOf) : state;
+    const taken = systemStep(protocol, this.#keyOf, from, host, step);
     if (O.isNone(taken)) return undefined;
     const { hosts, sent } = taken.value.state;
-    // A stutter leads to the very same state, so that nothing is hashed or judged again.
-    if (sent === state.sent && equalValues(taken.value.before, taken.value.after)) return state;
+    const moved = isBoot ? this.#booted(state, action) : this.#delivered(state, consumed);
+    const inNetwork = this.#sending(moved, taken.value.sends);
+    // A stutter keeps the very same hosts and packets, so that nothing is judged again.
+    if (sent === state.sent && equalValues(taken.value.before, taken.value.after)) return inNetwork;
     const history = copyHistory(state.history);
-    const next = { hosts, sent, history };
+    const next = { ...inNetwork, hosts, sent, history };
     cluster.remember(history, this.#change(state, action, next), this.#clusterOf(next));
     return next;
   }
 
+  #booted(state: ExploredCluster<S, M, G>, { host, fault }: HostStep<Step>): ExploredCluster<S, M, G> {
+    const { waiting = [], rebootsLeft = 0 } = state.boots ?? {};
+    const left = fault === 'reboot' ? rebootsLeft - 1 : rebootsLeft;
+    return { ...state, boots: { waiting: waiting.filter((other) => other !== host), rebootsLeft: left } };
+  }
+
+  #delivered(state: ExploredCluster<S, M, G>, packet: Packet<M> | undefined): ExploredCluster<S, M, G> {
+    if (packet === undefined || state.inFlight === undefined || this.#tracked?.duplicates) return state;
+    return { ...state, inFlight: withoutOne(state.inFlight, this.#keyOf(packet)) };
+  }
+
+  #sending(state: ExploredCluster<S, M, G>, sends: readonly Packet<M>[]): ExploredCluster<S, M, G> {
+    if (this.#tracked === undefined || state.inFlight === undefined) return state;
+    const keys = sends.filter(({ target }) => state.hosts.has(target)).map(this.#keyOf);
+    const inFlight = withSends(this.#tracked, state.inFlight, keys);
+    return inFlight === state.inFlight ? state : { ...state, inFlight };
+  }
+
   #change(before: ExploredCluster<S, M, G>, { host, step }: HostStep<Step>, after: SystemState<S, M>): Change<S, M> {
-    const sends = after.sent.diff(before.sent).map((key) => after.sent.get(key) as Packet<M>);
+    const added = after.sent.diff(before.sent).map((key) => after.sent.get(key) as Packet<M>);
+    const sends = before.boots === undefined ? added : added.filter(({ source }) => source !== bootSource);
     const consumed = this.#parts.protocol.consumes(step);
     return { host, before: before.hosts.get(host), after: after.hosts.get(host), consumed, sends };
   }
@@ -163,12 +263,12 @@ class ProtocolExplorer<C, S, M extends Tagged, Step extends Tagged, G, Spec, Spe
         alwaysStep<ExploredCluster<S, M, G>, HostStep<Step>>(
           `${name}, by change`,
           (before, action, after) =>
-            before === after || checkChange(this.#viewOf(after).cluster, this.#change(before, action, after)),
+            isStutter(before, after) || checkChange(this.#viewOf(after).cluster, this.#change(before, action, after)),
         ),
       ),
       alwaysStep<ExploredCluster<S, M, G>, HostStep<Step>>(
         `every step refines steps of the service ${refinement.service.name}`,
-        (before, action, after) => before === after || this.#refines(before, action, after),
+        (before, action, after) => isStutter(before, after) || this.#refines(before, action, after),
       ),
     ];
   }
@@ -205,6 +305,10 @@ class ProtocolExplorer<C, S, M extends Tagged, Step extends Tagged, G, Spec, Spe
     });
   }
 }
+
+/** Whether a step changed at most the network's state. */
+const isStutter = <S, M>(before: SystemState<S, M>, after: SystemState<S, M>): boolean =>
+  before.hosts === after.hosts && before.sent === after.sent;
 
 /** Keys of packets that many states share are computed once. */
 const cachedKeys = <M>(keyOf: PacketKey<M>): PacketKey<M> => {

@@ -24,6 +24,8 @@ export interface WalkOptions {
   readonly steps?: number;
   /** As of an exploration. */
   readonly stepMsMax?: number | undefined;
+  /** Stops walking after this long. A violation that was found is still shrunk. */
+  readonly timeLimitMs?: number | undefined;
   /** Stops at the next chance. */
   readonly signal?: AbortSignal;
 }
@@ -37,6 +39,8 @@ export interface Walked<S = unknown, A = unknown> {
   readonly reached: Readonly<Record<string, number>>;
   /** At most one, with a trace from which no single step can be left out. */
   readonly found: readonly FoundViolation<S, A>[];
+  /** Present if the time limit ended the walks early. */
+  readonly stopped?: 'time';
 }
 
 /** Characters of a state in a trace. */
@@ -64,26 +68,38 @@ class Walks<S, A extends ActionValue> {
     this.#first = this.#initial[0] as S;
   }
 
-  *run({ seed = 1, walks = 1_000, steps = 200, signal }: WalkOptions): Generator<void, Walked<S, A>> {
+  *run({
+    seed = 1,
+    walks = 1_000,
+    steps = 200,
+    timeLimitMs = Infinity,
+    signal,
+  }: WalkOptions): Generator<void, Walked<S, A>> {
     const random = new Random(seed);
+    const endMs = performance.now() + timeLimitMs;
+    let isLate = false;
+    const goesOn = (): boolean => {
+      isLate ||= performance.now() >= endMs;
+      return !isLate && signal?.aborted !== true;
+    };
     let broken: readonly A[] | undefined;
-    while (this.#walks < walks && broken === undefined && signal?.aborted !== true) {
+    while (this.#walks < walks && broken === undefined && goesOn()) {
       this.#walks++;
-      broken = yield* this.#walk(random, steps, signal);
+      broken = yield* this.#walk(random, steps, goesOn);
       yield;
     }
     const reached = Object.fromEntries(this.#judge.totals.reached);
     const found = broken === undefined ? [] : [yield* this.#shortest(broken)];
-    return { walks: this.#walks, steps: this.#steps, reached, found };
+    return { walks: this.#walks, steps: this.#steps, reached, found, ...(isLate ? { stopped: 'time' as const } : {}) };
   }
 
   /** The actions of a behavior, where they lead to a violation. */
-  *#walk(random: Random, stepsMax: number, signal?: AbortSignal): Generator<void, readonly A[] | undefined> {
+  *#walk(random: Random, stepsMax: number, goesOn: () => boolean): Generator<void, readonly A[] | undefined> {
     this.#first = random.pick(this.#initial);
     let state = this.#first;
     const taken: A[] = [];
     if (!this.#judge.enter(0, state) && this.#judge.found.length === 0) return undefined;
-    while (this.#judge.found.length === 0 && taken.length < stepsMax && signal?.aborted !== true) {
+    while (this.#judge.found.length === 0 && taken.length < stepsMax && goesOn()) {
       const next = this.#next(random, state);
       if (next === undefined) break;
       taken.push(next.action);

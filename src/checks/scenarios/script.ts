@@ -20,6 +20,7 @@ export type Order =
   | { readonly do: 'run'; readonly node: string; readonly steps: number }
   | { readonly do: 'deliver' | 'drop' | 'repeat'; readonly way: Way | undefined }
   | { readonly do: 'crash' | 'forget'; readonly node: string }
+  | { readonly do: 'reboot'; readonly node: string; readonly seed: number }
   | { readonly do: 'send'; readonly from: string; readonly to: string; readonly message: string }
   | { readonly do: 'show'; readonly node: string | undefined }
   | { readonly do: 'hide'; readonly names: readonly string[] };
@@ -49,6 +50,7 @@ export const commands = [
   'send CLIENT -> NODE MESSAGE',
   'crash NODE',
   'forget NODE',
+  'reboot NODE [SEED]',
   'show [NODE]',
   'hide NAME ...',
 ] as const;
@@ -76,6 +78,7 @@ const patterns: readonly (readonly [RegExp, (match: readonly (string | undefined
     ([, verb, from = '', to = '', tag]) => ({ do: verb as 'deliver' | 'drop' | 'repeat', way: { from, to, tag } }),
   ],
   [/^(crash|forget) (\w+)$/, ([, verb, node = '']) => ({ do: verb as 'crash' | 'forget', node })],
+  [/^reboot (\w+)(?: (\d{1,9}))?$/, ([, node = '', seed = '0']) => ({ do: 'reboot', node, seed: Number(seed) })],
   [/^send (\w+) -> (\w+) (.+)$/, ([, from = '', to = '', message = '']) => ({ do: 'send', from, to, message })],
   [/^show(?: (\w+))?$/, ([, node]) => ({ do: 'show', node })],
   [/^hide((?: [\w.]+)+)$/, ([, names = '']) => ({ do: 'hide', names: names.trim().split(' ') })],

@@ -5,6 +5,7 @@
 import type { ClusterDescription } from '../../refinement/definition.js';
 import type { SystemTypes } from '../../refinement/system-types.js';
 import { showValue } from '../../refinement/values/index.js';
+import { bootSource } from '../../spec/boot.js';
 import { type EndPoint, endPoint } from '../../spec/endpoint.js';
 import { E } from '../../spec/prelude.js';
 import { parseYaml } from '../../text/yaml.js';
@@ -107,6 +108,9 @@ class Teller<T extends SystemTypes> {
       case 'forget':
         this.#forget(order.node);
         return;
+      case 'reboot':
+        this.#boot(this.#node(order.node), order.seed);
+        return;
       case 'send':
         this.#send(order.from, order.to, order.message);
         return;
@@ -137,6 +141,16 @@ class Teller<T extends SystemTypes> {
     this.#cluster = { constants: constants.right, hosts: nodes.map(({ address }) => address) };
     this.#spec = this.#told.system.model(constants.right).refinement.service.init;
     this.#execute();
+    if (this.#told.system.definition.refinement.protocol.boot === undefined) return;
+    for (const [i, { address }] of nodes.entries()) if (!this.#isOver) this.#boot(address, i);
+  }
+
+  #boot(node: EndPoint, seed: number): void {
+    const { protocol, codec } = this.#told.system.definition.refinement;
+    if (protocol.boot === undefined)
+      throw new ScenarioFault(`${protocol.name} has no onBoot action, so a reboot changes nothing: remove the command`);
+    this.#addresses.set('runtime', bootSource);
+    this.#step(node, [{ source: bootSource, bytes: codec.encode(protocol.boot(seed)) }]);
   }
 
   #node(name: string): EndPoint {

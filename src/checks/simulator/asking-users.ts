@@ -8,9 +8,11 @@ import type { Packet } from '../../spec/packet.js';
 import { E } from '../../spec/prelude.js';
 import {
   type Call,
+  type CallModel,
   HistoryRecorder,
   type HistoryVerdict,
   judgeRecorded,
+  judgeRecordedBy,
   type ModelName,
   type Result,
   spoil,
@@ -24,6 +26,8 @@ import { answersTo, type Ending, SimulatedUsers, type UserHabits } from './simul
 export interface AskingWords<M, Asked, Answer> {
   readonly words: ClientWords<M, Asked, Answer>;
   readonly model: ModelName;
+  /** A model of the system's own, which replaces `model`; see `checkedBy`. */
+  readonly ownModel?: CallModel<unknown, Call, Result>;
   /** What users ask, one as often as the other. */
   readonly asks: readonly Asked[];
   /** What a packet to a server asks, whoever sends it; `undefined` where it asks nothing that changes anything. */
@@ -31,6 +35,15 @@ export interface AskingWords<M, Asked, Answer> {
   /** What an answer tells; `undefined` where it refuses what was asked, which then never happens. */
   readonly result: (answer: Answer) => Result | undefined;
 }
+
+/** The parts of a system's `clients` that check its histories against a model of its own: `...checkedBy(model)`. */
+export const checkedBy = <S, Op extends Call, Out extends Result>(
+  model: CallModel<S, Op, Out>,
+): Pick<AskingWords<unknown, unknown, unknown>, 'model' | 'ownModel'> => ({
+  // Never used, but the field is required, and programs of earlier releases read it as a name.
+  model: 'register',
+  ownModel: model as unknown as CallModel<unknown, Call, Result>,
+});
 
 /** Parts of a `SimulatedCluster`. */
 export interface AskingUsers<M> {
@@ -83,12 +96,21 @@ class AskingHistory<M, Asked, Answer> implements ClientHistory<M> {
   }
 
   spoil(): void {
-    spoil(this.#recorder, this.#asking.model);
+    const { model, ownModel, words, asks, call } = this.#asking;
+    if (ownModel === undefined) {
+      spoil(this.#recorder, model);
+      return;
+    }
+    // Nothing is known of such a model, except that it has no reason to expect this error.
+    const [target] = words.targets as readonly [EndPoint];
+    const asked = call({ source: target, target, message: words.request(asks[0] as Asked, 0) }) as Call;
+    this.#recorder.returned(this.#recorder.call('canary', asked), { error: 'canary' });
   }
 
   /** What was given up may still be executed at any time: nobody promised otherwise. */
   judge(): HistoryVerdict {
-    return judgeRecorded(this.#asking.model, this.#recorder);
+    const { model, ownModel } = this.#asking;
+    return ownModel === undefined ? judgeRecorded(model, this.#recorder) : judgeRecordedBy(ownModel, this.#recorder);
   }
 }
 

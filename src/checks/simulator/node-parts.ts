@@ -43,6 +43,8 @@ export interface NodeParts<T extends HostTypes> {
   readonly onBegin: (me: EndPoint, birth: Birth) => Check;
   /** The node is about to begin in `state`, having lost its memory. */
   readonly onReturn: (me: EndPoint, state: T['state']) => void;
+  /** The node is about to receive this `boot` input. */
+  readonly onBoot: (packet: Packet<T['message']>) => void;
   /** The node cannot take part in its life. */
   readonly onExcluded: (me: EndPoint) => void;
   /** Called with each step before it is judged. */

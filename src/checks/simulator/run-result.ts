@@ -1,6 +1,7 @@
 /** What a simulated run is asked for, and what it answers. */
 import type { CheckKind, Violation } from '../../spec/check.js';
 import type { FaultName, FaultStrengths, FaultsFired } from './faults/faults.js';
+import type { Trigger } from './faults/triggers.js';
 import type { ShownStep } from './shown-step.js';
 import type { WithSystemOptions } from './system-options.js';
 import type { Patience } from './watchdog.js';
@@ -15,6 +16,8 @@ export interface RunOptions extends Patience, WithSystemOptions {
   readonly faults: readonly FaultName[];
   /** Strengths of faults in every run, in place of those that its seed draws. */
   readonly strengths?: Partial<FaultStrengths> | undefined;
+  /** Faults that follow events, in addition to those that the system declares. */
+  readonly triggers?: readonly Trigger[] | undefined;
   readonly nodes: number | undefined;
   /** Whether the protocol goes on in the place of a host whose step was refused; else the run ends there. */
   readonly understudies?: boolean | undefined;

@@ -13,6 +13,7 @@ import { letsForgottenIn } from '../../refinement/definition.js';
 import { HostJudge } from '../../refinement/host/host-judge.js';
 import type { Transition } from '../../refinement/host/transition.js';
 import type { HostOf, HostTypes } from '../../refinement/system-types.js';
+import { bootSource, seedMax } from '../../spec/boot.js';
 import { type Check, holds, type Violation } from '../../spec/check.js';
 import type { EndPoint } from '../../spec/endpoint.js';
 import type { Packet } from '../../spec/packet.js';
@@ -386,9 +387,19 @@ export class SimulatedNode<T extends HostTypes> {
 
   #begin(): void {
     const loop = this.#loop as MainLoop<T['message'], T['action']>;
+    this.#boot();
     this.#transport.onMessages(loop.wake);
     loop.wake();
     if (this.#parts.handsOver()) this.#handOverLater(loop);
+  }
+
+  #boot(): void {
+    const { definition, random, onBoot } = this.#parts;
+    const { protocol, codec } = definition.refinement;
+    if (protocol.boot === undefined) return;
+    const packet = { source: bootSource, target: this.me, message: protocol.boot(random.int(0, seedMax)) };
+    onBoot(packet);
+    this.#transport.inbox.putBack({ packet, bytes: codec.encode(packet.message) });
   }
 
   #handOverLater(loop: MainLoop<T['message'], T['action']>): void {

@@ -16,6 +16,7 @@ import type { HistoryVerdict } from '../linearizability/index.js';
 import type { Conduct } from './conduct.js';
 import type { Detours } from './detours.js';
 import type { FaultName } from './faults/faults.js';
+import type { Trigger } from './faults/triggers.js';
 import type { Healed, Progress } from './progress.js';
 import type { Random } from './random.js';
 import type { ParameterChoices, Steering } from './steering.js';
@@ -160,6 +161,8 @@ export interface SimulatedSystem<T extends SystemTypes> {
   readonly goals: readonly string[];
   /** Goals that one fault alone leads to: a campaign without it does not owe them. */
   readonly goalsOfFaults?: Readonly<Record<string, FaultName>>;
+  /** Faults that follow events. A run uses those whose kind of fault it allows. */
+  readonly triggers?: readonly Trigger[] | undefined;
   /** The goal or the goals that a protocol step reaches, if any. */
   readonly reached: (transition: Transition<T>) => string | readonly string[] | undefined;
 }

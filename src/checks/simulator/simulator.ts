@@ -21,6 +21,15 @@ import { endless, whereItWas } from './endless.js';
 import { Environment, stranger } from './environment.js';
 import { drawStrengths, type FaultName, Faults, steerStrengths, storageFaults } from './faults/faults.js';
 import { claimsLiveness } from './faults/faults-of-network.js';
+import {
+  goalOf,
+  needDisks,
+  syncEvent,
+  type Trigger,
+  Triggers,
+  triggeredFaults,
+  triggersOf,
+} from './faults/triggers.js';
 import { controlOf } from './host-gate.js';
 import { type Healed, noProgress, type Progress } from './progress.js';
 import { Random } from './random.js';
@@ -84,6 +93,9 @@ class Run<T extends SystemTypes> {
   readonly #judge: ClusterJudge<T>;
   readonly #network: SimulatedNetwork;
   readonly #faults: Faults;
+  readonly #triggerList: readonly Trigger[];
+  /** Absent unless the system or the run asks for some. */
+  readonly #triggers: Triggers | undefined;
   readonly #environment: Environment<T['message']>;
   readonly #nodes = new Map<EndPoint, SimulatedNode<T>>();
   readonly #hash = new TraceHash();
@@ -118,6 +130,9 @@ class Run<T extends SystemTypes> {
     const ofCluster = this.#random.fork();
     const drawn = drawStrengths(this.#random.fork(), options.faults);
     const strengths = { ...steerStrengths(drawn, options.faults, this.#steering), ...options.strengths };
+    this.#triggerList = triggersOf(system, options);
+    // Two sources of crashes could together stop a majority.
+    if (this.#crashesByTrigger) strengths.crash = 0;
     this.#cluster = system.draw(ofCluster, {
       ...options,
       forgets: strengths.forget > 0,
@@ -127,7 +142,9 @@ class Run<T extends SystemTypes> {
     const { protocol, codec } = system.definition.refinement;
     this.#judge = new ClusterJudge(system.model(constants), protocol, constants, hosts, codec.encode);
     this.#detours = system.detours && new DetoursOfRun(system.detours, system.conduct, constants, options.seed);
-    this.#network = new SimulatedNetwork((datagram) => this.#faults.send(datagram));
+    this.#network = new SimulatedNetwork((datagram) => {
+      if (this.#triggers?.takes(datagram) !== true) this.#faults.send(datagram);
+    });
     this.#environment = new Environment({
       codec,
       network: this.#network,
@@ -169,11 +186,32 @@ class Run<T extends SystemTypes> {
     });
     this.#versions = VersionOffers.of(system.definition, options, this.#random, (packet) => this.#offer(packet));
     this.#storageLosses = this.#storageLossesOfRun();
+    this.#triggers = this.#triggersOfRun();
     for (const goal of this.#versions?.goals ?? []) this.#reached[goal] = 0;
     for (const goal of system.goals) {
       const needed = system.goalsOfFaults?.[goal];
       if (needed === undefined || options.faults.includes(needed)) this.#reached[goal] = 0;
     }
+  }
+
+  get #crashesByTrigger(): boolean {
+    return this.#triggerList.some(({ fault }) => fault === 'crash');
+  }
+
+  #triggersOfRun(): Triggers | undefined {
+    if (this.#triggerList.length === 0) return undefined;
+    for (const trigger of this.#triggerList) this.#reached[goalOf(trigger)] = 0;
+    return new Triggers({
+      triggers: this.#triggerList,
+      seed: this.#options.seed,
+      time: this.#time,
+      hosts: this.#cluster.hosts,
+      control: { crash: (host) => this.#crash(host), restart: (host, losesPower) => this.#restart(host, losesPower) },
+      onStrike: (trigger) => {
+        this.#faults.fired[triggeredFaults[trigger.fault]]++;
+        this.#count(goalOf(trigger));
+      },
+    });
   }
 
   #storageLossesOfRun(): StorageLosses<T> | undefined {
@@ -215,6 +253,10 @@ class Run<T extends SystemTypes> {
         agreedVersion: this.#versions?.agreedVersion,
         onBegin: (host, birth) => this.#births.begins(host, birth),
         onReturn: (host, state) => this.#judge.returns(host, state),
+        onBoot: (packet) => {
+          const check = this.#judge.environmentSends(packet);
+          if (E.isLeft(check)) this.#onViolation(me, check.left, undefined);
+        },
         onExcluded: (host) => this.#births.excludes(host),
         onStep: (host, record) => this.#onStep(host, record),
         onTransition: (transition) => this.#onTransition(transition),
@@ -251,6 +293,7 @@ class Run<T extends SystemTypes> {
     const { steps, simulatedMs = Infinity } = this.#options;
     yield* this.#runWhile(() => this.#steps < steps && this.#time.nowMs < simulatedMs && !this.#idle);
     this.#faults.heal();
+    this.#triggers?.heal();
     yield* this.#demandProgress();
     this.#judgeAll();
     this.#judgeTiming();
@@ -411,7 +454,8 @@ class Run<T extends SystemTypes> {
   /** Whether nodes have disks: only where something may happen to them, since records cost time. */
   get #isDurable(): boolean {
     const { restore, understudy } = this.#system.definition;
-    return storageFaults.some((name) => this.#faults.strengths[name] > 0) && (restore ?? understudy) !== undefined;
+    const isNeeded = storageFaults.some((name) => this.#faults.strengths[name] > 0) || needDisks(this.#triggerList);
+    return isNeeded && (restore ?? understudy) !== undefined;
   }
 
   #restart(host: EndPoint, losesPower: boolean): (() => void) | undefined {
@@ -437,7 +481,7 @@ class Run<T extends SystemTypes> {
     const canSpare =
       this.#faults.strengths.crash === 0 && this.#cluster.hosts.length > 2 && this.#births.canSpare(host);
     const isOnly = [...this.#nodes.values()].every(({ store }) => store?.isSpoiled !== true);
-    return canSpare && isOnly && this.#canSpare(host);
+    return canSpare && !this.#crashesByTrigger && isOnly && this.#canSpare(host);
   }
 
   #damage(host: EndPoint): boolean {
@@ -497,7 +541,8 @@ class Run<T extends SystemTypes> {
   #onTransition(transition: Transition<T>): Check {
     const reached = this.#system.reached(transition) ?? [];
     for (const goal of typeof reached === 'string' ? [reached] : reached) this.#count(goal);
-    this.#cluster.tally?.observe(transition, this.#faults.isPartitioned);
+    this.#triggers?.observe(transition.host, [transition.step.tag, reached, this.#isDurable ? syncEvent : []].flat());
+    this.#cluster.tally?.observe(transition, this.#faults.isPartitioned || this.#triggers?.cuts === true);
     const consumed = this.#system.definition.refinement.protocol.consumes(transition.step);
     this.#cluster.history?.handled?.({ ...transition, consumed });
     // Where packets still wait, the stranger's may be among them.

@@ -1,6 +1,7 @@
 /** `ironkeel client`: one request to a cluster. The operations are those of the cluster's system. */
 import type { Command } from 'commander';
 import { E } from '../../spec/prelude.js';
+import { askedOf, askForms } from '../../system/ask-words.js';
 import { bytesOf, type ToolResult } from '../../system/tools/answer.js';
 import { type ClientOperation, type ClientOperations, fitsArguments } from '../../system/tools/operations.js';
 import { conclude, exitCodes, UsageError, wholeFlag } from '../../system/tools/outcome.js';
@@ -20,10 +21,11 @@ interface ClientFlags extends ClientClusterFlags {
 const timeoutMsDefault = 5000;
 
 /** One of a system's `asks` as an operation. */
-const askOperation = (name: string): ClientOperation => ({
+const askOperation = (name: string, argumentNames: readonly string[]): ClientOperation => ({
+  args: argumentNames,
   timeoutMs: 10_000,
-  run: async ({ ask, timeoutMs }) => {
-    const reply = await ask(name, timeoutMs);
+  run: async ({ ask, args, timeoutMs }) => {
+    const reply = await ask(args.length === 0 ? name : askedOf([name, ...args]), timeoutMs);
     if (E.isLeft(reply))
       return { exitCode: exitCodes.inconclusive, text: reply.left.message, fields: { ...reply.left } };
     const value = reply.right;
@@ -34,7 +36,9 @@ const askOperation = (name: string): ClientOperation => ({
 
 const operationsOf = async ({ system }: LoadedCluster): Promise<ClientOperations> => {
   const { store, operations } = await toolsOf(system);
-  const asks = Object.fromEntries((system.asks ?? []).map((name) => [name, askOperation(name)]));
+  const asks = Object.fromEntries(
+    Object.entries(askForms(system)).map(([name, args]) => [name, askOperation(name, args)]),
+  );
   return { ...asks, ...(store && storeOperations(store)), ...operations };
 };
 

@@ -1,9 +1,10 @@
 /** `ironkeel explore`: all states of a model within bounds, breadth first, with every property judged. */
 
-import type { Command } from 'commander';
+import { type Command, Option } from 'commander';
 import { type Exploration, ExploreRefusal, explore, exploreInParallel } from '../../checks/explorer/index.js';
 import { stepMsMaxDefault } from '../../checks/simulator/ends-within.js';
 import { PlantNeeded } from '../../harness/processes/planted-process.js';
+import { networkNames } from '../../protocol/network.js';
 import type { ExplorationEntry, ModelNumber } from '../../system/exploration-entry.js';
 import { conclude, type ExitCode, exitCodes, UsageError, wholeFlag } from '../../system/tools/outcome.js';
 import { table } from '../../system/tools/table.js';
@@ -59,7 +60,9 @@ const numberOf = (flag: string, given: number | undefined, known: ModelNumber | 
 };
 
 const requestOf = async (name: string, entry: ExplorationEntry, flags: ExploreFlags): Promise<ModelRequest> => {
-  const { hosts = false, property = '' } = flags;
+  const { hosts = false, property = '', network } = flags;
+  if (network !== undefined && (hosts || flags.inductive === true || flags.symmetry === true))
+    throw new UsageError('--network cannot be combined with --hosts, --inductive or --symmetry.');
   if (hosts && entry.hosts === undefined)
     throw new UsageError(`${name} has no model of its host code. Remove --hosts.`);
   if (hosts && (flags.inductive === true || flags.plant !== undefined))
@@ -78,6 +81,7 @@ const requestOf = async (name: string, entry: ExplorationEntry, flags: ExploreFl
     operations: numberOf('--operations', flags.operations ?? planted?.operations, entry.operations, name),
     hosts,
     property,
+    network,
   };
 };
 
@@ -89,6 +93,7 @@ const again = (model: string, request: ModelRequest, entry: ExplorationEntry, fl
     entry.bound === undefined ? '' : `--bound ${bound}`,
     entry.operations === undefined || hosts ? '' : `--operations ${operations}`,
     hosts ? '--hosts' : '',
+    flags.network === undefined ? '' : `--network ${flags.network}`,
     property === '' ? '' : `--property ${JSON.stringify(property)}`,
     flags.plant === undefined ? '' : `--plant ${flags.plant}`,
     flags.symmetry === true ? '--symmetry' : '',
@@ -191,6 +196,7 @@ const runExplore = async (explorations: Explorations, name: string, flags: Explo
     const model = await modelOf(name, request);
     return runRandom(name, model, {
       stepMsMax: flags.stepLimit * 1_000,
+      timeLimitMs: flags.timeLimit === undefined ? undefined : flags.timeLimit * 1_000,
       seed,
       walks,
       steps,
@@ -209,6 +215,7 @@ const runExplore = async (explorations: Explorations, name: string, flags: Explo
     ...(entry.bound === undefined ? {} : { bound }),
     ...(entry.operations === undefined || hosts ? {} : { operations }),
     ...(hosts ? { hosts } : {}),
+    ...(flags.network === undefined ? {} : { network: flags.network }),
     ...(flags.plant === undefined ? {} : { plant: flags.plant }),
     workers: flags.workers,
     symmetry: flags.symmetry === true,
@@ -269,6 +276,12 @@ export const registerExplore = async (program: Command, argv: readonly string[] 
       'check that the invariants are inductive: take one step from every state of a small domain that satisfies them',
     )
     .option('--hosts', 'explore real host code in small clusters instead of the protocol (lock, ironrsm, ironkv)')
+    .addOption(
+      new Option(
+        '--network <name>',
+        'explore under this network model (default: any packet that was sent may arrive at any time)',
+      ).choices(networkNames),
+    )
     .option('--property <text>', 'check only the properties whose names contain this text')
     .option('--random <n>', 'check this many random behaviors instead of every state', wholeFlag('--random', 1))
     .option('--seed <n>', 'with --random: the seed (default: 1)', wholeFlag('--seed', 0))

@@ -16,6 +16,7 @@ import { plantNamed, steeringOf } from '../plants/plants.js';
 import { simulationNamed, systemArgumentHelp, systemNamed } from '../systems/systems.js';
 import { type Saved, saveCounterexample, shrinkSecondsDefault } from './counterexamples/save-counterexample.js';
 import { runHelp, runnerOf } from './run-flag.js';
+import { faultOptionsFor } from './simulate/fault-flags.js';
 import { type CampaignFlags, faultsFor, sameRun, stepsFor, withCampaignFlags } from './simulate/flags.js';
 import { runCampaign } from './simulate/run-campaign.js';
 import { parseSystemOptions } from './simulate/system-options.js';
@@ -162,7 +163,9 @@ export const runSimulation = async (command: string, system: string, flags: Simu
   const simulation = await simulationNamed(...named);
   const seed = flags.seed ?? Math.floor(Math.random() * 2 ** 31);
   const systemOptions = parseSystemOptions(await systemNamed(system), flags);
-  const options = { ...campaignOf(flags, seed, faultsFor(flags, simulation.claims)), systemOptions };
+  const faults = faultsFor(flags, simulation.claims);
+  const ofFaults = faultOptionsFor(flags, faults, simulation.events ?? []);
+  const options = { ...campaignOf(flags, seed, faults), ...ofFaults, systemOptions };
   const result = await orFailure(command, flags, runCampaign(named, simulation, options, flags.jobs));
   if (result === undefined) return;
   const { found: violations, foundIn, ...sums } = result;

@@ -1,5 +1,6 @@
 /** The models that `ironkeel explore` knows: those of the systems, and classics. */
 import type { ActionValue, ModelImport, StateModel } from '../../checks/explorer/index.js';
+import { type NetworkName, networks } from '../../protocol/network.js';
 import { E } from '../../spec/prelude.js';
 import type { System } from '../../system/define-system.js';
 import { type ExplorationEntry, entry } from '../../system/exploration-entry.js';
@@ -125,13 +126,21 @@ export interface ModelRequest {
   readonly hosts: boolean;
   /** Only properties whose names contain this text are judged; all for an empty one. */
   readonly property: string;
+  /** By default, the network that the model states. */
+  readonly network?: NetworkName | undefined;
 }
 
 /** The model `name`; every thread of an exploration calls it, with a request in JSON. */
 export const modelNamed = async (name: string, request: string): Promise<StateModel<never, ActionValue>> => {
   const known = await explorationNamed(name);
   if (known === undefined) throw new Error(`no model ${name}`);
-  const { size, bound, operations, hosts: ofHosts, property } = JSON.parse(request) as ModelRequest;
+  const { size, bound, operations, hosts: ofHosts, property, network } = JSON.parse(request) as ModelRequest;
+  const semantics = networks.find((one) => one.name === network);
+  if (semantics !== undefined) {
+    const model = await known.under?.(semantics, size, bound, operations);
+    if (model === undefined) throw new UsageError(`The model ${name} has a network of its own. Remove --network.`);
+    return judging(model, property);
+  }
   const hosted = ofHosts ? known.hosts?.make(size, bound) : undefined;
   return judging(await (hosted ?? known.make(size, bound, operations)), property);
 };

@@ -2,6 +2,7 @@
 import type { SystemTypes } from '../../../refinement/system-types.js';
 import { type CanaryReport, tryCanaries } from '../canary.js';
 import { sureOfTheEnd } from '../endless.js';
+import { syncEvent } from '../faults/triggers.js';
 import type { RunOptions, RunResult } from '../run-result.js';
 import type { Claims, SimulatedSystem } from '../simulated-system.js';
 import { simulate } from '../simulator.js';
@@ -13,14 +14,22 @@ export interface Simulation {
   /** Shows whether the checks look. */
   readonly tryCanaries: (patience?: Patience) => Promise<CanaryReport>;
   readonly claims: Claims;
+  /** The events that can trigger a fault. */
+  readonly events?: readonly string[];
   /** The system's current protocol version; 1 if absent. */
   readonly protocolVersion?: number | undefined;
 }
+
+const eventsOf = <T extends SystemTypes>({ definition, goals }: SimulatedSystem<T>): readonly string[] => {
+  const { names = [] } = definition.refinement.protocol as { readonly names?: readonly string[] };
+  return [...new Set([...names, ...goals, syncEvent])];
+};
 
 /** The simulation of `system`. */
 export const simulationOf = <T extends SystemTypes>(system: SimulatedSystem<T>): Simulation => ({
   run: (options) => sureOfTheEnd(() => simulate(system, options)),
   tryCanaries: (patience) => tryCanaries(system, simulate, patience),
   claims: system.claims,
+  events: eventsOf(system),
   protocolVersion: system.definition.versions?.current,
 });

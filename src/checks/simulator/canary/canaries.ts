@@ -31,7 +31,7 @@ export const canariesOf = <T extends SystemTypes>(
 ): readonly Canary<typeof system>[] => [
   ...hostCanaries(system, occasions),
   ...modelCanaries(system, occasions),
-  ...serviceCanaries(system, occasions, run),
+  ...(occasions.specified ? serviceCanaries(system, occasions, run) : []),
   {
     planted: 'a history that is not linearizable',
     codes: ['NOT_LINEARIZABLE'],

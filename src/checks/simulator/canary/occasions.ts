@@ -18,6 +18,8 @@ export class Occasions {
   changesUnasked = false;
   /** Protocol steps. */
   transitions = 0;
+  /** Whether the system states a spec. */
+  specified = true;
   readonly #asked = new Set<EndPoint>();
 
   /** `system`, watched: for one run. */
@@ -28,6 +30,11 @@ export class Occasions {
       definition: {
         ...definition,
         createHost: (constants, me) => steppingOver(definition.createHost(constants, me), (io) => this.#watchIo(io)),
+      },
+      model: (constants) => {
+        const model = system.model(constants);
+        this.specified = model.refinement.service.unspecified !== true;
+        return model;
       },
       reached: (transition) => {
         this.transitions++;

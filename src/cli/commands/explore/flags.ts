@@ -1,5 +1,6 @@
 /** The flags of `ironkeel explore`, and the search options that they mean for any model. */
 import type { Exploration, ExploreOptions, Progress } from '../../../checks/explorer/exploration.js';
+import type { NetworkName } from '../../../protocol/network.js';
 import { onInterrupt } from '../../output/interrupt.js';
 
 /** The flags of `explore`. */
@@ -13,6 +14,7 @@ export interface ExploreFlags {
   readonly inductive: boolean | undefined;
   readonly hosts: boolean | undefined;
   readonly property: string | undefined;
+  readonly network?: NetworkName | undefined;
   readonly maxStates: number | undefined;
   readonly timeLimit: number | undefined;
   readonly stepLimit: number;

@@ -10,6 +10,7 @@ export interface RandomRequest {
   readonly walks: number;
   readonly steps: number;
   readonly stepMsMax: number;
+  readonly timeLimitMs: number | undefined;
   readonly json: boolean;
   readonly replay: string;
   /** The folder for what is found. */
@@ -20,7 +21,7 @@ export interface RandomRequest {
 export const runRandom = async (
   system: string,
   model: StateModel<never, ActionValue>,
-  { seed, walks, steps, stepMsMax, json, replay, traces }: RandomRequest,
+  { seed, walks, steps, stepMsMax, timeLimitMs, json, replay, traces }: RandomRequest,
 ): Promise<void> => {
   const interrupted = new AbortController();
   onInterrupt(() => interrupted.abort());
@@ -28,16 +29,18 @@ export const runRandom = async (
     process.stdout.write(`${line}\n`);
   };
   try {
-    const walked = await randomWalks(model, { seed, walks, steps, stepMsMax, signal: interrupted.signal });
+    const walked = await randomWalks(model, { seed, walks, steps, stepMsMax, timeLimitMs, signal: interrupted.signal });
     say(`${model.name}: ${walked.walks} random behaviors, ${walked.steps} steps, from seed ${seed}`);
     for (const [name, count] of Object.entries(walked.reached)) say(`reached: ${name}: ${count} times`);
     tellViolations(walked.found, replay);
     const { found, ...counts } = walked;
     if (traces !== undefined) await writeTraces(system, { model: model.name, found, witnesses: {} }, traces);
     if (found.length === 0) say('0 violations; random sampling does not cover every state');
+    if (walked.stopped === 'time') say('incomplete: reached --time-limit');
     const shown = found.map((violation) => ({ ...violation, trace: plainTrace(violation.trace), replay }));
     const fields = { system, seed, random: true, ...counts, violations: found.length, found: shown };
-    const stopped = interrupted.signal.aborted ? exitCodes.interrupted : exitCodes.ok;
+    const ended = walked.stopped === 'time' ? exitCodes.inconclusive : exitCodes.ok;
+    const stopped = interrupted.signal.aborted ? exitCodes.interrupted : ended;
     conclude({ command: 'explore', exitCode: found.length > 0 ? exitCodes.violation : stopped, json, fields });
   } catch (error) {
     if (!(error instanceof ModelFault)) throw error;

@@ -8,10 +8,11 @@ import type { Claims } from '../../../checks/simulator/simulated-system.js';
 import { stepMsMaxDefault } from '../../../checks/simulator/watchdog.js';
 import { networkNames, networks } from '../../../protocol/network.js';
 import { UsageError, wholeFlag } from '../../../system/tools/outcome.js';
+import { type FaultFlags, faultFlagsOf } from './fault-flags.js';
 import { type SystemOptionFlags, systemOptionFlags } from './system-options.js';
 
 /** What a campaign runs. */
-export interface CampaignFlags extends SystemOptionFlags {
+export interface CampaignFlags extends SystemOptionFlags, FaultFlags {
   readonly seed: number | undefined;
   readonly runs: number;
   /** 1,000 unless given; without a bound where simulated time has one. */
@@ -80,9 +81,12 @@ export const sameRun = (run: RunOptions, claims: Claims): string => {
     ...(simulatedMs === undefined ? [] : [`--simulated-ms ${simulatedMs}`]),
     ...(rate === undefined ? [] : [`--rate ${rate}`]),
     ...(holdVersion === undefined ? [] : [`--hold-version ${holdVersion}`]),
+    ...faultFlagsOf(run),
     ...systemOptionFlags(run),
   ].join(' ');
 };
+
+const repeated = (text: string, earlier: readonly string[] = []): readonly string[] => [...earlier, text];
 
 /** Adds the flags to a command. */
 export const withCampaignFlags = (command: Command): Command =>
@@ -101,13 +105,19 @@ export const withCampaignFlags = (command: Command): Command =>
       faultList,
     )
     .option('--network <name>', `inject the faults of a network model: ${networkNames.join(', ')}`, networkFaults)
+    .option(
+      '--strength <[fault=]n>',
+      'inject a fault, or all selected faults, in every run at strength n (seeds draw 0.1 to 1; 0 is off); may be repeated',
+      repeated,
+    )
+    .option(
+      '--trigger <fault:event[@chance]>',
+      'strike a node just after an action, a goal or a sync, as in isolate:commit@0.2. The faults are isolate, restart, power and crash; may be repeated',
+      repeated,
+    )
     .option('--nodes <n>', 'cluster size (default: random)', wholeFlag('--nodes', 1, 9))
     .option('--rate <n>', 'client requests per simulated second', wholeFlag('--rate', 1, 1_000_000))
-    .option(
-      '--option <name=value>',
-      'set a simulation option that the system declares; may be repeated',
-      (text: string, earlier: readonly string[] = []) => [...earlier, text],
-    )
+    .option('--option <name=value>', 'set a simulation option that the system declares; may be repeated', repeated)
     .option('--changes', 'short for --option changes: add, remove and replace members throughout')
     .option('--hand-overs', 'short for --option handOvers: leaders transfer leadership periodically')
     .option('--hold-version <n>', 'do not switch to a protocol version above n', wholeFlag('--hold-version', 1))
