@@ -20,7 +20,19 @@ import type { SimulatedSystem } from './checks/simulator/simulated-system.js';
 import type { ClientEffects } from './client/session-port.js';
 import { commonDigest, type JournalIdentity } from './host/journal/format.js';
 import { firstConfiguration } from './network/membership.js';
+import type { ActionTypes } from './refinement/definition.js';
 import type { SystemTypes } from './refinement/system-types.js';
+import type { TypedSystem } from './system/define-system.js';
+import { type SeqNumTypes, uncheckedSeqNum } from './transformers/seq-num.js';
+
+/**
+ * Numbers a system's packets, and drops duplicates.
+ * @deprecated Use `seqNum` of `ironkeel/transformers`, which also refuses a system that it cannot help.
+ */
+export const seqNum = <T extends ActionTypes & SystemTypes>(
+  system: TypedSystem<T>,
+  aboveMax?: number,
+): TypedSystem<SeqNumTypes<T>> => uncheckedSeqNum(system, aboveMax);
 
 /**
  * The digest of the settings that all nodes of a cluster share.

@@ -1,7 +1,7 @@
 /**
  * The whole framework in one entry point. Each layer also has its own: `ironkeel/host`, `ironkeel/protocol`,
- * `ironkeel/refinement`, `ironkeel/checks`, `ironkeel/client` and `ironkeel/key-value`. `ironkeel/tools`,
- * `ironkeel/vitest` and the systems, such as `ironkeel/systems/lock`, are separate.
+ * `ironkeel/refinement`, `ironkeel/checks`, `ironkeel/client` and `ironkeel/key-value`. `ironkeel/transformers`,
+ * `ironkeel/tools`, `ironkeel/vitest` and the systems, such as `ironkeel/systems/lock`, are separate.
  */
 export * from './checks/index.js';
 export type { Healed, Progress } from './checks/simulator/progress.js';
@@ -12,6 +12,7 @@ export {
   judgeRecordedBy,
   type PortEffects,
   seedsOf,
+  seqNum,
   simulationOf,
 } from './deprecated.js';
 export type {
@@ -78,6 +79,7 @@ export {
 export { wireName } from './network/wire-name.js';
 export * from './protocol/index.js';
 export * from './refinement/index.js';
+export { type AskArguments, askedOf, wordsOf } from './system/ask-words.js';
 export type { ClientParts, Told as AskResult } from './system/asked-system.js';
 export {
   type ClusterConfig,
@@ -121,4 +123,4 @@ export type {
 } from './system/snapshots/snapshot-parts.js';
 export type { StatusFields, StatusWords as StatusMessages } from './system/status.js';
 export type { SystemTools } from './system/tools/tools.js';
-export { type SeqNumTypes, seqNum } from './transformers/seq-num.js';
+export type { SeqNumTypes } from './transformers/seq-num.js';

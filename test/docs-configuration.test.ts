@@ -41,7 +41,7 @@ describe('docs/configuration.md', () => {
 
   it('has the defaults and ranges of every parameter', () => {
     const named = [...document.matchAll(/^## Parameters of ([\w-]+)$/gm)].map(([, name]) => name);
-    expect(new Set([...named, 'lockserv-seqnum'])).toEqual(new Set(systemNames()));
+    expect(new Set([...named, 'lockserv-seqnum', 'lockserv-reliable'])).toEqual(new Set(systemNames()));
     const tables = named.map((name) => systems.find((system) => system.name === name)?.parameters ?? {});
     expect(rows).toEqual(tables.flatMap(expected));
   });

@@ -1,15 +1,13 @@
-/**
- * `seqNum`: makes of a system that is safe where the network repeats nothing one that is safe where it repeats packets.
- * [README](seq-num/README.md) says how, and what is assumed.
- */
-import { codecOf } from '../network/codec/message-codec.js';
+/** `seqNum`: duplicate suppression for any system. [README](seq-num/README.md) has its protocol and assumptions. */
+import type { Claims } from '../checks/simulator/simulated-system.js';
+import { async } from '../protocol/network.js';
 import type { ActionTypes } from '../refinement/definition.js';
 import type { SystemTypes } from '../refinement/system-types.js';
-import type { ClientParts } from '../system/asked-system.js';
-import { systemOf, type TypedSystem } from '../system/define-system.js';
-import { numberedCluster } from './seq-num/cluster.js';
-import { numberedExplorations } from './seq-num/exploration.js';
-import { type Numbered, numberedSchema, unnumbered } from './seq-num/messages.js';
+import type { TypedSystem } from '../system/define-system.js';
+import { lift } from './lift/lift.js';
+import { assertPositive, assertSafeUnder, assertSystem, claimsOf, toleratesRetries } from './lift/needs.js';
+import { claimsWithNumbers } from './seq-num/claims.js';
+import { numberedSchema } from './seq-num/messages.js';
 import { numberedProtocol } from './seq-num/protocol.js';
 import type { SeqNumTypes } from './seq-num/types.js';
 
@@ -18,68 +16,43 @@ export type { SeqNumTypes } from './seq-num/types.js';
 /** Numbers that a node keeps one by one for each source. */
 const aboveMaxDefault = 1_024;
 
-/** What clients say. A request that is asked again is the same packet, which is taken once. */
-const numberedClients = <M>({ request, answer, call, ...same }: ClientParts<M>): ClientParts<Numbered<M>> => ({
-  ...same,
-  request: (asked, seqno) => ({ tag: 'numbered', number: seqno, message: request(asked, seqno) }),
-  answer: (asked, seqno, { message }) => answer(asked, seqno, message),
-  call: (packet) => call(unnumbered(packet)),
-});
+/** `seqNum`, with `check` in the place of its check of the inner claims. */
+export const uncheckedSeqNum = <T extends ActionTypes & SystemTypes>(
+  system: TypedSystem<T>,
+  aboveMax = aboveMaxDefault,
+  check?: (claims: Claims) => void,
+): TypedSystem<SeqNumTypes<T>> => {
+  const { parts } = system;
+  const hasClients = parts.clients !== undefined;
+  // Real clients cannot load the simulation, and simulated ones must behave like them.
+  const dropsRetries = (claims: Claims | undefined): boolean =>
+    !toleratesRetries(parts, hasClients ? claimsOf(parts) : claims);
+  return lift(system, {
+    ...numberedProtocol(parts.protocol, aboveMax),
+    suffix: 'seqnum',
+    schema: numberedSchema(parts.schema),
+    host: async () => (await import('./seq-num/refinement.js')).numberedHost<T>(aboveMax),
+    numberOf: ({ number }) => number,
+    retryKeepsNumber: dropsRetries,
+    sentMax: ({ next }) => Math.max(0, ...next.values()),
+    claims: (claims) => {
+      check?.(claims);
+      // If the inner system ignores a request, or the reply is lost, a client whose retries are dropped waits forever.
+      return claimsWithNumbers(hasClients && dropsRetries(claims) ? { ...claims, liveUnder: [] } : claims);
+    },
+  });
+};
 
 /**
- * `system` with numbers on its packets, called `NAME-seqnum`. Its gateway is not carried over, nor are its snapshots,
- * the return of nodes that forgot, models of its host code, or what the spec says of single steps.
+ * Numbers the packets of `system` and drops duplicates. The result is called `NAME-seqnum`. It needs a system that is
+ * safe under `async`, and adds duplicates to every network that the system survives. Throws a `ModuleFault` otherwise.
  */
 export const seqNum = <T extends ActionTypes & SystemTypes>(
   system: TypedSystem<T>,
   aboveMax = aboveMaxDefault,
 ): TypedSystem<SeqNumTypes<T>> => {
-  const { gateway: _, service: __, snapshots: ___, returning: ____, said: _____, ...parts } = system.parts;
-  // Tools send the messages of the original system.
-  const {
-    tools: _tools,
-    protocol,
-    schema,
-    host,
-    cluster,
-    stepInvariants,
-    status,
-    clients,
-    audit,
-    versions,
-    ...same
-  } = parts;
-  const { encode } = codecOf(schema);
-  return systemOf<SeqNumTypes<T>>({
-    ...same,
-    protocol: numberedProtocol(protocol, aboveMax),
-    schema: numberedSchema(schema),
-    fixed: [],
-    // Migrations and the switchover are written for the inner state. The number alone makes old files fail clearly.
-    ...(versions && { versions: { current: versions.current } }),
-    ...(host && { host: async () => (await import('./seq-num/refinement.js')).numberedHost(await host(), aboveMax) }),
-    ...(stepInvariants && {
-      stepInvariants: stepInvariants.map(({ name, source, check }) => ({
-        ...{ name, source },
-        check: (before, after) => check(before.inner, after.inner),
-      })),
-    }),
-    cluster: (constants) => numberedCluster(cluster(constants), encode),
-    ...(status && {
-      status: {
-        request: (nonce) => ({ tag: 'numbered', number: nonce, message: status.request(nonce) }),
-        fieldsIn: ({ message }, nonce) => status.fieldsIn(message, nonce),
-      },
-    }),
-    ...(clients && { clients: (constants) => numberedClients(clients(constants)) }),
-    simulation: async () =>
-      (await import('./seq-num/simulation.js')).numberedSimulation(await system.simulated(), encode),
-    ...(audit && {
-      audit: async () => {
-        const { clientMessages, requestsIn } = await audit();
-        return { clientMessages: clientMessages.length === 0 ? [] : ['numbered'], requestsIn };
-      },
-    }),
-    explorations: (numbered) => numberedExplorations(system, numbered),
-  });
+  assertSystem('seqNum', system);
+  assertPositive('seqNum', 'aboveMax', aboveMax);
+  const advice = 'use reliable, which also delivers in order';
+  return uncheckedSeqNum(system, aboveMax, (claims) => assertSafeUnder('seqNum', system.name, claims, async, advice));
 };

@@ -2,39 +2,25 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { explore } from '../../src/checks/explorer/index.js';
-import type { FaultName } from '../../src/checks/simulator/faults/faults.js';
 import { faultsOf } from '../../src/checks/simulator/faults/faults-of-network.js';
-import type { SimulatedSystem } from '../../src/checks/simulator/simulated-system.js';
 import { simulate } from '../../src/checks/simulator/simulator.js';
 import { PersistentMap } from '../../src/protocol/maps/persistent-map.js';
 import { async, busy, flaky, networks, ordered, repeating } from '../../src/protocol/network.js';
-import type { SystemTypes } from '../../src/refinement/system-types.js';
+import { endPoint } from '../../src/spec/endpoint.js';
+import { O } from '../../src/spec/prelude.js';
 import { systemOf } from '../../src/system/define-system.js';
+import { claimsWithNumbers } from '../../src/transformers/seq-num/claims.js';
 import { SeenNumbers } from '../../src/transformers/seq-num/host.js';
 import { isSeen, nothingSeen, type Seen, withSeen } from '../../src/transformers/seq-num/protocol.js';
-import { claimsWithNumbers } from '../../src/transformers/seq-num/simulation.js';
 import { seqNum } from '../../src/transformers/seq-num.js';
 import { lock } from '../../systems/lock/system.js';
 import { lockServSeqNum } from '../../systems/lockserv/system.js';
+import { primaryBackup } from '../../systems/primary-backup/system.js';
 import { sized } from '../campaign-size.js';
 import { expectGood } from '../checks/explorer/good-exploration.js';
 import { firstSeed, run } from '../refinement/broken-systems.js';
+import { goodRuns } from './runs.js';
 import { tally } from './tally.js';
-
-/** What `seeds` runs reached, by goal; each without a violation. */
-const goodRuns = async <T extends SystemTypes>(
-  system: SimulatedSystem<T>,
-  seeds: number,
-  faults: readonly FaultName[],
-): Promise<Readonly<Record<string, number>>> => {
-  const sums: Record<string, number> = {};
-  for (let seed = 1; seed <= seeds; seed++) {
-    const { found, inconclusive, reached } = await simulate(system, run(seed, 400, faults));
-    expect([seed, found, inconclusive]).toEqual([seed, undefined, undefined]);
-    for (const [goal, count] of Object.entries(reached)) sums[goal] = (sums[goal] ?? 0) + count;
-  }
-  return sums;
-};
 
 describe('the numbers that a node has seen', () => {
   const aboveMax = 4;
@@ -92,7 +78,12 @@ describe('LockServ with numbers', () => {
     const { protocol } = parts;
     const forgetful: typeof protocol = {
       ...protocol,
-      step: (s, step) => protocol.step({ ...s, seen: PersistentMap.empty() }, step),
+      step: (s, step) => {
+        const next = protocol.step(s, step);
+        return O.isNone(next)
+          ? next
+          : O.some({ ...next.value, state: { ...next.value.state, seen: PersistentMap.empty() } });
+      },
     };
     const system = await systemOf({ ...parts, protocol: forgetful }).simulated();
     const seed = await firstSeed((options) => simulate(system, { ...options, faults: ['duplicate'] }));
@@ -131,5 +122,34 @@ describe('a system with clients and a history', () => {
     const { safeUnder, liveUnder } = claimsWithNumbers({ safeUnder: [ordered, async, flaky], liveUnder: [ordered] });
     expect(safeUnder).toEqual(networks.filter(({ crashes }) => !crashes));
     expect(liveUnder).toEqual([ordered]);
+  });
+});
+
+describe('a system whose servers ignore a request and rely on the retry', () => {
+  const numbered = seqNum(primaryBackup);
+  const constants = { nodes: ['10.0.0.1:1', '10.0.0.2:1'].map(endPoint), parameters: { resendMs: 1, receiveMax: 1 } };
+
+  it('makes the progress that it claims, with and without loss', async () => {
+    const system = await numbered.simulated();
+    expect(system.claims.liveUnder).toContain(busy);
+    expect((await goodRuns(system, sized(2, 10), [], { clients: 4 })).ignore).toBeGreaterThan(0);
+    expect((await goodRuns(system, sized(2, 10), faultsOf(busy))).commit).toBeGreaterThan(0);
+  });
+
+  it("gives a real client's retry a new number, unless the system could execute it twice", () => {
+    const retried = ({ request, stamp }: ReturnType<NonNullable<typeof numbered.parts.clients>>) =>
+      stamp?.(request('increment', 7), 9).number;
+    expect(retried(numbered.parts.clients?.(constants) as never)).toBe(9);
+    expect(retried(seqNum(tally).parts.clients?.(constants) as never)).toBe(7);
+  });
+
+  it('reports the health of its inner state and host', async () => {
+    const hosted = await primaryBackup.parts.host?.();
+    const health = ({ count }: { readonly count: number }) => ({ owed: count + 5, figures: {} });
+    const host = async () => ({ ...(hosted as NonNullable<typeof hosted>), health });
+    const definition = await seqNum(systemOf({ ...primaryBackup.parts, health, host })).definition();
+    const me = endPoint('10.0.0.1:1');
+    expect(definition.health?.state?.(definition.refinement.protocol.init(constants, me)).owed).toBe(5);
+    expect(definition.health?.host?.(definition.createHost(constants, me)).owed).toBe(5);
   });
 });

@@ -16,6 +16,7 @@ const own: Readonly<Record<string, () => Promise<System>>> = {
   lock: async () => (await import('../../../systems/lock/system.js')).lock,
   lockserv: async () => (await import('../../../systems/lockserv/system.js')).lockServ,
   'lockserv-seqnum': async () => (await import('../../../systems/lockserv/system.js')).lockServSeqNum,
+  'lockserv-reliable': async () => (await import('../../../systems/lockserv/system.js')).lockServReliable,
   'primary-backup': async () => (await import('../../../systems/primary-backup/system.js')).primaryBackup,
 };
 

@@ -2,9 +2,11 @@
 import type { ActionRecord } from '../../host/action-record.js';
 import type { Host } from '../../host/host.js';
 import type { StepIo } from '../../host/step/step-io.js';
+import { bootSource } from '../../spec/boot.js';
 import type { EndPoint } from '../../spec/endpoint.js';
 import { successor } from '../../spec/nat.js';
 import type { Packet } from '../../spec/packet.js';
+import { outerName } from '../lift/names.js';
 import { type Numbered, unnumbered } from './messages.js';
 
 /** The numbers that came from one source. */
@@ -24,6 +26,9 @@ export class SeenNumbers {
     return true;
   }
 }
+
+const ownActions = ['repeat'];
+const ownComponents = ['sent numbers', 'seen numbers'];
 
 type InnerHost<M> = Host<M, ActionRecord>;
 
@@ -102,11 +107,11 @@ class NumberingIo<M> implements StepIo<M, ActionRecord> {
 
   record(action: ActionRecord): void {
     const index = action.index === undefined || action.toSelf ? action.index : this.#indices[action.index];
-    this.#io.record(index === undefined ? action : { ...action, index });
+    this.#io.record({ ...action, action: outerName(ownActions, action.action), ...(index !== undefined && { index }) });
   }
 
   touch(component: string, key?: string | number): void {
-    this.#io.touch(component, key);
+    this.#io.touch(outerName(ownComponents, component), key);
   }
 
   /** Records what was dropped: last, since the first of two equal packets may have come in this very step. */
@@ -115,7 +120,7 @@ class NumberingIo<M> implements StepIo<M, ActionRecord> {
   }
 
   #isNew({ source, message }: Packet<Numbered<M>>): boolean {
-    const isNew = this.#take(source, message.number);
+    const isNew = source === bootSource || this.#take(source, message.number);
     (isNew ? this.#indices : this.#repeated).push(this.#received++);
     return isNew;
   }

@@ -1,12 +1,13 @@
 /** The protocol of a node that takes no packet twice (README.md), around that of its inner system. */
-import type { ActionProtocol, ActionStep } from '../../protocol/actions.js';
+import { type ActionProtocol, type ActionStep, actionsOf, anyKind, protocolOf } from '../../protocol/actions.js';
 import { PersistentMap } from '../../protocol/maps/persistent-map.js';
 import type { Successor } from '../../protocol/protocol.js';
+import { bootSource } from '../../spec/boot.js';
 import type { EndPoint } from '../../spec/endpoint.js';
 import { successor } from '../../spec/nat.js';
 import type { Packet } from '../../spec/packet.js';
-import { O } from '../../spec/prelude.js';
-import { type Numbered, unnumbered } from './messages.js';
+import type { ProtocolLayer } from '../lift/protocol.js';
+import type { Numbered } from './messages.js';
 
 /** The numbers that a node has seen of one source. */
 export interface Seen {
@@ -43,8 +44,11 @@ export const withSeen = (seen: Seen, number: number, aboveMax: number): Seen => 
   return { floor, above };
 };
 
-/** The action that drops a packet whose number was seen. */
-export const repeat = 'repeat';
+const wrap = <M>(message: M, number: number): Numbered<M> => ({ tag: 'numbered', number, message });
+
+/** The runtime's inputs never cross the network, and each process numbers them from 0 again. */
+const isNew = <S, M>({ seen }: NumberedState<S>, { source, message }: Packet<Numbered<M>>): boolean =>
+  source === bootSource || !isSeen(seen.get(source) ?? nothingSeen, message.number);
 
 /** `packet` was consumed, and `sends` get the next numbers of their targets. */
 const follow = <S, M>(
@@ -57,59 +61,32 @@ const follow = <S, M>(
   const numbered = sends.map(({ source, target, message }) => {
     const number = after.get(target) ?? 0;
     after = after.set(target, successor(number));
-    return { source, target, message: { tag: 'numbered', number, message } as const };
+    return { source, target, message: wrap(message, number) };
   });
-  if (packet === undefined) return { state: { inner: state, next: after, seen }, sends: numbered };
+  if (packet === undefined || packet.source === bootSource)
+    return { state: { inner: state, next: after, seen }, sends: numbered };
   const { source, message } = packet;
   const taken = withSeen(seen.get(source) ?? nothingSeen, message.number, aboveMax);
   return { state: { inner: state, next: after, seen: seen.set(source, taken) }, sends: numbered };
 };
 
-/** The step of the inner system that a step other than `repeat` stands for. */
-export const innerStep = <M, Step>({ packet, ...rest }: NumberedStep<M>): Step =>
-  ({ ...rest, ...(packet && { packet: unnumbered(packet) }) }) as Step;
-
-/** `inner` with numbers, of which at most `aboveMax` are kept for each source. */
+/** Numbers for `inner`, of which at most `aboveMax` are kept for each source. */
 export const numberedProtocol = <C, S, M, Step>(
   inner: ActionProtocol<C, S, M, Step>,
   aboveMax: number,
-): ActionProtocol<C, NumberedState<S>, Numbered<M>, NumberedStep<M>> => {
-  type P = Packet<Numbered<M>> | undefined;
-  const bare = (packet: P): Packet<M> | undefined => packet && unnumbered(packet);
-  const outer = (step: Step, packet: P): NumberedStep<M> =>
-    ({ ...step, ...(packet && { packet }) }) as unknown as NumberedStep<M>;
-  const namesFor = (packet: P): readonly string[] =>
-    packet === undefined ? inner.namesFor(undefined) : [repeat, ...inner.namesFor(bare(packet))];
-  const stepsFor = (name: string, s: NumberedState<S>, packet: P, nowMs: number): readonly NumberedStep<M>[] => {
-    if (name === repeat) return packet === undefined ? [] : [{ tag: repeat, packet }];
-    return inner.stepsFor(name, s.inner, bare(packet), nowMs).map((step) => outer(step, packet));
-  };
+): ProtocolLayer<C, S, M, NumberedState<S>, Numbered<M>> => {
+  const { on } = actionsOf<NumberedState<S>, Numbered<M>>();
+  const init = (constants: C, me: EndPoint): NumberedState<S> => ({
+    inner: inner.init(constants, me),
+    next: PersistentMap.empty(),
+    seen: PersistentMap.empty(),
+  });
+  const repeat = on(anyKind, (s, packet) => (isNew(s, packet) ? undefined : { state: s, sends: [] }));
   return {
-    name: `${inner.name}-seqnum`,
-    names: [...inner.names, repeat],
-    init: (constants, me) => ({
-      inner: inner.init(constants, me),
-      next: PersistentMap.empty(),
-      seen: PersistentMap.empty(),
-    }),
-    step: (s, step) => {
-      const { packet } = step;
-      const wasSeen = packet !== undefined && isSeen(s.seen.get(packet.source) ?? nothingSeen, packet.message.number);
-      if (wasSeen !== (step.tag === repeat)) return O.none;
-      if (wasSeen) return O.some({ state: s, sends: [] });
-      return O.map((next: Successor<S, M>) => follow(s, packet, next, aboveMax))(inner.step(s.inner, innerStep(step)));
-    },
-    consumes: ({ packet }) => packet,
-    reads: ({ timeMs }) => timeMs,
-    stepOf: (name, packet, timeMs, witness) => {
-      if (name === repeat) return packet && { tag: repeat, packet };
-      const step = inner.stepOf(name, bare(packet), timeMs, witness);
-      return step && outer(step, packet);
-    },
-    namesFor,
-    stepsFor,
-    enabledSteps: (s, { inbox, nowMs }) =>
-      [undefined, ...inbox].flatMap((packet) => namesFor(packet).flatMap((name) => stepsFor(name, s, packet, nowMs))),
-    wakeAtMs: (s, nowMs) => inner.wakeAtMs(s.inner, nowMs),
+    own: protocolOf(`${inner.name}-seqnum`, init, { repeat }) as never,
+    wrap,
+    unwrap: ({ message }) => message,
+    delivers: isNew,
+    after: (s, { packet }, next) => follow(s, packet, next, aboveMax),
   };
 };

@@ -1,0 +1,181 @@
+/** `handlers`: a system from event handlers, as in Verdi (Wilcox et al., PLDI 2015, section 2). */
+import type { Call, CallModel, ModelName, Result } from '../checks/linearizability/index.js';
+import { checkedBy } from '../checks/simulator/asking-users.js';
+import { bootSchema } from '../network/codec/boot-schema.js';
+import { joinSchemas, tagsOf } from '../network/codec/join.js';
+import { type Schema, schema } from '../network/codec/schema.js';
+import type { ActionStep } from '../protocol/actions.js';
+import { type ClusterModel, type Evidence, ofHistory, type Tagged } from '../refinement/cluster/cluster.js';
+import { holds } from '../spec/check.js';
+import type { Members, ParameterTable } from '../spec/constants.js';
+import type { EndPoint } from '../spec/endpoint.js';
+import { O } from '../spec/prelude.js';
+import { type AskArguments, wordsOf } from '../system/ask-words.js';
+import type { ClientParts } from '../system/asked-system.js';
+import { type Bundle, type SystemParts, systemOf, type TypedSystem } from '../system/define-system.js';
+import { membersOf } from '../system/members.js';
+import { ModuleFault } from '../system/modules.js';
+import type { ShortSimulation } from '../system/short-simulation.js';
+import {
+  type ClientMessage,
+  type HandledMessage,
+  type HandlerNode,
+  type Handlers,
+  handlerProtocol,
+} from './handlers/protocol.js';
+
+/** The types of a system of handlers. */
+export type HandlerTypes<S, M, In, Out, P extends ParameterTable, G, Spec, SpecStep> = Bundle<
+  Members<P>,
+  unknown,
+  HandlerNode<S, Out, P>,
+  HandledMessage<M, In, Out>,
+  ActionStep<HandledMessage<M, In, Out>>,
+  G,
+  Spec,
+  SpecStep
+>;
+
+/** The clients of a system of handlers. They ask the first node, follow redirects, and try the next after a timeout. */
+export interface HandlerClients<In, Out> {
+  readonly input: Schema<In>;
+  readonly output: Schema<Out>;
+  /** The requests that simulated clients send, such as `put a 1`. */
+  readonly asks: readonly string[];
+  readonly askArguments?: AskArguments;
+  /** The input for a request's words. It may throw to refuse the arguments. */
+  readonly parse: (words: readonly string[]) => In;
+  /** An output as `ironkeel client` prints it, and as the linearizability model sees it. */
+  readonly result: (output: Out) => Result;
+  readonly model: ModelName | CallModel<unknown, Call, Result>;
+  /** An input as an operation of the model. */
+  readonly call: (input: In) => Call | undefined;
+}
+
+/** The argument of `handlers`. */
+export interface HandlerParts<S, M extends Tagged, In, Out, P extends ParameterTable, G, Spec, SpecStep>
+  extends Handlers<S, M, In, Out, P>,
+    Pick<SystemParts<NoInfer<HandlerTypes<S, M, In, Out, P, G, Spec, SpecStep>>>, 'explorations' | 'health'> {
+  readonly name: string;
+  /** The smallest and the largest cluster. */
+  readonly nodes: readonly [number, number];
+  readonly parameters?: P;
+  /** The messages between nodes. The tags `input`, `output`, `redirect` and `boot` are reserved. */
+  readonly messages?: Schema<M>;
+  readonly clients?: HandlerClients<In, Out>;
+  /** Invariants over the states of all nodes, by name. Each returns `undefined` if it holds, and evidence otherwise. */
+  readonly invariants?: Readonly<Record<string, (states: ReadonlyMap<EndPoint, NoInfer<S>>) => Evidence>>;
+  /** A spec, and invariants over packets and history, as in `defineSystem`. */
+  readonly cluster?: (
+    constants: Members<P>,
+  ) => ClusterModel<NoInfer<HandlerNode<S, Out, P>>, NoInfer<HandledMessage<M, In, Out>>, G, Spec, SpecStep>;
+  /** By default, runs have up to five nodes, or the least number if that is more, and default parameters. */
+  readonly simulation: Partial<ShortSimulation<NoInfer<HandlerTypes<S, M, In, Out, P, G, Spec, SpecStep>>>> &
+    Pick<ShortSimulation<never>, 'liveUnder'>;
+}
+
+const clientSchema = <In, Out>({ input, output }: HandlerClients<In, Out>): Schema<ClientMessage<In, Out>> =>
+  schema((S) =>
+    S.sum('tag')({
+      input: S.struct({ tag: S.literal('input'), seqno: S.nat, input: input(S) }),
+      output: S.struct({ tag: S.literal('output'), seqno: S.nat, output: output(S) }),
+      redirect: S.struct({ tag: S.literal('redirect'), seqno: S.nat, leader: S.endPoint }),
+    }),
+  );
+
+const clientParts = <M extends Tagged, In, Out>(
+  { parse, result, model, call }: HandlerClients<In, Out>,
+  targets: readonly EndPoint[],
+): ClientParts<HandledMessage<M, In, Out>> => {
+  const as = <Tag extends ClientMessage<In, Out>['tag']>(tag: Tag, message: Tagged) =>
+    message.tag === tag ? (message as Extract<ClientMessage<In, Out>, { tag: Tag }>) : undefined;
+  return {
+    targets,
+    request: (asked, seqno) => ({ tag: 'input', seqno, input: parse(wordsOf(asked)) }),
+    answer: (_, seqno, message) => {
+      const reply = as('output', message);
+      return reply?.seqno === seqno ? result(reply.output) : undefined;
+    },
+    redirect: (_, seqno, message) => {
+      const hint = as('redirect', message);
+      return hint?.seqno === seqno ? hint.leader : undefined;
+    },
+    call: ({ message }) => {
+      const request = as('input', message);
+      return request && call(request.input);
+    },
+    ...(typeof model === 'string' ? { model } : checkedBy(model)),
+  };
+};
+
+/** For a system without a spec: its invariants and the linearizability of its clients' history are all that is checked. */
+const withoutSpec = <S, M extends Tagged>(name: string): ClusterModel<S, M, null, null, never> => ({
+  history: () => null,
+  remember: () => undefined,
+  invariants: [],
+  refinement: {
+    service: { name, unspecified: true, init: null, next: () => O.none, justifies: () => holds, asked: () => holds },
+    steps: () => [],
+    abstract: () => null,
+  },
+});
+
+const reservedTags = ['input', 'output', 'redirect', 'boot'];
+
+const mistakeIn = (parts: Readonly<Record<string, unknown>>, peerTags: readonly string[]): string | undefined => {
+  const missing = ['name', 'nodes', 'init', 'simulation'].find((part) => parts[part] === undefined);
+  if (missing !== undefined) return `handlers needs "${missing}"`;
+  for (const [handler, part] of Object.entries({ onInput: 'clients', onMessage: 'messages' }))
+    if ((parts[handler] === undefined) !== (parts[part] === undefined))
+      return `${parts.name} has only one of "${handler}" and "${part}": give both or neither`;
+  const reserved = peerTags.find((tag) => reservedTags.includes(tag));
+  return reserved && `${parts.name} has a message "${reserved}", which handlers reserves: rename it`;
+};
+
+/**
+ * Makes a system from event handlers. Its nodes run the handlers directly, and every check and transformer applies to
+ * it. Throws a `ModuleFault` if a part is missing.
+ */
+export const handlers = <
+  S,
+  M extends Tagged = never,
+  In = never,
+  Out = never,
+  const P extends ParameterTable = Record<never, never>,
+  G = null,
+  Spec = null,
+  SpecStep = never,
+>(
+  parts: HandlerParts<S, M, In, Out, P, G, Spec, SpecStep>,
+): TypedSystem<HandlerTypes<S, M, In, Out, P, G, Spec, SpecStep>> => {
+  type Types = HandlerTypes<S, M, In, Out, P, G, Spec, SpecStep>;
+  type Model = ReturnType<SystemParts<Types>['cluster']>;
+  const { name, nodes, messages, clients, invariants = {}, cluster, simulation, explorations, health } = parts;
+  const peerTags = messages === undefined ? [] : tagsOf(messages);
+  const mistake = mistakeIn({ ...parts }, peerTags);
+  if (mistake !== undefined) throw new ModuleFault(mistake);
+  // The system's own messages come last, so that it can add one without renumbering the others.
+  const schemas = [bootSchema, ...(clients ? [clientSchema(clients)] : []), ...(messages ? [messages] : [])];
+  const overStates: Model['invariants'] = Object.entries(invariants).map(([rule, check]) =>
+    ofHistory(rule, name, ({ hosts }) => check(new Map([...hosts].map(([host, { state }]) => [host, state])))),
+  );
+  return systemOf<Types>({
+    ...membersOf(parts.parameters ?? ({} as P), nodes),
+    protocol: handlerProtocol(name, peerTags, parts),
+    schema: joinSchemas(...schemas) as Schema<Types['message']>,
+    fixed: ['place'],
+    cluster: (constants) => {
+      const model = cluster?.(constants) ?? (withoutSpec(name) as unknown as Model);
+      return { ...model, invariants: [...model.invariants, ...overStates] };
+    },
+    ...(clients && {
+      asks: clients.asks,
+      askArguments: clients.askArguments ?? {},
+      clients: (constants) => clientParts<M, In, Out>(clients, constants.nodes),
+      toleratesRetries: true,
+    }),
+    simulation: { nodes: [nodes[0], Math.max(nodes[0], Math.min(nodes[1], 5))], parameters: () => ({}), ...simulation },
+    ...(explorations && { explorations }),
+    ...(health && { health }),
+  });
+};

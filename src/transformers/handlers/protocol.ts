@@ -1,0 +1,187 @@
+/** Runs event handlers as the actions of a protocol. A handler's effects are collected, so each action stays pure. */
+import { type ActionProtocol, type ActionStep, actionsOf, protocolOf } from '../../protocol/actions.js';
+import { PersistentMap } from '../../protocol/maps/persistent-map.js';
+import type { Successor } from '../../protocol/protocol.js';
+import type { Tagged } from '../../refinement/cluster/cluster.js';
+import { type Boot, drawInt } from '../../spec/boot.js';
+import type { Members, ParameterTable } from '../../spec/constants.js';
+import type { EndPoint } from '../../spec/endpoint.js';
+import { add } from '../../spec/nat.js';
+import type { Packet } from '../../spec/packet.js';
+
+/** Identifies a client's request. Keep it in the state to reply later. */
+export interface RequestId {
+  readonly client: EndPoint;
+  readonly seqno: number;
+}
+
+/** The messages between clients and nodes. */
+export type ClientMessage<In, Out> =
+  | { readonly tag: 'input'; readonly seqno: number; readonly input: In }
+  | { readonly tag: 'output'; readonly seqno: number; readonly output: Out }
+  | { readonly tag: 'redirect'; readonly seqno: number; readonly leader: EndPoint };
+
+/** All messages of a system of handlers. `M` are those between its nodes. */
+export type HandledMessage<M, In, Out> = M | ClientMessage<In, Out> | Boot;
+
+/** A node and its cluster. */
+export interface NodePlace<P extends ParameterTable> extends Members<P> {
+  readonly me: EndPoint;
+}
+
+/** What a handler can read and do. The effects take place together with the state that it returns. */
+export interface HandlerContext<M, Out, P extends ParameterTable> extends NodePlace<P> {
+  readonly nowMs: number;
+  send(target: EndPoint, message: M): void;
+  /** Sends to all other nodes. */
+  broadcast(message: M): void;
+  reply(request: RequestId, output: Out): void;
+  /** Tells the client to ask `leader` instead. A retry of the request reaches `onInput` again. */
+  redirect(request: RequestId, leader: EndPoint): void;
+  /** Calls `onTimeout` once, after `delayMs`. A node has one timer, which this replaces. */
+  setTimeout(delayMs: number): void;
+  clearTimeout(): void;
+  /** A pseudo-random integer from `min` to `max`, both included. Replays draw the same one. */
+  random(min: number, max: number): number;
+}
+
+/** Each handler returns the next state, and must not change the given one. `undefined` ignores a packet. */
+export interface Handlers<S, M, In, Out, P extends ParameterTable> {
+  readonly init: (place: NodePlace<P>) => S;
+  /** What is left of the state when a process starts. By default, all of it. */
+  readonly reboot?: (state: S) => S;
+  /** Called when a process starts, after `reboot`. */
+  readonly onStart?: (state: S, context: HandlerContext<M, Out, P>) => S;
+  /** A client's request. A node that has accepted a request answers its retries without calling this again. */
+  readonly onInput?: (state: S, input: In, request: RequestId, context: HandlerContext<M, Out, P>) => S | undefined;
+  /** A message from a node of the cluster. */
+  readonly onMessage?: (state: S, message: M, source: EndPoint, context: HandlerContext<M, Out, P>) => S | undefined;
+  readonly onTimeout?: (state: S, context: HandlerContext<M, Out, P>) => S;
+}
+
+/** A node's protocol state. `state` is that of the handlers. */
+export interface HandlerNode<S, Out, P extends ParameterTable> {
+  readonly place: NodePlace<P>;
+  readonly state: S;
+  readonly timeoutAtMs: number | null;
+  readonly seed: number;
+  /** Each client's last accepted request, with its reply once there is one. */
+  readonly requests: PersistentMap<
+    EndPoint,
+    { readonly seqno: number; readonly reply: { readonly output: Out } | null }
+  >;
+}
+
+/** Runs one handler on `before`. */
+const handle = <S, M, In, Out, P extends ParameterTable>(
+  before: HandlerNode<S, Out, P>,
+  nowMs: number,
+  handler: (context: HandlerContext<M, Out, P>) => S | undefined,
+): Successor<HandlerNode<S, Out, P>, HandledMessage<M, In, Out>> | undefined => {
+  const { place } = before;
+  let { timeoutAtMs, seed, requests } = before;
+  const sends: Packet<HandledMessage<M, In, Out>>[] = [];
+  const send = (target: EndPoint, message: HandledMessage<M, In, Out>): void => {
+    sends.push({ source: place.me, target, message });
+  };
+  const state = handler({
+    ...place,
+    nowMs,
+    send,
+    broadcast: (message) => {
+      for (const node of place.nodes) if (node !== place.me) send(node, message);
+    },
+    reply: ({ client, seqno }, output) => {
+      if (seqno >= (requests.get(client)?.seqno ?? 0)) requests = requests.set(client, { seqno, reply: { output } });
+      send(client, { tag: 'output', seqno, output });
+    },
+    redirect: ({ client, seqno }, leader) => {
+      const last = requests.get(client);
+      if (last?.seqno === seqno && last.reply === null) requests = forgetting(requests, client, seqno);
+      send(client, { tag: 'redirect', seqno, leader });
+    },
+    setTimeout: (delayMs) => {
+      if (!Number.isSafeInteger(delayMs) || delayMs < 0)
+        throw new RangeError(`setTimeout takes a whole number of milliseconds from 0, not ${delayMs}`);
+      timeoutAtMs = add(nowMs, delayMs);
+    },
+    clearTimeout: () => {
+      timeoutAtMs = null;
+    },
+    random: (min, max) => {
+      const drawn = drawInt(seed, min, max);
+      seed = drawn.seed;
+      return drawn.value;
+    },
+  });
+  return state === undefined ? undefined : { state: { place, state, timeoutAtMs, seed, requests }, sends };
+};
+
+/** Request `seqno` may be accepted again. Earlier ones stay refused: a late copy of one must not execute twice. */
+const forgetting = <Out>(
+  requests: HandlerNode<unknown, Out, ParameterTable>['requests'],
+  client: EndPoint,
+  seqno: number,
+): typeof requests => (seqno === 0 ? requests.delete(client) : requests.set(client, { seqno: seqno - 1, reply: null }));
+
+/** The protocol of `handlers`. `peerTags` are the tags of `M`. It has an action only for each handler that exists. */
+export const handlerProtocol = <S, M extends Tagged, In, Out, P extends ParameterTable>(
+  name: string,
+  peerTags: readonly string[],
+  { init, reboot, onStart, onInput, onMessage, onTimeout }: Handlers<S, M, In, Out, P>,
+): ActionProtocol<
+  Members<P>,
+  HandlerNode<S, Out, P>,
+  HandledMessage<M, In, Out>,
+  ActionStep<HandledMessage<M, In, Out>>
+> => {
+  type Node = HandlerNode<S, Out, P>;
+  type Input = Extract<ClientMessage<In, Out>, { tag: 'input' }>;
+  const { on, onAt, at, onBoot } = actionsOf<Node, Tagged>();
+  const run = handle<S, M, In, Out, P>;
+  const first = (constants: Members<P>, me: EndPoint): Node => {
+    const place = { ...constants, me };
+    return { place, state: init(place), timeoutAtMs: null, seed: 0, requests: PersistentMap.empty() };
+  };
+  const returning = (handler: string, next: ReturnType<typeof run>): NonNullable<typeof next> => {
+    if (next === undefined) throw new TypeError(`${handler} of ${name} returned undefined: return the next state`);
+    return next;
+  };
+  const start = onBoot((s, { nowMs, seed }) => {
+    const state = reboot === undefined ? s.state : reboot(s.state);
+    const next = run({ ...s, seed }, nowMs, (context) => (onStart === undefined ? state : onStart(state, context)));
+    return returning('reboot or onStart', next);
+  });
+  const input = onAt(['input'], (s, packet: Packet<Tagged>, nowMs) => {
+    const [client, { seqno, input: asked }] = [packet.source, packet.message as Input];
+    if (seqno <= (s.requests.get(client)?.seqno ?? -1)) return undefined;
+    const accepted = { ...s, requests: s.requests.set(client, { seqno, reply: null }) };
+    return run(accepted, nowMs, (context) => onInput?.(s.state, asked, { client, seqno }, context));
+  });
+  const replyAgain = on(['input'], (s, { source, message }: Packet<Tagged>) => {
+    const { seqno, reply } = s.requests.get(source) ?? {};
+    if (seqno !== (message as Input).seqno || !reply) return undefined;
+    const again = { tag: 'output', seqno, output: reply.output };
+    return { state: s, sends: [{ source: s.place.me, target: source, message: again }] };
+  });
+  const message = onAt(peerTags, (s, packet: Packet<Tagged>, nowMs) =>
+    s.place.nodes.includes(packet.source)
+      ? run(s, nowMs, (context) => onMessage?.(s.state, packet.message as M, packet.source, context))
+      : undefined,
+  );
+  const timeout = at(
+    ({ timeoutAtMs }) => timeoutAtMs ?? Infinity,
+    (s, nowMs) =>
+      returning(
+        'onTimeout',
+        run({ ...s, timeoutAtMs: null }, nowMs, (context) => onTimeout?.(s.state, context)),
+      ),
+  );
+  const table = {
+    start,
+    ...(onInput && { input, replyAgain }),
+    ...(onMessage && { message }),
+    ...(onTimeout && { timeout }),
+  };
+  return protocolOf(name, first, table as never) as never;
+};

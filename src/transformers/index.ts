@@ -1,0 +1,16 @@
+/** `ironkeel/transformers`: functions that make systems, or make them tolerate more (docs/transformers.md). */
+export { type GhostHistory, type GhostParts, type GhostStep, type Ghosts, type GhostTypes, ghost } from './ghost.js';
+export type {
+  HandledMessage,
+  HandlerContext,
+  HandlerNode,
+  Handlers,
+  NodePlace,
+  RequestId,
+} from './handlers/protocol.js';
+export { type HandlerClients, type HandlerParts, type HandlerTypes, handlers } from './handlers.js';
+export { type PrimaryBackupTypes, primaryBackup } from './primary-backup.js';
+export { type ReliableOptions, type ReliableTypes, reliable } from './reliable.js';
+export { type SeqNumTypes, seqNum } from './seq-num.js';
+export type { StateMachine } from './state-machine.js';
+export { type WidenedActions, type Widening, widen } from './widen.js';

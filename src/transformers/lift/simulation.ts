@@ -1,0 +1,116 @@
+/** The simulation of a transformed system, given that of its inner system. */
+import type { ClientProgram, SimulatedCluster, SimulatedSystem } from '../../checks/simulator/simulated-system.js';
+import { type PacketKey, packetKeyBy } from '../../protocol/global-state.js';
+import type { Tagged } from '../../refinement/cluster/cluster.js';
+import type { SystemTypes } from '../../refinement/system-types.js';
+import type { EndPoint } from '../../spec/endpoint.js';
+import { successor } from '../../spec/nat.js';
+import type { Packet } from '../../spec/packet.js';
+import type { SimulationParts } from '../../system/define-system.js';
+import { innerTransitions, type Layer, type Lifted } from './layer.js';
+import { outerName } from './names.js';
+import { innerPacket, ownNames, type Wrapped } from './protocol.js';
+
+/** Numbers one client's packets for each target. With `retryKey`, an equal packet gets its earlier number again. */
+const numbering = <M>(retryKey: PacketKey<M> | undefined): ((packet: Packet<M>) => number) => {
+  const next = new Map<EndPoint, number>();
+  const known = new Map<string, number>();
+  return (packet) => {
+    const key = retryKey?.(packet);
+    const earlier = key === undefined ? undefined : known.get(key);
+    if (earlier !== undefined) return earlier;
+    const number = next.get(packet.target) ?? 0;
+    next.set(packet.target, successor(number));
+    if (key !== undefined) known.set(key, number);
+    return number;
+  };
+};
+
+const liftedClient = <T extends SystemTypes, OS extends Wrapped<T['state']>, OM extends Tagged, OH>(
+  client: ClientProgram<T['message']>,
+  { wrap, unwrap }: Layer<T, OS, OM, OH>,
+  numberOf: (packet: Packet<T['message']>) => number,
+): ClientProgram<OM> => ({
+  ...(client.bind && { bind: client.bind }),
+  ...(client.beside && { beside: client.beside }),
+  start: (io) =>
+    client.start({
+      me: io.me,
+      random: io.random,
+      nowMs: () => io.nowMs(),
+      after: (delayMs, then) => io.after(delayMs, then),
+      send: (target, message) => io.send(target, wrap(message, numberOf({ source: io.me, target, message }))),
+    }),
+  receive: (outer) => {
+    const packet = innerPacket(unwrap, outer);
+    if (packet !== undefined) client.receive(packet);
+  },
+});
+
+const liftedDraw = <T extends SystemTypes, OS extends Wrapped<T['state']>, OM extends Tagged, OH>(
+  { constants, hosts, clients, progress, history, losses, tally, judgeTiming }: SimulatedCluster<T>,
+  layer: Layer<T, OS, OM, OH>,
+  retryKey: PacketKey<T['message']> | undefined,
+): SimulatedCluster<Lifted<T, OS, OM, OH>> => {
+  const innerTransition = innerTransitions(layer);
+  return {
+    constants,
+    hosts,
+    judgeTiming,
+    clients: clients.map((client) => liftedClient(client, layer, numbering(retryKey))),
+    ...(progress && {
+      progress: ({ running, stateOf }) => progress({ running, stateOf: (host) => stateOf(host).inner }),
+    }),
+    losses: losses && {
+      canSpare: (host, stateOf) => losses.canSpare(host, (other) => stateOf(other).inner),
+      lose: (host) => losses.lose(host),
+    },
+    tally: tally && {
+      counts: tally.counts,
+      observe: (outer, isPartitioned) => {
+        const transition = innerTransition(outer);
+        if (transition !== undefined) tally.observe(transition, isPartitioned);
+      },
+    },
+    ...(history && {
+      history: {
+        strangerSent: (outer) => {
+          const packet = innerPacket(layer.unwrap, outer);
+          if (packet !== undefined) history.strangerSent(packet);
+        },
+        judge: (evenClocks) => history.judge(evenClocks),
+        spoil: () => history.spoil(),
+      },
+    }),
+  };
+};
+
+/** Scheduled clients are not carried over, so a history that is not linearizable is saved as a whole run. */
+export const liftedSimulation = <T extends SystemTypes, OS extends Wrapped<T['state']>, OM extends Tagged, OH>(
+  inner: SimulatedSystem<T> & Pick<SimulationParts<T>, 'plain'>,
+  layer: Layer<T, OS, OM, OH>,
+): SimulationParts<Lifted<T, OS, OM, OH>> => {
+  const { draw, claims, goals, goalsOfFaults = {}, triggers, reached, withoutRight, plain, definition } = inner;
+  const own = ownNames(layer.own);
+  const renamed = (goal: string): string => outerName(own, goal);
+  const retryKey = layer.retryKeepsNumber?.(claims) ? packetKeyBy(definition.refinement.codec.encode) : undefined;
+  const innerTransition = innerTransitions(layer);
+  return {
+    draw: (random, options) => liftedDraw(draw(random, options), layer, retryKey),
+    claims: layer.claims(claims),
+    goals: [...goals.map(renamed), ...own],
+    goalsOfFaults: Object.fromEntries(Object.entries(goalsOfFaults).map(([goal, fault]) => [renamed(goal), fault])),
+    triggers: triggers?.map((trigger) => ({ ...trigger, after: renamed(trigger.after) })),
+    reached: (outer) => {
+      const transition = innerTransition(outer);
+      return transition === undefined ? outer.step.tag : [reached(transition) ?? []].flat().map(renamed);
+    },
+    ...(plain && { plain }),
+    ...(withoutRight && {
+      withoutRight: (outer, constants) => {
+        const packet = innerPacket(layer.unwrap, outer);
+        return packet !== undefined && withoutRight(packet, constants);
+      },
+    }),
+  };
+};

@@ -1,0 +1,90 @@
+/** Any stack of transformers keeps the invariants of the innermost system, under all faults that the stack claims. */
+import fc from 'fast-check';
+import { describe, expect, it } from 'vitest';
+import { store } from '../../examples/handlers-store.js';
+import { faultNames } from '../../src/checks/simulator/faults/faults.js';
+import { safeFaults } from '../../src/checks/simulator/faults/faults-of-network.js';
+import { simulate } from '../../src/checks/simulator/simulator.js';
+import { everyHost } from '../../src/refinement/cluster/cluster.js';
+import type { ActionTypes } from '../../src/refinement/definition.js';
+import type { SystemTypes } from '../../src/refinement/system-types.js';
+import { equalValues } from '../../src/refinement/values/index.js';
+import { counter } from '../../src/replication/shared/applications/counter.js';
+import { systemOf, type TypedSystem } from '../../src/system/define-system.js';
+import { ghost, primaryBackup, reliable, seqNum } from '../../src/transformers/index.js';
+import { lock } from '../../systems/lock/system.js';
+import { lockServ } from '../../systems/lockserv/system.js';
+import { primaryBackup as pair } from '../../systems/primary-backup/system.js';
+import { sized } from '../campaign-size.js';
+import { firstFound, runOf } from './runs.js';
+
+type AnySystem = TypedSystem<ActionTypes & SystemTypes>;
+
+const bases = { lockServ, lock, pair, store, counter: primaryBackup(counter) } as unknown as Record<string, AnySystem>;
+
+const transformers = {
+  seqNum: (system: AnySystem) => seqNum(system),
+  reliable: (system: AnySystem) => reliable(system),
+  ghost: (system: AnySystem) =>
+    ghost(system, {
+      init: (state) => ({ state }),
+      step: (_, { after }) => ({ state: after }),
+      invariants: ({ ofNode }) => [
+        everyHost('a ghost follows its node', 'test', (state, host, cluster) =>
+          equalValues({ state }, ofNode(cluster, host)) ? undefined : { host },
+        ),
+      ],
+    }),
+};
+
+type Stack = readonly (keyof typeof transformers)[];
+
+const stacked = (base: AnySystem, stack: Stack): AnySystem =>
+  stack.reduce((system, name) => transformers[name](system) as unknown as AnySystem, base);
+
+const stacks = fc.array(fc.constantFrom('seqNum', 'reliable', 'ghost'), { minLength: 1, maxLength: 3 });
+
+describe('a random stack of transformers', () => {
+  it('keeps the inner invariants and spec, and makes the progress that it claims', async () => {
+    await fc.assert(
+      fc.asyncProperty(fc.constantFrom(...Object.keys(bases)), stacks, fc.nat(1_000_000), async (base, stack, seed) => {
+        const system = await stacked(bases[base] as AnySystem, stack).simulated();
+        const faults = safeFaults(system.claims, faultNames);
+        const { found, inconclusive } = await simulate(system, runOf(seed, faults, { steps: 200 }));
+        expect([found, inconclusive]).toEqual([undefined, undefined]);
+      }),
+      { numRuns: sized(12, 400), endOnFailure: true },
+    );
+  });
+
+  it('reports a violation of an inner invariant', async () => {
+    const { host: _, ...parts } = lockServ.parts;
+    const { protocol } = parts;
+    const greedy = systemOf({
+      ...parts,
+      protocol: {
+        ...protocol,
+        init: (constants, me) => {
+          const node = protocol.init(constants, me);
+          return node.role.tag === 'serving' ? node : { ...node, role: { tag: 'holding', untilMs: 10 } };
+        },
+      },
+    });
+    await fc.assert(
+      fc.asyncProperty(stacks, async (stack) => {
+        const system = await stacked(greedy as unknown as AnySystem, stack).simulated();
+        expect((await firstFound(system, [], { nodes: 3 }))?.rule).toBe('at most one agent holds the lock');
+      }),
+      { numRuns: 10 },
+    );
+  });
+
+  it('may hold the same transformer twice, with host code', async () => {
+    const system = await stacked(bases.lockServ as AnySystem, ['reliable', 'reliable', 'seqNum', 'seqNum']).simulated();
+    const { found, reached } = await simulate(system, runOf(1, ['loss', 'duplicate'], { strengths: { duplicate: 1 } }));
+    expect(found).toBeUndefined();
+    expect(Math.min(reached.acknowledge ?? 0, reached['inner.acknowledge'] ?? 0, reached.repeat ?? 0)).toBeGreaterThan(
+      0,
+    );
+  });
+});
