@@ -66,6 +66,7 @@ interface Action<S, M, W = unknown, Fields = unknown> {
   };
   readonly on: Kinds | undefined;
   readonly timed: boolean;
+  readonly boots?: true;
   readonly dueMs: (state: S) => number;
   witnesses(state: S, packet: Packet<M> | undefined, nowMs: number): readonly W[];
   act(state: S, packet: Packet<M>, nowMs: number, witness: W): Next<S, M>;
@@ -137,6 +138,8 @@ type Answer$ironkv<A> = Promise<E.Either<RequestError, A>>;
 type AnswersFirst<M> = (packets: readonly Packet<M>[]) => boolean;
 interface AnyApplication extends Application<unknown> {
   readonly takesTime?: boolean;
+  upgraded?(state: unknown, protocolVersion: number): unknown;
+  readonly expiry?: Expiry<unknown>;
 }
 interface Application<A> {
   readonly name: string;
@@ -172,6 +175,7 @@ interface AppliedMany<A> {
   readonly state: A;
   readonly replies: readonly Uint8Array[];
 }
+type AskArguments = Readonly<Record<string, readonly string[]>>;
 type Asked = Uint8Array | {
   readonly reads: Uint8Array;
 };
@@ -214,10 +218,12 @@ interface AskingUsers<M> {
 interface AskingWords<M, Asked, Answer> {
   readonly words: ClientWords<M, Asked, Answer>;
   readonly model: ModelName;
+  readonly ownModel?: CallModel<unknown, Call, Result>;
   readonly asks: readonly Asked[];
   readonly call: (packet: Packet<M>) => Call | undefined;
   readonly result: (answer: Answer) => Result | undefined;
 }
+type Atom<S> = StateAtom<S> | StepAtom<S>;
 interface AuditFound extends Violation {
   readonly node: string;
   readonly step: number;
@@ -336,6 +342,20 @@ type Body = {
   readonly tag: "farewell";
   readonly map: readonly Claim[];
 };
+interface Boot {
+  readonly tag: "boot";
+  readonly seed: number;
+}
+type BootAction<S, M> = Action<S, M, undefined, {
+  readonly packet: Packet<Boot>;
+} & Timed>;
+interface Booted {
+  readonly nowMs: number;
+  readonly seed: number;
+}
+interface BoundSocket extends Place {
+  readonly socket: SocketAsPromised;
+}
 interface Bounds {
   readonly timeMs: number;
   readonly valueBytesMax: number;
@@ -622,6 +642,19 @@ interface ClientMachine<M, A> {
   look?(): void;
   close(): unknown;
 }
+type ClientMessage<In, Out> = {
+  readonly tag: "input";
+  readonly seqno: number;
+  readonly input: In;
+} | {
+  readonly tag: "output";
+  readonly seqno: number;
+  readonly output: Out;
+} | {
+  readonly tag: "redirect";
+  readonly seqno: number;
+  readonly leader: EndPoint;
+};
 interface ClientOperation {
   readonly args?: readonly string[];
   readonly argsIfAbsent?: readonly string[];
@@ -640,7 +673,8 @@ interface ClientOptions$ironrsm extends SessionClientOptions {
   readonly replicas: readonly EndPoint[];
   readonly requestBytesMax?: number;
 }
-interface ClientParts<M> extends ClientWords<M, string, Result>, Pick<AskingWords<M, string, Result>, "model" | "call"> {
+interface ClientParts<M> extends ClientWords<M, string, Result>, Pick<AskingWords<M, string, Result>, "model" | "ownModel" | "call"> {
+  readonly recorded?: ClientWords<M, string, Result>["answer"];
 }
 declare class ClientPort extends SessionPort<KvMessage, Command$ironkv, Settlement, ClientCore> {
   #private;
@@ -670,6 +704,7 @@ interface ClientSession {
 interface ClientSocketOptions {
   readonly cluster: string;
   readonly address?: string;
+  readonly names?: NameOptions | undefined;
   readonly datagramBytesMax?: number;
   readonly keys?: ClientKeys | undefined;
   readonly dgram?: typeof dgram;
@@ -678,6 +713,12 @@ interface ClientWords<M, Asked, Answer> {
   readonly targets: readonly EndPoint[];
   readonly request: (asked: Asked, seqno: number) => M;
   readonly answer: (asked: Asked, seqno: number, message: M) => Answer | undefined;
+  readonly redirect?: (asked: Asked, seqno: number, message: M) => EndPoint | undefined;
+  readonly stamp?: (message: M, transmission: number) => M;
+}
+interface ClockAtSave {
+  readonly lastMs: number;
+  readonly elapsedMs: number;
 }
 interface CloseRequest {
   readonly tag: "close";
@@ -712,6 +753,7 @@ interface ClusterConfig extends ClusterDescription {
   readonly network: NetworkLimits;
   readonly keys?: ClientKeys & KeyRing;
   readonly users?: ReadonlyMap<string, string>;
+  readonly names?: NameOptions;
 }
 interface ClusterDescription {
   readonly nodes: readonly ClusterNode[];
@@ -817,6 +859,9 @@ declare class Comparison {
   told(replica: EndPoint, { opn, digest }: StateDigest): void;
 }
 type Component<H, S> = WholeComponent<H, S> | TableComponent<H, S> | PersistentComponent<H, S>;
+interface Condition extends Expected {
+  readonly version?: number;
+}
 type Conduct<T extends HostTypes> = () => (step: PassedStep<T>) => Check;
 interface Configuration {
   readonly hosts: readonly EndPoint[];
@@ -949,6 +994,11 @@ interface Cut$ironkv {
   readonly key: Uint8Array;
   readonly below: number;
 }
+interface Damage {
+  readonly cause: "damaged" | "rolledBack";
+  readonly finding: string;
+  readonly birth?: number;
+}
 type DatagramDrop = "droppedSource" | "droppedTooShort" | "droppedMagic" | "droppedVersion" | "droppedCluster" | "droppedKind" | "droppedChecksum" | "droppedMalformed" | "droppedTooMany" | "droppedConfiguration" | "droppedBirth" | "droppedLife" | "droppedStopping";
 interface Datum<M> {
   readonly packet: Packet<M>;
@@ -1027,8 +1077,14 @@ interface DrawOptions extends WithSystemOptions {
   readonly rate?: number | undefined;
   readonly clients?: number | undefined;
   readonly requests?: number | undefined;
+  readonly holdVersion?: number | undefined;
   readonly forgets?: boolean | undefined;
+  readonly wrongDates?: boolean | undefined;
   readonly parameters?: ParameterChoices | undefined;
+}
+interface Drawn {
+  readonly value: number;
+  readonly seed: number;
 }
 interface DrivenClient<M> {
   readonly wakeAtMs: number;
@@ -1040,6 +1096,9 @@ declare class DrivenClients<M> {
   constructor(io: ClientIo<M>, clients: () => readonly DrivenClient<M>[]);
   receive({ source, message }: Packet<M>): void;
   wake(client: DrivenClient<M>): void;
+}
+interface DropVersion {
+  readonly unwatched: string;
 }
 declare class Durations {
   readonly counts: Float64Array<ArrayBuffer>;
@@ -1116,6 +1175,9 @@ type Ending$tools = {
     readonly known: Known;
   };
 };
+type Entry = Extract<PairMessage, {
+  tag: "replicate";
+}>["entry"];
 type Evidence = Readonly<Record<string, unknown>> | undefined;
 interface ExecuteRequest {
   readonly tag: "execute";
@@ -1131,6 +1193,7 @@ interface ExecuteRequest$ironkv {
   readonly left?: ReadonlyMap<string, number>;
   readonly apart?: boolean;
   readonly next?: string | null;
+  readonly version?: number;
 }
 interface Executed {
   readonly until: number;
@@ -1186,6 +1249,7 @@ declare class Executor$ironrsm {
   readonly members: Members$ironrsm;
   readonly comparison: Comparison;
   constructor(application: AnyApplication, cluster: Cluster$ironrsm, scope: StepScope, members: Members$ironrsm);
+  get applicationTime(): number;
   owes(request: Request$ironrsm): boolean;
   awaits(opn: number): boolean;
   tellSession(client: EndPoint, token: number, session: number): void;
@@ -1199,8 +1263,17 @@ interface Expected {
   readonly key: Uint8Array;
   readonly value: Uint8Array | null;
 }
+interface ExpectedVersion {
+  readonly key: Uint8Array;
+  readonly version: number;
+}
 interface Expiring {
   readonly deadlineMs: number;
+}
+interface Expiry<A> {
+  isPending(state: A): boolean;
+  hasBacklog(state: A, timeMs: number): boolean;
+  sweep(state: A, timeMs: number): A;
 }
 interface Explanation {
   readonly part: string | undefined;
@@ -1239,6 +1312,7 @@ interface ExplorationEntry {
   readonly bound: ModelNumber | undefined;
   readonly operations?: ModelNumber;
   readonly make: (size: number, bound: number, operations: number) => Promise<StateModel<never, ActionValue>>;
+  readonly under?: (network: NetworkSemantics, size: number, bound: number, operations: number) => Promise<StateModel<never, ActionValue> | undefined>;
   readonly hosts?: {
     readonly size: ModelNumber;
     readonly bound: ModelNumber;
@@ -1276,11 +1350,22 @@ declare class ExploreRefusal extends Error {
 }
 interface ExploredCluster<S, M, G> extends SystemState<S, M> {
   readonly history: G;
+  readonly inFlight?: InFlight;
+  readonly crashed?: readonly EndPoint[];
+  readonly boots?: {
+    readonly waiting: readonly EndPoint[];
+    readonly rebootsLeft: number;
+  };
 }
 type ExploredHosts<T extends SystemTypes> = Omit<HostModelParts<T>, "definition">;
 type ExploredProtocol<T extends SystemTypes> = Omit<ProtocolModelParts<T["constants"], T["state"], T["message"], T["step"], T["history"], T["spec"], T["specStep"]>, "protocol" | "enabledSteps" | "encode" | "cluster">;
 type FailureExitCodes = Readonly<Record<string, ExitCode>>;
 type Fairness = boolean | "weak" | "strong";
+interface FairnessCondition<S> {
+  readonly isStrong: boolean;
+  readonly enabled: StateAtom<S>;
+  readonly taken: StepAtom<S>;
+}
 type FaultKind = "threw" | "endless" | "not-serializable" | "not-deterministic" | "no-initial-state";
 type FaultName = (typeof faultNames)[number];
 interface FaultSteering {
@@ -1358,7 +1443,14 @@ interface Former {
   readonly address: EndPoint;
   readonly life: number | null;
 }
-type Formula<S> = (behavior: readonly S[], index: number) => boolean;
+type Formula<S> = Atom<S> | {
+  readonly kind: "not" | "always" | "eventually";
+  readonly operand: Formula<S>;
+} | {
+  readonly kind: "and" | "or";
+  readonly operands: readonly Formula<S>[];
+};
+type Formula$ironkeel<S> = (behavior: readonly S[], index: number) => boolean;
 interface Found extends Violation {
   readonly check: CheckKind;
   readonly seed: number;
@@ -1401,6 +1493,38 @@ interface GatewayWords<M, A, O> extends Naming<M> {
   readonly codec: Codec<M>;
   readonly core: (effects: ClientEffects<M, O>) => ClientMachine<M, A>;
 }
+interface GhostHistory<G, N, P> {
+  readonly inner: G;
+  nodes: PersistentMap<EndPoint, N>;
+  packets: PersistentMap<string, P>;
+}
+interface GhostParts<T extends SystemTypes, N, P> {
+  readonly init: (state: T["state"], host: EndPoint) => N;
+  readonly step: (ghost: N, step: GhostStep<T["state"], T["message"], P>) => N;
+  readonly packet?: (ghost: N, packet: Packet<T["message"]>, state: T["state"]) => P | undefined;
+  readonly invariants: (ghosts: Ghosts<T["message"], N, P>, constants: T["constants"]) => readonly ClusterInvariant<T["state"], T["message"], GhostHistory<T["history"], N, P>>[];
+}
+interface GhostStep<S, M, P> {
+  readonly host: EndPoint;
+  readonly before: S;
+  readonly after: S;
+  readonly consumed: Packet<M> | undefined;
+  readonly carried: P | undefined;
+  readonly sends: readonly Packet<M>[];
+}
+type GhostTypes<T extends SystemTypes, N, P> = {
+  readonly [Name in Exclude<keyof SystemTypes, "history">]: T[Name];
+} & {
+  readonly history: GhostHistory<T["history"], N, P>;
+};
+interface Ghosts<M, N, P> {
+  ofNode(cluster: {
+    readonly history: GhostHistory<unknown, N, P>;
+  }, host: EndPoint): N;
+  ofPacket(cluster: {
+    readonly history: GhostHistory<unknown, N, P>;
+  }, packet: Packet<M>): P | undefined;
+}
 interface Grant {
   readonly holder: EndPoint;
 }
@@ -1409,9 +1533,65 @@ type Guess = {
 } | {
   readonly core: readonly number[];
 };
+type HandledMessage<M, In, Out> = M | ClientMessage<In, Out> | Boot;
+interface HandlerClients<In, Out> {
+  readonly input: Schema<In>;
+  readonly output: Schema<Out>;
+  readonly asks: readonly string[];
+  readonly askArguments?: AskArguments;
+  readonly parse: (words: readonly string[]) => In;
+  readonly result: (output: Out) => Result;
+  readonly model: ModelName | CallModel<unknown, Call, Result>;
+  readonly call: (input: In) => Call | undefined;
+}
+interface HandlerContext<M, Out, P extends ParameterTable> extends NodePlace<P> {
+  readonly nowMs: number;
+  send(target: EndPoint, message: M): void;
+  broadcast(message: M): void;
+  reply(request: RequestId, output: Out): void;
+  redirect(request: RequestId, leader: EndPoint): void;
+  setTimeout(delayMs: number): void;
+  clearTimeout(): void;
+  random(min: number, max: number): number;
+}
+interface HandlerNode<S, Out, P extends ParameterTable> {
+  readonly place: NodePlace<P>;
+  readonly state: S;
+  readonly timeoutAtMs: number | null;
+  readonly seed: number;
+  readonly requests: PersistentMap<EndPoint, {
+    readonly seqno: number;
+    readonly reply: {
+      readonly output: Out;
+    } | null;
+  }>;
+}
+interface HandlerParts<S, M extends Tagged, In, Out, P extends ParameterTable, G, Spec, SpecStep> extends Handlers<S, M, In, Out, P>, Pick<SystemParts<NoInfer<HandlerTypes<S, M, In, Out, P, G, Spec, SpecStep>>>, "explorations" | "health"> {
+  readonly name: string;
+  readonly nodes: readonly [
+    number,
+    number
+  ];
+  readonly parameters?: P;
+  readonly messages?: Schema<M>;
+  readonly clients?: HandlerClients<In, Out>;
+  readonly invariants?: Readonly<Record<string, (states: ReadonlyMap<EndPoint, NoInfer<S>>) => Evidence>>;
+  readonly cluster?: (constants: Members<P>) => ClusterModel<NoInfer<HandlerNode<S, Out, P>>, NoInfer<HandledMessage<M, In, Out>>, G, Spec, SpecStep>;
+  readonly simulation: Partial<ShortSimulation<NoInfer<HandlerTypes<S, M, In, Out, P, G, Spec, SpecStep>>>> & Pick<ShortSimulation<never>, "liveUnder">;
+}
+type HandlerTypes<S, M, In, Out, P extends ParameterTable, G, Spec, SpecStep> = Bundle<Members<P>, unknown, HandlerNode<S, Out, P>, HandledMessage<M, In, Out>, ActionStep<HandledMessage<M, In, Out>>, G, Spec, SpecStep>;
+interface Handlers<S, M, In, Out, P extends ParameterTable> {
+  readonly init: (place: NodePlace<P>) => S;
+  readonly reboot?: (state: S) => S;
+  readonly onStart?: (state: S, context: HandlerContext<M, Out, P>) => S;
+  readonly onInput?: (state: S, input: In, request: RequestId, context: HandlerContext<M, Out, P>) => S | undefined;
+  readonly onMessage?: (state: S, message: M, source: EndPoint, context: HandlerContext<M, Out, P>) => S | undefined;
+  readonly onTimeout?: (state: S, context: HandlerContext<M, Out, P>) => S;
+}
 interface HeaderFault {
   readonly kind: "foreign" | "altered" | "cut";
   readonly why: string;
+  readonly isOtherVersion?: boolean;
 }
 interface Healed<S> {
   readonly running: readonly EndPoint[];
@@ -1549,6 +1729,9 @@ interface HostState {
   readonly held: PersistentMap<string, Delegate>;
   readonly moves: readonly Move[];
   readonly shards: PersistentMap<EndPoint, ShardEntry>;
+  readonly protocolVersion?: number;
+  readonly seenMs?: number;
+  readonly watched?: Watched;
 }
 interface HostStatus {
   readonly address: EndPoint;
@@ -1559,6 +1742,7 @@ interface HostStep<Step> {
   readonly tag: string;
   readonly host: EndPoint;
   readonly step: Step;
+  readonly fault?: "lose" | "crash" | "reboot";
 }
 declare class HostTimes {
   #private;
@@ -1607,6 +1791,7 @@ interface Hunt<P = Record<string, number>, O = SystemOptions> extends Steering<P
   readonly changes?: boolean;
   readonly handOvers?: boolean;
 }
+type InFlight = readonly string[];
 interface Inbound {
   readonly supplier: EndPoint;
   readonly opn: number;
@@ -1671,6 +1856,7 @@ type Io<M> = StepIo<M, ActionRecord>;
 type Io$lock = StepIo<LockMessage, LockAction>;
 type Io$lockserv = StepIo<LockServMessage, ActionRecord>;
 type Io$primary_backup = StepIo<CounterMessage, ActionRecord>;
+type Io$transformers<M> = StepIo<Streamed<M>, ActionRecord>;
 type IoEvent<M> = {
   readonly tag: "receive";
   readonly packet: Packet<M>;
@@ -1740,6 +1926,7 @@ interface JournalIdentity {
   readonly parameters: Readonly<Record<string, number>>;
   readonly node: string;
   readonly life?: number;
+  readonly recovery?: Recovery;
   readonly protocolVersion?: number;
   readonly incarnation: number;
 }
@@ -1874,7 +2061,7 @@ interface KnownSessions {
   readonly stamp: number;
   readonly opened: number;
 }
-type KvAction = ActionRecord<(typeof takers)[number] | "ignore" | "answerStatus" | "delegate" | "inform" | "settle" | "introduce" | "announce" | "farewell" | "resend" | "expire" | "bury">;
+type KvAction = ActionRecord<(typeof takers)[number] | "ignore" | "answerStatus" | "delegate" | "inform" | "settle" | "introduce" | "announce" | "farewell" | "resend" | "expire" | "bury" | "tick" | "wake" | "dropVersions">;
 type KvCall = Keyed & ({
   readonly op: "get" | "del" | "incr";
   readonly args: readonly [
@@ -1963,6 +2150,10 @@ declare class KvHost implements Host<KvMessage, KvAction> {
   #private;
   readonly table: ReadonlyMap<string, Uint8Array> & Pick<OrderedTable, "longest">;
   readonly ends: ReadonlyMap<string, number>;
+  readonly versions: {
+    readonly entries: ReadonlyMap<string, number>;
+    readonly issued: number;
+  };
   readonly map: Pick<DelegationMap$ironkv, "entries" | "positionOf" | "hostAt">;
   readonly sessions: ReadonlyMap<string, Readonly<SessionEntry$ironkv>>;
   readonly horizons: readonly number[];
@@ -1974,6 +2165,8 @@ declare class KvHost implements Host<KvMessage, KvAction> {
   readonly counters: KvCounters;
   constructor(configuration: Configuration, me: EndPoint);
   resume(held: PastState): void;
+  get protocolVersion(): number;
+  get seenMs(): number | undefined;
   get roster(): Roster;
   readonly founders: number;
   get index(): number;
@@ -2070,7 +2263,11 @@ type KvMessage = {
 } | {
   readonly tag: "ack";
   readonly seqno: number;
+} | {
+  readonly tag: "upgrade";
+  readonly version: number;
 };
+type KvOperation = KvCommand | KvVersionCommand;
 type KvRefusal = "MALFORMED" | "REPLY_TOO_LARGE";
 type KvReply = Outcome | {
   readonly tag: "all";
@@ -2089,12 +2286,14 @@ interface KvSpec {
   readonly mortal: PersistentMap<string, true>;
   readonly executed: PersistentMap<string, true>;
   readonly outcomes: PersistentMap<string, readonly Outcome$ironkv[]>;
+  readonly watched?: SpecVersions;
 }
-type KvSpecStep = ExecuteRequest$ironkv | AdmitHost | EndKey;
+type KvSpecStep = ExecuteRequest$ironkv | AdmitHost | EndKey | DropVersion;
 interface KvState {
   readonly values: PersistentMap<string, Uint8Array>;
   readonly ends: PersistentMap<string, number>;
   readonly swept: number;
+  readonly watched?: Watched$ironrsm;
 }
 type KvStep = StepOf<typeof ironkvProtocol>;
 declare class KvStoreClient {
@@ -2131,6 +2330,15 @@ interface KvTypes extends SystemTypes {
   readonly specStep: KvSpecStep;
 }
 type KvValue = string | null;
+type KvVersionCommand = {
+  readonly tag: "versions";
+  readonly keys: readonly Uint8Array[];
+} | {
+  readonly tag: "allIf";
+  readonly versions: readonly ExpectedVersion[];
+  readonly expected: readonly Expected[];
+  readonly commands: readonly Command[];
+};
 declare class Lane {
   #private;
   readonly target: EndPoint;
@@ -2211,6 +2419,14 @@ type LegacyKvKeyReply = Extract<Outcome, {
   readonly tag: "error";
   readonly error: KvError;
 };
+type Lifted<T extends HostTypes, OS, OM extends Tagged, OH> = Omit<T, "host" | "state" | "message" | "step" | "action"> & {
+  readonly constants: T["constants"];
+  readonly host: OH;
+  readonly state: OS;
+  readonly message: OM;
+  readonly step: ActionStep<OM>;
+  readonly action: ActionRecord;
+};
 type Limit = "steps" | "memory" | "time";
 type Limits = Pick<Parameters$ironrsm, (typeof limitNames)[number]>;
 type Linearizability = CheckCost & ({
@@ -2227,6 +2443,13 @@ type Linearizability = CheckCost & ({
 interface Linearization {
   readonly part: string | undefined;
   readonly order: readonly number[];
+}
+interface Link<M> {
+  received: number;
+  confirmed: number;
+  acknowledged: number;
+  unacknowledged: M[];
+  resendAtMs: number;
 }
 interface Load {
   readonly requests: number;
@@ -2508,6 +2731,7 @@ declare class Members$ironrsm {
   constructor(cluster: Cluster$ironrsm, { replicas, joined, administrators, parameters }: Configuration$ironrsm);
   get current(): Membership;
   set current(membership: Membership);
+  get version(): number;
   get excludeMe(): boolean;
   get includeMe(): boolean;
   hold(ballot: Ballot): boolean;
@@ -2530,6 +2754,8 @@ interface Membership {
   readonly awaited: Awaited$ironrsm | null;
   readonly former: readonly Former[];
   readonly limits: Limits;
+  readonly version?: number;
+  readonly pausedMs?: number;
 }
 type Message<T extends KvMessage["tag"]> = Extract<KvMessage, {
   tag: T;
@@ -2574,6 +2800,12 @@ interface ModelParts<S, A> {
   readonly init: () => Iterable<S>;
   readonly properties: readonly Property<S, A>[];
   readonly within?: (state: S) => boolean;
+  readonly checksBeyondBounds?: boolean;
+  readonly temporal?: TemporalSpec<S>;
+  readonly transfer?: {
+    readonly pack: (state: S) => unknown;
+    readonly unpack: (packed: unknown) => S;
+  };
   readonly key?: (state: S) => number | bigint | string | Uint8Array | Int32Array;
   readonly canonical?: (state: S) => S;
   readonly actionName?: (action: A) => string;
@@ -2621,6 +2853,17 @@ interface MoveUnderWay extends Pick<MoveStatus, "next" | "hi" | "recipient"> {
 interface Multiset<T> {
   readonly multiset: readonly T[];
 }
+interface NameEvent {
+  readonly what: "resolved" | "unusable" | "conflict";
+  readonly host: string;
+  readonly message: string;
+}
+interface NameOptions {
+  readonly known?: readonly EndPoint[] | undefined;
+  readonly members?: (() => readonly EndPoint[]) | undefined;
+  readonly resolve?: Resolver | undefined;
+  readonly onEvent?: ((event: NameEvent) => void) | undefined;
+}
 interface Named extends Partial<Pick<ClusterDescription, "application" | "administrators">> {
   readonly nodes: readonly EndPoint[];
   readonly joined?: readonly EndPoint[];
@@ -2664,7 +2907,7 @@ interface NewNode {
 }
 type Next<S, M> = Successor<S, M> | undefined;
 interface Node {
-  readonly place: Place;
+  readonly place: Place$lock;
   readonly role: Role;
   readonly epoch: number;
 }
@@ -2701,6 +2944,7 @@ interface NodeDefinition<T extends HostTypes> {
   readonly versions?: Versions<T["constants"], T["state"], T["message"]>;
   readonly stateVersion?: number;
   readonly varying?: readonly string[];
+  readonly toleratesClockLeap?: (state: T["state"]) => boolean;
   readonly health?: (state: T["state"]) => NodeHealth;
   readonly answersFirst?: AnswersFirst<T["message"]>;
   readonly service?: (constants: T["constants"]) => ServiceCheck<T>;
@@ -2721,11 +2965,15 @@ interface NodeJournal {
   readonly header: JournalHeader;
   readonly files: readonly string[];
   readonly version?: number;
+  readonly restarts?: readonly NodeJournal[];
 }
 interface NodeParts<M, W> extends HostParts<M, W> {
   readonly clusterName: string;
   readonly datagramBytesMax: number;
   readonly inboxMessagesMax: number;
+}
+interface NodePlace<P extends ParameterTable> extends Members<P> {
+  readonly me: EndPoint;
 }
 interface NodeStats {
   readonly steps: number;
@@ -2973,6 +3221,29 @@ interface Pair$ironkv {
   readonly key: Uint8Array;
   readonly value: Uint8Array;
 }
+type PairConstants = Members<typeof parameterTable$transformers>;
+interface PairHistory<A> {
+  readonly log: {
+    readonly entry: Entry;
+    readonly machine: A;
+  }[];
+}
+type PairMessage = TypeOf<typeof pairSchema>;
+interface PairNode<A> {
+  readonly me: EndPoint;
+  readonly constants: PairConstants;
+  readonly machine: A;
+  readonly count: number;
+  readonly timeMs: number;
+  readonly last: PersistentMap<EndPoint, Reply>;
+  readonly queue: readonly Entry[];
+  readonly resendAtMs: number;
+}
+interface PairSpec<A> {
+  readonly machine: A;
+  readonly highest: PersistentMap<EndPoint, number>;
+  readonly replies: PersistentMap<number, Omit<Entry, "timeMs">>;
+}
 type Parameter = readonly [
   value: number,
   least: number,
@@ -3041,6 +3312,15 @@ interface PastState extends KnownSessions {
     EndPoint,
     ShardOrder$ironkv
   ]>;
+  readonly protocolVersion?: number;
+  readonly seenMs?: number | undefined;
+  readonly watched?: {
+    readonly versions: Iterable<readonly [
+      string,
+      number
+    ]>;
+    readonly issued: number;
+  };
 }
 interface Patch {
   readonly file: string;
@@ -3178,6 +3458,10 @@ interface Piece$ironkv {
   readonly takenBack: boolean;
 }
 interface Place {
+  readonly address: string;
+  readonly port: number;
+}
+interface Place$lock {
   readonly me: EndPoint;
   readonly previous: EndPoint;
   readonly next: EndPoint;
@@ -3222,6 +3506,7 @@ declare class PositionQueue<A> {
   shift(): A | undefined;
   take(count: number): A[];
 }
+type PrimaryBackupTypes<A> = Bundle<PairConstants, unknown, PairNode<A>, PairMessage, ActionStep<PairMessage>, PairHistory<A>, PairSpec<A>, Entry>;
 interface Progress {
   readonly withinSteps: number;
   readonly withinMs: number;
@@ -3313,6 +3598,7 @@ interface ProtocolHost<C, S, M, Step> {
   readonly step: (state: S, step: Step) => O.Option<Successor<S, M>>;
   readonly consumes: (step: Step) => Packet<M> | undefined;
   readonly reads: (step: Step) => number | undefined;
+  readonly boot?: (seed: number) => M;
 }
 type ProtocolModel<T extends SystemTypes> = ActionModel<ExploredCluster<T["state"], T["message"], T["history"]>, HostStep<T["step"]>>;
 interface ProtocolModelParts<C, S, M extends Tagged, Step extends Tagged, G, Spec, SpecStep> {
@@ -3322,6 +3608,9 @@ interface ProtocolModelParts<C, S, M extends Tagged, Step extends Tagged, G, Spe
   readonly hosts: readonly EndPoint[];
   readonly enabledSteps: EnabledSteps<S, M, Step>;
   readonly timeMs?: number;
+  readonly network?: NetworkSemantics;
+  readonly rebootsMax?: number;
+  readonly bootSeeds?: readonly number[];
   readonly encode: (message: M) => Uint8Array;
   readonly clientPackets?: readonly Packet<M>[];
   readonly cluster: ClusterModel<S, M, G, Spec, SpecStep>;
@@ -3409,6 +3698,9 @@ type Read$ironkv = Read | {
   readonly tag: "keys";
   readonly key: Uint8Array;
   readonly count: number;
+} | {
+  readonly tag: "version";
+  readonly key: Uint8Array;
 };
 interface Read$ironrsm {
   readonly client: EndPoint;
@@ -3525,6 +3817,10 @@ interface RecordedOperation {
   readonly line: number | undefined;
   readonly effect?: number;
 }
+interface Recovery {
+  readonly wal: number;
+  readonly from: WalStep | "initial" | "snapshot";
+}
 interface RefinementSuiteOptions extends Omit<SuiteOptions, "saveRegressions"> {
   readonly timeoutMs?: number;
 }
@@ -3555,6 +3851,22 @@ interface ReleaseGate {
   hold(leave: () => void, bytes?: number): void;
   onRoom(callback: () => void): void;
 }
+declare class ReliableHost<M, H> implements Host<Streamed<M>, ActionRecord> {
+  #private;
+  readonly inner: H & Host<M, ActionRecord>;
+  readonly settings: StreamSettings;
+  readonly links: Map<EndPoint, Link<M>>;
+  constructor(inner: H & Host<M, ActionRecord>, peers: readonly EndPoint[], settings: StreamSettings);
+  get isFull(): boolean;
+  next(io: Io$transformers<M>): void;
+  wakeAtMs(): number;
+}
+interface ReliableOptions<C> {
+  readonly resendMs?: number;
+  readonly windowMax?: number;
+  readonly nodes?: (constants: C) => readonly EndPoint[];
+}
+type ReliableTypes<T extends HostTypes> = Lifted<T, StreamedState<T["state"], T["message"]>, Streamed<T["message"]>, ReliableHost<T["message"], T["host"]>>;
 interface Repeater {
   repeat(pending: Pending, nowMs: number): void;
 }
@@ -3594,7 +3906,7 @@ interface Replica {
   readonly timers: Timers;
   readonly reads: Reads;
 }
-type ReplicaAction = ActionRecord<keyof typeof actions | "process" | "nominate" | "tellDigest" | "checkProgress" | "handOver">;
+type ReplicaAction = ActionRecord<keyof typeof actions | "process" | "nominate" | "tellDigest" | "checkProgress" | "handOver" | "tick">;
 declare class ReplicaHost implements Host<RsmMessage, ReplicaAction> {
   #private;
   readonly members: Members$ironrsm;
@@ -3618,6 +3930,9 @@ interface ReplicaStatus {
   readonly status: Message$ironrsm<"status"> | undefined;
 }
 type ReplicaStep = StepOf<typeof ironrsmProtocol>;
+type Reply = Extract<PairMessage, {
+  tag: "reply";
+}>;
 interface ReportedVote {
   readonly opn: number;
   readonly ballot: Ballot;
@@ -3629,7 +3944,7 @@ interface Request$ironkeel<A> {
   readonly timeoutMs: number;
   readonly deadlineMs: number;
 }
-type Request$ironrsm = ClientRequest | MembersRequest;
+type Request$ironrsm = ClientRequest | MembersRequest | UpgradeRequest | TickRequest;
 interface Request$primary_backup {
   readonly client: EndPoint;
   readonly seqno: number;
@@ -3665,6 +3980,10 @@ interface RequestFailure {
   readonly message: string;
   readonly known?: Known;
 }
+interface RequestId {
+  readonly client: EndPoint;
+  readonly seqno: number;
+}
 type RequestKey = number | string;
 interface RequestLoad<C> {
   open(): Promise<E.Either<string, C>>;
@@ -3680,11 +3999,12 @@ interface RequestOptions$ironrsm {
 interface Requester {
   request(value: Uint8Array, options?: RequestOptions$ironrsm): Promise<E.Either<ClientError$ironrsm, Uint8Array>>;
 }
+type Resolver = (host: string, signal?: AbortSignal) => Promise<readonly string[]>;
 interface RespStore {
   readonly keyBytesMax: number;
   readonly valueBytesMax: number;
   readonly apart?: boolean;
-  session(): StoreSession;
+  session(onHeldBytes?: (bytes: number) => void): StoreSession;
   readonly loading?: () => string | undefined;
   sizeOf(key: Uint8Array, slackBytes?: number): number | undefined;
   close(): Promise<void>;
@@ -3694,6 +4014,8 @@ interface RespStoreParts<T extends HostTypes> {
   readonly constants: T["constants"];
   readonly host: T["host"];
   readonly hostActs: () => boolean;
+  readonly state?: () => T["state"] | undefined;
+  readonly activeVersion?: () => number;
   readonly guard: HostGuard;
   readonly me: EndPoint;
   readonly openDoor: OpenDoor<T["message"]>;
@@ -3958,9 +4280,13 @@ type RsmMessage = {
   readonly tag: "confirmed";
   readonly ballot: Ballot;
   readonly round: number;
+} | {
+  readonly tag: "upgrade";
+  readonly version: number;
 };
 interface RsmSpec {
   readonly time: number;
+  readonly pausedMs?: number;
   readonly limits: Limits;
   readonly app: unknown;
   readonly nextSession: number;
@@ -3978,8 +4304,16 @@ type RsmStep = {
   readonly tag: "advance";
   readonly time: number;
 } | {
+  readonly tag: "skip";
+  readonly time: number;
+} | {
+  readonly tag: "tick";
+} | {
   readonly tag: "limit";
   readonly limits: Limits;
+} | {
+  readonly tag: "upgrade";
+  readonly version: number;
 } | {
   readonly tag: "open";
   readonly client: EndPoint;
@@ -4048,9 +4382,11 @@ interface RunOptions extends Patience, WithSystemOptions {
   readonly simulatedMs?: number | undefined;
   readonly faults: readonly FaultName[];
   readonly strengths?: Partial<FaultStrengths> | undefined;
+  readonly triggers?: readonly Trigger[] | undefined;
   readonly nodes: number | undefined;
   readonly understudies?: boolean | undefined;
   readonly everyCrashPoint?: boolean | undefined;
+  readonly holdVersion?: number | undefined;
   readonly rate?: number | undefined;
   readonly clients?: number | undefined;
   readonly requests?: number | undefined;
@@ -4198,6 +4534,7 @@ type SeqNumTypes<T extends HostTypes> = Omit<T, "host" | "state" | "message" | "
 interface ServeOptions {
   readonly me: EndPoint;
   readonly check: CheckLevel;
+  readonly names?: Pick<NameOptions, "resolve" | "onEvent">;
   readonly dgram?: typeof dgram;
   readonly understudy?: boolean;
   readonly dataDir?: string | undefined;
@@ -4210,6 +4547,8 @@ interface ServeOptions {
   readonly onExcluded: (refusal: Refusal$ironkeel, mayJoin: boolean) => void;
   readonly onOtherBirth?: (members: readonly EndPoint[]) => void;
   readonly onFolderFault?: (why: string) => void;
+  readonly onStorageSetAside?: (setAside: SetAside) => void;
+  readonly onStorageRolledBack?: (finding: string) => void;
   readonly onUnlocked?: (message: string) => void;
   readonly onLeft?: () => void;
   readonly onParameters?: (parameters: Readonly<Record<string, number>>) => void;
@@ -4248,6 +4587,7 @@ interface ServedNode {
 interface Service<S, Step, M> {
   readonly name: string;
   readonly init: S;
+  readonly unspecified?: true;
   readonly next: (state: S, step: Step) => O.Option<S>;
   readonly justifies: (state: S, packet: Packet<M>, sent: SentSet<M>) => Check;
   readonly asked: (step: Step, sent: SentSet<M>) => Check;
@@ -4404,6 +4744,11 @@ interface SessionsRecord {
   readonly ended: readonly EndedRecord[];
   readonly membership: Membership;
 }
+interface SetAside {
+  readonly cause: Damage["cause"];
+  readonly finding: string;
+  readonly directory: string;
+}
 type Settlement = {
   readonly tag: "outcome";
   readonly outcome: Outcome$ironkv;
@@ -4468,6 +4813,8 @@ interface ShortSimulation<T extends SystemTypes> {
   readonly safeUnder?: readonly NetworkSemantics[];
   readonly liveUnder: readonly NetworkSemantics[];
   readonly progress?: (constants: T["constants"], healed: Healed<T["state"]>) => Progress;
+  readonly events?: Readonly<Record<string, (transition: Transition<T>) => boolean>>;
+  readonly triggers?: readonly Trigger[];
 }
 interface ShownExecutedStep extends ExecutedStep<SystemTypes> {
   readonly recordedOnly?: true;
@@ -4518,6 +4865,7 @@ interface SimulatedCluster<T extends HostTypes> {
   readonly losses?: Losses<T["state"]> | undefined;
   readonly history?: ClientHistory<T["message"], T["state"]>;
   readonly tally?: Tally<T> | undefined;
+  readonly judgeTiming?: ((clockGainMs: number, runMs: number) => Check) | undefined;
 }
 interface SimulatedDatagram {
   readonly source: EndPoint;
@@ -4546,6 +4894,7 @@ interface SimulatedSystem<T extends SystemTypes> {
   readonly strangers: fc.Arbitrary<T["message"]>;
   readonly goals: readonly string[];
   readonly goalsOfFaults?: Readonly<Record<string, FaultName>>;
+  readonly triggers?: readonly Trigger[] | undefined;
   readonly reached: (transition: Transition<T>) => string | readonly string[] | undefined;
 }
 declare class SimulatedUsers<M, A, O, C extends UsedClient<M, A>> implements ClientProgram<M> {
@@ -4562,6 +4911,8 @@ interface Simulation {
   readonly run: (options: RunOptions) => Promise<RunResult>;
   readonly tryCanaries: (patience?: Patience) => Promise<CanaryReport>;
   readonly claims: Claims;
+  readonly events?: readonly string[];
+  readonly protocolVersion?: number | undefined;
 }
 type SimulationOption = {
   readonly description: string;
@@ -4576,7 +4927,7 @@ type SimulationOption = {
   readonly choices: readonly string[];
 });
 type SimulationOptions = Readonly<Record<string, SimulationOption>>;
-type SimulationParts<T extends SystemTypes> = Pick<SimulatedSystem<T>, "draw" | "claims"> & Partial<Pick<SimulatedSystem<T>, "goals" | "reached" | "withoutRight" | "scheduledClients">> & {
+type SimulationParts<T extends SystemTypes> = Pick<SimulatedSystem<T>, "draw" | "claims"> & Partial<Pick<SimulatedSystem<T>, "goals" | "goalsOfFaults" | "triggers" | "reached" | "withoutRight" | "scheduledClients">> & {
   readonly plain?: PlainConstants<T["constants"]>;
 };
 type Sizes = {
@@ -4604,6 +4955,7 @@ interface SnapshotFile {
 }
 interface SnapshotParts<S> {
   readonly holds: (state: S) => string;
+  readonly rebased?: (state: S, clock: ClockAtSave) => S;
   readonly restored: (initial: S, then: readonly NodeThen<S>[], was: WrittenCluster, lost: readonly string[]) => E.Either<string, Beginning<S>>;
 }
 interface Snapshots {
@@ -4619,6 +4971,10 @@ interface SpecSession {
   readonly usedAt: number;
   readonly done: PersistentMap<number, Executed>;
 }
+interface SpecVersions {
+  readonly current: PersistentMap<string, number>;
+  readonly highest: PersistentMap<number, number>;
+}
 interface Standing {
   readonly configuration: number;
   readonly birth: number;
@@ -4626,11 +4982,26 @@ interface Standing {
   readonly hearsAllLives?: boolean;
 }
 type Standing$ironkv = (typeof standings)[number];
+interface StateAtom<S> {
+  readonly kind: "state";
+  readonly holds: (state: S) => boolean;
+}
 interface StateDigest {
   readonly opn: number;
   readonly digest: number;
 }
 type StateDigest$ironrsm = Omit<Message$ironrsm<"stateDigest">, "tag">;
+interface StateMachine<A> {
+  readonly name: string;
+  readonly version?: number;
+  readonly initial: A;
+  apply(state: A, request: Uint8Array, timeMs: number): {
+    readonly state: A;
+    readonly reply: Uint8Array;
+  };
+  readonly requests?: readonly (string | Uint8Array)[];
+  readonly invariants?: Readonly<Record<string, (state: A) => Evidence>>;
+}
 type StateModel<S, A extends ActionValue = ActionValue> = ActionModel<S, A> | SuccessorModel<S, A>;
 type StateProperty<S> = {
   readonly kind: "always";
@@ -4668,6 +5039,11 @@ interface Steering<P = Record<string, number>, O = SystemOptions> extends FaultS
   readonly datagramBytesMax?: number;
   readonly withoutInvariants?: readonly string[];
   readonly withoutChecks?: readonly OptionalCheck[];
+}
+interface StepAtom<S> {
+  readonly kind: "step";
+  readonly holds: (before: S, after: S) => boolean;
+  readonly requires?: StateAtom<S>;
 }
 interface StepContext<M> {
   readonly me: EndPoint;
@@ -4787,7 +5163,8 @@ interface StoreFailure {
 }
 interface StoreSession {
   request(command: Command, settled: (settlement: StoreSettlement) => void): void;
-  all(commands: readonly Command[], expected: readonly Expected[], settled: (settlements: StoreSettlements) => void): void;
+  all(commands: readonly Command[], expected: readonly Condition[], settled: (settlements: StoreSettlements) => void): void;
+  versions?(keys: readonly Uint8Array[], settled: (versions: StoreVersions) => void): void;
   keys(cursor: string, count: number): Promise<KeysFound | string>;
   randomKey(): Promise<Uint8Array | string | null>;
   clear(): Promise<string | undefined>;
@@ -4807,12 +5184,43 @@ interface StoreTool {
   open(context: ToolContext, timeoutMs: number): Promise<E.Either<string, StoreClient>>;
   readonly exitCodes?: FailureExitCodes;
 }
+type StoreVersions = {
+  readonly tag: "versions";
+  readonly versions: readonly number[] | null;
+} | StoreFailure;
 interface StoredMessages {
   readonly name: string;
   readonly decode?: MessageDecoder;
   readonly wire2?: () => Promise<{
     readonly decode: MessageDecoder;
   }>;
+}
+interface Stream<M> {
+  readonly acknowledged: number;
+  readonly unacknowledged: readonly M[];
+  readonly resendAtMs: number;
+}
+interface StreamSettings {
+  readonly resendMs: number;
+  readonly windowMax: number;
+}
+type Streamed<M> = {
+  readonly tag: "data";
+  readonly number: number;
+  readonly message: M;
+} | {
+  readonly tag: "ack";
+  readonly count: number;
+} | {
+  readonly tag: "direct";
+  readonly message: M;
+};
+interface StreamedState<S, M> {
+  readonly inner: S;
+  readonly me: EndPoint;
+  readonly streams: PersistentMap<EndPoint, Stream<M>>;
+  readonly received: PersistentMap<EndPoint, number>;
+  readonly confirmed: PersistentMap<EndPoint, number>;
 }
 interface Successor<S, M> {
   readonly state: S;
@@ -4849,6 +5257,12 @@ interface Surroundings<M> {
   readonly inbox: readonly Packet<M>[];
   readonly nowMs: number;
 }
+interface Swept {
+  readonly values: PersistentMap<string, Uint8Array>;
+  readonly ends: PersistentMap<string, number>;
+  readonly swept: number;
+  readonly watched?: Watched$ironrsm;
+}
 interface Switchover<S, M> {
   readonly message: (version: number) => M;
   readonly active: (state: S) => number;
@@ -4862,9 +5276,11 @@ interface System extends SystemShape, StoredMessages {
   readonly status?: (config: ClusterConfig, timeoutMs: number) => Promise<E.Either<string, readonly (StatusFields | undefined)[]>>;
   readonly ask?: (config: ClusterConfig, operation: string, timeoutMs: number) => Promise<E.Either<string, Told>>;
   readonly asks?: readonly string[];
+  readonly askArguments?: AskArguments;
   tools?(): Promise<SystemTools>;
   readonly snapshots?: () => Promise<Snapshots>;
   readonly letsForgottenIn: boolean;
+  readonly protocolVersion?: number;
   readonly members?: () => Promise<MemberOffice>;
   simulation(runner: Runner, application?: string, steering?: Steering): Promise<Simulation>;
   readonly simulationOptions?: SimulationOptions;
@@ -4875,6 +5291,7 @@ interface System extends SystemShape, StoredMessages {
 }
 interface SystemCommand<F extends CommandFlags = CommandFlags> {
   readonly description: string;
+  readonly examples?: readonly string[];
   readonly args?: readonly string[];
   readonly flags?: F;
   run(context: CommandContext<F>): Promise<ToolResult>;
@@ -4895,6 +5312,7 @@ interface SystemDefinition<T extends HostTypes> {
   readonly activeVersion?: Hosted<T>["activeVersion"];
   readonly stateVersion?: NodeDefinition<T>["stateVersion"];
   readonly varying?: NodeDefinition<T>["varying"];
+  readonly toleratesClockLeap?: NodeDefinition<T>["toleratesClockLeap"];
   readonly health?: {
     readonly host?: Hosted<T>["health"];
     readonly state?: NodeDefinition<T>["health"];
@@ -4919,6 +5337,9 @@ interface SystemParts<T extends ActionTypes & SystemTypes> extends Omit<NodeDefi
   readonly members?: () => Promise<MemberOffice>;
   readonly tools?: () => Promise<SystemTools>;
   readonly asks?: readonly string[];
+  readonly askArguments?: AskArguments;
+  readonly toleratesRetries?: boolean;
+  readonly claims?: Claims;
   readonly clients?: (constants: T["constants"]) => ClientParts<T["message"]>;
   readonly said?: (words: string) => T["message"] | undefined;
   readonly simulation: ShortSimulation<T> | ((application?: string) => Promise<SimulationParts<T>>);
@@ -5029,12 +5450,24 @@ interface Tally<T extends HostTypes> {
   readonly observe: (transition: Transition<T>, isPartitioned: boolean) => void;
   readonly counts: () => Readonly<Record<string, number>>;
 }
+interface TemporalSpec<S> {
+  readonly fairness: readonly FairnessCondition<S>[];
+  readonly assumptions: readonly Formula<S>[];
+  readonly properties: readonly {
+    readonly name: string;
+    readonly formula: Formula<S>;
+  }[];
+}
 interface Tenant<M> {
   onPacket(source: EndPoint, message: M, nowMs: number): void;
   flush(nowMs: number): void;
   onBirth?(source: EndPoint, birth: number, nowMs: number): boolean;
 }
 type Thoroughness = "changed" | "full";
+interface TickRequest {
+  readonly tag: "tick";
+  readonly opn: number;
+}
 type Timed = {
   readonly timeMs: number;
 };
@@ -5137,7 +5570,10 @@ declare class Transport<M> {
   readonly me: EndPoint;
   readonly inbox: Inbox<M>;
   readonly counters: NetworkCounters;
-  constructor(socket: SocketAsPromised, me: EndPoint, options: TransportOptions<M>);
+  constructor(socket: SocketAsPromised, me: EndPoint, options: TransportOptions<M>, bound?: readonly BoundSocket[]);
+  get obstacle(): string | undefined;
+  isSameHost(one: EndPoint, other: EndPoint): boolean;
+  get serverVersion(): number | undefined;
   get otherWire(): OtherWire | undefined;
   get opener(): string;
   get unchunkedBytesMax(): number;
@@ -5177,6 +5613,8 @@ interface TransportOptions<M> {
   readonly bind: EndPoint | {
     readonly address: string;
   };
+  readonly opensMoreSockets?: boolean;
+  readonly names?: NameOptions | undefined;
   readonly clusterName: string;
   readonly codec: Codec<M>;
   readonly datagramBytesMax: number;
@@ -5202,6 +5640,11 @@ type TransportSizes = {
 interface TransportTime {
   readonly nowMs: () => number;
   readonly after: After;
+}
+interface Trigger {
+  readonly after: string;
+  readonly fault: keyof typeof triggeredFaults;
+  readonly chance?: number;
 }
 interface Ttl {
   readonly pair: number;
@@ -5255,6 +5698,10 @@ declare class UnsafeInteger extends RangeError {
 }
 declare class UnsupportedValue extends Error {
   readonly name = "UnsupportedValue";
+}
+interface UpgradeRequest {
+  readonly tag: "upgrade";
+  readonly version: number;
 }
 declare class UsageError extends Error {
   readonly name = "UsageError";
@@ -5340,11 +5787,16 @@ interface WaitingRead {
   readonly round: number;
   readonly opn: number;
 }
+interface WalStep {
+  readonly wal: number;
+  readonly step: number;
+}
 interface WalkOptions {
   readonly seed?: number;
   readonly walks?: number;
   readonly steps?: number;
   readonly stepMsMax?: number | undefined;
+  readonly timeLimitMs?: number | undefined;
   readonly signal?: AbortSignal;
 }
 interface Walked<S = unknown, A = unknown> {
@@ -5352,6 +5804,16 @@ interface Walked<S = unknown, A = unknown> {
   readonly steps: number;
   readonly reached: Readonly<Record<string, number>>;
   readonly found: readonly FoundViolation<S, A>[];
+  readonly stopped?: "time";
+}
+interface Watched {
+  readonly versions: OrderedMap<number>;
+  readonly issued: number;
+}
+interface Watched$ironrsm {
+  readonly versions: PersistentMap<string, number>;
+  readonly issued: number;
+  readonly swept: number;
 }
 interface WatchedStep<W> {
   readonly node: EndPoint;
@@ -5369,6 +5831,13 @@ interface WholeComponent<H, S> {
   readonly name: string;
   readonly host: (host: H) => unknown;
   readonly protocol: (state: S) => unknown;
+}
+type WidenedActions<Table, Wide> = {
+  readonly [Name in keyof Table]: Table[Name] extends Action<infer S, infer _M, infer W, infer Fields> ? Action<S, Wide, W, Fields> : never;
+};
+interface Widening<M extends Tagged, Wide extends Tagged> {
+  actions<Table extends Readonly<Record<string, Pick<Action<never, M>, "on" | "types">>>>(table: Table): WidenedActions<Table, Wide>;
+  cluster<S, G, Spec, SpecStep>(model: ClusterModel<S, M, G, Spec, SpecStep>): ClusterModel<S, Wide, G, Spec, SpecStep>;
 }
 type Window = SessionWindow<Session, Pending>;
 interface WireBounds {
@@ -5427,6 +5896,12 @@ type Write = {
 type Write$ironkv = Write | {
   readonly tag: "together";
   readonly key: Uint8Array;
+  readonly expected: readonly Expected[];
+  readonly commands: readonly Write[];
+} | {
+  readonly tag: "togetherIf";
+  readonly key: Uint8Array;
+  readonly versions: readonly ExpectedVersion[];
   readonly expected: readonly Expected[];
   readonly commands: readonly Write[];
 };
@@ -5501,6 +5976,7 @@ declare const actions: {
 };
 declare const actionsOf: <S, M extends Tagged$ironkeel>() => Builders<S, M, undefined> & {
   choosing<W>(witnesses: Action<S, M, W>["witnesses"]): Builders<S, M, W>;
+  onBoot(act: (s: S, booted: Booted) => Successor<S, M>): BootAction<S, M>;
 };
 declare const add: (a: number, b: number) => number;
 declare const addressOf: (e: EndPoint) => string;
@@ -5509,7 +5985,7 @@ declare const allCommandsMax = 65536;
 declare const allValuesBytesMax: number;
 declare const alone: <T extends HostTypes>(nodes: NodeDefinition<T>) => SystemDefinition<Alone<T>>;
 declare const always: <S>(name: string, predicate: (state: S) => Verdict) => StateProperty<S>;
-declare const always$ironkeel: <S>(f: Formula<S>) => Formula<S>;
+declare const always$ironkeel: <S>(f: Formula$ironkeel<S>) => Formula$ironkeel<S>;
 declare const alwaysEventually: <S>(name: string, predicate: (state: S) => boolean) => StateProperty<S>;
 declare const alwaysStep: <S, A>(name: string, predicate: (before: S, action: A, after: S) => Verdict) => StepProperty<S, A>;
 declare const answersTo: (all: readonly Resting[], also?: Pick<Progress, "reached" | "waitingFor" | "check">) => Progress;
@@ -5522,6 +5998,7 @@ declare const applyPatch: (source: string, patch: Patch) => string;
 declare const arbitraryOf: <A>(schema: Schema<A>) => fc$ironkeel.Arbitrary<A>;
 declare const askStatus: (options: ClientOptions, timeoutMs: number) => Promise<E.Either<string, readonly HostStatus[]>>;
 declare const askStatus$ironrsm: (options: ClientOptions$ironrsm, timeoutMs: number) => Promise<E.Either<string, readonly ReplicaStatus[]>>;
+declare const askedOf: (words: readonly string[]) => string;
 declare const askingUsers: <M, Asked, Answer>(random: Random, options: DrawOptions, asking: AskingWords<M, Asked, Answer>) => AskingUsers<M>;
 declare const async: NetworkSemantics;
 declare const auditsOf: <T extends SystemTypes>(system: AuditedSystem<T>) => Audits;
@@ -5575,6 +6052,22 @@ declare const body: t.TypeC<{
       changes: t.BooleanC;
       handOvers: t.BooleanC;
       systemOptions: t.UnknownRecordC;
+      protocolVersion: t.Type<number, number, unknown>;
+      strengths: t.RecordC<t.StringC, t.NumberC>;
+      triggers: t.ArrayC<t.IntersectionC<[
+        t.TypeC<{
+          after: t.StringC;
+          fault: t.KeyofC<{
+            readonly isolate: "partition";
+            readonly restart: "restart";
+            readonly power: "power";
+            readonly crash: "crash";
+          }>;
+        }>,
+        t.PartialC<{
+          chance: t.NumberC;
+        }>
+      ]>>;
     }>
   ]>;
   cluster: t.UnionC<[
@@ -5616,6 +6109,8 @@ declare const body: t.TypeC<{
   }>;
   traceHash: t.StringC;
 }>;
+declare const bootSchema: Schema<Boot>;
+declare const bootSource: EndPoint;
 declare const brokenAlong: <S, A extends ActionValue>(model: StateModel<S, A>, actions: readonly unknown[]) => readonly Violation[];
 declare const bundleMessagesDefault = 4096;
 declare const busy: NetworkSemantics;
@@ -5628,6 +6123,7 @@ declare const campaign: (simulation: Simulation, options: CampaignOptions) => Pr
 declare const casRegisterModel: CallModel<Value, CasRegisterCall, Value>;
 declare const changedEqual: (before: unknown, after: unknown, other: unknown) => Difference | undefined;
 declare const checkLinearizability: <S, Op, Out>(model: Model<S, Op, Out>, history: readonly Operation<Op, Out>[], limits?: CheckLimits, witness?: readonly number[]) => Linearizability;
+declare const checkedBy: <S, Op extends Call, Out extends Result>(model: CallModel<S, Op, Out>) => Pick<AskingWords<unknown, unknown, unknown>, "model" | "ownModel">;
 declare const clientKinds: readonly KvMessage["tag"][];
 declare const clientSocketFor: (config: ClusterConfig) => ClientSocketOptions;
 declare const closedError: (sent: boolean) => Closed;
@@ -5702,6 +6198,7 @@ declare const defaultSizes: {
   readonly lookedAtMax: 8;
   readonly slabBytes: 4096;
   readonly slabValueBytesMax: 512;
+  readonly versionsKept: 65536;
 };
 declare const defaultSizes$ironrsm: {
   readonly wasteBytesMax: 16384;
@@ -5717,6 +6214,7 @@ declare const defineSystem: <C, H, S, M extends Tagged, Step extends Tagged, G, 
 declare const deliverable: <M>(network: NetworkSemantics, inFlight: readonly Packet<M>[]) => readonly number[];
 declare const digestBytes = 16;
 declare const digestOf: (bytes: Uint8Array) => Uint8Array;
+declare const drawInt: (seed: number, min: number, max: number) => Drawn;
 declare const drawNodes: (random: Random, options: DrawOptions, least: number, most: number) => readonly EndPoint[];
 declare const drawNumbers: (random: Random, choices?: ParameterChoices) => Readonly<Record<string, number>>;
 declare const drawToken: () => number;
@@ -5731,7 +6229,7 @@ declare const eqOf: <A>(described: Schema<A>) => Eq.Eq<A>;
 declare const equalBytes: (a: Uint8Array, b: Uint8Array) => boolean;
 declare const equalChanges: (aBefore: unknown, a: unknown, bBefore: unknown, b: unknown) => boolean;
 declare const equalValues: (a: unknown, b: unknown) => boolean;
-declare const eventually: <S>(f: Formula<S>) => Formula<S>;
+declare const eventually: <S>(f: Formula$ironkeel<S>) => Formula$ironkeel<S>;
 declare const eventuallyAlways: <S>(name: string, predicate: (state: S) => boolean) => StateProperty<S>;
 declare const everyEntry: <S, M extends Tagged, G, K extends string | number, V>(name: string, source: string, table: (state: S) => PersistentMap<K, V>, predicate: (value: V, key: K, state: S, host: EndPoint, cluster: Cluster<S, M, G>) => Evidence) => ClusterInvariant<S, M, G>;
 declare const everyHost: <S, M extends Tagged, G>(name: string, source: string, predicate: (state: S, host: EndPoint, cluster: Cluster<S, M, G>) => Evidence) => ClusterInvariant<S, M, G>;
@@ -5803,7 +6301,10 @@ declare const faultNames: readonly [
   "forget",
   "restart",
   "power",
-  "disk"
+  "disk",
+  "date",
+  "rollback",
+  "truncate"
 ];
 declare const findJournals: (paths: readonly string[]) => E.Either<Unauditable, ClusterJournals>;
 declare const firstBallotOf: (configuration: number) => Ballot;
@@ -5815,12 +6316,14 @@ declare const follow: <S, A extends ActionValue>(model: StateModel<S, A>, action
 declare const formerMax = 16;
 declare const foundersOf: <A>(nodes: readonly ClusterNode<A>[]) => readonly ClusterNode<A>[];
 declare const fromPlain: (plain: unknown) => E.Either<string, unknown>;
+declare const ghost: <T extends ActionTypes & SystemTypes, N, P = never>(system: TypedSystem<T>, parts: GhostParts<T, N, P>) => TypedSystem<GhostTypes<T, N, P>>;
 declare const guardOf: <A>(described: Schema<A>) => Guard.Guard<unknown, A>;
 declare const handOversOption: SimulationOption;
+declare const handlers: <S, M extends Tagged = never, In = never, Out = never, const P extends ParameterTable = Record<never, never>, G = null, Spec = null, SpecStep = never>(parts: HandlerParts<S, M, In, Out, P, G, Spec, SpecStep>) => TypedSystem<HandlerTypes<S, M, In, Out, P, G, Spec, SpecStep>>;
 declare const hasKeyCount: (value: object, count: number) => boolean;
 declare const holds: Check;
 declare const hostModel: <T extends HostTypes>(parts: HostModelParts<T>) => SuccessorModel<HostedState<T>, HostedStep<T>>;
-declare const hostedBy: <T extends ActionTypes>({ protocol, codec, constants, constantsFor, agreed, fixed, service, stepInvariants, openerOf, returning, versions, stateVersion, varying, health, answersFirst, }: NodeDefinition<T>, { createHost, components, counters, restore, members, health: hostHealth, handOver, activeVersion }: Hosted<T>) => SystemDefinition<T>;
+declare const hostedBy: <T extends ActionTypes>({ protocol, codec, constants, constantsFor, agreed, fixed, service, stepInvariants, openerOf, returning, versions, stateVersion, varying, toleratesClockLeap, health, answersFirst, }: NodeDefinition<T>, { createHost, components, counters, restore, members, health: hostHealth, handOver, activeVersion }: Hosted<T>) => SystemDefinition<T>;
 declare const hosts: <S, A extends ActionValue>(parts: Omit<Hosts, "make"> & {
   readonly make: (size: number, bound: number) => Promise<StateModel<S, A>>;
 }) => Hosts;
@@ -5912,6 +6415,9 @@ declare const ironkv$ironkv: TypedSystem<Bundle<Configuration, KvHost, HostState
 } | {
   readonly tag: "ack";
   readonly seqno: number;
+} | {
+  readonly tag: "upgrade";
+  readonly version: number;
 }, {
   readonly tag: "expire";
 } | {
@@ -5925,6 +6431,10 @@ declare const ironkv$ironkv: TypedSystem<Bundle<Configuration, KvHost, HostState
     readonly tag: "ack";
     readonly seqno: number;
   }>;
+}) | ({
+  readonly tag: "dropVersions";
+} & {
+  readonly witness: readonly string[];
 }) | ({
   readonly tag: "member";
 } & {
@@ -5944,6 +6454,21 @@ declare const ironkv$ironkv: TypedSystem<Bundle<Configuration, KvHost, HostState
     readonly hi: Uint8Array | null;
     readonly recipient: EndPoint;
   }>;
+}) | ({
+  readonly tag: "tick";
+} & {
+  readonly timeMs: number;
+}) | ({
+  readonly tag: "upgrade";
+} & {
+  readonly packet: Packet<{
+    readonly tag: "upgrade";
+    readonly version: number;
+  }>;
+}) | ({
+  readonly tag: "wake";
+} & {
+  readonly timeMs: number;
 }) | ({
   readonly tag: "announce";
 } & {
@@ -6064,6 +6589,10 @@ declare const ironkvProtocol: ActionProtocol<Configuration, HostState, KvMessage
     readonly seqno: number;
   }>;
 }) | ({
+  readonly tag: "dropVersions";
+} & {
+  readonly witness: readonly string[];
+}) | ({
   readonly tag: "member";
 } & {
   readonly packet: Packet<{
@@ -6082,6 +6611,21 @@ declare const ironkvProtocol: ActionProtocol<Configuration, HostState, KvMessage
     readonly hi: Uint8Array | null;
     readonly recipient: EndPoint;
   }>;
+}) | ({
+  readonly tag: "tick";
+} & {
+  readonly timeMs: number;
+}) | ({
+  readonly tag: "upgrade";
+} & {
+  readonly packet: Packet<{
+    readonly tag: "upgrade";
+    readonly version: number;
+  }>;
+}) | ({
+  readonly tag: "wake";
+} & {
+  readonly timeMs: number;
 }) | ({
   readonly tag: "announce";
 } & {
@@ -6334,6 +6878,9 @@ declare const ironrsm$ironrsm: TypedSystem<Bundle<Configuration$ironrsm, Replica
   readonly tag: "confirmed";
   readonly ballot: Ballot;
   readonly round: number;
+} | {
+  readonly tag: "upgrade";
+  readonly version: number;
 }, {
   readonly tag: "answerReads";
 } | {
@@ -6403,6 +6950,12 @@ declare const ironrsm$ironrsm: TypedSystem<Bundle<Configuration$ironrsm, Replica
   readonly packet: Packet<RsmMessage>;
 } & {
   readonly timeMs: number;
+}) | ({
+  readonly tag: "tick";
+} & {
+  readonly timeMs: number;
+} & {
+  readonly witness: number;
 }), RsmHistory, RsmSpec, RsmStep>>;
 declare const ironrsmCluster: (configuration: Configuration$ironrsm) => ClusterModel<Replica, RsmMessage, RsmHistory, RsmSpec, RsmStep>;
 declare const ironrsmConstants: (cluster: ClusterDescription) => E.Either<readonly string[], Configuration$ironrsm>;
@@ -6474,6 +7027,12 @@ declare const ironrsmProtocol: ActionProtocol<Configuration$ironrsm, Replica, Rs
   readonly packet: Packet<RsmMessage>;
 } & {
   readonly timeMs: number;
+}) | ({
+  readonly tag: "tick";
+} & {
+  readonly timeMs: number;
+} & {
+  readonly witness: number;
 })>;
 /** @deprecated */
 declare const ironrsmRefinement: HostRefinement<RsmTypes>;
@@ -6486,7 +7045,7 @@ declare const isOfMembers: (r: Request$ironrsm) => r is MembersRequest;
 declare const isOver: ({ endsAtMs }: Pick<Held, "endsAtMs">, timeMs: number) => boolean;
 declare const isRead: (command: Command) => command is Read;
 declare const isRead$ironkv: (command: Command$ironkv) => command is Read$ironkv;
-declare const isReading: (command: KvCommand) => boolean;
+declare const isReading: (command: KvOperation) => boolean;
 declare const isText: (value: unknown, lengthMax: number) => value is string;
 declare const itfNone: {
   tag: string;
@@ -6496,6 +7055,7 @@ declare const itfNone: {
 };
 declare const itfSome: (value: unknown) => unknown;
 declare const join: (state: KvState, bytes: Uint8Array) => E.Either<string, KvState>;
+declare const joinSchemas: <Schemas extends readonly Schema<unknown>[]>(...schemas: Schemas) => Schema<TypeOf<Schemas[number]>>;
 declare const joined: (parts: readonly Uint8Array[]) => Uint8Array;
 declare const journalFileName: (node: string, incarnation: number, file: number) => string;
 declare const jsonHistory: (recorder: HistoryRecorder<Call, Result>, model: string, limits?: Pick<RecordedHistory, "valueBytesMax">) => string;
@@ -6519,6 +7079,8 @@ declare const kv: {
   applyMany: typeof applyMany;
   piece: typeof piece;
   join: typeof join;
+  upgraded: (state: KvState) => KvState;
+  expiry: Expiry<Swept>;
 };
 declare const kvCodec: Codec<KvMessage>;
 declare const kvCommand: Schema<KvCommand>;
@@ -6529,7 +7091,7 @@ declare const kvReply: Schema<KvReply>;
 declare const kvSchema: Schema<KvMessage>;
 declare const kvService: ({ hosts, administrators, parameters, }: Configuration) => Service<KvSpec, KvSpecStep, KvMessage>;
 declare const leadsTo: <S>(name: string, premise: (state: S) => boolean, goal: (state: S) => boolean) => StateProperty<S>;
-declare const leadsTo$ironkeel: <S>(premise: Formula<S>, goal: Formula<S>) => Formula<S>;
+declare const leadsTo$ironkeel: <S>(premise: Formula$ironkeel<S>, goal: Formula$ironkeel<S>) => Formula$ironkeel<S>;
 declare const letsForgottenIn: ({ returning, }: {
   readonly returning?: {
     readonly onlyNew?: true;
@@ -6794,6 +7356,66 @@ declare const lockServ: TypedSystem<Bundle<Members<{
 } & {
   readonly timeMs: number;
 }), null, Holder, LockServStep>>;
+declare const lockServReliable: TypedSystem<ReliableTypes<Bundle<Members<{
+  readonly holdMs: readonly [
+    100,
+    1,
+    3600000,
+    "how long an agent holds the lock",
+    "own"
+  ];
+  readonly restMs: readonly [
+    100,
+    1,
+    3600000,
+    "how long an agent rests before it wants the lock again",
+    "own"
+  ];
+}>, LockServHost, Node$lockserv, {
+  readonly tag: "lock";
+} | {
+  readonly tag: "locked";
+} | {
+  readonly tag: "unlock";
+}, {
+  readonly tag: "ignore";
+  readonly packet: Packet<{
+    readonly tag: "lock";
+  } | {
+    readonly tag: "locked";
+  } | {
+    readonly tag: "unlock";
+  }>;
+  readonly timeMs?: number;
+} | ({
+  readonly tag: "ask";
+} & {
+  readonly timeMs: number;
+}) | ({
+  readonly tag: "enqueue";
+} & {
+  readonly packet: Packet<{
+    readonly tag: "lock";
+  }>;
+}) | ({
+  readonly tag: "pass";
+} & {
+  readonly packet: Packet<{
+    readonly tag: "unlock";
+  }>;
+}) | ({
+  readonly tag: "release";
+} & {
+  readonly timeMs: number;
+}) | ({
+  readonly tag: "take";
+} & {
+  readonly packet: Packet<{
+    readonly tag: "locked";
+  }>;
+} & {
+  readonly timeMs: number;
+}), null, Holder, LockServStep>>>;
 declare const lockServSchema: Schema<{
   readonly tag: "lock";
 } | {
@@ -6962,10 +7584,10 @@ declare const newCounters: () => NetworkCounters;
 declare const newHistory: () => History;
 declare const noDeadlock: <S>(mayEnd?: (state: S) => boolean) => StateProperty<S>;
 declare const nodesOfAll: (files: readonly Pick<WrittenCluster, "nodes">[]) => readonly ClusterNode<string>[];
-declare const now: <S>(predicate: (state: S) => boolean) => Formula<S>;
+declare const now: <S>(predicate: (state: S) => boolean) => Formula$ironkeel<S>;
 declare const ofHistory: <S, M extends Tagged, G>(name: string, source: string, predicate: (cluster: Cluster<S, M, G>) => Evidence) => ClusterInvariant<S, M, G>;
 declare const ofKind: (kind: CheckKind, { left }: E.Left<Violation>) => E.Either<Violation, never>;
-declare const openClientSocket: <M>(system: string, codec: Codec<M>, { cluster, address, datagramBytesMax, keys, dgram }: ClientSocketOptions, me?: EndPoint) => Promise<E.Either<string, Transport<M>>>;
+declare const openClientSocket: <M>(system: string, codec: Codec<M>, { cluster, address, datagramBytesMax, keys, names, dgram }: ClientSocketOptions, me?: EndPoint) => Promise<E.Either<string, Transport<M>>>;
 declare const openTransport: <M>(options: TransportOptions<M>) => Promise<E.Either<string, Transport<M>>>;
 declare const openerMax = 64;
 declare const operationIn: (asked: Asked) => Uint8Array;
@@ -6975,6 +7597,28 @@ declare const outcomeSchemaOf: (bounds: Pick<WireBounds, "valueBytes">) => Schem
 declare const overloaded: (timeoutMs: number) => Timeout;
 declare const ownedRanges: (statuses: readonly HostStatus[]) => readonly RangeLoad[];
 declare const pacingDefaults: PacingLimits;
+declare const pairSchema: Schema<{
+  readonly tag: "request";
+  readonly seqno: number;
+  readonly body: Uint8Array<ArrayBufferLike>;
+} | {
+  readonly tag: "reply";
+  readonly seqno: number;
+  readonly index: number;
+  readonly body: Uint8Array<ArrayBufferLike>;
+} | {
+  readonly tag: "replicate";
+  readonly index: number;
+  readonly entry: {
+    readonly client: EndPoint;
+    readonly seqno: number;
+    readonly body: Uint8Array<ArrayBufferLike>;
+    readonly timeMs: number;
+  };
+} | {
+  readonly tag: "replicated";
+  readonly index: number;
+}>;
 declare const parameterMistakes: (table: ParameterTable, chosen: Readonly<Record<string, unknown>>) => readonly string[];
 /** @deprecated */
 declare const parameterRanges: ParameterRanges<Parameters$ironkv>;
@@ -7362,12 +8006,27 @@ declare const parameterTable$primary_backup: {
     "own"
   ];
 };
+declare const parameterTable$transformers: {
+  readonly resendMs: readonly [
+    50,
+    1,
+    3600000,
+    "how long the primary waits for the backup before it sends again",
+    "own"
+  ];
+  readonly queueMax: readonly [
+    64,
+    1,
+    4096,
+    "requests that may wait at the primary"
+  ];
+};
 declare const parseEndPoint: (text: string) => E.Either<string, EndPoint>;
 declare const partHeaderBytes = 4;
 declare const parted: (bytes: Uint8Array) => readonly Uint8Array[];
 declare const partition: NetworkSemantics;
 declare const partsOf: (command: Command$ironkv) => readonly KeyCommand[];
-declare const piece: ({ values, ends, swept: sweptTo }: KvState, after: Uint8Array | null, bytesMax: number) => Piece | undefined;
+declare const piece: (state: KvState, after: Uint8Array | null, bytesMax: number) => Piece | undefined;
 declare const plainConstants: <P extends Readonly<Record<string, number>>, C extends Numbered$ironkeel2<P>>(defaults: P, namedIn: (constants: C) => Named, constantsOf: (named: Named, parameters: P) => C | string, sizes?: Readonly<Record<string, number>>) => PlainConstants<C>;
 declare const planDefaults: PlanOptions;
 declare const planMoves: (ranges: readonly RangeLoad[], hosts: readonly number[], options?: PlanOptions) => readonly Proposal[];
@@ -7489,6 +8148,7 @@ declare const primaryBackup: TypedSystem<Bundle<Members<{
 } & {
   readonly timeMs: number;
 }), CounterHistory, CounterSpec, Request$primary_backup>>;
+declare const primaryBackup$transformers: <A>(machine: StateMachine<A>) => TypedSystem<PrimaryBackupTypes<A>>;
 declare const protocolModel: <C, S, M extends Tagged, Step extends Tagged, G, Spec, SpecStep>(parts: ProtocolModelParts<C, S, M, Step, G, Spec, SpecStep>) => ActionModel<ExploredCluster<S, M, G>, HostStep<Step>>;
 declare const protocolOf: <C, S, T extends Table<S>, M extends Tagged$ironkeel = MessageIn<S, T>>(name: string, init: (constants: C, me: EndPoint) => S, table: T) => ActionProtocol<C, S, M, StepsIn<T, M>>;
 declare const putOffMax = 8;
@@ -7517,6 +8177,7 @@ declare const refusals: readonly [
 ];
 declare const refusedAsTooLarge: ({ length }: Uint8Array, requestBytesMax: number) => ClientError$ironrsm | undefined;
 declare const registerModel: CallModel<Value, RegisterCall, Value>;
+declare const reliable: <T extends ActionTypes & SystemTypes>(system: TypedSystem<T>, { resendMs, windowMax, nodes }?: ReliableOptions<T["constants"]>) => TypedSystem<ReliableTypes<T>>;
 declare const renewMsDefault = 60000;
 declare const repeating: NetworkSemantics;
 declare const replicasMax = 256;
@@ -7542,7 +8203,9 @@ declare const scenarioSuite: (system: {
 declare const schema: <A>(make: Schema<A>) => Schema<A>;
 declare const seedsOf: (options: Seeds | CampaignOptions) => readonly number[];
 declare const seedsOf$checks: ({ seed, runs, shard }: Seeds) => readonly number[];
+/** @deprecated */
 declare const seqNum: <T extends ActionTypes & SystemTypes>(system: TypedSystem<T>, aboveMax?: number) => TypedSystem<SeqNumTypes<T>>;
+declare const seqNum$transformers: <T extends ActionTypes & SystemTypes>(system: TypedSystem<T>, aboveMax?: number) => TypedSystem<SeqNumTypes<T>>;
 declare const seqnoAfter: (seqno: number) => number;
 declare const sessionExpired: SessionExpired;
 declare const sessionIdsMax: number;
@@ -7581,6 +8244,7 @@ declare const systemOptionsOf: ({ systemOptions, changes, handOvers }: WithSyste
 declare const table: <H, S, K extends string | number, V>(name: string, host: (host: H) => ReadonlyMap<K, V>, protocol: (state: S) => MapValue<K, unknown>, value?: (of: V) => unknown) => TableComponent<H, S>;
 declare const table$tools: (head: readonly string[], rows: readonly (readonly string[])[]) => string;
 declare const tableModelOf: (lengthMax: number) => CallModel<TableState, TableCall, Result>;
+declare const tagsOf: (...schemas: readonly Schema<unknown>[]) => readonly string[];
 declare const takers: readonly [
   "request",
   "open",
@@ -7588,10 +8252,11 @@ declare const takers: readonly [
   "takeBack",
   "member",
   "deliver",
-  "ack"
+  "ack",
+  "upgrade"
 ];
 declare namespace temporal {
-  export type { Formula };
+  export type { Formula$ironkeel as Formula };
   export { always$ironkeel as always };
   export { eventually };
   export { leadsTo$ironkeel as leadsTo };
@@ -7656,6 +8321,12 @@ declare const transportSizes: {
   readonly finishedSourcesMax: 1024;
   readonly sharesMax: 1024;
 };
+declare const triggeredFaults: {
+  readonly isolate: "partition";
+  readonly restart: "restart";
+  readonly power: "power";
+  readonly crash: "crash";
+};
 declare const ttlMsMax: number;
 declare const unreachable: (x: never) => never;
 declare const valueBytesIn: (command: KeyCommand | Read$ironkv) => number;
@@ -7664,6 +8335,7 @@ declare const valueTooLarge: (bytes: number) => ValueTooLarge;
 declare const versionSource: EndPoint;
 declare const violated: (code: string, rule: string, evidence?: Readonly<Record<string, unknown>>) => E.Either<Violation, never>;
 declare const wholeState: <A>(snapshot: (state: A) => Uint8Array, restore: (bytes: Uint8Array) => E.Either<string, A>) => Pick<Application<A>, "piece" | "join">;
+declare const widen: <Wide extends Tagged, M extends Wide>(part: Schema<M>, whole: Schema<Wide>) => Widening<M, Wide>;
 declare const wireMax: {
   readonly keyBytes: 65536;
   readonly valueBytes: number;
@@ -7687,6 +8359,7 @@ declare const withClient: <C extends {
 }, A>(opening: Promise<E.Either<string, C>>, use: (client: C) => Promise<A>) => Promise<A>;
 declare const withItems: <T>({ multiset }: Multiset<T>, ...items: readonly T[]) => Multiset<T>;
 declare const withoutItem: <T>(items: Multiset<T>, item: T) => Multiset<T>;
+declare const wordsOf: (asked: string) => readonly string[];
 declare const writeOutcomeSchema: Schema<WriteOutcome>;
 declare const writtenNode: ({ id, address, joined }: ClusterNode<string>) => ClusterNode<string>;
 declare namespace entry_ironkeel {
@@ -7701,6 +8374,7 @@ declare namespace entry_ironkeel {
   export type { ActionValue };
   export type { Alone };
   export type { AnswersFirst };
+  export type { AskArguments };
   export type { Told as AskResult };
   export { AskingClient };
   export type { AskingClientOptions };
@@ -7715,6 +8389,8 @@ declare namespace entry_ironkeel {
   export type { AuditedSystem };
   export type { Audits };
   export type { BadArgument };
+  export type { Boot };
+  export type { Booted };
   export type { Bundle };
   export { BytePool };
   export type { Call };
@@ -7767,6 +8443,7 @@ declare namespace entry_ironkeel {
   export type { Detours };
   export type { Difference };
   export type { DrawOptions };
+  export type { Drawn };
   export type { DrivenClient };
   export { DrivenClients };
   export { E };
@@ -7893,6 +8570,8 @@ declare namespace entry_ironkeel {
   export type { ModelSource };
   export type { Models };
   export type { Multiset };
+  export type { NameEvent };
+  export type { NameOptions };
   export type { NamedAction };
   export type { NamedStep };
   export type { Naming };
@@ -7956,6 +8635,7 @@ declare namespace entry_ironkeel {
   export type { ReleaseGate };
   export type { Request$ironkeel as Request };
   export { RequestCore };
+  export type { Resolver };
   export type { StoreFailure as RespFailure };
   export type { StoreSettlement as RespResult };
   export type { StoreSession as RespSession };
@@ -8067,6 +8747,7 @@ declare namespace entry_ironkeel {
   export { Transport };
   export type { TransportKeys };
   export type { TransportOptions };
+  export type { Trigger };
   export type { TtlWhen as TtlCondition };
   export type { TypeOf };
   export type { TypedSystem };
@@ -8106,9 +8787,12 @@ declare namespace entry_ironkeel {
   export { applied as applyKeyCommand };
   export { applyPatch };
   export { arbitraryOf };
+  export { askedOf };
   export { askingUsers };
   export { auditsOf };
   export { badArgument };
+  export { bootSchema };
+  export { bootSource };
   export { brokenAlong };
   export { bundleMessagesDefault };
   export { bytesOfStep };
@@ -8118,6 +8802,7 @@ declare namespace entry_ironkeel {
   export { casRegisterModel };
   export { changedEqual };
   export { checkLinearizability };
+  export { checkedBy };
   export { clientSocketFor };
   export { closedError };
   export { clusterIn };
@@ -8133,6 +8818,7 @@ declare namespace entry_ironkeel {
   export { decodedBytesOf };
   export { defaultsIn };
   export { defineSystem };
+  export { drawInt };
   export type { drawNodes };
   export { drawNumbers };
   export { drawToken };
@@ -8178,6 +8864,7 @@ declare namespace entry_ironkeel {
   export { isText };
   export { itfNone };
   export { itfSome };
+  export { joinSchemas };
   export { journalFileName };
   export { jsonHistory };
   export { judgeByName };
@@ -8255,6 +8942,7 @@ declare namespace entry_ironkeel {
   export { systemOptionsOf };
   export { table };
   export { tableModelOf };
+  export { tagsOf };
   export { temporal };
   export { timedOut };
   export { timeoutProblem };
@@ -8272,6 +8960,7 @@ declare namespace entry_ironkeel {
   export { wireName };
   export { withItems };
   export { withoutItem };
+  export { wordsOf };
   export { writtenNode };
 }
 export { entry_ironkeel as "ironkeel" };
@@ -8287,6 +8976,7 @@ declare namespace entry_ironkeel_checks {
   export type { AuditedNode };
   export type { AuditedSystem };
   export type { Audits };
+  export type { Boot };
   export type { Call };
   export type { CallId };
   export type { CallModel };
@@ -8314,6 +9004,7 @@ declare namespace entry_ironkeel_checks {
   export type { CrashingNode };
   export type { Detours };
   export type { DrawOptions };
+  export type { Drawn };
   export type { DrivenClient };
   export { DrivenClients };
   export { E };
@@ -8436,6 +9127,7 @@ declare namespace entry_ironkeel_checks {
   export type { TableValue };
   export type { Tally };
   export type { TraceOf };
+  export type { Trigger };
   export type { Unauditable };
   export type { UnreadableHistory };
   export type { UnreadableOperation };
@@ -8459,18 +9151,21 @@ declare namespace entry_ironkeel_checks {
   export { arbitraryOf };
   export { askingUsers };
   export { auditsOf };
+  export { bootSource };
   export { brokenAlong };
   export { callKey };
   export { callText };
   export { campaign };
   export { casRegisterModel };
   export { checkLinearizability };
+  export { checkedBy };
   export { codePoints };
   export { compact };
   export { counterModel };
   export { counterexamplesOf };
   export { crashModel };
   export { defaultsIn };
+  export { drawInt };
   export type { drawNodes };
   export { drawNumbers };
   export { endPoint };
@@ -8551,6 +9246,7 @@ declare namespace entry_ironkeel_client {
   export { AskingCore };
   export type { AskingOutcome };
   export type { BadArgument };
+  export type { Boot };
   export type { Check };
   export type { CheckKind };
   export type { ClientEffects };
@@ -8558,6 +9254,7 @@ declare namespace entry_ironkeel_client {
   export type { ClientSocketOptions };
   export type { ClientWords };
   export type { Closed };
+  export type { Drawn };
   export { E };
   export type { EndPoint };
   export type { Ended };
@@ -8608,9 +9305,11 @@ declare namespace entry_ironkeel_client {
   export { add };
   export { addressOf };
   export { badArgument };
+  export { bootSource };
   export { closedError };
   export { compact };
   export { defaultsIn };
+  export { drawInt };
   export { drawToken };
   export { endPoint };
   export { equalBytes };
@@ -8639,10 +9338,12 @@ declare namespace entry_ironkeel_client {
 export { entry_ironkeel_client as "ironkeel/client" };
 declare namespace entry_ironkeel_host {
   export type { ActionRecord };
+  export type { Boot };
   export { BytePool };
   export type { Check };
   export type { CheckKind };
   export type { Codec };
+  export type { Drawn };
   export { E };
   export type { EndPoint };
   export type { Host };
@@ -8673,9 +9374,12 @@ declare namespace entry_ironkeel_host {
   export { add };
   export { addressOf };
   export { afterOthers };
+  export { bootSchema };
+  export { bootSource };
   export { codecOf };
   export { compact };
   export { defaultsIn };
+  export { drawInt };
   export { endPoint };
   export { eqOf };
   export { equalBytes };
@@ -8686,6 +9390,7 @@ declare namespace entry_ironkeel_host {
   export { interpret };
   export { isInt };
   export { isText };
+  export { joinSchemas };
   export { memberMistakes };
   export { namelessProblem };
   export { natMax };
@@ -8695,6 +9400,7 @@ declare namespace entry_ironkeel_host {
   export { portOf };
   export { schema };
   export { successor };
+  export { tagsOf };
   export { temporal };
   export { unreachable };
   export { versionSource };
@@ -8736,9 +9442,12 @@ declare namespace entry_ironkeel_protocol {
   export type { Action };
   export type { ActionProtocol };
   export type { ActionStep };
+  export type { Boot };
+  export type { Booted };
   export type { ChangedKeys };
   export type { Check };
   export type { CheckKind };
+  export type { Drawn };
   export { E };
   export type { EnabledSteps };
   export type { EndPoint };
@@ -8775,8 +9484,10 @@ declare namespace entry_ironkeel_protocol {
   export { addressOf };
   export { anyKind };
   export { anytime };
+  export { bootSource };
   export { compact };
   export { defaultsIn };
+  export { drawInt };
   export { endPoint };
   export { equalBytes };
   export { firstViolation };
@@ -8804,6 +9515,7 @@ declare namespace entry_ironkeel_refinement {
   export type { ActionTypes };
   export type { Alone };
   export type { AnswersFirst };
+  export type { Boot };
   export type { Change };
   export type { Check };
   export type { CheckKind };
@@ -8816,6 +9528,7 @@ declare namespace entry_ironkeel_refinement {
   export type { Component };
   export type { ConstantsFor };
   export type { Difference };
+  export type { Drawn };
   export { E };
   export type { EarlierVersion };
   export type { EndPoint };
@@ -8869,11 +9582,13 @@ declare namespace entry_ironkeel_refinement {
   export { add };
   export { addressOf };
   export { alone };
+  export { bootSource };
   export { changedEqual };
   export { clusterIn };
   export { compact };
   export { copied };
   export { defaultsIn };
+  export { drawInt };
   export { endPoint };
   export { equalBytes };
   export { equalChanges };
@@ -9088,6 +9803,8 @@ declare namespace entry_ironkeel_systems_ironrsm {
   export type { RsmTypes };
   export type { SessionRecord };
   export type { SessionsRecord };
+  export type { TickRequest };
+  export type { UpgradeRequest };
   export { allCommandsMax };
   export { allValuesBytesMax };
   export { applications };
@@ -9183,6 +9900,7 @@ declare namespace entry_ironkeel_systems_lock {
 export { entry_ironkeel_systems_lock as "ironkeel/systems/lock" };
 declare namespace entry_ironkeel_systems_lockserv {
   export { lockServ };
+  export { lockServReliable };
   export { lockServSeqNum };
 }
 export { entry_ironkeel_systems_lockserv as "ironkeel/systems/lockserv" };
@@ -9238,6 +9956,36 @@ declare namespace entry_ironkeel_tools {
   export { withClient };
 }
 export { entry_ironkeel_tools as "ironkeel/tools" };
+declare namespace entry_ironkeel_transformers {
+  export type { GhostHistory };
+  export type { GhostParts };
+  export type { GhostStep };
+  export type { GhostTypes };
+  export type { Ghosts };
+  export type { HandledMessage };
+  export type { HandlerClients };
+  export type { HandlerContext };
+  export type { HandlerNode };
+  export type { HandlerParts };
+  export type { HandlerTypes };
+  export type { Handlers };
+  export type { NodePlace };
+  export type { PrimaryBackupTypes };
+  export type { ReliableOptions };
+  export type { ReliableTypes };
+  export type { RequestId };
+  export type { SeqNumTypes };
+  export type { StateMachine };
+  export type { WidenedActions };
+  export type { Widening };
+  export { ghost };
+  export { handlers };
+  export { primaryBackup$transformers as primaryBackup };
+  export { reliable };
+  export { seqNum$transformers as seqNum };
+  export { widen };
+}
+export { entry_ironkeel_transformers as "ironkeel/transformers" };
 declare namespace entry_ironkeel_vitest {
   export type { RefinementSuiteOptions };
   export type { Suite };
