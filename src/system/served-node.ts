@@ -361,7 +361,7 @@ export class ServedHost<T extends HostTypes> {
     this.#versions.attach(this.#node);
   }
 
-  /** The input goes ahead of packets that already wait, which would otherwise meet the last process's volatile state. */
+  /** The input goes ahead of waiting packets, which would otherwise meet the last process's volatile state. */
   #boot(): void {
     const { protocol, codec } = this.#definition.refinement;
     const message = protocol.boot?.(randomInt(seedMax + 1));

@@ -132,7 +132,8 @@ const ghostModel = <T extends SystemTypes, N, P>({
 
 /**
  * Adds ghost variables and invariants over them to `system`. It needs no particular network, and changes no claim. The
- * result has the system's name, protocol, host, wire format and stored data. Throws a `ModuleFault` if a part is missing.
+ * result has the system's name, protocol, host, wire format and stored data. Throws a `ModuleFault` if a part is
+ * missing.
  */
 export const ghost = <T extends ActionTypes & SystemTypes, N, P = never>(
   system: TypedSystem<T>,

@@ -108,7 +108,7 @@ const clientParts = <M extends Tagged, In, Out>(
   };
 };
 
-/** For a system without a spec: its invariants and the linearizability of its clients' history are all that is checked. */
+/** For a system without a spec. Only its invariants and the linearizability of its history are checked. */
 const withoutSpec = <S, M extends Tagged>(name: string): ClusterModel<S, M, null, null, never> => ({
   history: () => null,
   remember: () => undefined,

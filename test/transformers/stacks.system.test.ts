@@ -66,7 +66,7 @@ describe('a random stack of transformers', () => {
         ...protocol,
         init: (constants, me) => {
           const node = protocol.init(constants, me);
-          return node.role.tag === 'serving' ? node : { ...node, role: { tag: 'holding', untilMs: 10 } };
+          return node.role.tag === 'serving' ? node : { ...node, role: { tag: 'holding', untilMs: 10 } as const };
         },
       },
     });

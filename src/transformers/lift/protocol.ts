@@ -11,7 +11,7 @@ export interface Wrapped<Inner> {
   readonly inner: Inner;
 }
 
-/** What a transformer adds to a protocol. `S` and `M` are the inner state and messages, `OS` and `OM` the outer ones. */
+/** What a transformer adds to a protocol. `S` and `M` are the inner state and messages, `OS` and `OM` the outer. */
 export interface ProtocolLayer<C, S, M, OS extends Wrapped<S>, OM> {
   /**
    * The transformer's own actions, its name and the whole initial state. The actions must not change `inner`, and one
