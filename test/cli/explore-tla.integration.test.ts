@@ -69,6 +69,11 @@ describe('ironkeel explore FILE.tla', { timeout: 120_000 }, () => {
     expect([code, lastJson(stdout)]).toMatchObject([1, { found: [{ rule: 'Few', trace: { length: 4 } }] }]);
   });
 
+  it('ends random walks at the time limit', async () => {
+    const { code, stdout } = await run('SPECIFICATION Spec', '--random', '1000000000', '--time-limit', '1');
+    expect([code, lastJson(stdout)]).toMatchObject([4, { stopped: 'time' }]);
+  });
+
   it.each([[[]], [['--workers', '2']], [['--random', '5']]])(
     'exits with 2 at an evaluation error, with %j',
     async (more) => {

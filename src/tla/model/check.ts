@@ -32,7 +32,7 @@ export interface SpecResult
   readonly fault: string | undefined;
 }
 
-export interface SpecWalks extends Pick<Walked, 'walks' | 'steps'> {
+export interface SpecWalks extends Pick<Walked, 'walks' | 'steps' | 'stopped'> {
   readonly found: readonly SpecViolation[];
 }
 
@@ -150,11 +150,15 @@ export class PreparedSpec {
   async walk(options: WalkOptions = {}): Promise<SpecWalks> {
     if (this.#compiled === undefined) return { walks: 0, steps: 0, found: this.#early };
     const { model, read } = this.#compiled;
-    const { walks, steps, found } = await randomWalks(model, {
+    const {
+      found,
+      reached: _reached,
+      ...counts
+    } = await randomWalks(model, {
       ...options,
       stepMsMax: options.stepMsMax ?? tlaStepMsMaxDefault,
     });
-    return { walks, steps, found: found.map(read) };
+    return { ...counts, found: found.map(read) };
   }
 }
 

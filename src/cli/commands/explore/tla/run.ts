@@ -24,7 +24,7 @@ interface Outcome {
 }
 
 const refuseOtherFlags = (flags: ExploreFlags): void => {
-  const other = (['size', 'bound', 'operations', 'plant', 'inductive', 'hosts'] as const).find(
+  const other = (['size', 'bound', 'operations', 'plant', 'inductive', 'hosts', 'network'] as const).find(
     (flag) => flags[flag] !== undefined,
   );
   if (other !== undefined)
@@ -99,10 +99,15 @@ const search = async (prepared: PreparedSpec, { flags, stepMsMax, endMs, replay 
   return { exitCode: exitCodeFor(found) ?? (complete ? exitCodes.ok : unfinished), fields };
 };
 
-const walk = async (prepared: PreparedSpec, walks: number, { flags, stepMsMax, replay }: Request): Promise<Outcome> => {
+const walk = async (
+  prepared: PreparedSpec,
+  walks: number,
+  { flags, stepMsMax, endMs, replay }: Request,
+): Promise<Outcome> => {
   const { seed = 1, steps = 200, traces } = flags;
   const signal = optionsOf(flags).signal as AbortSignal;
-  const { found, ...counts } = await prepared.walk({ seed, walks, steps, stepMsMax, signal });
+  const timeLimitMs = endMs - performance.now();
+  const { found, ...counts } = await prepared.walk({ seed, walks, steps, stepMsMax, timeLimitMs, signal });
   const { name } = prepared.spec;
   say(`${name}: ${counts.walks} random behaviors, ${counts.steps} steps, from seed ${seed}`);
   if (prepared.livenessProperties.length > 0)
@@ -110,8 +115,10 @@ const walk = async (prepared: PreparedSpec, walks: number, { flags, stepMsMax, r
   printViolations(found, replay);
   if (traces !== undefined) writeItfFiles(name, found, traces);
   if (found.length === 0) say('0 violations; random sampling does not cover every state');
+  if (counts.stopped === 'time') say(`incomplete: ${stopWords.time}`);
+  const ended = counts.stopped === 'time' ? exitCodes.inconclusive : exitCodes.ok;
   const fields = { seed, random: true, ...counts, ...violationFields(found, replay) };
-  return { exitCode: exitCodeFor(found) ?? (signal.aborted ? exitCodes.interrupted : exitCodes.ok), fields };
+  return { exitCode: exitCodeFor(found) ?? (signal.aborted ? exitCodes.interrupted : ended), fields };
 };
 
 const run = async (request: Request): Promise<Outcome> => {
