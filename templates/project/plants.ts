@@ -9,6 +9,7 @@ export const plants: readonly Plant[] = [
     title: 'two clients get the same ticket',
     seenIn: 'README.md, "A bug in the host"',
     planted: 'host',
+    // RC is the judge's refinement check, and INV the invariants. Ironkeel's docs/violations.md lists the others.
     checks: ['RC'],
     patches: [
       {
