@@ -1,4 +1,5 @@
 /** A simulation of which a system states little: its clients are those that it describes. */
+import { modelNames } from '../checks/linearizability/index.js';
 import { askingUsers } from '../checks/simulator/asking-users.js';
 import type { Trigger } from '../checks/simulator/faults/triggers.js';
 import type { Healed, Progress } from '../checks/simulator/progress.js';
@@ -12,6 +13,7 @@ import type { Transition } from '../refinement/host/transition.js';
 import type { SystemTypes } from '../refinement/system-types.js';
 import { E } from '../spec/prelude.js';
 import type { ClientParts } from './asked-system.js';
+import { ModuleFault } from './modules.js';
 
 /** The short form of a simulation. The simulated clients are derived from the system's `clients` and `asks`. */
 export interface ShortSimulation<T extends SystemTypes> {
@@ -55,6 +57,16 @@ const both = (one: Progress, other: Progress): Progress => ({
   waitingFor: () => [...one.waitingFor(), ...other.waitingFor()],
 });
 
+/** Modules are loaded without a type check, so a required field can be missing. */
+const assertCheckable = <M>({ model, call }: ClientParts<M>): void => {
+  if (!modelNames.includes(model))
+    throw new ModuleFault(
+      `the clients of a system need "model" for the linearizability check, and it is ${JSON.stringify(model)}: choose from ${modelNames.join(', ')}, or write ...checkedBy(yourModel)`,
+    );
+  if (typeof call !== 'function')
+    throw new ModuleFault('the clients of a system need "call": a function from a request to an operation of "model"');
+};
+
 /** The long form. Throws where the parameters drawn are none that the system allows. */
 export const shortSimulation = <T extends SystemTypes>(
   constantsOf: (cluster: ClusterDescription) => E.Either<readonly string[], T['constants']>,
@@ -76,6 +88,7 @@ export const shortSimulation = <T extends SystemTypes>(
     const cluster = { constants: constants.right, hosts };
     if (clientsOf === undefined) return { ...cluster, clients: [], ...(progress && { progress: own as never }) };
     const parts = clientsOf(constants.right);
+    assertCheckable(parts);
     const words = { ...parts, answer: parts.recorded ?? parts.answer };
     const users = askingUsers(random, options, { ...parts, asks, words, result: (answer) => answer });
     const demanded = (healed: Healed<T['state']>): Progress => {

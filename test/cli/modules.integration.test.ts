@@ -106,10 +106,28 @@ const mistakes: readonly (readonly [string, readonly string[], string, RegExp])[
   ],
   ['exports no model', ['explore'], 'export const n = 1;', /m\.ts exports no model: export a model, or the system/],
   [
+    'has a system without a model',
+    ['explore'],
+    "import { lock } from 'ironkeel/systems/lock';\nimport { defineSystem } from 'ironkeel';\nexport default defineSystem({ ...lock.parts, explorations: undefined });",
+    /The system lock has no model of that name to explore: set "explorations" in defineSystem/,
+  ],
+  [
     'lacks a part',
     ['simulate'],
     "import { defineSystem, protocolOf } from 'ironkeel';\nexport default defineSystem({ protocol: protocolOf('p', () => 0, {}) });",
     /m\.ts cannot be loaded: a system needs "schema": the schema of its messages/,
+  ],
+  [
+    'has clients without a linearizability model',
+    ['simulate', '--jobs', '1'],
+    "import { defineSystem } from 'ironkeel';\nimport { tickets } from './tickets/system.js';\nexport default defineSystem({ ...tickets.parts, clients: (c) => ({ ...tickets.parts.clients(c), model: undefined }) });",
+    /need "model" for the linearizability check, and it is undefined: choose from register, .*checkedBy/,
+  ],
+  [
+    'has clients without a call',
+    ['simulate', '--jobs', '1'],
+    "import { defineSystem } from 'ironkeel';\nimport { tickets } from './tickets/system.js';\nexport default defineSystem({ ...tickets.parts, clients: (c) => ({ ...tickets.parts.clients(c), call: undefined }) });",
+    /need "call": a function from a request to an operation of "model"/,
   ],
   [
     'has host code that does not load',

@@ -72,7 +72,10 @@ class AskingHistory<M, Asked, Answer> implements ClientHistory<M> {
   ): (outcome: AskingOutcome<Answer>, ms: number) => Ending {
     const { words, call, result } = this.#asking;
     const asks = call({ source: me, target: words.targets[0] as EndPoint, message: words.request(asked, 0) });
-    if (asks === undefined) throw new Error("a user's request is not an operation of the model");
+    if (asks === undefined)
+      throw new Error(
+        `"call" returned undefined for the client request ${String(asked)}: map every request that clients send to an operation of the linearizability model`,
+      );
     this.#nowMs = nowMs;
     const id = this.#recorder.call(user, asks);
     return (outcome, laterMs) => {

@@ -95,9 +95,15 @@ export const importOf = async (name: string): Promise<ModelImport | undefined> =
 };
 
 /** What a module has to explore: a system's model, one that takes numbers (`entry`), or one as it is. */
-const explorationIn = async (module: string): Promise<ExplorationEntry | undefined> => {
+const explorationIn = async (module: string): Promise<ExplorationEntry> => {
   const explored = await exploredIn(module);
-  if ('explorations' in explored) return explored.explorations[explored.name];
+  if ('explorations' in explored) {
+    const own = explored.explorations[explored.name];
+    if (own !== undefined) return own;
+    throw new UsageError(
+      `The system ${explored.name} has no model of that name to explore: set "explorations" in defineSystem, as in docs/tutorial.md.`,
+    );
+  }
   if ('make' in explored) return explored;
   const one = { what: 'models', min: 1, max: 1, default: 1 };
   return entry({ size: one, bound: undefined, make: async () => explored });

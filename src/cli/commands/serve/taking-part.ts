@@ -68,9 +68,11 @@ export const exclusionSentence = (
   }
   const names = different[refusal.by] ?? [];
   if (names.includes(snapshotTerm)) return `${cannot}: ${otherSnapshots(teller)}.`;
-  // Who is new is told only that they differ.
-  const what = names.length === 0 ? 'parameters, application or founding nodes' : names.join(', ');
-  return `${cannot}: ${file} differs from the configuration of node ${teller} in ${what}. Cluster-wide settings must be identical on every node. Correct the file that is wrong.`;
+  const differs = (what: string): string =>
+    `${cannot}: ${file} differs from the configuration of node ${teller} in ${what}. Cluster-wide settings must be identical on every node. Correct the file that is wrong.`;
+  if (names.length > 0) return differs(names.join(', '));
+  // A new node learns only that something differs, and that may be the snapshots that the cluster was restored from.
+  return `${differs('parameters, application or initial nodes')} If the files agree and the cluster was restored from snapshots, remove this node's data directory and run ironkeel snapshot restore for it with the same snapshots.`;
 };
 
 /** Tells the log how a node comes to take part, and leaves word of it on disk. */
@@ -175,8 +177,8 @@ export class TakingPart {
   get #waitingFor(): string {
     if (this.#isNew)
       return this.#returning
-        ? `this node is new: it becomes a voting member after you run ironkeel member add ${this.#name.id} and it has caught up`
-        : 'this node is new, and no member of the cluster has answered yet';
+        ? `this node is new: it becomes a voting member after you run ironkeel member add ${this.#name.id} (or member replace) and it has caught up`
+        : 'this node is new, and no member of the cluster has answered yet; with keys, members answer only after ironkeel member add or member replace';
     if (this.#returning)
       return 'this node has lost its state: it rejoins once a majority of the members with intact state is reachable. If it was removed, run ironkeel member add';
     if (this.#hasForgotten)
