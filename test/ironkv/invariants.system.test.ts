@@ -1,6 +1,7 @@
 /** Each invariant of IronKV can fail: in a cluster that keeps them all, one thing is made wrong. */
 
 import { describe, expect, it } from 'vitest';
+import { OrderedMap } from '../../src/protocol/maps/ordered-map.js';
 import { SentPackets } from '../../src/protocol/sent-packets.js';
 import { type EndPoint, endPoint } from '../../src/spec/endpoint.js';
 import { natMax } from '../../src/spec/nat.js';
@@ -135,6 +136,13 @@ const breaks: Readonly<Record<string, (cluster: KvCluster) => Wrong | undefined>
       return foreign === undefined ? undefined : { ...s, table: s.table.set(foreign, bytes('1')) };
     }),
   EndsAreOfKeys: (c) => inHost(c, (s) => ({ ...s, ends: s.ends.set('\xff\xfe', 5) })),
+  VersionsAreOwned: (c) =>
+    inHost(c, (s) => ({
+      ...s,
+      protocolVersion: 2,
+      // A version that this host has not issued.
+      watched: { ...s.watched, issued: 0, versions: OrderedMap.empty<number>().set('a', 5) } as HostState['watched'],
+    })),
   DelegateIsWellFormed: (c) => fromHost(c, () => [delegate('b', 'a')]),
   UnackedIsSequential: (c) =>
     inHost(c, (s) => {

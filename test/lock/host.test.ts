@@ -23,7 +23,7 @@ describe('a host of the lock', () => {
       const node = new TestNode(me);
       expect(node.judge.compareAll(node.host)).toEqual(E.right(undefined));
     }
-    expect(() => new LockHost(configuration, stranger)).toThrow('no node of this lock');
+    expect(() => new LockHost(configuration, stranger)).toThrow('not a node of this lock');
   });
 
   test('takes a grant and everything else that came in one macro step', () => {

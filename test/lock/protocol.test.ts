@@ -19,7 +19,7 @@ describe('a node of the lock', () => {
     expect(first).toMatchObject({ epoch: 1, role: { tag: 'holding', grantAtMs: 0 } });
     expect(second).toMatchObject({ epoch: 0, role: { tag: 'waiting' }, place: { previous: a, next: c } });
     expect(lockProtocol.init(configuration, c).place).toMatchObject({ previous: b, next: a });
-    expect(() => lockProtocol.init(configuration, stranger)).toThrow('no node of this lock');
+    expect(() => lockProtocol.init(configuration, stranger)).toThrow('not a node of this lock');
   });
 
   test('grants the lock to the next node in the next epoch, and holds it no more', () => {

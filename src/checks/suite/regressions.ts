@@ -1,6 +1,7 @@
 /** The file of runs that once failed: they run first, for ever. */
 import { existsSync, writeFileSync } from 'node:fs';
 import * as t from 'io-ts';
+import { baseVersion } from '../../refinement/versions.js';
 import { E } from '../../spec/prelude.js';
 import { readJsonFile } from '../../text/json.js';
 import { TextError } from '../../text/text-error.js';
@@ -14,20 +15,30 @@ export type Regression = RunOptions;
 export interface Regressions {
   readonly path: string;
   readonly system: string;
+  /** The system's current protocol version. A saved run never switches to a later one, which would change it. */
+  readonly protocolVersion?: number | undefined;
   readonly runs: readonly Regression[];
 }
 
 const faultName = t.keyof(Object.fromEntries(faultNames.map((name) => [name, null])) as Record<FaultName, null>);
 
-const saved = t.type({
-  system: t.string,
-  seed: t.number,
-  steps: t.number,
-  faults: t.array(faultName),
-  nodes: t.union([t.number, t.null]),
-});
+const saved = t.intersection([
+  t.type({
+    system: t.string,
+    seed: t.number,
+    steps: t.number,
+    faults: t.array(faultName),
+    nodes: t.union([t.number, t.null]),
+  }),
+  // Added in version 2: the highest protocol version of the run, if that is above 1.
+  t.partial({ protocolVersion: t.number }),
+]);
 
-const fileForm = t.type({ format: t.literal('ironkeel-regressions'), version: t.literal(1), runs: t.array(saved) });
+const fileForm = t.type({
+  format: t.literal('ironkeel-regressions'),
+  version: t.union([t.literal(1), t.literal(2)]),
+  runs: t.array(saved),
+});
 
 type File = t.TypeOf<typeof fileForm>;
 
@@ -43,7 +54,7 @@ const readFile = (path: string): File => {
   }
   const file = fileForm.decode(parsed);
   if (E.isRight(file)) return file.right;
-  throw new Error(`${path} is not a version 1 regressions file: each run needs seed, steps, faults and nodes`);
+  throw new Error(`${path} is not a version 1 or 2 regressions file: each run needs seed, steps, faults and nodes`);
 };
 
 /**
@@ -52,16 +63,25 @@ const readFile = (path: string): File => {
  */
 export const readRegressions = (path: string, system: string): Regressions => {
   const runs = readFile(path).runs.filter((run) => run.system === system);
-  return { path, system, runs: runs.map((run) => ({ ...run, nodes: run.nodes ?? undefined })) };
+  return {
+    path,
+    system,
+    runs: runs.map(({ protocolVersion = baseVersion, ...run }) => ({
+      ...run,
+      nodes: run.nodes ?? undefined,
+      holdVersion: protocolVersion,
+    })),
+  };
 };
 
 /** Adds a run to the file, unless it is there. */
 export const saveRegression = (
-  { path, system }: Regressions,
+  { path, system, protocolVersion = baseVersion }: Regressions,
   run: Omit<File['runs'][number], 'system' | 'faults'> & { readonly faults: readonly FaultName[] },
 ): void => {
   const file = readFile(path);
-  const entry = { system, ...run, faults: [...run.faults] };
+  const entry = { system, ...run, faults: [...run.faults], ...(protocolVersion > baseVersion && { protocolVersion }) };
   if (file.runs.some((known) => JSON.stringify(known) === JSON.stringify(entry))) return;
-  writeFileSync(path, `${JSON.stringify({ ...file, runs: [...file.runs, entry] }, undefined, 2)}\n`);
+  const version = protocolVersion > baseVersion ? 2 : file.version;
+  writeFileSync(path, `${JSON.stringify({ ...file, version, runs: [...file.runs, entry] }, undefined, 2)}\n`);
 };

@@ -108,7 +108,10 @@ export class Runs {
 
   #failure(options: RunOptions, found: Found): SuiteFailure {
     const { seed, steps, faults, nodes = null } = options;
-    if (this.#saved !== undefined) saveRegression(this.#saved, { seed, steps, faults, nodes });
+    if (this.#saved !== undefined) {
+      const protocolVersion = options.holdVersion ?? this.#saved.protocolVersion;
+      saveRegression({ ...this.#saved, protocolVersion }, { seed, steps, faults, nodes });
+    }
     return this.failure(options, found);
   }
 

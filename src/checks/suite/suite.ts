@@ -58,7 +58,10 @@ export const suiteOf = <T extends SystemTypes>(system: SimulatedSystem<T>, optio
   const budget: SuiteBudget = { ...defaults, ...withoutUndefined(options) };
   const regressions: Regressions | undefined =
     options.regressions === undefined ? undefined : readRegressions(options.regressions, name);
-  const saved = options.saveRegressions === true ? regressions : undefined;
+  const saved =
+    options.saveRegressions === true && regressions !== undefined
+      ? { ...regressions, protocolVersion: system.definition.versions?.current }
+      : undefined;
   const parts = new SeenParts(system);
   const idle = new IdleActions(parts.watched);
   const runs = new Runs(name, (run) => sureOfTheEnd(() => simulate(idle.watched, run)), budget, saved);
