@@ -178,7 +178,7 @@ export class TakingPart {
     if (this.#isNew)
       return this.#returning
         ? `this node is new: it becomes a voting member after you run ironkeel member add ${this.#name.id} (or member replace) and it has caught up`
-        : 'this node is new, and no member of the cluster has answered yet; with keys, members answer only after ironkeel member add or member replace';
+        : 'this node is new, and no member of the cluster has answered yet; members that do not know its key yet answer only after ironkeel member add or member replace';
     if (this.#returning)
       return 'this node has lost its state: it rejoins once a majority of the members with intact state is reachable. If it was removed, run ironkeel member add';
     if (this.#hasForgotten)
