@@ -33,7 +33,7 @@ describe('the codes of violations', () => {
   });
 
   it.each(codes)('include %s, which a test reports', (code) => {
-    expect([`'${code}'`, `/^${code}`].some((expected) => tests.includes(expected))).toBe(true);
+    expect([`'${code}'`, `'${code} `, `/^${code}`].some((expected) => tests.includes(expected))).toBe(true);
   });
 
   it.each(ofFramework.filter((code) => code !== 'JUDGE_THREW' && code !== ofSystems))(

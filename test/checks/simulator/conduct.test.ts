@@ -94,7 +94,9 @@ describe('a host of IronKV is reported that', () => {
     ],
   ])('%s', async (_, words, plant) => {
     plant();
-    expect(await firstIn(ironkvSimulation)).toMatch(words);
+    // A differential test can find the same bug first, and would report it under its own code.
+    const system = words.source.includes('DETOUR') ? ironkvSimulation : { ...ironkvSimulation, detours: undefined };
+    expect(await firstIn(system)).toMatch(words);
   });
 });
 
