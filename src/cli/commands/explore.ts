@@ -175,8 +175,8 @@ const run = async (name: string, request: ModelRequest, flags: ExploreFlags): Pr
 };
 
 const runExplore = async (explorations: Explorations, name: string, flags: ExploreFlags): Promise<void> => {
-  if (flags.config !== undefined || flags.library !== undefined)
-    throw new UsageError('--config and --library apply only to a .tla file. Remove them.');
+  if (flags.config !== undefined || flags.library !== undefined || flags.translate === true)
+    throw new UsageError('--config, --library and --translate apply only to a .tla file. Remove them.');
   const entry = await entryOf(explorations, name);
   await noteNamesakes(name);
   if (flags.plant !== undefined && process.env.IRONKEEL_PLANT === undefined) {
@@ -268,6 +268,7 @@ export const registerExplore = async (program: Command, argv: readonly string[] 
     )
     .option('--config <file>', "for FILE.tla: TLC's configuration file (default: FILE.cfg)")
     .option('--library <dir>', 'for FILE.tla: a directory with other modules (repeatable)', appended)
+    .option('--translate', 'for FILE.tla: translate its PlusCal algorithm, and ignore the translation in the file')
     .option('--plant <bug>', 'inject a known protocol bug, and use bounds large enough to find it')
     .option('--workers <n>', 'worker threads', wholeFlag('--workers', 1, 64), 1)
     .option('--symmetry', 'merge states that differ only in the names of interchangeable parts')

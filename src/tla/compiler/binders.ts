@@ -46,9 +46,14 @@ export const forEachBinding = (
   place: Place,
   body: (inner: Place, element: string) => void,
 ): void => {
+  // Each assignment in PlusCal becomes `\E x \in {e}`, so that form must not build a set.
   const lists = term.args
     .slice(0, -1)
-    .map((domain) => emitter.code.call(domain.span, elementsOf, emitter.value(domain, place)));
+    .map((domain) =>
+      domain.kind === 'set' && domain.args.length === 1
+        ? emitter.code.define(`[${emitter.value(argOf(domain, 0), place)}]`)
+        : emitter.code.call(domain.span, elementsOf, emitter.value(domain, place)),
+    );
   const loop = (depth: number, outer: Place): void =>
     loopOver(emitter, lists[depth] as string, (element) => {
       const inner = bindPattern(emitter, term.patterns[depth] as Pattern, element, term.span, outer);

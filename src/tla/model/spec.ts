@@ -19,6 +19,8 @@ export interface SpecOptions {
   readonly configText?: string | undefined;
   /** Directories in which to look for other modules. */
   readonly libraries?: readonly string[] | undefined;
+  /** Translates each PlusCal algorithm, even if its file holds a translation. */
+  readonly translate?: boolean | undefined;
   /** Receives the output of `Print` and `PrintT`, which is dropped by default. */
   readonly print?: ((line: string) => void) | undefined;
 }
@@ -32,6 +34,8 @@ export interface Spec {
   readonly compiler: Compiler;
   /** Likely mistakes in the configuration that TLC accepts, each with its place. */
   readonly warnings: readonly string[];
+  /** The modules whose stored translation is used instead of their PlusCal algorithm. */
+  readonly storedTranslations: readonly string[];
 }
 
 const configSourceOf = (path: string, { config, configText }: SpecOptions): Source => {
@@ -46,7 +50,7 @@ const configSourceOf = (path: string, { config, configText }: SpecOptions): Sour
 };
 
 const link = (source: Source, options: SpecOptions): Spec => {
-  const files = new ModuleFiles(source, options.libraries ?? []);
+  const files = new ModuleFiles(source, options.libraries ?? [], options.translate);
   const atoms = new Atoms();
   const config = parseConfig(configSourceOf(source.path, options), atoms);
   const modules = new LinkedModules(files, atoms);
@@ -58,7 +62,15 @@ const link = (source: Source, options: SpecOptions): Spec => {
   const { variables, substitutedVariables } = modules;
   const runtime = { atoms, print: options.print ?? (() => undefined), draws: 0 };
   const compiler = new Compiler(analysis, runtime, variables, variables.length + substitutedVariables.length);
-  return { name: files.root.name.text, config, modules, analysis, compiler, warnings };
+  return {
+    name: files.root.name.text,
+    config,
+    modules,
+    analysis,
+    compiler,
+    warnings,
+    storedTranslations: files.storedTranslations,
+  };
 };
 
 /** Runs a pass that recurses over terms. A stack overflow in it becomes a `TlaError`. */

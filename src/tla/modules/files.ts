@@ -6,6 +6,7 @@ import { fileKinds } from '../../text/limits.js';
 import { TextError } from '../../text/text-error.js';
 import { optionalModules, standardModules } from '../library/modules.js';
 import type { BuiltInModule } from '../library/native.js';
+import { findAlgorithm } from '../pluscal/syntax/find.js';
 import { parseModule, parseModuleNamed } from '../syntax/module.js';
 import { Source, TlaError } from '../syntax/source.js';
 import type { Module, Name } from '../syntax/tree.js';
@@ -24,14 +25,18 @@ export const readSource = (path: string): Source => {
 export class ModuleFiles {
   /** The module that is checked. */
   readonly root: Module;
+  /** The modules whose stored translation is used instead of their PlusCal algorithm. */
+  readonly storedTranslations: string[] = [];
   readonly #source: Source;
   readonly #libraries: readonly string[];
+  readonly #retranslates: boolean;
   readonly #found = new Map<string, Module | BuiltInModule>();
 
-  constructor(source: Source, libraries: readonly string[]) {
+  constructor(source: Source, libraries: readonly string[], retranslates = false) {
+    this.#retranslates = retranslates;
     this.#source = source;
     this.#libraries = libraries;
-    this.root = withAlgorithm(parseModule(source));
+    this.root = this.#withAlgorithm(parseModule(source));
     if (!standardModules.has(this.root.name.text)) this.#found.set(this.root.name.text, this.root);
   }
 
@@ -55,9 +60,15 @@ export class ModuleFiles {
     return module;
   }
 
+  #withAlgorithm(module: Module): Module {
+    const translated = withAlgorithm(module, this.#retranslates);
+    if (translated === module && findAlgorithm(module) !== undefined) this.storedTranslations.push(module.name.text);
+    return translated;
+  }
+
   #inSameFile(name: string): Module | undefined {
     const module = parseModuleNamed(this.#source, name);
-    return module === undefined ? undefined : withAlgorithm(module);
+    return module === undefined ? undefined : this.#withAlgorithm(module);
   }
 
   #read(name: string, directories: readonly string[]): Module | undefined {
@@ -69,6 +80,6 @@ export class ModuleFiles {
         module.name.span,
         `found the module ${module.name.text}; expected ${name}, as the file is named`,
       );
-    return withAlgorithm(module);
+    return this.#withAlgorithm(module);
   }
 }

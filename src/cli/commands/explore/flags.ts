@@ -27,6 +27,7 @@ export interface ExploreFlags {
   readonly resume: string | undefined;
   readonly config: string | undefined;
   readonly library: readonly string[] | undefined;
+  readonly translate: boolean | undefined;
   readonly json: boolean | undefined;
 }
 

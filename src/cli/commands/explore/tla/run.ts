@@ -39,12 +39,13 @@ const quoted = (word: string): string => (/^[\w./@:+-]+$/.test(word) ? word : `'
 
 const replayOf = (
   path: string,
-  { config, library = [], property, random, seed = 1, steps = 200 }: ExploreFlags,
+  { config, library = [], translate, property, random, seed = 1, steps = 200 }: ExploreFlags,
 ): string =>
   [
     ['ironkeel', 'explore', path],
     config === undefined ? [] : ['--config', config],
     library.flatMap((directory) => ['--library', directory]),
+    translate === true ? ['--translate'] : [],
     property === undefined ? [] : ['--property', property],
     random === undefined ? [] : ['--random', `${random}`, '--seed', `${seed}`, '--steps', `${steps}`],
   ]
@@ -54,8 +55,8 @@ const replayOf = (
 
 /** Assumptions and initial states are computed in one piece, so V8 itself must watch for Ctrl-C and the time limit. */
 const prepare = ({ path, flags }: Request): PreparedSpec | 'time' | 'interrupted' => {
-  const { config, library: libraries, property, timeLimit } = flags;
-  const work = (): PreparedSpec => new PreparedSpec(path, { config, libraries, property, print: say });
+  const { config, library: libraries, translate, property, timeLimit } = flags;
+  const work = (): PreparedSpec => new PreparedSpec(path, { config, libraries, translate, property, print: say });
   const limit = timeLimit === undefined ? {} : { timeout: Math.min(timeLimit * 1_000, 2 ** 31 - 1) };
   try {
     return runInNewContext('work()', { work }, { breakOnSigint: true, displayErrors: false, ...limit }) as PreparedSpec;
@@ -129,6 +130,8 @@ const run = async (request: Request): Promise<Outcome> => {
     return { exitCode: prepared === 'time' ? exitCodes.inconclusive : exitCodes.interrupted, fields };
   }
   for (const warning of prepared.spec.warnings) complain(`warning: ${warning}`);
+  for (const name of prepared.spec.storedTranslations)
+    say(`${name}: checking the translation in the file. To check the PlusCal algorithm itself, add --translate.`);
   const { random } = request.flags;
   return random === undefined ? search(prepared, request) : walk(prepared, random, request);
 };
