@@ -30,6 +30,8 @@ const kinds: Readonly<Record<string, CheckKind>> = {
   ASSERTION: 'INV',
   ASSUMPTION: 'INV',
   EVALUATION_ERROR: 'INV',
+  TLA_PACKET_UNJUSTIFIED: 'REF',
+  TLA_STEP_UNASKED: 'REF',
   SPEC_STEP_REFUSED: 'REF',
   SPEC_MISMATCH: 'REF',
   NOT_AS_SPECIFIED: 'REF',

@@ -25,6 +25,7 @@ export {
   type SuiteOptions,
   suiteOf,
 } from '../checks/suite/suite.js';
+export { expectTla, type TlaExpectation } from './tla.js';
 
 import type { HostTypes, SystemTypes } from '../refinement/system-types.js';
 

@@ -29,6 +29,7 @@ const sessions: Readonly<Record<string, () => readonly Step[]>> = {
       'benchmark',
     ].flatMap(guide),
   'checking a TLA+ spec': () => guide('check-a-tla-spec'),
+  'checking PlusCal': () => [...page('docs/pluscal.md'), ...page('docs/modular-pluscal.md')],
   'using host names': () => guide('host-names'),
   'securing a cluster': () => guide('secure'),
   'repairing and replacing a node': () => [

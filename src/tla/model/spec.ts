@@ -9,7 +9,7 @@ import { callOf, type Term } from '../modules/terms.js';
 import { isStackOverflow, Source, TlaError } from '../syntax/source.js';
 import type { Name } from '../syntax/tree.js';
 import { Atoms } from '../values/atoms.js';
-import { type Config, parseConfig } from './config.js';
+import { type Config, type Override, parseConfig } from './config.js';
 import { applyOverrides, operatorNamed } from './overrides.js';
 
 export interface SpecOptions {
@@ -49,12 +49,15 @@ const configSourceOf = (path: string, { config, configText }: SpecOptions): Sour
   return readSource(config ?? beside);
 };
 
-const link = (source: Source, options: SpecOptions): Spec => {
+/** Values of constants that come from a program instead of the configuration. */
+type GivenConstants = (atoms: Atoms) => readonly Override[];
+
+const link = (source: Source, options: SpecOptions, given: GivenConstants): Spec => {
   const files = new ModuleFiles(source, options.libraries ?? [], options.translate);
   const atoms = new Atoms();
   const config = parseConfig(configSourceOf(source.path, options), atoms);
   const modules = new LinkedModules(files, atoms);
-  const warnings = applyOverrides(modules, config.overrides);
+  const warnings = applyOverrides(modules, [...config.overrides, ...given(atoms)]);
   const analysis = new Analysis();
   for (const { scope } of modules.scopes)
     for (const meaning of scope.names.values())
@@ -87,8 +90,8 @@ export const withinStack = <T>(pass: () => T): T => {
 };
 
 /** Loads the module in a file, or in a `Source`. Throws a `TlaError`. */
-export const loadSpec = (file: string | Source, options: SpecOptions = {}): Spec =>
-  withinStack(() => link(typeof file === 'string' ? readSource(file) : file, options));
+export const loadSpec = (file: string | Source, options: SpecOptions = {}, given: GivenConstants = () => []): Spec =>
+  withinStack(() => link(typeof file === 'string' ? readSource(file) : file, options, given));
 
 /** The definition that a section of the configuration names. It must have no parameters, and at most this level. */
 export const termNamed = ({ modules, analysis }: Spec, name: Name, levelMax: number): Term => {

@@ -41,7 +41,13 @@ export const completesCall = (statement: Statement, next: Statement | undefined)
 /** Why the position of `statement` requires a label, if it does. */
 const requiredAfter = (previous: Statement | undefined, statement: Statement): string | undefined => {
   if (statement.kind === 'while') return 'every "while" needs one';
-  if (previous === undefined || !mayEndStep(previous) || completesCall(previous, statement)) return undefined;
+  if (
+    previous === undefined ||
+    previous.kind === 'while' ||
+    !mayEndStep(previous) ||
+    completesCall(previous, statement)
+  )
+    return undefined;
   if (isJump(previous)) return `it follows a "${previous.kind}"`;
   return `the "${previous.kind}" before it contains a label, "goto", "call" or "return"`;
 };

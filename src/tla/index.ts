@@ -1,0 +1,17 @@
+/** `ironkeel/tla`: checks TLA+ and PlusCal specs, and makes a module the spec of a system. */
+export {
+  checkTla,
+  type TlaCheckOptions,
+  type TlaCheckResult,
+  type TlaTraceState,
+  type TlaViolation,
+} from './check-file.js';
+export {
+  type TlaAction,
+  type TlaRefinementOptions,
+  type TlaServiceOptions,
+  type TlaStep,
+  tlaRefinement,
+  tlaService,
+} from './service/service.js';
+export { TlaError } from './syntax/source.js';
