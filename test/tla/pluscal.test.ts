@@ -121,7 +121,7 @@ describe('Modular PlusCal', () => {
   });
 
   it('makes an expression argument a variable, and maps it by position', async () => {
-    const after = 'Inv == g = <<0, 10>> /\\ r[1] \\in {<<1>>, <<4>>}';
+    const after = 'Inv == g = <<0, 10>> /\\ rLocal = r /\\ r[1] \\in {<<1>>, <<4>>}';
     expect(await run(modular('a: r[1] := 3', '(<<P>>) mapping @1[_] via Count'), 'INVARIANT Inv', after)).toMatchObject(
       { distinct: 2, found: [] },
     );

@@ -63,6 +63,7 @@ class Translator {
     for (const { code, ids } of processes) this.#addActions(code, ids);
     for (const code of procedures) this.#addActions(code, this.#everyone);
     this.#addSpec();
+    this.#addArgumentAliases();
     const needsDefault = layout.variables.some(
       (variable) => variable.initial === undefined && variable !== layout.pc && variable !== layout.stack,
     );
@@ -85,6 +86,15 @@ class Translator {
 
   #define(name: string, body: Expression): void {
     this.#definitions.push(this.#nodes.definition(name, [], body));
+  }
+
+  /** Earlier versions of PGo call the variable for an expression argument `nameLocal`, and so do their properties. */
+  #addArgumentAliases(): void {
+    for (const { name } of this.#program.processes.flatMap(({ code }) => code.parameters)) {
+      const alias = `${name.text}Local`;
+      const isFree = this.#names.claim({ ...name, text: alias }).text === alias;
+      if (isFree) this.#define(alias, this.#nodes.apply(name.text));
+    }
   }
 
   #action(key: Step | Code): Expression {
