@@ -40,7 +40,7 @@ export interface TlaServiceOptions<V> {
   readonly libraries?: readonly string[];
   /** The initial state. It must satisfy the initial predicate. */
   readonly init: V;
-  /** The operator `Op(packet)` or `Op(packet, sent)` that must hold for every packet. By default any packet is allowed. */
+  /** The operator `Op(packet)` or `Op(packet, sent)` that must hold for every packet. By default all are allowed. */
   readonly justifies?: string;
   /** The operator `Op(action, sent)` that must hold for every step. `action` is a record with `name` and `args`. */
   readonly asked?: string;

@@ -1,4 +1,4 @@
-/** Builds the program of a checked algorithm: one copy of an archetype for each instance, and likewise for procedures. */
+/** Builds the program of a checked algorithm. Each instance gets its own copy of its archetype. */
 import { TlaError } from '../../syntax/source.js';
 import type { Expression, Name } from '../../syntax/tree.js';
 import { mappedPosition, named } from '../checks/arguments.js';

@@ -7,7 +7,7 @@ export interface AlgorithmText {
   /** From the opening `--` to the end of the comment. */
   readonly span: Span;
   readonly isModular: boolean;
-  /** The text between the BEGIN TRANSLATION and END TRANSLATION lines. Without them it is empty, and follows the comment. */
+  /** The text between the BEGIN TRANSLATION and END TRANSLATION lines, or else the empty span after the comment. */
   readonly translation: Span;
 }
 
