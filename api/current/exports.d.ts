@@ -4962,6 +4962,17 @@ interface Snapshots {
   save(directory: string, path: string): Promise<E.Either<string, Saved>>;
   restore(config: ClusterConfig, node: NewNode): Promise<E.Either<string, Pick<Beginning<unknown>, "lacks">>>;
 }
+declare class Source {
+  readonly path: string;
+  readonly text: string;
+  readonly isBuiltIn: boolean;
+  constructor(path: string, text: string, isBuiltIn?: boolean);
+}
+interface Span {
+  readonly source: Source;
+  readonly start: number;
+  readonly end: number;
+}
 interface SpecSession {
   readonly token: number;
   readonly floor: number;
@@ -5503,6 +5514,65 @@ interface Timers$ironrsm {
   nextProgressCheckMs: number;
   retransmitMs: number;
   opsAtLastCheck: number;
+}
+interface TlaAction {
+  readonly name: string;
+  readonly args: readonly unknown[];
+}
+interface TlaCheckOptions {
+  readonly config?: string;
+  readonly configText?: string;
+  readonly libraries?: readonly string[];
+  readonly translate?: boolean;
+  readonly property?: string;
+  readonly print?: (line: string) => void;
+  readonly workers?: number;
+  readonly statesMax?: number;
+  readonly timeLimitMs?: number;
+}
+interface TlaCheckResult {
+  readonly distinct: number;
+  readonly generated: number;
+  readonly depth: number;
+  readonly complete: boolean;
+  readonly violations: readonly TlaViolation[];
+}
+declare class TlaError extends Error {
+  readonly name: string;
+  readonly span: Span | undefined;
+  readonly sentence: string;
+  constructor(span: Span | undefined, sentence: string);
+}
+interface TlaExpectation extends TlaCheckOptions {
+  readonly violates?: string;
+  readonly distinct?: number;
+}
+interface TlaRefinementOptions<S, M extends Tagged, G, V> extends TlaServiceOptions<V> {
+  readonly abstract: (cluster: Cluster<S, M, G>) => V;
+  readonly actionOf?: (change: Change<S, M>) => TlaAction | undefined;
+}
+interface TlaServiceOptions<V> {
+  readonly constants?: Readonly<Record<string, unknown>>;
+  readonly configText?: string;
+  readonly libraries?: readonly string[];
+  readonly init: V;
+  readonly justifies?: string;
+  readonly asked?: string;
+}
+interface TlaStep<V> {
+  readonly action?: TlaAction | undefined;
+  readonly next: V;
+}
+interface TlaTraceState {
+  readonly action: string | undefined;
+  readonly variables: Readonly<Record<string, string>>;
+}
+interface TlaViolation {
+  readonly code: string;
+  readonly rule: string;
+  readonly trace: readonly TlaTraceState[];
+  readonly loopFrom: number | undefined;
+  readonly text: string;
 }
 type Told = E.Either<{
   readonly message: string;
@@ -6123,6 +6193,7 @@ declare const campaign: (simulation: Simulation, options: CampaignOptions) => Pr
 declare const casRegisterModel: CallModel<Value, CasRegisterCall, Value>;
 declare const changedEqual: (before: unknown, after: unknown, other: unknown) => Difference | undefined;
 declare const checkLinearizability: <S, Op, Out>(model: Model<S, Op, Out>, history: readonly Operation<Op, Out>[], limits?: CheckLimits, witness?: readonly number[]) => Linearizability;
+declare const checkTla: (path: string, options?: TlaCheckOptions) => Promise<TlaCheckResult>;
 declare const checkedBy: <S, Op extends Call, Out extends Result>(model: CallModel<S, Op, Out>) => Pick<AskingWords<unknown, unknown, unknown>, "model" | "ownModel">;
 declare const clientKinds: readonly KvMessage["tag"][];
 declare const clientSocketFor: (config: ClusterConfig) => ClientSocketOptions;
@@ -6245,6 +6316,7 @@ declare const exitCodes: {
   readonly inconclusive: 4;
   readonly interrupted: 130;
 };
+declare const expectTla: (path: string, { violates, distinct, ...options }?: TlaExpectation) => Promise<TlaCheckResult>;
 declare const expectedSchemaOf: ({ keyBytes, valueBytes }: WireBounds) => Schema<Expected>;
 declare const explanationLines: (operations: readonly ShownOperation[], e: Explanation) => readonly string[];
 declare const explore: <S, A extends ActionValue>(model: StateModel<S, A>, options?: ExploreOptions) => Promise<Exploration<S, A>>;
@@ -8266,6 +8338,8 @@ declare const textOfKey: (key: Uint8Array) => string;
 declare const textOfSession: ({ number, nonce }: Session) => string;
 declare const timedOut: (timeoutMs: number, sent: boolean) => Timeout;
 declare const timeoutProblem: (timeoutMs: number) => string | undefined;
+declare const tlaRefinement: <S, M extends Tagged, G, V extends object>(path: string, options: TlaRefinementOptions<S, M, G, V>) => ServiceRefinement<S, M, G, V, TlaStep<V>>;
+declare const tlaService: <V extends object, M>(path: string, options: TlaServiceOptions<V>) => Service<V, TlaStep<V>, M>;
 declare const toItf: (value: unknown) => unknown;
 declare const toPlain: (value: unknown) => unknown;
 declare const toolResultOf: <A>(reply: E.Either<RequestFailure, A>, show: (value: A) => ToolResult, exitCodesByTag?: FailureExitCodes) => ToolResult;
@@ -8467,6 +8541,7 @@ declare namespace entry_ironkeel {
   export type { ExploredHosts };
   export type { ExploredProtocol };
   export type { Fairness };
+  export type { FairnessCondition };
   export type { FaultKind };
   export type { FaultName };
   export type { FaultSteering };
@@ -8474,6 +8549,7 @@ declare namespace entry_ironkeel {
   export type { FaultsFired };
   export type { Figure };
   export type { Fork };
+  export type { Formula };
   export type { Found };
   export type { FoundViolation };
   export type { GatewayParts };
@@ -8698,11 +8774,13 @@ declare namespace entry_ironkeel {
   export type { SimulationParts };
   export type { NodeThen as SnapshotNode };
   export type { SnapshotParts };
+  export type { StateAtom };
   export type { StateModel };
   export type { StateProperty };
   export type { StatusFields };
   export type { StatusWords as StatusMessages };
   export type { Steering };
+  export type { StepAtom };
   export type { StepContext };
   export type { StepEvent };
   export type { StepInvariant };
@@ -8736,6 +8814,7 @@ declare namespace entry_ironkeel {
   export type { TableValue };
   export type { Tagged };
   export type { Tally };
+  export type { TemporalSpec };
   export type { Tenant };
   export type { Thoroughness };
   export { TimedClient };
@@ -9019,12 +9098,14 @@ declare namespace entry_ironkeel_checks {
   export { ExploreRefusal };
   export type { ExploredCluster };
   export type { Fairness };
+  export type { FairnessCondition };
   export type { FaultKind };
   export type { FaultName };
   export type { FaultSteering };
   export type { FaultStrengths };
   export type { FaultsFired };
   export type { Fork };
+  export type { Formula };
   export type { Found };
   export type { FoundViolation };
   export type { Healed };
@@ -9114,9 +9195,11 @@ declare namespace entry_ironkeel_checks {
   export type { Simulation };
   export type { SimulationOption };
   export type { SimulationOptions };
+  export type { StateAtom };
   export type { StateModel };
   export type { StateProperty };
   export type { Steering };
+  export type { StepAtom };
   export type { StepProperty };
   export type { StopReason };
   export type { SuccessorModel };
@@ -9126,6 +9209,7 @@ declare namespace entry_ironkeel_checks {
   export type { TableState };
   export type { TableValue };
   export type { Tally };
+  export type { TemporalSpec };
   export type { TraceOf };
   export type { Trigger };
   export type { Unauditable };
@@ -9908,6 +9992,21 @@ declare namespace entry_ironkeel_systems_primary_backup {
   export { primaryBackup };
 }
 export { entry_ironkeel_systems_primary_backup as "ironkeel/systems/primary-backup" };
+declare namespace entry_ironkeel_tla {
+  export type { TlaAction };
+  export type { TlaCheckOptions };
+  export type { TlaCheckResult };
+  export { TlaError };
+  export type { TlaRefinementOptions };
+  export type { TlaServiceOptions };
+  export type { TlaStep };
+  export type { TlaTraceState };
+  export type { TlaViolation };
+  export { checkTla };
+  export { tlaRefinement };
+  export { tlaService };
+}
+export { entry_ironkeel_tla as "ironkeel/tla" };
 declare namespace entry_ironkeel_tools {
   export type { BenchTool };
   export type { ClientOperation };
@@ -9993,8 +10092,10 @@ declare namespace entry_ironkeel_vitest {
   export type { SuiteCase };
   export { SuiteFailure };
   export type { SuiteOptions };
+  export type { TlaExpectation };
   export { arbitraryOf };
   export { counterexampleSuite };
+  export { expectTla };
   export { refinementSuite };
   export { scenarioSuite };
   export { suiteOf };
