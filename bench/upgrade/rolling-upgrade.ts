@@ -34,7 +34,10 @@ export interface UpgradeReport {
   readonly answered: number;
   /** By stage (all nodes old, after each replacement, after the switch), the answers to the client of each build. */
   readonly stages: readonly Readonly<Record<Build, number>>[];
-  /** Whether WATCH noticed a write of the same value: on the first new node while the others were old, and on each node in the end. */
+  /**
+   * Whether WATCH noticed a write of the same value: on the first new node while the others were old, and on each node
+   * in the end.
+   */
   readonly keyVersions: { readonly mixed: boolean; readonly upgraded: readonly boolean[] };
   readonly lost: number;
   readonly violations: number;

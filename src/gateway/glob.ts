@@ -3,7 +3,9 @@
 /** Redis compares the ends of a range as signed bytes. */
 const signed = (char: string | undefined): number => ((char?.charCodeAt(0) ?? 0) << 24) >> 24;
 
-/** The end of the class that starts at `[`, and whether it contains the character. An unclosed class ends the pattern. */
+/**
+ * The end of the class that starts at `[`, and whether it contains the character. An unclosed class ends the pattern.
+ */
 const classAt = (pattern: string, start: number, char: string): { readonly next: number; readonly has: boolean } => {
   let i = start + 1;
   const isNegated = pattern[i] === '^';

@@ -18,7 +18,9 @@ export const expectedVersionSchemaOf = ({ keyBytes }: Pick<WireBounds, 'keyBytes
 /** A store keeps this many versions of unchanged keys before it drops the oldest. One transaction can use them all. */
 export const versionsKept = 65_536;
 
-/** Whether a command with this outcome changed its key. As in Redis, storing the same value or TTL again is a change. */
+/**
+ * Whether a command with this outcome changed its key. As in Redis, storing the same value or TTL again is a change.
+ */
 export const isChange = (command: Command, outcome: Outcome): boolean => {
   switch (outcome.tag) {
     case 'done':

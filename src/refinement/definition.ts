@@ -174,7 +174,8 @@ export interface NodeDefinition<T extends HostTypes> {
   readonly stateVersion?: number;
   /**
    * Says that objects of its state always have the same fields, except in fields of these names, such as an
-   * application's, which may also be absent. A state on disk that has others is refused, for who forgot to raise `stateVersion`.
+   * application's, which may also be absent. A state on disk that has others is refused, for who forgot to raise
+   * `stateVersion`.
    */
   readonly varying?: readonly string[];
   /**

@@ -110,7 +110,9 @@ export interface Executed {
   readonly outcome: Outcome;
 }
 
-/** Executes a command, but for `keys` and `version`, on what its keys hold at a time. What ended is gone in any case. */
+/**
+ * Executes a command, but for `keys` and `version`, on what its keys hold at a time. What ended is gone in any case.
+ */
 export const executedOn = (
   heldAt: (key: string) => Held,
   command: Exclude<Command, { tag: 'keys' | 'version' }>,

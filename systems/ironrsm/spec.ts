@@ -58,7 +58,10 @@ export interface RsmSpec {
   readonly highs: PersistentMap<number, number>;
   /** Ghost: every request ever executed, by `requestName`. */
   readonly executed: PersistentMap<string, Executed>;
-  /** Ghost: the application's states by number, a further one with each execution, tick or upgrade; the last is `version`. */
+  /**
+   * Ghost: the application's states by number, a further one with each execution, tick or upgrade; the last is
+   * `version`.
+   */
   readonly apps: PersistentMap<number, unknown>;
   readonly version: number;
   /** Ghost: by `readName`, the version when it was asked first. */

@@ -2,6 +2,7 @@
 import { appendFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterEach, beforeEach, describe, expect, it, onTestFinished } from 'vitest';
+import { faultNames } from '../../src/checks/simulator/faults/faults.js';
 import type { EndPoint } from '../../src/spec/endpoint.js';
 import { E } from '../../src/spec/prelude.js';
 import { KvStoreClient } from '../../systems/ironkv/client/client.js';
@@ -52,6 +53,8 @@ it('a simulated run in which the only first replica is replaced and lost makes p
     '--changes',
     '--faults',
     faults,
+    '--hold-version',
+    '1',
     '--seed',
     '900574',
     '--runs',
@@ -63,7 +66,10 @@ it('a simulated run in which the only first replica is replaced and lost makes p
 });
 
 it('so does one in which a host of IronKV joins after all first ones have left', async () => {
-  const ended = await bench.run('simulate', 'ironkv', '--nodes', '2', '--seed', '1030', '--runs', '1', '--jobs', '1');
+  // The seed reaches that case with these faults and this protocol version.
+  const faults = faultNames.slice(0, faultNames.indexOf('disk') + 1).join();
+  const run = ['--nodes', '2', '--seed', '1030', '--faults', faults, '--hold-version', '1'];
+  const ended = await bench.run('simulate', 'ironkv', ...run, '--runs', '1', '--jobs', '1');
   expect(ended).toMatchObject({ code: 0, stdout: expect.stringContaining('host joined 2') });
 });
 

@@ -13,7 +13,10 @@ import { startGateways, stopGateways } from './rsm-gateways.js';
 
 const commandsPerSeed = 250;
 
-/** Tests of their own cover these: the other script commands, and commands that end the connection or that redis-server lacks. */
+/**
+ * Tests of their own cover these: the other script commands, and commands that end the connection or that redis-server
+ * lacks.
+ */
 const notGenerated = /^(?:eval.+|script|quit|sentinel|cluster)$/;
 
 const systems = {

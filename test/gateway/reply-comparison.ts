@@ -1,4 +1,7 @@
-/** Compares a gateway's replies with Redis's. They must be identical, except as docs/redis.md lists or Redis leaves open. */
+/**
+ * Compares a gateway's replies with Redis's. They must be identical, except as docs/redis.md lists or Redis leaves
+ * open.
+ */
 import { isDeepStrictEqual } from 'node:util';
 import { ttlMsMax } from '../../src/key-value/commands.js';
 import type { Value, Words } from './pipelined-client.js';

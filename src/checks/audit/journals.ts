@@ -124,7 +124,9 @@ const nodeJournal = (files: readonly FoundFile[]): E.Either<Unauditable, NodeJou
 export const headersOf = (nodes: readonly NodeJournal[]): readonly JournalHeader[] =>
   nodes.flatMap((journal) => [journal, ...(journal.restarts ?? [])]).map(({ header }) => header);
 
-/** The next journal of the same node that lies beside `path`, a file of the journal with this header, if there is one. */
+/**
+ * The next journal of the same node that lies beside `path`, a file of the journal with this header, if there is one.
+ */
 export const journalAfter = ({ node, incarnation }: JournalHeader, path: string): NodeJournal | undefined => {
   const numbers = readdirSync(dirname(path)).map((name) => incarnationIn(name, node));
   for (const number of [...new Set(numbers)].filter((n) => n > incarnation).sort((a, b) => a - b)) {

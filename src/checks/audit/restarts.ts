@@ -1,6 +1,7 @@
 /**
  * Decides which state a node is in after a restart, from the headers of its journals (docs/audit.md, "Restarts"). A
- * journal of a durable node names the WAL position that it recovered, and steps have the same numbers in WAL and journal.
+ * journal of a durable node names the WAL position that it recovered, and steps have the same numbers in WAL and
+ * journal.
  */
 import type { JournalHeader, WalStep } from '../../host/journal/index.js';
 import type { Violation } from '../../spec/check.js';

@@ -10,7 +10,9 @@ const withNodeD = [
   '# Once d has started',
 ];
 
-/** The lines of each built-in command, by its full name. A line is a shell command, or a comment that starts with `#`. */
+/**
+ * The lines of each built-in command, by its full name. A line is a shell command, or a comment that starts with `#`.
+ */
 export const builtInExamples: Readonly<Record<string, readonly string[]>> = {
   ironkeel: [
     '# Watch a cluster survive a bug and a crash',

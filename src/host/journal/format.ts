@@ -95,7 +95,9 @@ export const actionNumberBytes = 4;
 /** A file with more numbered action records than this begins to number them anew. */
 export const numberedActionsMax = 0xffff;
 
-/** A step in a node's WAL. `wal` is the incarnation number in the names of the WAL's files. Step 0 is its checkpoint. */
+/**
+ * A step in a node's WAL. `wal` is the incarnation number in the names of the WAL's files. Step 0 is its checkpoint.
+ */
 export interface WalStep {
   readonly wal: number;
   readonly step: number;

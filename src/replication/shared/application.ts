@@ -19,7 +19,8 @@ export interface Application<A> {
    * Applies one request. Must not change `state` or `request`. A request that makes no sense gets a reply that says so;
    * throwing stops the node. What only reads should give the very `state` that it was given: then the leader may answer
    * it without the log, unless `apply` takes the time, and does not say that this reply is `timeless`. `timeMs` is the
-   * application's time (docs/clocks.md), the same on every replica: it never goes back, and counts from nowhere in particular.
+   * application's time (docs/clocks.md), the same on every replica: it never goes back, and counts from nowhere in
+   * particular.
    */
   apply(state: A, request: Uint8Array, timeMs: number): Applied<A>;
   /**

@@ -6,7 +6,9 @@ import module, {
   type ResolveHookContext,
 } from 'node:module';
 
-/** The hooks of `module.registerHooks`. They run synchronously in the main thread, for `require` as well as `import`. */
+/**
+ * The hooks of `module.registerHooks`. They run synchronously in the main thread, for `require` as well as `import`.
+ */
 export interface InThreadHooks {
   readonly resolve?: (
     specifier: string,

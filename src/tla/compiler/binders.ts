@@ -1,4 +1,6 @@
-/** Generates code for the terms that bind locals: quantifiers, CHOOSE, set and function constructors, EXCEPT, LAMBDA. */
+/**
+ * Generates code for the terms that bind locals: quantifiers, CHOOSE, set and function constructors, EXCEPT, LAMBDA.
+ */
 import { argOf, type Local, type Pattern, type Term, type TermOf } from '../modules/terms.js';
 import type { Span } from '../syntax/source.js';
 import { asFunction, asTuple, elementsOf } from '../values/expect.js';

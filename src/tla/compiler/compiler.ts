@@ -1,4 +1,6 @@
-/** Compiles terms to JavaScript functions. Terms that are compiled before the first of them is called share one program. */
+/**
+ * Compiles terms to JavaScript functions. Terms that are compiled before the first of them is called share one program.
+ */
 import type { Runtime } from '../library/native.js';
 import { AssertionFailure } from '../library/tlc.js';
 import { type Analysis, levels } from '../modules/facts.js';
@@ -23,10 +25,14 @@ export class EvaluationError extends TlaError {
   }
 }
 
-/** Evaluates a term in a state, or in a step to `next`, with values for its free locals. Throws an `EvaluationError`. */
+/**
+ * Evaluates a term in a state, or in a step to `next`, with values for its free locals. Throws an `EvaluationError`.
+ */
 export type Evaluator<T = Value> = (state: State, next?: State, locals?: readonly Value[]) => T;
 
-/** Calls `found` with each state that satisfies an action from `state`, or an initial predicate. True stops the search. */
+/**
+ * Calls `found` with each state that satisfies an action from `state`, or an initial predicate. True stops the search.
+ */
 export type Generator = (state: State, found: (next: State) => boolean) => boolean;
 
 type Entry = (state: State, second: unknown, third: unknown) => unknown;
@@ -63,7 +69,10 @@ export class Compiler {
     };
   }
 
-  /** Throws a `TlaError` if the term cannot be compiled. `locals` are its free locals. Nothing in the result is lazy if `settles`. */
+  /**
+   * Throws a `TlaError` if the term cannot be compiled. `locals` are its free locals. Nothing in the result is lazy if
+   * `settles`.
+   */
   value(term: Term, locals: readonly Local[] = [], settles = false): Evaluator {
     return this.#entry(term, (emitter, place) => {
       const bindings = locals.map((_, i) => ({ name: emitter.code.define(`locals[${i}]`), isLazy: false }));

@@ -121,7 +121,9 @@ export const primedPlace = (place: Place): Place => ({
 /** The lowest level at which a term may assign a variable. */
 export const assigningLevel = ({ frame }: Place): number => (frame.isInitial ? 1 : 2);
 
-/** Writes code for a state without any assigned variable. It is longer than a complete state, which tells the two apart. */
+/**
+ * Writes code for a state without any assigned variable. It is longer than a complete state, which tells the two apart.
+ */
 export const newState = (emitter: Emitter, instance: InstanceId): StateName => {
   const length = 1 + (instance === undefined ? emitter.variableCount : emitter.slotCount);
   return { name: emitter.code.define(`[${'undefined, '.repeat(length)}]`), instance };

@@ -1,4 +1,6 @@
-/** Generates code for LET, and for calls of defined operators. Arguments and LET definitions are evaluated on demand. */
+/**
+ * Generates code for LET, and for calls of defined operators. Arguments and LET definitions are evaluated on demand.
+ */
 import { levels } from '../modules/facts.js';
 import { argOf, type Local, type Operator, ownParameters, type Term, type TermOf } from '../modules/terms.js';
 import { TlaError } from '../syntax/source.js';
@@ -78,7 +80,9 @@ const writeBody = (emitter: Emitter, operator: Operator, home: Home, place: Plac
   code.line('return false;');
 };
 
-/** The start of a call of the operator's function, up to its arguments. An action's first argument is its continuation. */
+/**
+ * The start of a call of the operator's function, up to its arguments. An action's first argument is its continuation.
+ */
 export const calleeOf = (
   emitter: Emitter,
   operator: Operator,

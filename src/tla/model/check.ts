@@ -25,7 +25,9 @@ export interface SearchOptions extends Omit<ExploreOptions, 'symmetry'> {
   readonly workers?: number;
 }
 
-/** The model checker's counts, and the violations in the terms of the spec. `fault` is an error that is not the spec's. */
+/**
+ * The model checker's counts, and the violations in the terms of the spec. `fault` is an error that is not the spec's.
+ */
 export interface SpecResult
   extends Omit<Exploration, 'found' | 'open' | 'witnesses' | 'reached' | 'classes' | 'fault'> {
   readonly found: readonly SpecViolation[];

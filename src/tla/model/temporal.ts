@@ -79,7 +79,9 @@ export const conjunctsOf = (spec: Spec, term: Term): Term[] => {
   return inner.args.flatMap((arg) => conjunctsOf(spec, arg));
 };
 
-/** Compiles the atoms of temporal formulas. `onError` sees each error before the model checker turns it into a sentence. */
+/**
+ * Compiles the atoms of temporal formulas. `onError` sees each error before the model checker turns it into a sentence.
+ */
 export class Formulas {
   readonly #spec: Spec;
   readonly #onError: (error: unknown) => void;

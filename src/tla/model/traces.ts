@@ -30,7 +30,9 @@ export interface TraceState {
 
 export interface SpecViolation extends Violation {
   readonly trace: readonly TraceState[];
-  /** The index from which the behavior repeats. The last state equals that one. If it is the last, it stutters forever. */
+  /**
+   * The index from which the behavior repeats. The last state equals that one. If it is the last, it stutters forever.
+   */
   readonly loopFrom: number | undefined;
   /** The action from the last state that could not be evaluated, or in which an assertion failed. */
   readonly failedAction: TraceAction | undefined;

@@ -48,7 +48,9 @@ const sizeOf = ({ level, free, primed, isImpure }: Facts): number => level + fre
 
 export class Analysis {
   readonly #facts = new Map<Term | Operator, Facts>();
-  /** The keys of `#facts` in the order of entry. Those that rest on a guess about a recursive operator are withdrawn. */
+  /**
+   * The keys of `#facts` in the order of entry. Those that rest on a guess about a recursive operator are withdrawn.
+   */
   readonly #log: (Term | Operator)[] = [];
   readonly #guesses = new Map<Operator, Facts>();
   readonly #recursive = new Set<Operator>();

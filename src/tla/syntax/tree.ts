@@ -46,7 +46,8 @@ export type ExpressionBody =
   | { readonly kind: 'string'; readonly value: string }
   /**
    * A name with its arguments, if any. This covers `x`, `TRUE`, `@` and `Op(a)`, and every prefix, infix and postfix
-   * operator under its name in operators.ts: `'`, `UNCHANGED`, `=`, `\in`, `-.`, `[]`. `\X` takes two or more arguments.
+   * operator under its name in operators.ts: `'`, `UNCHANGED`, `=`, `\in`, `-.`, `[]`. `\X` takes two or more
+   * arguments.
    */
   | { readonly kind: 'apply'; readonly name: string; readonly args: readonly Expression[] }
   | { readonly kind: 'qualified'; readonly parts: readonly Selector[] }

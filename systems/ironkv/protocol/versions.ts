@@ -11,7 +11,9 @@ const nothingWatched: Watched = { versions: OrderedMap.empty(), issued: 0 };
 /** The host's table, which is empty before its first version. */
 export const watchedIn = ({ watched }: HostState): Watched => watched ?? nothingWatched;
 
-/** The version of an owned key, and the state that has it. The host's index keeps it apart from other hosts' versions. */
+/**
+ * The version of an owned key, and the state that has it. The host's index keeps it apart from other hosts' versions.
+ */
 export const withVersion = (s: HostState, key: string): { readonly state: HostState; readonly version: number } => {
   const { versions, issued } = watchedIn(s);
   const known = versions.get(key);

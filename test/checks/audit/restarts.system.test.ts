@@ -1,4 +1,6 @@
-/** Audits across restarts. The journal of an uninterrupted run is split into those that several processes would leave. */
+/**
+ * Audits across restarts. The journal of an uninterrupted run is split into those that several processes would leave.
+ */
 import { readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, describe, expect, it } from 'vitest';

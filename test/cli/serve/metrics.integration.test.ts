@@ -123,6 +123,12 @@ describe('a node that gets SIGTERM', () => {
     if (client.socket.destroyed === false) await once(client.socket, 'close');
     const { code, stderr } = await node.ended;
     expect(code).toBe(0);
-    expect(logLines(stderr).map(({ event }) => event)).toEqual(['ready', 'stopping', 'stopped']);
+    expect(logLines(stderr).map(({ event }) => event)).toEqual([
+      'versionAgreed',
+      'versionActive',
+      'ready',
+      'stopping',
+      'stopped',
+    ]);
   });
 });

@@ -6,7 +6,9 @@ import { type EdgeTest, FairCycles } from './fair-cycle.js';
 import type { Atom, Formula, TemporalSpec } from './formula.js';
 import { productOf } from './product.js';
 
-/** States by number, without stuttering. The last one is that at `loopFrom`; if it is the same entry, nothing follows. */
+/**
+ * States by number, without stuttering. The last one is that at `loopFrom`; if it is the same entry, nothing follows.
+ */
 export interface Behavior {
   readonly states: readonly number[];
   readonly loopFrom: number;

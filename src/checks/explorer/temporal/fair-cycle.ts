@@ -13,7 +13,9 @@ export type EdgeTest = (edge: number) => boolean;
 export interface Demands {
   /** A cycle must have an edge for each of these. */
   readonly recurring: readonly EdgeTest[];
-  /** A cycle that has an edge with `enabled`, which depends only on the edge's first state, must have one with `taken`. */
+  /**
+   * A cycle that has an edge with `enabled`, which depends only on the edge's first state, must have one with `taken`.
+   */
   readonly strong: readonly { readonly enabled: EdgeTest; readonly taken: EdgeTest }[];
 }
 

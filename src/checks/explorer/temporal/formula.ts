@@ -21,14 +21,18 @@ export type Formula<S> =
   | { readonly kind: 'not' | 'always' | 'eventually'; readonly operand: Formula<S> }
   | { readonly kind: 'and' | 'or'; readonly operands: readonly Formula<S>[] };
 
-/** A fair behavior takes `taken` infinitely often if `enabled` holds from some point on, or if strong, infinitely often. */
+/**
+ * A fair behavior takes `taken` infinitely often if `enabled` holds from some point on, or if strong, infinitely often.
+ */
 export interface FairnessCondition<S> {
   readonly isStrong: boolean;
   readonly enabled: StateAtom<S>;
   readonly taken: StepAtom<S>;
 }
 
-/** Each property must hold of every behavior that is fair and satisfies the assumptions. Behaviors may stutter forever. */
+/**
+ * Each property must hold of every behavior that is fair and satisfies the assumptions. Behaviors may stutter forever.
+ */
 export interface TemporalSpec<S> {
   readonly fairness: readonly FairnessCondition<S>[];
   readonly assumptions: readonly Formula<S>[];

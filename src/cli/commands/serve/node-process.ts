@@ -23,7 +23,9 @@ let startupHandler: (() => void) | undefined;
 /** Lines of stdout and stderr that this process has dropped. */
 export const droppedOutputLines = (): number => outputs.reduce((sum, output) => sum + output.droppedLines, 0);
 
-/** Replaces the SIGTERM handler of the startup phase. The new one is added first, so that no signal falls in between. */
+/**
+ * Replaces the SIGTERM handler of the startup phase. The new one is added first, so that no signal falls in between.
+ */
 export const onTerminate = (handler: () => void): void => {
   process.on('SIGTERM', handler);
   if (startupHandler !== undefined) process.off('SIGTERM', startupHandler);
