@@ -86,7 +86,7 @@ interface Place {
   readonly life: number;
 }
 
-const messages = [...forged(), ...samplesOf(arbitraryOf(rsmSchema), 29)].map((message) => rsmCodec.encode(message));
+const messages = [...forged(), ...samplesOf(arbitraryOf(rsmSchema), 30)].map((message) => rsmCodec.encode(message));
 const asides = samplesOf(arbitraryOf(birthSchema), 5).map((message) => codecOf(birthSchema).encode(message));
 
 /** Says everything to the other replicas, from `bind`, as the life that ended. */

@@ -2,6 +2,7 @@
  * Judges a cluster run in one process: every protocol step keeps every invariant and refines the service (SOSP 2015,
  * section 3.3).
  */
+import { StopNode } from '../../host/host.js';
 import type { ProtocolHost } from '../../protocol/protocol.js';
 import { SentPackets } from '../../protocol/sent-packets.js';
 import { type Check, holds, ofKind, violated } from '../../spec/check.js';
@@ -71,7 +72,13 @@ export class ClusterJudge<T extends SystemTypes> {
     }
     this.#hosts.set(t.host, t.after);
     const sends = t.sends.filter((p) => this.#cluster.sent.add(p));
-    return this.#judge({ host: t.host, before: t.before, after: t.after, consumed: packet, sends });
+    try {
+      return this.#judge({ host: t.host, before: t.before, after: t.after, consumed: packet, sends });
+    } catch (error) {
+      // The ghost history can run a user's application before any host does. A host would stop with the same error.
+      if (!(error instanceof StopNode)) throw error;
+      return violated('HOST_THREW', 'a host step ends without an exception', { message: error.message });
+    }
   }
 
   #judge(change: Change<T['state'], T['message']>): Check {
