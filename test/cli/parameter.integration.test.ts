@@ -25,7 +25,7 @@ describe('ironkeel parameter', () => {
     await before.printed('"event":"ready"');
     const { code, stdout } = await parameter(config, 'set', 'sessionsMax', '77');
     expect([code, lastJson(stdout)]).toEqual([0, expect.objectContaining({ ok: true, configuration: 2 })]);
-    const words = `sessionsMax is 77, and 10000 in ${config}`;
+    const words = `sessionsMax is 77 (10000 in ${config})`;
     await before.printed(words);
     before.child.kill('SIGKILL');
     await before.ended;
@@ -33,7 +33,7 @@ describe('ironkeel parameter', () => {
     await after.printed(words);
     const { parameters } = lastJson((await parameter(config, 'list')).stdout);
     expect(parameters).toContainEqual({ name: 'sessionsMax', value: 77, inFile: 10_000 });
-    expect((await parameter(config, 'set', 'sessionsMax', '77')).stderr).toContain('sessionsMax is 77 already');
+    expect((await parameter(config, 'set', 'sessionsMax', '77')).stderr).toContain('sessionsMax is already 77');
   });
 
   it('refuses in one sentence what cannot be, before it asks anybody', async () => {
