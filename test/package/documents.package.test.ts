@@ -54,7 +54,17 @@ const exportedByDoors = (): ReadonlySet<string> => {
 };
 
 /** Fields, actions and messages that share their name with something inside. */
-const otherThings = ['answerAgain', 'collisionProbability', 'createHost', 'noRoom', 'replyBytes'];
+const otherThings = [
+  'actionOf',
+  'activeVersion',
+  'answerAgain',
+  'collisionProbability',
+  'configText',
+  'createHost',
+  'noRoom',
+  'protocolVersion',
+  'replyBytes',
+];
 
 describe('the documents of the package', () => {
   it('name what can be imported, or else its file', () => {
