@@ -164,7 +164,7 @@ describe('the file of regressions', () => {
 
   it('must be one', () => {
     const path = join(folder, 'other.json');
-    writeFileSync(path, '{"format":"ironkeel-regressions","version":2,"runs":[]}');
+    writeFileSync(path, '{"format":"ironkeel-regressions","version":9,"runs":[]}');
     expect(() => suiteOf(lockSimulation, { regressions: path })).toThrow(/not a version 1 or 2 regressions file/);
     writeFileSync(path, '{"format');
     expect(() => suiteOf(lockSimulation, { regressions: path })).toThrow(/not a valid regressions file/);
