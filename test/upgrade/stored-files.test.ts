@@ -128,7 +128,9 @@ describe('the other files of an earlier release', () => {
   });
 
   it.each(rowsOf(({ regressions }) => regressions && [regressions]))('regressions: $release', (row) => {
-    expect(readRegressions(pathOf(row.release, row.file), row.system).runs).toEqual(row.runs);
+    // These releases had only protocol version 1, so their runs must not switch.
+    const runs = row.runs.map((run) => ({ ...run, holdVersion: 1 }));
+    expect(readRegressions(pathOf(row.release, row.file), row.system).runs).toEqual(runs);
   });
 
   it.each(rowsOf(({ keyFiles }) => keyFiles))('a key file: $release, $file', ({ release, file, publicKey }) => {
