@@ -98,7 +98,8 @@ const speak = async ({ cluster, birth, life }: Place, bind: EndPoint | { address
   });
   if (E.isLeft(opened)) throw new Error(opened.left);
   const transport = opened.right;
-  transport.enter({ configuration: 1, birth, lives: new Map([[transport.me, life]]) });
+  // Nodes drop the datagrams of another protocol version, so the impostor uses the current one.
+  transport.enter({ configuration: 2, birth, lives: new Map([[transport.me, life]]) });
   for (const target of cluster.replicas.slice(0, 2)) {
     for (const message of messages) {
       transport.send(target, message);
