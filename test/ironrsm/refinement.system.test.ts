@@ -10,6 +10,7 @@ const rareGoals = [
   'replica removed',
   'four members got a fifth',
   'one of five members removed',
+  // goals.system.test.ts requires these four.
   'session of a key that had its share ended',
   'reply gone',
   'SEQNO_REUSED refused',

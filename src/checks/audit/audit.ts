@@ -177,8 +177,8 @@ class Audit<T extends SystemTypes> implements RunningAudit {
   }
 
   #start(header: JournalHeader, start: Start, isRestart: boolean): string | undefined {
-    const stranger = whyNotPartOf(this.#journals.cluster, header);
-    if (stranger !== undefined) return stranger;
+    const mismatch = whyNotPartOf(this.#journals.cluster, header);
+    if (mismatch !== undefined) return mismatch;
     if (isRestart && start.tag === 'returned' && this.#hasForgotten)
       return 'the node rejoined without its state, and needs history that the audit has dropped: run the audit again';
     const constants = this.#system.definition.constants(clusterIn(header));

@@ -40,15 +40,15 @@ export const rememberedByOthers = async (
   const { config, system } = loaded;
   const hasChanged = config.nodes.some(({ joined }) => joined === true);
   if (!hasChanged || (dataDir !== undefined && hasIdentity(systemDisk, dataDir))) return undefined;
-  const isLetIn = system.letsForgottenIn;
+  const canRejoin = system.letsForgottenIn;
   const forgotten = 'it has lost its state';
-  const mend = isLetIn ? 'Restart it with --join to rejoin' : 'Restart it with its original data directory';
+  const advice = canRejoin ? 'Restart it with --join to rejoin' : 'Restart it with its original data directory';
   if (node.joined === true) {
     // Who is let in again does not begin in its old place.
-    if (isLetIn || !(await isMember(loaded, node.address))) return undefined;
-    return `it is already a member of cluster "${config.cluster}", but ${forgotten}. The other nodes continue without it. ${mend}`;
+    if (canRejoin || !(await isMember(loaded, node.address))) return undefined;
+    return `it is already a member of cluster "${config.cluster}", but ${forgotten}. The other nodes continue without it. ${advice}`;
   }
   const other = joins ? undefined : await joinedThatRuns(config);
   if (other === undefined) return undefined;
-  return `it is a founding member of cluster "${config.cluster}", which is already running on node ${other}, but ${forgotten}. The other nodes continue without it. ${mend}`;
+  return `it is a founding member of cluster "${config.cluster}", which is already running on node ${other}, but ${forgotten}. The other nodes continue without it. ${advice}`;
 };
