@@ -9,6 +9,9 @@ delete process.env.NODE_EXTRA_CA_CERTS;
 
 const root = fileURLToPath(new URL('.', import.meta.url));
 
+// Tests share one self-test cache, and leave that of the user alone.
+process.env.IRONKEEL_CACHE_DIR = join(root, '.ironkeel', 'cache');
+
 /**
  * Resolves imports of src and systems to dist, which Node loads by itself. Those tests then run the code that ships,
  * and faster: vitest's transform turns every use of an import into a getter call.

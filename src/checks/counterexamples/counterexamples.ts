@@ -69,7 +69,9 @@ class Maker<T extends SystemTypes> implements Counterexamples {
     this.#wholeRuns = new WholeRuns(system);
   }
 
-  async make(run: RunOptions, options: MakeOptions): Promise<E.Either<string, Made>> {
+  async make(asked: RunOptions, options: MakeOptions): Promise<E.Either<string, Made>> {
+    // A replay makes every check, so the file must hold what those report.
+    const run = { ...asked, drawChecks: false };
     const recorder = new Recorder<T>();
     const { found } = await simulate(recorder.watch(this.#system), run);
     if (found === undefined) return E.left(`seed ${run.seed} did not reproduce the violation`);

@@ -36,7 +36,9 @@ export interface NodeParts<T extends HostTypes> {
   /** Present if disks lose durable data in this run, so that nodes guard their storage. */
   readonly guarded?: { readonly hosts: readonly EndPoint[]; readonly onGoal: (goal: string) => void } | undefined;
   /** At which calls to its disk a durable node is asked whether it would come back from there. */
-  readonly crashPoints: 'all' | 'some';
+  readonly crashPoints: 'all' | 'some' | 'none';
+  /** Whether the judge compares all of the host's state after every step. */
+  readonly comparesAll: boolean;
   /** The protocol version that the members have agreed on by now; absent where it stays 1. */
   readonly agreedVersion?: (() => number) | undefined;
   /** The node is about to begin in `birth`. */

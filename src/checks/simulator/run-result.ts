@@ -1,5 +1,6 @@
 /** What a simulated run is asked for, and what it answers. */
 import type { CheckKind, Violation } from '../../spec/check.js';
+import type { ExpensiveCheck } from './drawn-checks.js';
 import type { FaultName, FaultStrengths, FaultsFired } from './faults/faults.js';
 import type { Trigger } from './faults/triggers.js';
 import type { ShownStep } from './shown-step.js';
@@ -23,6 +24,8 @@ export interface RunOptions extends Patience, WithSystemOptions {
   readonly understudies?: boolean | undefined;
   /** Whether durable nodes are crashed at every call to their disks, and not at some. */
   readonly everyCrashPoint?: boolean | undefined;
+  /** Whether the seed draws which expensive checks the run makes. By default, it makes all of them. */
+  readonly drawChecks?: boolean | undefined;
   /** The highest protocol version that the cluster may switch to. By default, the system's current version. */
   readonly holdVersion?: number | undefined;
   /** Requests of all clients together in a simulated second; the system's own choice unless given. */
@@ -60,6 +63,8 @@ export interface RunResult {
   readonly faultsFired: FaultsFired;
   /** Crashes of durable nodes that were tried beside the run, each at a call to the disk. */
   readonly crashPoints: number;
+  /** Of the expensive checks that apply to the system, whether the run made each. */
+  readonly checks?: Readonly<Partial<Record<ExpensiveCheck, boolean>>>;
   readonly reached: Readonly<Record<string, number>>;
   /** SHA-256 over every step of every node, in order: equal for equal runs. */
   readonly traceHash: string;

@@ -165,7 +165,8 @@ export class SimulatedNode<T extends HostTypes> {
     this.#busy = 'judge';
     // Where nobody goes on in a host's place, the checks of the whole cluster say what the spec does.
     const service = this.#parts.understudies ? definition.service?.(constants) : undefined;
-    const judge = new HostJudge(definition.refinement, constants, me, 'full', service);
+    const thoroughness = this.#parts.comparesAll ? 'full' : 'changed';
+    const judge = new HostJudge(definition.refinement, constants, me, thoroughness, service);
     if (state !== undefined) judge.resume(state);
     this.#judge = judge;
     this.#conduct = this.#parts.conductOf(host);
@@ -298,6 +299,12 @@ export class SimulatedNode<T extends HostTypes> {
   /** Steps that the judge passed. */
   get stepsChecked(): number {
     return this.#judge?.stepsChecked ?? 0;
+  }
+
+  /** Compares all of a running host's state with the protocol's, unless every step has done so. */
+  compareAll(): Check {
+    if (this.#parts.comparesAll || this.#protocolActs || this.gate.crashed || this.#host === undefined) return holds;
+    return this.#judge?.compareAll(this.#host) ?? holds;
   }
 
   /** Packets that wait in the inbox. */

@@ -17,6 +17,7 @@ import { Births, type LivingNode } from './births.js';
 import { blamed, tookWithoutRight } from './blame.js';
 import { ConductJudge } from './conduct.js';
 import { DetoursOfRun } from './detours.js';
+import { checksOf, type ExpensiveCheck } from './drawn-checks.js';
 import { endless, whereItWas } from './endless.js';
 import { Environment, stranger } from './environment.js';
 import { drawStrengths, type FaultName, Faults, steerStrengths, storageFaults } from './faults/faults.js';
@@ -87,6 +88,7 @@ class Run<T extends SystemTypes> {
   readonly #system: SimulatedSystem<T>;
   readonly #options: RunOptions;
   readonly #steering: Steering;
+  readonly #checks: readonly ExpensiveCheck[];
   readonly #random: Random;
   readonly #time = new VirtualTime();
   readonly #cluster: SimulatedCluster<T>;
@@ -125,6 +127,7 @@ class Run<T extends SystemTypes> {
     this.#system = system;
     this.#options = options;
     this.#steering = system.steering ?? {};
+    this.#checks = checksOf(options);
     this.#watchdog = new Watchdog(options);
     this.#random = new Random(options.seed);
     const ofCluster = this.#random.fork();
@@ -141,7 +144,8 @@ class Run<T extends SystemTypes> {
     const { constants, hosts } = this.#cluster;
     const { protocol, codec } = system.definition.refinement;
     this.#judge = new ClusterJudge(system.model(constants), protocol, constants, hosts, codec.encode);
-    this.#detours = system.detours && new DetoursOfRun(system.detours, system.conduct, constants, options.seed);
+    const detours = this.#checks.includes('differentialTests') ? system.detours : undefined;
+    this.#detours = detours && new DetoursOfRun(detours, system.conduct, constants, options.seed);
     this.#network = new SimulatedNetwork((datagram) => {
       if (this.#triggers?.takes(datagram) !== true) this.#faults.send(datagram);
     });
@@ -229,6 +233,11 @@ class Run<T extends SystemTypes> {
     });
   }
 
+  get #crashPoints(): 'all' | 'some' | 'none' {
+    if (this.#options.everyCrashPoint === true) return 'all';
+    return this.#checks.includes('crashPoints') ? 'some' : 'none';
+  }
+
   #count(goal: string): void {
     this.#reached[goal] = (this.#reached[goal] ?? 0) + 1;
   }
@@ -249,7 +258,8 @@ class Run<T extends SystemTypes> {
         steering: this.#steering,
         durable: this.#isDurable,
         guarded: this.#storageLosses && { hosts: this.#cluster.hosts, onGoal: (goal) => this.#count(goal) },
-        crashPoints: this.#options.everyCrashPoint === true ? 'all' : 'some',
+        crashPoints: this.#crashPoints,
+        comparesAll: this.#checks.includes('fullComparison'),
         agreedVersion: this.#versions?.agreedVersion,
         onBegin: (host, birth) => this.#births.begins(host, birth),
         onReturn: (host, state) => this.#judge.returns(host, state),
@@ -295,6 +305,7 @@ class Run<T extends SystemTypes> {
     this.#faults.heal();
     this.#triggers?.heal();
     yield* this.#demandProgress();
+    this.#compareHosts();
     this.#judgeAll();
     this.#judgeTiming();
     yield 'a long end';
@@ -335,6 +346,11 @@ class Run<T extends SystemTypes> {
       livenessMs: Math.round(this.#liveness.ms),
       faultsFired: this.#faults.fired,
       crashPoints: [...this.#nodes.values()].reduce((sum, { store }) => sum + (store?.crashPoints ?? 0), 0),
+      checks: {
+        fullComparison: this.#checks.includes('fullComparison'),
+        ...(this.#isDurable && { crashPoints: this.#crashPoints !== 'none' }),
+        ...(this.#system.detours && { differentialTests: this.#detours !== undefined }),
+      },
       reached: { ...this.#reached, ...this.#cluster.tally?.counts() },
       traceHash: this.#hash.digest(),
       found: this.#found && { ...this.#found, stoppedBeforeRelease: this.#stoppedBeforeRelease(this.#found) },
@@ -365,6 +381,13 @@ class Run<T extends SystemTypes> {
     if (this.#found !== undefined) return;
     const check = this.#judge.full();
     if (E.isLeft(check)) this.#onViolation(wholeCluster, check.left, undefined);
+  }
+
+  #compareHosts(): void {
+    for (const [me, node] of this.#nodes) {
+      const check = this.#found === undefined ? node.compareAll() : holds;
+      if (E.isLeft(check)) this.#onViolation(me, check.left, undefined);
+    }
   }
 
   #judgeTiming(): void {

@@ -121,6 +121,7 @@ export const registerReplay = (program: Command): void => {
       return runSimulation('replay', what, {
         ...flags,
         runs: 1,
+        thorough: true,
         faults: faultNames,
         nodes: undefined,
         plant: undefined,

@@ -16,6 +16,8 @@ import { plantNamed, steeringOf } from '../plants/plants.js';
 import { simulationNamed, systemArgumentHelp, systemNamed } from '../systems/systems.js';
 import { type Saved, saveCounterexample, shrinkSecondsDefault } from './counterexamples/save-counterexample.js';
 import { runHelp, runnerOf } from './run-flag.js';
+import { selfTestDirectory } from './simulate/cache-directory.js';
+import { checksLine } from './simulate/checks-line.js';
 import { faultOptionsFor } from './simulate/fault-flags.js';
 import { type CampaignFlags, faultsFor, sameRun, stepsFor, withCampaignFlags } from './simulate/flags.js';
 import { runCampaign } from './simulate/run-campaign.js';
@@ -87,6 +89,7 @@ const tell = (system: string, result: CampaignResult, seed: number, replay: stri
     `${system}: ${runs} runs from seed ${seed}, ${steps} steps, ${stepsChecked} checked, ${Math.round(simulatedMs / 1000)} simulated seconds`,
   );
   say(`faults: ${counts(result.faultsFired)}`);
+  for (const line of checksLine(result)) say(line);
   if (result.crashPoints > 0) say(`crash points: ${result.crashPoints}, all recoverable`);
   say(`reached: ${counts(result.reached)}`);
   say(
@@ -134,6 +137,7 @@ const campaignOf = (flags: SimulateFlags, seed: number, faults: readonly FaultNa
     faults,
     everyCrashPoint,
     holdVersion: flags.holdVersion,
+    drawChecks: flags.thorough !== true,
   };
 };
 
@@ -165,10 +169,15 @@ export const runSimulation = async (command: string, system: string, flags: Simu
   const systemOptions = parseSystemOptions(await systemNamed(system), flags);
   const faults = faultsFor(flags, simulation.claims);
   const ofFaults = faultOptionsFor(flags, faults, simulation.events ?? []);
-  const options = { ...campaignOf(flags, seed, faults), ...ofFaults, systemOptions };
+  const directory = flags.thorough === true ? undefined : selfTestDirectory();
+  const selfTestCache = directory === undefined ? undefined : { directory, subject: named };
+  const options = { ...campaignOf(flags, seed, faults), ...ofFaults, systemOptions, selfTestCache };
   const result = await orFailure(command, flags, runCampaign(named, simulation, options, flags.jobs));
   if (result === undefined) return;
-  const { found: violations, foundIn, ...sums } = result;
+  const { found: violations, foundIn, selfTestsCached, ...sums } = result;
+  // Not part of the report, which is the same whenever the command is repeated.
+  if (selfTestsCached === true && process.stderr.isTTY)
+    process.stderr.write('self-tests skipped: this build has passed them before\n');
   const replay = foundIn && replayCommand(system, flags, foundIn, simulation.claims);
   tell(system, result, seed, replay);
   const found = violations.map((violation) => ({ ...violation, replay }));

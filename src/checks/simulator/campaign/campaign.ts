@@ -3,6 +3,7 @@
 import { OutOfTime, type RunOptions } from '../run-result.js';
 import { patienceOf, runsOf, type Seeds, seedsOf } from './plan.js';
 import { runOnceOrTwice } from './run.js';
+import { runSelfTests, type SelfTestCache } from './self-test-cache.js';
 import type { Simulation } from './simulation.js';
 import { type CampaignResult, CampaignSums } from './sums.js';
 
@@ -17,6 +18,8 @@ export interface CampaignOptions extends RunOptions, Seeds {
   readonly timeLimitMs?: number | undefined;
   /** Runs every seed twice, and compares the traces. */
   readonly twice?: boolean | undefined;
+  /** Skips the self-tests if this build has passed them. Without it, they always run. */
+  readonly selfTestCache?: SelfTestCache | undefined;
   /** Told after each run how far the sums are. */
   readonly onRun?: (sums: CampaignSums) => void;
 }
@@ -26,9 +29,9 @@ export const campaign = async (simulation: Simulation, options: CampaignOptions)
   const patience = patienceOf(options);
   let sums = new CampaignSums(seedsOf(options).length);
   try {
-    const { silent, untried, violating } = await simulation.tryCanaries(patience);
+    const { silent, untried, violating, cached } = await runSelfTests(simulation, patience, options.selfTestCache);
     const runs = runsOf(options, silent, violating);
-    sums = new CampaignSums(runs.length + (violating === undefined ? 0 : 1), untried);
+    sums = new CampaignSums(runs.length + (violating === undefined ? 0 : 1), untried, cached);
     if (violating !== undefined) sums.add(runs.length, { ...violating, same: undefined });
     for (const [place, run] of runs.entries()) {
       const order = { options: { ...run, ...patience }, twice: options.twice === true };

@@ -25,9 +25,24 @@ const eventsOf = <T extends SystemTypes>({ definition, goals }: SimulatedSystem<
   return [...new Set([...names, ...goals, syncEvent])];
 };
 
+/**
+ * A run that drew its checks and failed is repeated with all of them. One that it had left out may report the bug
+ * closer to its cause, and a failing seed then has the same result in both modes.
+ */
+const confirmedRun = async <T extends SystemTypes>(
+  system: SimulatedSystem<T>,
+  options: RunOptions,
+): Promise<RunResult> => {
+  const result = await sureOfTheEnd(() => simulate(system, options));
+  if (options.drawChecks !== true || result.found === undefined || result.endless === true) return result;
+  const thorough = await sureOfTheEnd(() => simulate(system, { ...options, drawChecks: false }));
+  // A system that is not deterministic may pass the second time, but it has failed once.
+  return thorough.found === undefined ? result : thorough;
+};
+
 /** The simulation of `system`. */
 export const simulationOf = <T extends SystemTypes>(system: SimulatedSystem<T>): Simulation => ({
-  run: (options) => sureOfTheEnd(() => simulate(system, options)),
+  run: (options) => confirmedRun(system, options),
   tryCanaries: (patience) => tryCanaries(system, simulate, patience),
   claims: system.claims,
   events: eventsOf(system),

@@ -14,6 +14,10 @@ export interface CampaignResult {
   readonly livenessStepsMax: number;
   readonly livenessMsMax: number;
   readonly faultsFired: Readonly<Record<string, number>>;
+  /** For each expensive check that applied to some run, the number of runs that made it. */
+  readonly checkedRuns?: Readonly<Record<string, number>>;
+  /** Whether the self-tests were skipped, because this build had passed them. */
+  readonly selfTestsCached?: boolean;
   readonly reached: Readonly<Record<string, number>>;
   /** Violations, at most one a run; a campaign ends with its first, that of the lowest seed. */
   readonly found: readonly Found[];
@@ -55,18 +59,21 @@ export class CampaignSums {
   readonly #sums = { steps: 0, stepsChecked: 0, specSteps: 0, simulatedMs: 0, crashPoints: 0 };
   readonly #max = { livenessStepsMax: 0, livenessMsMax: 0 };
   readonly #faultsFired: Record<string, number> = {};
+  readonly #checkedRuns: Record<string, number> = {};
   readonly #reached: Record<string, number> = {};
   readonly #differing: number[] = [];
   readonly #undecided: { readonly seed: number; readonly why: string }[] = [];
   readonly #givenUpIn: string[] = [];
   readonly #untried: readonly string[];
   readonly #runsAsked: number;
+  readonly #selfTestsCached: boolean;
   #violating: CampaignRun | undefined;
   #traceHash: string | undefined;
   #runs = 0;
 
   /** `untried`: what the canaries said of checks that they could not try. */
-  constructor(runsAsked: number, untried: readonly string[] = []) {
+  constructor(runsAsked: number, untried: readonly string[] = [], selfTestsCached = false) {
+    this.#selfTestsCached = selfTestsCached;
     this.#runsAsked = runsAsked;
     this.#untried = untried;
   }
@@ -117,6 +124,8 @@ export class CampaignSums {
       ...this.#sums,
       ...this.#max,
       faultsFired: this.#faultsFired,
+      checkedRuns: this.#checkedRuns,
+      selfTestsCached: this.#selfTestsCached,
       reached,
       found: violating?.result.found === undefined ? [] : [violating.result.found],
       foundIn: violating?.options,
@@ -138,6 +147,8 @@ export class CampaignSums {
     this.#max.livenessMsMax = Math.max(this.#max.livenessMsMax, result.livenessMs);
     addTo(this.#faultsFired, result.faultsFired);
     addTo(this.#reached, result.reached);
+    for (const [check, wasMade] of Object.entries(result.checks ?? {}))
+      addTo(this.#checkedRuns, { [check]: Number(wasMade) });
     this.#traceHash = result.traceHash;
     if (result.found !== undefined) this.#violating = run;
     if (result.inconclusive !== undefined) this.#undecided.push({ seed: result.seed, why: result.inconclusive });

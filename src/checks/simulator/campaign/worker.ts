@@ -4,6 +4,7 @@ import { type Found, OutOfTime, type RunOptions, type RunResult } from '../run-r
 import { type Patience, realNowMs } from '../watchdog.js';
 import { CampaignFailure } from './failure.js';
 import { type RunOrder, runOnceOrTwice } from './run.js';
+import { runSelfTests, type SelfTestCache } from './self-test-cache.js';
 import type { Simulation } from './simulation.js';
 import type { CampaignRun } from './sums.js';
 
@@ -18,6 +19,7 @@ export interface SimulationSource {
 export interface WorkerStart {
   readonly source: SimulationSource;
   readonly patience: Patience;
+  readonly selfTestCache?: SelfTestCache | undefined;
 }
 
 /** A run as a worker tells of it. */
@@ -38,6 +40,7 @@ export type WorkerAnswer =
       readonly tag: 'ready';
       readonly silent: readonly string[];
       readonly untried: readonly string[];
+      readonly cached: boolean;
       readonly violating: (ToldRun & { readonly options: RunOptions }) | undefined;
     }
   | { readonly tag: 'ran'; readonly place: number; readonly run: ToldRun }
@@ -86,16 +89,16 @@ const told = ({ result: { found, ...result }, same }: Omit<CampaignRun, 'options
   same,
 });
 
-const serve = async ({ source, patience }: WorkerStart): Promise<void> => {
+const serve = async ({ source, patience, selfTestCache }: WorkerStart): Promise<void> => {
   const simulation = await load(source);
   // Whoever listens lives, until it is dismissed: also where the time was over before the canaries were.
   parentPort?.on('message', (order: WorkerOrder) => {
     take(simulation, order).catch(failed);
   });
-  const { silent, untried, violating } = await simulation.tryCanaries(patience);
+  const { silent, untried, violating, cached } = await runSelfTests(simulation, patience, selfTestCache);
   const { options, result } = violating ?? {};
   const run = options && result && { options, ...told({ result, same: undefined }) };
-  answer({ tag: 'ready', silent, untried, violating: run });
+  answer({ tag: 'ready', silent, untried, cached, violating: run });
 };
 
 await serve(workerData as WorkerStart).catch(failed);

@@ -59,7 +59,7 @@ class Crew {
 
   work(source: SimulationSource, jobs: number): Promise<CampaignResult> {
     return new Promise((resolve, reject) => {
-      const { timeLimitMs } = this.#options;
+      const { timeLimitMs, selfTestCache } = this.#options;
       const late = (): void => this.#end(this.#sums.result());
       const timer = timeLimitMs === undefined ? undefined : setTimeout(late, timeLimitMs + graceMs);
       this.#end = (result) => {
@@ -70,7 +70,7 @@ class Crew {
         clearTimeout(timer);
         reject(error);
       };
-      for (let i = 0; i < jobs; i++) this.#hire({ source, patience: this.#patience });
+      for (let i = 0; i < jobs; i++) this.#hire({ source, patience: this.#patience, selfTestCache });
     });
   }
 
@@ -115,12 +115,12 @@ class Crew {
   }
 
   /** Each worker says the same of the canaries, unless a check of its own is broken: the first decides. */
-  async #begin({ silent, untried, violating }: Extract<WorkerAnswer, { tag: 'ready' }>): Promise<void> {
+  async #begin({ silent, untried, violating, cached }: Extract<WorkerAnswer, { tag: 'ready' }>): Promise<void> {
     const runs = runsOf(this.#options, silent, violating);
     if (this.#begun) return;
     this.#begun = true;
     this.#runs = runs;
-    this.#sums = new CampaignSums(runs.length + (violating === undefined ? 0 : 1), untried);
+    this.#sums = new CampaignSums(runs.length + (violating === undefined ? 0 : 1), untried, cached);
     if (violating !== undefined) await this.#count(runs.length, violating.options, violating);
   }
 

@@ -16,6 +16,7 @@ import { type Check, holds, type Violation, violated } from '../../../spec/check
 import type { EndPoint } from '../../../spec/endpoint.js';
 import type { Packet } from '../../../spec/packet.js';
 import { E } from '../../../spec/prelude.js';
+import { identityFiles } from '../../../storage/identity.js';
 import { KeptNode, type KeptParts } from '../../../storage/kept-node.js';
 import { isMissing } from '../../../storage/node-records.js';
 import { NodeStore } from '../../../storage/node-store.js';
@@ -56,7 +57,7 @@ export interface SimulatedStoreParts<T extends HostTypes> {
   /** Whether what took place so far justifies a packet to a client. */
   readonly isJustified: (packet: Packet<T['message']>) => Check;
   /** At which calls to the disk it is asked whether the node would come back from there. */
-  readonly crashPoints: 'all' | 'some';
+  readonly crashPoints: 'all' | 'some' | 'none';
   /** The protocol version that the members have agreed on by now; absent where it stays 1. */
   readonly agreedVersion?: (() => number) | undefined;
   readonly withoutChecks: readonly OptionalCheck[];
@@ -364,6 +365,12 @@ export class SimulatedStore<T extends HostTypes> {
 
   /** Whether the node would come back if it ended now, and `left` were left of its disk. Changes nothing. */
   #crashOn(cut: SimulatedDisk, left: SimulatedDisk): void {
+    // A run must not depend on whether it tests its crash points, so a skipped recovery still draws its guard's random
+    // number. A recovery without a stored identity draws more, but it has nothing to replay and is never skipped.
+    if (this.#parts.crashPoints === 'none' && left.exists(`${folder}/${identityFiles.current}`)) {
+      if (this.defense !== undefined) this.#parts.random.next();
+      return;
+    }
     this.crashPoints++;
     const found = this.#recovered(left);
     const check = E.isLeft(found) ? this.#refusal(found.left, cut) : this.#isAllowed(found.right);

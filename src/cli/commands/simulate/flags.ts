@@ -30,6 +30,7 @@ export interface CampaignFlags extends SystemOptionFlags, FaultFlags {
   readonly stepLimit?: number | undefined;
   readonly checkDeterminism?: boolean | undefined;
   readonly everyCrashPoint?: boolean | undefined;
+  readonly thorough?: boolean | undefined;
   readonly holdVersion?: number | undefined;
 }
 
@@ -129,5 +130,6 @@ export const withCampaignFlags = (command: Command): Command =>
       `treat a step that runs for this many seconds as an infinite loop (default: ${stepMsMaxDefault / 1000})`,
       wholeFlag('--step-limit', 1, 86_400),
     )
+    .option('--thorough', 'make every expensive check in every run, and always run the self-tests of the checkers')
     .option('--every-crash-point', 'test crash recovery at every disk operation instead of a sample')
     .option('--check-determinism', 'run every seed twice, and compare the traces');

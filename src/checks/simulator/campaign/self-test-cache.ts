@@ -1,0 +1,90 @@
+/**
+ * Remembers which builds have passed the checkers' self-tests. A build is identified by the source text that this thread
+ * has compiled, so the key covers a user's system, its dependencies, generated code and a plant's patches.
+ */
+import { createHash } from 'node:crypto';
+import { existsSync, mkdirSync, readdirSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import { createRequire } from 'node:module';
+import { join } from 'node:path';
+import type { CanaryReport } from '../canary.js';
+import type { Patience } from '../watchdog.js';
+import type { Simulation } from './simulation.js';
+
+/** Where passed self-tests are remembered. */
+export interface SelfTestCache {
+  readonly directory: string;
+  /** Whatever selects the simulation among those of the loaded code, such as the system's name. A JSON value. */
+  readonly subject: unknown;
+}
+
+/** What the self-tests showed. */
+export interface SelfTestReport extends CanaryReport {
+  /** Whether they were skipped, because this build has passed them before. */
+  readonly cached: boolean;
+}
+
+const entryAgeMsMax = 30 * 24 * 3_600_000;
+const entryName = /^[0-9a-f]{64}$/;
+
+/** The SHA-256 hash of every script that this thread has compiled, as V8 reports it. */
+const scriptHashes = async (): Promise<readonly string[]> => {
+  const { Session } = await import('node:inspector');
+  const session = new Session();
+  const hashes = new Set<string>();
+  session.on('Debugger.scriptParsed', ({ params: { url, hash } }) => {
+    if (!url.startsWith('node:')) hashes.add(hash);
+  });
+  session.connect();
+  // A session in the inspected thread is served synchronously.
+  session.post('Debugger.enable');
+  session.post('Debugger.disable');
+  session.disconnect();
+  return [...hashes].sort();
+};
+
+/** JSON modules are not scripts, so V8 does not report them. */
+const jsonModules = (): readonly unknown[] =>
+  Object.entries(createRequire(import.meta.url).cache)
+    .filter(([path]) => path.endsWith('.json'))
+    .map(([, module]): unknown => module?.exports);
+
+/** `undefined` if the code cannot be identified, as in a build of Node without the inspector. */
+const keyOf = async (subject: unknown): Promise<string | undefined> => {
+  try {
+    const hashes = await scriptHashes();
+    if (hashes.length === 0) return undefined;
+    return createHash('sha256')
+      .update(JSON.stringify([process.version, subject, hashes, jsonModules()]))
+      .digest('hex');
+  } catch {
+    return undefined;
+  }
+};
+
+const remember = (directory: string, key: string): void => {
+  try {
+    mkdirSync(directory, { recursive: true });
+    writeFileSync(join(directory, key), '');
+    for (const name of readdirSync(directory)) {
+      const path = join(directory, name);
+      if (entryName.test(name) && Date.now() - statSync(path).mtimeMs > entryAgeMsMax) rmSync(path);
+    }
+  } catch {
+    // Without a cache, the next campaign only runs the self-tests again.
+  }
+};
+
+/** Runs the self-tests, unless `cache` says that this build has passed them. Only a complete pass is remembered. */
+export const runSelfTests = async (
+  simulation: Simulation,
+  patience: Patience,
+  cache: SelfTestCache | undefined,
+): Promise<SelfTestReport> => {
+  const key = cache && (await keyOf(cache.subject));
+  if (cache !== undefined && key !== undefined && existsSync(join(cache.directory, key)))
+    return { silent: [], untried: [], violating: undefined, cached: true };
+  const report = await simulation.tryCanaries(patience);
+  const hasPassed = report.silent.length === 0 && report.untried.length === 0 && report.violating === undefined;
+  if (cache !== undefined && key !== undefined && hasPassed) remember(cache.directory, key);
+  return { ...report, cached: false };
+};

@@ -1,0 +1,32 @@
+/**
+ * The expensive checks, of which a run may make only some. None of them changes the run, so a seed has the same trace
+ * whichever it draws.
+ */
+
+/**
+ * - `fullComparison`: compare all of the host's state with the protocol's after every step. Without it, the judge
+ *   compares what changed and a rotating slice, as on a real node.
+ * - `crashPoints`: test recovery at a sample of the disk calls. Without it, only nodes that restart are tested.
+ * - `differentialTests`: give restored hosts the input of faulty peers after the run.
+ */
+export const expensiveChecks = ['fullComparison', 'crashPoints', 'differentialTests'] as const;
+
+/** One of `expensiveChecks`. */
+export type ExpensiveCheck = (typeof expensiveChecks)[number];
+
+/** Any this many consecutive seeds make every check. As a prime, it spreads them over most shard counts. */
+export const drawPeriod = 5;
+
+/** What decides the checks of a run. */
+interface CheckOptions {
+  readonly seed: number;
+  readonly drawChecks?: boolean | undefined;
+  readonly everyCrashPoint?: boolean | undefined;
+}
+
+/** The expensive checks that a run makes. */
+export const checksOf = ({ seed, drawChecks, everyCrashPoint }: CheckOptions): readonly ExpensiveCheck[] =>
+  expensiveChecks.filter(
+    (check, i) =>
+      drawChecks !== true || seed % drawPeriod === i + 1 || (check === 'crashPoints' && everyCrashPoint === true),
+  );
