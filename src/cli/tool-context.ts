@@ -4,6 +4,7 @@ import { E } from '../spec/prelude.js';
 import { askConditions, type Condition } from '../system/ask-conditions.js';
 import { clientSocketFor } from '../system/cluster-file/cluster-file.js';
 import type { System } from '../system/define-system.js';
+import { ClusterMonitor, type MonitorOptions } from '../system/monitoring/cluster-monitor.js';
 import type { ToolResult } from '../system/tools/answer.js';
 import type { ToolContext } from '../system/tools/context.js';
 import { type Conclusion, exitCodes, UsageError } from '../system/tools/outcome.js';
@@ -36,6 +37,18 @@ export const contextOf = ({ config, system }: LoadedCluster): ToolContext => ({
     return replies.right;
   },
 });
+
+/** Opens a monitor of the cluster. Unless `withShards` is false, it also reads the ranges of a sharded system. */
+export const openMonitor = async (
+  loaded: LoadedCluster,
+  { userData, withShards = true }: Pick<MonitorOptions, 'userData'> & { readonly withShards?: boolean },
+): Promise<ClusterMonitor> => {
+  const shards = withShards ? await (await toolsOf(loaded.system)).shards?.(contextOf(loaded)) : undefined;
+  const opened = await ClusterMonitor.open(loaded.config, { userData, shards });
+  if (E.isRight(opened)) return opened.right;
+  await shards?.close();
+  throw new UsageError(`Cannot open a client socket: ${opened.left}.`);
+};
 
 /** Writes `text` to stdout, and ends the line unless `text` does. */
 export const printLine = (text: string): void => {

@@ -285,6 +285,11 @@ export class Transport<M> {
     return this.#options.keys?.own.publicKey.toString('base64') ?? '';
   }
 
+  /** The public key that `source` has proved to own; `undefined` without keys. */
+  keyHeardFrom(source: EndPoint): string | undefined {
+    return this.#sealing?.keyHeardFrom(source);
+  }
+
   /** Bytes of the longest message that leaves in one datagram. */
   get unchunkedBytesMax(): number {
     return this.#sender.unchunkedBytesMax;

@@ -8,10 +8,24 @@ export type Figure = readonly [value: number, meaning: string];
 export interface NodeHealth {
   /** The members of the cluster, this node among them, as it knows them. */
   readonly members?: readonly EndPoint[];
+  /** Nodes that were added and do not vote yet. */
+  readonly joining?: readonly EndPoint[];
+  /** Former members, if the system remembers them. */
+  readonly removed?: readonly EndPoint[];
+  /** Grows with each membership change. Tools believe the node with the highest number. */
+  readonly configuration?: number;
   /** How many of the members must run so that anybody is served; absent where each serves by itself. */
   readonly quorum?: number;
   /** The view that the node believes in, and who leads it. */
   readonly leader?: { readonly view: string; readonly address: EndPoint | undefined };
+  /** Such as `candidate` or `tail`. By default `leader` or `follower` if `leader` is given, and otherwise `member`. */
+  readonly role?: string;
+  /** How much of a replicated log the node has applied, such as 12 `entries`. Tools derive each node's lag from it. */
+  readonly applied?: { readonly value: number; readonly unit: string };
+  /** How much the state holds, such as 12 `keys`. */
+  readonly size?: { readonly value: number; readonly unit: string };
+  /** Client requests executed. Tools add up the nodes' rates only if there is no `quorum`. */
+  readonly requests?: number;
   /** What others have executed and this node has not, while it catches up; absent where it keeps up. */
   readonly behind?: number;
   /** Requests that were taken, and that this node still owes an answer. */

@@ -1,4 +1,4 @@
-/** How long a node's work takes, for its operators; measured only where somebody asks for it. */
+/** How long a node's work takes, for metrics and reports. */
 import { systemDisk } from '../host/disk.js';
 import { Durations } from '../host/durations.js';
 import type { Host } from '../host/host.js';

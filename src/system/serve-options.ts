@@ -6,6 +6,7 @@ import type { NameOptions } from '../network/names/options.js';
 import type { Violation } from '../spec/check.js';
 import type { EndPoint } from '../spec/endpoint.js';
 import type { SetAside } from '../storage/storage-guard.js';
+import type { ReportSource } from './monitoring/report-server.js';
 import type { CheckLevel } from './node-judge.js';
 import type { NodeTimes } from './node-times.js';
 
@@ -99,6 +100,10 @@ export interface ServeOptions {
     readonly version: number;
     readonly agreed: number;
   }) => void;
+  /** The node has read its data directory, if it has one. `isRestart`: it had joined a cluster before. */
+  readonly onRecovered?: (isRestart: boolean) => void;
+  /** What the node tells monitoring tools. Without it, their requests are dropped. */
+  readonly report?: ReportSource;
   /** Where the node counts how long its work takes, if it does. */
   readonly times?: NodeTimes | undefined;
   /** Host code threw when it was asked something between two steps; the node goes on. Once for each question. */

@@ -1,5 +1,6 @@
 /** A node in this process, its system's types hidden. */
 
+import type { Understudy } from '../birth/messages.js';
 import type { Peer } from '../birth/peer-watch.js';
 import type { OpenDoor } from '../client/gateway-sessions.js';
 import type { RespStore } from '../gateway/store.js';
@@ -61,6 +62,8 @@ export interface ObservedNode {
   readonly peers: readonly Peer[];
   /** Whether the protocol acts in the place of host code that was refused a step. */
   readonly isUnderstudy: boolean;
+  /** Why and since when. */
+  readonly understudy?: Understudy | undefined;
   readonly versions?: VersionStatus;
 }
 
@@ -133,6 +136,7 @@ export const serveNode = async <T extends HostTypes>(
       health: served.health,
       peers: served.peers,
       isUnderstudy: served.isUnderstudy,
+      understudy: served.understudy,
       versions: served.versions,
     }),
     askPeers: () => served.askPeers(),

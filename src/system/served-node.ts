@@ -1,6 +1,6 @@
 import { randomInt } from 'node:crypto';
 import { drawNumber } from '../birth/draw.js';
-import { type Birth, type Term, violationMax } from '../birth/messages.js';
+import { type Birth, type Term, type Understudy, violationMax } from '../birth/messages.js';
 import type { Newcomer } from '../birth/newcomer.js';
 import type { Participation } from '../birth/participation.js';
 import { type Peer, PeerWatch } from '../birth/peer-watch.js';
@@ -26,6 +26,7 @@ import type { AuditJournal } from './audit-journal.js';
 import type { ClusterConfig, SystemShape } from './cluster-file/cluster-file.js';
 import { type Durable, nodeNameIn } from './durable-node.js';
 import { hostGuard } from './host-guard.js';
+import { ReportServer } from './monitoring/report-server.js';
 import type { NodeJudge } from './node-judge.js';
 import { canReturn, type NodeParts, objectionToJoin, partsOf } from './node-parts.js';
 import { timed, timedHost } from './node-times.js';
@@ -77,6 +78,7 @@ export class ServedHost<T extends HostTypes> {
       readonly transport: Transport<T['message']>;
       readonly forgotten: boolean;
       readonly witness: Witness;
+      readonly reports: ReportServer;
     },
   ) {
     this.#definition = definition;
@@ -94,6 +96,7 @@ export class ServedHost<T extends HostTypes> {
     const { nodes } = config;
     this.#nodes = nodes;
     const { life = drawNumber(), birth = null } = parts.durable?.kept.store ?? {};
+    options.onRecovered?.(birth !== null);
     const isOther = (of: Birth): boolean => of.lives[nodes.findIndex((n) => n.address === options.me)] !== life;
     const activeInHost = guard(() => definition.activeVersion?.(parts.host as T['host']), undefined);
     this.#versions = new NodeVersions({
@@ -113,7 +116,7 @@ export class ServedHost<T extends HostTypes> {
     this.#witness.members = () => this.#members;
     this.#witness.onLateEvidence = (evidence) => this.#rolledBack(evidence);
     this.#peers = new PeerWatch(
-      this.#witness.around(this.#versions.transport),
+      parts.reports.around(this.#witness.around(this.#versions.transport)),
       drawNumber(),
       birth?.id,
       options.onOtherBirth,
@@ -179,7 +182,8 @@ export class ServedHost<T extends HostTypes> {
     const lock = new FolderLock(options.onUnlocked);
     const contacts = config.nodes.map(({ address }) => address);
     const witness = new Witness({ transport: transport.right, contacts, time: realTime });
-    transport.right.onAside((source, bytes) => witness.receive(source, bytes));
+    const reports = new ReportServer(transport.right, { ...config, ...(keys && { keys }) }, options.report);
+    transport.right.onAside((source, bytes) => witness.receive(source, bytes) || reports.receive(source, bytes));
     try {
       const terms = termsOf(config, shape, definition.agreed(constants.right));
       const objection = (await options.objection()) ?? objectionToJoin(definition, config, options);
@@ -190,7 +194,7 @@ export class ServedHost<T extends HostTypes> {
           ? E.left(objection)
           : await partsOf(definition, config, terms, options, constants.right, lock, witness);
       if (E.isLeft(made)) return made;
-      const parts = { ...made.right, transport: transport.right, forgotten, witness };
+      const parts = { ...made.right, transport: transport.right, forgotten, witness, reports };
       served = new ServedHost(definition, config, terms, options, parts);
       return E.right(served);
     } finally {
@@ -252,6 +256,11 @@ export class ServedHost<T extends HostTypes> {
 
   get #members(): readonly EndPoint[] {
     return this.#health?.members ?? this.#nodes.map(({ address }) => address);
+  }
+
+  /** Why and since when the protocol acts in place of the host code, if it does. */
+  get understudy(): Understudy | undefined {
+    return this.#participation.understudy ?? undefined;
   }
 
   get versions(): VersionStatus {

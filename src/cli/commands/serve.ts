@@ -6,11 +6,15 @@ import { type GatewayAddress, gatewayAddressOf } from '../../gateway/address.js'
 import type { GatewayOptions, RespGateway, RespPort } from '../../gateway/server.js';
 import { packageVersion } from '../../harness/package-root.js';
 import { Parent } from '../../harness/processes/parent.js';
+import { systemDisk } from '../../host/disk.js';
 import { folderProblem, privateFileMode, reportsResourceFault } from '../../host/folder.js';
 import { monotonicNowMs } from '../../host/real-time.js';
 import type { Violation } from '../../spec/check.js';
 import { E } from '../../spec/prelude.js';
+import { hasIdentity } from '../../storage/identity.js';
 import type { Runner } from '../../system/define-system.js';
+import { type LogLevel, logLevels } from '../../system/monitoring/events.js';
+import { NodeObserver } from '../../system/monitoring/node-observer.js';
 import {
   type CheckLevel,
   InitViolation,
@@ -23,7 +27,6 @@ import {
 import { type ExitCode, exitCodes, UsageError, wholeFlag } from '../../system/tools/outcome.js';
 import { dataDirOf, type LoadedCluster, loadCluster, nodeIn } from '../cluster-config.js';
 import { onInterrupt } from '../output/interrupt.js';
-import { type Log, nodeLog } from '../output/log.js';
 import { violationWords } from '../output/violation-words.js';
 import { asNode } from '../own-key.js';
 import { runHelp, runnerOf } from './run-flag.js';
@@ -31,8 +34,9 @@ import { connectionBudget, type Descriptors, lowLimitWarning, processDescriptors
 import { drained } from './serve/drain.js';
 import { tuneEngine } from './serve/engine.js';
 import { assertDistinctAddresses, listenAddress, logNameEvents } from './serve/host-names.js';
-import { onTerminate } from './serve/node-process.js';
-import { metricsAddress, Operator } from './serve/operator.js';
+import { metricsAddress, openMetricsPort } from './serve/metrics-flag.js';
+import type { MetricsPort } from './serve/metrics-port.js';
+import { nodeEvents, onTerminate, startLog } from './serve/node-process.js';
 import { rememberedByOthers } from './serve/remembered.js';
 import { TakingPart } from './serve/taking-part.js';
 import { trustedNetwork } from './serve/trust.js';
@@ -57,6 +61,7 @@ interface ServeFlags {
   readonly key?: string;
   readonly trustNetwork?: boolean;
   readonly holdVersion?: number;
+  readonly logLevel: string;
 }
 
 /** After which a command of a client of Redis is answered with an error where the store did not answer. */
@@ -70,6 +75,12 @@ export const checkLevelOf = (text: string): CheckLevel => {
   if (text === 'inline' || text === 'off') return text;
   if (text === 'twin') throw new UsageError('--check twin is not available yet: use inline or off.');
   throw new UsageError(`--check takes inline or off, not "${text}".`);
+};
+
+const logLevelOf = (text: string): LogLevel => {
+  const level = logLevels.find((known) => known === text);
+  if (level === undefined) throw new UsageError(`--log-level takes info, warn or error, not "${text}".`);
+  return level;
 };
 
 /** The address of the flag `--resp`. */
@@ -95,7 +106,7 @@ const gatewayPort = async (
 
 /** A node's life, from its socket's opening to its exit code. */
 class NodeLife {
-  readonly #log: Log;
+  readonly #log = nodeEvents.log;
   readonly #parent = new Parent();
   readonly #flags: ServeFlags;
   readonly #check: CheckLevel;
@@ -103,7 +114,8 @@ class NodeLife {
   #node: ServedNode | undefined;
   #port: RespPort | undefined;
   #gateway: RespGateway | undefined;
-  #operator: Operator | undefined;
+  #observer: NodeObserver | undefined;
+  #metrics: MetricsPort | undefined;
   #takingPart: TakingPart | undefined;
   #stopping = false;
   #ending = false;
@@ -114,7 +126,6 @@ class NodeLife {
     this.#flags = flags;
     this.#check = check;
     this.#runner = runner;
-    this.#log = nodeLog(flags.node, (line) => process.stderr.write(line));
   }
 
   /** Serves until the end; the exit code. */
@@ -124,29 +135,39 @@ class NodeLife {
     );
     const { config, system } = loaded;
     const trusted = trustedNetwork(config, this.#flags);
-    if (trusted !== undefined) this.#log('warn', 'trustNetwork', { message: trusted });
     const node = nodeIn(config, this.#flags.config, this.#flags.node);
     this.#assertTraces();
     const ended = new Promise<ExitCode>((resolve) => {
       this.#end = resolve;
     });
-    const { journal, resp, forget, join, config: file } = this.#flags;
+    const { journal, resp, metrics, forget, join, config: file } = this.#flags;
     const inMemory = this.#flags.inMemory === true;
     const dataDir = inMemory ? undefined : dataDirOf(this.#flags, config.cluster);
-    const takingPart = new TakingPart({ config, file, id: node.id, inMemory }, this.#log);
+    const hasData = dataDir !== undefined && hasIdentity(systemDisk, dataDir);
+    const takingPart = new TakingPart({ config, file, id: node.id, inMemory }, this.#log, hasData);
     this.#takingPart = takingPart;
-    // First: a node that has taken part cannot come back, not even where it only lacked this port.
-    const operator = new Operator(loaded, node, this.#flags.metrics !== undefined, this.#log);
-    this.#operator = operator;
-    operator.waits(() => takingPart.waitingWords);
-    const { times } = operator;
+    const observer = new NodeObserver({
+      nodes: config.nodes,
+      me: node.address,
+      release: packageVersion(),
+      dataDir,
+      events: nodeEvents,
+      waitingFor: () => takingPart.waitingWords,
+    });
+    this.#observer = observer;
+    if (trusted !== undefined) this.#log('warn', 'trustNetwork', { message: trusted });
+    const { times } = observer;
     const descriptors = processDescriptors();
+    // Ports first: an in-memory node that has joined its cluster cannot start again after it fails to get one.
     const port = resp === undefined ? undefined : await this.#takePort(loaded, resp, times, descriptors);
     this.#port = port;
-    operator.gateway = port?.counts;
     port?.loading(takingPart.waitingWords);
     try {
-      await operator.listen(this.#flags.metrics, connectionBudget(descriptors).metrics);
+      if (metrics !== undefined) {
+        const about = { version: packageVersion(), cluster: config.cluster, system: system.name, node: node.id };
+        const measured = { about, me: node.address, observer, gateway: port?.counts, dataDir };
+        this.#metrics = await openMetricsPort(metrics, measured, connectionBudget(descriptors).metrics, this.#log);
+      }
       await assertDistinctAddresses(config, node, dataDir, join === true);
       const serving: ServeOptions = {
         me: node.address,
@@ -155,6 +176,7 @@ class NodeLife {
         journal,
         join: join === true,
         times,
+        report: observer.report,
         dataDir,
         understudy: this.#flags.onViolation === 'understudy',
         onRefused: (refused) => this.#refused(refused),
@@ -164,6 +186,10 @@ class NodeLife {
           takingPart.enter(taken);
           // The host is there once this call has ended.
           setImmediate(() => this.#ready(loaded, node, taken, port).catch(this.#failed));
+        },
+        onRecovered: (isRestart) => {
+          takingPart.recovered(isRestart);
+          port?.loading(takingPart.waitingWords);
         },
         onReturning: () => {
           takingPart.returning();
@@ -180,7 +206,7 @@ class NodeLife {
         },
         onOtherBuild: (source, version) => takingPart.otherBuild(source, version),
         ...this.#versionOptions(takingPart),
-        ...this.#storageOptions(operator, dataDir),
+        ...this.#storageOptions(),
         onHostThrew: (message) => this.#log('error', 'hostThrew', { message }),
         onStateNotWritten: (message) => this.#log('warn', 'stateNotWritten', { message }),
       };
@@ -189,7 +215,7 @@ class NodeLife {
       this.#node = started.right;
     } catch (error) {
       takingPart.end();
-      await Promise.all([port?.close(), operator.close()]);
+      await Promise.all([port?.close(), this.#metrics?.close()]);
       if (!(error instanceof InitViolation)) throw error;
       this.#tell(`Node ${node.id} did not start`, error.violation, 0);
       return exitCodes.violation;
@@ -201,7 +227,7 @@ class NodeLife {
   async #takePort(
     loaded: LoadedCluster,
     resp: string,
-    times: Operator['times'],
+    times: NodeObserver['times'],
     descriptors: Descriptors,
   ): Promise<RespPort> {
     const connectionsMax = connectionBudget(descriptors).gateway;
@@ -213,16 +239,14 @@ class NodeLife {
       users: loaded.config.users,
       connectionsMax,
       onHttp: (address) => this.#spokeHttp(address),
-      onAnswered: times && ((ms) => times.command.add(ms)),
+      onAnswered: (ms) => times.command.add(ms),
     });
   }
 
-  #storageOptions(operator: Operator, dataDir: string | undefined): Partial<ServeOptions> {
-    operator.dataDir = dataDir;
+  #storageOptions(): Partial<ServeOptions> {
     return {
       onUnlocked: (message) => this.#log('warn', 'unlocked', { message }),
       onStorageSetAside: ({ cause, finding, directory }) => {
-        operator.storageRejoins++;
         const message = `${finding}. The files are now in ${directory}. The node rejoins as a new incarnation and copies the data from its peers.`;
         this.#log('error', 'storageSetAside', { message, cause, directory });
       },
@@ -247,7 +271,7 @@ class NodeLife {
   async #ready({ config, system }: LoadedCluster, node: ClusterNode, taken: TakenPart, port?: RespPort): Promise<void> {
     if (port !== undefined) await this.#openGateway(port);
     if (this.#ending || this.#stopping) return;
-    if (this.#node !== undefined) this.#operator?.enters(this.#node);
+    if (this.#node !== undefined) this.#observer?.enter(this.#node);
     const { id, address } = node;
     const { cluster, application } = config;
     this.#log('info', 'ready', {
@@ -363,7 +387,7 @@ class NodeLife {
     }
     this.#stopping = true;
     this.#log('info', 'stopping', { why });
-    this.#operator?.stopping();
+    this.#observer?.stop();
     const draining = drained({ node, gateway: this.#port, isOver: () => this.#ending });
     void draining.then(() => this.#stop(why));
   }
@@ -371,7 +395,7 @@ class NodeLife {
   #stop(why: string): void {
     const node = this.#node;
     if (node === undefined || this.#ending) return;
-    this.#operator?.stopping();
+    this.#observer?.stop();
     if (!this.#stopping) this.#log('info', 'stopping', { why });
     const last = node.halt();
     if (E.isLeft(last)) {
@@ -385,9 +409,10 @@ class NodeLife {
     if (this.#ending) return;
     this.#ending = true;
     this.#takingPart?.end();
+    this.#observer?.stop();
     const stats = this.#node?.stats();
     this.#log(code === exitCodes.ok ? 'info' : 'error', 'stopped', { exitCode: code, ...stats });
-    const closed = Promise.all([this.#gateway?.close(), this.#node?.close(), this.#operator?.close()]);
+    const closed = Promise.all([this.#gateway?.close(), this.#node?.close(), this.#metrics?.close()]);
     void closed.then(() => this.#parent.farewell(stats)).then(() => this.#end(code));
   }
 }
@@ -438,7 +463,9 @@ export const registerServe = (program: Command): void => {
     .option('--metrics <port>', 'serve /livez, /readyz and /metrics on this loopback port, or on ADDRESS:PORT')
     .option('--journal <dir>', 'record every step in this directory, for ironkeel audit')
     .option('--trace-dir <dir>', 'directory for the traces of violations', '.')
+    .option('--log-level <level>', 'log only events of this level and above: info, warn or error', 'info')
     .action(async (flags: ServeFlags) => {
+      startLog(flags.node, logLevelOf(flags.logLevel));
       const level = checkLevelOf(flags.check);
       if (!['stop', 'understudy'].includes(flags.onViolation))
         throw new UsageError(`--on-violation takes stop or understudy, not "${flags.onViolation}".`);

@@ -1,13 +1,10 @@
-/** Structured logs of a node: one JSON object a line on stderr, none per packet. */
+/** The log of a node: one JSON object on a line for each event. */
+import { type LogLevel, logLevels, type NodeEvent } from '../../system/monitoring/events.js';
 
-/** How much a line matters: `error` means that the node stops. */
-export type LogLevel = 'info' | 'warn' | 'error';
-
-/** Writes one line: `event` names what happened, `fields` are its values. */
-export type Log = (level: LogLevel, event: string, fields?: Readonly<Record<string, unknown>>) => void;
-
-/** The log of the node `node`; `write` takes whole lines. */
-export const nodeLog =
-  (node: string, write: (line: string) => void): Log =>
-  (level, event, fields = {}) =>
-    write(`${JSON.stringify({ time: new Date().toISOString(), level, node, event, ...fields })}\n`);
+/** Writes the events of the node `node` that are at least as severe as `minimum`. `write` takes whole lines. */
+export const logWriter =
+  (node: string, minimum: LogLevel, write: (line: string) => void) =>
+  ({ timeMs, level, event, fields }: NodeEvent): void => {
+    if (logLevels.indexOf(level) < logLevels.indexOf(minimum)) return;
+    write(`${JSON.stringify({ time: new Date(timeMs).toISOString(), level, node, event, ...fields })}\n`);
+  };

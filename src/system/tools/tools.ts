@@ -4,6 +4,7 @@ import type { StatusTool } from './cluster-status.js';
 import type { SystemCommand } from './commands.js';
 import type { ClientOperations } from './operations.js';
 import type { ServiceTool } from './service.js';
+import type { ShardsTool } from './shards.js';
 import type { StoreTool } from './store.js';
 
 /** The tools of a system. A module that exports these names is one, as in `tools: () => import('./tools.js')`. */
@@ -13,6 +14,8 @@ export interface SystemTools {
   readonly store?: StoreTool;
   /** Replaces what `ironkeel status` asks and shows. */
   readonly status?: StatusTool;
+  /** The key ranges that the dashboard shows. */
+  readonly shards?: ShardsTool;
   readonly bench?: BenchTool;
   /** Subcommands by name. A built-in command of the same name takes precedence. */
   readonly commands?: Readonly<Record<string, SystemCommand>>;

@@ -1,7 +1,7 @@
 /** What operators are told of a host of IronKV, whoever acts in it. */
 import type { NodeHealth } from '../../../src/refinement/health.js';
 import type { HostState } from '../protocol/protocol.js';
-import type { HostEntry } from '../shared/messages.js';
+import { type HostEntry, standings } from '../shared/messages.js';
 
 /** What a host's code and its protocol both know. */
 export interface HealthParts {
@@ -20,9 +20,14 @@ export interface HealthParts {
 /** How a host is. */
 export const healthFrom = ({ index, hosts, ranges, keys, sessions, moves, asked }: HealthParts): NodeHealth => ({
   members: hosts.filter(({ standing }) => standing !== 'left').map(({ address }) => address),
+  removed: hosts.filter(({ standing }) => standing === 'left').map(({ address }) => address),
+  // Hosts are only appended, and a host's standing only advances.
+  configuration: hosts.reduce((sum, { standing }) => sum + 1 + standings.indexOf(standing), 0),
+  role: hosts[index]?.standing === 'leaving' ? 'leaving' : 'host',
+  size: { value: keys, unit: 'keys' },
   // Each request is answered in the step that takes it.
   owed: 0,
-  ...(asked && { sessionsMissed: asked.expired }),
+  ...(asked && { sessionsMissed: asked.expired, requests: asked.requests }),
   figures: {
     ranges: [ranges.length, "Key ranges in this host's delegation map"],
     ranges_owned: [ranges.filter(({ host }) => host === index).length, 'Key ranges that this host owns'],

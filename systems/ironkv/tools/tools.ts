@@ -6,6 +6,7 @@ import { rebalance } from './rebalance.js';
 import { kvStatus } from './status.js';
 
 export { operations, store } from './client.js';
+export { shards } from './shards.js';
 
 /** The hosts, their ranges, and the keys that no host or two hosts serve. */
 export const status: StatusTool = ({ config }, timeoutMs) => kvStatus(config, timeoutMs);

@@ -14,8 +14,8 @@ import { E } from '../../../spec/prelude.js';
 import { hasIdentity } from '../../../storage/identity.js';
 import type { ClusterConfig } from '../../../system/cluster-file/cluster-file.js';
 import { addressConflict } from '../../../system/cluster-file/conflicts.js';
+import type { Log } from '../../../system/monitoring/events.js';
 import { UsageError } from '../../../system/tools/outcome.js';
-import type { Log } from '../../output/log.js';
 
 export const logNameEvents =
   (log: Log) =>

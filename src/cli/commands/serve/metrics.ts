@@ -6,22 +6,18 @@ import { isSystemError } from '../../../host/disk.js';
 import { type Durations, durationBounds } from '../../../host/durations.js';
 import type { EndPoint } from '../../../spec/endpoint.js';
 import { setAsideAmong } from '../../../storage/set-aside.js';
-import type { NodeTimes } from '../../../system/node-times.js';
+import type { NodeObserver } from '../../../system/monitoring/node-observer.js';
 import type { NodeStats, ObservedNode } from '../../../system/serve.js';
 import { droppedOutputLines } from './node-process.js';
 
-/** What is measured. Absent is what there is not, or not yet. */
+/** What is measured. */
 export interface Measured {
   readonly about: Readonly<Record<'version' | 'cluster' | 'system' | 'node', string>>;
   readonly me: EndPoint;
-  readonly isReady: boolean;
-  readonly stats: NodeStats | undefined;
-  readonly observed: ObservedNode | undefined;
+  readonly observer: NodeObserver;
   readonly gateway: GatewayCounts | undefined;
-  readonly storage?: { readonly directory: string; readonly rejoins: number } | undefined;
-  readonly times: NodeTimes & { readonly command: Durations };
-  /** What the cluster's file calls the node at an address. */
-  readonly nameOf: (address: EndPoint) => string;
+  /** Absent for an in-memory node. */
+  readonly dataDir: string | undefined;
 }
 
 const prefix = 'ironkeel_';
@@ -82,7 +78,7 @@ const addProcess = (figures: Figures, stats: NodeStats | undefined): void => {
   }
 };
 
-const addObserved = (figures: Figures, { observed, me, nameOf }: Measured): void => {
+const addObserved = (figures: Figures, { observer, me }: Measured, observed: ObservedNode | undefined): void => {
   if (observed === undefined) return;
   const { health, peers, isUnderstudy } = observed;
   figures.add(
@@ -91,7 +87,7 @@ const addObserved = (figures: Figures, { observed, me, nameOf }: Measured): void
     Number(isUnderstudy),
   );
   for (const { address, answers, isUnderstudy: is } of peers) {
-    const peer = nameOf(address);
+    const peer = observer.nameOf(address);
     figures.add('peer_up', 'Whether the peer is reachable', Number(answers), { peer });
     figures.add(
       'peer_understudy',
@@ -106,16 +102,21 @@ const addObserved = (figures: Figures, { observed, me, nameOf }: Measured): void
     figures.add('leader', 'Whether the node is the leader of its current view', Number(leader.address === me));
   figures.add('behind_batches', 'Batches that the node is behind while it catches up', behind);
   figures.add('requests_owed', 'Requests that were accepted and not yet answered', owed);
+  if (health.requests !== undefined)
+    figures.add('requests_total', 'Client requests that the node has executed', health.requests);
   if (sessionsMissed !== undefined)
     figures.add('sessions_missed_total', 'Requests whose session had been evicted', sessionsMissed);
   for (const [name, [value, meaning]] of Object.entries(health.figures)) figures.add(name, meaning, value);
 };
 
-const addStorage = (figures: Figures, { storage }: Measured): void => {
-  if (storage === undefined) return;
-  figures.add('storage_rejoins_total', 'Times that the node replaced damaged or rolled-back storage', storage.rejoins);
+const addStorage = (figures: Figures, { observer, dataDir }: Measured): void => {
+  if (dataDir === undefined) return;
+  const rejoins = observer.eventCounts.get('storageSetAside') ?? 0;
+  figures.add('storage_rejoins_total', 'Times that the node replaced damaged or rolled-back storage', rejoins);
+  const bytes = observer.storageBytes();
+  if (bytes !== undefined) figures.add('storage_bytes', 'Size of the files in the data directory', bytes);
   try {
-    const { length } = setAsideAmong(readdirSync(storage.directory));
+    const { length } = setAsideAmong(readdirSync(dataDir));
     figures.add('storage_set_aside', 'Sets of damaged or rolled-back files in the data directory', length);
   } catch (error) {
     // The directory does not exist yet, or the node is about to report what is wrong with it.
@@ -123,7 +124,7 @@ const addStorage = (figures: Figures, { storage }: Measured): void => {
   }
 };
 
-const addVersions = (figures: Figures, { observed, nameOf }: Measured): void => {
+const addVersions = (figures: Figures, { observer }: Measured, observed: ObservedNode | undefined): void => {
   if (observed?.versions === undefined) return;
   const { supported, stored, agreed, active, waitingFor } = observed.versions;
   const help =
@@ -132,20 +133,25 @@ const addVersions = (figures: Figures, { observed, nameOf }: Measured): void => 
     if (version !== undefined) figures.add('protocol_version', help, version, { kind });
   for (const member of waitingFor)
     figures.add('protocol_version_waiting', 'A member that holds back the next protocol version', 1, {
-      peer: nameOf(member),
+      peer: observer.nameOf(member),
     });
 };
 
 /** The figures of a node as text for Prometheus, and the type of that text. */
 export const metricsOf = async (measured: Measured) => {
-  const { about, isReady, stats, gateway, times } = measured;
+  const { about, observer, gateway } = measured;
+  const { node, times } = observer;
+  const observed = node?.observed();
+  const isReady = observer.unready() === undefined;
   const figures = new Figures();
   figures.add('info', 'Version, cluster, system and ID of this node', 1, about);
   figures.add('ready', 'Whether the node has joined its cluster and can serve requests', Number(isReady));
-  addProcess(figures, stats);
-  addObserved(figures, measured);
-  addVersions(figures, measured);
+  addProcess(figures, node?.stats());
+  addObserved(figures, measured, observed);
+  addVersions(figures, measured, observed);
   addStorage(figures, measured);
+  for (const [event, count] of observer.eventCounts)
+    figures.add('events_total', 'Log events by name, whatever the log level', count, { event });
   figures.durations('step_seconds', 'Duration of a host step', times.step);
   figures.durations('judge_seconds', 'Duration of the refinement check of a step', times.judge);
   figures.durations('sync_seconds', 'Duration of a synchronous disk write', times.sync);

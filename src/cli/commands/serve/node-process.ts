@@ -3,9 +3,10 @@
  * command's modules and the cluster configuration are loaded, so it imports little.
  */
 import { parseArgs } from 'node:util';
+import { type Log, type LogLevel, NodeEvents } from '../../../system/monitoring/events.js';
 import { exitCodes } from '../../../system/tools/outcome.js';
 import { BoundedOutput } from '../../output/bounded-output.js';
-import { type Log, nodeLog } from '../../output/log.js';
+import { logWriter } from '../../output/log.js';
 
 /** How long an exiting node waits for the readers of its output. */
 const flushMsMax = 1_000;
@@ -19,6 +20,16 @@ export interface ProcessEnd {
 
 let outputs: readonly BoundedOutput[] = [];
 let startupHandler: (() => void) | undefined;
+let endLog: (() => void) | undefined;
+
+/** The events of the node that this process runs. */
+export const nodeEvents = new NodeEvents();
+
+/** Writes the events from `minimum` upwards to stderr, in place of an earlier such setting. */
+export const startLog = (node: string, minimum: LogLevel): void => {
+  endLog?.();
+  endLog = nodeEvents.subscribe(logWriter(node, minimum, (line) => process.stderr.write(line)));
+};
 
 /** Lines of stdout and stderr that this process has dropped. */
 export const droppedOutputLines = (): number => outputs.reduce((sum, output) => sum + output.droppedLines, 0);
@@ -49,7 +60,8 @@ const logWarnings = (log: Log): void => {
 
 /** Prepares this process to run the node that `argv` describes. Call it once. */
 export const prepareNodeProcess = (argv: readonly string[]): ProcessEnd => {
-  const log = nodeLog(nodeIdIn(argv), (line) => process.stderr.write(line));
+  const { log } = nodeEvents;
+  startLog(nodeIdIn(argv), 'info');
   outputs = (['stdout', 'stderr'] as const).map(
     (stream) =>
       new BoundedOutput(process[stream], (lines) =>

@@ -9,8 +9,8 @@ import type { EndPoint } from '../../../spec/endpoint.js';
 import { snapshotTerm } from '../../../storage/identity.js';
 import type { ClusterConfig } from '../../../system/cluster-file/cluster-file.js';
 import { type LifeRecord, leaveLife, readLife, removeLife } from '../../../system/life-file.js';
+import type { Log } from '../../../system/monitoring/events.js';
 import type { ServeOptions, TakenPart } from '../../../system/serve.js';
-import type { Log } from '../../output/log.js';
 
 type Waiting = Parameters<ServeOptions['onWaiting']>[0];
 type Refusal = Parameters<ServeOptions['onExcluded']>[0];
@@ -88,11 +88,15 @@ export class TakingPart {
   #returning = false;
   /** Whether it came after the cluster had begun. */
   readonly #isNew: boolean;
+  /** `reading`: the node has a data directory, and does not know yet whether it had joined a cluster. */
+  #restart: 'no' | 'reading' | 'yes';
   #missing: readonly string[];
   /** What was said last of each who runs a build that this one does not understand, and when. */
   readonly #otherBuilds = new Map<string, { readonly words: string; readonly toldMs: number }>();
 
-  constructor(name: NodeName, log: Log) {
+  /** `hasData`: whether an earlier process has left a data directory. */
+  constructor(name: NodeName, log: Log, hasData: boolean) {
+    this.#restart = hasData ? 'reading' : 'no';
     this.#name = name;
     this.#log = log;
     this.#isNew = name.config.nodes.some(({ id, joined }) => id === name.id && joined === true);
@@ -110,6 +114,11 @@ export class TakingPart {
     this.#hasForgotten = before !== undefined;
     this.#waitLonger();
     return before && this.#forgotten(before);
+  }
+
+  /** The node has read its data directory. `isRestart`: it had joined a cluster before. */
+  recovered(isRestart: boolean): void {
+    this.#restart = isRestart ? 'yes' : 'no';
   }
 
   /** The node has forgotten what it promised, and asks to be let in again. */
@@ -175,6 +184,9 @@ export class TakingPart {
   }
 
   get #waitingFor(): string {
+    if (this.#restart === 'reading') return 'this node is reading its data directory';
+    if (this.#restart === 'yes' && !this.#returning)
+      return 'this node has restarted from its data directory, and is contacting the other members';
     if (this.#isNew)
       return this.#returning
         ? `this node is new: it becomes a voting member after you run ironkeel member add ${this.#name.id} (or member replace) and it has caught up`
@@ -226,8 +238,9 @@ export class TakingPart {
 
   #waitLonger(): void {
     clearTimeout(this.#timer);
-    const told = { for: this.#missing, message: this.waitingWords };
-    this.#timer = setTimeout(() => this.#log('info', 'waiting', told), patienceMs);
+    this.#timer = setTimeout(() => {
+      this.#log('info', 'waiting', { for: this.#missing, message: this.waitingWords });
+    }, patienceMs);
   }
 
   #forgotten({ since }: LifeRecord): string {

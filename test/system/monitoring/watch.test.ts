@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest';
 import type { Peer } from '../../../src/birth/peer-watch.js';
-import { NodeWatch } from '../../../src/cli/commands/serve/watch.js';
 import type { NodeHealth } from '../../../src/refinement/health.js';
 import { endPoint } from '../../../src/spec/endpoint.js';
+import { NodeWatch } from '../../../src/system/monitoring/watch.js';
 import type { ServedNode } from '../../../src/system/serve.js';
 
 const [a, b] = ['127.0.0.1:1', '127.0.0.1:2'].map(endPoint) as [never, never];
@@ -25,7 +25,7 @@ const told = (...states: readonly { readonly health?: Partial<NodeHealth>; reado
   } as unknown as ServedNode;
   const watch = new NodeWatch(
     node,
-    (_level, event, { message: _, ...fields } = {}) => lines.push([event, fields]),
+    (_level, event, fields) => lines.push([event, { ...fields, message: undefined }]),
     (address) => names.get(address as never) ?? '',
   );
   for (let look = 1; look < states.length; look++) watch.look();

@@ -1,10 +1,10 @@
 /** One line in a node's log for each change that its operator should know of: leader, peers, catch-up, sessions. */
-import type { Peer } from '../../../birth/peer-watch.js';
-import type { NodeHealth } from '../../../refinement/health.js';
-import type { EndPoint } from '../../../spec/endpoint.js';
-import type { VersionStatus } from '../../../system/node-versions.js';
-import type { ServedNode } from '../../../system/serve.js';
-import type { Log } from '../../output/log.js';
+import type { Peer } from '../../birth/peer-watch.js';
+import type { NodeHealth } from '../../refinement/health.js';
+import type { EndPoint } from '../../spec/endpoint.js';
+import type { VersionStatus } from '../node-versions.js';
+import type { ServedNode } from '../serve.js';
+import type { Log } from './events.js';
 
 /** How often a node is looked at. A view lasts longer than this: `viewTimeoutMs` is 500 unless told. */
 const lookMs = 200;
@@ -77,7 +77,7 @@ export class NodeWatch {
       this.#log('info', 'leader', { leader: name, view: leader.view });
     }
     if (behind !== undefined && before.behind === undefined) this.#log('info', 'catchUpBegun', { behind });
-    if (behind === undefined && before.behind !== undefined) this.#log('info', 'catchUpEnded');
+    if (behind === undefined && before.behind !== undefined) this.#log('info', 'catchUpEnded', {});
     const missed = sessionsMissed - (before.sessionsMissed ?? 0);
     if (missed > 0) {
       const message =

@@ -1,0 +1,55 @@
+/** What the views of its nodes say about a cluster as a whole. Pure. */
+import type { ClusterView, NodeView, ShardsView } from './cluster-view.js';
+import type { Roster } from './node-views.js';
+
+const isMember = ({ state }: NodeView): boolean => state !== 'removed' && state !== 'not a member';
+
+const problemsOf = ({ id, state, understudy, unreachable = [] }: NodeView, down: readonly string[]): string[] => {
+  const cutOff = unreachable.filter((peer) => !down.includes(peer));
+  return [
+    ...(state === 'up' ? [] : [state === 'down' ? `node ${id} does not answer` : `node ${id} is ${state}`]),
+    ...(understudy === undefined ? [] : [`on node ${id}, the protocol has taken over from faulty host code`]),
+    ...(cutOff.length === 0 ? [] : [`node ${id} cannot reach ${cutOff.join(', ')}`]),
+  ];
+};
+
+/** Why the cluster cannot serve all requests; `undefined` if it can. */
+const outageOf = (members: readonly NodeView[], { quorum }: Roster, shards?: ShardsView): string | undefined => {
+  const serving = members.filter(({ state }) => state === 'up' || state === 'catching up');
+  const needed = quorum ?? 1;
+  if (serving.length === 0) return 'no node is serving';
+  if (serving.length < needed) return `no quorum: ${serving.length} members are serving, and ${needed} are needed`;
+  const reached = ({ unreachable = [] }: NodeView): number =>
+    serving.filter(({ id }) => !unreachable.includes(id)).length;
+  if (serving.every((node) => reached(node) < needed)) return `no quorum: no node can reach ${needed} members`;
+  // During a move, keys that are on their way have no owner for a moment.
+  const isUnowned = shards?.ranges.some(({ owner }) => owner === null) === true;
+  return isUnowned && serving.length < members.length ? 'some keys have no reachable owner' : undefined;
+};
+
+/** `obstacle`: why nodes may not answer, if the tool knows. */
+export const healthOf = (
+  nodes: readonly NodeView[],
+  roster: Roster,
+  shards: ShardsView | undefined,
+  obstacle: string | undefined,
+): Pick<ClusterView, 'health' | 'problems'> => {
+  const members = nodes.filter(isMember);
+  const down = members.filter(({ state }) => state === 'down').map(({ id }) => id);
+  if (down.length === members.length) {
+    const advice = obstacle ?? 'check that the nodes run, and that the configuration and the keys are theirs';
+    return { health: 'unavailable', problems: [`no node answers: ${advice}`] };
+  }
+  const outage = outageOf(members, roster, shards);
+  const problems = members.flatMap((node) => problemsOf(node, down));
+  if (outage !== undefined) return { health: 'unavailable', problems: [outage, ...problems] };
+  return { health: problems.length === 0 ? 'healthy' : 'degraded', problems };
+};
+
+/** Replicas all execute the same requests, and one that catches up executes old ones. Shards each execute their own. */
+export const requestRateOf = (nodes: readonly NodeView[], { quorum }: Roster, leader?: string): number | undefined => {
+  const rates = nodes.flatMap(({ state, requestsPerSecond }) => (state === 'up' ? (requestsPerSecond ?? []) : []));
+  if (rates.length === 0) return undefined;
+  if (quorum === undefined) return rates.reduce((sum, rate) => sum + rate, 0);
+  return nodes.find(({ id }) => id === leader)?.requestsPerSecond ?? Math.max(...rates);
+};

@@ -1,0 +1,139 @@
+/** Reads the nodes of any system from outside, for `status` and the dashboard (docs/adr/0046-node-reports.md). */
+import { birthCodec } from '../../birth/messages.js';
+import { openClientSocket } from '../../client/session-port.js';
+import type { KeyNews } from '../../network/sealed/sealing.js';
+import type { Transport } from '../../network/transport.js';
+import type { EndPoint } from '../../spec/endpoint.js';
+import { E } from '../../spec/prelude.js';
+import { type ClusterConfig, clientSocketFor } from '../cluster-file/cluster-file.js';
+import type { ShardsReader } from '../tools/shards.js';
+import { healthOf, requestRateOf } from './cluster-health.js';
+import type { ClusterView, ShardsView } from './cluster-view.js';
+import { EventHistory } from './event-history.js';
+import {
+  type Answers,
+  leaderIn,
+  nodesOf,
+  nodeViews,
+  outsideState,
+  type Roster,
+  rosterIn,
+  statesIn,
+} from './node-views.js';
+import type { ReportedState } from './report.js';
+import { ReportClient } from './report-client.js';
+
+/** What a monitor shows. */
+export interface MonitorOptions {
+  /** Whether views may contain users' data: the judge's differences, exception messages and range bounds. */
+  readonly userData: boolean;
+  /** For a sharded system. The monitor closes it. */
+  readonly shards?: ShardsReader | undefined;
+}
+
+const hidden = '(hidden)';
+
+const withoutKeys = ({ ranges, moves }: ShardsView): ShardsView => ({
+  ranges: ranges.map((range) => ({ ...range, lo: range.lo && hidden, hi: range.hi && hidden })),
+  moves: moves.map((move) => ({ ...move, next: move.next && hidden, hi: move.hi && hidden })),
+});
+
+/** Polls a cluster. It only reads. */
+export class ClusterMonitor {
+  readonly #config: ClusterConfig;
+  readonly #options: MonitorOptions;
+  readonly #socket: Transport<unknown>;
+  readonly #client: ReportClient;
+  readonly #history = new EventHistory();
+  #roster: Roster = {};
+  #before: ReadonlyMap<EndPoint, ReportedState> = new Map();
+  #isKeyRefused = false;
+
+  private constructor(config: ClusterConfig, options: MonitorOptions, socket: Transport<unknown>) {
+    this.#config = config;
+    this.#options = options;
+    this.#socket = socket;
+    this.#client = new ReportClient(socket, options.userData);
+  }
+
+  /** Opens a socket. `Left`: why that is not possible, in one sentence. */
+  static async open(config: ClusterConfig, options: MonitorOptions): Promise<E.Either<string, ClusterMonitor>> {
+    let monitor: ClusterMonitor | undefined;
+    const onNews = (news: KeyNews): void => {
+      if (monitor !== undefined && news.what === 'refused') monitor.#isKeyRefused = true;
+      config.keys?.onNews?.(news);
+    };
+    const keys = config.keys && { ...config.keys, onNews };
+    const opened = await openClientSocket(config.system, birthCodec, { ...clientSocketFor(config), keys });
+    if (E.isLeft(opened)) return opened;
+    monitor = new ClusterMonitor(config, options, opened.right as Transport<unknown>);
+    return E.right(monitor);
+  }
+
+  /**
+   * Asks every node, and waits up to `timeoutMs` for members that do not answer. Rates cover the time since the
+   * previous poll. Call it again only after it has resolved.
+   */
+  async poll(timeoutMs: number): Promise<ClusterView> {
+    const { cluster, system } = this.#config;
+    const [answers, shards] = await Promise.all([this.#ask(timeoutMs), this.#options.shards?.read(timeoutMs)]);
+    const timeMs = Date.now();
+    const roster = this.#roster;
+    const poll = { nodes: nodesOf(this.#config.nodes, roster), answers, roster, before: this.#before };
+    const nodes = nodeViews(poll, (address) => this.#canAsk(address));
+    const leaderAddress = leaderIn(poll);
+    const leader = nodes.find(({ address }) => address === leaderAddress)?.id;
+    const requestsPerSecond = requestRateOf(nodes, roster, leader);
+    const reported = poll.nodes.map(({ id, address }) => {
+      const answer = answers.get(address);
+      return [id, answer?.tag === 'report' ? answer.report.events : []] as const;
+    });
+    this.#history.add(timeMs, new Map(reported), nodes, shards);
+    this.#before = statesIn(answers);
+    if (answers.size > 0) this.#isKeyRefused = false;
+    const refusal = 'the nodes reject this key; pass --key with a key that their configuration lists';
+    return {
+      cluster,
+      system,
+      timeMs,
+      ...healthOf(nodes, roster, shards, this.#isKeyRefused ? refusal : this.#socket.obstacle),
+      ...(leader !== undefined && { leader }),
+      ...(requestsPerSecond !== undefined && { requestsPerSecond }),
+      nodes,
+      ...(shards && { shards: this.#options.userData ? shards : withoutKeys(shards) }),
+      events: this.#history.events,
+    };
+  }
+
+  async close(): Promise<void> {
+    await Promise.all([this.#socket.close(), this.#options.shards?.close()]);
+  }
+
+  #canAsk(address: EndPoint): boolean {
+    return this.#config.keys?.members.has(address) ?? true;
+  }
+
+  /** Asks the known nodes, and then the members that their answers reveal. */
+  async #ask(timeoutMs: number): Promise<Answers> {
+    // The cluster may have been bootstrapped again, with a lower configuration number, while no node answered.
+    const known = this.#before.size === 0 ? {} : this.#roster;
+    const asked = nodesOf(this.#config.nodes, this.#roster);
+    const answers = new Map(await this.#askNodes(asked, known, timeoutMs));
+    const revealed = nodesOf(asked, rosterIn(answers, known)).slice(asked.length);
+    if (revealed.length > 0)
+      for (const [address, answer] of await this.#askNodes(revealed, known, timeoutMs)) answers.set(address, answer);
+    if (statesIn(answers).size > 0) this.#roster = rosterIn(answers, known);
+    return answers;
+  }
+
+  #askNodes(nodes: ClusterConfig['nodes'], known: Roster, timeoutMs: number): Promise<Answers> {
+    return this.#client.ask({
+      targets: nodes.map(({ address }) => address).filter((address) => this.#canAsk(address)),
+      timeoutMs,
+      // A removed node that answered last time may be on its way back in.
+      isGone: (target, answers) =>
+        !this.#before.has(target) &&
+        nodes.some((node) => node.address === target && outsideState(node, rosterIn(answers, known)) === 'removed'),
+    });
+  }
+}

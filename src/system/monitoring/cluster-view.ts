@@ -1,0 +1,149 @@
+/**
+ * What a monitoring tool knows about a cluster at one moment. It is plain JSON, and this file imports nothing, so that
+ * a web page can share the types. A field is absent if the system or the node does not report it.
+ */
+
+/** Durations over the time since the previous poll. Percentiles are upper bounds, accurate to a factor of two. */
+export interface Latency {
+  readonly count: number;
+  readonly meanMs: number;
+  readonly p50Ms: number;
+  readonly p99Ms: number;
+}
+
+/** A number and its plural unit, such as 12 `keys`. */
+export interface Amount {
+  readonly value: number;
+  readonly unit: string;
+}
+
+/** `not a member`: a silent node with `joined: true`, which was either never added or removed. */
+export type NodeState =
+  | 'up'
+  | 'starting'
+  | 'joining'
+  | 'catching up'
+  | 'stopping'
+  | 'down'
+  | 'removed'
+  | 'not a member';
+
+/** One node. */
+export interface NodeView {
+  /** The address, for a member that the configuration does not list. */
+  readonly id: string;
+  readonly address: string;
+  readonly state: NodeState;
+  /** `leader`, `follower`, `member`, or the system's own word, such as `tail`. */
+  readonly role?: string;
+  /** Why the node cannot serve, or why little is known about it. One sentence without a full stop. */
+  readonly problem?: string;
+  /** The version of Ironkeel. */
+  readonly release?: string;
+  /** The protocol version in use. */
+  readonly protocolVersion?: number;
+  /** How far the node is behind the most advanced member. */
+  readonly lag?: Amount;
+  /** How much the node's state holds. */
+  readonly size?: Amount;
+  /** Client requests executed. */
+  readonly requests?: number;
+  /** Rates need two polls of the same process. */
+  readonly requestsPerSecond?: number;
+  readonly steps?: number;
+  readonly stepsChecked?: number;
+  readonly stepsCheckedPerSecond?: number;
+  readonly violations?: number;
+  /** Of Redis commands, host steps, their checks, and disk syncs. Each is absent if there was none. */
+  readonly latency?: Readonly<Partial<Record<'command' | 'step' | 'judge' | 'sync', Latency>>>;
+  /** How long the node took to answer this poll. */
+  readonly roundTripMs?: number;
+  /** The size of the data directory; absent for an in-memory node. */
+  readonly storageBytes?: number;
+  readonly memoryBytes?: number;
+  /** 1 is one busy core. */
+  readonly cpuShare?: number;
+  readonly uptimeMs?: number;
+  /** Present if the protocol has taken over from faulty host code. */
+  readonly understudy?: { readonly sinceMs: number; readonly code: string; readonly rule: string };
+  /** The IDs of the members that this node cannot reach. */
+  readonly unreachable?: readonly string[];
+  /** The system's own metrics, by name. */
+  readonly figures?: Readonly<Record<string, number>>;
+}
+
+/** A step that the judge refused. */
+export interface RefusalView {
+  readonly step: number;
+  readonly code: string;
+  readonly rule: string;
+  /** The difference that the judge found, in words. Absent without the right to users' data. */
+  readonly difference?: string;
+  /** The absolute path of the trace on the node's machine. */
+  readonly traceFile?: string;
+}
+
+/** Something that happened. */
+export interface EventView {
+  /** Unique within one monitor, and increasing. */
+  readonly id: number;
+  /** Since 1970, by the node's clock. */
+  readonly timeMs: number;
+  readonly node: string;
+  readonly level: 'info' | 'warn' | 'error';
+  /** The name of the log event, or `nodeDown`, `nodeUp`, `nodeRemoved` or `rangeMoved`, which the monitor observes. */
+  readonly event: string;
+  /** A full sentence. */
+  readonly text: string;
+  readonly refusal?: RefusalView;
+}
+
+/** A range of keys. The bounds are users' data. */
+export interface RangeView {
+  /** Empty for the first range. */
+  readonly lo: string;
+  /** Null for the last range. */
+  readonly hi: string | null;
+  /** The ID of the node; null if no reachable node owns the range. */
+  readonly owner: string | null;
+  /** Requests in the owner's last sampling period. */
+  readonly requests: number;
+  readonly keys: number;
+  readonly bytes: number;
+}
+
+/** A range that is being transferred. */
+export interface MoveView {
+  readonly from: string;
+  readonly to: string;
+  /** The lowest key that is not sent yet; null once all are. */
+  readonly next: string | null;
+  readonly hi: string | null;
+}
+
+/** How a sharded system distributes its keys. */
+export interface ShardsView {
+  readonly ranges: readonly RangeView[];
+  readonly moves: readonly MoveView[];
+}
+
+/** A cluster. */
+export interface ClusterView {
+  readonly cluster: string;
+  readonly system: string;
+  /** When the poll ended, since 1970. */
+  readonly timeMs: number;
+  /** `degraded`: the cluster serves, but a member is not up or runs its understudy. */
+  readonly health: 'healthy' | 'degraded' | 'unavailable';
+  /** What is wrong. Each entry is one sentence without a full stop. */
+  readonly problems: readonly string[];
+  /** The ID of the leader. */
+  readonly leader?: string;
+  /** Of the whole cluster: a replicated request counts once. */
+  readonly requestsPerSecond?: number;
+  /** In the order of the configuration, followed by members that it does not list. */
+  readonly nodes: readonly NodeView[];
+  readonly shards?: ShardsView;
+  /** The last 200, oldest first. */
+  readonly events: readonly EventView[];
+}

@@ -1,0 +1,105 @@
+/** The events of a node (docs/metrics.md) as one typed stream. The log, the metrics and the reports all read it. */
+import type { EndPoint } from '../../spec/endpoint.js';
+import type { NodeStats } from '../serve.js';
+
+/** From the least to the most severe. */
+export const logLevels = ['info', 'warn', 'error'] as const;
+
+/** How much an event matters. */
+export type LogLevel = (typeof logLevels)[number];
+
+interface Described {
+  readonly message: string;
+}
+
+/** The fields of each event. They are the fields of its log line, and so a public interface. */
+export interface EventFields {
+  catchUpBegun: { behind: number };
+  catchUpEnded: Record<never, never>;
+  connectionLimit: Described & { connectionsMax: number };
+  differs: Described & { other: string | undefined; terms: readonly string[] };
+  excluded: Described;
+  hostName: Described & { what: string; host: string };
+  hostThrew: Described;
+  http: Described & { address: string };
+  internal: Described & { stack: string | undefined };
+  key: Described & { what: string; source: EndPoint };
+  leader: { leader: string | undefined; view: string };
+  lifeNotKept: Described;
+  logDropped: Described & { stream: string; lines: number };
+  metrics: { port: number };
+  migrated: { from: number; to: number };
+  otherBuild: Described & { source: EndPoint; version: number };
+  /** Also has one field for each parameter. */
+  parameters: Described;
+  peerBack: { peer: string };
+  peerLost: { peer: string };
+  peerOutdated: Described & { peer: string; version: number; agreed: number };
+  ready: {
+    address: EndPoint;
+    resp?: number;
+    cluster: string;
+    system: string;
+    application: string | undefined;
+    birth: number;
+    life: number;
+    run: string;
+    check: string;
+    pid: number;
+  };
+  returning: Described;
+  runtimeWarning: Described & { name: string; code: string | undefined };
+  sessionExpired: Described & { requests: number };
+  stateNotWritten: Described;
+  stopped: Partial<NodeStats> & { exitCode: number };
+  stopping: { why: string };
+  storageRolledBack: Described;
+  storageSetAside: Described & { cause: string; directory: string };
+  trustNetwork: Described;
+  unlocked: Described;
+  versionActive: { version: number };
+  versionAgreed: { version: number };
+  versionWaiting: Described & { supported: number; agreed: number; for: readonly string[] };
+  violation: Described & {
+    code: string;
+    rule: string;
+    step: number;
+    evidence: Readonly<Record<string, unknown>>;
+    /** The path of the trace, or `none: ` and the reason. */
+    trace: string | undefined;
+  };
+  waiting: Described & { for: readonly string[] };
+}
+
+/** The name of an event. */
+export type EventName = keyof EventFields;
+
+/** One event. */
+export type NodeEvent = {
+  [Name in EventName]: {
+    /** Since 1970. */
+    readonly timeMs: number;
+    readonly level: LogLevel;
+    readonly event: Name;
+    readonly fields: Readonly<EventFields[Name]>;
+  };
+}[EventName];
+
+/** Publishes an event. */
+export type Log = <Name extends EventName>(level: LogLevel, event: Name, fields: EventFields[Name]) => void;
+
+/** The stream of one node. Listeners run at once, in the order in which they subscribed, and must not throw. */
+export class NodeEvents {
+  readonly #listeners = new Set<(event: NodeEvent) => void>();
+
+  readonly log: Log = (level, event, fields) => {
+    const published = { timeMs: Date.now(), level, event, fields } as NodeEvent;
+    for (const listener of this.#listeners) listener(published);
+  };
+
+  /** Returns the function that ends the subscription. */
+  subscribe(listener: (event: NodeEvent) => void): () => void {
+    this.#listeners.add(listener);
+    return () => this.#listeners.delete(listener);
+  }
+}

@@ -1,0 +1,152 @@
+/** Combines the answers of one poll into a view of each node. Pure. */
+import { type EndPoint, parseEndPoint } from '../../spec/endpoint.js';
+import { E } from '../../spec/prelude.js';
+import type { ClusterConfig } from '../cluster-file/cluster-file.js';
+import type { Amount, NodeState, NodeView } from './cluster-view.js';
+import { ratesOf } from './rates.js';
+import type { ReportedState } from './report.js';
+import type { NodeAnswer } from './report-client.js';
+
+type Health = NonNullable<ReportedState['health']>;
+type ListedNode = ClusterConfig['nodes'][number];
+
+/** The members of a cluster, as the node with the newest configuration knows them. */
+export type Roster = Pick<Health, 'members' | 'joining' | 'removed' | 'configuration' | 'quorum'>;
+
+/** The answers of one poll. */
+export type Answers = ReadonlyMap<EndPoint, NodeAnswer>;
+
+/** One poll, and what earlier ones have shown. */
+export interface Poll {
+  readonly nodes: readonly ListedNode[];
+  readonly answers: Answers;
+  readonly roster: Roster;
+  readonly before: ReadonlyMap<EndPoint, ReportedState>;
+}
+
+/** The states in the reports among `answers`. */
+export const statesIn = (answers: Answers): ReadonlyMap<EndPoint, ReportedState> =>
+  new Map(
+    [...answers].flatMap(([address, answer]) => (answer.tag === 'report' ? [[address, answer.report.state]] : [])),
+  );
+
+const healthsIn = (answers: Answers): readonly Health[] =>
+  [...statesIn(answers).values()].flatMap((s) => s.health ?? []);
+
+/** The newest roster among `known` and the answers. A member that a newer roster lacks counts as removed. */
+export const rosterIn = (answers: Answers, known: Roster): Roster =>
+  healthsIn(answers).reduce<Roster>((newest, { members, joining, removed = [], configuration, quorum }) => {
+    if (members === undefined || (configuration ?? 0) < (newest.configuration ?? 0)) return newest;
+    const former = new Set([...(newest.members ?? []), ...(newest.removed ?? []), ...removed]);
+    return { members, joining, configuration, quorum, removed: [...former].filter((node) => !members.includes(node)) };
+  }, known);
+
+/** The nodes of the configuration, followed by the members that it does not list. */
+export const nodesOf = (
+  listed: readonly ListedNode[],
+  { members = [], joining = [] }: Roster,
+): readonly ListedNode[] => {
+  const others = new Set([...members, ...joining].filter((other) => !listed.some(({ address }) => address === other)));
+  const parsed = [...others].map(parseEndPoint).flatMap((address) => (E.isRight(address) ? [address.right] : []));
+  return [...listed, ...parsed.map((address) => ({ id: address, address, joined: true }))];
+};
+
+/** The state of a node that the roster does not have; `undefined` for one that it has. */
+export const outsideState = ({ address, joined }: ListedNode, roster: Roster): NodeState | undefined => {
+  const { members, joining = [], removed = [] } = roster;
+  if (members === undefined || members.includes(address) || joining.includes(address)) return undefined;
+  return joined !== true || removed.includes(address) ? 'removed' : 'not a member';
+};
+
+/** The leader that a quorum follows, if it answered and knows that it leads. */
+export const leaderIn = ({ answers, roster }: Poll): EndPoint | undefined => {
+  const states = statesIn(answers);
+  const followers = (leader: EndPoint): number =>
+    [...states.values()].filter(({ health }) => health?.leader?.address === leader).length;
+  const claimants = [...states].filter(([address, { health }]) => health?.leader?.address === address);
+  const [leader] = claimants.map(([address]) => address).sort((a, b) => followers(b) - followers(a));
+  // Nodes of a release without reports may follow it too.
+  const unknown = answers.size - states.size;
+  return leader !== undefined && followers(leader) + unknown >= (roster.quorum ?? 1) ? leader : undefined;
+};
+
+const stateOf = (node: ListedNode, { phase, health }: ReportedState, roster: Roster): NodeState => {
+  const outside = outsideState(node, roster);
+  if (phase === 'joining' || roster.joining?.includes(node.address) === true) return 'joining';
+  if (phase === 'starting') return outside === 'not a member' ? 'joining' : (outside ?? 'starting');
+  // A node that serves was a member once.
+  if (outside !== undefined) return 'removed';
+  if (phase === 'stopping') return 'stopping';
+  return health?.behind === undefined ? 'up' : 'catching up';
+};
+
+const roleOf = (address: EndPoint, health: Health | undefined, leader: EndPoint | undefined): string => {
+  const claims = health?.leader?.address === address;
+  const role = health?.role ?? (health?.leader === undefined ? 'member' : claims ? 'leader' : 'follower');
+  return role === 'leader' && claims && leader !== address ? 'leader without quorum' : role;
+};
+
+const lagOf = ({ applied, behind = 0 }: Health, answers: Answers): Amount | undefined => {
+  if (applied === undefined) return undefined;
+  const furthest = Math.max(...healthsIn(answers).map((health) => health.applied?.value ?? 0));
+  return { value: Math.max(behind, furthest - applied.value), unit: applied.unit };
+};
+
+const withoutUndefined = (view: { [K in keyof NodeView]: NodeView[K] | undefined }): NodeView =>
+  Object.fromEntries(Object.entries(view).filter(([, value]) => value !== undefined)) as unknown as NodeView;
+
+const silentNode = (node: ListedNode, { answers, roster }: Poll, canAsk: boolean): NodeView => {
+  const { id, address } = node;
+  const outside = outsideState(node, roster);
+  if (outside !== undefined) return { id, address, state: outside };
+  const isHeard = [...statesIn(answers).values()].some(({ peers }) =>
+    peers.some((peer) => peer.address === address && peer.answers),
+  );
+  if (canAsk || !isHeard) return { id, address, state: 'down' };
+  return { id, address, state: 'up', problem: 'the configuration does not list this member and its key: add it' };
+};
+
+/** The view of each node. `canAsk`: whether the tool has what it takes to reach a node, such as its public key. */
+export const nodeViews = (poll: Poll, canAsk: (address: EndPoint) => boolean): readonly NodeView[] => {
+  const { nodes, answers, roster, before } = poll;
+  const leader = leaderIn(poll);
+  const idOf = (address: string): string => nodes.find((node) => node.address === address)?.id ?? address;
+  return nodes.map((node) => {
+    const { id, address } = node;
+    const answer = answers.get(address);
+    if (answer === undefined) return silentNode(node, poll, canAsk(address));
+    if (answer.tag === 'condition') {
+      const { birth, understudy } = answer.condition;
+      const problem = 'the node runs a release that sends no reports: upgrade it to see more';
+      const state = birth === 0 ? 'starting' : 'up';
+      return withoutUndefined({ id, address, state, problem, understudy: understudy ?? undefined });
+    }
+    const { state: reported } = answer.report;
+    const { health } = reported;
+    const state = stateOf(node, reported, roster);
+    const hasRole = state === 'up' || state === 'catching up' || state === 'stopping';
+    return withoutUndefined({
+      id,
+      address,
+      state,
+      role: hasRole ? roleOf(address, health, leader) : undefined,
+      problem: reported.unready,
+      release: reported.release,
+      protocolVersion: reported.protocolVersion,
+      lag: health && lagOf(health, answers),
+      size: health?.size,
+      requests: health?.requests,
+      steps: reported.steps,
+      stepsChecked: reported.stepsChecked,
+      violations: reported.violations,
+      ...ratesOf(before.get(address), reported),
+      roundTripMs: answer.roundTripMs,
+      storageBytes: reported.storageBytes,
+      memoryBytes: reported.memoryBytes,
+      uptimeMs: reported.uptimeMs,
+      understudy: reported.understudy,
+      unreachable: reported.peers.flatMap((peer) => (peer.answers ? [] : [idOf(peer.address)])),
+      figures: health?.figures,
+    });
+  });
+};

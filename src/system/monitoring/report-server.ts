@@ -1,0 +1,83 @@
+/** A node's side of the reports: it answers requests for pages, and decides who may see users' data. */
+import type { AsideTransport } from '../../birth/aside-lane.js';
+import { addressOf, type EndPoint, isLoopback } from '../../spec/endpoint.js';
+import type { ClusterConfig } from '../cluster-file/cluster-file.js';
+import { type Cursor, encodeReportMessage, pageBytes, pagesMax, reportMessageIn } from './report-messages.js';
+
+/** Returns a node's report as JSON. */
+export type ReportSource = (cursor: Cursor, withUserData: boolean) => string;
+
+/** The part of a transport that a `ReportServer` needs. */
+export interface ReportTransport extends Pick<AsideTransport, 'sendAside'> {
+  keyHeardFrom(source: EndPoint): string | undefined;
+}
+
+type Readers = Pick<ClusterConfig, 'nodes' | 'administrators' | 'keys'>;
+
+/**
+ * The judge's evidence can quote any part of the state, and an application may let its clients read only some of it.
+ * So a client's key is not enough. Without keys, a node trusts source addresses here as it does everywhere else.
+ */
+const maySeeUserData = ({ nodes, administrators = [], keys }: Readers, source: EndPoint, key?: string): boolean => {
+  if (keys !== undefined)
+    return key !== undefined && (keys.administrators.keys.has(key) || [...keys.members.values()].includes(key));
+  const machine = addressOf(source);
+  const trusted = [...nodes.map(({ address }) => address), ...administrators];
+  return isLoopback(machine) || trusted.some((endPoint) => addressOf(endPoint) === machine);
+};
+
+/** Reports whose later pages can still be requested. */
+const preparedMax = 64;
+
+/** Answers monitoring tools. */
+export class ReportServer {
+  readonly #transport: ReportTransport;
+  readonly #readers: Readers;
+  readonly #source: ReportSource | undefined;
+  readonly #prepared = new Map<string, Buffer>();
+
+  /** Without a `source`, requests are dropped. */
+  constructor(transport: ReportTransport, readers: Readers, source: ReportSource | undefined) {
+    this.#transport = transport;
+    this.#readers = readers;
+    this.#source = source;
+  }
+
+  /** Takes a message of the bootstrap's channel; `false` if it is not about reports. */
+  receive(source: EndPoint, bytes: Uint8Array): boolean {
+    const request = reportMessageIn(bytes);
+    if (request === undefined) return false;
+    if (request.tag !== 'request' || request.padding.length < pageBytes || this.#source === undefined) return true;
+    const { nonce, page, wantsUserData } = request;
+    const withUserData = wantsUserData && maySeeUserData(this.#readers, source, this.#transport.keyHeardFrom(source));
+    // The right is part of the name: another key at the same address must not fetch an administrator's pages.
+    const name = `${source} ${nonce} ${withUserData}`;
+    if (page === 0 && !this.#prepared.has(name)) this.#keep(name, Buffer.from(this.#source(request, withUserData)));
+    const report = this.#prepared.get(name);
+    const pages = Math.ceil((report?.length ?? 0) / pageBytes);
+    if (report === undefined || page >= pages || pages > pagesMax) return true;
+    const part = report.subarray(page * pageBytes, (page + 1) * pageBytes);
+    this.#transport.sendAside(source, encodeReportMessage({ tag: 'page', nonce, page, pages, bytes: part }));
+    return true;
+  }
+
+  /** `transport` without the messages about reports, which go to this server. */
+  around(transport: AsideTransport): AsideTransport {
+    return {
+      me: transport.me,
+      counters: transport.counters,
+      onAside: (callback) =>
+        transport.onAside((source, bytes) => {
+          if (!this.receive(source, bytes)) callback(source, bytes);
+        }),
+      sendAside: (target, bytes) => transport.sendAside(target, bytes),
+      enter: (standing) => transport.enter(standing),
+    };
+  }
+
+  #keep(name: string, report: Buffer): void {
+    this.#prepared.set(name, report);
+    const [oldest] = this.#prepared.keys();
+    if (oldest !== undefined && this.#prepared.size > preparedMax) this.#prepared.delete(oldest);
+  }
+}
