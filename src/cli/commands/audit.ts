@@ -16,6 +16,7 @@ import { E } from '../../spec/prelude.js';
 import { mayHaveChanged, whyNotAudited } from '../../system/earlier-files.js';
 import { conclude, type ExitCode, exitCodes, UsageError, wholeFlag } from '../../system/tools/outcome.js';
 import { onInterrupt } from '../output/interrupt.js';
+import { ProgressLine } from '../output/progress.js';
 import { violationWords } from '../output/violation-words.js';
 import { systemHelp, systemOf } from '../systems/systems.js';
 import { auditHistory, type HistoryAnswer } from './audit/history.js';
@@ -35,13 +36,11 @@ const burstSteps = 2_000;
 /** How often a live journal is looked at again. */
 const pollMs = 200;
 
-const progressPeriodMs = 1_000;
-
 /** A line that stays on a terminal while an audit runs. */
 class Progress {
   readonly #startMs = monotonicNowMs();
   readonly #startCpu = process.cpuUsage();
-  #shownMs = this.#startMs;
+  readonly #line = new ProgressLine();
 
   get seconds(): number {
     return (monotonicNowMs() - this.#startMs) / 1000;
@@ -54,14 +53,11 @@ class Progress {
   }
 
   show({ events }: RunningAudit): void {
-    const nowMs = monotonicNowMs();
-    if (!process.stderr.isTTY || nowMs - this.#shownMs < progressPeriodMs) return;
-    this.#shownMs = nowMs;
-    process.stderr.write(`\r${events} events, ${Math.round(events / this.seconds)}/s`);
+    this.#line.show(() => `${events} events, ${Math.round(events / this.seconds)}/s`);
   }
 
   clear(): void {
-    if (process.stderr.isTTY) process.stderr.write('\r\u001b[K');
+    this.#line.clear();
   }
 }
 

@@ -8,6 +8,8 @@ import { networkNames } from '../../protocol/network.js';
 import type { ExplorationEntry, ModelNumber } from '../../system/exploration-entry.js';
 import { conclude, type ExitCode, exitCodes, UsageError, wholeFlag } from '../../system/tools/outcome.js';
 import { table } from '../../system/tools/table.js';
+import { withJunit } from '../output/junit.js';
+import { ProgressLine } from '../output/progress.js';
 import { explorationPlantNamed } from '../plants/plants.js';
 import {
   explorationNamed,
@@ -59,7 +61,11 @@ const numberOf = (flag: string, given: number | undefined, known: ModelNumber | 
   );
 };
 
-const requestOf = async (name: string, entry: ExplorationEntry, flags: ExploreFlags): Promise<ModelRequest> => {
+/** The flags that select a model. */
+export type ModelFlags = Partial<ExploreFlags>;
+
+/** The model that the flags select. Throws a `UsageError` if they do not fit it. */
+export const requestOf = async (name: string, entry: ExplorationEntry, flags: ModelFlags): Promise<ModelRequest> => {
   const { hosts = false, property = '', network } = flags;
   if (network !== undefined && (hosts || flags.inductive === true || flags.symmetry === true))
     throw new UsageError('--network cannot be combined with --hosts, --inductive or --symmetry.');
@@ -86,7 +92,7 @@ const requestOf = async (name: string, entry: ExplorationEntry, flags: ExploreFl
 };
 
 /** The command that shows the same again. */
-const again = (model: string, request: ModelRequest, entry: ExplorationEntry, flags: ExploreFlags): string => {
+export const again = (model: string, request: ModelRequest, entry: ExplorationEntry, flags: ModelFlags): string => {
   const { size, bound, operations, hosts, property } = request;
   return [
     `ironkeel explore ${model} --size ${size}`,
@@ -97,7 +103,7 @@ const again = (model: string, request: ModelRequest, entry: ExplorationEntry, fl
     property === '' ? '' : `--property ${JSON.stringify(property)}`,
     flags.plant === undefined ? '' : `--plant ${flags.plant}`,
     flags.symmetry === true ? '--symmetry' : '',
-    flags.workers === 1 ? '' : `--workers ${flags.workers}`,
+    (flags.workers ?? 1) === 1 ? '' : `--workers ${flags.workers}`,
   ]
     .filter((part) => part !== '')
     .join(' ');
@@ -148,7 +154,8 @@ const exitCodeOf = ({ found, fault, complete, stopped }: Exploration): ExitCode 
   return complete ? exitCodes.ok : exitCodes.inconclusive;
 };
 
-const modelOf = async (name: string, request: ModelRequest): ReturnType<typeof modelNamed> => {
+/** Throws a `UsageError` if the request selects no property. */
+export const modelOf = async (name: string, request: ModelRequest): ReturnType<typeof modelNamed> => {
   const model = await modelNamed(name, JSON.stringify(request));
   if (model.properties.length === 0 && request.property !== '')
     throw new UsageError(`No property of ${model.name} has "${request.property}" in its name.`);
@@ -156,8 +163,9 @@ const modelOf = async (name: string, request: ModelRequest): ReturnType<typeof m
 };
 
 const run = async (name: string, request: ModelRequest, flags: ExploreFlags): Promise<Exploration> => {
+  const line = new ProgressLine();
   try {
-    const options = optionsOf(flags);
+    const options = optionsOf(flags, line);
     const { size, hosts } = request;
     const model = await modelOf(name, request);
     say(`exploring ${hosts ? 'host code of ' : ''}${name} of size ${size}`);
@@ -170,7 +178,7 @@ const run = async (name: string, request: ModelRequest, flags: ExploreFlags): Pr
     if (error instanceof ExploreRefusal) throw new UsageError(error.message);
     throw error;
   } finally {
-    if (process.stderr.isTTY) process.stderr.write('\r\x1b[2K');
+    line.clear();
   }
 };
 
@@ -245,7 +253,7 @@ export const registerExplore = async (program: Command, argv: readonly string[] 
   // Loading every system's models takes longer than checking a small TLA+ spec.
   const needsModels = !isTlaFile(argv[1] ?? '') || argv.includes('--help') || argv.includes('-h');
   const explorations = needsModels ? await loadExplorations() : {};
-  program
+  const command = program
     .command('explore')
     .argument('<system>', `FILE.tla, SYSTEM/MODEL, a module path, or one of: ${Object.keys(explorations).join(', ')}`)
     .description(
@@ -303,9 +311,10 @@ export const registerExplore = async (program: Command, argv: readonly string[] 
     .option('--checkpoint <file>', 'save progress to this file every minute, and when a limit is reached')
     .option('--resume <file>', 'continue from a file that --checkpoint wrote')
     .option('--json', 'print one JSON object as the last line')
-    .action(async (name: string, flags: ExploreFlags, command: Command) => {
+    .action(async (name: string, flags: ExploreFlags) => {
       if (!isTlaFile(name)) return runExplore(explorations, name, flags);
       const { runTla } = await import('./explore/tla/run.js');
       return runTla(name, flags, command.getOptionValueSource('stepLimit') !== 'default');
     });
+  withJunit(command);
 };

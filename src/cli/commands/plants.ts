@@ -1,7 +1,9 @@
 /** `ironkeel plants`: injects each known bug in turn, and reports which check caught it. */
 import { type Command, Option } from 'commander';
 import { kindOf, type PlantKind } from '../../checks/plants/plant.js';
-import { conclude, exitCodes, UsageError, wholeFlag } from '../../system/tools/outcome.js';
+import { type Conclusion, conclude, exitCodes, UsageError, wholeFlag } from '../../system/tools/outcome.js';
+import { withJunit } from '../output/junit.js';
+import { ProgressLine } from '../output/progress.js';
 import { findSeed, replay, search, type Verdict } from '../plants/hunts.js';
 import { type LocatedPlant, locatedPlants, plants } from '../plants/plants.js';
 import { digestOf, hasChanged, readSeeds, recordedSeedOf, writeSeeds } from '../plants/seeds.js';
@@ -9,7 +11,8 @@ import { loadTimeDefault, runEverywhere } from './plants/everywhere.js';
 import { inParallel } from './plants/in-parallel.js';
 import { progressLine, type Row, rowOf, rowsTable } from './plants/rows.js';
 
-interface PlantsFlags {
+/** The flags of `plants`. */
+export interface PlantsFlags {
   readonly only: string | undefined;
   readonly seeds: number;
   readonly seed: number;
@@ -24,7 +27,7 @@ interface PlantsFlags {
 }
 
 /** The distance between the first seeds of two searches for one plant, so that they share no seed. */
-const seedStride = 1_000_000;
+export const seedStride = 1_000_000;
 
 const plantsOfSystem = async (system: string): Promise<readonly LocatedPlant[]> => {
   const located = await locatedPlants(system);
@@ -34,7 +37,11 @@ const plantsOfSystem = async (system: string): Promise<readonly LocatedPlant[]> 
   );
 };
 
-const chosen = async (system: string | undefined, flags: PlantsFlags): Promise<readonly LocatedPlant[]> => {
+/** The plants that the flags select, of one system or of all. */
+export const chosen = async (
+  system: string | undefined,
+  flags: Partial<PlantsFlags>,
+): Promise<readonly LocatedPlant[]> => {
   const systems = system === undefined ? Object.keys(plants) : [system];
   const all = (await Promise.all(systems.map(plantsOfSystem))).flat();
   if (all.length === 0) throw new UsageError(`The plants file of ${system} lists no plants.`);
@@ -65,7 +72,12 @@ const store = (located: LocatedPlant, digest: string, { replayed }: Verdict): vo
 const noSeed = (seed: number): Verdict => ({ asExpected: false, answer: { failure: 'no seed is recorded' }, seed });
 
 /** Replays the recorded seed unless `isFresh`, and searches from `seed` on if that does not catch the plant. */
-const huntFor = async (located: LocatedPlant, seed: number, isFresh: boolean, flags: PlantsFlags): Promise<Row> => {
+export const huntFor = async (
+  located: LocatedPlant,
+  seed: number,
+  isFresh: boolean,
+  flags: Partial<PlantsFlags>,
+): Promise<Row> => {
   const begunMs = performance.now();
   // Taken before the runs: a file that is edited meanwhile must count as changed.
   const digest = digestOf(located);
@@ -79,7 +91,7 @@ const huntFor = async (located: LocatedPlant, seed: number, isFresh: boolean, fl
 };
 
 /** The command that records new seeds for the rows whose recorded ones missed. */
-const advice = (rows: readonly Row[], system: string | undefined, flags: PlantsFlags): string => {
+const advice = (rows: readonly Row[], system: string | undefined, flags: Partial<PlantsFlags>): string => {
   const isStale = (row: Row): boolean => row.replay === 'missed' || (flags.replayOnly === true && !row.asExpected);
   const ids = rows.filter(isStale).map(({ id }) => id);
   if (ids.length === 0 || flags.record === true) return '';
@@ -87,7 +99,12 @@ const advice = (rows: readonly Row[], system: string | undefined, flags: PlantsF
   return `No recorded seed catches ${ids.join(', ')}. Record again with: ${command}\n`;
 };
 
-const report = (rows: readonly Row[], system: string | undefined, flags: PlantsFlags): void => {
+/** Prints the rows, and returns the exit code and the JSON fields. */
+export const report = (
+  rows: readonly Row[],
+  system: string | undefined,
+  flags: Partial<PlantsFlags>,
+): Pick<Conclusion, 'exitCode' | 'fields'> => {
   const count = (kind: PlantKind, good?: boolean): number =>
     rows.filter((row) => row.kind === kind && (good === undefined || row.asExpected === good)).length;
   const fields = {
@@ -107,7 +124,7 @@ const report = (rows: readonly Row[], system: string | undefined, flags: PlantsF
   ];
   process.stdout.write(`${lines.join('\n')}\n${advice(rows, system, flags)}`);
   const exitCode = rows.every((row) => row.asExpected) ? exitCodes.ok : exitCodes.violation;
-  conclude({ command: 'plants', exitCode, json: flags.json === true, fields });
+  return { exitCode, fields };
 };
 
 const runPlants = async (system: string | undefined, flags: PlantsFlags, command: Command): Promise<void> => {
@@ -121,12 +138,21 @@ const runPlants = async (system: string | undefined, flags: PlantsFlags, command
   const jobs = some.flatMap((located) =>
     Array.from({ length: flags.seeds }, (_, i) => () => huntFor(located, flags.seed + i * seedStride, isFresh, flags)),
   );
-  report(await inParallel(jobs, flags.jobs, (row) => process.stderr.write(`${progressLine(row)}\n`)), system, flags);
+  const line = new ProgressLine();
+  let done = 0;
+  const rows = await inParallel(jobs, flags.jobs, (row) => {
+    line.clear();
+    process.stderr.write(`${progressLine(row)}\n`);
+    done++;
+    line.show(() => `${done} of ${jobs.length} plants`, { done, total: jobs.length });
+  });
+  line.clear();
+  conclude({ command: 'plants', json: flags.json === true, ...report(rows, system, flags) });
 };
 
 /** Adds `plants` to the command line. */
 export const registerPlants = (program: Command): void => {
-  program
+  const command = program
     .command('plants [system]')
     .description(
       'Test the checks with injected bugs. Injects each known bug (a plant) in turn, and verifies that the expected check catches it.',
@@ -166,4 +192,5 @@ export const registerPlants = (program: Command): void => {
     )
     .option('--json', 'print one JSON object as the last line')
     .action(runPlants);
+  withJunit(command);
 };

@@ -29,8 +29,19 @@ export interface Conclusion {
   readonly fields: Readonly<Record<string, unknown>>;
 }
 
+let latest: Conclusion | undefined;
+
+/** Returns the latest conclusion and forgets it. Reports in other formats than JSON are derived from it. */
+export const takeConclusion = (): Conclusion | undefined => {
+  const taken = latest;
+  latest = undefined;
+  return taken;
+};
+
 /** Sets the exit code and, for `--json`, prints the object that must be the last line of stdout. */
-export const conclude = ({ command, exitCode, json, fields }: Conclusion): void => {
+export const conclude = (conclusion: Conclusion): void => {
+  const { command, exitCode, json, fields } = conclusion;
+  latest = conclusion;
   process.exitCode = exitCode;
   if (!json) return;
   process.stdout.write(`${JSON.stringify({ ok: exitCode === exitCodes.ok, command, ...fields })}\n`);

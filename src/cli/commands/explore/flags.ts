@@ -2,6 +2,7 @@
 import type { Exploration, ExploreOptions, Progress } from '../../../checks/explorer/exploration.js';
 import type { NetworkName } from '../../../protocol/network.js';
 import { onInterrupt } from '../../output/interrupt.js';
+import type { ProgressLine } from '../../output/progress.js';
 
 /** The flags of `explore`. */
 export interface ExploreFlags {
@@ -31,15 +32,8 @@ export interface ExploreFlags {
   readonly json: boolean | undefined;
 }
 
-const progressLine = (): ((progress: Progress) => void) | undefined => {
-  if (!process.stderr.isTTY) return undefined;
-  return ({ generated, distinct, queue, depth, seconds }) => {
-    const rate = Math.round(generated / seconds);
-    process.stderr.write(
-      `\r\x1b[2K${distinct} states, ${queue} in the queue, depth ${depth}, ${rate} states/s generated`,
-    );
-  };
-};
+const progressText = ({ generated, distinct, queue, depth, seconds }: Progress): string =>
+  `${distinct} states, ${queue} in the queue, depth ${depth}, ${Math.round(generated / seconds)} states/s generated`;
 
 /** Why a search is incomplete. */
 export const stopWords: Readonly<Record<NonNullable<Exploration['stopped']>, string>> = {
@@ -52,16 +46,15 @@ export const stopWords: Readonly<Record<NonNullable<Exploration['stopped']>, str
 };
 
 /** From now on, Ctrl-C stops the search. */
-export const optionsOf = (flags: ExploreFlags): ExploreOptions => {
+export const optionsOf = (flags: ExploreFlags, line?: ProgressLine): ExploreOptions => {
   const interrupted = new AbortController();
   onInterrupt(() => interrupted.abort());
-  const onProgress = progressLine();
   return {
     signal: interrupted.signal,
     symmetry: flags.symmetry === true,
     all: flags.all === true,
     stepMsMax: flags.stepLimit * 1_000,
-    ...(onProgress === undefined ? {} : { onProgress }),
+    onProgress: (progress) => line?.show(() => progressText(progress)),
     ...(flags.maxStates === undefined ? {} : { statesMax: flags.maxStates }),
     ...(flags.timeLimit === undefined ? {} : { timeLimitMs: flags.timeLimit * 1_000 }),
     ...(flags.checkpoint === undefined ? {} : { checkpoint: flags.checkpoint }),

@@ -8,6 +8,7 @@ import {
 } from '../../../checks/simulator/campaign/campaign.js';
 import type { Simulation } from '../../../checks/simulator/campaign/simulation.js';
 import { campaignInWorkers } from '../../../checks/simulator/campaign/workers.js';
+import { ProgressLine } from '../../output/progress.js';
 import type { simulationNamed } from '../../systems/systems.js';
 
 /** Below this many steps of all runs together, starting threads takes longer than the runs. */
@@ -25,26 +26,17 @@ const jobsFor = ({ runs, steps }: CampaignOptions, asked: number | undefined): n
   return runs * steps < stepsWorthThreads ? 1 : Math.min(availableParallelism(), runs);
 };
 
-const progressMs = 200;
-
-/** A line on stderr that says how far the campaign is, where that is a terminal. */
-const progressLine = (runs: number): { readonly show: (sums: CampaignSums) => void; readonly clear: () => void } => {
-  if (!process.stderr.isTTY) return { show: () => undefined, clear: () => undefined };
-  const begunMs = performance.now();
-  let shownMs = begunMs;
-  return {
-    show: (sums) => {
-      const nowMs = performance.now();
-      if (nowMs - shownMs < progressMs) return;
-      shownMs = nowMs;
-      const rate = Math.round((1000 * sums.steps) / (nowMs - begunMs));
-      const { reached, all } = sums.goals;
-      process.stderr.write(`\r\x1b[K${sums.runs} of ${runs} runs, ${rate} steps/s, ${reached} of ${all} goals`);
-    },
-    clear: () => {
-      if (shownMs > begunMs) process.stderr.write('\r\x1b[K');
-    },
-  };
+/** Shows how far a campaign of `total` runs is. */
+const progressOn = (line: ProgressLine, total: number): ((sums: CampaignSums) => void) => {
+  const startMs = performance.now();
+  return (sums) =>
+    line.show(
+      () => {
+        const rate = Math.round((1000 * sums.steps) / (performance.now() - startMs));
+        return `${sums.runs} of ${total} runs, ${rate} steps/s, ${sums.goals.reached} of ${sums.goals.all} goals`;
+      },
+      { done: sums.runs, total },
+    );
 };
 
 /** Runs the campaign of the simulation `named`; `jobs` threads where that is given and possible. */
@@ -55,8 +47,8 @@ export const runCampaign = async (
   jobs: number | undefined,
 ): Promise<CampaignResult> => {
   const threads = jobsFor(options, jobs);
-  const line = progressLine(Math.ceil(options.runs / (options.shard?.count ?? 1)));
-  const watched = { ...options, onRun: line.show };
+  const line = new ProgressLine();
+  const watched = { ...options, onRun: progressOn(line, Math.ceil(options.runs / (options.shard?.count ?? 1))) };
   const module = new URL('../../systems/systems.js', import.meta.url).href;
   try {
     if (threads === 1) return await campaign(simulation, watched);

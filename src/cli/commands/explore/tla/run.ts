@@ -5,6 +5,7 @@ import { ModelFault } from '../../../../checks/explorer/fault.js';
 import { conclude, type ExitCode, exitCodes, UsageError } from '../../../../system/tools/outcome.js';
 import { PreparedSpec } from '../../../../tla/model/check.js';
 import { TlaError } from '../../../../tla/syntax/source.js';
+import { ProgressLine } from '../../../output/progress.js';
 import { type ExploreFlags, optionsOf, stopWords } from '../flags.js';
 import { complain, exitCodeFor, printCounts, printViolations, say, violationFields, writeItfFiles } from './output.js';
 
@@ -71,9 +72,9 @@ const prepare = ({ path, flags }: Request): PreparedSpec | 'time' | 'interrupted
 const search = async (prepared: PreparedSpec, { flags, stepMsMax, endMs, replay }: Request): Promise<Outcome> => {
   const { workers, traces } = flags;
   const timeLimitMs = endMs - performance.now();
-  const result = await prepared.explore({ ...optionsOf(flags), timeLimitMs, stepMsMax, workers }).finally(() => {
-    if (process.stderr.isTTY) process.stderr.write('\r\x1b[2K');
-  });
+  const line = new ProgressLine();
+  const options = { ...optionsOf(flags, line), timeLimitMs, stepMsMax, workers };
+  const result = await prepared.explore(options).finally(() => line.clear());
   const { found, fault, actions, ...counts } = result;
   const { complete, stopped, cut, generated, model } = counts;
   printCounts(result);

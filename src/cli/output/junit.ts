@@ -1,0 +1,69 @@
+/** `--junit FILE`: a command's result as JUnit XML, derived from the fields that `--json` prints. */
+import { mkdirSync, writeFileSync } from 'node:fs';
+import { dirname } from 'node:path';
+import type { Command } from 'commander';
+import { takeConclusion, UsageError } from '../../system/tools/outcome.js';
+import { printableLines } from '../../text/printable.js';
+import { type TestCase, type TestSuite, testSuiteOf } from './test-cases.js';
+
+const entities: Readonly<Record<string, string>> = { '&': '&amp;', '<': '&lt;', '>': '&gt;', '"': '&quot;' };
+
+/** XML 1.0 cannot hold control characters, lone surrogates, U+FFFE or U+FFFF, not even as references. */
+const escaped = (text: string): string =>
+  printableLines(text)
+    .replace(/[\p{Cs}\ufffe\uffff]/gu, '\ufffd')
+    .replace(/[&<>"]/g, (char) => entities[char] ?? char);
+
+const caseXml = (suite: string, { name, seconds, problem }: TestCase): string => {
+  const time = seconds === undefined ? '' : ` time="${seconds}"`;
+  const start = `    <testcase classname="${escaped(suite)}" name="${escaped(name)}"${time}`;
+  if (problem === undefined) return `${start}/>`;
+  const { kind, type, text } = problem;
+  const message = escaped(text.split('\n')[0] ?? '');
+  return `${start}>\n      <${kind} type="${escaped(type)}" message="${message}">${escaped(text)}</${kind}>\n    </testcase>`;
+};
+
+/** The report of one suite that took `seconds`. */
+export const junitXml = ({ name, cases }: TestSuite, seconds: number): string => {
+  const count = (kind: string): number => cases.filter(({ problem }) => problem?.kind === kind).length;
+  const totals = `tests="${cases.length}" failures="${count('failure')}" errors="${count('error')}" time="${seconds.toFixed(3)}"`;
+  return [
+    '<?xml version="1.0" encoding="UTF-8"?>',
+    `<testsuites name="ironkeel" ${totals}>`,
+    `  <testsuite name="${escaped(name)}" ${totals}>`,
+    ...cases.map((one) => caseXml(name, one)),
+    '  </testsuite>',
+    '</testsuites>\n',
+  ].join('\n');
+};
+
+const write = (path: string, suite: TestSuite, seconds: number): void => {
+  try {
+    mkdirSync(dirname(path), { recursive: true });
+    writeFileSync(path, junitXml(suite, seconds));
+  } catch (error) {
+    const { code } = error as NodeJS.ErrnoException;
+    throw new UsageError(`The JUnit report ${path} cannot be written (${code}). Pass another path to --junit.`);
+  }
+};
+
+/** Adds `--junit` to a command. */
+export const withJunit = (command: Command): Command => {
+  const path = (): string | undefined => command.opts<{ junit?: string }>().junit;
+  let startMs = 0;
+  return command
+    .option('--junit <file>', 'write the result to this file as JUnit XML')
+    .hook('preAction', () => {
+      const file = path();
+      takeConclusion();
+      startMs = performance.now();
+      // A wrong path shows before hours of work, and a killed command cannot leave an earlier green report behind.
+      const problem = { kind: 'error', type: 'INCOMPLETE', text: 'The command did not finish.' } as const;
+      if (file !== undefined) write(file, { name: command.name(), cases: [{ name: 'completes', problem }] }, 0);
+    })
+    .hook('postAction', () => {
+      const [file, conclusion] = [path(), takeConclusion()];
+      if (file !== undefined && conclusion !== undefined)
+        write(file, testSuiteOf(conclusion), (performance.now() - startMs) / 1000);
+    });
+};
