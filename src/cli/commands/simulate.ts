@@ -11,6 +11,7 @@ import type { Claims } from '../../checks/simulator/simulated-system.js';
 import type { RunOptions } from '../../checks/simulator/simulator.js';
 import { PlantNeeded } from '../../harness/processes/planted-process.js';
 import { conclude, type ExitCode, exitCodes, UsageError, wholeFlag } from '../../system/tools/outcome.js';
+import { withJunit } from '../output/junit.js';
 import { violationWords } from '../output/violation-words.js';
 import { plantNamed, steeringOf } from '../plants/plants.js';
 import { simulationNamed, systemArgumentHelp, systemNamed } from '../systems/systems.js';
@@ -38,9 +39,9 @@ export interface SimulateFlags extends CampaignFlags {
 }
 
 /** The command that shows the same violation again. */
-const replayCommand = (
+export const replayCommand = (
   system: string,
-  { plant, application, run: runner }: SimulateFlags,
+  { plant, application, run: runner }: Pick<SimulateFlags, 'plant' | 'application' | 'run'>,
   run: RunOptions,
   claims: Claims,
 ): string =>
@@ -51,7 +52,8 @@ const replayCommand = (
     ...(runner === 'protocol' ? ['--run protocol'] : []),
   ].join(' ');
 
-const exitCodeOf = (result: CampaignResult, runs: number): ExitCode => {
+/** The exit code of a campaign that was asked for `runs` seeds. */
+export const exitCodeOf = (result: CampaignResult, runs: number): ExitCode => {
   // A check that threw has not passed anything, and has not found anything either.
   if (result.found.some((found) => found.check === 'JUDGE')) return exitCodes.internal;
   if (result.found.length > 0) return exitCodes.violation;
@@ -80,7 +82,8 @@ const doubts = ({ undecided, untried, complete, givenUpIn, runs, unreached }: Ca
     : []),
 ];
 
-const tell = (system: string, result: CampaignResult, seed: number, replay: string | undefined): void => {
+/** Prints the report of a campaign. */
+export const tell = (system: string, result: CampaignResult, seed: number, replay: string | undefined): void => {
   const say = (line: string): void => {
     process.stdout.write(`${line}\n`);
   };
@@ -159,8 +162,8 @@ const orFailure = async (
   }
 };
 
-/** Runs a campaign and concludes the command; also what `replay` does with a seed. */
-export const runSimulation = async (command: string, system: string, flags: SimulateFlags): Promise<void> => {
+/** The simulation and the campaign that the flags select. */
+export const planSimulation = async (system: string, flags: SimulateFlags) => {
   const runner = runnerOf(flags.run);
   const steering = await steeringOf(system, flags.plant);
   const named: Parameters<typeof simulationNamed> = [system, runner, flags.application, steering];
@@ -172,6 +175,12 @@ export const runSimulation = async (command: string, system: string, flags: Simu
   const directory = flags.thorough === true ? undefined : selfTestDirectory();
   const selfTestCache = directory === undefined ? undefined : { directory, subject: named };
   const options = { ...campaignOf(flags, seed, faults), ...ofFaults, systemOptions, selfTestCache };
+  return { named, simulation, seed, options };
+};
+
+/** Runs a campaign and concludes the command; also what `replay` does with a seed. */
+export const runSimulation = async (command: string, system: string, flags: SimulateFlags): Promise<void> => {
+  const { named, simulation, seed, options } = await planSimulation(system, flags);
   const result = await orFailure(command, flags, runCampaign(named, simulation, options, flags.jobs));
   if (result === undefined) return;
   const { found: violations, foundIn, selfTestsCached, ...sums } = result;
@@ -193,7 +202,7 @@ export const runSimulation = async (command: string, system: string, flags: Simu
 
 /** Adds `simulate` to the command line. */
 export const registerSimulate = (program: Command): void => {
-  withCampaignFlags(
+  const command = withCampaignFlags(
     program
       .command('simulate')
       .argument('<system>', systemArgumentHelp())
@@ -227,4 +236,5 @@ export const registerSimulate = (program: Command): void => {
       }
       await runSimulation('simulate', system, flags);
     });
+  withJunit(command);
 };

@@ -24,6 +24,11 @@ it.each([
     4,
     /<error type="INCONCLUSIVE" message="incomplete \(states\)"/,
   ],
+  [
+    'simulate lockserv --faults duplicate --seed 1 --jobs 1',
+    1,
+    /failures="1" errors="0".*message="seed \d+: the rule .*reproduce: ironkeel simulate lockserv --seed/s,
+  ],
   ['plants lock --only L1', 0, /failures="0" errors="0".*name="lock L1: /s],
 ])('"%s" exits with %i and reports it', async (line, code, report) => {
   expect(await reportOf(line)).toEqual([code, expect.stringMatching(report)]);
