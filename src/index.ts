@@ -111,7 +111,7 @@ export type {
   MemberOffice as MembershipAdmin,
   MembersTold as MembershipView,
 } from './system/member-office.js';
-export { membersOf } from './system/members.js';
+export { membersOf, rolesOf } from './system/members.js';
 export type { ExploredHosts, ExploredProtocol, Models, ProtocolModel } from './system/models.js';
 export type { GatewayParts, RespStoreParts } from './system/serve.js';
 export type { ShortExploration } from './system/short-exploration.js';

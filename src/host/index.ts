@@ -7,6 +7,7 @@ export { BytePool } from '../network/codec/byte-pool.js';
 export type { Codec } from '../network/codec/codec.js';
 export { joinSchemas, tagsOf } from '../network/codec/join.js';
 export { codecOf } from '../network/codec/message-codec.js';
+export { type CallMessage, objectSchema, type ReturnMessage } from '../network/codec/object-schema.js';
 export {
   eqOf,
   guardOf,

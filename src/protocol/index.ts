@@ -21,4 +21,5 @@ export { type MapDraft, type MapKey, type MapPart, PersistentMap, positions } fr
 export * as network from './network.js';
 export { type NetworkSemantics, networks } from './network.js';
 export type { ProtocolHost, Successor } from './protocol.js';
+export { actionsOfRole } from './role-actions.js';
 export type { SentPackets } from './sent-packets.js';

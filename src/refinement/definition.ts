@@ -19,13 +19,16 @@ export interface ClusterNode<A = EndPoint> {
   readonly address: A;
   /** Whether it came after the cluster had begun. Such nodes stand behind all others. */
   readonly joined?: boolean;
+  /** Absent: the node has every role of its system. */
+  readonly roles?: readonly string[];
 }
 
 /** As it stands in what a node writes down. */
-export const writtenNode = ({ id, address, joined }: ClusterNode<string>): ClusterNode<string> => ({
+export const writtenNode = ({ id, address, joined, roles }: ClusterNode<string>): ClusterNode<string> => ({
   id,
   address,
   ...(joined === true && { joined }),
+  ...(roles && { roles }),
 });
 
 /** Those with which a cluster began. */
@@ -160,6 +163,8 @@ export interface NodeDefinition<T extends HostTypes> {
   readonly agreed?: (constants: T['constants']) => Readonly<Record<string, string>>;
   /** The fields of a node's state that come from the constants and never change. Traces and checkpoints omit them. */
   readonly fixed: readonly (keyof T['state'])[];
+  /** Replaces `fixed` for a state whose fixed fields are nested: removes them from a state, and puts them back. */
+  readonly stored?: HostRefinement<T>['trace'];
   readonly stepInvariants?: readonly StepInvariant<T['state']>[];
   /** The key that a message says its sender has, empty for none; `undefined` where it says nothing of it. */
   readonly openerOf?: ((message: T['message']) => string | undefined) | undefined;
@@ -253,6 +258,12 @@ export interface SystemDefinition<T extends HostTypes> {
   readonly understudy?: (me: EndPoint, from: T['state']) => ProtocolRunner<T['constants'], T['state'], T['message']>;
 }
 
+/** The stored form of a state, which omits the fields `fixed`. */
+export const storedWithout = <T extends HostTypes>(fixed: readonly unknown[]): HostRefinement<T>['trace'] => ({
+  strip: (state) => Object.fromEntries(Object.entries(state as object).filter(([name]) => !fixed.includes(name))),
+  restore: (initial, stripped) => ({ ...(initial as object), ...(stripped as object) }),
+});
+
 /** The system whose nodes run the host code of `hosted`. */
 export const hostedBy = <T extends ActionTypes>(
   {
@@ -262,6 +273,7 @@ export const hostedBy = <T extends ActionTypes>(
     constantsFor,
     agreed,
     fixed,
+    stored,
     service,
     stepInvariants = [],
     openerOf,
@@ -275,10 +287,7 @@ export const hostedBy = <T extends ActionTypes>(
   }: NodeDefinition<T>,
   { createHost, components, counters, restore, members, health: hostHealth, handOver, activeVersion }: Hosted<T>,
 ): SystemDefinition<T> => {
-  const trace: HostRefinement<T>['trace'] = {
-    strip: (state) => Object.fromEntries(Object.entries(state as object).filter(([name]) => !isAmong(fixed, name))),
-    restore: (initial, stripped) => ({ ...(initial as object), ...(stripped as object) }),
-  };
+  const trace = stored ?? storedWithout<T>(fixed);
   const ofVersions = versions?.switchover ? [versionInvariant(versions.switchover.active, versions.current)] : [];
   return {
     name: protocol.name,
@@ -311,5 +320,3 @@ export const hostedBy = <T extends ActionTypes>(
     },
   };
 };
-
-const isAmong = (names: readonly unknown[], name: string): boolean => names.includes(name);

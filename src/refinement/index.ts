@@ -54,6 +54,15 @@ export type {
 } from './host/host-refinement.js';
 export { reductionObligation } from './host/obligation.js';
 export type { Transition } from './host/transition.js';
+export { type Monitor, type MonitorState, monitorOf } from './objects/monitor.js';
+export {
+  type AtomicObject,
+  defineObject,
+  type ObjectBatch,
+  type ObjectMessage,
+  type ObjectParts,
+  type PartRange,
+} from './objects/object.js';
 export { type Alone, alone } from './run/alone.js';
 export { type AnswersFirst, ProtocolRunner, type ProtocolStep, putOffMax, receiveMax } from './run/protocol-runner.js';
 export type { HostOf, HostTypes, ModelOf, SystemTypes } from './system-types.js';

@@ -11,7 +11,18 @@ export type Parameter = readonly [
   least: number,
   most: number,
   meaning: string,
-  whose?: 'own' | 'changes',
+  whose?: 'own' | 'changes' | undefined,
+  names?: readonly string[],
+];
+
+/** A parameter that the configuration sets to one of `names`, by default the first. Constants see the name's index. */
+export const choice = (names: readonly [string, ...string[]], meaning: string): Parameter => [
+  0,
+  0,
+  names.length - 1,
+  meaning,
+  undefined,
+  names,
 ];
 
 /** The parameters of a system, by name. */

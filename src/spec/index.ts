@@ -12,6 +12,7 @@ export {
   violated,
 } from './check.js';
 export {
+  choice,
   defaultsIn,
   type Members,
   memberMistakes,
@@ -21,9 +22,18 @@ export {
   parameterMistakes,
 } from './constants.js';
 export { addressOf, type EndPoint, endPoint, namelessProblem, parseEndPoint, portOf } from './endpoint.js';
+export { libraryCaller } from './library.js';
 export { add, natMax, successor, UnsafeInteger } from './nat.js';
 export type { IoEvent, Packet } from './packet.js';
 export { E, O, unreachable } from './prelude.js';
+export {
+  nodesWithRole,
+  type Role,
+  type RoleGroup,
+  type RoleMembers,
+  type RoleTable,
+  roleGroups,
+} from './roles.js';
 export type { SentSet, Service } from './service.js';
 export * as temporal from './temporal.js';
 export { versionSource } from './version-source.js';

@@ -10,6 +10,7 @@ import type { Claims, SimulatedSystem } from '../checks/simulator/simulated-syst
 import type { Steering } from '../checks/simulator/steering.js';
 import type { SimulationOptions } from '../checks/simulator/system-options.js';
 import type { ActionRecord } from '../host/action-record.js';
+import { tagsOf } from '../network/codec/join.js';
 import { codecOf } from '../network/codec/message-codec.js';
 import { guardOf, type Schema } from '../network/codec/schema.js';
 import { ignoring } from '../protocol/actions.js';
@@ -26,6 +27,8 @@ import {
   type WrittenCluster,
 } from '../refinement/definition.js';
 import { type NodeTrace, type Replayed, replayNodeTrace } from '../refinement/host/node-trace.js';
+import type { AtomicObject } from '../refinement/objects/object.js';
+import { copyingMonitor, providing } from '../refinement/objects/provided.js';
 import { type Alone, alone } from '../refinement/run/alone.js';
 import type { ModelOf, SystemTypes } from '../refinement/system-types.js';
 import {
@@ -95,6 +98,15 @@ export interface SystemParts<T extends ActionTypes & SystemTypes>
   readonly host?: () => Promise<Hosted<T>>;
   /** The cluster-wide invariants, and the mapping from the protocol to the spec. */
   readonly cluster: (constants: T['constants']) => ModelOf<T>;
+  /** The object that the system implements. The cluster-wide checks then include its linearizability monitor. */
+  readonly provides?: AtomicObject;
+  /** The object that the system calls. Pass the system to `stack` to run it, or to `onSpec` to check it alone. */
+  readonly uses?: AtomicObject;
+  /**
+   * For a system whose host code also runs in client programs (`openLibrary`): the tags of the messages that such a
+   * library sends. Nodes accept them from any authorized address.
+   */
+  readonly libraries?: { readonly messages: readonly string[] };
   readonly status?: StatusWords<T['message']>;
   readonly gateway?: GatewayParts<T>;
   /** How new clusters begin from snapshots of its nodes; absent where they cannot. */
@@ -232,6 +244,21 @@ const assertAuditable = (system: Versioned, header: WrittenCluster & { readonly 
     );
 };
 
+const assertObjectMessages = <T extends ActionTypes & SystemTypes>(parts: SystemParts<T>): void => {
+  for (const object of [parts.provides, parts.uses]) {
+    if (object === undefined || tagsOf(object.schema).every((tag) => tagsOf(parts.schema).includes(tag))) continue;
+    throw new ModuleFault(
+      `the schema of ${parts.protocol.name} lacks the calls and returns of ${object.name}: use joinSchemas(yourSchema, ${object.name}.schema)`,
+    );
+  }
+};
+
+/** The cluster-wide checks of a system, including the monitor of the object that it provides. */
+export const clusterModelOf =
+  <T extends ActionTypes & SystemTypes>({ cluster, provides }: SystemParts<T>) =>
+  (constants: T['constants']): ModelOf<T> =>
+    provides === undefined ? cluster(constants) : providing(provides, cluster(constants));
+
 class DefinedSystem<T extends ActionTypes & SystemTypes> implements TypedSystem<T> {
   readonly parts: SystemParts<T>;
   readonly #nodes: NodeDefinition<T>;
@@ -241,6 +268,7 @@ class DefinedSystem<T extends ActionTypes & SystemTypes> implements TypedSystem<
   readonly parameters: SystemShape['parameters'];
   readonly administrators: NonNullable<SystemShape['administrators']>;
   readonly joins: boolean;
+  readonly roles: SystemShape['roles'];
   readonly hosted: boolean;
   readonly decode: MessageDecoder;
   readonly wire2?: NonNullable<System['wire2']>;
@@ -264,6 +292,7 @@ class DefinedSystem<T extends ActionTypes & SystemTypes> implements TypedSystem<
       throw new ModuleFault(
         `${name} has an onBoot action, but no boot message: use joinSchemas(yourSchema, bootSchema)`,
       );
+    assertObjectMessages(parts);
     this.parts = parts;
     this.#nodes = { ...parts, codec: codecOf(parts.schema) };
     this.name = parts.protocol.name;
@@ -272,6 +301,7 @@ class DefinedSystem<T extends ActionTypes & SystemTypes> implements TypedSystem<
     this.parameters = parts.parameters;
     this.administrators = parts.administrators ?? false;
     this.joins = parts.joins ?? false;
+    this.roles = parts.roles;
     this.letsForgottenIn = letsForgottenIn(parts);
     this.protocolVersion = currentVersion({ name: this.name, versions: parts.versions });
     this.hosted = parts.host !== undefined;
@@ -365,7 +395,8 @@ class DefinedSystem<T extends ActionTypes & SystemTypes> implements TypedSystem<
 
   async audits(cluster: WrittenCluster, each: readonly WrittenCluster[] = []): Promise<Audits> {
     const { auditsOf } = await import('../checks/audit/index.js');
-    const { cluster: model, audit, asks = [], clients } = this.parts;
+    const { audit, asks = [], clients, libraries } = this.parts;
+    const model = clusterModelOf(this.parts);
     const definition = await this.definition();
     for (const header of each) assertAuditable(definition, header);
     const constants = await definition.constantsFor(clusterIn(cluster), 'judge');
@@ -377,7 +408,14 @@ class DefinedSystem<T extends ActionTypes & SystemTypes> implements TypedSystem<
       definition.versions?.switchover?.message(currentVersion(definition)),
       this.parts.protocol.boot?.(0),
     ];
-    const parts = { ...own, clientMessages: [...own.clientMessages, ...inputs.flatMap((input) => input?.tag ?? [])] };
+    const parts = {
+      ...own,
+      clientMessages: [
+        ...own.clientMessages,
+        ...(libraries?.messages ?? []),
+        ...inputs.flatMap((input) => input?.tag ?? []),
+      ],
+    };
     // An audit does not wait, and constants may have to be loaded.
     const loaded = new Map<string, typeof constants>();
     for (const one of each.map(clusterIn))
@@ -403,8 +441,9 @@ class DefinedSystem<T extends ActionTypes & SystemTypes> implements TypedSystem<
     const { protocolModel } = await import('../checks/explorer/protocol-model.js');
     const { protocol, codec } = this.#nodes;
     const { enabledSteps } = protocol;
-    const cluster = this.parts.cluster(parts.constants);
-    return protocolModel({ ...parts, protocol, enabledSteps, encode: codec.encode, cluster });
+    const cluster = clusterModelOf(this.parts)(parts.constants);
+    const copyHistory = this.parts.provides === undefined ? parts.copyHistory : copyingMonitor(parts.copyHistory);
+    return protocolModel({ ...parts, copyHistory, protocol, enabledSteps, encode: codec.encode, cluster });
   }
 
   async hostModel(parts: ExploredHosts<T>): ReturnType<Models<T>['hostModel']> {
@@ -415,14 +454,16 @@ class DefinedSystem<T extends ActionTypes & SystemTypes> implements TypedSystem<
   async simulated(application?: string): Promise<SimulatedSystem<T> & Pick<SimulationParts<T>, 'plain'>> {
     const { arbitraryOf } = await import('../checks/simulator/arbitrary.js');
     const { shortGoals, shortSimulation } = await import('./short-simulation.js');
-    const { cluster: model, protocol, schema, simulation, asks = [], clients } = this.parts;
+    const { protocol, schema, simulation, asks = [], clients, roles, libraries } = this.parts;
+    const model = clusterModelOf(this.parts);
     const actions = protocol.names.filter((name) => name !== ignoring);
     return {
       ...{ definition: await this.definition(), model, strangers: arbitraryOf(schema) },
+      ...(libraries && { libraryMessages: libraries.messages }),
       ...shortGoals<T>(actions, typeof simulation === 'function' ? {} : simulation),
       ...(typeof simulation === 'function'
         ? await simulation(application)
-        : shortSimulation<T>(this.parts.constants, asks, clients, simulation)),
+        : shortSimulation<T>(this.parts.constants, asks, clients, simulation, roles)),
     };
   }
 }

@@ -3,6 +3,7 @@ import type { PlainConstants } from '../checks/counterexamples/plain-constants.j
 import type { ClusterDescription } from '../refinement/definition.js';
 import { defaultsIn, type Members, memberMistakes, type ParameterTable, parameterMistakes } from '../spec/constants.js';
 import { E } from '../spec/prelude.js';
+import { nodesWithRole, type RoleMembers, type RoleTable, roleMistakes } from '../spec/roles.js';
 
 /**
  * The `parameters`, `constants` and `plain` parts of a system whose clusters have `least` to `most` nodes. Spread the
@@ -27,4 +28,28 @@ export const membersOf = <T extends ParameterTable>(parameters: T, [least, most]
     restore: constants,
   };
   return { parameters, constants, plain };
+};
+
+/** Like `membersOf`, for a system with roles. It adds the `roles` part, and the constants list the nodes of each role. */
+export const rolesOf = <T extends ParameterTable, const R extends RoleTable>(parameters: T, roles: R) => {
+  const members = membersOf(parameters, [1, Object.values(roles).reduce((sum, { max }) => sum + max, 0)]);
+  const constants = (cluster: ClusterDescription): E.Either<readonly string[], RoleMembers<T, R>> => {
+    const mistakes = roleMistakes(roles, cluster.nodes);
+    const common = mistakes.length > 0 ? E.left(mistakes) : members.constants(cluster);
+    if (E.isLeft(common)) return common;
+    const byRole = Object.fromEntries(Object.keys(roles).map((role) => [role, nodesWithRole(cluster, role)]));
+    return E.right({ ...common.right, roles: byRole as RoleMembers<T, R>['roles'] });
+  };
+  const plain: PlainConstants<RoleMembers<T, R>> = {
+    describe: (given) => {
+      const cluster = members.plain.describe(given);
+      const nodes = cluster.nodes.map((node) => ({
+        ...node,
+        roles: Object.keys(roles).filter((role) => given.roles[role]?.includes(node.address)),
+      }));
+      return { ...cluster, nodes };
+    },
+    restore: constants,
+  };
+  return { parameters, roles, constants, plain };
 };

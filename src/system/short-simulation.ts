@@ -12,6 +12,7 @@ import type { ClusterDescription } from '../refinement/definition.js';
 import type { Transition } from '../refinement/host/transition.js';
 import type { SystemTypes } from '../refinement/system-types.js';
 import { E } from '../spec/prelude.js';
+import { type RoleTable, roleGroups } from '../spec/roles.js';
 import type { ClientParts } from './asked-system.js';
 import { ModuleFault } from './modules.js';
 
@@ -21,6 +22,8 @@ export interface ShortSimulation<T extends SystemTypes> {
   readonly nodes: readonly [number, number];
   /** Generates the parameters of one run. `options` holds the `simulationOptions` that the run sets. */
   readonly parameters: (random: Random, options?: SystemOptions) => Readonly<Record<string, number>>;
+  /** Generates the roles of each of `count` nodes. By default every node has all roles. */
+  readonly roles?: (random: Random, count: number) => readonly (readonly string[])[];
   /** The networks under which the system claims to be safe; by default all. */
   readonly safeUnder?: readonly NetworkSemantics[];
   /** The networks under which the system claims to make progress once the faults heal. */
@@ -72,12 +75,18 @@ export const shortSimulation = <T extends SystemTypes>(
   constantsOf: (cluster: ClusterDescription) => E.Either<readonly string[], T['constants']>,
   asks: readonly string[],
   clientsOf: ((constants: T['constants']) => ClientParts<T['message']>) | undefined,
-  { nodes: [least, most], parameters, safeUnder = networks, liveUnder, progress }: ShortSimulation<T>,
+  { nodes: [least, most], parameters, safeUnder = networks, liveUnder, progress, roles }: ShortSimulation<T>,
+  roleTable?: RoleTable,
 ): Pick<SimulatedSystem<T>, 'draw' | 'claims'> => ({
   claims: { safeUnder, liveUnder },
   draw: (random: Random, options: DrawOptions) => {
     const hosts = drawNodes(random, options, least, most);
-    const nodes = hosts.map((address, i) => ({ id: String(i + 1), address }));
+    const assigned = roles?.(random, hosts.length);
+    const nodes = hosts.map((address, i) => ({
+      id: String(i + 1),
+      address,
+      ...(assigned?.[i] && { roles: assigned[i] }),
+    }));
     const constants = constantsOf({
       nodes,
       application: undefined,
@@ -85,7 +94,7 @@ export const shortSimulation = <T extends SystemTypes>(
     });
     if (E.isLeft(constants)) throw new Error(constants.left.join('; '));
     const own = (healed: Healed<T['state']>): Progress | undefined => progress?.(constants.right, healed);
-    const cluster = { constants: constants.right, hosts };
+    const cluster = { constants: constants.right, hosts, ...(roleTable && { roles: roleGroups(roleTable, nodes) }) };
     if (clientsOf === undefined) return { ...cluster, clients: [], ...(progress && { progress: own as never }) };
     const parts = clientsOf(constants.right);
     assertCheckable(parts);

@@ -29,9 +29,9 @@ export const termsOf = (
   const terms: Term[] = [
     { name: 'system', value: system },
     // Who joined later the cluster itself knows.
-    ...foundersOf(nodes).map(({ id, address }, i) => ({
+    ...foundersOf(nodes).map(({ id, address, roles }, i) => ({
       name: `nodes[${i}]`,
-      value: bounded(`${id} at ${address}`, [address]),
+      value: bounded(`${id} at ${address}${roles ? ` as ${roles.join(' and ')}` : ''}`, [address]),
     })),
   ];
   for (const [name, value] of Object.entries(agreed)) terms.push({ name, value });

@@ -31,6 +31,8 @@ export interface StrangerParts<M> {
   readonly messages: fc.Arbitrary<M>;
   /** Messages that only the node's own runtime may send. */
   readonly inputs?: readonly M[] | undefined;
+  /** Whether the sender may send this message; by default, any. */
+  readonly maySend?: (message: M) => boolean;
   /** What one host sent to another lately, with the bytes of its message. */
   readonly overheard: readonly { readonly target: EndPoint; readonly bytes: Uint8Array }[];
   readonly hosts: readonly EndPoint[];
@@ -83,6 +85,7 @@ export class Environment<M> {
   async openStranger({
     messages,
     inputs = [],
+    maySend = () => true,
     overheard,
     hosts,
     random,
@@ -100,7 +103,8 @@ export class Environment<M> {
       if (!onSend()) return;
       const heard = overheard.length > 0 && random.chance(0.5) ? random.pick(overheard) : undefined;
       const message = heard === undefined ? E.right(random.pick(sample)) : this.#parts.codec.decode(heard.bytes);
-      if (E.isRight(message)) this.#sendAs(transport, heard?.target ?? random.pick(hosts), message.right);
+      if (E.isRight(message) && maySend(message.right))
+        this.#sendAs(transport, heard?.target ?? random.pick(hosts), message.right);
       time.after(random.between(1, 2 / rate), sendNext);
     };
     time.after(random.between(0, 50), sendNext);

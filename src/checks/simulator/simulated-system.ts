@@ -12,6 +12,7 @@ import type { HostTypes, ModelOf, SystemTypes } from '../../refinement/system-ty
 import type { Check } from '../../spec/check.js';
 import { type EndPoint, endPoint } from '../../spec/endpoint.js';
 import type { Packet } from '../../spec/packet.js';
+import type { RoleGroup } from '../../spec/roles.js';
 import type { HistoryVerdict } from '../linearizability/index.js';
 import type { Conduct } from './conduct.js';
 import type { Detours } from './detours.js';
@@ -94,6 +95,13 @@ export interface Losses<S> {
 export interface SimulatedCluster<T extends HostTypes> {
   readonly constants: T['constants'];
   readonly hosts: readonly EndPoint[];
+  /** Limits the permanent losses in each role, in addition to the limit for all hosts. */
+  readonly roles?: readonly RoleGroup[] | undefined;
+  /**
+   * The addresses of judged client libraries. They run the system's host code but are not members and have no disk.
+   * The `crash` fault may stop any number of them. A client drives one by being `beside` it.
+   */
+  readonly libraries?: readonly EndPoint[] | undefined;
   readonly clients: readonly ClientProgram<T['message']>[];
   /** Called once the faults have healed: what is demanded from then on. Without it a run has no liveness phase. */
   readonly progress?: (healed: Healed<T['state']>) => Progress;
@@ -157,6 +165,8 @@ export interface SimulatedSystem<T extends SystemTypes> {
   readonly steering?: Steering | undefined;
   /** Messages that someone who is no host may send. */
   readonly strangers: fc.Arbitrary<T['message']>;
+  /** Tags that nodes accept from any library. The unauthorized sender does not forge these: keys must keep it out. */
+  readonly libraryMessages?: readonly string[] | undefined;
   /** Names of what a campaign must reach, or it was vacuous. */
   readonly goals: readonly string[];
   /** Goals that one fault alone leads to: a campaign without it does not owe them. */

@@ -32,8 +32,10 @@ import {
   triggersOf,
 } from './faults/triggers.js';
 import { controlOf } from './host-gate.js';
+import { stopSomeLibraries } from './libraries.js';
 import { type Healed, noProgress, type Progress } from './progress.js';
 import { Random } from './random.js';
+import { RoleBudget } from './role-budget.js';
 import { type Found, OutOfTime, type RunOptions, type RunResult } from './run-result.js';
 import { describeStep } from './shown-step.js';
 import { type SimulatedDatagram, SimulatedNetwork } from './simulated-network.js';
@@ -102,6 +104,7 @@ class Run<T extends SystemTypes> {
   readonly #nodes = new Map<EndPoint, SimulatedNode<T>>();
   readonly #hash = new TraceHash();
   readonly #births: Births;
+  readonly #roles: RoleBudget;
   /** Absent unless disks lose durable data in this run. */
   readonly #storageLosses: StorageLosses<T> | undefined;
   readonly #watchdog: Watchdog;
@@ -142,8 +145,9 @@ class Run<T extends SystemTypes> {
       wrongDates: strengths.date > 0,
     });
     const { constants, hosts } = this.#cluster;
+    this.#roles = new RoleBudget(this.#cluster.roles);
     const { protocol, codec } = system.definition.refinement;
-    this.#judge = new ClusterJudge(system.model(constants), protocol, constants, hosts, codec.encode);
+    this.#judge = new ClusterJudge(system.model(constants), protocol, constants, this.#participants, codec.encode);
     const detours = this.#checks.includes('differentialTests') ? system.detours : undefined;
     this.#detours = detours && new DetoursOfRun(detours, system.conduct, constants, options.seed);
     this.#network = new SimulatedNetwork((datagram) => {
@@ -198,6 +202,11 @@ class Run<T extends SystemTypes> {
     }
   }
 
+  /** Everything that runs the system's protocol: members and libraries. */
+  get #participants(): readonly EndPoint[] {
+    return [...this.#cluster.hosts, ...(this.#cluster.libraries ?? [])];
+  }
+
   get #crashesByTrigger(): boolean {
     return this.#triggerList.some(({ fault }) => fault === 'crash');
   }
@@ -228,7 +237,7 @@ class Run<T extends SystemTypes> {
       stateOf: (host) => this.#judge.cluster.hosts.get(host) as T['state'],
       canEnd: (host) => this.#endable(host) !== undefined,
       canLose: (host) => this.#canStayDown(host),
-      onLost: (host) => this.#cluster.losses?.lose(host),
+      onLost: (host) => this.#lose(host),
       restart: (host) => this.#restart(host, false),
     });
   }
@@ -245,7 +254,8 @@ class Run<T extends SystemTypes> {
   async open(): Promise<void> {
     const sizes = drawTransportSizes(this.#options.seed);
     const { handOvers } = { ...this.#steering.systemOptions, ...systemOptionsOf(this.#options) };
-    for (const me of this.#cluster.hosts) {
+    for (const me of this.#participants) {
+      const isMember = this.#cluster.hosts.includes(me);
       const node = await SimulatedNode.open<T>({
         definition: this.#system.definition,
         constants: this.#cluster.constants,
@@ -254,9 +264,9 @@ class Run<T extends SystemTypes> {
         time: this.#time,
         random: this.#random.fork(),
         sizes,
-        members: this.#faults.strengths.forget > 0 ? this.#cluster.hosts : undefined,
+        members: isMember && this.#faults.strengths.forget > 0 ? this.#cluster.hosts : undefined,
         steering: this.#steering,
-        durable: this.#isDurable,
+        durable: isMember && this.#isDurable,
         guarded: this.#storageLosses && { hosts: this.#cluster.hosts, onGoal: (goal) => this.#count(goal) },
         crashPoints: this.#crashPoints,
         comparesAll: this.#checks.includes('fullComparison'),
@@ -280,6 +290,10 @@ class Run<T extends SystemTypes> {
     }
     for (const program of this.#cluster.clients) await this.#environment.openClient(program, this.#random.fork());
     await this.#openStranger();
+    if (this.#faults.strengths.crash > 0)
+      stopSomeLibraries(this.#cluster.libraries ?? [], this.#options.seed, this.#time, (library) => {
+        if (!this.#faults.healed) this.#nodes.get(library)?.gate.crash();
+      });
   }
 
   /** Does the run, up to a violation or a step that does not end. */
@@ -418,7 +432,7 @@ class Run<T extends SystemTypes> {
   }
 
   get #running(): Healed<T['state']> {
-    const running = this.#cluster.hosts.filter((host) => {
+    const running = this.#participants.filter((host) => {
       const node = this.#nodes.get(host);
       return node?.gate.crashed === false && node.begun;
     });
@@ -456,11 +470,17 @@ class Run<T extends SystemTypes> {
     const isBorn = this.#faults.strengths.forget === 0 || (this.#births.served && this.#births.canSpare(host));
     if (!isBorn || !this.#canSpare(host)) return false;
     this.#nodes.get(host)?.gate.crash();
-    this.#cluster.losses?.lose(host);
+    this.#lose(host);
     return true;
   }
 
+  #lose(host: EndPoint): void {
+    this.#cluster.losses?.lose(host);
+    this.#roles.lose(host);
+  }
+
   #canSpare(host: EndPoint): boolean {
+    if (!this.#roles.canLose(host)) return false;
     if (this.#storageLosses?.hasIntactMajorityWithout(host) === false) return false;
     // The cluster's judge is told a step once that is on its disk.
     const stateOf = (other: EndPoint) => this.#judge.cluster.hosts.get(other) as T['state'];
@@ -469,8 +489,9 @@ class Run<T extends SystemTypes> {
 
   #forget(host: EndPoint): (() => void) | undefined {
     const node = this.#endable(host);
-    if (node === undefined || !this.#births.canSpare(host)) return undefined;
+    if (node === undefined || !this.#births.canSpare(host) || !this.#roles.canLose(host)) return undefined;
     this.#births.forgets(host);
+    this.#roles.lose(host);
     return this.#replaced(node, node.forgotten());
   }
 
@@ -509,7 +530,7 @@ class Run<T extends SystemTypes> {
 
   #damage(host: EndPoint): boolean {
     const isDamaged = this.#canStayDown(host) && this.#endable(host)?.store?.damage() === true;
-    if (isDamaged) this.#cluster.losses?.lose(host);
+    if (isDamaged) this.#lose(host);
     return isDamaged;
   }
 
@@ -575,8 +596,10 @@ class Run<T extends SystemTypes> {
     const ofVersions = this.#versions?.observe(transition) ?? holds;
     const check = E.isLeft(ofVersions) ? ofVersions : this.#judge.observe(transition);
     if (E.isLeft(check)) return check;
-    if (this.#births.returned(transition.host) && this.#system.definition.returning?.isIn(transition.after) === true)
+    if (this.#births.returned(transition.host) && this.#system.definition.returning?.isIn(transition.after) === true) {
       this.#births.letsIn(transition.host);
+      this.#roles.regain(transition.host);
+    }
     this.#transitions++;
     if (this.#transitions < this.#nextFullJudgement) return check;
     this.#nextFullJudgement = Math.floor(this.#transitions * (1 + fullJudgementGrowth)) + fullJudgementPeriod;
@@ -612,6 +635,7 @@ class Run<T extends SystemTypes> {
     await this.#environment.openStranger({
       messages: this.#system.strangers,
       inputs: this.#versions?.inputs,
+      maySend: ({ tag }) => this.#system.libraryMessages?.includes(tag) !== true,
       overheard: this.#overheard,
       hosts: this.#cluster.hosts,
       random: this.#random.fork(),

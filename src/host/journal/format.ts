@@ -118,7 +118,12 @@ export interface JournalIdentity {
   /** The configuration in which the steps of the file took place: another one begins another file. */
   readonly configuration: number;
   readonly application: string | null;
-  readonly nodes: readonly { readonly id: string; readonly address: string; readonly joined?: boolean }[];
+  readonly nodes: readonly {
+    readonly id: string;
+    readonly address: string;
+    readonly joined?: boolean;
+    readonly roles?: readonly string[];
+  }[];
   /** Who may give the nodes orders; absent where the system knows no such role. */
   readonly administrators?: readonly string[];
   readonly parameters: Readonly<Record<string, number>>;
@@ -158,7 +163,7 @@ export const commonDigest = (identity: JournalIdentity): string => {
     cluster,
     configuration,
     application,
-    nodes.map((n) => [n.id, n.address, ...(n.joined === true ? ['joined'] : [])]),
+    nodes.map((n) => [n.id, n.address, ...(n.joined === true ? ['joined'] : []), ...(n.roles ? [n.roles] : [])]),
     administrators,
     sorted.map((k) => [k, parameters[k]]),
   ];

@@ -10,6 +10,7 @@ import type { ClientKeys, KeyRing } from '../../network/sealed/key-ring.js';
 import { type ClusterDescription, type ClusterNode, foundersOf } from '../../refinement/definition.js';
 import { addressOf, type EndPoint, isHostName, isIpv4EndPoint, isLoopback } from '../../spec/endpoint.js';
 import { E } from '../../spec/prelude.js';
+import { roleMistakes } from '../../spec/roles.js';
 import { readTextFile } from '../../text/file.js';
 import { fileKinds } from '../../text/limits.js';
 import { placeIn, TextError } from '../../text/text-error.js';
@@ -175,9 +176,17 @@ export const parseConfig = (
   if (E.isLeft(decoded)) return E.left(sentencesOf(decoded.left, where));
   const file = decoded.right;
   const nodes = file.nodes.map(
-    ({ id, address, joined }): ClusterNode => (joined === true ? { id, address, joined } : { id, address }),
+    ({ id, address, joined, role }): ClusterNode => ({
+      id,
+      address,
+      ...(joined === true && { joined }),
+      ...(role && { roles: [...new Set(role)].sort() }),
+    }),
   );
-  const mistakes = nodeMistakes(nodes, where);
+  const mistakes = [
+    ...nodeMistakes(nodes, where),
+    ...roleMistakes(shape.roles ?? {}, nodes).map((mistake) => `${where(['nodes'])}${mistake}`),
+  ];
   if (mistakes.length > 0) return E.left(mistakes);
   const config: ClusterConfig = {
     cluster: file.cluster,

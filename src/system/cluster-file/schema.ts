@@ -2,9 +2,10 @@
  * The shape of a cluster's configuration file, as io-ts types that refuse what they do not know and say what to mend.
  */
 import * as t from 'io-ts';
-import type { ParameterTable } from '../../spec/constants.js';
+import type { Parameter, ParameterTable } from '../../spec/constants.js';
 import { type EndPoint, namelessProblem, parseEndPoint } from '../../spec/endpoint.js';
 import { E } from '../../spec/prelude.js';
+import type { RoleTable } from '../../spec/roles.js';
 import { excerpt } from '../../text/text-error.js';
 import { nearest } from './nearest.js';
 import { quantityIn } from './units.js';
@@ -211,13 +212,33 @@ interface WrittenNode {
   readonly key?: string | undefined;
   /** Whether it came after the cluster had begun. */
   readonly joined?: boolean;
+  readonly role?: readonly string[];
 }
 
-const nodesOf = ({ joins }: SystemShape): t.Type<readonly WrittenNode[], unknown, unknown> => {
+/** One of the roles `names`, or a list of them. */
+const roleList = (names: readonly string[]): t.Type<readonly string[], unknown, unknown> => {
+  const role = oneOf(names);
+  const list = t.readonlyArray(role);
+  return new t.Type<readonly string[], unknown, unknown>(
+    'roles',
+    list.is,
+    (u, c) => {
+      if (!Array.isArray(u)) return E.map((name: string) => [name])(role.validate(u, c));
+      return u.length === 0 ? fail(u, c, `must list at least one of ${names.join(', ')}`) : list.validate(u, c);
+    },
+    t.identity,
+  );
+};
+
+const nodesOf = ({ joins, roles }: SystemShape): t.Type<readonly WrittenNode[], unknown, unknown> => {
   const node = exactly(
     'node',
     { id: nameText, address: addressOf('node') },
-    { key: publicKey, ...(joins === true ? { joined: trueOrFalse } : {}) },
+    {
+      key: publicKey,
+      ...(joins === true ? { joined: trueOrFalse } : {}),
+      ...(roles && { role: roleList(Object.keys(roles)) }),
+    },
     { id: 'give the node a name', address: 'give a host name or an IP address with a port, such as 127.0.0.1:7001' },
   ) as t.Type<WrittenNode, unknown, unknown>;
   return new t.Type<readonly WrittenNode[], unknown, unknown>(
@@ -268,14 +289,23 @@ export interface SystemShape {
   readonly administrators?: boolean | 'own';
   /** Whether nodes may join the cluster after it has begun. */
   readonly joins?: boolean;
+  /** The roles that the configuration can give a node; absent if all nodes are alike. */
+  readonly roles?: RoleTable | undefined;
 }
+
+const parameterOf = (key: string, [, min, max, , , names]: Parameter): t.Mixed => {
+  if (names === undefined) return setting(key, min, max);
+  const validate = (u: unknown, c: t.Context) =>
+    E.map((name: string) => names.indexOf(name))(oneOf(names).validate(u, c));
+  return new t.Type<number, number, unknown>('choice', wholeNumber(min, max).is, validate, t.identity);
+};
 
 const parametersOf = (shape: SystemShape) =>
   exactly(
     'parameters',
     {},
     Object.fromEntries(
-      Object.entries(shape.parameters).map(([key, [, min, max]]): [string, t.Mixed] => [key, setting(key, min, max)]),
+      Object.entries(shape.parameters).map(([key, parameter]): [string, t.Mixed] => [key, parameterOf(key, parameter)]),
     ),
     {},
   );

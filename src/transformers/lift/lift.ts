@@ -4,7 +4,7 @@ import type { Tagged } from '../../refinement/cluster/cluster.js';
 import type { ActionTypes } from '../../refinement/definition.js';
 import type { SystemTypes } from '../../refinement/system-types.js';
 import type { ClientParts } from '../../system/asked-system.js';
-import { type SystemParts, systemOf, type TypedSystem } from '../../system/define-system.js';
+import { clusterModelOf, type SystemParts, systemOf, type TypedSystem } from '../../system/define-system.js';
 import { liftedCluster } from './cluster.js';
 import { liftedExplorations } from './exploration.js';
 import { innerTransitions, type Layer, type Lifted } from './layer.js';
@@ -23,6 +23,7 @@ const treatment = {
   applicationFiles: 'same',
   administrators: 'same',
   joins: 'same',
+  roles: 'same',
   constants: 'same',
   constantsFor: 'same',
   agreed: 'same',
@@ -58,6 +59,10 @@ const treatment = {
   returning: 'dropped',
   snapshots: 'dropped',
   wire2: 'dropped',
+  stored: 'dropped',
+  provides: 'dropped',
+  uses: 'dropped',
+  libraries: 'dropped',
 } as const satisfies Record<keyof AnyParts, 'same' | 'lifted' | 'dropped'>;
 
 type Same = { [Part in keyof AnyParts]-?: (typeof treatment)[Part] extends 'same' ? Part : never }[keyof AnyParts];
@@ -157,7 +162,8 @@ export const lift = <
   layer: Layer<T, OS, OM, OH>,
 ): TypedSystem<Lifted<T, OS, OM, OH>> => {
   const { parts } = system;
-  const { host, cluster, clients, audit } = parts;
+  const { host, clients, audit } = parts;
+  const cluster = clusterModelOf(parts);
   const claims = claimsOf(parts);
   const projection = {
     state: ({ inner }: OS): T['state'] => inner,

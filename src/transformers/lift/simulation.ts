@@ -48,7 +48,7 @@ const liftedClient = <T extends SystemTypes, OS extends Wrapped<T['state']>, OM 
 });
 
 const liftedDraw = <T extends SystemTypes, OS extends Wrapped<T['state']>, OM extends Tagged, OH>(
-  { constants, hosts, clients, progress, history, losses, tally, judgeTiming }: SimulatedCluster<T>,
+  { constants, hosts, roles, clients, progress, history, losses, tally, judgeTiming }: SimulatedCluster<T>,
   layer: Layer<T, OS, OM, OH>,
   retryKey: PacketKey<T['message']> | undefined,
 ): SimulatedCluster<Lifted<T, OS, OM, OH>> => {
@@ -56,6 +56,7 @@ const liftedDraw = <T extends SystemTypes, OS extends Wrapped<T['state']>, OM ex
   return {
     constants,
     hosts,
+    roles,
     judgeTiming,
     clients: clients.map((client) => liftedClient(client, layer, numbering(retryKey))),
     ...(progress && {

@@ -70,11 +70,13 @@ export class StorageLosses<T extends HostTypes> implements Pick<HostControl, 'co
   hasIntactMajorityWithout(host: EndPoint): boolean {
     const { definition, nodes, stateOf } = this.#parts;
     if (!letsForgottenIn(definition)) return true;
-    const intact = [...nodes].filter(
+    // Libraries have no store, and are no members.
+    const members = [...nodes].filter(([, { store }]) => store !== undefined);
+    const intact = members.filter(
       ([other, { isGone, store }]) =>
         other !== host && !isGone && store?.isIntact === true && definition.returning?.isIn(stateOf(other)) === true,
     );
-    return 2 * intact.length > nodes.size;
+    return 2 * intact.length > members.length;
   }
 
   /** Every node has finished the check of its storage, or has stopped. */

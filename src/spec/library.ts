@@ -1,0 +1,5 @@
+/** The address from which a program talks to the judged library in its own process. */
+import { type EndPoint, endPoint } from './endpoint.js';
+
+/** The source of the packets that `Library.send` delivers. No machine has this address. */
+export const libraryCaller: EndPoint = endPoint('0.0.0.0:2');
