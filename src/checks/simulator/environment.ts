@@ -56,15 +56,15 @@ export class Environment<M> {
   async openClient(program: ClientProgram<M>, random: Random): Promise<void> {
     const { time } = this.#parts;
     const transport = await this.#open(program.bind ?? { address: '10.9.9.9' });
-    const { beside } = program;
-    const door = beside === undefined ? undefined : this.#openDoor(program, beside, transport.me);
+    const { beside, source = transport.me } = program;
+    const door = beside === undefined ? undefined : this.#openDoor(program, beside, source);
     const io: ClientIo<M> = {
       me: transport.me,
       random,
       nowMs: () => Math.floor(time.nowMs),
       send: (target, message) => {
         if (door === undefined || target !== beside) return this.#sendAs(transport, target, message);
-        this.#parts.onSend({ source: transport.me, target, message });
+        this.#parts.onSend({ source, target, message });
         return door.put(message, this.#parts.codec.encode(message));
       },
       after: (delayMs, callback) => {

@@ -39,6 +39,8 @@ export interface ClientProgram<M> {
   readonly bind?: EndPoint;
   /** The host in whose process it is, if any: between the two nothing is lost, repeated or reordered. */
   readonly beside?: EndPoint | undefined;
+  /** The client's address as that host sees it, such as `libraryCaller`. By default, that of its socket. */
+  readonly source?: EndPoint | undefined;
   start(io: ClientIo<M>): void;
   receive(packet: Packet<M>): void;
 }

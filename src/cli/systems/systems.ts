@@ -18,6 +18,7 @@ const own: Readonly<Record<string, () => Promise<System>>> = {
   'lockserv-seqnum': async () => (await import('../../../systems/lockserv/system.js')).lockServSeqNum,
   'lockserv-reliable': async () => (await import('../../../systems/lockserv/system.js')).lockServReliable,
   'primary-backup': async () => (await import('../../../systems/primary-backup/system.js')).primaryBackup,
+  wormspace: async () => (await import('../../../systems/wormspace/system.js')).wormspace,
 };
 
 /** The subjects of `ironkeel bench` that are short for a system. `bench judge` and `bench compare` measure these. */

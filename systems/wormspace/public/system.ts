@@ -1,0 +1,2 @@
+/** `ironkeel/systems/wormspace/system`: the lower layer of a `stack`. */
+export { wormspace } from '../system.js';
