@@ -122,6 +122,7 @@ module.exports = {
       to: { path: '^src/(tla|cli/commands/explore/tla)/', dynamic: false, dependencyTypesNot: ['type-only'] },
     },
     layer('system-stands-below-the-command-line', 'src/system', belowTools),
+    layer('layers-stand-on-system', 'src/layers', ['src/layers', 'src/transformers/lift', ...belowTools]),
     layer('replication-stands-on-system', 'src/replication', ['src/replication', ...belowTools]),
     layer('harness-stands-below-the-command-line', 'src/harness', ['src/harness', ...belowTools]),
     layer('transformers-know-systems-as-values', 'src/transformers', [

@@ -54,6 +54,11 @@ export { monotonicNowMs, realTime, realTimeFrom } from './host/real-time.js';
 export { PhasedStepIo, type StepIoParts } from './host/step/phased-step-io.js';
 export * from './key-value/index.js';
 export { callOf as keyCommandCall, resultOf as keyReplyResult } from './key-value/recorded.js';
+export { type Library, type LibraryOptions, openLibrary } from './layers/library.js';
+export { onSpec } from './layers/spec-layer.js';
+export type { Stacked } from './layers/stack/layer.js';
+export type { Layers, LowerMessage } from './layers/stack/routes.js';
+export { stack } from './layers/stack/stack.js';
 export {
   type AckDrop,
   type ChunkDrop,

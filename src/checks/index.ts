@@ -194,6 +194,7 @@ export type { FaultSteering } from './simulator/faults/faults.js';
 export { type FaultName, type FaultStrengths, type FaultsFired, faultNames } from './simulator/faults/faults.js';
 export type { Trigger } from './simulator/faults/triggers.js';
 export type { Healed, Progress } from './simulator/progress.js';
+export { onceEach } from './simulator/progress.js';
 export type { Random } from './simulator/random.js';
 export { type SimulatedDatagram, SimulatedNetwork } from './simulator/simulated-network.js';
 export type {

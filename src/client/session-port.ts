@@ -27,6 +27,8 @@ export interface ClientSocketOptions {
   readonly names?: NameOptions | undefined;
   /** Bytes of the largest datagram to send. Default 1200, which passes every network. */
   readonly datagramBytesMax?: number;
+  /** For a client that takes its packets later, in steps: how many may wait. They then keep their encoded form. */
+  readonly inboxMessagesMax?: number;
   /** For a cluster that has keys. */
   readonly keys?: ClientKeys | undefined;
   /** Another dgram module, where datagrams travel otherwise. */
@@ -65,7 +67,7 @@ const warnOfOtherBuild = (): ((source: EndPoint, version: number) => void) => {
 export const openClientSocket = async <M>(
   system: string,
   codec: Codec<M>,
-  { cluster, address, datagramBytesMax = 1200, keys, names, dgram }: ClientSocketOptions,
+  { cluster, address, datagramBytesMax = 1200, keys, names, dgram, inboxMessagesMax }: ClientSocketOptions,
   me?: EndPoint,
 ): Promise<E.Either<string, Transport<M>>> => {
   const noise = keys === undefined ? E.right(undefined) : loadNoise();
@@ -78,8 +80,8 @@ export const openClientSocket = async <M>(
     codec,
     datagramBytesMax,
     // Each datagram's messages are taken at once: as many as one may hold can wait.
-    inboxMessagesMax: bundleMessagesDefault,
-    readsBytes: false,
+    inboxMessagesMax: inboxMessagesMax ?? bundleMessagesDefault,
+    readsBytes: inboxMessagesMax !== undefined,
     messageIdBase: Date.now() * 16,
     nowMs: monotonicNowMs,
     keys: keys && keysOfClient(keys),

@@ -327,6 +327,11 @@ class DefinedSystem<T extends ActionTypes & SystemTypes> implements TypedSystem<
   }
 
   check(config: ClusterConfig): E.Either<readonly string[], void> {
+    const { uses } = this.parts;
+    if (uses !== undefined)
+      return E.left([
+        `${this.name} uses ${uses.name} and cannot run alone; export stack(${this.name}, a system that provides ${uses.name})`,
+      ]);
     const constants = this.parts.constants(config);
     return E.isLeft(constants) ? constants : E.right(undefined);
   }
@@ -443,7 +448,10 @@ class DefinedSystem<T extends ActionTypes & SystemTypes> implements TypedSystem<
     const { enabledSteps } = protocol;
     const cluster = clusterModelOf(this.parts)(parts.constants);
     const copyHistory = this.parts.provides === undefined ? parts.copyHistory : copyingMonitor(parts.copyHistory);
-    return protocolModel({ ...parts, copyHistory, protocol, enabledSteps, encode: codec.encode, cluster });
+    const explored = { ...parts, copyHistory, protocol, enabledSteps, encode: codec.encode, cluster };
+    const { uses } = this.parts;
+    if (uses === undefined) return protocolModel(explored);
+    return (await import('../checks/explorer/object-model.js')).objectModel(uses, explored);
   }
 
   async hostModel(parts: ExploredHosts<T>): ReturnType<Models<T>['hostModel']> {

@@ -1,6 +1,7 @@
 /** Models of a system for the explorer, and what is to be said of them besides what the system states. */
 import type { HostedState, HostedStep, HostModelParts } from '../checks/explorer/host-model.js';
 import type { ActionModel, SuccessorModel } from '../checks/explorer/index.js';
+import type { ObjectModelParts } from '../checks/explorer/object-model.js';
 import type { ExploredCluster, HostStep, ProtocolModelParts } from '../checks/explorer/protocol-model.js';
 import type { SystemTypes } from '../refinement/system-types.js';
 
@@ -8,7 +9,8 @@ import type { SystemTypes } from '../refinement/system-types.js';
 export type ExploredProtocol<T extends SystemTypes> = Omit<
   ProtocolModelParts<T['constants'], T['state'], T['message'], T['step'], T['history'], T['spec'], T['specStep']>,
   'protocol' | 'enabledSteps' | 'encode' | 'cluster'
->;
+> &
+  ObjectModelParts<T['state']>;
 
 /** The parts of a model of host code that the system does not supply itself. */
 export type ExploredHosts<T extends SystemTypes> = Omit<HostModelParts<T>, 'definition'>;

@@ -5,6 +5,7 @@ import type { Schema } from '../network/codec/schema.js';
 import { type Action, anyKind } from '../protocol/actions.js';
 import type { ClusterModel, Tagged } from '../refinement/cluster/cluster.js';
 import { liftedCluster } from './lift/cluster.js';
+import { innerPacket } from './lift/protocol.js';
 
 /** A table of actions whose protocol has the messages `Wide`. */
 export type WidenedActions<Table, Wide> = {
@@ -36,6 +37,12 @@ export const widen = <Wide extends Tagged, M extends Wide>(part: Schema<M>, whol
       Object.fromEntries(
         Object.entries(table).map(([name, action]) => [name, action.on === anyKind ? { ...action, on: tags } : action]),
       ) as never,
-    cluster: (model) => liftedCluster(model, { state: (state) => state, unwrap, delivered: () => true, encode }),
+    cluster: (model) =>
+      liftedCluster(model, {
+        state: (state) => state,
+        project: (packet) => innerPacket(unwrap, packet),
+        delivered: () => true,
+        encode,
+      }),
   };
 };

@@ -1,4 +1,5 @@
 /** `ironkeel/vitest`: a system's refinement suite in a test file, and matchers. The only door that loads vitest. */
+
 import { readdirSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { describe, expect, it } from 'vitest';
@@ -7,6 +8,7 @@ import type { Counterexamples } from '../checks/counterexamples/counterexamples.
 import { normalScenario } from '../checks/scenarios/script.js';
 import type { SimulatedSystem } from '../checks/simulator/simulated-system.js';
 import { type SuiteOptions, suiteOf } from '../checks/suite/suite.js';
+import { checkedAlone } from '../layers/checked-alone.js';
 import type { HostRefinement } from '../refinement/host/host-refinement.js';
 import type { Packet } from '../spec/packet.js';
 import { E } from '../spec/prelude.js';
@@ -70,7 +72,7 @@ export const refinementSuite = async <T extends SystemTypes>(
   system: SimulatedSystem<T> | { simulated(): Promise<SimulatedSystem<T>> },
   { timeoutMs = 120_000, ...options }: RefinementSuiteOptions = {},
 ): Promise<void> => {
-  const simulated = 'simulated' in system ? await system.simulated() : system;
+  const simulated = 'simulated' in system ? await (await checkedAlone(system)).simulated() : system;
   const suite = suiteOf(simulated, {
     ...options,
     seed: seedFromEnvironment() ?? options.seed,
@@ -94,7 +96,7 @@ export const counterexampleSuite = (
       it(`${file.slice(0, -'.json'.length)} is fixed`, async () => {
         const read = readCounterexample(readJsonFile(join(folder, file)));
         if (E.isLeft(read)) throw new Error(`${file} ${read.left}`);
-        const replayed = await (await system.counterexamples()).replay(read.right);
+        const replayed = await (await (await checkedAlone(system)).counterexamples()).replay(read.right);
         if (E.isLeft(replayed)) throw new Error(`${file}: ${replayed.left}`);
         expect(replayed.right.found).toBeUndefined();
       });

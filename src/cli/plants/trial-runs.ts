@@ -1,10 +1,12 @@
 /** The simulations of a trial, inside its child process. */
+
 import type { Hunt } from '../../checks/plants/plant.js';
 import type { Simulation } from '../../checks/simulator/campaign/simulation.js';
 import { type FaultName, faultNames } from '../../checks/simulator/faults/faults.js';
 import { safeFaults } from '../../checks/simulator/faults/faults-of-network.js';
 import type { RunOptions, RunResult } from '../../checks/simulator/run-result.js';
 import { withAliases } from '../../checks/simulator/system-options.js';
+import { checkedAlone } from '../../layers/checked-alone.js';
 import { baseVersion } from '../../refinement/versions.js';
 import { systemNamed } from '../systems/systems.js';
 import { type Catch, isCaughtBy, type SeedScope, type Trial, type TrialResult } from './trial.js';
@@ -77,7 +79,11 @@ const runSelfTests = async (
 
 /** Runs the trial in this process, which must have the trial's patches applied. */
 export const runTrial = async (trial: Trial): Promise<TrialResult> => {
-  const simulation = await (await systemNamed(trial.system)).simulation('host', undefined, trial.steering);
+  const simulation = await (await checkedAlone(await systemNamed(trial.system))).simulation(
+    'host',
+    undefined,
+    trial.steering,
+  );
   const scope = trial.scope ?? {
     faultKinds: faultNames.length,
     protocolVersion: simulation.protocolVersion ?? baseVersion,

@@ -5,6 +5,7 @@
 import { isAbsolute } from 'node:path';
 import type { Simulation } from '../../checks/simulator/campaign/simulation.js';
 import type { Steering } from '../../checks/simulator/steering.js';
+import { checkedAlone } from '../../layers/checked-alone.js';
 import { E } from '../../spec/prelude.js';
 import type { Runner, System } from '../../system/define-system.js';
 import { type Exports, importModule, isModulePath, packageFile, placeFrom } from '../../system/modules.js';
@@ -148,7 +149,7 @@ export const simulationNamed = async (
   application?: string,
   steering?: Steering,
 ): Promise<Simulation> => {
-  const system = await systemNamed(name);
+  const system = await checkedAlone(await systemNamed(name));
   if (application === undefined) return system.simulation(runner, undefined, steering);
   if (!system.applicationFiles || !isModulePath(application))
     throw new UsageError('--application applies only to ironrsm, and takes a module path such as ./application.ts.');

@@ -215,10 +215,16 @@ class MacroStep<T extends HostTypes> {
     const i = this.#sentToSelf.findIndex((sent) => sendsDiffer([sent], [packet], this.#onSame) === undefined);
     if (i < 0)
       return violated('SELF_NOT_SENT', 'a packet to oneself was sent by an earlier step', {
+        ...this.#layerOf(packet, 'sender'),
         packet: showValue(packet),
       });
     this.#sentToSelf.splice(i, 1);
     return holds;
+  }
+
+  #layerOf(packet: Packet<T['message']>, end: 'sender' | 'receiver'): { readonly layer?: string } {
+    const layer = this.#refinement.protocol.layerOf?.(packet, end);
+    return layer === undefined ? {} : { layer };
   }
 
   #finish(): Check {
@@ -226,13 +232,14 @@ class MacroStep<T extends HostTypes> {
     if (left > 0) {
       const packet = this.#unconsumed.first ?? this.#selfUnconsumed.first;
       return violated('PACKET_NOT_CONSUMED', 'every packet of a host step is consumed by one protocol step', {
+        ...(packet && this.#layerOf(packet, 'receiver')),
         left,
         packet: showValue(packet),
       });
     }
     // What the protocol sent to itself and the host step did not deliver must have been released like any other packet.
     const sent = this.#sentToSelf.length === 0 ? this.#sent : this.#sent.concat(this.#sentToSelf);
-    const difference = sendsDiffer(sent, this.#decoded.released, this.#onSame);
+    const difference = sendsDiffer(sent, this.#decoded.released, this.#onSame, (p) => this.#layerOf(p, 'sender'));
     if (difference === undefined) return holds;
     return violated('SENDS_MISMATCH', 'the host releases exactly the packets that the protocol sends', difference);
   }

@@ -12,11 +12,17 @@ export interface SendsDifference {
 /** Told of a packet of the protocol and the equal one of the host. */
 export type OnSame<M> = (protocol: Packet<M>, host: Packet<M>) => void;
 
-/** `undefined` when both hold the same packets, each as often. Both in the same order is the fast case. */
+const noMore = (): object => ({});
+
+/**
+ * `undefined` when both hold the same packets, each as often. Both in the same order is the fast case. `about` adds
+ * evidence on the packet that differs.
+ */
 export const sendsDiffer = <M>(
   protocol: readonly Packet<M>[],
   host: readonly Packet<M>[],
   onSame?: OnSame<M>,
+  about: (packet: Packet<M>) => object = noMore,
 ): SendsDifference | undefined => {
   const rest: Packet<M>[] = [];
   const unmatched: Packet<M>[] = [];
@@ -44,9 +50,16 @@ export const sendsDiffer = <M>(
   }
   for (const a of unmatched) {
     const i = rest.findIndex((b) => same(a, b));
-    if (i < 0) return { protocolOnly: showValue(a), hostOnly: rest[0] === undefined ? 'nothing' : showValue(rest[0]) };
+    if (i < 0)
+      return {
+        ...about(a),
+        protocolOnly: showValue(a),
+        hostOnly: rest[0] === undefined ? 'nothing' : showValue(rest[0]),
+      };
     onSame?.(a, rest[i] as Packet<M>);
     rest.splice(i, 1);
   }
-  return rest[0] === undefined ? undefined : { protocolOnly: 'nothing', hostOnly: showValue(rest[0]) };
+  return rest[0] === undefined
+    ? undefined
+    : { ...about(rest[0]), protocolOnly: 'nothing', hostOnly: showValue(rest[0]) };
 };

@@ -5,12 +5,12 @@ import type { Change, Cluster, ClusterModel, Tagged } from '../../refinement/clu
 import { holds } from '../../spec/check.js';
 import type { Packet } from '../../spec/packet.js';
 import type { SentSet } from '../../spec/service.js';
-import { innerPacket } from './protocol.js';
 
 /** How the inner cluster is read from the outer one. */
 export interface Projection<S, M, OS, OM> {
   readonly state: (state: OS) => S;
-  readonly unwrap: (message: OM) => M | undefined;
+  /** The inner packet that a packet carries, if any. */
+  readonly project: (packet: Packet<OM>) => Packet<M> | undefined;
   /** Whether a step from `before` to `after` passed its packet on to the inner system. */
   readonly delivered: (before: OS, packet: Packet<OM>, after: OS) => boolean;
   /** Encodes an inner message. */
@@ -51,12 +51,12 @@ class InnerPackets<M extends Tagged> {
 /** `model` over the outer cluster. A step that only the transformer takes leaves the inner cluster unchanged. */
 export const liftedCluster = <S, M extends Tagged, OS, OM extends Tagged, G, Spec, SpecStep>(
   { history, remember, invariants, refinement }: ClusterModel<S, M, G, Spec, SpecStep>,
-  { state, unwrap, delivered, encode }: Projection<S, M, OS, OM>,
+  { state, project, delivered, encode }: Projection<S, M, OS, OM>,
 ): ClusterModel<OS, OM, G, Spec, SpecStep> => {
   type Outer = Cluster<OS, OM, G>;
   const known = new WeakMap<object, InnerPackets<M>>();
   const carried = (packets: Iterable<Packet<OM>>): readonly Packet<M>[] =>
-    [...packets].flatMap((packet) => innerPacket(unwrap, packet) ?? []);
+    [...packets].flatMap((packet) => project(packet) ?? []);
   const packetsOf = (sent: SentSet<OM>): InnerPackets<M> => {
     const before = known.get(sent);
     if (before !== undefined) return before;
@@ -77,9 +77,17 @@ export const liftedCluster = <S, M extends Tagged, OS, OM extends Tagged, G, Spe
       host,
       before: isStep ? state(before) : undefined,
       after: isStep ? state(after) : undefined,
-      consumed: isStep && consumed && delivered(before, consumed, after) ? innerPacket(unwrap, consumed) : undefined,
+      consumed: isStep && consumed && delivered(before, consumed, after) ? project(consumed) : undefined,
       sends: packetsOf(sent).newAmong(carried(sends)),
     };
+  };
+  // Every invariant asks for the same change in turn, and projecting it encodes its packets.
+  let last:
+    | { readonly of: Change<OS, OM>; readonly cluster: Cluster<S, M, G>; readonly change: Change<S, M> }
+    | undefined;
+  const projected = (cluster: Outer, change: Change<OS, OM>): readonly [Cluster<S, M, G>, Change<S, M>] => {
+    if (last?.of !== change) last = { of: change, cluster: clusterOf(cluster), change: changeOf(cluster, change) };
+    return [last.cluster, last.change];
   };
   const { service, steps, abstract } = refinement;
   return {
@@ -87,24 +95,25 @@ export const liftedCluster = <S, M extends Tagged, OS, OM extends Tagged, G, Spe
     remember: (remembered, change, cluster) => {
       // A set that is seen for the first time already contains the new packets.
       known.get(cluster.sent)?.add(carried(change.sends));
-      remember(remembered, changeOf(cluster, change), clusterOf(cluster));
+      const [innerCluster, innerChange] = projected(cluster, change);
+      remember(remembered, innerChange, innerCluster);
     },
     invariants: invariants.map(({ name, source, check, checkChange }) => ({
       name,
       source,
       check: (cluster) => check(clusterOf(cluster)),
-      checkChange: (cluster, change) => checkChange(clusterOf(cluster), changeOf(cluster, change)),
+      checkChange: (cluster, change) => checkChange(...projected(cluster, change)),
     })),
     refinement: {
       service: {
         ...service,
         justifies: (spec, outer, sent) => {
-          const packet = innerPacket(unwrap, outer);
+          const packet = project(outer);
           return packet === undefined ? holds : service.justifies(spec, packet, packetsOf(sent).sent);
         },
         asked: (step, sent) => service.asked(step, packetsOf(sent).sent),
       },
-      steps: (cluster, change, spec) => steps(clusterOf(cluster), changeOf(cluster, change), spec),
+      steps: (cluster, change, spec) => steps(...projected(cluster, change), spec),
       abstract: (cluster) => abstract(clusterOf(cluster)),
     },
   };

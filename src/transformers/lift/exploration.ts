@@ -39,7 +39,16 @@ const shown = (value: unknown): unknown => (value instanceof PersistentMap ? Obj
 
 /** No symmetry is carried over: it would have to permute the layer's state too. */
 const liftedParts = <T extends SystemTypes, OS extends Wrapped<T['state']>, OM extends Tagged, OH>(
-  { canonical: _, clientPackets = [], within, properties = [], fair, showHost, ...same }: ExploredProtocol<T>,
+  {
+    canonical: _,
+    clientPackets = [],
+    within,
+    properties = [],
+    fair,
+    showHost,
+    renumberCalls: _calls,
+    ...same
+  }: ExploredProtocol<T>,
   layer: Layer<T, OS, OM, OH>,
   packetsMax: number,
 ): ExploredProtocol<Lifted<T, OS, OM, OH>> => {

@@ -3,6 +3,7 @@ import { codecOf } from '../../network/codec/message-codec.js';
 import type { Tagged } from '../../refinement/cluster/cluster.js';
 import type { ActionTypes } from '../../refinement/definition.js';
 import type { SystemTypes } from '../../refinement/system-types.js';
+import type { Packet } from '../../spec/packet.js';
 import type { ClientParts } from '../../system/asked-system.js';
 import { clusterModelOf, type SystemParts, systemOf, type TypedSystem } from '../../system/define-system.js';
 import { liftedCluster } from './cluster.js';
@@ -167,7 +168,7 @@ export const lift = <
   const claims = claimsOf(parts);
   const projection = {
     state: ({ inner }: OS): T['state'] => inner,
-    unwrap: layer.unwrap,
+    project: (packet: Packet<OM>) => innerPacket(layer.unwrap, packet),
     encode: codecOf(parts.schema).encode,
   };
   return systemOf<Lifted<T, OS, OM, OH>>({

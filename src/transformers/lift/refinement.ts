@@ -8,24 +8,33 @@ import type { HostLayer, Lifted } from './layer.js';
 import { outerName } from './names.js';
 import type { Wrapped } from './protocol.js';
 
-const aroundValue = <H, S, C extends Exclude<Component<H, S>, { kind: 'table' }>>(component: C) => ({
-  ...component,
-  host: ({ inner }: Wrapped<H>) => component.host(inner),
-  protocol: ({ inner }: Wrapped<S>) => component.protocol(inner),
-});
-
-const around = <H, S>(component: Component<H, S>): Component<Wrapped<H>, Wrapped<S>> => {
-  if (component.kind !== 'table') return aroundValue<H, S, typeof component>(component);
+/** `component` over a larger host and state, from which `hostOf` and `stateOf` select its own. */
+export const projectedComponent = <H, S, OH, OS>(
+  component: Component<H, S>,
+  hostOf: (host: OH) => H,
+  stateOf: (state: OS) => S,
+): Component<OH, OS> => {
+  const ofValue = <C extends Exclude<Component<H, S>, { kind: 'table' }>>(value: C) => ({
+    ...value,
+    host: (host: OH) => value.host(hostOf(host)),
+    protocol: (state: OS) => value.protocol(stateOf(state)),
+  });
+  if (component.kind !== 'table') return ofValue(component);
   const { copiedFrom, ...table } = component;
   return {
     ...table,
-    hostAt: ({ inner }, key) => component.hostAt(inner, key),
-    hostKeys: ({ inner }) => component.hostKeys(inner),
-    hostSize: ({ inner }) => component.hostSize(inner),
-    protocol: ({ inner }) => component.protocol(inner),
-    ...(copiedFrom && { copiedFrom: aroundValue<H, S, typeof copiedFrom>(copiedFrom) }),
+    hostAt: (host, key) => component.hostAt(hostOf(host), key),
+    hostKeys: (host) => component.hostKeys(hostOf(host)),
+    hostSize: (host) => component.hostSize(hostOf(host)),
+    protocol: (state) => component.protocol(stateOf(state)),
+    ...(copiedFrom && { copiedFrom: ofValue(copiedFrom) }),
   };
 };
+
+const innerOf = <Inner>({ inner }: Wrapped<Inner>): Inner => inner;
+
+const around = <H, S>(component: Component<H, S>): Component<Wrapped<H>, Wrapped<S>> =>
+  projectedComponent(component, innerOf<H>, innerOf<S>);
 
 /** The inner system's host code inside that of `layer`. */
 export const liftedHost = <

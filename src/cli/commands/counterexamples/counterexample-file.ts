@@ -1,8 +1,10 @@
 /** Counterexamples on disk: read, written, and opened with the bug that was planted when they were found. */
+
 import { writeFileSync } from 'node:fs';
 import { type Counterexample, readCounterexample } from '../../../checks/counterexamples/counterexample.js';
 import type { Counterexamples } from '../../../checks/counterexamples/counterexamples.js';
 import { PlantNeeded } from '../../../harness/processes/planted-process.js';
+import { checkedAlone } from '../../../layers/checked-alone.js';
 import { E } from '../../../spec/prelude.js';
 import { isModulePath } from '../../../system/modules.js';
 import { UsageError } from '../../../system/tools/outcome.js';
@@ -71,5 +73,8 @@ export const openCounterexample = async (
   }
   const application = file.cluster?.application ?? '';
   const steering = await steeringOf(module ?? system, plant);
-  return { file, of: await of.counterexamples(isModulePath(application) ? application : undefined, steering) };
+  return {
+    file,
+    of: await (await checkedAlone(of)).counterexamples(isModulePath(application) ? application : undefined, steering),
+  };
 };

@@ -1,7 +1,9 @@
 /** What `simulate --out` does with a violation: run its seed again, shrink what happened, save it. */
+
 import { writeCounterexample } from '../../../checks/counterexamples/counterexample.js';
 import type { Made } from '../../../checks/counterexamples/counterexamples.js';
 import type { RunOptions } from '../../../checks/simulator/simulator.js';
+import { checkedAlone } from '../../../layers/checked-alone.js';
 import { E } from '../../../spec/prelude.js';
 import { placeFrom } from '../../../system/modules.js';
 import { steeringOf } from '../../plants/plants.js';
@@ -49,7 +51,7 @@ export interface Saved {
 export const saveCounterexample = async (options: SaveOptions): Promise<Saved | undefined> => {
   const { system, application, run, plant, path, shrinkSeconds } = options;
   const shrink = shrinkSeconds === undefined ? undefined : { stepsMax, msMax: 1000 * shrinkSeconds, nowMs: cpuMs };
-  const counterexamples = await (await systemNamed(system)).counterexamples(
+  const counterexamples = await (await checkedAlone(await systemNamed(system))).counterexamples(
     application && placeFrom(process.cwd(), application),
     await steeringOf(system, plant),
   );

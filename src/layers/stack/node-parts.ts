@@ -1,0 +1,175 @@
+/** The optional parts of a stack that read a node's state or its steps. */
+import type { EarlierVersion, KnownMembers } from '../../refinement/definition.js';
+import type { NodeHealth } from '../../refinement/health.js';
+import { currentVersion } from '../../refinement/versions.js';
+import { holds } from '../../spec/check.js';
+import { E } from '../../spec/prelude.js';
+import type { SystemParts } from '../../system/define-system.js';
+import type { GatewayParts } from '../../system/serve.js';
+import type { Beginning, SnapshotParts } from '../../system/snapshots/snapshot-parts.js';
+import { layerCluster } from './configuration.js';
+import { type AnyLayer, type AnyStack, inLayer, layerTransition, type Stack } from './layer.js';
+import { type Layers, type Side, sides } from './routes.js';
+
+type Both = Layers<unknown>;
+type Parts = Partial<SystemParts<AnyStack>>;
+
+/** The upper layer's health, with the figures of both layers. */
+export const stackedHealth = ({
+  upper,
+  lower,
+}: Layers<((own: unknown) => NodeHealth) | undefined>): ((both: Both) => NodeHealth) | undefined => {
+  if (upper === undefined) return lower && ((both) => lower(both.lower));
+  return (both) => {
+    const health = upper(both.upper);
+    return { ...health, figures: { ...lower?.(both.lower).figures, ...health.figures } };
+  };
+};
+
+/** A node is a member once both layers count on it, and has left once both can do without it. */
+export const stackedMembers = ({ upper, lower }: Layers<KnownMembers<unknown>>): KnownMembers<Both> => {
+  const { parameters } = upper;
+  return {
+    isIn: (both) => upper.isIn(both.upper) && lower.isIn(both.lower),
+    hasLeft: (both) => upper.hasLeft(both.upper) && lower.hasLeft(both.lower),
+    newcomers: (both) => upper.newcomers(both.upper),
+    ...(parameters && { parameters: (both) => parameters(both.upper) }),
+  };
+};
+
+/** A node that lost its state has lost that of both layers, so both must be able to let it rejoin. */
+const returningOf = ({ systems }: Stack): Parts => {
+  const [upper, lower] = [systems.upper.parts.returning, systems.lower.parts.returning];
+  if (upper === undefined || lower === undefined) return {};
+  return {
+    returning: {
+      ...stackedMembers({ upper, lower }),
+      ...((upper.onlyNew ?? lower.onlyNew) && { onlyNew: true }),
+      from: (initial, life) => ({ upper: upper.from(initial.upper, life), lower: lower.from(initial.lower, life) }),
+    },
+  };
+};
+
+/**
+ * The upper layer's versions, with its migrations applied to its half of the state. Earlier rules are those of one
+ * layer and cannot replay a stack's WAL, so the files of such versions are refused by their number.
+ */
+const versionsOf = ({ systems }: Stack): Parts => {
+  const { versions } = systems.upper.parts;
+  const lowerVersion = currentVersion({ name: systems.lower.name, versions: systems.lower.parts.versions });
+  if (lowerVersion > 1) return { versions: { current: (versions?.current ?? 1) + lowerVersion - 1 } };
+  if (versions === undefined) return {};
+  const converting =
+    (convert: (state: never, constants: unknown) => unknown) =>
+    (state: Both, constants: Both): Both => ({ ...state, upper: convert(state.upper as never, constants.upper) });
+  const earlier = Object.entries(versions.earlier ?? {})
+    .filter(([, { rules }]) => rules === undefined)
+    .map(([version, { migrate, revert }]): [string, EarlierVersion<Both>] => [
+      version,
+      { ...(migrate && { migrate: converting(migrate) }), ...(revert && { revert: converting(revert) }) },
+    ]);
+  const { current, switchover } = versions;
+  return {
+    versions: {
+      current,
+      earlier: Object.fromEntries(earlier),
+      ...(switchover && { switchover: { ...switchover, active: ({ upper }) => switchover.active(upper) } }),
+    },
+  };
+};
+
+const gatewayOf = (gateway: GatewayParts<AnyLayer>): GatewayParts<AnyStack> => ({
+  ...gateway,
+  open: ({ constants, host, state, ...same }) =>
+    gateway.open({
+      ...same,
+      constants: constants.upper,
+      host: host.upper,
+      ...(state && { state: () => state()?.upper }),
+    }),
+});
+
+/** A lower layer without snapshots starts empty, so the upper layer's snapshots must then hold all of its data. */
+const snapshotsOf = (stack: Stack, upper: SnapshotParts<unknown>): SnapshotParts<Both> => {
+  const lower = stack.systems.lower.parts.snapshots;
+  const layers = { upper, lower };
+  return {
+    holds: (state) => upper.holds(state.upper),
+    rebased: (state, clock) => ({
+      upper: upper.rebased?.(state.upper, clock) ?? state.upper,
+      lower: lower?.rebased?.(state.lower, clock) ?? state.lower,
+    }),
+    restored: (initial, then, was, lost) => {
+      const restored = (side: Side): E.Either<string, Beginning<unknown>> => {
+        const cluster = layerCluster(stack, side, was);
+        const nodes = then.flatMap(({ index, state }) => {
+          const own = cluster.nodes.findIndex(({ address }) => address === was.nodes[index]?.address);
+          // A node that joined later may be missing from the stored node list.
+          if (was.nodes[index] === undefined) return [{ index, state: state[side] }];
+          return own < 0 ? [] : [{ index: own, state: state[side] }];
+        });
+        return layers[side]?.restored(initial[side], nodes, cluster, lost) ?? E.right({ state: initial[side] });
+      };
+      const [above, below] = [restored('upper'), restored('lower')];
+      if (E.isLeft(above)) return above;
+      if (E.isLeft(below)) return below;
+      const lacks = above.right.lacks ?? below.right.lacks;
+      return E.right({ state: { upper: above.right.state, lower: below.right.state }, ...(lacks && { lacks }) });
+    },
+  };
+};
+
+const checksOf = (stack: Stack): Parts => {
+  const { systems, routes } = stack;
+  const hasService = sides.some((side) => systems[side].parts.service !== undefined);
+  const service: Parts['service'] = (constants) => {
+    const checks = sides.flatMap((side) => {
+      const check = systems[side].parts.service?.(constants[side]);
+      return check === undefined ? [] : [{ side, check }];
+    });
+    return (transition) => {
+      for (const { side, check } of checks) {
+        const own = layerTransition(stack, side, transition);
+        const verdict = own && check(own);
+        if (verdict !== undefined) return inLayer(routes.names[side], verdict);
+      }
+      return undefined;
+    };
+  };
+  return {
+    ...(hasService && { service }),
+    stepInvariants: sides.flatMap((side) =>
+      (systems[side].parts.stepInvariants ?? []).map(({ name, source, check }) => ({
+        name: `${routes.names[side]}: ${name}`,
+        source,
+        check: (before: Both, after: Both) =>
+          before[side] === after[side] ? holds : inLayer(routes.names[side], check(before[side], after[side])),
+      })),
+    ),
+  };
+};
+
+/** The parts of `stack` that concern one node. */
+export const nodeParts = (stack: Stack): Parts => {
+  const { systems, routes } = stack;
+  const [upper, lower] = [systems.upper.parts, systems.lower.parts];
+  const { gateway, snapshots, answersFirst, openerOf, toleratesClockLeap } = upper;
+  const health = stackedHealth({ upper: upper.health, lower: lower.health });
+  return {
+    ...checksOf(stack),
+    ...returningOf(stack),
+    ...versionsOf(stack),
+    ...(health && { health }),
+    ...(gateway && { gateway: gatewayOf(gateway) }),
+    ...(snapshots && { snapshots: snapshotsOf(stack, snapshots) }),
+    ...(openerOf && { openerOf: (message) => (message.tag === 'lower' ? undefined : openerOf(message)) }),
+    ...(answersFirst && {
+      answersFirst: (packets) => packets.every((p) => routes.receiver(p) === 'upper') && answersFirst(packets),
+    }),
+    // The spec of an object has no time, so only a lower layer that objects can keep the clock from leaping.
+    ...(toleratesClockLeap && {
+      toleratesClockLeap: (state) =>
+        toleratesClockLeap(state.upper) && (lower.toleratesClockLeap?.(state.lower) ?? true),
+    }),
+  };
+};
