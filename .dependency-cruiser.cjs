@@ -123,7 +123,17 @@ module.exports = {
     },
     layer('system-stands-below-the-command-line', 'src/system', belowTools),
     layer('layers-stand-on-system', 'src/layers', ['src/layers', 'src/transformers/lift', ...belowTools]),
-    layer('replication-stands-on-system', 'src/replication', ['src/replication', ...belowTools]),
+    layer(
+      'replication-stands-on-system',
+      'src/replication',
+      ['src/replication', ...belowTools],
+      'src/replication/tools',
+    ),
+    layer('replication-tools-use-the-harness', 'src/replication/tools', [
+      'src/replication',
+      'src/harness',
+      ...belowTools,
+    ]),
     layer('harness-stands-below-the-command-line', 'src/harness', ['src/harness', ...belowTools]),
     layer('transformers-know-systems-as-values', 'src/transformers', [
       'src/transformers',
@@ -203,7 +213,7 @@ module.exports = {
       comment: 'refinement/host.ts, its components and their inverse alone know both sides',
       severity: 'error',
       from: { path: door('protocol|spec|invariants|refinement/(invariants|history|cluster)') },
-      to: { reachable: true, path: door('host|refinement/(host|components|restore)') },
+      to: { reachable: true, path: door('host|abstraction|refinement/(host|components|restore)') },
     },
     {
       name: 'no-cycles',

@@ -9,8 +9,8 @@ import { requestTimeoutMs } from '../src/harness/bench/closed-loop.js';
 import { LoadClients } from '../src/harness/bench/load-clients.js';
 import { medianOf } from '../src/harness/bench/median.js';
 import { ProcessCluster } from '../src/harness/processes/process-cluster.js';
+import { requestsOf } from '../src/replication/tools/bench.js';
 import * as rsm from '../systems/ironrsm/index.js';
-import { requestsOf } from '../systems/ironrsm/tools/bench.js';
 
 const { values } = parseArgs({
   options: {

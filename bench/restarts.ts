@@ -11,8 +11,8 @@
 import { parseArgs } from 'node:util';
 import type { NodeProcess } from '../src/harness/processes/node-process.js';
 import { ProcessCluster } from '../src/harness/processes/process-cluster.js';
+import { askStatus } from '../src/replication/client/status.js';
 import { E } from '../src/spec/prelude.js';
-import { askStatus } from '../systems/ironrsm/client/status.js';
 import { Load, longestPauseMs, mistakeIn } from './restarts/load.js';
 
 const { values } = parseArgs({

@@ -59,7 +59,7 @@ export const openLibrary = async <T extends ActionTypes & SystemTypes>(
   if (E.isLeft(forJudge)) return E.left(forJudge.left.join('; '));
   const { codec, protocol } = definition.refinement;
   const socket = { ...clientSocketFor(config), inboxMessagesMax: config.network.inboxMessagesMax };
-  const opened = await openClientSocket(name, codec, socket);
+  const opened = await openClientSocket(parts.wireName ?? name, codec, socket);
   if (E.isLeft(opened)) return opened;
   const transport = opened.right;
   const { me } = transport;

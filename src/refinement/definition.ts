@@ -152,6 +152,8 @@ export interface Versions<C, S, M> extends VersionHistory<C> {
 export interface NodeDefinition<T extends HostTypes> {
   readonly protocol: ActionProtocol<T['constants'], T['state'], T['message'], T['step']>;
   readonly codec: Codec<T['message']>;
+  /** The name in its datagrams, if that is not the protocol's. Systems that share one serve the same clients. */
+  readonly wireName?: string;
   /** `Left`: one sentence for each mistake, saying what to mend. */
   readonly constants: (cluster: ClusterDescription) => E.Either<readonly string[], T['constants']>;
   /**
@@ -234,6 +236,7 @@ export interface Hosted<T extends HostTypes> {
 /** Nodes that run host code, and are judged by their protocol. */
 export interface SystemDefinition<T extends HostTypes> {
   readonly name: string;
+  readonly wireName?: string;
   readonly refinement: HostRefinement<T>;
   readonly createHost: (constants: T['constants'], me: EndPoint) => HostOf<T>;
   readonly constants: NodeDefinition<T>['constants'];
@@ -269,6 +272,7 @@ export const hostedBy = <T extends ActionTypes>(
   {
     protocol,
     codec,
+    wireName,
     constants,
     constantsFor,
     agreed,
@@ -291,6 +295,7 @@ export const hostedBy = <T extends ActionTypes>(
   const ofVersions = versions?.switchover ? [versionInvariant(versions.switchover.active, versions.current)] : [];
   return {
     name: protocol.name,
+    ...(wireName !== undefined && { wireName }),
     // Host code that writes into them would change them for its judge.
     createHost: (given, me) => createHost(frozen(given), me),
     constants,

@@ -23,7 +23,7 @@ export interface Survey {
 
 /** Asks every node in the configuration. `Left`: no socket. */
 export const surveyNodes = async (config: ClusterConfig, timeoutMs: number): Promise<E.Either<string, Survey>> => {
-  const opened = await openClientSocket(config.system, birthCodec, clientSocketFor(config));
+  const opened = await openClientSocket(config.wireName ?? config.system, birthCodec, clientSocketFor(config));
   if (E.isLeft(opened)) return opened;
   const question = drawNumber();
   const targets = config.nodes.map(({ address }) => address);

@@ -43,7 +43,7 @@ export const askOnceOf =
       return E.left(`The arguments are not valid for ${system}: ${error instanceof Error ? error.message : error}`);
     }
     const { AskingClient } = await import('../client/asking-client.js');
-    const opened = await AskingClient.open(system, codec, parts, clientSocketFor(config));
+    const opened = await AskingClient.open(config.wireName ?? system, codec, parts, clientSocketFor(config));
     if (E.isLeft(opened)) return opened;
     const told = await opened.right.ask(operation, timeoutMs);
     await opened.right.close();

@@ -263,6 +263,7 @@ class DefinedSystem<T extends ActionTypes & SystemTypes> implements TypedSystem<
   readonly parts: SystemParts<T>;
   readonly #nodes: NodeDefinition<T>;
   readonly name: string;
+  readonly wireName: string;
   readonly applications: readonly string[];
   readonly applicationFiles: boolean;
   readonly parameters: SystemShape['parameters'];
@@ -296,6 +297,7 @@ class DefinedSystem<T extends ActionTypes & SystemTypes> implements TypedSystem<
     this.parts = parts;
     this.#nodes = { ...parts, codec: codecOf(parts.schema) };
     this.name = parts.protocol.name;
+    this.wireName = parts.wireName ?? this.name;
     this.applications = parts.applications ?? [];
     this.applicationFiles = parts.applicationFiles ?? false;
     this.parameters = parts.parameters;
@@ -311,7 +313,7 @@ class DefinedSystem<T extends ActionTypes & SystemTypes> implements TypedSystem<
     this.asks = parts.clients === undefined ? [] : (parts.asks ?? []);
     this.askArguments = parts.clients === undefined ? {} : (parts.askArguments ?? {});
     this.explorations = withNetworks<T>(this, (models) => this.explorationsOf(models));
-    if (parts.status !== undefined) this.status = askStatus(this.name, this.#nodes.codec, parts.status);
+    if (parts.status !== undefined) this.status = askStatus(this.wireName, this.#nodes.codec, parts.status);
     const { snapshots, members } = parts;
     if (members !== undefined) this.members = members;
     if (snapshots !== undefined)

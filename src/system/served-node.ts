@@ -166,7 +166,7 @@ export class ServedHost<T extends HostTypes> {
     const transport = await openTransport({
       bind: me,
       names: { ...options.names, known, members: () => (served === undefined ? [] : served.#members) },
-      clusterName: wireName(config.cluster, definition.name),
+      clusterName: wireName(config.cluster, definition.wireName ?? definition.name),
       codec: definition.refinement.codec,
       ...config.network,
       // Grows from one incarnation to the next, by more than a node can chunk in between.

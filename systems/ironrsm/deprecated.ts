@@ -4,6 +4,11 @@
  */
 import type { HostRefinement } from '../../src/refinement/host/host-refinement.js';
 import {
+  type CommandError,
+  KvClient as CurrentKvClient,
+  type RequestOptions,
+} from '../../src/replication/client/typed.js';
+import {
   encodeCommand as encodeCurrent,
   type KvCommand,
   type KvError,
@@ -17,7 +22,6 @@ import {
   rangesOf,
   withDefinitionMembers,
 } from '../../src/system/deprecated.js';
-import { type CommandError, KvClient as CurrentKvClient, type RequestOptions } from './client/typed.js';
 import { ironrsmDefinition } from './refinement/host.js';
 import type { RsmTypes } from './refinement/types.js';
 import { type Parameters, parameterTable } from './shared/configuration.js';

@@ -2,6 +2,31 @@
 
 export { applications } from '../../src/replication/applications.js';
 export {
+  type ApplicationError,
+  type Asked,
+  askStatus,
+  type BadArgument,
+  ClientCore,
+  type ClientCoreOptions,
+  type ClientEffects,
+  type ClientError,
+  type ClientOptions,
+  ClientPort,
+  type ClientSession,
+  type CommandError,
+  CounterClient,
+  type Known,
+  type Outcome,
+  operationIn,
+  type ReplicaStatus,
+  type Requester,
+  type RequestOptions,
+  RsmClient,
+  type RsmClientOptions,
+  refusedAsTooLarge,
+  requestTimeoutMsDefault,
+} from '../../src/replication/client/client.js';
+export {
   type AnyApplication,
   type Application,
   type Applied,
@@ -31,31 +56,7 @@ export {
   stateKey,
   valueBytesMax,
 } from '../../src/replication/shared/applications/kv.js';
-export {
-  type ApplicationError,
-  type Asked,
-  askStatus,
-  type BadArgument,
-  ClientCore,
-  type ClientCoreOptions,
-  type ClientEffects,
-  type ClientError,
-  type ClientOptions,
-  ClientPort,
-  type ClientSession,
-  type CommandError,
-  CounterClient,
-  type Known,
-  type Outcome,
-  operationIn,
-  type ReplicaStatus,
-  type Requester,
-  type RequestOptions,
-  RsmClient,
-  type RsmClientOptions,
-  refusedAsTooLarge,
-  requestTimeoutMsDefault,
-} from './client/client.js';
+export { rsmService } from '../../src/replication/spec.js';
 export {
   encodeCommand,
   ironrsm,
@@ -135,4 +136,3 @@ export {
   type UpgradeRequest,
   wireMax,
 } from './shared/messages.js';
-export { rsmService } from './spec.js';

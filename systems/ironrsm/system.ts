@@ -1,61 +1,33 @@
 /** IronRSM as one value: what the command line, the checks and its tests are made from. */
 
-import { handOversOption } from '../../src/checks/simulator/system-options.js';
-import { applications } from '../../src/replication/applications.js';
-import { kv } from '../../src/replication/shared/applications/kv.js';
+import { rsmLoading } from '../../src/replication/host/first-quorum.js';
+import { serviceParts } from '../../src/replication/system.js';
 import { defineSystem } from '../../src/system/define-system.js';
 import { entry, hosts } from '../../src/system/exploration-entry.js';
 import { plainIronrsm } from './checks/plain-constants.js';
 import { ironrsmNodes } from './nodes.js';
 import { ironrsmCluster } from './refinement/cluster.js';
 import { ironrsmSnapshots } from './refinement/snapshots.js';
+import type { RsmTypes } from './refinement/types.js';
 import { parameterTable } from './shared/configuration.js';
-import { ballotSpan, configurationOf, rsmSchema } from './shared/messages.js';
-import { said } from './shared/said.js';
+import { rsmSchema } from './shared/messages.js';
 
 /** A log that all replicas execute. */
 export const ironrsm = defineSystem({
+  ...serviceParts<RsmTypes>({ loading: rsmLoading }),
   ...ironrsmNodes,
   schema: rsmSchema,
   wire2: () => import('./earlier/wire-2.js'),
   parameters: parameterTable,
-  applications: Object.keys(applications),
-  applicationFiles: true,
-  administrators: 'own',
-  joins: true,
   host: () => import('./refinement/host.js'),
   tools: () => import('./tools/tools.js'),
   cluster: ironrsmCluster,
-  status: {
-    request: (nonce) => ({ tag: 'statusRequest', nonce }) as const,
-    fieldsIn: (message, nonce) => {
-      if (message.tag !== 'status' || message.nonce !== nonce) return undefined;
-      const { view, leading, opsComplete, truncationPoint, sessions, members, belongs } = message;
-      const configuration = configurationOf(view);
-      const shown = `${view.seqno % ballotSpan}.${view.proposer}`;
-      const executed = { opsComplete, truncationPoint, sessions };
-      return { view: shown, leading, ...executed, configuration, members: members.length, belongs };
-    },
-  },
-  gateway: {
-    open: async (parts) => (await import('./client/resp-store.js')).rsmRespStore(parts),
-    problem: ({ application }) =>
-      application === kv.name
-        ? undefined
-        : `the application ${application} has no Redis gateway: --resp requires the application kv`,
-  },
-  members: async () => (await import('./client/office.js')).ironrsmOffice,
   snapshots: ironrsmSnapshots,
   simulation: async (application) => {
     const { ironrsmSimulation, simulationWith } = await import('./checks/simulation/simulation.js');
     return application === undefined ? ironrsmSimulation : simulationWith(application);
   },
-  simulationOptions: {
-    changes: { type: 'boolean', description: 'add, remove and replace members throughout; by default in some runs' },
-    handOvers: handOversOption,
-  },
   plain: plainIronrsm,
-  said,
   audit: async () => (await import('./checks/audit.js')).ironrsmAudit(),
   explorations: () => ({
     ironrsm: entry({

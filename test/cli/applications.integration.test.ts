@@ -2,9 +2,9 @@
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { RsmClient } from '../../src/replication/client/client.js';
 import { endPoint } from '../../src/spec/endpoint.js';
 import { E } from '../../src/spec/prelude.js';
-import { RsmClient } from '../../systems/ironrsm/client/client.js';
 import { campaignOnly } from '../campaign-size.js';
 import { Bench, logLines } from './command-line.js';
 

@@ -2,8 +2,8 @@
 import { readFileSync } from 'node:fs';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { loadAsClient } from '../../src/cli/own-key.js';
+import { ironrsmOffice } from '../../src/replication/client/office.js';
 import { E } from '../../src/spec/prelude.js';
-import { ironrsmOffice } from '../../systems/ironrsm/client/office.js';
 import { Bench, type Ended, lastJson, type Running } from './command-line.js';
 
 let bench: Bench;

@@ -1,5 +1,6 @@
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { violationWords } from '../../src/cli/output/violation-words.js';
+import { RsmClient } from '../../src/replication/client/client.js';
 import { endPoint } from '../../src/spec/endpoint.js';
 import { E } from '../../src/spec/prelude.js';
 import type { ClusterConfig } from '../../src/system/cluster-file/cluster-file.js';
@@ -10,7 +11,6 @@ import {
   type ServeOptions,
   serveNode,
 } from '../../src/system/serve.js';
-import { RsmClient } from '../../systems/ironrsm/client/client.js';
 import { ironrsmDefinition } from '../../systems/ironrsm/refinement/host.js';
 import { Bench } from './command-line.js';
 

@@ -4,9 +4,9 @@ import { existsSync, readFileSync, statSync } from 'node:fs';
 import { type AddressInfo, connect, createServer } from 'node:net';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { askStatus } from '../../src/replication/client/client.js';
 import { endPoint } from '../../src/spec/endpoint.js';
 import { E } from '../../src/spec/prelude.js';
-import { askStatus } from '../../systems/ironrsm/client/client.js';
 import { Bench, lastJson, logLines, type Running } from './command-line.js';
 
 let bench: Bench;

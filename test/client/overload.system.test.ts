@@ -2,8 +2,8 @@
 import { describe, expect, it } from 'vitest';
 import type { RetryOptions } from '../../src/client/retry-clock.js';
 import type { ClientMachine } from '../../src/client/session-port.js';
+import { ClientCore as RsmCore } from '../../src/replication/client/core.js';
 import { ClientCore as KvCore } from '../../systems/ironkv/client/client.js';
-import { ClientCore as RsmCore } from '../../systems/ironrsm/client/core.js';
 import { get, hostAt } from '../ironkv/host-cluster.js';
 
 /** What the service can do: 200 requests a second. */

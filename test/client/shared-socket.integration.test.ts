@@ -2,9 +2,9 @@
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { SharedSocket } from '../../src/client/shared-socket.js';
 import type { Transport } from '../../src/network/transport.js';
+import { KvClient, RsmClient } from '../../src/replication/client/client.js';
 import { type EndPoint, endPoint } from '../../src/spec/endpoint.js';
 import { E } from '../../src/spec/prelude.js';
-import { KvClient, RsmClient } from '../../systems/ironrsm/client/client.js';
 import { LoopbackCluster } from '../ironkv/loopback-cluster.js';
 import { clusterName, LoopbackReplicas } from '../ironrsm/loopback-replicas.js';
 

@@ -9,9 +9,9 @@ import { Redis } from 'ioredis';
 import { RateLimiterRedis } from 'rate-limiter-flexible';
 import { createClient, createSentinel } from 'redis';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
+import { askStatus } from '../../src/replication/client/client.js';
 import { endPoint } from '../../src/spec/endpoint.js';
 import { E } from '../../src/spec/prelude.js';
-import { askStatus } from '../../systems/ironrsm/client/client.js';
 import { Bench, logLines, type Running } from '../cli/command-line.js';
 
 const importsRedis = (program: string): Promise<boolean> =>

@@ -1,6 +1,6 @@
 /** Clients in front of a service that has fewer sessions than clients, or takes smaller requests than they believed. */
 import { describe, expect, it } from 'vitest';
-import { ClientCore, type Outcome } from '../../systems/ironrsm/client/client.js';
+import { ClientCore, type Outcome } from '../../src/replication/client/client.js';
 import type { RsmMessage } from '../../systems/ironrsm/shared/messages.js';
 import { sized } from '../campaign-size.js';
 import {

@@ -1,8 +1,8 @@
 /** A client follows members that change without being told (README.md, "What clients add"). */
 
 import { describe, expect, it } from 'vitest';
+import { ClientCore } from '../../src/replication/client/core.js';
 import type { EndPoint } from '../../src/spec/endpoint.js';
-import { ClientCore } from '../../systems/ironrsm/client/core.js';
 import { defaultParameters, firstLimits } from '../../systems/ironrsm/shared/configuration.js';
 import { ballotSpan, type Message, type RsmMessage } from '../../systems/ironrsm/shared/messages.js';
 import { clientAt, replicaAt } from './recorder.js';

@@ -2,8 +2,9 @@
  * A service and a network for tests of the client alone: sessions as README.md says they execute, behind three end
  * points of which one leads.
  */
+
+import { ClientCore, type ClientCoreOptions, type Outcome } from '../../src/replication/client/client.js';
 import { type EndPoint, endPoint } from '../../src/spec/endpoint.js';
-import { ClientCore, type ClientCoreOptions, type Outcome } from '../../systems/ironrsm/client/client.js';
 import { joined, type Message, parted, type RsmMessage } from '../../systems/ironrsm/shared/messages.js';
 
 export const replicas = [1, 2, 3].map((i) => endPoint(`127.0.0.1:700${i}`));

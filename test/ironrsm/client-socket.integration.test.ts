@@ -2,9 +2,9 @@
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { openTransport } from '../../src/network/transport.js';
 import { wireName } from '../../src/network/wire-name.js';
+import { RsmClient } from '../../src/replication/client/client.js';
 import type { EndPoint } from '../../src/spec/endpoint.js';
 import { E } from '../../src/spec/prelude.js';
-import { RsmClient } from '../../systems/ironrsm/client/client.js';
 import { type Message, parted, type RsmMessage, rsmCodec } from '../../systems/ironrsm/shared/messages.js';
 
 import { value } from './lone-client.js';

@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest';
+import { ClientCore, KvClient, type Requester } from '../../src/replication/client/client.js';
 import { kv, valueBytesMax } from '../../src/replication/shared/applications/kv.js';
 import { endPoint } from '../../src/spec/endpoint.js';
 import { E } from '../../src/spec/prelude.js';
-import { ClientCore, KvClient, type Requester } from '../../systems/ironrsm/client/client.js';
 import type { RsmMessage } from '../../systems/ironrsm/shared/messages.js';
 
 import {

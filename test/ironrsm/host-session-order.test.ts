@@ -4,7 +4,7 @@
  */
 import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { UseOrder } from '../../systems/ironrsm/host/use-order.js';
+import { UseOrder } from '../../src/replication/host/use-order.js';
 import type { Request } from '../../systems/ironrsm/shared/messages.js';
 import { sized } from '../campaign-size.js';
 import { answers, close, execute, LoneReplica, open, valueWith } from './lone-replica.js';

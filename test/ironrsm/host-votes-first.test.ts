@@ -1,8 +1,8 @@
 /** A follower lets its vote for a long batch leave before it executes (README.md, "What the host adds"). */
 import { describe, expect, test } from 'vitest';
 import { afterOthers } from '../../src/host/host.js';
+import { defaultSizes } from '../../src/replication/shared/sizes.js';
 import { defaultParameters } from '../../systems/ironrsm/shared/configuration.js';
-import { defaultSizes } from '../../systems/ironrsm/shared/sizes.js';
 import { messagesOf } from './lone-replica.js';
 import { replicaAt } from './recorder.js';
 import { administrator, ready, type TestCluster } from './test-cluster.js';

@@ -5,10 +5,10 @@
 import { describe, expect, it } from 'vitest';
 import { PersistentMap } from '../../src/protocol/maps/persistent-map.js';
 import { SentPackets } from '../../src/protocol/sent-packets.js';
+import { noSessions } from '../../src/replication/protocol/sessions.js';
 import type { Packet } from '../../src/spec/packet.js';
 import { E } from '../../src/spec/prelude.js';
 import { ironrsmProtocol, type Replica } from '../../systems/ironrsm/protocol/protocol.js';
-import { noSessions } from '../../systems/ironrsm/protocol/sessions.js';
 import {
   type Fold,
   type RsmChange,

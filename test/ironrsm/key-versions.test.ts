@@ -3,6 +3,7 @@ import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { versionsKept } from '../../src/key-value/versions.js';
 import { equalValues } from '../../src/refinement/values/index.js';
+import { KeyVersions } from '../../src/replication/checks/simulation/key-versions.js';
 import {
   type KvOperation,
   type KvOperationReply,
@@ -13,7 +14,6 @@ import {
 } from '../../src/replication/shared/applications/kv.js';
 import { heldToContract } from '../../src/replication/shared/contract.js';
 import { E } from '../../src/spec/prelude.js';
-import { KeyVersions } from '../../systems/ironrsm/checks/simulation/key-versions.js';
 import { defaultParameters, firstLimits } from '../../systems/ironrsm/shared/configuration.js';
 import { type SessionsRecord, sessionsCodec } from '../../systems/ironrsm/shared/messages.js';
 import { replicaAt } from './recorder.js';

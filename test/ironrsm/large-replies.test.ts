@@ -3,14 +3,14 @@
  * spec and judge alike.
  */
 import { describe, expect, it } from 'vitest';
+import { initMachine, ran } from '../../src/replication/protocol/machine.js';
+import { folded, foldOfNothing } from '../../src/replication/refinement/history/fold.js';
 import { type AnyApplication, wholeState } from '../../src/replication/shared/application.js';
 import { counter } from '../../src/replication/shared/applications/counter.js';
+import { type RsmStep, rsmService } from '../../src/replication/spec.js';
 import { O } from '../../src/spec/prelude.js';
-import { initMachine, ran } from '../../systems/ironrsm/protocol/machine.js';
-import { folded, foldOfNothing } from '../../systems/ironrsm/refinement/history/fold.js';
 import { defaultParameters } from '../../systems/ironrsm/shared/configuration.js';
 import { joined, partHeaderBytes, type Request, rsmCodec, wireMax } from '../../systems/ironrsm/shared/messages.js';
-import { type RsmStep, rsmService } from '../../systems/ironrsm/spec.js';
 import { batchOf, bytesOf, execute, LoneReplica, messagesOf, open } from './lone-replica.js';
 import { clientAt, replicaAt } from './recorder.js';
 

@@ -1,11 +1,12 @@
 /** The limits of sessions change through the log (README.md, "Configurations"). */
 import { describe, expect, it } from 'vitest';
 import { equalValues } from '../../src/refinement/values/index.js';
+import { initMachine, ran } from '../../src/replication/protocol/machine.js';
+import { changed } from '../../src/replication/protocol/membership.js';
+import { folded, foldOfNothing } from '../../src/replication/refinement/history/fold.js';
 import { counter } from '../../src/replication/shared/applications/counter.js';
+import { rsmService } from '../../src/replication/spec.js';
 import { E, O } from '../../src/spec/prelude.js';
-import { initMachine, ran } from '../../systems/ironrsm/protocol/machine.js';
-import { changed } from '../../systems/ironrsm/protocol/membership.js';
-import { folded, foldOfNothing } from '../../systems/ironrsm/refinement/history/fold.js';
 import {
   type Configuration,
   defaultParameters,
@@ -13,7 +14,6 @@ import {
   type Limits,
 } from '../../systems/ironrsm/shared/configuration.js';
 import { batchCodec, type Message, type Request, rsmCodec } from '../../systems/ironrsm/shared/messages.js';
-import { rsmService } from '../../systems/ironrsm/spec.js';
 import { LoneReplica } from './lone-replica.js';
 import { clientAt, replicaAt } from './recorder.js';
 

@@ -1,6 +1,6 @@
 /** A client knows the log's time from what it was told, whatever its own clock reads. */
 import { expect, it } from 'vitest';
-import { LogTime } from '../../systems/ironrsm/client/log-time.js';
+import { LogTime } from '../../src/replication/client/log-time.js';
 
 it.each([0, 5000, 1_000_000])('is that of the log where the clock of the client reads %i', (clockMs) => {
   const log = new LogTime();

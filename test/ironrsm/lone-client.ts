@@ -1,6 +1,7 @@
 /** One client under virtual time, against messages that the test makes. */
+
+import { ClientCore, type ClientCoreOptions, type Outcome } from '../../src/replication/client/client.js';
 import { type EndPoint, endPoint } from '../../src/spec/endpoint.js';
-import { ClientCore, type ClientCoreOptions, type Outcome } from '../../systems/ironrsm/client/client.js';
 import { joined, type Message, type RsmMessage } from '../../systems/ironrsm/shared/messages.js';
 
 export const replicas = [endPoint('127.0.0.1:7001'), endPoint('127.0.0.1:7002'), endPoint('127.0.0.1:7003')] as const;

@@ -1,6 +1,6 @@
 /** Which hosts a simulation may take for good while the members change. */
 import { expect, test } from 'vitest';
-import { MemberLosses } from '../../systems/ironrsm/checks/simulation/losses.js';
+import { MemberLosses } from '../../src/replication/checks/simulation/losses.js';
 import { ironrsmProtocol, type Replica } from '../../systems/ironrsm/protocol/protocol.js';
 import { defaultParameters } from '../../systems/ironrsm/shared/configuration.js';
 import type { Membership } from '../../systems/ironrsm/shared/messages.js';

@@ -4,6 +4,7 @@ import { afterOthers } from '../../src/host/host.js';
 import type { StepIo } from '../../src/host/step/step-io.js';
 import { alone } from '../../src/refinement/run/alone.js';
 import { putOffMax } from '../../src/refinement/run/protocol-runner.js';
+import { digestOf } from '../../src/replication/shared/requests.js';
 import { type EndPoint, endPoint } from '../../src/spec/endpoint.js';
 import { natMax } from '../../src/spec/nat.js';
 import type { Packet } from '../../src/spec/packet.js';
@@ -12,7 +13,6 @@ import { whomToAsk } from '../../systems/ironrsm/protocol/choices.js';
 import { ironrsmProtocol, type Replica } from '../../systems/ironrsm/protocol/protocol.js';
 import { type Configuration, defaultParameters, type Parameters } from '../../systems/ironrsm/shared/configuration.js';
 import { batchCodec, type Message, type RsmMessage } from '../../systems/ironrsm/shared/messages.js';
-import { digestOf } from '../../systems/ironrsm/shared/requests.js';
 import { anyRecorder, clientAt, replicaAt } from './recorder.js';
 import { RecordingIo } from './recording-io.js';
 

@@ -1,10 +1,10 @@
 /** What a node's judge asks the spec of answers that were given without the log. */
 import { describe, expect, it } from 'vitest';
+import { batchService } from '../../src/replication/refinement/service.js';
 import { type AnyApplication, wholeState } from '../../src/replication/shared/application.js';
 import { endPoint } from '../../src/spec/endpoint.js';
 import { E, O } from '../../src/spec/prelude.js';
 import { ironrsmProtocol, type Replica, type ReplicaStep } from '../../systems/ironrsm/protocol/protocol.js';
-import { batchService } from '../../systems/ironrsm/refinement/service.js';
 import { defaultParameters } from '../../systems/ironrsm/shared/configuration.js';
 import { joined, type RsmMessage } from '../../systems/ironrsm/shared/messages.js';
 

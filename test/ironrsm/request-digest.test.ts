@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { requestDigest } from '../../systems/ironrsm/shared/requests.js';
+import { requestDigest } from '../../src/replication/shared/requests.js';
 
 // States hold these digests: with other ones, a retry across an upgrade would be refused as a seqno used twice. Host
 // and protocol share the function, so that no judge would notice.

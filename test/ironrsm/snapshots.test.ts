@@ -2,10 +2,10 @@
 import { describe, expect, it } from 'vitest';
 import { PersistentMap } from '../../src/protocol/maps/persistent-map.js';
 import { applications } from '../../src/replication/applications.js';
+import { batchIn, ran } from '../../src/replication/protocol/machine.js';
 import type { AnyApplication } from '../../src/replication/shared/application.js';
 import { E } from '../../src/spec/prelude.js';
 import type { NodeThen } from '../../src/system/snapshots/snapshot-parts.js';
-import { batchIn, ran } from '../../systems/ironrsm/protocol/machine.js';
 import { initReplica, type Replica, type Vote } from '../../systems/ironrsm/protocol/protocol.js';
 import { ironrsmSnapshots } from '../../systems/ironrsm/refinement/snapshots.js';
 import { defaultParameters } from '../../systems/ironrsm/shared/configuration.js';

@@ -2,11 +2,11 @@
 import { describe, expect, it } from 'vitest';
 import { SentPackets } from '../../src/protocol/sent-packets.js';
 import { encodeCommand, type KvCommand, kv } from '../../src/replication/shared/applications/kv.js';
+import { type RsmSpec, type RsmStep, rsmService } from '../../src/replication/spec.js';
 import { endPoint } from '../../src/spec/endpoint.js';
 import { E, O } from '../../src/spec/prelude.js';
 import { defaultParameters } from '../../systems/ironrsm/shared/configuration.js';
 import { joined, type RsmMessage, rsmCodec } from '../../systems/ironrsm/shared/messages.js';
-import { type RsmSpec, type RsmStep, rsmService } from '../../systems/ironrsm/spec.js';
 
 const replica = endPoint('10.0.0.1:7000');
 const client = endPoint('10.0.0.9:9000');

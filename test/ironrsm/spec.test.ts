@@ -5,6 +5,7 @@
 import { describe, expect, it } from 'vitest';
 import { SentPackets } from '../../src/protocol/sent-packets.js';
 import { counter } from '../../src/replication/shared/applications/counter.js';
+import { type RsmSpec, type RsmStep, rsmService } from '../../src/replication/spec.js';
 import { endPoint } from '../../src/spec/endpoint.js';
 import { E, O } from '../../src/spec/prelude.js';
 import { defaultParameters } from '../../systems/ironrsm/shared/configuration.js';
@@ -15,7 +16,6 @@ import {
   rsmCodec,
   sessionIdsMax,
 } from '../../systems/ironrsm/shared/messages.js';
-import { type RsmSpec, type RsmStep, rsmService } from '../../systems/ironrsm/spec.js';
 
 const replicas = [1, 2, 3].map((i) => endPoint(`10.0.0.${i}:7000`));
 const [replica] = replicas as [(typeof replicas)[number]];

@@ -2,9 +2,9 @@
 import { expect, it } from 'vitest';
 import { askAll } from '../../src/client/ask-all.js';
 import { openClientSocket } from '../../src/client/session-port.js';
+import { KvClient, RsmClient } from '../../src/replication/client/client.js';
 import { natMax } from '../../src/spec/nat.js';
 import { E } from '../../src/spec/prelude.js';
-import { KvClient, RsmClient } from '../../systems/ironrsm/client/client.js';
 import { joined, type RsmMessage, rsmCodec } from '../../systems/ironrsm/shared/messages.js';
 import { clusterName, LoopbackReplicas } from './loopback-replicas.js';
 

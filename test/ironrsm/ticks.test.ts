@@ -1,11 +1,11 @@
 /** The application's time across gaps in the log, and the removal of expired keys by ticks. */
 import { describe, expect, it } from 'vitest';
 import { PersistentMap } from '../../src/protocol/maps/persistent-map.js';
+import { initMachine, type Machine, ran } from '../../src/replication/protocol/machine.js';
 import type { AnyApplication } from '../../src/replication/shared/application.js';
 import { type KvState, kv } from '../../src/replication/shared/applications/kv.js';
 import { nothingWatched, withVersion } from '../../src/replication/shared/applications/kv-versions.js';
 import { E } from '../../src/spec/prelude.js';
-import { initMachine, type Machine, ran } from '../../systems/ironrsm/protocol/machine.js';
 import { encodeSessions } from '../../systems/ironrsm/protocol/protocol.js';
 import { defaultParameters } from '../../systems/ironrsm/shared/configuration.js';
 import { applicationTime, batchGapMsMax, type Request, sessionsCodec } from '../../systems/ironrsm/shared/messages.js';

@@ -8,7 +8,7 @@ import type { System } from '../../system/define-system.js';
 import type { SnapshotFile, Snapshots } from '../../system/snapshots/snapshots.js';
 import { conclude, exitCodes, UsageError } from '../../system/tools/outcome.js';
 import { dataDirOf, loadCluster, nodeIn } from '../cluster-config.js';
-import { systemHelp, systemOf } from '../systems/systems.js';
+import { systemHelp, systemNames, systemOf } from '../systems/systems.js';
 
 interface Flags {
   readonly json?: boolean;
@@ -24,6 +24,7 @@ interface RestoreFlags extends Flags {
   readonly node: string;
   readonly dataDir?: string;
   readonly lose: readonly string[];
+  readonly system?: string;
 }
 
 /** Loaded when it is used: a node that runs needs none of it. */
@@ -73,15 +74,29 @@ const check = async (paths: readonly string[], flags: Flags): Promise<void> => {
   conclude({ command: 'snapshot check', exitCode: exitCodes.ok, json, fields: { files } });
 };
 
+/** How to read snapshots that another system saved; `undefined` if that is unknown, or they are not portable. */
+const otherSource = async (
+  [first]: readonly SnapshotFile[],
+  target: System,
+  flags: RestoreFlags,
+): Promise<Snapshots['source']> => {
+  if (first === undefined || first.facts.system === target.name) return undefined;
+  const { system: name } = first.facts;
+  const isKnown = flags.system !== undefined || systemNames().includes(name);
+  const system = isKnown ? await systemOf(name, flags.system, `${first.path} is a snapshot`) : undefined;
+  return (await system?.snapshots?.())?.source;
+};
+
 const restore = async (paths: readonly string[], flags: RestoreFlags): Promise<void> => {
   const { config, system } = await loadCluster(flags.config);
   const node = nodeIn(config, flags.config, flags.node);
   const { readSnapshotFile } = await door();
   const snapshots = paths.map((path) => orNot('restored', readSnapshotFile(path)));
   const directory = dataDirOf(flags, config.cluster);
+  const source = await otherSource(snapshots, system, flags);
   const { lacks } = orNot(
     'restored',
-    await (await snapshotsOf(system)).restore(config, { node, directory, snapshots, lost: flags.lose }),
+    await (await snapshotsOf(system)).restore(config, { node, directory, snapshots, lost: flags.lose, source }),
   );
   const json = flags.json === true;
   const from = snapshots.map(({ facts }) => ofWhom(facts)).join(', ');
@@ -129,6 +144,7 @@ export const registerSnapshot = (program: Command): void => {
       '--data-dir <dir>',
       'data directory to create; it must be empty or absent (default: ironkeel-data/CLUSTER-NODE)',
     )
+    .option('--system <module>', systemHelp)
     .option('--json', jsonHelp)
     .action(restore);
 };

@@ -1,9 +1,9 @@
 /** A bug in the host code of every replica, and what it costs. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { DemoLoad } from '../../../systems/ironrsm/tools/demo-load.js';
 import type { Ledger } from '../../harness/ledger.js';
 import type { LogLine } from '../../harness/processes/node-process.js';
 import type { ProcessCluster } from '../../harness/processes/process-cluster.js';
+import type { DemoLoad } from '../../replication/tools/demo-load.js';
 
 /** It shows with the first request that is longer than those of the demo's clients. */
 export const demoPlant = 'ironrsm/R59';

@@ -1,12 +1,12 @@
 /** The optional parts of a stack that read a node's state or its steps. */
-import type { EarlierVersion, KnownMembers } from '../../refinement/definition.js';
+import type { EarlierVersion, KnownMembers, WrittenCluster } from '../../refinement/definition.js';
 import type { NodeHealth } from '../../refinement/health.js';
 import { currentVersion } from '../../refinement/versions.js';
 import { holds } from '../../spec/check.js';
 import { E } from '../../spec/prelude.js';
 import type { SystemParts } from '../../system/define-system.js';
 import type { GatewayParts } from '../../system/serve.js';
-import type { Beginning, SnapshotParts } from '../../system/snapshots/snapshot-parts.js';
+import type { Beginning, NodeThen, PortableSnapshots, SnapshotParts } from '../../system/snapshots/snapshot-parts.js';
 import { layerCluster } from './configuration.js';
 import { type AnyLayer, type AnyStack, inLayer, layerTransition, type Stack } from './layer.js';
 import { type Layers, type Side, sides } from './routes.js';
@@ -89,12 +89,40 @@ const gatewayOf = (gateway: GatewayParts<AnyLayer>): GatewayParts<AnyStack> => (
     }),
 });
 
+/** The old nodes that belonged to the layer `side`, whose part of the cluster `was` is `cluster`. */
+const layerNodes = (
+  side: Side,
+  then: readonly NodeThen<Both>[],
+  was: WrittenCluster,
+  cluster: WrittenCluster,
+): readonly NodeThen<unknown>[] =>
+  then.flatMap(({ index, state }) => {
+    const own = cluster.nodes.findIndex(({ address }) => address === was.nodes[index]?.address);
+    // A node that joined later may be missing from the stored node list.
+    if (was.nodes[index] === undefined) return [{ index, state: state[side] }];
+    return own < 0 ? [] : [{ index: own, state: state[side] }];
+  });
+
+/** Only the upper layer's data moves between systems. The lower layer of the new cluster starts empty. */
+const portableOf = (
+  stack: Stack,
+  { service, exported, imported }: PortableSnapshots<unknown>,
+): PortableSnapshots<Both> => ({
+  service,
+  exported: (initial, then, was, lost) => {
+    const cluster = layerCluster(stack, 'upper', was);
+    return exported(initial.upper, layerNodes('upper', then, was, cluster), cluster, lost);
+  },
+  imported: (initial, value) => ({ upper: imported(initial.upper, value), lower: initial.lower }),
+});
+
 /** A lower layer without snapshots starts empty, so the upper layer's snapshots must then hold all of its data. */
 const snapshotsOf = (stack: Stack, upper: SnapshotParts<unknown>): SnapshotParts<Both> => {
   const lower = stack.systems.lower.parts.snapshots;
   const layers = { upper, lower };
   return {
     holds: (state) => upper.holds(state.upper),
+    ...(upper.portable && { portable: portableOf(stack, upper.portable) }),
     rebased: (state, clock) => ({
       upper: upper.rebased?.(state.upper, clock) ?? state.upper,
       lower: lower?.rebased?.(state.lower, clock) ?? state.lower,
@@ -102,12 +130,7 @@ const snapshotsOf = (stack: Stack, upper: SnapshotParts<unknown>): SnapshotParts
     restored: (initial, then, was, lost) => {
       const restored = (side: Side): E.Either<string, Beginning<unknown>> => {
         const cluster = layerCluster(stack, side, was);
-        const nodes = then.flatMap(({ index, state }) => {
-          const own = cluster.nodes.findIndex(({ address }) => address === was.nodes[index]?.address);
-          // A node that joined later may be missing from the stored node list.
-          if (was.nodes[index] === undefined) return [{ index, state: state[side] }];
-          return own < 0 ? [] : [{ index: own, state: state[side] }];
-        });
+        const nodes = layerNodes(side, then, was, cluster);
         return layers[side]?.restored(initial[side], nodes, cluster, lost) ?? E.right({ state: initial[side] });
       };
       const [above, below] = [restored('upper'), restored('lower')];

@@ -31,6 +31,7 @@ const source = {
   status: 'upper',
   toleratesRetries: 'upper',
   tools: 'upper',
+  wireName: 'upper',
   agreed: 'derived',
   answersFirst: 'derived',
   audit: 'derived',

@@ -32,6 +32,8 @@ export interface NetworkLimits {
 export interface ClusterConfig extends ClusterDescription {
   readonly cluster: string;
   readonly system: string;
+  /** The name in the system's datagrams, if that is not `system`. */
+  readonly wireName?: string;
   readonly network: NetworkLimits;
   /** Absent where its nodes trust the network. `own`: that of the program that read the file. */
   readonly keys?: ClientKeys & KeyRing;
@@ -191,6 +193,7 @@ export const parseConfig = (
   const config: ClusterConfig = {
     cluster: file.cluster,
     system: shape.name,
+    ...(shape.wireName !== undefined && shape.wireName !== shape.name && { wireName: shape.wireName }),
     application: 'application' in file ? placeOf(file.application as string, name) : undefined,
     nodes: inOrder(nodes),
     ...('administrators' in file ? { administrators: file.administrators as readonly EndPoint[] } : {}),

@@ -280,6 +280,8 @@ const network = exactly(
 /** What a configuration may say about a system. */
 export interface SystemShape {
   readonly name: string;
+  /** The name in its datagrams, if that is not `name`. */
+  readonly wireName?: string;
   /** The applications that it can replicate; empty where it has none. */
   readonly applications: readonly string[];
   /** Whether the cluster's file may name a module instead, which exports an application. */

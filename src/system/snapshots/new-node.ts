@@ -4,6 +4,7 @@ import { drawNumber } from '../../birth/draw.js';
 import { systemDisk } from '../../host/disk.js';
 import { restrictToOwner } from '../../host/folder.js';
 import {
+  clusterIn,
   letsForgottenIn,
   nodesOfAll,
   type SystemDefinition,
@@ -19,12 +20,13 @@ import {
   versionProblem,
   writtenVersion,
 } from '../../refinement/versions.js';
+import type { EndPoint } from '../../spec/endpoint.js';
 import { E } from '../../spec/prelude.js';
 import { makeNodeFolder } from '../../storage/new-folder.js';
 import type { ClusterConfig, SystemShape } from '../cluster-file/cluster-file.js';
 import { termsOf } from '../terms.js';
 import type { SnapshotFile } from './snapshot-file.js';
-import type { Beginning, NodeThen, SnapshotParts } from './snapshot-parts.js';
+import type { Beginning, NodeThen, PortableSnapshots, SnapshotParts } from './snapshot-parts.js';
 
 /** A node that is to begin from snapshots. */
 export interface NewNode {
@@ -35,6 +37,15 @@ export interface NewNode {
   readonly snapshots: readonly SnapshotFile[];
   /** The ids, or addresses, of old nodes that are gone for good, with what they alone had. */
   readonly lost: readonly string[];
+  /** The system that saved the snapshots, if that is another one and its snapshots are portable. */
+  readonly source?: SnapshotSource | undefined;
+}
+
+/** Reads a system's snapshots for another system of the same service. */
+export interface SnapshotSource {
+  readonly service: string;
+  /** What a cluster with the application of `config` takes over. `Left`: one sentence. */
+  exported(config: ClusterConfig, node: NewNode): Promise<E.Either<string, Beginning<unknown>>>;
 }
 
 type Agreed = Readonly<Record<string, string>>;
@@ -57,14 +68,9 @@ const notLost = (lost: readonly string[], snapshots: readonly SnapshotFile[]): s
 };
 
 /** Why no cluster can begin from these snapshots, or not this one; `undefined` where nothing is wrong. */
-const misfit = (
-  { system, cluster }: ClusterConfig,
-  agreed: Agreed,
-  snapshots: readonly SnapshotFile[],
-): string | undefined => {
+const misfit = ({ cluster }: ClusterConfig, agreed: Agreed, snapshots: readonly SnapshotFile[]): string | undefined => {
   const [first] = snapshots as readonly [SnapshotFile];
   const { facts: was } = first;
-  if (was.system !== system) return `${first.path} is a snapshot of ${was.system}, but "${cluster}" runs ${system}`;
   const stranger = snapshots.find(({ facts }) => facts.cluster !== was.cluster || facts.birth !== was.birth);
   if (stranger !== undefined)
     return `${stranger.path} and ${first.path} are from different clusters. Pass the snapshots of only one`;
@@ -118,6 +124,42 @@ const digestOf = (snapshots: readonly SnapshotFile[]): string => {
   return createHash('sha256').update(digests.join()).digest('hex');
 };
 
+/** Applies `read`, a system's `restored` or `exported`, to the states in the snapshots. */
+const readWith = <T extends HostTypes, A>(
+  definition: SystemDefinition<T>,
+  constants: T['constants'],
+  initial: T['state'],
+  { snapshots, lost }: NewNode,
+  read: (...parts: Parameters<SnapshotParts<T['state']>['restored']>) => E.Either<string, A>,
+): E.Either<string, A> => {
+  const upToDate = migratedAll(definition, constants, snapshots);
+  if (E.isLeft(upToDate)) return upToDate;
+  const was = clusterOf(snapshots);
+  const stateIn = (stripped: unknown): T['state'] => definition.refinement.trace.restore(initial, stripped);
+  const made = E.tryCatch(
+    () => read(initial, thenOf(upToDate.right, was, stateIn), was, lost),
+    (error) =>
+      `this build cannot read the state in the snapshots (${String(error)}): restore them with the build that saved them`,
+  );
+  return E.isLeft(made) ? made : made.right;
+};
+
+/** How other systems of the same service read the snapshots of this one. */
+export const sourceOf = <T extends HostTypes>(
+  definition: SystemDefinition<T>,
+  { service, exported }: PortableSnapshots<T['state']>,
+): SnapshotSource => ({
+  service,
+  exported: async ({ application }, node) => {
+    // The new cluster's parameters are those of another system. Its application is the same, perhaps at another path.
+    const was = { ...clusterIn(clusterOf(node.snapshots)), application };
+    const constants = await definition.constantsFor(was, 'judge');
+    if (E.isLeft(constants)) return E.left(`the snapshots' configuration is not valid: ${constants.left.join('; ')}`);
+    const initial = definition.refinement.protocol.init(constants.right, was.nodes[0]?.address as EndPoint);
+    return readWith(definition, constants.right, initial, node, exported);
+  },
+});
+
 /**
  * Makes the folder of a node of the cluster, which must be empty or absent; what the node may lack. `Left`: one
  * sentence.
@@ -125,32 +167,30 @@ const digestOf = (snapshots: readonly SnapshotFile[]): string => {
 export const makeNode = async <T extends HostTypes>(
   definition: SystemDefinition<T>,
   shape: SystemShape,
-  { restored }: SnapshotParts<T['state']>,
+  { restored, portable }: SnapshotParts<T['state']>,
   config: ClusterConfig,
-  { node: { id, address }, directory, snapshots, lost }: NewNode,
+  node: NewNode,
 ): Promise<E.Either<string, Pick<Beginning<unknown>, 'lacks'>>> => {
+  const { directory, snapshots, lost, source } = node;
+  const { id, address } = node.node;
+  const [first] = snapshots as readonly [SnapshotFile];
+  if (first.facts.system !== config.system && (source === undefined || source.service !== portable?.service))
+    return E.left(
+      `${first.path} is a snapshot of ${first.facts.system}, but "${config.cluster}" runs ${config.system}`,
+    );
   const constants = await definition.constantsFor(config, 'judge');
   if (E.isLeft(constants)) return E.left(constants.left.join('; '));
   const agreed = definition.agreed(constants.right);
   const wrong = misfit(config, agreed, snapshots) ?? notLost(lost, snapshots);
   if (wrong !== undefined) return E.left(wrong);
-  const upToDate = migratedAll(definition, constants.right, snapshots);
-  if (E.isLeft(upToDate)) return upToDate;
   const { protocol, trace } = definition.refinement;
   const initial = protocol.init(constants.right, address);
-  const was = clusterOf(snapshots);
-  const made = E.tryCatch(
-    () =>
-      restored(
-        initial,
-        thenOf(upToDate.right, was, (stripped) => trace.restore(initial, stripped)),
-        was,
-        lost,
-      ),
-    (error) =>
-      `this build cannot read the state in the snapshots (${String(error)}): restore them with the build that saved them`,
-  );
-  const beginning = E.isLeft(made) ? made : made.right;
+  const beginning =
+    portable === undefined || source === undefined
+      ? readWith(definition, constants.right, initial, node, restored)
+      : E.map((from: Beginning<unknown>) => ({ ...from, state: portable.imported(initial, from.state) }))(
+          await source.exported(config, node),
+        );
   if (E.isLeft(beginning)) return beginning;
   const { system, cluster } = config;
   const identity = {

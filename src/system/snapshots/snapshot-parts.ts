@@ -46,4 +46,15 @@ export interface SnapshotParts<S> {
     was: WrittenCluster,
     lost: readonly string[],
   ) => E.Either<string, Beginning<S>>;
+  /** For systems that implement one service, and restore each other's snapshots. */
+  readonly portable?: PortableSnapshots<S>;
+}
+
+/** `restored` in two halves, of which different systems can run one each. */
+export interface PortableSnapshots<S> {
+  /** Systems with the same name here accept each other's exported values. */
+  readonly service: string;
+  /** As `restored`, but returns what the new cluster takes over, in a form that all these systems share. */
+  readonly exported: (...parts: Parameters<SnapshotParts<S>['restored']>) => E.Either<string, Beginning<unknown>>;
+  readonly imported: (initial: S, exported: unknown) => S;
 }

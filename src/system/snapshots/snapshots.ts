@@ -5,7 +5,7 @@ import type { HostTypes } from '../../refinement/system-types.js';
 import { E } from '../../spec/prelude.js';
 import { readIdentity } from '../../storage/identity.js';
 import type { ClusterConfig, SystemShape } from '../cluster-file/cluster-file.js';
-import { makeNode, type NewNode } from './new-node.js';
+import { makeNode, type NewNode, type SnapshotSource, sourceOf } from './new-node.js';
 import { type Saved, saveNode } from './saved-node.js';
 import type { Beginning, SnapshotParts } from './snapshot-parts.js';
 
@@ -19,6 +19,8 @@ export interface Snapshots {
   save(directory: string, path: string): Promise<E.Either<string, Saved>>;
   /** Makes the folder of a node of a new cluster, which passed the system's `check`; what the node may lack. */
   restore(config: ClusterConfig, node: NewNode): Promise<E.Either<string, Pick<Beginning<unknown>, 'lacks'>>>;
+  /** Present if other systems of the same service can restore these snapshots. */
+  readonly source?: SnapshotSource;
 }
 
 /** The snapshots of the system of `definition`. */
@@ -29,6 +31,7 @@ export const snapshotsOf = <T extends HostTypes>(
 ): Snapshots => ({
   save: (directory, path) => saveNode(definition, parts, directory, path),
   restore: (config, node) => makeNode(definition, shape, parts, config, node),
+  ...(parts.portable && { source: sourceOf(definition, parts.portable) }),
 });
 
 /** The name of the system whose node has the folder. `Left`: one sentence. */

@@ -64,6 +64,7 @@ const treatment = {
   provides: 'dropped',
   uses: 'dropped',
   libraries: 'dropped',
+  wireName: 'dropped',
 } as const satisfies Record<keyof AnyParts, 'same' | 'lifted' | 'dropped'>;
 
 type Same = { [Part in keyof AnyParts]-?: (typeof treatment)[Part] extends 'same' ? Part : never }[keyof AnyParts];

@@ -1,6 +1,9 @@
 /** IronRSM's journals under audit: what may be forgotten while they are read. */
+
 import type { AuditedSystem, Retained } from '../../../src/checks/audit/index.js';
 import { PersistentMap } from '../../../src/protocol/maps/persistent-map.js';
+import { serviceAudit } from '../../../src/replication/checks/audit.js';
+import { type RsmSpec, readName, requestName } from '../../../src/replication/spec.js';
 import type { EndPoint } from '../../../src/spec/endpoint.js';
 import type { Packet } from '../../../src/spec/packet.js';
 import type { Replica } from '../protocol/protocol.js';
@@ -8,8 +11,7 @@ import { ironrsmCluster } from '../refinement/cluster.js';
 import { ballotOrder, ballotText, type Fold, type RsmHistory, type Taken } from '../refinement/history/history.js';
 import { ironrsmDefinition } from '../refinement/host.js';
 import type { RsmTypes } from '../refinement/types.js';
-import { isOfClient, parted, type Request, type RsmMessage } from '../shared/messages.js';
-import { type RsmSpec, readName, requestName } from '../spec.js';
+import { isOfClient, type Request, type RsmMessage } from '../shared/messages.js';
 
 type RsmRetained = Retained<RsmTypes>;
 
@@ -242,8 +244,7 @@ export const ironrsmAudit = (): AuditedSystem<RsmTypes> => {
   return {
     definition: ironrsmDefinition,
     model: ironrsmCluster,
-    clientMessages: ['open', 'close', 'request', 'read', 'change', 'statusRequest', 'upgrade'],
-    requestsIn: (step) => (step.tag === 'execute' ? parted(step.value).length : 0),
+    ...serviceAudit<RsmTypes>(),
     forget: (retained) => forgetting.forget(retained),
   };
 };

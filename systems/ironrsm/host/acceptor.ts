@@ -1,11 +1,11 @@
 /** The acceptor: what this replica promised and voted for (IronFleet, SOSP 2015, section 5.1.2). */
+
+import type { Members } from '../../../src/replication/host/members.js';
 import type { EndPoint } from '../../../src/spec/endpoint.js';
 import { add } from '../../../src/spec/nat.js';
 import { type Ballot, ballotOrd, digestOf, type Message, type ReportedVote, stampOf } from '../shared/messages.js';
 import { actions } from './action.js';
-import type { Cluster } from './cluster.js';
-import type { Members } from './members.js';
-import type { StepScope } from './step-scope.js';
+import type { Cluster, StepScope } from './service.js';
 
 /** One millisecond in so many is left out, so that the leader's clock overtakes a faster one. */
 const lagPeriodMs = 2048;

@@ -1,14 +1,13 @@
 /** What a replica records of what it did: the actions of README.md by name. */
+
 import type { ActionRecord } from '../../../src/host/action-record.js';
+import type { ServiceAction } from '../../../src/replication/host/action.js';
 
 /** The actions that carry nothing, made once: records cost no allocation. */
 export const actions = {
   enterNewView: { action: 'enterNewView' },
   enterPhase2: { action: 'enterPhase2' },
   truncate: { action: 'truncate' },
-  decide: { action: 'decide' },
-  execute: { action: 'execute' },
-  catchUp: { action: 'catchUp' },
   checkViewTimeout: { action: 'checkViewTimeout' },
   checkSuspicions: { action: 'checkSuspicions' },
   heartbeat: { action: 'heartbeat' },
@@ -24,14 +23,5 @@ export const actions = {
  * to lead next; the position until which a tick is owed.
  */
 export type ReplicaAction = ActionRecord<
-  keyof typeof actions | 'process' | 'nominate' | 'tellDigest' | 'checkProgress' | 'handOver' | 'tick'
+  keyof typeof actions | ServiceAction['action'] | 'nominate' | 'checkProgress' | 'handOver' | 'tick'
 >;
-
-/** The records of processing by index, each made once: of packets that came, or that the replica sent `toSelf`. */
-export const processActions = (toSelf: boolean): ((index: number) => ReplicaAction) => {
-  const made: ReplicaAction[] = [];
-  return (index) => {
-    made[index] ??= { action: 'process', index, toSelf };
-    return made[index] as ReplicaAction;
-  };
-};

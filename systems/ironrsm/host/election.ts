@@ -2,6 +2,11 @@
  * The election: which view is current, who suspects it, and which requests it owes an execution (IronFleet, SOSP 2015,
  * section 5.1.3).
  */
+
+import { insertAscending } from '../../../src/replication/host/cluster.js';
+import type { Executor } from '../../../src/replication/host/executor.js';
+import { keyOf } from '../../../src/replication/host/keys.js';
+import { bytesOfRequest, HeldRequests, hasRoom } from '../../../src/replication/host/room.js';
 import type { EndPoint } from '../../../src/spec/endpoint.js';
 import { add } from '../../../src/spec/nat.js';
 import {
@@ -14,11 +19,7 @@ import {
   seqnoAfter,
 } from '../shared/messages.js';
 import { actions } from './action.js';
-import { type Cluster, insertAscending } from './cluster.js';
-import type { Executor } from './executor.js';
-import { keyOf } from './keys.js';
-import { bytesOfRequest, HeldRequests, hasRoom } from './room.js';
-import type { StepScope } from './step-scope.js';
+import type { Cluster, StepScope } from './service.js';
 import type { Timers } from './timers.js';
 
 /** The election's native state and its reactions. */

@@ -4,43 +4,42 @@
  */
 import { afterOthers, type Host } from '../../../src/host/host.js';
 import { Scheduler } from '../../../src/host/scheduler.js';
+import { processActions } from '../../../src/replication/host/action.js';
+import type { Executor } from '../../../src/replication/host/executor.js';
+import { FirstQuorum } from '../../../src/replication/host/first-quorum.js';
+import type { Members } from '../../../src/replication/host/members.js';
+import { ServiceHost } from '../../../src/replication/host/service-host.js';
+import { Ticker } from '../../../src/replication/host/ticker.js';
+import type { Transfer } from '../../../src/replication/host/transfer.js';
 import type { EndPoint } from '../../../src/spec/endpoint.js';
 import { add } from '../../../src/spec/nat.js';
 import type { Packet } from '../../../src/spec/packet.js';
-import { unreachable } from '../../../src/spec/prelude.js';
-import { versionSource } from '../../../src/spec/version-source.js';
 import type { Configuration } from '../shared/configuration.js';
 import {
+  type AdmittedMessage,
   configurationOf,
   firstBallotOf,
   isOfClient,
   type Membership,
-  type MembersRequest,
   type Message,
   type Request,
   type RsmMessage,
+  type TransferMessage,
 } from '../shared/messages.js';
 import { Acceptor } from './acceptor.js';
-import { actions, processActions, type ReplicaAction } from './action.js';
-import { Cluster } from './cluster.js';
-import type { StateDigest } from './comparison.js';
+import { actions, type ReplicaAction } from './action.js';
 import { Election } from './election.js';
-import { type ExecutedState, Executor } from './executor.js';
-import { FirstQuorum } from './first-quorum.js';
 import { Learner } from './learner.js';
-import { Members } from './members.js';
 import { ProgressCheck } from './progress.js';
 import { Proposer } from './proposer.js';
 import { Reads } from './reads.js';
-import { type RsmIo, StepScope } from './step-scope.js';
+import type { Cluster, RsmIo, Service, StepScope } from './service.js';
 import { Successor } from './successor.js';
-import { Ticker } from './ticker.js';
 import { newTimers, type Timers } from './timers.js';
-import { Transfer } from './transfer.js';
 
+export { ApplicationFailure } from '../../../src/replication/host/application-failure.js';
+export { StateDiffers } from '../../../src/replication/host/comparison.js';
 export type { ReplicaAction } from './action.js';
-export { ApplicationFailure } from './application-failure.js';
-export { StateDiffers } from './comparison.js';
 
 /** What replicas say to each other. */
 type ReplicaMessage = Exclude<
@@ -48,9 +47,6 @@ type ReplicaMessage = Exclude<
   | { tag: 'open' | 'opened' | 'noRoom' | 'close' | 'request' | 'reply' | 'refused' | 'ended' | 'redirect' }
   | { tag: 'statusRequest' | 'status' | 'read' | 'answer' | 'change' | 'upgrade' }
 >;
-
-/** How replicas that lag catch up. */
-type TransferMessage = Message<'catchUpRequest' | 'catchUpSupply' | 'stateRequest' | 'statePiece'>;
 
 /** The host of one replica. Others may look at its roles, and must not change them. */
 export class ReplicaHost implements Host<RsmMessage, ReplicaAction> {
@@ -67,6 +63,7 @@ export class ReplicaHost implements Host<RsmMessage, ReplicaAction> {
   readonly #successor: Successor;
   readonly #progress: ProgressCheck;
   readonly #ticker: Ticker;
+  readonly #service: Service;
   readonly #cluster: Cluster;
   readonly #scope: StepScope;
   readonly #scheduler: Scheduler;
@@ -79,21 +76,22 @@ export class ReplicaHost implements Host<RsmMessage, ReplicaAction> {
   /** The replica at `me` as it starts: no member where the configuration does not name it. */
   constructor(configuration: Configuration, me: EndPoint) {
     const { app } = configuration;
-    const cluster = new Cluster(configuration, me);
-    const scope = new StepScope(cluster);
+    const service: Service = new ServiceHost(configuration, me);
+    const { cluster, scope } = service;
+    this.#service = service;
     this.#cluster = cluster;
     this.#scope = scope;
     this.timers = newTimers(cluster.parameters);
     this.firstQuorum = new FirstQuorum(cluster);
     // Each looks at those before it and changes only itself; what follows from that for others, this host tells them.
-    this.members = new Members(cluster, configuration);
+    this.members = service.members;
     this.acceptor = new Acceptor(cluster, scope, this.members);
     this.learner = new Learner(cluster, scope, this.acceptor.votes);
-    this.executor = new Executor(app, cluster, scope, this.members);
+    this.executor = service.executor;
     this.election = new Election(cluster, scope, this.timers, this.executor);
-    this.transfer = new Transfer(app, cluster, scope, this.executor);
+    this.transfer = service.transfer;
     this.proposer = new Proposer(cluster, scope, this.acceptor, this.election, this.executor);
-    this.reads = new Reads(app, cluster, scope, this);
+    this.reads = new Reads(service, this);
     this.#successor = new Successor(cluster);
     this.#progress = new ProgressCheck(cluster, scope, this.timers, this);
     this.#ticker = new Ticker(app, scope, this.executor, this.proposer);
@@ -192,7 +190,7 @@ export class ReplicaHost implements Host<RsmMessage, ReplicaAction> {
       { name: 'decide', run: () => this.#decide() },
       { name: 'execute', run: () => this.#execute() },
       { name: 'catchUp', run: () => this.transfer.catchUp() },
-      { name: 'tellDigest', run: () => this.#tellDigest() },
+      { name: 'tellDigest', run: () => this.#service.tellDigest() },
       { name: 'tick', run: () => this.#tick() },
       { name: 'nominate', run: () => this.proposer.nominate() },
       { name: 'beginThriftyRound', run: () => this.reads.beginThriftyRound() },
@@ -222,25 +220,17 @@ export class ReplicaHost implements Host<RsmMessage, ReplicaAction> {
   #process(source: EndPoint, message: RsmMessage): void {
     switch (message.tag) {
       case 'open':
-        this.#onOpen(source, message);
-        break;
       case 'request':
-        this.#onRequest(source, message);
-        break;
       case 'close':
-        this.#onClose(source, message);
+      case 'change':
+      case 'upgrade':
+        this.#admit(source, message);
         break;
       case 'read':
         this.reads.onRead(source, message);
         break;
       case 'statusRequest':
         this.#onStatusRequest(source, message.nonce);
-        break;
-      case 'change':
-        this.#change(this.members.orderOf(source, message));
-        break;
-      case 'upgrade':
-        if (source === versionSource && this.executor.owes(message)) this.#hold({ ...message });
         break;
       case 'opened':
       case 'noRoom':
@@ -328,34 +318,17 @@ export class ReplicaHost implements Host<RsmMessage, ReplicaAction> {
 
   /** What was decided anybody may hand on. */
   #processTransfer(source: EndPoint, message: TransferMessage): void {
-    switch (message.tag) {
-      case 'catchUpRequest':
-        this.transfer.onCatchUpRequest(source, message);
-        break;
-      case 'catchUpSupply':
-        this.transfer.onCatchUpSupply(source, message);
-        break;
-      case 'stateRequest':
-        this.transfer.onStateRequest(source, message);
-        break;
-      case 'statePiece':
-        this.#install(this.transfer.onStatePiece(source, message));
-        break;
-      default:
-        unreachable(message);
-    }
+    const before = this.members.current;
+    if (!this.#service.onTransfer(source, message)) return;
+    this.learner.dropBelow(this.executor.opsComplete);
+    this.election.keepOwed();
+    this.#enterConfiguration(before);
   }
 
-  #onOpen(client: EndPoint, { token, ordered, opener }: Message<'open'>): void {
-    const session = this.executor.sessions.tokens.get(token);
-    if (session === undefined) this.#hold({ tag: 'open', client, token, ordered, opener });
-    else this.executor.tellSession(client, token, session);
-  }
-
-  #onRequest(client: EndPoint, message: Message<'request'>): void {
-    if (!this.executor.onRequest(client, message)) return;
-    const { session, seqno, floor, until, value } = message;
-    this.#hold({ tag: 'execute', client, session, seqno, floor, until, value });
+  #admit(source: EndPoint, message: AdmittedMessage): void {
+    const request = this.#service.admit(source, message);
+    // A follower holds no close: it must not suspect the leader over one, and the session expires once it is idle.
+    if (request !== undefined && (request.tag !== 'close' || this.proposer.isMine())) this.#hold(request);
   }
 
   #onHeartbeat(source: EndPoint, sender: number, message: Message<'heartbeat'>): void {
@@ -374,19 +347,8 @@ export class ReplicaHost implements Host<RsmMessage, ReplicaAction> {
       this.transfer.isAhead(source);
       return false;
     }
-    this.#change(this.members.requestOf(source, message));
+    this.#admit(source, message);
     return true;
-  }
-
-  #change(request: MembersRequest | undefined): void {
-    if (request !== undefined) this.#hold(request);
-  }
-
-  // Only who knows its token ends a session. Where this replica cannot propose it, nothing is held: the session gives
-  // room once it is idle.
-  #onClose(client: EndPoint, { session, token }: Message<'close'>): void {
-    if (!this.proposer.isMine() || this.executor.sessions.live.get(session)?.token !== token) return;
-    this.#hold({ tag: 'close', client, session });
   }
 
   // Who cannot propose it holds it all the same: that is how it comes to suspect a leader that does not execute it.
@@ -402,19 +364,11 @@ export class ReplicaHost implements Host<RsmMessage, ReplicaAction> {
   }
 
   #onStatusRequest(asker: EndPoint, nonce: number): void {
-    const { members, awaited, limits } = this.members.current;
-    this.#scope.send(asker, {
-      tag: 'status',
-      nonce,
+    const { truncationPoint } = this.acceptor;
+    this.#service.sendStatus(asker, nonce, {
       view: this.election.view,
       leading: this.proposer.leading(),
-      opsComplete: this.executor.opsComplete,
-      truncationPoint: this.acceptor.truncationPoint,
-      sessions: this.executor.sessions.live.size,
-      belongs: this.members.includeMe,
-      members: members.map(({ address, key }) => ({ address, key })),
-      awaited,
-      limits,
+      truncationPoint,
     });
   }
 
@@ -438,7 +392,9 @@ export class ReplicaHost implements Host<RsmMessage, ReplicaAction> {
 
   #execute(): boolean {
     const before = this.members.current;
-    const requests = this.executor.execute(this.acceptor.lowestCheckpoint);
+    // If another replica voted for the batch, this one's proposal has left, so its own vote is on disk.
+    const isSettled = this.#cluster.quorum > 1;
+    const requests = this.executor.execute(this.acceptor.lowestCheckpoint, isSettled);
     if (requests === undefined) return false;
     const { opsComplete } = this.executor;
     this.learner.drop(opsComplete - 1);
@@ -448,15 +404,6 @@ export class ReplicaHost implements Host<RsmMessage, ReplicaAction> {
     for (let i = 0; i < requests.length; i++) this.election.forget(requests[i] as Request);
     this.#enterConfiguration(before);
     return true;
-  }
-
-  #install(state: ExecutedState | undefined): void {
-    if (state === undefined) return;
-    const before = this.members.current;
-    this.executor.install(state);
-    this.learner.dropBelow(state.opn);
-    this.election.keepOwed();
-    this.#enterConfiguration(before);
   }
 
   /** Where the log led to another configuration, votes, promises and views begin anew. */
@@ -491,15 +438,6 @@ export class ReplicaHost implements Host<RsmMessage, ReplicaAction> {
     return true;
   }
 
-  #tellDigest(): boolean {
-    const { untold } = this.executor.comparison;
-    if (untold.length === 0) return false;
-    const { opn, digest } = untold.shift() as StateDigest;
-    this.#scope.record({ action: 'tellDigest', witness: { opn, digest } });
-    for (const other of this.#cluster.others) this.#scope.send(other, { tag: 'stateDigest', opn, digest });
-    return true;
-  }
-
   #checkViewTimeout(): boolean {
     if (this.#scope.now < this.election.epochEndMs) return false;
     this.#scope.record(actions.checkViewTimeout);
@@ -526,18 +464,11 @@ export class ReplicaHost implements Host<RsmMessage, ReplicaAction> {
     this.#scope.touch('timers');
     this.executor.comparison.heartbeat();
     if (!this.members.includeMe) {
-      this.#askToJoin();
+      this.#service.askToJoin();
       return true;
     }
     this.#scope.sendToAll(this.#heartbeatMessage());
     return true;
-  }
-
-  #askToJoin(): void {
-    const { current, life, outsiders } = this.members;
-    const message = { tag: 'join', configuration: current.configuration, life } as const;
-    this.#scope.sendToOthers(message);
-    for (const outsider of outsiders) if (outsider !== this.#cluster.me) this.#scope.send(outsider, message);
   }
 
   #heartbeatMessage(): Message<'heartbeat'> {

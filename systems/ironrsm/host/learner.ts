@@ -1,10 +1,10 @@
 /** The learner: who voted for what in the highest ballot that it has seen (IronFleet, SOSP 2015, section 5.1.2). */
 import { TurnoverMap } from '../../../src/host/turnover-map.js';
+import { insertAscending } from '../../../src/replication/host/cluster.js';
 import { equalBytes } from '../../../src/spec/bytes.js';
 import { type Ballot, ballotOrd, digestOf, type Message } from '../shared/messages.js';
 import type { Vote } from './acceptor.js';
-import { type Cluster, insertAscending } from './cluster.js';
-import type { StepScope } from './step-scope.js';
+import type { Cluster, StepScope } from './service.js';
 
 /** The votes that one operation has in the learner's ballot. */
 export interface Slot {

@@ -2,16 +2,16 @@
  * The progress check: a replica that executed nothing since the last one sends again what it may be waiting for
  * (README.md, "Actions").
  */
+
+import type { Executor } from '../../../src/replication/host/executor.js';
+import type { Transfer } from '../../../src/replication/host/transfer.js';
 import type { EndPoint } from '../../../src/spec/endpoint.js';
 import { add } from '../../../src/spec/nat.js';
 import type { Acceptor } from './acceptor.js';
-import type { Cluster } from './cluster.js';
-import type { Executor } from './executor.js';
 import type { Learner } from './learner.js';
 import type { Proposer } from './proposer.js';
-import type { StepScope } from './step-scope.js';
+import type { Cluster, StepScope } from './service.js';
 import type { Timers } from './timers.js';
-import type { Transfer } from './transfer.js';
 
 /** The roles of the replica whose progress is checked. */
 export interface Roles {

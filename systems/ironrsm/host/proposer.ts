@@ -1,5 +1,9 @@
 /** The proposer: from promises to proposals of one ballot (IronFleet, SOSP 2015, section 5.1.2). */
-import { endPointExtraBytes } from '../../../src/network/codec/packed-endpoint.js';
+import { fittingCount } from '../../../src/replication/host/batching.js';
+import type { Executor } from '../../../src/replication/host/executor.js';
+import { ownBytes } from '../../../src/replication/host/own-bytes.js';
+import { PositionQueue } from '../../../src/replication/host/position-queue.js';
+import { bytesOfRequest, hasRoom } from '../../../src/replication/host/room.js';
 import type { EndPoint } from '../../../src/spec/endpoint.js';
 import { add, successor } from '../../../src/spec/nat.js';
 import {
@@ -9,17 +13,11 @@ import {
   type Message,
   type ReportedVote,
   type Request,
-  wireMax,
 } from '../shared/messages.js';
 import type { Acceptor } from './acceptor.js';
 import { actions } from './action.js';
-import type { Cluster } from './cluster.js';
 import type { Election } from './election.js';
-import type { Executor } from './executor.js';
-import { ownBytes } from './own-bytes.js';
-import { PositionQueue } from './position-queue.js';
-import { bytesOfRequest, hasRoom } from './room.js';
-import type { StepScope } from './step-scope.js';
+import type { Cluster, StepScope } from './service.js';
 
 /** How far the proposer is in its ballot. */
 export type Phase = 'idle' | 'phase1' | 'phase2';
@@ -31,25 +29,6 @@ export interface PromiseReport {
   /** How far the log's time is ahead of this replica's clock, by that acceptor. */
   readonly ahead: number;
 }
-
-// In an encoded batch: the stamp and the length of the list, and of a request everything but its value (tag, client and
-// four numbers).
-const listBytesMax = 13;
-const requestBytesMax = 57;
-
-/** What host names and IPv6 addresses add to that. */
-const addressExtraBytes = (request: Request): number => {
-  if ('client' in request) return endPointExtraBytes(request.client);
-  if (request.tag !== 'change') return 0;
-  const { add: added, remove } = request;
-  return (added === null ? 0 : endPointExtraBytes(added.address)) + (remove === null ? 0 : endPointExtraBytes(remove));
-};
-
-/** What a public key adds. The allowance for a request leaves 32 bytes for the opener of an `open`. */
-const keyExtraBytes = (request: Request): number => {
-  if (request.tag === 'open') return Math.max(0, Buffer.byteLength(request.opener) - 32);
-  return request.tag === 'change' && request.add !== null ? Buffer.byteLength(request.add.key) : 0;
-};
 
 /** The proposer's native state and its reactions. */
 export class Proposer {
@@ -189,7 +168,7 @@ export class Proposer {
     const opn = Math.max(this.nextOpn, acceptor.truncationPoint);
     if (opn >= acceptor.logEnd() || !this.#pipelineHasRoom()) return false;
     const vote = this.#inherited.get(opn);
-    const count = vote === undefined ? this.#fittingCount() : 0;
+    const count = vote === undefined ? fittingCount(this.queue, this.#cluster.parameters) : 0;
     if (vote === undefined) {
       // Votes take memory at every replica, until those who execute slowly have executed them too.
       if (count > 0 && acceptor.voteBytes >= this.#cluster.parameters.voteBytesMax) return false;
@@ -213,19 +192,6 @@ export class Proposer {
   resend(): boolean {
     if (!this.isMine()) return false;
     return this.phase === 'phase1' ? this.#resend1a() : this.#resend2a();
-  }
-
-  // How many of the oldest requests surely fit into one batch. One alone may be larger.
-  #fittingCount(): number {
-    const { batchRequestsMax, batchBytesMax } = this.#cluster.parameters;
-    const countMax = Math.min(this.queue.length, batchRequestsMax, wireMax.batchRequests);
-    let bytes = listBytesMax;
-    for (let count = 0; count < countMax; count++) {
-      const request = this.queue.at(this.queue.first + count) as Request;
-      bytes += requestBytesMax + bytesOfRequest(request) + addressExtraBytes(request) + keyExtraBytes(request);
-      if (bytes > batchBytesMax && count > 0) return count;
-    }
-    return countMax;
   }
 
   // A batch costs every replica a step, a judgement and a write, however few it holds. So one that has room does not

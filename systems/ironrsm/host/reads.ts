@@ -3,31 +3,17 @@
  * (README.md, "Reads").
  */
 
-import type { AnyApplication, Applied } from '../../../src/replication/shared/application.js';
+import type { Executor } from '../../../src/replication/host/executor.js';
+import { PositionQueue } from '../../../src/replication/host/position-queue.js';
+import { hasRoom } from '../../../src/replication/host/room.js';
+import type { WaitingRead } from '../../../src/replication/host/service-host.js';
 import type { EndPoint } from '../../../src/spec/endpoint.js';
-import { ballotOrd, joined, type Message, parted, partHeaderBytes, wireMax } from '../shared/messages.js';
+import { ballotOrd, type Message } from '../shared/messages.js';
 import type { Acceptor } from './acceptor.js';
 import { actions } from './action.js';
-import { ApplicationFailure } from './application-failure.js';
-import type { Cluster } from './cluster.js';
 import type { Election } from './election.js';
-import type { Executor } from './executor.js';
-import { PositionQueue } from './position-queue.js';
 import type { Proposer } from './proposer.js';
-import { hasRoom } from './room.js';
-import type { StepScope } from './step-scope.js';
-
-/** A question that waits. */
-export interface WaitingRead {
-  readonly client: EndPoint;
-  readonly reader: number;
-  readonly number: number;
-  readonly value: Uint8Array;
-  /** The round that confirms it, or any later one. */
-  readonly round: number;
-  /** How many operations must be executed before it is answered. */
-  readonly opn: number;
-}
+import type { Cluster, Service, StepScope } from './service.js';
 
 /** The roles that a read depends on. */
 interface Roles {
@@ -44,15 +30,16 @@ export class Reads {
   /** By replica, the last round that it confirmed. */
   confirmed: number[];
   queue: PositionQueue<WaitingRead>;
-  readonly #application: AnyApplication;
+  readonly #service: Service;
   readonly #cluster: Cluster;
   readonly #scope: StepScope;
   readonly #roles: Roles;
 
-  constructor(application: AnyApplication, cluster: Cluster, scope: StepScope, roles: Roles) {
+  constructor(service: Service, roles: Roles) {
+    const { cluster, scope } = service;
     this.confirmed = cluster.replicas.map(() => 0);
     this.queue = new PositionQueue(cluster.sizes.queueUnusedMax, ({ value }) => value.length);
-    this.#application = application;
+    this.#service = service;
     this.#cluster = cluster;
     this.#scope = scope;
     this.#roles = roles;
@@ -129,10 +116,7 @@ export class Reads {
     this.#scope.touch('reads');
     for (let bytes = 0; bytes < this.#cluster.parameters.batchBytesMax && this.#isFirstReady(confirmed); ) {
       this.#scope.touch('reads.queue', this.queue.first);
-      const { client, reader, number, value: asked } = this.queue.shift() as WaitingRead;
-      const value = this.#read(client, asked);
-      this.#scope.send(client, { tag: 'answer', reader, number, value });
-      if (value !== null) bytes += value.length;
+      bytes += this.#service.answerRead(this.queue.shift() as WaitingRead);
     }
     return true;
   }
@@ -191,32 +175,5 @@ export class Reads {
       if (reached >= quorum) highest = round;
     }
     return highest;
-  }
-
-  // Null where it must go through the log: it changes something, or takes the log's time, or its replies are more than
-  // a message holds.
-  #read(client: EndPoint, value: Uint8Array): Uint8Array | null {
-    const { app } = this.#roles.executor;
-    const operations = parted(value);
-    const replies: Uint8Array[] = [];
-    let bytes = 0;
-    for (let i = 0; i < operations.length; i++) {
-      const read = this.#applied(client, operations[i] as Uint8Array);
-      bytes += read.reply.length + partHeaderBytes;
-      if (read.state !== app || bytes > wireMax.valueBytes) return null;
-      // Unless it says so of this very reply.
-      if (read.timeless === false || (read.timeless === undefined && this.#application.takesTime === true)) return null;
-      replies.push(read.reply);
-    }
-    return joined(replies);
-  }
-
-  #applied(client: EndPoint, operation: Uint8Array): Applied<unknown> {
-    const { app, applicationTime: time } = this.#roles.executor;
-    try {
-      return this.#application.apply(app, operation, time);
-    } catch (cause) {
-      throw new ApplicationFailure(this.#application.name, { client }, cause);
-    }
   }
 }

@@ -3,7 +3,7 @@
  * is no part of the protocol's state: nothing rests on the choice.
  */
 import type { EndPoint } from '../../../src/spec/endpoint.js';
-import type { Cluster } from './cluster.js';
+import type { Cluster } from './service.js';
 
 export class Successor {
   /** Whether this replica is to leave the view that it leads. */

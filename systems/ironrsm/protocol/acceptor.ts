@@ -2,8 +2,9 @@
  * The acceptor's steps (README.md, "1a", "2a", "batchRequest", "truncate"; Lamport, Paxos Made Simple, phases 1b and
  * 2b).
  */
+
+import { clockAfter, clockAt } from '../../../src/replication/protocol/log-clock.js';
 import type { EndPoint } from '../../../src/spec/endpoint.js';
-import { add } from '../../../src/spec/nat.js';
 import { Ord } from '../../../src/spec/prelude.js';
 import { type Ballot, ballotOrd, digestOf, type Message, type ReportedVote, stampOf } from '../shared/messages.js';
 import { isCurrent, isMember } from './configurations.js';
@@ -43,11 +44,8 @@ export const truncatedTo = (a: Acceptor, point: number): Acceptor => {
   return acceptorWith(a, { votes, voteBytes, truncationPoint: point });
 };
 
-/** A clock that counts a little less, so that the leader's is the one that all follow. */
-const slowly = (elapsedMs: number): number => elapsedMs - Math.floor(elapsedMs / 2048);
-
 /** What the log's time is at `now`, as this replica knows it. */
-export const estimated = ({ clock: { stamp, atMs } }: Acceptor, now: number): number => add(stamp, slowly(now - atMs));
+export const estimated = ({ clock }: Acceptor, now: number): number => clockAt(clock, now);
 
 const reported = (a: Acceptor): readonly ReportedVote[] =>
   [...a.votes].map(([opn, vote]) => ({ opn, ballot: vote.ballot, batch: vote.batch })).sort((x, y) => x.opn - y.opn);
@@ -55,13 +53,7 @@ const reported = (a: Acceptor): readonly ReportedVote[] =>
 /** Of another configuration it may lack the beginning; in its own it may have voted in a life before. */
 const mayVoteIn = (s: Replica, ballot: Ballot): boolean => isMember(s) && isCurrent(s, ballot);
 
-const promise = (
-  s: Replica,
-  a: Acceptor,
-  to: EndPoint,
-  { sentMs }: Message<'1a'>,
-  now: number,
-): readonly ReturnType<typeof packetTo>[] => {
+const promise = (s: Replica, a: Acceptor, to: EndPoint, { sentMs }: Message<'1a'>, now: number): Effect['sends'] => {
   const { maxBal: ballot, truncationPoint } = a;
   const time = estimated(a, now);
   return [packetTo(s, to, { tag: '1b', ballot, sentMs, time, truncationPoint, votes: reported(a) })];
@@ -98,8 +90,7 @@ export const process2a = (s: Replica, sender: number, m: Message<'2a'>, now: num
   const vote: Vote = { ballot, batch, digest: digestOf(batch) };
   const voteBytes = room.voteBytes + batch.length - (room.votes.get(opn)?.batch.length ?? 0);
   const maxBal = equals(ballot, a.maxBal) ? a.maxBal : ballot;
-  const stamp = stampOf(batch);
-  const clock = stamp > estimated(a, now) ? { stamp, atMs: now } : a.clock;
+  const clock = clockAfter(a.clock, stampOf(batch), now);
   const { truncationPoint, checkpoints } = room;
   const acceptor = { maxBal, votes: room.votes.set(opn, vote), voteBytes, truncationPoint, checkpoints, clock };
   return { state: withRoles(s, { acceptor }), sends: toHearers(s, { tag: '2b', ballot, opn, digest: vote.digest }) };

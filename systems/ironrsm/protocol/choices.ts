@@ -2,45 +2,14 @@
  * What the protocol leaves open, as a replica that runs by itself decides it: how much goes into a batch, whom to ask,
  * and what comes first. Nothing is safe only because of it: a host may decide otherwise.
  */
-import { endPointExtraBytes } from '../../../src/network/codec/packed-endpoint.js';
-import type { EndPoint } from '../../../src/spec/endpoint.js';
+import { fittingCount } from '../../../src/replication/protocol/batching.js';
 import type { Packet } from '../../../src/spec/packet.js';
-import type { Request, RsmMessage } from '../shared/messages.js';
+import type { RsmMessage } from '../shared/messages.js';
+import { replicasAhead } from './catch-up.js';
 import { holdersOfMissing } from './learner.js';
 import type { Asked } from './progress.js';
 import { highestVote, isLeading, nextProposal, votedMax } from './proposer.js';
 import type { Replica } from './state.js';
-import { replicasAhead } from './transfer.js';
-
-/** Bytes of an encoded batch without its requests, and of a request without its value, at most. */
-const emptyBatchBytesMax = 16;
-const emptyRequestBytesMax = 64;
-
-/** The endpoints in a request. `emptyRequestBytesMax` allows for IPv4 ones only. */
-const endPointsIn = (r: Request | undefined): readonly EndPoint[] => {
-  if (r?.tag === 'change') return [r.add?.address, r.remove].flatMap((e) => e ?? []);
-  return r !== undefined && 'client' in r ? [r.client] : [];
-};
-
-/** The bytes of a request's public key that `emptyRequestBytesMax` does not cover. */
-const keyBytesIn = (r: Request | undefined): number => {
-  if (r?.tag === 'change') return Buffer.byteLength(r.add?.key ?? '');
-  return r?.tag === 'open' ? Math.max(0, Buffer.byteLength(r.opener) - 32) : 0;
-};
-
-/** How many of the oldest requests surely fit into one batch; one alone may be larger. */
-const fittingCount = ({ proposer: { queue: q }, constants }: Replica): number => {
-  const { batchRequestsMax, batchBytesMax } = constants.configuration.parameters;
-  const countMax = Math.min(q.next - q.first, batchRequestsMax);
-  let bytes = emptyBatchBytesMax;
-  for (let count = 0; count < countMax; count++) {
-    const r = q.items.get(q.first + count);
-    bytes += emptyRequestBytesMax + (r?.tag === 'execute' ? r.value.length : 0) + keyBytesIn(r);
-    for (const e of endPointsIn(r)) bytes += endPointExtraBytes(e);
-    if (bytes > batchBytesMax && count > 0) return count;
-  }
-  return countMax;
-};
 
 /** Whether a batch of `count` has room, and would follow many more requests than that. */
 const isSmall = ({ proposer, election, constants }: Replica, count: number): boolean => {
@@ -59,7 +28,7 @@ export const batchCounts = (s: Replica): readonly number[] => {
   if (underWay >= s.constants.configuration.parameters.pipelineMax) return [];
   const opn = nextProposal(s);
   if (highestVote(s.proposer, opn) !== undefined) return [0];
-  const count = fittingCount(s);
+  const count = fittingCount(s.proposer.queue, s.constants.configuration.parameters);
   return underWay > 0 && opn > votedMax(s.proposer) && isSmall(s, count) ? [] : [count];
 };
 

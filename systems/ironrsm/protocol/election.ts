@@ -2,25 +2,25 @@
  * Views and suspicion (README.md, "heartbeat", "checkViewTimeout", "checkSuspicions"; IronFleet, SOSP 2015, section
  * 5.1.2).
  */
+
 import { PersistentMap } from '../../../src/protocol/maps/persistent-map.js';
+import { isOwed, keyOf } from '../../../src/replication/protocol/admission.js';
+import { hasRoom } from '../../../src/replication/protocol/sessions.js';
+import { outboundAged, positionReported } from '../../../src/replication/protocol/transfer.js';
 import type { EndPoint } from '../../../src/spec/endpoint.js';
 import { add } from '../../../src/spec/nat.js';
 import { Ord } from '../../../src/spec/prelude.js';
-import { type Limits, limitNames } from '../shared/configuration.js';
 import {
   type Ballot,
   ballotOrd,
   configurationOf,
   isOfClient,
-  isOfMembers,
   type Message,
   type Request,
   seqnoAfter,
-  versionOf,
 } from '../shared/messages.js';
 import { isCurrent } from './configurations.js';
 import { isElectionFull } from './room.js';
-import { doneOf, hasRoom, slotOf } from './sessions.js';
 import {
   acceptorWith,
   addressOf,
@@ -34,30 +34,16 @@ import {
   quorumOf,
   type Replica,
   type RequestKey,
-  type Transfer,
   timersWith,
   withRoles,
 } from './state.js';
+
+export { keyOf };
 
 type Requests = PersistentMap<RequestKey, Request>;
 
 /** Whether `a` lies before `b`. */
 export const ballotBefore = Ord.lt(ballotOrd);
-
-const limitsText = (limits: Limits): string => limitNames.map((name) => String(limits[name])).join(',');
-
-/** The name under which a replica holds a request. */
-export const keyOf = (r: Request, window: number): RequestKey => {
-  if (r.tag === 'execute') return slotOf(r.session, r.seqno, window);
-  if (r.tag === 'replace') return `${r.configuration}/${r.member}/${r.life}`;
-  if (r.tag === 'upgrade') return `v${r.version}`;
-  if (r.tag === 'tick') return 'tick';
-  if (r.tag === 'change')
-    return `${r.configuration}/${r.add?.address ?? ''}/${r.remove ?? ''}/${r.limits === null ? '' : limitsText(r.limits)}`;
-  return r.tag === 'open' ? `${r.client}#${r.token}` : `${r.session}`;
-};
-
-const windowOf = (s: Replica): number => s.constants.configuration.parameters.sessionWindow;
 
 /** Both tables in one; of one key the request of `from` stays. */
 export const merged = (into: Requests, from: Requests): Requests => {
@@ -102,30 +88,8 @@ export const forgetting = (e: Election, executed: readonly Request[], window: nu
 /** Those requests that this replica may yet execute. */
 const owed = (s: Replica, table: Requests): Requests => {
   if (table.size === 0) return table;
-  const { sessions, time, membership } = s.executor.machine;
-  const window = windowOf(s);
   return table.withMutations((draft) => {
-    for (const [key, r] of table) {
-      if (isOfMembers(r)) {
-        if (r.configuration !== membership.configuration) draft.delete(key);
-        continue;
-      }
-      if (r.tag === 'upgrade') {
-        if (r.version <= versionOf(membership)) draft.delete(key);
-        continue;
-      }
-      if (r.tag === 'tick') {
-        if (r.opn < s.executor.opsComplete) draft.delete(key);
-        continue;
-      }
-      if (r.tag !== 'execute') {
-        if (r.tag === 'close' || sessions.tokens.has(r.token)) draft.delete(key);
-        continue;
-      }
-      const session = sessions.live.get(r.session);
-      const settled = session === undefined || r.seqno < session.floor || r.until <= time;
-      if (settled || doneOf(sessions, r.session, r.seqno, window) !== undefined) draft.delete(key);
-    }
+    for (const [key, r] of table) if (!isOwed(s, r)) draft.delete(key);
   });
 };
 
@@ -175,23 +139,15 @@ const soonHeartbeat = (s: Replica, election: Election, now: number): Replica =>
     timers: timersWith(s.timers, { nextHeartbeatMs: now }),
   });
 
-const withoutOutbound = (t: Transfer, target: EndPoint): Transfer => ({
-  ...t,
-  outbound: t.outbound.delete(target),
-  outboundApps: t.outboundApps.delete(target),
-});
-
 /** What a heartbeat says of its sender's position. */
 const positionSeen = (s: Replica, sender: number, opsComplete: number): Replica => {
   const { checkpoints } = s.acceptor;
   const behind = (checkpoints[sender] ?? 0) < opsComplete;
-  const target = addressOf(s, sender);
-  const outbound = s.transfer.outbound.get(target);
-  const arrived = outbound !== undefined && outbound.opn <= opsComplete;
-  if (!behind && !arrived) return s;
+  const transfer = positionReported(s.transfer, addressOf(s, sender), opsComplete);
+  if (!behind && transfer === s.transfer) return s;
   return withRoles(s, {
     acceptor: behind ? acceptorWith(s.acceptor, { checkpoints: checkpoints.with(sender, opsComplete) }) : s.acceptor,
-    transfer: arrived ? withoutOutbound(s.transfer, target) : s.transfer,
+    transfer,
   });
 };
 
@@ -212,20 +168,9 @@ export const viewAfter = (replicas: number, view: Ballot): Ballot =>
     ? { seqno: view.seqno, proposer: view.proposer + 1 }
     : { seqno: seqnoAfter(view.seqno), proposer: 0 };
 
-/** States that nobody asked for during an epoch are given up. */
-const outboundAged = (s: Replica): Replica => {
-  let { transfer } = s;
-  for (const [target, o] of s.transfer.outbound) {
-    transfer = o.fresh
-      ? { ...transfer, outbound: transfer.outbound.set(target, { ...o, fresh: false }) }
-      : withoutOutbound(transfer, target);
-  }
-  return transfer === s.transfer ? s : withRoles(s, { transfer });
-};
-
 /** An epoch ended. */
 export const viewTimeoutChecked = (before: Replica, now: number): Effect => {
-  const s = outboundAged(before);
+  const s = withRoles(before, { transfer: outboundAged(before.transfer) });
   const me = indexOf(s);
   const e: Election = { ...s.election, waiting: withRoom(s, owed(s, s.election.waiting)) };
   if (e.waiting.size === 0) {

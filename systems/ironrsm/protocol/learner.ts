@@ -1,5 +1,7 @@
 /** The learner's steps (README.md, "2b", "batchSupply", "decide"; IronFleet, SOSP 2015, section 5.1). */
+
 import { PersistentMap } from '../../../src/protocol/maps/persistent-map.js';
+import { withDecided } from '../../../src/replication/protocol/executor.js';
 import { equalBytes } from '../../../src/spec/bytes.js';
 import { Ord } from '../../../src/spec/prelude.js';
 import { ballotOrd, digestOf, type Message } from '../shared/messages.js';
@@ -66,8 +68,7 @@ const next = (s: Replica): Decided | undefined => {
 export const decided = (s: Replica): Effect | undefined => {
   const known = s.executor.decided === null ? next(s) : undefined;
   if (known === undefined) return undefined;
-  const { opsComplete, machine, log, logStart, logBytes } = s.executor;
-  return nothing(withRoles(s, { executor: { opsComplete, machine, decided: known, log, logStart, logBytes } }));
+  return nothing(withRoles(s, { executor: withDecided(s.executor, known) }));
 };
 
 /**

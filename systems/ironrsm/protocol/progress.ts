@@ -2,6 +2,7 @@
 import { add } from '../../../src/spec/nat.js';
 import type { Packet } from '../../../src/spec/packet.js';
 import { ballotOrd, type RsmMessage } from '../shared/messages.js';
+import { askedAhead, inboundChecked } from './catch-up.js';
 import { askingToJoin, isMember } from './configurations.js';
 import { holdersOfMissing } from './learner.js';
 import { isLeading, isMine } from './proposer.js';
@@ -17,7 +18,6 @@ import {
   toOthers,
   withRoles,
 } from './state.js';
-import { askedAhead, inboundChecked } from './transfer.js';
 
 /** Whom a progress check asks, by their indices: for a batch, and for what was decided; null for nobody. */
 export interface Asked {

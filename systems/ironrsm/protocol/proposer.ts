@@ -1,27 +1,24 @@
 /** The proposer's steps (README.md, "open", "request", "1b", "enterNewView", "enterPhase2", "nominate"). */
+
 import { PersistentMap } from '../../../src/protocol/maps/persistent-map.js';
+import { admit } from '../../../src/replication/protocol/admission.js';
+import { appended, dropped, type Queue, queueOf } from '../../../src/replication/protocol/queue.js';
 import type { EndPoint } from '../../../src/spec/endpoint.js';
 import { add, successor } from '../../../src/spec/nat.js';
 import type { Packet } from '../../../src/spec/packet.js';
-import { versionSource } from '../../../src/spec/version-source.js';
 import {
+  type AdmittedMessage,
   ballotOrd,
   batchCodec,
   isOfClient,
-  type MembersRequest,
   type Message,
   type Request,
   type RsmMessage,
-  requestDigest,
-  versionOf,
 } from '../shared/messages.js';
 import { truncatedTo } from './acceptor.js';
 import { isMember } from './configurations.js';
 import { ballotBefore, heldOrFull, keyOf, merged, withHeld } from './election.js';
-import { answerAgain, endedAnswer, refusal } from './machine.js';
-import { appended, dropped, type Queue, queueOf } from './queue.js';
 import { isQueueFull } from './room.js';
-import { doneOf } from './sessions.js';
 import {
   type Effect,
   type Election,
@@ -72,43 +69,13 @@ export const held = (s: Replica, r: Request): Effect => {
   return { state: holding(s, s.election.fresh.set(key, r), mine ? appended(queue, r) : queue), sends };
 };
 
-export const processOpen = (s: Replica, client: EndPoint, { token, ordered, opener }: Message<'open'>): Effect => {
-  const { sessions, time } = s.executor.machine;
-  const session = sessions.tokens.get(token);
-  if (session === undefined) return held(s, { tag: 'open', client, token, ordered, opener });
-  return { state: s, sends: [packetTo(s, client, { tag: 'opened', token, session, time })] };
+/** A message that may become a request. Every replica holds it, so whichever one leads next proposes it. */
+export const processAdmitted = (s: Replica, source: EndPoint, m: AdmittedMessage): Effect => {
+  const { answer, request } = admit(s, source, m);
+  if (answer !== undefined) return { state: s, sends: [packetTo(s, source, answer)] };
+  // A follower holds no close: it must not suspect the leader over one, and the session expires once it is idle.
+  return request === undefined || (request.tag === 'close' && !isMine(s)) ? nothing(s) : held(s, request);
 };
-
-export const processRequest = (s: Replica, client: EndPoint, m: Message<'request'>): Effect => {
-  const { session, token, seqno, floor, until, value } = m;
-  const { requestBytesMax, sessionWindow } = s.constants.configuration.parameters;
-  const { sessions, time } = s.executor.machine;
-  const answer = (message: RsmMessage): Effect => ({ state: s, sends: [packetTo(s, client, message)] });
-  if (floor > seqno || session >= sessions.nextSession) return nothing(s);
-  const live = sessions.live.get(session);
-  if (live === undefined) return answer(endedAnswer(sessions, session, time));
-  if (token !== live.token) return nothing(s);
-  if (value.length > requestBytesMax) return answer(refusal(m, 'REQUEST_TOO_LARGE', time));
-  if (seqno < live.floor) return nothing(s);
-  const done = doneOf(sessions, session, seqno, sessionWindow);
-  if (done !== undefined) return answer(answerAgain(done, requestDigest(value), time));
-  if (until <= time) return answer(refusal(m, 'TOO_LATE', time));
-  if (seqno - Math.max(live.floor, floor) >= sessionWindow) return nothing(s);
-  return held(s, { tag: 'execute', client, session, seqno, floor, until, value });
-};
-
-export const processClose = (s: Replica, client: EndPoint, { session, token }: Message<'close'>): Effect =>
-  isMine(s) && s.executor.machine.sessions.live.get(session)?.token === token
-    ? held(s, { tag: 'close', client, session })
-    : nothing(s);
-
-/** Somebody asks for other members. `r`: what is to be executed for it, if anything is. */
-export const processMembers = (s: Replica, r: MembersRequest | undefined): Effect =>
-  r === undefined ? nothing(s) : held(s, r);
-
-/** All members support `version`. Every replica holds the request, so whichever one leads next proposes it. */
-export const processUpgrade = (s: Replica, source: EndPoint, { version }: Message<'upgrade'>): Effect =>
-  source === versionSource && version > versionOf(membershipOf(s)) ? held(s, { tag: 'upgrade', version }) : nothing(s);
 
 export const process1b = (s: Replica, sender: number, m: Message<'1b'>): Effect => {
   const p = s.proposer;

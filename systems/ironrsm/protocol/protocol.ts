@@ -4,28 +4,19 @@
  * it is not enabled.
  */
 import { actionsOf, anyKind, anytime, protocolOf, type StepOf } from '../../../src/protocol/actions.js';
+import { statusOf } from '../../../src/replication/protocol/answers.js';
 import type { EndPoint } from '../../../src/spec/endpoint.js';
 import type { Packet } from '../../../src/spec/packet.js';
 import { configurationOf, type Message, type RsmMessage } from '../shared/messages.js';
 import { process1a, process2a, processBatchRequest, truncated } from './acceptor.js';
+import { catchUpContinued, newsHeard, processTransfer } from './catch-up.js';
 import { batchCounts, whomToAsk } from './choices.js';
-import { changeRequest, isMember, isOutsider, joinRequest } from './configurations.js';
+import { isMember, isOutsider } from './configurations.js';
 import { handedOver, processHeartbeat, suspicionsChecked, viewTimeoutChecked } from './election.js';
-import { executed } from './executor.js';
+import { executed } from './execution.js';
 import { decided, process2b, processBatchSupply } from './learner.js';
 import { checkProgress, heartbeat, heartbeatOf } from './progress.js';
-import {
-  isLeading,
-  newViewEntered,
-  nominated,
-  phase2Entered,
-  process1b,
-  processClose,
-  processMembers,
-  processOpen,
-  processRequest,
-  processUpgrade,
-} from './proposer.js';
+import { isLeading, newViewEntered, nominated, phase2Entered, process1b, processAdmitted } from './proposer.js';
 import {
   answered,
   processConfirm,
@@ -37,42 +28,21 @@ import {
 } from './reads.js';
 import { type Effect, indexIn, initReplica, membershipOf, nothing, packetTo, type Replica, toOthers } from './state.js';
 import { ticked, tickPositions } from './ticks.js';
-import {
-  catchUpContinued,
-  newsHeard,
-  processCatchUpRequest,
-  processCatchUpSupply,
-  processStatePiece,
-  processStateRequest,
-} from './transfer.js';
 
+export type { Answer, Machine } from '../../../src/replication/protocol/machine.js';
+export type { Session, Sessions } from '../../../src/replication/protocol/sessions.js';
+export { encodeSessions } from '../../../src/replication/protocol/sessions.js';
+export { awaitsTime } from '../../../src/replication/protocol/ticks.js';
 export { votesFirst } from './choices.js';
 export { comingBack, hasLeft, isMember } from './configurations.js';
-export type { Answer, Machine } from './machine.js';
 export { isLeading, votedMax } from './proposer.js';
-export type { Session, Sessions } from './sessions.js';
-export { encodeSessions } from './sessions.js';
 export * from './state.js';
-export { awaitsTime } from './ticks.js';
 
 type StateDigest = Omit<Message<'stateDigest'>, 'tag'>;
 
 const processStatusRequest = (s: Replica, source: Packet<RsmMessage>['source'], nonce: number): Effect => {
-  const { opsComplete, machine } = s.executor;
-  const { members, awaited, limits } = machine.membership;
-  const status: RsmMessage = {
-    tag: 'status',
-    nonce,
-    view: s.election.view,
-    leading: isLeading(s),
-    opsComplete,
-    truncationPoint: s.acceptor.truncationPoint,
-    sessions: machine.sessions.live.size,
-    belongs: isMember(s),
-    members: members.map(({ address, key }) => ({ address, key })),
-    awaited,
-    limits,
-  };
+  const { truncationPoint } = s.acceptor;
+  const status = statusOf(s, nonce, { view: s.election.view, leading: isLeading(s), truncationPoint });
   return { state: s, sends: [packetTo(s, source, status)] };
 };
 
@@ -109,27 +79,9 @@ const processFromMember = (
   }
 };
 
-/** What was decided anybody may hand on who is known. */
-const processTransfer = (s: Replica, source: EndPoint, m: RsmMessage): Effect => {
-  switch (m.tag) {
-    case 'catchUpRequest':
-      return processCatchUpRequest(s, source, m);
-    case 'catchUpSupply':
-      return nothing(processCatchUpSupply(s, source, m));
-    case 'stateRequest':
-      return processStateRequest(s, source, m);
-    case 'statePiece':
-      return processStatePiece(s, source, m);
-    default:
-      return nothing(s);
-  }
-};
-
 /** Who asks to be let in may have been removed, and alone know of it. */
 const processJoin = (s: Replica, source: EndPoint, m: Message<'join'>): Effect =>
-  m.configuration > membershipOf(s).configuration
-    ? nothing(newsHeard(s, source))
-    : processMembers(s, joinRequest(s, source, m));
+  m.configuration > membershipOf(s).configuration ? nothing(newsHeard(s, source)) : processAdmitted(s, source, m);
 
 /** Who is no member is behind, or this replica is: one of them has to hear of it. */
 const processFromOutsider = (s: Replica, { source, message: m }: Packet<RsmMessage>): Effect => {
@@ -143,13 +95,10 @@ const processFromOutsider = (s: Replica, { source, message: m }: Packet<RsmMessa
 
 const process = (s: Replica, packet: Packet<RsmMessage>, now: number): Effect => {
   const { source, message: m } = packet;
-  if (m.tag === 'request') return processRequest(s, source, m);
-  if (m.tag === 'open') return processOpen(s, source, m);
-  if (m.tag === 'close') return processClose(s, source, m);
+  if (m.tag === 'request' || m.tag === 'open' || m.tag === 'close') return processAdmitted(s, source, m);
   if (m.tag === 'read') return processRead(s, source, m);
   if (m.tag === 'statusRequest') return processStatusRequest(s, source, m.nonce);
-  if (m.tag === 'change') return processMembers(s, changeRequest(s, source, m));
-  if (m.tag === 'upgrade') return processUpgrade(s, source, m);
+  if (m.tag === 'change' || m.tag === 'upgrade') return processAdmitted(s, source, m);
   const sender = indexIn(s, source);
   if (sender >= 0) return processFromMember(s, sender, packet, now);
   // From a stranger, or of a kind that replicas do not take: consumed without effect.
@@ -189,4 +138,4 @@ export const ironrsmProtocol = protocolOf('ironrsm', initReplica, {
 
 /** One step of a replica. */
 export type ReplicaStep = StepOf<typeof ironrsmProtocol>;
-export { itemsOf } from './queue.js';
+export { itemsOf } from '../../../src/replication/protocol/queue.js';

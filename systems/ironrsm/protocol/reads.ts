@@ -2,21 +2,13 @@
  * Reads that the leader answers without the log (README.md, "Reads"; Ongaro, Consensus: Bridging Theory and Practice,
  * section 6.4).
  */
+import { readAnswer } from '../../../src/replication/protocol/answers.js';
+import { appended, dropped, itemsOf, type Queue } from '../../../src/replication/protocol/queue.js';
 import type { EndPoint } from '../../../src/spec/endpoint.js';
 import { successor } from '../../../src/spec/nat.js';
 import type { Packet } from '../../../src/spec/packet.js';
-import {
-  applicationTime,
-  ballotOrd,
-  joined,
-  type Message,
-  parted,
-  partHeaderBytes,
-  type RsmMessage,
-  wireMax,
-} from '../shared/messages.js';
+import { ballotOrd, type Message, type RsmMessage } from '../shared/messages.js';
 import { isLeading, nextProposal, votedMax } from './proposer.js';
-import { appended, dropped, itemsOf, type Queue } from './queue.js';
 import { areReadsFull } from './room.js';
 import {
   type Effect,
@@ -95,26 +87,6 @@ export const thriftyRoundBegun = (s: Replica): Effect | undefined => {
   return { state: begun.state, sends: toQuickest.slice(0, quorumOf(s) - 1).concat(toMe) };
 };
 
-/**
- * The replies to operations that leave the state as it is; null where one does not, or depends on the time, which goes
- * on with the log alone, or where no message has room for the replies.
- */
-const readOf = (s: Replica, value: Uint8Array): Uint8Array | null => {
-  const { app: application } = s.constants.configuration;
-  const { app } = s.executor.machine;
-  const time = applicationTime(s.executor.machine);
-  const replies: Uint8Array[] = [];
-  let room: number = wireMax.valueBytes;
-  for (const operation of parted(value)) {
-    const { state, reply, timeless } = application.apply(app, operation, time);
-    room -= reply.length + partHeaderBytes;
-    const isOfNow = !(timeless ?? application.takesTime !== true);
-    if (state !== app || isOfNow || room < 0) return null;
-    replies.push(reply);
-  }
-  return joined(replies);
-};
-
 /** `undefined` where no read may be answered: of the oldest, all that may be are, up to the bytes of a batch. */
 export const answered = (s: Replica): Effect | undefined => {
   const { queue: q } = s.reads;
@@ -126,9 +98,9 @@ export const answered = (s: Replica): Effect | undefined => {
   for (let at = q.first; at < q.next && room > 0; at++) {
     const read = q.items.get(at) as Read;
     if (read.round > confirmed || read.opn > opsComplete) break;
-    const value = readOf(s, read.value);
-    sends.push(packetTo(s, read.client, { tag: 'answer', reader: read.reader, number: read.number, value }));
-    room -= value?.length ?? 0;
+    const answer = readAnswer(s, read);
+    sends.push(packetTo(s, read.client, answer));
+    room -= answer.value?.length ?? 0;
   }
   return sends.length === 0 ? undefined : { state: withReads(s, dropped(q, sends.length)), sends };
 };

@@ -3,18 +3,44 @@
  */
 import { PersistentMap } from '../../../src/protocol/maps/persistent-map.js';
 import type { Successor } from '../../../src/protocol/protocol.js';
+import type { RequestKey } from '../../../src/replication/protocol/admission.js';
+import type { LogClock } from '../../../src/replication/protocol/log-clock.js';
+import { type Queue, queueOf } from '../../../src/replication/protocol/queue.js';
+import {
+  type Executor,
+  initService,
+  membershipOf,
+  packetTo,
+  type Read,
+  type Constants as ServiceConstants,
+  type Transfer,
+} from '../../../src/replication/protocol/state.js';
 import type { EndPoint } from '../../../src/spec/endpoint.js';
 import type { Packet } from '../../../src/spec/packet.js';
-import type { Configuration } from '../shared/configuration.js';
-import type { Ballot, Cursor, Member, Membership, Request, RsmMessage } from '../shared/messages.js';
-import { initMachine, type Machine } from './machine.js';
-import { type Queue, queueOf } from './queue.js';
+import type { Configuration, Parameters } from '../shared/configuration.js';
+import type { Ballot, Membership, Request, RsmMessage } from '../shared/messages.js';
 
-/** What never changes: the cluster as its file describes it, and which replica this is. */
-export interface Constants {
-  readonly configuration: Configuration;
-  readonly me: EndPoint;
-}
+export type { RequestKey } from '../../../src/replication/protocol/admission.js';
+export type { LogClock } from '../../../src/replication/protocol/log-clock.js';
+export {
+  addressOf,
+  type Decided,
+  type Executor,
+  type Inbound,
+  indexIn,
+  indexOf,
+  membershipOf,
+  nothing,
+  type Outbound,
+  packetTo,
+  quorumOf,
+  quorumSize,
+  type Read,
+  type Transfer,
+} from '../../../src/replication/protocol/state.js';
+
+/** What never changes: the cluster's configuration, and which replica this is. */
+export type Constants = ServiceConstants<Parameters>;
 
 /** An acceptor's vote; `digest` is that of the batch. */
 export interface Vote {
@@ -50,12 +76,6 @@ export interface Proposer {
   readonly ahead: number;
 }
 
-/** A time of the log, and when it was heard of, by the replica's clock. */
-export interface LogClock {
-  readonly stamp: number;
-  readonly atMs: number;
-}
-
 export interface Acceptor {
   readonly maxBal: Ballot;
   readonly votes: PersistentMap<number, Vote>;
@@ -78,65 +98,6 @@ export interface Learner {
   readonly slots: PersistentMap<number, Slot>;
 }
 
-/** The next operation's batch; `ballot` is null where it came by catch-up. */
-export interface Decided {
-  readonly ballot: Ballot | null;
-  readonly batch: Uint8Array;
-}
-
-export interface Executor {
-  readonly opsComplete: number;
-  readonly machine: Machine;
-  readonly decided: Decided | null;
-  readonly log: PersistentMap<number, Uint8Array>;
-  readonly logStart: number;
-  readonly logBytes: number;
-}
-
-/** A state on its way to this replica. `sessions`: the pieces of the sessions bytes by offset. */
-export interface Inbound {
-  readonly supplier: EndPoint;
-  readonly opn: number;
-  readonly at: Cursor;
-  readonly sessions: PersistentMap<number, Uint8Array>;
-  readonly app: unknown;
-  readonly fresh: boolean;
-  readonly tries: number;
-}
-
-/**
- * A state on its way to another replica, as it was after `opn` operations; the application's lies beside it
- * (`Transfer`).
- */
-export interface Outbound {
-  readonly opn: number;
-  readonly sessions: Uint8Array;
-  readonly fresh: boolean;
-}
-
-export interface Transfer {
-  readonly supplied: PersistentMap<number, Uint8Array>;
-  readonly source: EndPoint | null;
-  readonly askedOpn: number;
-  readonly inbound: Inbound | null;
-  /** By who gets it. */
-  readonly outbound: PersistentMap<EndPoint, Outbound>;
-  /** The application's part of each outbound state. */
-  readonly outboundApps: PersistentMap<EndPoint, unknown>;
-}
-
-/** A question that waits at the leader (README.md, "Reads"). */
-export interface Read {
-  readonly client: EndPoint;
-  readonly reader: number;
-  readonly number: number;
-  readonly value: Uint8Array;
-  /** The first round whose confirmation counts for it. */
-  readonly round: number;
-  /** It is answered once every operation below is executed. */
-  readonly opn: number;
-}
-
 export interface Reads {
   /** The last round that began in this ballot; 0 before the first. */
   readonly round: number;
@@ -144,9 +105,6 @@ export interface Reads {
   readonly confirmed: readonly number[];
   readonly queue: Queue<Read>;
 }
-
-/** The name of a request within the tables of those that are held: of an `execute` a number, of an `open` a text. */
-export type RequestKey = number | string;
 
 export interface Election {
   readonly view: Ballot;
@@ -217,37 +175,6 @@ export const timersWith = (t: Timers, change: Partial<Timers>): Timers => ({
   opsAtLastCheck: change.opsAtLastCheck ?? t.opsAtLastCheck,
 });
 
-/** No change, nothing sent. */
-export const nothing = (state: Replica): Effect => ({ state, sends: [] });
-
-/** The smallest number of replicas of which any two sets of that size meet. */
-export const quorumSize = (replicas: number): number => Math.floor(replicas / 2) + 1;
-
-/** Who belongs to the cluster, as far as a replica has come. */
-export const membershipOf = (s: Replica): Membership => s.executor.machine.membership;
-
-/** The quorum size of a replica's configuration. */
-export const quorumOf = (s: Replica): number => quorumSize(membershipOf(s).members.length);
-
-/** The index of `address` in a replica's configuration; -1 for who is no member. */
-export const indexIn = (s: Replica, address: EndPoint): number =>
-  membershipOf(s).members.findIndex((member) => member.address === address);
-
-/** A replica's own index; -1 where it is no member. */
-export const indexOf = (s: Replica): number => indexIn(s, s.constants.me);
-
-/** The address of a member. */
-export const addressOf = (s: Replica, index: number): EndPoint => (membershipOf(s).members[index] as Member).address;
-
-const initTransfer: Transfer = {
-  supplied: PersistentMap.empty(),
-  source: null,
-  askedOpn: -1,
-  inbound: null,
-  outbound: PersistentMap.empty(),
-  outboundApps: PersistentMap.empty(),
-};
-
 /** The reads of a new ballot; the next one takes the position `next`. */
 export const noReads = ({ members }: Pick<Membership, 'members'>, next: number): Reads => ({
   round: 0,
@@ -259,10 +186,10 @@ export const noReads = ({ members }: Pick<Membership, 'members'>, next: number):
 export const initReplica = (configuration: Configuration, me: EndPoint): Replica => {
   const index = configuration.replicas.indexOf(me);
   const { viewTimeoutMs, retransmitPeriodMs } = configuration.parameters;
-  const machine = initMachine(configuration);
+  const { constants, life, executor, transfer } = initService(configuration, me);
   return {
-    constants: { configuration, me },
-    life: 0,
+    constants,
+    life,
     proposer: {
       phase: 'idle',
       ballot: { seqno: 0, proposer: Math.max(index, 0) },
@@ -280,15 +207,8 @@ export const initReplica = (configuration: Configuration, me: EndPoint): Replica
       clock: { stamp: 0, atMs: 0 },
     },
     learner: { maxBal: { seqno: 0, proposer: 0 }, slots: PersistentMap.empty() },
-    executor: {
-      opsComplete: 0,
-      machine,
-      decided: null,
-      log: PersistentMap.empty(),
-      logStart: 0,
-      logBytes: 0,
-    },
-    transfer: initTransfer,
+    executor,
+    transfer,
     election: {
       view: { seqno: 1, proposer: 0 },
       suspectors: [],
@@ -298,16 +218,9 @@ export const initReplica = (configuration: Configuration, me: EndPoint): Replica
       waiting: PersistentMap.empty(),
     },
     timers: { nextHeartbeatMs: 0, nextProgressCheckMs: 0, retransmitMs: retransmitPeriodMs, opsAtLastCheck: 0 },
-    reads: noReads(machine.membership, 0),
+    reads: noReads(executor.machine.membership, 0),
   };
 };
-
-/** One packet from this replica. */
-export const packetTo = (s: Replica, target: EndPoint, message: RsmMessage): Packet<RsmMessage> => ({
-  source: s.constants.me,
-  target,
-  message,
-});
 
 /** A packet to every member, oneself included. */
 export const toAll = (s: Replica, message: RsmMessage): readonly Packet<RsmMessage>[] =>

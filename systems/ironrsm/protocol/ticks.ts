@@ -1,4 +1,5 @@
 /** Ticks keep the application's time moving, and remove expired keys (README.md, "tick"). */
+import { awaitsTime } from '../../../src/replication/protocol/ticks.js';
 import { applicationTime, type TickRequest, tickPeriodMs, tickSilenceMsMax, versionOf } from '../shared/messages.js';
 import { estimated } from './acceptor.js';
 import { isMember } from './configurations.js';
@@ -13,13 +14,6 @@ export const ticked = (s: Replica, opn: number): Effect | undefined => {
   const r: TickRequest = { tag: 'tick', opn };
   const key = keyOf(r, s.constants.configuration.parameters.sessionWindow);
   return heldOrFull(s, key, r) || (isMine(s) && isQueueFull(s, r)) ? undefined : held(s, r);
-};
-
-/** Whether a replica has a reason to tick at all: its application is waiting for some time to come. */
-export const awaitsTime = (s: Replica): boolean => {
-  const { app } = s.constants.configuration;
-  if (versionOf(membershipOf(s)) < 2 || !isMember(s)) return false;
-  return app.expiry?.isPending(s.executor.machine.app) ?? app.takesTime === true;
 };
 
 /** When a replica without host code ticks. It has no timer for that, and goes by the age of the last batch. */

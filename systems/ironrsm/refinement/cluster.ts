@@ -1,12 +1,14 @@
 /**
  * What is stated over a whole cluster of IronRSM: its ghost history, its invariants, and how it refines the service.
  */
+
 import type { ClusterModel } from '../../../src/refinement/cluster/cluster.js';
+import { serviceRefinement } from '../../../src/replication/refinement/cluster.js';
+import type { RsmSpec, RsmStep } from '../../../src/replication/spec.js';
 import type { Replica } from '../protocol/protocol.js';
 import type { Configuration } from '../shared/configuration.js';
 import type { RsmMessage } from '../shared/messages.js';
-import { type RsmSpec, type RsmStep, readName, rsmService } from '../spec.js';
-import { RsmHistory, specOf } from './history/history.js';
+import { RsmHistory } from './history/history.js';
 import { ironrsmInvariants } from './invariants/invariants.js';
 
 const fromScratch: ReadonlySet<string> = new Set(['2a', '2b', 'read']);
@@ -21,23 +23,11 @@ export const ironrsmCluster = (
     if (host !== undefined && after !== undefined) history.rememberPosition(host, after);
   },
   invariants: ironrsmInvariants,
-  refinement: {
-    service: rsmService(configuration),
-    steps: ({ history }, { sends }, { reads }) => {
-      const asked = sends.flatMap(({ source: client, message: m }): RsmStep[] =>
-        m.tag === 'read' && !reads.has(readName(client, m))
-          ? [{ tag: 'ask', client, reader: m.reader, number: m.number }]
-          : [],
-      );
-      if (history.appended === 0) return asked;
-      return [...asked, ...history.steps.slice(-history.appended).flatMap((taken) => taken.map(({ step }) => step))];
-    },
-    abstract: ({ sent }) => {
-      // From scratch: votes and proposals in the set of sent packets say what was chosen, and their order among reads
-      // what that was when one was asked, whatever the running history says.
-      const history = new RsmHistory(configuration);
-      history.remember([...sent.packets()].filter(({ message: { tag } }) => fromScratch.has(tag)));
-      return specOf(history);
-    },
-  },
+  refinement: serviceRefinement<Replica, RsmMessage, RsmHistory>(configuration, ({ sent }) => {
+    // Votes and proposals in the set of sent packets say what was chosen, and their order among reads what that was
+    // when one was asked, whatever the running history says.
+    const history = new RsmHistory(configuration);
+    history.remember([...sent.packets()].filter(({ message: { tag } }) => fromScratch.has(tag)));
+    return history;
+  }),
 });

@@ -2,26 +2,21 @@
  * The host code of IronRSM and how its state is the protocol's. With components.ts the only place that knows both.
  */
 import { hostedBy, type KnownMembers, type SystemDefinition } from '../../../src/refinement/definition.js';
+import { activeVersion, counters, knownMembers } from '../../../src/replication/abstraction/hosted.js';
+import { healthFrom } from '../../../src/replication/refinement/health.js';
 import type { EndPoint } from '../../../src/spec/endpoint.js';
 import { ReplicaHost } from '../host/host.js';
-import { ironrsmNodes, newcomersIn } from '../nodes.js';
+import { ironrsmNodes } from '../nodes.js';
 import type { Configuration } from '../shared/configuration.js';
 import { components } from './components.js';
-import { healthFrom } from './health.js';
 import { restore } from './restore.js';
 import type { RsmTypes } from './types.js';
 
 export { components } from './components.js';
 export { restore } from './restore.js';
+export { activeVersion, counters };
 
 export const createHost = (constants: Configuration, me: EndPoint): ReplicaHost => new ReplicaHost(constants, me);
-
-/** What a replica counts, by name. */
-export const counters = ({ executor }: ReplicaHost) => ({
-  operationsExecuted: executor.opsComplete,
-  operationsDropped: executor.logStart,
-  sessionsLive: executor.sessions.live.size,
-});
 
 /** What operators are told of a replica. */
 export const health = ({ executor, members: known, election, proposer, acceptor, transfer, reads }: ReplicaHost) =>
@@ -40,18 +35,10 @@ export const health = ({ executor, members: known, election, proposer, acceptor,
   });
 
 /** What a replica knows of the members. */
-export const members: KnownMembers<ReplicaHost> = {
-  isIn: (host) => host.members.includeMe,
-  hasLeft: (host) => host.hasLeft,
-  newcomers: (host) => newcomersIn(host.members.current),
-  parameters: (host) => host.members.current.limits,
-};
+export const members: KnownMembers<ReplicaHost> = knownMembers((host) => host.hasLeft);
 
 /** A replica that is about to stop gives up its lead. */
 export const handOver = (host: ReplicaHost): boolean => host.handOver();
-
-/** The protocol version that the replica's log has reached. */
-export const activeVersion = (host: ReplicaHost): number => host.members.version;
 
 /** Replicas that run the host code. */
 export const ironrsmDefinition: SystemDefinition<RsmTypes> = hostedBy(ironrsmNodes, {

@@ -3,12 +3,13 @@
  * replica had executed is a state that the service was in. A majority of replicas know more: every batch that was ever
  * chosen (Lamport, Paxos Made Simple, phase 1b), and so all that clients were told.
  */
+
+import { batchIn, type Machine, ran } from '../../../src/replication/protocol/machine.js';
+import { serviceSnapshots } from '../../../src/replication/refinement/snapshots.js';
+import type { Configuration } from '../../../src/replication/shared/configuration.js';
 import { E } from '../../../src/spec/prelude.js';
-import type { ClockAtSave, NodeThen, SnapshotParts } from '../../../src/system/snapshots/snapshot-parts.js';
-import { batchIn, type Machine, ran } from '../protocol/machine.js';
-import { quorumSize, type Replica, type Vote } from '../protocol/protocol.js';
-import { type Configuration, defaultParameters } from '../shared/configuration.js';
-import { applicationTime, batchGapMsMax, versionOf } from '../shared/messages.js';
+import type { NodeThen, SnapshotParts } from '../../../src/system/snapshots/snapshot-parts.js';
+import type { Replica, Vote } from '../protocol/protocol.js';
 import { ballotOrder, configurationIn } from './history/history.js';
 
 type Then = readonly NodeThen<Replica>[];
@@ -41,50 +42,9 @@ const chosen = (then: Then, c: Configuration, { executor }: Replica): E.Either<s
   return E.right(machine);
 };
 
-/**
- * The log's time stands still between batches, so a key can expire after the last one. The acceptor's clock therefore
- * records the application's time at which the snapshot is saved.
- */
-const rebased = (s: Replica, { lastMs, elapsedMs }: ClockAtSave): Replica => {
-  const { stamp, atMs } = s.acceptor.clock;
-  const { machine } = s.executor;
-  const gapMs = stamp + (lastMs - atMs) - machine.time;
-  const isSkipped = gapMs > batchGapMsMax && versionOf(machine.membership) >= 2;
-  const savedAtMs = applicationTime(machine) + (isSkipped ? 0 : Math.max(0, gapMs)) + elapsedMs;
-  return { ...s, acceptor: { ...s.acceptor, clock: { stamp: savedAtMs, atMs: 0 } } };
-};
-
-/** The application's state goes on, and the log's time with it; sessions, votes and views were the old cluster's. */
-const begunFrom = (initial: Replica, { app }: Machine, time: number): Replica => ({
-  ...initial,
-  // The application may hold times of the log, which never goes back.
-  acceptor: { ...initial.acceptor, clock: { stamp: time, atMs: 0 } },
-  executor: { ...initial.executor, machine: { ...initial.executor.machine, app, time } },
-});
-
 /** What a majority of the old replicas, or only one of them, say to a new one. */
-export const ironrsmSnapshots: SnapshotParts<Replica> = {
-  holds: ({ executor: { opsComplete } }) => `${opsComplete} ${opsComplete === 1 ? 'batch' : 'batches'} executed`,
-  rebased,
-  restored: (initial, then, { nodes, parameters }, lost) => {
-    if (lost.length > 0)
-      return E.left(
-        `--lose does not apply, because the snapshots of a majority of replicas are enough. Remove ${lost.join(', ')}`,
-      );
-    const ahead = then.reduce((a, b) => (b.state.executor.opsComplete > a.state.executor.opsComplete ? b : a));
-    const { configuration } = initial.constants;
-    const was = { ...configuration, parameters: { ...defaultParameters, ...parameters } };
-    const { members } = ahead.state.executor.machine.membership;
-    // Those that were removed, or had not caught up yet, have no votes that count.
-    const voters = then.filter(({ index, state: { life } }) =>
-      members.some((member) => member.address === nodes[index]?.address && member.life === life),
-    );
-    const quorum = quorumSize(members.length);
-    const isQuorum = voters.length >= quorum;
-    const machine = isQuorum ? chosen(voters, was, ahead.state) : E.right(ahead.state.executor.machine);
-    const lacks = `whatever replica ${nodes[ahead.index]?.id} had not yet executed when it was saved. To recover every acknowledged write, pass snapshots of ${quorum} of the ${members.length} replicas${voters.length < then.length ? '. Snapshots of nodes that were not members at the time do not count' : ''}`;
-    if (E.isLeft(machine)) return machine;
-    const time = Math.max(applicationTime(machine.right), ...then.map(({ state }) => state.acceptor.clock.stamp));
-    return E.right({ state: begunFrom(initial, machine.right, time), ...(!isQuorum && { lacks }) });
-  },
-};
+export const ironrsmSnapshots: SnapshotParts<Replica> = serviceSnapshots<Replica>({
+  recovered: chosen,
+  clockOf: ({ acceptor }) => acceptor.clock,
+  withClock: (s, clock) => ({ ...s, acceptor: { ...s.acceptor, clock } }),
+});

@@ -5,14 +5,14 @@ import { campaign, type Simulation, simulationOf } from '../../../src/checks/sim
 import type { ClientHistory } from '../../../src/checks/simulator/simulated-system.js';
 import { type RunOptions, simulate } from '../../../src/checks/simulator/simulator.js';
 import { sessionExpired, timedOut } from '../../../src/client/failure.js';
+import { RsmClientHistory } from '../../../src/replication/checks/simulation/history.js';
+import { failed, type Outcome, seqnoReused, tooLarge } from '../../../src/replication/client/outcome.js';
 import type { AnyApplication } from '../../../src/replication/shared/application.js';
 import { counter } from '../../../src/replication/shared/applications/counter.js';
 import { encodeCommand, kv } from '../../../src/replication/shared/applications/kv.js';
 import { endPoint } from '../../../src/spec/endpoint.js';
 import { E } from '../../../src/spec/prelude.js';
-import { RsmClientHistory } from '../../../systems/ironrsm/checks/simulation/history.js';
 import { ironrsmSimulation } from '../../../systems/ironrsm/checks/simulation/simulation.js';
-import { failed, type Outcome, seqnoReused, tooLarge } from '../../../systems/ironrsm/client/outcome.js';
 import { type Configuration, defaultParameters } from '../../../systems/ironrsm/shared/configuration.js';
 import { joined, type RsmMessage } from '../../../systems/ironrsm/shared/messages.js';
 import { sized } from '../../campaign-size.js';

@@ -4,6 +4,7 @@ import { headOf, runOptionsOf } from '../../../src/checks/counterexamples/plain-
 import type { SimulatedSystem } from '../../../src/checks/simulator/simulated-system.js';
 import { simulate } from '../../../src/checks/simulator/simulator.js';
 import type { SystemTypes } from '../../../src/refinement/system-types.js';
+import * as inbound from '../../../src/replication/host/inbound-state.js';
 import { ironkvSimulation } from '../../../systems/ironkv/checks/simulation/simulation.js';
 import * as counters from '../../../systems/ironkv/host/counters.js';
 import { LoadSample } from '../../../systems/ironkv/host/load-sample.js';
@@ -12,7 +13,6 @@ import { Mover } from '../../../systems/ironkv/host/mover.js';
 import { ironkv } from '../../../systems/ironkv/system.js';
 import { ironrsmSimulation } from '../../../systems/ironrsm/checks/simulation/simulation.js';
 import { ReplicaHost } from '../../../systems/ironrsm/host/host.js';
-import * as inbound from '../../../systems/ironrsm/host/inbound-state.js';
 import { Learner } from '../../../systems/ironrsm/host/learner.js';
 import { Successor } from '../../../systems/ironrsm/host/successor.js';
 

@@ -3,9 +3,9 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { Redis } from 'ioredis';
 import { Mutex, RedlockMutex } from 'redis-semaphore';
 import { afterAll, beforeAll, expect, it, onTestFinished, vi } from 'vitest';
+import { askStatus } from '../../../src/replication/client/client.js';
 import { endPoint } from '../../../src/spec/endpoint.js';
 import { E } from '../../../src/spec/prelude.js';
-import { askStatus } from '../../../systems/ironrsm/client/client.js';
 import { Bench, logLines, type Running } from '../../cli/command-line.js';
 import { command, RawClient } from '../raw-client.js';
 

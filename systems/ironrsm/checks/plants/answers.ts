@@ -1,5 +1,5 @@
 /** Bugs of what a replica answers without the log. */
-import { counterOnly, host, hostFile, protocol, protocolFile, quick, type RsmPlant } from './places.js';
+import { counterOnly, hostFile, library, protocol, protocolFile, quick, type RsmPlant } from './places.js';
 
 /** In the order of their numbers. */
 export const answerPlants: readonly RsmPlant[] = [
@@ -12,7 +12,7 @@ export const answerPlants: readonly RsmPlant[] = [
     checks: ['INV'],
     patches: [
       {
-        file: 'systems/ironrsm/shared/requests.js',
+        file: library('shared/requests'),
         find: 'for (; i < length; i += 2) {',
         replace: 'for (; i + 2 <= Math.min(4, length); i += 2) {',
       },
@@ -39,8 +39,8 @@ export const answerPlants: readonly RsmPlant[] = [
     planted: 'protocol and host; a long log and a small catch-up limit',
     checks: ['INV'],
     patches: [
-      { file: protocol('transfer'), find: 'bytes > catchUpBytesMax', replace: 'false' },
-      { file: host('transfer'), find: 'bytes > catchUpBytesMax', replace: 'false' },
+      { file: library('protocol/transfer'), find: 'bytes > catchUpBytesMax', replace: 'false' },
+      { file: library('host/transfer'), find: 'bytes > catchUpBytesMax', replace: 'false' },
     ],
     hunt: {
       ...quick,
@@ -70,8 +70,12 @@ export const answerPlants: readonly RsmPlant[] = [
     planted: 'protocol and host',
     checks: ['REF'],
     patches: [
-      { file: protocol('proposer'), find: 'if (until <= time)', replace: 'if (until <= time + 100)' },
-      { file: host('executor'), find: 'else if (until <= this.time)', replace: 'else if (until <= this.time + 100)' },
+      { file: library('protocol/admission'), find: 'if (until <= time)', replace: 'if (until <= time + 100)' },
+      {
+        file: library('host/executor'),
+        find: 'else if (until <= this.time)',
+        replace: 'else if (until <= this.time + 100)',
+      },
     ],
     hunt: quick,
   },

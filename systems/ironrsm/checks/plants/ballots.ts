@@ -1,10 +1,10 @@
 /** Bugs of ballots, votes and quorums. */
 import {
   host,
+  library,
   long,
   manyDelays,
   manyLosses,
-  messagesFile,
   protocol,
   quick,
   type RsmHunt,
@@ -31,8 +31,12 @@ const quorums: readonly RsmPlant[] = [
     planted: bothSides,
     checks: ['INV'],
     patches: [
-      { file: protocol('state'), find: 'Math.floor(replicas / 2) + 1', replace: 'Math.ceil(replicas / 2)' },
-      { file: host('cluster'), find: 'Math.floor(replicas.length / 2) + 1', replace: 'Math.ceil(replicas.length / 2)' },
+      { file: library('protocol/state'), find: 'Math.floor(replicas / 2) + 1', replace: 'Math.ceil(replicas / 2)' },
+      {
+        file: library('host/cluster'),
+        find: 'Math.floor(replicas.length / 2) + 1',
+        replace: 'Math.ceil(replicas.length / 2)',
+      },
     ],
     hunt: { ...quick, nodes: 4 },
   },
@@ -207,12 +211,12 @@ const ballots: readonly RsmPlant[] = [
         replace: 'this.queue = new PositionQueue(cluster.sizes.queueUnusedMax, bytesOfRequest, 2 ** 53 - 2);',
       },
       {
-        file: host('position-queue'),
+        file: library('host/position-queue'),
         find: 'this.next = successor(position);',
         replace: 'this.next = position + 1;',
       },
       {
-        file: host('position-queue'),
+        file: library('host/position-queue'),
         find: 'this.first = add(this.first, count);',
         replace: 'this.first = this.first + count;',
       },
@@ -225,7 +229,7 @@ const ballots: readonly RsmPlant[] = [
     seenIn: 'ZooKeeper 1419',
     planted: 'the ballot order, which protocol and host share',
     checks: ['INV'],
-    patches: [{ file: messagesFile, find: 'a.proposer < b.proposer ? -1 : 1', replace: '1' }],
+    patches: [{ file: library('shared/view'), find: 'a.proposer < b.proposer ? -1 : 1', replace: '1' }],
     hunt: long,
   },
 ];

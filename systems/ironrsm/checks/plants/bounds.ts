@@ -1,5 +1,5 @@
 /** Bugs of what is bounded or shared, which no comparison of host and protocol shows: both do the same. */
-import { host, hostFile, protocol, quick, type RsmPlant } from './places.js';
+import { host, hostFile, library, protocol, quick, type RsmPlant } from './places.js';
 
 /** In the order of their numbers. */
 export const boundPlants: readonly RsmPlant[] = [
@@ -55,7 +55,7 @@ export const boundPlants: readonly RsmPlant[] = [
     checks: ['INV', 'REF'],
     patches: [
       {
-        file: 'systems/ironrsm/shared/requests.js',
+        file: library('shared/requests'),
         find: 'return at === bytes.length ? parts : [];',
         replace: 'return at === bytes.length ? parts.slice(0, Math.max(1, parts.length - 1)) : [];',
       },
@@ -69,8 +69,8 @@ export const boundPlants: readonly RsmPlant[] = [
     planted: 'protocol and host',
     checks: ['INV'],
     patches: [
-      { file: protocol('executor'), find: '|| (logBytes > retainBytesMax && draft.size > 0)', replace: '' },
-      { file: host('executor'), find: '|| this.logBytes > retainBytesMax', replace: '' },
+      { file: library('protocol/executor'), find: '|| (logBytes > retainBytesMax && draft.size > 0)', replace: '' },
+      { file: library('host/executor'), find: '|| this.logBytes > retainBytesMax', replace: '' },
     ],
     hunt: quick,
   },
@@ -81,7 +81,7 @@ export const boundPlants: readonly RsmPlant[] = [
     planted: 'protocol and host',
     checks: ['INV'],
     patches: [
-      { file: protocol('executor'), find: 's.learner.slots.delete(opsComplete)', replace: 's.learner.slots' },
+      { file: protocol('execution'), find: 's.learner.slots.delete(opsComplete)', replace: 's.learner.slots' },
       { file: hostFile, find: 'this.learner.drop(opsComplete - 1);', replace: '' },
     ],
     hunt: quick,
@@ -114,7 +114,7 @@ export const boundPlants: readonly RsmPlant[] = [
     checks: ['INV'],
     patches: [
       { file: protocol('room'), find: 'bytesOf(s) >= heldBytesMax', replace: 'false' },
-      { file: host('room'), find: 'bytes < heldBytesMax ||', replace: 'true ||' },
+      { file: library('host/room'), find: 'bytes < heldBytesMax ||', replace: 'true ||' },
     ],
     hunt: {
       ...quick,

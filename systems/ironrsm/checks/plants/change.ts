@@ -3,7 +3,7 @@
  * themselves.
  */
 import type { Plant } from '../../../../src/checks/plants/plant.js';
-import { host, hostFile, quick } from './places.js';
+import { host, library, quick } from './places.js';
 
 const changes: readonly Plant[] = [
   {
@@ -38,9 +38,9 @@ const changes: readonly Plant[] = [
     checks: ['RC'],
     patches: [
       {
-        file: hostFile,
-        find: "this.#hold({ tag: 'execute',",
-        replace: "value.fill(0); this.#hold({ tag: 'execute',",
+        file: library('host/service-host'),
+        find: "return { tag: 'execute',",
+        replace: "value.fill(0); return { tag: 'execute',",
       },
     ],
     hunt: quick,

@@ -1,6 +1,6 @@
 /** Bugs that depose leaders who do nothing wrong. Clients are answered all the same. */
 import type { Plant } from '../../../../src/checks/plants/plant.js';
-import { host, hostFile, live, protocol, quick } from './places.js';
+import { host, hostFile, library, live, protocol, quick } from './places.js';
 
 /** In the order of their numbers. */
 export const churnPlants: readonly Plant[] = [
@@ -16,13 +16,17 @@ export const churnPlants: readonly Plant[] = [
         find: 'for (const r of executed) {',
         replace: "for (const r of executed.filter(({ tag }) => tag !== 'open')) {",
       },
-      { file: protocol('election'), find: '|| sessions.tokens.has(r.token)', replace: '' },
+      { file: library('protocol/admission'), find: '|| sessions.tokens.has(r.token)', replace: '' },
       {
         file: host('election'),
         find: 'forget(request) {',
         replace: "forget(request) { if (request.tag === 'open') return;",
       },
-      { file: host('executor'), find: 'return !this.sessions.tokens.has(request.token);', replace: 'return true;' },
+      {
+        file: library('host/executor'),
+        find: 'return !this.sessions.tokens.has(request.token);',
+        replace: 'return true;',
+      },
     ],
     hunt: live,
   },
@@ -45,7 +49,7 @@ export const churnPlants: readonly Plant[] = [
     planted: 'protocol and host',
     checks: ['INV'],
     patches: [
-      { file: protocol('transfer'), find: 'withRoles(state, { election: owedOnly(state) })', replace: 'state' },
+      { file: protocol('catch-up'), find: 'withRoles(state, { election: owedOnly(state) })', replace: 'state' },
       { file: hostFile, find: 'this.election.keepOwed();', replace: '' },
     ],
     hunt: quick,

@@ -1,6 +1,6 @@
 /** Bugs that show with wrong dates and reboots, and bugs of ticks. */
 import { dateInsteadOfLeap, pauseInsteadOfLeap } from '../../../../src/checks/plants/clocks.js';
-import { host, type RsmHunt, type RsmPlant } from './places.js';
+import { host, library, type RsmHunt, type RsmPlant } from './places.js';
 
 const wrongDates: RsmHunt = {
   runs: 60,
@@ -31,7 +31,7 @@ export const clockPlants: readonly RsmPlant[] = [
     checks: ['REF'],
     patches: [
       {
-        file: 'systems/ironrsm/shared/requests.js',
+        file: library('shared/requests'),
         find: 'batchGapMsMax = 60_000',
         replace: 'batchGapMsMax = Infinity',
       },

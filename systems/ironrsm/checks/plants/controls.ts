@@ -1,6 +1,6 @@
 /** Controls: changes that are equivalent to correct code and must stay green. */
 import type { Plant } from '../../../../src/checks/plants/plant.js';
-import { control, host, hostFile, messagesFile, protocol } from './places.js';
+import { control, host, hostFile, library } from './places.js';
 
 /** Small, since each must stay green over all its runs. */
 export const controlPlants: readonly Plant[] = [
@@ -11,9 +11,13 @@ export const controlPlants: readonly Plant[] = [
     planted: 'protocol and host',
     checks: [],
     patches: [
-      { file: protocol('state'), find: 'Math.floor(replicas / 2) + 1', replace: 'Math.ceil((replicas + 1) / 2)' },
       {
-        file: host('cluster'),
+        file: library('protocol/state'),
+        find: 'Math.floor(replicas / 2) + 1',
+        replace: 'Math.ceil((replicas + 1) / 2)',
+      },
+      {
+        file: library('host/cluster'),
         find: 'Math.floor(replicas.length / 2) + 1',
         replace: 'Math.ceil((replicas.length + 1) / 2)',
       },
@@ -28,7 +32,7 @@ export const controlPlants: readonly Plant[] = [
     checks: [],
     patches: [
       {
-        file: host('step-scope'),
+        file: library('host/step-scope'),
         find: 'io.broadcast(this.#cluster.others, message); this.#deliverToSelf',
         replace: 'io.broadcast([...this.#cluster.others].reverse(), message); this.#deliverToSelf',
       },
@@ -73,7 +77,7 @@ export const controlPlants: readonly Plant[] = [
     checks: [],
     patches: [
       {
-        file: messagesFile,
+        file: library('shared/view'),
         find: 'a.proposer < b.proposer ? -1 : 1',
         replace: 'Math.sign(a.proposer - b.proposer)',
       },

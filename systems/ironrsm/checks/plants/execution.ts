@@ -1,13 +1,23 @@
 /** Bugs of replies and execution. */
 import type { Patch } from '../../../../src/checks/plants/plant.js';
-import { counterOnly, host, manyLosses, protocol, quick, type RsmPlant, shortEpochs, withoutFolds } from './places.js';
+import {
+  counterOnly,
+  host,
+  library,
+  manyLosses,
+  protocol,
+  quick,
+  type RsmPlant,
+  shortEpochs,
+  withoutFolds,
+} from './places.js';
 
 /**
  * What a value would be answered with now, and the state after it: of the protocol's machine, of the host's executor.
  */
 const guesses: readonly Patch[] = [
   {
-    file: protocol('machine'),
+    file: library('protocol/machine'),
     find: 'class BatchRun {',
     replace: `export const guessed = ({ app }, from, value) => {
         let state = from;
@@ -22,11 +32,11 @@ const guesses: readonly Patch[] = [
   },
   {
     file: protocol('proposer'),
-    find: 'import { answerAgain',
-    replace: 'import { batchIn, guessed, answerAgain',
+    find: 'import { admit }',
+    replace: "import { batchIn, guessed } from '../../../src/replication/protocol/machine.js'; import { admit }",
   },
   {
-    file: host('executor'),
+    file: library('host/executor'),
     find: 'decide(ballot, batch) {',
     replace: `guessed(value) {
         let state = this.app;
@@ -80,12 +90,12 @@ const execution: readonly RsmPlant[] = [
     checks: ['REF'],
     patches: [
       {
-        file: protocol('machine'),
+        file: library('protocol/machine'),
         find: 'for (const r of requests) {',
         replace: 'for (const r of requests.slice(0, Math.ceil(requests.length / 2))) {',
       },
       {
-        file: host('executor'),
+        file: library('host/executor'),
         find: "if (request.tag === 'open') this.#open(request, answering);",
         replace:
           "if (i >= Math.ceil(requests.length / 2)) {} else if (request.tag === 'open') this.#open(request, answering);",
@@ -149,7 +159,7 @@ const execution: readonly RsmPlant[] = [
     checks: ['RC'],
     patches: [
       {
-        file: host('executor'),
+        file: library('host/executor'),
         find: 'const reply = this.#apply(request);',
         replace: 'if (value.length > 30) this.#apply(request); const reply = this.#apply(request);',
       },
@@ -164,7 +174,7 @@ const execution: readonly RsmPlant[] = [
     checks: ['RC'],
     patches: [
       {
-        file: protocol('machine'),
+        file: library('protocol/machine'),
         find: 'const reply = this.#apply(r.value);',
         replace: 'if (r.seqno % 7 === 0) this.#apply(r.value); const reply = this.#apply(r.value);',
       },

@@ -2,7 +2,9 @@
  * Known bugs of ballots and quorums, planted in IronRSM's protocol alone, for the explorer: each with the smallest
  * bounds that show it. The judge of a node is of no help against them, since the protocol is what it judges by.
  */
+
 import type { ExplorationPlant } from '../../../../src/checks/plants/plant.js';
+import { library } from './places.js';
 
 const file = (name: string): string => `systems/ironrsm/${name}.js`;
 
@@ -16,7 +18,7 @@ export const ironrsmExplorationPlants: readonly ExplorationPlant[] = [
     title: 'quorum off by one for an even number of replicas',
     seenIn: 'DEMi raft-42',
     patches: [
-      { file: file('protocol/state'), find: 'Math.floor(replicas / 2) + 1', replace: 'Math.ceil(replicas / 2)' },
+      { file: library('protocol/state'), find: 'Math.floor(replicas / 2) + 1', replace: 'Math.ceil(replicas / 2)' },
     ],
     ...small,
     size: 4,
@@ -122,9 +124,7 @@ export const ironrsmExplorationPlants: readonly ExplorationPlant[] = [
     id: 'R24',
     title: "ballots are compared without the proposer's index",
     seenIn: 'Xraft 33',
-    patches: [
-      { file: file('shared/messages'), find: 'return a.proposer < b.proposer ? -1 : 1;', replace: 'return 0;' },
-    ],
+    patches: [{ file: library('shared/view'), find: 'return a.proposer < b.proposer ? -1 : 1;', replace: 'return 0;' }],
     ...small,
     bound: 4,
   },

@@ -3,6 +3,7 @@ import {
   counterOnly,
   host,
   hostFile,
+  library,
   live,
   long,
   manyDelays,
@@ -86,9 +87,9 @@ const stateTransfer: readonly RsmPlant[] = [
     planted: 'host; immediate log truncation',
     checks: ['RC'],
     patches: [
-      { file: host('transfer'), find: 'if (opn <= this.#executor.opsComplete) return undefined;', replace: '' },
+      { file: library('host/transfer'), find: 'if (opn <= this.#executor.opsComplete) return undefined;', replace: '' },
       {
-        file: host('transfer'),
+        file: library('host/transfer'),
         find: 'this.inbound !== undefined && this.inbound.opn <= opsComplete',
         replace: 'false',
       },
@@ -103,18 +104,18 @@ const stateTransfer: readonly RsmPlant[] = [
     checks: ['LIVE'],
     patches: [
       {
-        file: 'systems/ironrsm/refinement/restore.js',
+        file: library('abstraction/restore'),
         find: 'restoreTransfer(host, s);',
         replace: 'restoreTransfer(host, s); host.transfer.arrived = new Set(s.transfer.arrived);',
       },
       {
-        file: protocol('transfer'),
+        file: library('protocol/transfer'),
         find: 'if (opn >= logStart) return',
         replace: `if (opn < logStart && s.transfer.arrived?.includes(source)) return nothing(s);
           if (opn >= logStart) return`,
       },
       {
-        file: protocol('transfer'),
+        file: library('protocol/transfer'),
         find: 'const state = o.fresh ? s',
         replace: `if (piece.next === null) {
             const gone = { outbound: outbound.delete(source), outboundApps: s.transfer.outboundApps.delete(source) };
@@ -123,12 +124,12 @@ const stateTransfer: readonly RsmPlant[] = [
           const state = o.fresh ? s`,
       },
       {
-        file: host('transfer'),
-        find: 'this.#beginOutbound(sender, opn);',
-        replace: 'if (!this.arrived?.has(sender)) this.#beginOutbound(sender, opn);',
+        file: library('host/transfer'),
+        find: 'this.offer(sender, opn);',
+        replace: 'if (!this.arrived?.has(sender)) this.offer(sender, opn);',
       },
       {
-        file: host('transfer'),
+        file: library('host/transfer'),
         find: 'this.#refresh(sender, outbound); this.#send(sender, piece);',
         replace: `if (piece.next === null) {
             this.outbound.delete(sender);
@@ -155,12 +156,12 @@ const stateTransfer: readonly RsmPlant[] = [
     checks: ['LIVE'],
     patches: [
       {
-        file: protocol('transfer'),
+        file: library('protocol/transfer'),
         find: 'if (opn <= s.executor.opsComplete)',
         replace: 'if (opn !== s.executor.opsComplete + 1)',
       },
       {
-        file: host('transfer'),
+        file: library('host/transfer'),
         find: 'if (opn <= this.#executor.opsComplete)',
         replace: 'if (opn !== this.#executor.opsComplete + 1)',
       },
@@ -175,11 +176,11 @@ const stateTransfer: readonly RsmPlant[] = [
     checks: ['REF'],
     patches: [
       {
-        file: protocol('sessions'),
+        file: library('protocol/sessions'),
         find: 'const done = [...s.done.values()].sort((a, b) => key(a) - key(b));',
         replace: 'const done = [];',
       },
-      { file: host('sessions'), find: 'done.push(this.done.get(key));', replace: '{}' },
+      { file: library('host/sessions'), find: 'done.push(this.done.get(key));', replace: '{}' },
     ],
     hunt: { ...long, parameters: smallPieces, systemOptions: counterOnly, ...withoutFolds },
   },
@@ -191,12 +192,12 @@ const stateTransfer: readonly RsmPlant[] = [
     checks: ['INV'],
     patches: [
       {
-        file: protocol('transfer'),
+        file: library('protocol/transfer'),
         find: 'i.supplier !== source || i.opn !== opn || !sameCursor',
         replace: '!sameCursor',
       },
       {
-        file: host('transfer'),
+        file: library('host/transfer'),
         find: 'inbound === undefined || inbound.supplier !== sender || inbound.opn !== opn',
         replace: 'inbound === undefined',
       },
@@ -223,7 +224,7 @@ const stateTransfer: readonly RsmPlant[] = [
     checks: ['INV'],
     patches: [
       {
-        file: protocol('transfer'),
+        file: library('protocol/transfer'),
         find: "return { tag: 'catchUpSupply',",
         replace: `const vote = s.acceptor.votes.get(opsComplete);
           if (opn + batches.length === opsComplete && vote !== undefined) batches.push(vote.batch);
@@ -231,11 +232,11 @@ const stateTransfer: readonly RsmPlant[] = [
       },
       {
         file: hostFile,
-        find: 'this.transfer.onCatchUpRequest(source, message);',
-        replace: 'this.transfer.votes = this.acceptor.votes; this.transfer.onCatchUpRequest(source, message);',
+        find: 'if (!this.#service.onTransfer(source, message))',
+        replace: 'this.transfer.votes = this.acceptor.votes; if (!this.#service.onTransfer(source, message))',
       },
       {
-        file: host('transfer'),
+        file: library('host/transfer'),
         find: "this.#send(sender, { tag: 'catchUpSupply',",
         replace: `const vote = this.votes.get(executor.opsComplete);
           if (opn + batches.length === executor.opsComplete && vote !== undefined) batches.push(vote.batch);

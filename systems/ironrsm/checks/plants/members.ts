@@ -1,5 +1,14 @@
 /** Bugs of configurations: which replicas count, in which lives, and from when on. */
-import { host, hostFile, protocol, protocolFile, type RsmHunt, type RsmPlant, withoutFolds } from './places.js';
+import {
+  host,
+  hostFile,
+  library,
+  protocol,
+  protocolFile,
+  type RsmHunt,
+  type RsmPlant,
+  withoutFolds,
+} from './places.js';
 
 const planted = 'protocol and host';
 
@@ -24,7 +33,7 @@ export const memberPlants: readonly RsmPlant[] = [
     seenIn: 'openraft FAQ',
     planted: 'the initial state of a rejoining replica',
     checks: ['INV'],
-    patches: [{ file: protocol('configurations'), find: '({ ...initial, life })', replace: 'initial' }],
+    patches: [{ file: library('protocol/members'), find: '({ ...initial, life })', replace: 'initial' }],
     hunt,
   },
   {
@@ -54,17 +63,17 @@ export const memberPlants: readonly RsmPlant[] = [
     checks: ['INV'],
     patches: [
       {
-        file: protocol('membership'),
+        file: library('protocol/membership'),
         find: 'r.configuration !== configuration || configuration >=',
         replace: 'configuration >=',
       },
       {
-        file: host('members'),
+        file: library('host/members'),
         find: 'request.configuration !== configuration || configuration ===',
         replace: 'configuration ===',
       },
       {
-        file: host('members'),
+        file: library('host/members'),
         find: '.includes(source) && configuration === this.#current.configuration',
         replace: '.includes(source)',
       },
@@ -102,8 +111,8 @@ export const memberPlants: readonly RsmPlant[] = [
     planted: `${planted}, without the fold invariants`,
     checks: ['INV'],
     patches: [
-      { file: protocol('membership'), find: 'since: opn + 1', replace: 'since: opn' },
-      { file: host('members'), find: 'since: opn + 1', replace: 'since: opn' },
+      { file: library('protocol/membership'), find: 'since: opn + 1', replace: 'since: opn' },
+      { file: library('host/members'), find: 'since: opn + 1', replace: 'since: opn' },
     ],
     hunt: { ...changing, ...withoutFolds },
   },
@@ -167,18 +176,18 @@ export const memberPlants: readonly RsmPlant[] = [
     checks: ['INV'],
     patches: [
       {
-        file: protocol('machine'),
+        file: library('protocol/machine'),
         find: 'membership = changed(membership, r, opn);',
         replace: 'run.limit((membership = changed(membership, r, opn)).limits);',
       },
       {
-        file: protocol('machine'),
+        file: library('protocol/machine'),
         find: 'open({ client, token, ordered, opener }) {',
         replace: `limit(limits) { this.#parameters = { ...this.#parameters, ...limits }; }
           open({ client, token, ordered, opener }) {`,
       },
       {
-        file: host('executor'),
+        file: library('host/executor'),
         find: 'this.members.execute(request, this.opsComplete);',
         replace:
           '{ this.members.execute(request, this.opsComplete); this.sessions.limits = this.members.current.limits; }',

@@ -1,7 +1,7 @@
 /** Where plants are planted, and how long they are looked for. */
 import type { Hunt, Plant } from '../../../../src/checks/plants/plant.js';
+import type { RsmSteering } from '../../../../src/replication/checks/simulation/steering.js';
 import type { Parameters } from '../../shared/configuration.js';
-import type { RsmSteering } from '../simulation/steering.js';
 
 /** A hunt whose parameters and options are IronRSM's. */
 export type RsmHunt = Hunt<Parameters, RsmSteering>;
@@ -12,6 +12,9 @@ export type RsmPlant = Plant<RsmHunt>;
 export const host = (role: string): string => `systems/ironrsm/host/${role}.js`;
 /** A file of the protocol's roles. */
 export const protocol = (role: string): string => `systems/ironrsm/protocol/${role}.js`;
+
+/** A file of the replication library, such as `host/executor`. */
+export const library = (file: string): string => `src/replication/${file}.js`;
 
 export const hostFile = 'systems/ironrsm/host/host.js';
 export const protocolFile = 'systems/ironrsm/protocol/protocol.js';

@@ -1,6 +1,6 @@
 /** Bugs of reads that the leader answers without the log. */
 import type { Patch } from '../../../../src/checks/plants/plant.js';
-import { host, protocol, quick, type RsmHunt, type RsmPlant, shortEpochs } from './places.js';
+import { host, library, protocol, quick, type RsmHunt, type RsmPlant, shortEpochs } from './places.js';
 
 /** Three of four commands of the key-value application are reads. */
 const mostlyReads = { app: 'kv', workload: 'mostly reads' } satisfies RsmHunt['systemOptions'];
@@ -34,7 +34,7 @@ const cutOff: RsmHunt = {
 
 /** The service says nothing about reads any more: only the clients' history can tell. */
 const silentSpec: Patch = {
-  file: 'systems/ironrsm/spec.js',
+  file: library('spec'),
   find: "const why = m.tag === 'answer' ? misread(state, target, m, sent, c) :",
   replace: "const why = m.tag === 'answer' ? undefined :",
 };
@@ -134,8 +134,8 @@ export const readPlants: readonly RsmPlant[] = [
     planted: 'protocol and host',
     checks: ['REF'],
     patches: [
-      { file: protocol('reads'), find: 'state !== app || isOfNow', replace: 'isOfNow' },
-      { file: host('reads'), find: 'read.state !== app || bytes', replace: 'bytes' },
+      { file: library('protocol/answers'), find: 'state !== app || isOfNow', replace: 'isOfNow' },
+      { file: library('host/service-host'), find: 'read.state !== app || bytes', replace: 'bytes' },
     ],
     hunt: quick,
   },

@@ -1,5 +1,5 @@
 /** Bugs of sessions: what is executed, how often, and until when. */
-import { counterOnly, host, hostFile, long, protocol, quick, type RsmPlant, withoutFolds } from './places.js';
+import { counterOnly, host, hostFile, library, long, protocol, quick, type RsmPlant, withoutFolds } from './places.js';
 
 /** In the order of their numbers. */
 export const sessionPlants: readonly RsmPlant[] = [
@@ -11,12 +11,12 @@ export const sessionPlants: readonly RsmPlant[] = [
     checks: ['REF'],
     patches: [
       {
-        file: protocol('machine'),
+        file: library('protocol/machine'),
         find: 'this.#done.set(key, { ...entry, reply: null });',
         replace: 'this.#done.delete(key);',
       },
       {
-        file: host('sessions'),
+        file: library('host/sessions'),
         find: 'this.#setDone({ ...record, reply: null });',
         replace: `const key = executeKey(id, seqno, this.#cluster.parameters.sessionWindow);
           this.done.delete(key);
@@ -32,9 +32,13 @@ export const sessionPlants: readonly RsmPlant[] = [
     planted: 'protocol and host, without the fold invariants; the counter',
     checks: ['REF'],
     patches: [
-      { file: protocol('machine'), find: 'if (entry !== undefined && entry.seqno === seqno)', replace: 'if (false)' },
       {
-        file: host('executor'),
+        file: library('protocol/machine'),
+        find: 'if (entry !== undefined && entry.seqno === seqno)',
+        replace: 'if (false)',
+      },
+      {
+        file: library('host/executor'),
         find: 'const known = sessions.outcomeOf(id, seqno);',
         replace: 'const known = undefined;',
       },
@@ -49,22 +53,22 @@ export const sessionPlants: readonly RsmPlant[] = [
     checks: ['REF', 'LIN'],
     patches: [
       {
-        file: protocol('sessions'),
+        file: library('protocol/sessions'),
         find: 'return entry?.seqno === seqno ? entry : undefined;',
         replace: 'return entry;',
       },
       {
-        file: protocol('proposer'),
+        file: library('protocol/admission'),
         find: 'answerAgain(done, requestDigest(value), time)',
         replace: 'answerAgain({ ...done, seqno }, done.seqno === seqno ? requestDigest(value) : done.digest, time)',
       },
       {
-        file: host('sessions'),
+        file: library('host/sessions'),
         find: 'return record?.seqno === seqno ? record : undefined;',
         replace: 'return record;',
       },
       {
-        file: host('executor'),
+        file: library('host/executor'),
         find: 'this.#answer(client, known, requestDigest(value));',
         replace:
           'this.#answer(client, { ...known, seqno }, known.seqno === seqno ? requestDigest(value) : known.digest);',
@@ -84,29 +88,28 @@ export const sessionPlants: readonly RsmPlant[] = [
     checks: ['INV', 'REF'],
     patches: [
       {
-        file: protocol('executor'),
+        file: library('protocol/executor'),
         find: 'ran(configuration, machine, opsComplete, batch)',
         replace:
           'ran({ ...configuration, parameters: { ...configuration.parameters, clock: s.election.epochEndMs } }, machine, opsComplete, batch)',
       },
       {
-        file: protocol('machine'),
+        file: library('protocol/machine'),
         find: 'if (this.#time - s.usedAt <= sessionIdleMs)',
         replace: 'if ((this.clock ?? this.#time) - s.usedAt <= sessionIdleMs)',
       },
       {
-        file: protocol('machine'),
+        file: library('protocol/machine'),
         find: 'this.#window = parameters.sessionWindow;',
         replace: 'this.#window = parameters.sessionWindow; this.clock = parameters.clock;',
       },
       {
         file: hostFile,
-        find: 'const requests = this.executor.execute(this.acceptor.lowestCheckpoint);',
-        replace:
-          'this.executor.sessions.clock = this.election.epochEndMs; const requests = this.executor.execute(this.acceptor.lowestCheckpoint);',
+        find: 'const requests = this.executor.execute(',
+        replace: 'this.executor.sessions.clock = this.election.epochEndMs; const requests = this.executor.execute(',
       },
       {
-        file: host('sessions'),
+        file: library('host/sessions'),
         find: 'const id = this.#idleAt(time);',
         replace: 'const id = this.#idleAt(this.clock);',
       },
@@ -120,18 +123,22 @@ export const sessionPlants: readonly RsmPlant[] = [
     planted: 'protocol and host, without the fold invariants; the counter',
     checks: ['REF'],
     patches: [
-      { file: protocol('proposer'), find: 'if (seqno < live.floor) return nothing(s);', replace: '' },
-      { file: protocol('machine'), find: 'if (seqno < s.floor || seqno - s.floor', replace: 'if (seqno - s.floor' },
+      { file: library('protocol/admission'), find: 'if (seqno < live.floor) return ignored;', replace: '' },
       {
-        file: protocol('election'),
+        file: library('protocol/machine'),
+        find: 'if (seqno < s.floor || seqno - s.floor',
+        replace: 'if (seqno - s.floor',
+      },
+      {
+        file: library('protocol/admission'),
         find: 'session === undefined || r.seqno < session.floor',
         replace: 'session === undefined',
       },
-      { file: host('executor'), find: 'else if (seqno < session.floor) return false;', replace: '' },
-      { file: host('executor'), find: 'if (seqno < session.floor || seqno', replace: 'if (seqno' },
-      { file: host('executor'), find: 'request.seqno >= session.floor &&', replace: '' },
+      { file: library('host/executor'), find: 'else if (seqno < session.floor) return false;', replace: '' },
+      { file: library('host/executor'), find: 'if (seqno < session.floor || seqno', replace: 'if (seqno' },
+      { file: library('host/executor'), find: 'request.seqno >= session.floor &&', replace: '' },
       {
-        file: host('sessions'),
+        file: library('host/sessions'),
         find: 'if (record === undefined) continue;',
         replace: 'if (record?.seqno !== seqno) continue;',
       },
@@ -146,8 +153,8 @@ export const sessionPlants: readonly RsmPlant[] = [
     planted: 'protocol and host',
     checks: ['REF'],
     patches: [
-      { file: protocol('proposer'), find: '|| session >= sessions.nextSession', replace: '' },
-      { file: host('executor'), find: '|| id >= this.sessions.nextId', replace: '' },
+      { file: library('protocol/admission'), find: '|| session >= sessions.nextSession', replace: '' },
+      { file: library('host/executor'), find: '|| id >= this.sessions.nextId', replace: '' },
     ],
     hunt: quick,
   },
@@ -158,15 +165,15 @@ export const sessionPlants: readonly RsmPlant[] = [
     planted: 'protocol and host',
     checks: ['REF'],
     patches: [
-      { file: protocol('proposer'), find: 'if (token !== live.token) return nothing(s);', replace: '' },
-      { file: host('executor'), find: 'else if (token !== session.token) return false;', replace: '' },
+      { file: library('protocol/admission'), find: 'if (token !== live.token) return ignored;', replace: '' },
+      { file: library('host/executor'), find: 'else if (token !== session.token) return false;', replace: '' },
       {
-        file: protocol('proposer'),
+        file: library('protocol/admission'),
         find: 'sessions.live.get(session)?.token === token',
         replace: 'sessions.live.has(session)',
       },
       {
-        file: hostFile,
+        file: library('host/service-host'),
         find: 'this.executor.sessions.live.get(session)?.token !== token',
         replace: '!this.executor.sessions.live.has(session)',
       },
@@ -180,20 +187,20 @@ export const sessionPlants: readonly RsmPlant[] = [
     planted: 'protocol and host, without the fold invariants',
     checks: ['REF'],
     patches: [
-      { file: protocol('machine'), find: 'if (r.until <= this.#time) {', replace: 'if (false) {' },
+      { file: library('protocol/machine'), find: 'if (r.until <= this.#time) {', replace: 'if (false) {' },
       {
-        file: protocol('proposer'),
-        find: "if (until <= time) return answer(refusal(m, 'TOO_LATE', time));",
+        file: library('protocol/admission'),
+        find: "if (until <= time) return { answer: refusal(m, 'TOO_LATE', time) };",
         replace: '',
       },
       {
-        file: protocol('election'),
+        file: library('protocol/admission'),
         find: 'r.seqno < session.floor || r.until <= time',
         replace: 'r.seqno < session.floor',
       },
-      { file: host('executor'), find: 'if (until <= this.time) {', replace: 'if (false) {' },
-      { file: host('executor'), find: 'request.until > this.time &&', replace: '' },
-      { file: host('executor'), find: 'else if (until <= this.time)', replace: 'else if (false)' },
+      { file: library('host/executor'), find: 'if (until <= this.time) {', replace: 'if (false) {' },
+      { file: library('host/executor'), find: 'request.until > this.time &&', replace: '' },
+      { file: library('host/executor'), find: 'else if (until <= this.time)', replace: 'else if (false)' },
     ],
     hunt: { ...quick, ...withoutFolds },
   },
@@ -226,8 +233,16 @@ export const sessionPlants: readonly RsmPlant[] = [
     planted: 'protocol and host, without the fold invariants; few sessions',
     checks: ['REF'],
     patches: [
-      { file: protocol('machine'), find: 'if (this.#time - s.usedAt <= sessionIdleMs) return false;', replace: '' },
-      { file: host('sessions'), find: 'const id = this.#idleAt(time);', replace: 'const id = this.#byUse.first();' },
+      {
+        file: library('protocol/machine'),
+        find: 'if (this.#time - s.usedAt <= sessionIdleMs) return false;',
+        replace: '',
+      },
+      {
+        file: library('host/sessions'),
+        find: 'const id = this.#idleAt(time);',
+        replace: 'const id = this.#byUse.first();',
+      },
     ],
     hunt: { ...quick, parameters: { sessionsMax: 2, sessionIdleMs: 100 }, ...withoutFolds },
   },
@@ -241,19 +256,19 @@ export const sessionPlants: readonly RsmPlant[] = [
     checks: ['LIN', 'LIVE'],
     patches: [
       {
-        file: protocol('machine'),
+        file: library('protocol/machine'),
         find: 'high: highs.get(session) ?? null,',
         replace: 'high: highs.has(session) ? Math.max(0, highs.get(session) - 1) : null,',
       },
       {
-        file: host('executor'),
+        file: library('host/executor'),
         find: 'this.sessions.highs.get(session) ?? null;',
         replace: `this.sessions.highs.get(session) === undefined
           ? null
           : Math.max(0, this.sessions.highs.get(session) - 1);`,
       },
       {
-        file: 'systems/ironrsm/spec.js',
+        file: library('spec'),
         find: 'if (m.high !== null && m.high !== s.highs.get(m.session))',
         replace: 'if (false)',
       },
@@ -268,11 +283,11 @@ export const sessionPlants: readonly RsmPlant[] = [
     checks: ['REF'],
     patches: [
       {
-        file: protocol('machine'),
+        file: library('protocol/machine'),
         find: '?? 0) >= this.#parameters.sessionShare',
         replace: '?? 0) > this.#parameters.sessionShare',
       },
-      { file: host('sessions'), find: 'own >= sessionShare', replace: 'own > sessionShare' },
+      { file: library('host/sessions'), find: 'own >= sessionShare', replace: 'own > sessionShare' },
     ],
     hunt: { ...quick, parameters: { sessionShare: 2 }, ...withoutFolds },
   },

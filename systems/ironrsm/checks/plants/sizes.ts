@@ -1,7 +1,7 @@
 /** Bugs of host code that only show where something has grown to a size: simulations draw these sizes small. */
 import type { Plant } from '../../../../src/checks/plants/plant.js';
 import { crashes } from '../../../../src/checks/plants/storage.js';
-import { host, quick } from './places.js';
+import { library, quick } from './places.js';
 
 /** In the order of their numbers. */
 export const sizePlants: readonly Plant[] = [
@@ -15,7 +15,7 @@ export const sizePlants: readonly Plant[] = [
     simulatedOnly: true,
     patches: [
       {
-        file: host('position-queue'),
+        file: library('host/position-queue'),
         find: 'this.#items = this.#items.slice(this.#head); this.#head = 0;',
         replace: 'this.#items = this.#items.slice(this.#head + 1); this.#head = 0;',
       },
@@ -31,7 +31,7 @@ export const sizePlants: readonly Plant[] = [
     simulatedOnly: true,
     patches: [
       {
-        file: host('own-bytes'),
+        file: library('host/own-bytes'),
         find: 'new Uint8Array(bytes)',
         replace: 'new Uint8Array(bytes.buffer.slice(0, bytes.length))',
       },

@@ -79,9 +79,9 @@ const settled: readonly RsmPlant[] = [
     checks: ['DUR'],
     patches: [
       {
-        file: 'systems/ironrsm/host/executor.js',
-        find: 'isMine && this.#cluster.quorum > 1',
-        replace: 'isMine',
+        file: 'systems/ironrsm/host/host.js',
+        find: 'const isSettled = this.#cluster.quorum > 1;',
+        replace: 'const isSettled = true;',
       },
     ],
     hunt: crashes,

@@ -1,5 +1,5 @@
 /** Bugs of key versions, and of the switch to the protocol version that has them. */
-import { host, hostFile, quick, type RsmHunt, type RsmPlant } from './places.js';
+import { library, quick, type RsmHunt, type RsmPlant } from './places.js';
 
 const application = 'src/replication/shared/applications/kv.js';
 
@@ -38,9 +38,9 @@ export const versionPlants: readonly RsmPlant[] = [
     checks: ['RC'],
     patches: [
       {
-        file: hostFile,
-        find: 'this.#hold({ ...message });',
-        replace: 'this.members.current = { ...this.members.current, version: message.version };',
+        file: library('host/service-host'),
+        find: '? { ...message } :',
+        replace: '? void (this.members.current = { ...this.members.current, version: message.version }) :',
       },
     ],
     hunt: oneKey,
@@ -51,7 +51,9 @@ export const versionPlants: readonly RsmPlant[] = [
     seenIn: 'no known case; a risk of rebuilding a record field by field',
     planted: 'host',
     checks: ['RC'],
-    patches: [{ file: host('members'), find: 'this.current = { ...this.#current,', replace: 'this.current = {' }],
+    patches: [
+      { file: library('host/members'), find: 'this.current = { ...this.#current,', replace: 'this.current = {' },
+    ],
     hunt: { ...quick, systemOptions: { changes: true } },
   },
 ];

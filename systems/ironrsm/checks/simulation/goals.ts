@@ -1,5 +1,7 @@
 /** What a campaign of IronRSM must have reached, or it was vacuous. */
+
 import type { Transition } from '../../../../src/refinement/host/transition.js';
+import { ofAnswer, ofSessions } from '../../../../src/replication/checks/simulation/goals.js';
 import { votedMax } from '../../protocol/protocol.js';
 import type { RsmTypes } from '../../refinement/types.js';
 import type { Member, Membership, RsmMessage } from '../../shared/messages.js';
@@ -43,19 +45,6 @@ export const ironrsmGoals = [
 type Goal = (typeof ironrsmGoals)[number];
 type RsmTransition = Transition<RsmTypes>;
 
-const ofAnswer = ({ sends }: RsmTransition): Goal | undefined => {
-  for (const { message } of sends) {
-    if (message.tag === 'redirect') return 'redirect';
-    if (message.tag === 'opened') return 'repeated open answered with its session';
-    if (message.tag === 'reply') return 'retry answered from what is kept';
-    if (message.tag === 'ended') return 'client told that its session ended';
-    if (message.tag === 'refused' && message.reason === 'REPLY_GONE') return 'reply gone';
-    if (message.tag === 'refused' && message.reason === 'SEQNO_REUSED') return 'SEQNO_REUSED refused';
-    if (message.tag === 'refused' && message.reason === 'REQUEST_TOO_LARGE') return 'REQUEST_TOO_LARGE refused';
-  }
-  return undefined;
-};
-
 const ofPacket = (t: RsmTransition, tag: RsmMessage['tag']): Goal | undefined => {
   const { before, after } = t;
   switch (tag) {
@@ -92,19 +81,14 @@ const ofChange = ({ election, executor }: RsmTransition['before'], is: Membershi
   return is.limits === was.limits ? 'forgetful replica let in again' : 'limits changed';
 };
 
-const ofExecution = ({ before, after, sends }: RsmTransition): Goal | readonly Goal[] | undefined => {
+const ofExecution = (t: RsmTransition): Goal | readonly Goal[] | undefined => {
+  const { before, after } = t;
   const { membership } = after.executor.machine;
   if (membership.configuration !== before.executor.machine.membership.configuration) {
     const voids = [...before.acceptor.votes.keys()].some((opn) => opn > before.executor.opsComplete);
     return [ofChange(before, membership), ...(voids ? (['batch of an earlier configuration void'] as const) : [])];
   }
-  const [was, is] = [before.executor.machine.sessions, after.executor.machine.sessions];
-  const { sessionsMax } = before.executor.machine.membership.limits;
-  if (is.ended.next > was.ended.next)
-    return was.live.size < sessionsMax ? 'session of a key that had its share ended' : 'session gave room to another';
-  if (was.live.size + is.nextSession - was.nextSession > is.live.size) return 'session closed';
-  if (sends.some(({ message }) => message.tag === 'noRoom')) return 'no room for a session';
-  return before.executor.machine.app === after.executor.machine.app ? undefined : 'executed request';
+  return ofSessions(t);
 };
 
 /** The goals that a protocol step reaches, if any. */

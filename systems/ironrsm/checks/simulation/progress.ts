@@ -2,18 +2,18 @@
  * What is demanded of IronRSM once the faults have healed (IronFleet, SOSP 2015, section 5.1.4; Cloudflare's election
  * storm of 2020).
  */
+
 import type { Healed, Progress } from '../../../../src/checks/simulator/progress.js';
-import { answersTo, type Resting } from '../../../../src/checks/simulator/simulated-users.js';
-import { counter } from '../../../../src/replication/shared/applications/counter.js';
+import type { Resting } from '../../../../src/checks/simulator/simulated-users.js';
+import type { RsmClientHistory } from '../../../../src/replication/checks/simulation/history.js';
+import type { OrderBook } from '../../../../src/replication/checks/simulation/order-book.js';
+import { latestMembership, serviceProgress } from '../../../../src/replication/checks/simulation/progress.js';
 import { holds, violated } from '../../../../src/spec/check.js';
 import type { EndPoint } from '../../../../src/spec/endpoint.js';
-import { E } from '../../../../src/spec/prelude.js';
-import { isMember, type Replica } from '../../protocol/protocol.js';
+import type { Replica } from '../../protocol/protocol.js';
 import { ballotOrder, configurationIn, sameBallot } from '../../refinement/history/history.js';
 import type { Configuration } from '../../shared/configuration.js';
 import { type Ballot, ballotSpan, type Membership } from '../../shared/messages.js';
-import type { RsmClientHistory } from './history.js';
-import type { OrderBook } from './order-book.js';
 
 /**
  * Five replicas may each have to be deposed once, and epochs double meanwhile; twice that is no storm. An epoch that
@@ -21,12 +21,6 @@ import type { OrderBook } from './order-book.js';
  * there are as many more as its epochs are shorter.
  */
 const viewChangesMaxOf = (longestEpochMs: number): number => 20 * Math.max(1, Math.ceil(300 / longestEpochMs));
-
-/** Who belongs to the cluster, by who has come furthest, whether or not it runs. */
-const latestMembership = (hosts: readonly EndPoint[], stateOf: (host: EndPoint) => Replica): Membership =>
-  hosts
-    .map((host) => stateOf(host).executor.machine.membership)
-    .reduce((a, b) => (b.configuration > a.configuration ? b : a));
 
 /** Views of one configuration in the order in which they follow each other. */
 const viewNumber = ({ seqno, proposer }: Ballot, replicas: number): number =>
@@ -70,22 +64,16 @@ const viewLasts = ({ running, stateOf }: Healed<Replica>): (() => boolean) => {
  * last.
  */
 export const answersAndAgreement = (
-  { replicas, joined = [], app, parameters }: Configuration,
+  constants: Configuration,
   clients: readonly Resting[],
   history: RsmClientHistory,
   healed: Healed<Replica>,
   orders?: OrderBook,
 ): Progress => {
+  const { replicas, joined = [], parameters } = constants;
   const { running, stateOf } = healed;
   const hosts = [...replicas, ...joined];
   const latest = (): Membership => latestMembership(hosts, stateOf);
-  const executed = (): readonly number[] => running.map((host) => stateOf(host).executor.opsComplete);
-  const agree = (): boolean => new Set(executed()).size === 1;
-  const outside = (): readonly EndPoint[] => {
-    const { members, awaited } = latest();
-    const wanted = [...members.map(({ address }) => address), awaited?.address];
-    return running.filter((host) => wanted.includes(host) && !isMember(stateOf(host)));
-  };
   const latestView = (): Ballot => latestViewOf(running, stateOf);
   const viewAtHeal = latestView();
   const viewsSinceHeal = (): number => {
@@ -97,26 +85,13 @@ export const answersAndAgreement = (
   const viewChangesMax = viewChangesMaxOf(parameters.viewTimeoutMsMax);
   // Far beyond the bound nothing is waited for: the check tells.
   const storms = (): boolean => viewsSinceHeal() > 3 * viewChangesMax;
-  const demanded = answersTo(clients, {
-    reached: () => agree() && outside().length === 0,
-    waitingFor: () => [
-      ...(agree() ? [] : [`the running replicas to reach the same position, instead of ${executed().join(', ')}`]),
-      ...outside().map((host) => `${host} to rejoin`),
-    ],
-    check: () => {
-      const reported = orders?.check() ?? holds;
-      if (E.isLeft(reported)) return reported;
-      const viewChanges = viewsSinceHeal();
-      const [one] = running;
-      if (viewChanges <= viewChangesMax)
-        return app === counter && one !== undefined
-          ? history.counted(stateOf(one).executor.machine.app as number)
-          : holds;
-      return violated('ELECTION_STORM', 'after the faults heal, replicas settle on a view', {
-        viewChanges,
-        viewChangesMax,
-      });
-    },
+  const demanded = serviceProgress(constants, clients, history, healed, orders, () => {
+    const viewChanges = viewsSinceHeal();
+    if (viewChanges <= viewChangesMax) return holds;
+    return violated('ELECTION_STORM', 'after the faults heal, replicas settle on a view', {
+      viewChanges,
+      viewChangesMax,
+    });
   });
   const lasts = viewLasts(healed);
   const afterwards = (): Progress => ({

@@ -4,30 +4,17 @@
  */
 
 import type { PersistentMap } from '../../../../src/protocol/maps/persistent-map.js';
-import {
-  type ClusterInvariant,
-  type Evidence,
-  everyHost,
-  everyStep,
-} from '../../../../src/refinement/cluster/cluster.js';
+import { type ClusterInvariant, everyHost, everyStep } from '../../../../src/refinement/cluster/cluster.js';
+import { type Bound, excessIn, ofExecution } from '../../../../src/replication/refinement/invariants/bounds.js';
 import type { Replica } from '../../protocol/protocol.js';
-import { formerMax, type Request, type RsmMessage, wireMax } from '../../shared/messages.js';
+import type { Request, RsmMessage } from '../../shared/messages.js';
 import type { RsmCluster, RsmHistory } from '../history/history.js';
-
-/** A table, how much it holds, and the most that it may hold. */
-type Bound = readonly [table: string, holds: number, most: number];
 
 /** A table of requests, or of reads. */
 interface Asked {
   readonly size: number;
   values(): Iterable<Request | { readonly value: Uint8Array }>;
 }
-
-const lengthsOf = (parts: Iterable<Uint8Array>): number => {
-  let sum = 0;
-  for (const { length } of parts) sum += length;
-  return sum;
-};
 
 const ofConsensus = (
   { constants, executor, acceptor, learner, proposer, reads, election }: Replica,
@@ -67,37 +54,6 @@ const ofAsked = ({ constants, proposer, reads, election }: Replica): readonly Bo
     bound('bytes of election.fresh and waiting', election.fresh, election.waiting),
     bound('bytes of reads.queue', reads.queue.items),
   ];
-};
-
-const ofExecution = (
-  { constants, executor, transfer }: Replica,
-  { hosts, history: { memberships } }: RsmCluster,
-): readonly Bound[] => {
-  const { logLengthMax, retainOpsMax, retainBytesMax, sessionWindow } = constants.configuration.parameters;
-  // Where the limit was lowered, those above it live on until they end.
-  const sessionsMax = Math.max(...memberships.map(({ limits }) => limits.sessionsMax));
-  const { sessions, membership } = executor.machine;
-  const live = sessions.live.size;
-  return [
-    ['executor.log', executor.log.size, retainOpsMax],
-    ['executor.logBytes', executor.logBytes, retainBytesMax],
-    ['transfer.supplied', transfer.supplied.size, logLengthMax],
-    ['transfer.outbound', transfer.outbound.size, hosts.size],
-    ['transfer.outboundApps', transfer.outboundApps.size, transfer.outbound.size],
-    ['transfer.inbound.sessions', lengthsOf(transfer.inbound?.sessions.values() ?? []), wireMax.sessionsBytes],
-    ['sessions.live', live, sessionsMax],
-    ['sessions.tokens', sessions.tokens.size, live],
-    ['sessions.openers', sessions.openers.size, live],
-    ['sessions.ended', sessions.ended.items.size, sessionsMax],
-    ['sessions.highs', sessions.highs.size, sessions.ended.items.size],
-    ['sessions.done', sessions.done.size, live * sessionWindow],
-    ['membership.former', membership.former.length, formerMax],
-  ];
-};
-
-const excessIn = (bounds: readonly Bound[]): Evidence => {
-  for (const [table, holds, most] of bounds) if (holds > most) return { table, holds, most };
-  return undefined;
 };
 
 /** Every table of a replica is bounded, whatever clients and other replicas do. */

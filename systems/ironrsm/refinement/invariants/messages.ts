@@ -2,18 +2,19 @@
  * Invariants about what was sent (IronFleet's RSL proof, CommonProof and Message1b, 2a, 2b files; Paxos Made Simple,
  * section 2.2).
  */
+
 import {
   type ClusterInvariant,
   type Evidence,
   everyPacket,
   ofHistory,
 } from '../../../../src/refinement/cluster/cluster.js';
-import { equalValues } from '../../../../src/refinement/values/index.js';
+import { namedServiceInvariants } from '../../../../src/replication/refinement/invariants/invariants.js';
 import { equalBytes } from '../../../../src/spec/bytes.js';
 import type { EndPoint } from '../../../../src/spec/endpoint.js';
 import type { Packet } from '../../../../src/spec/packet.js';
 import type { Replica } from '../../protocol/protocol.js';
-import { type Ballot, type Cursor, digestOf, type Message, type RsmMessage } from '../../shared/messages.js';
+import type { Ballot, Message, RsmMessage } from '../../shared/messages.js';
 import {
   type Ballotted,
   ballotOrder,
@@ -196,64 +197,7 @@ const suppliedBatchesWereProposed: Invariant = everyPacket(
   },
 );
 
-const suppliedOperationsWereChosen: Invariant = everyPacket(
-  'the batches of a catch-up were chosen, and its sender executed no more than was chosen',
-  'README.md, "catchUpRequest"; IronFleet RSL, Execution: DecidedOperationWasChosen',
-  'catchUpSupply',
-  (p, c) => {
-    const sender = senderOf(p, c);
-    if (sender === undefined) return undefined;
-    const { opn, batches, opsComplete } = p.message;
-    if (opsComplete >= c.history.folds.length) return { sender, opsComplete, chosen: c.history.folds.length - 1 };
-    for (const [i, batch] of batches.entries()) {
-      const chosen = c.history.chosen.get(opn + i);
-      if (chosen === undefined || !equalBytes(chosen, batch))
-        return { sender, opn: opn + i, chosen: chosen === undefined ? 'nothing' : 'another batch' };
-    }
-    return undefined;
-  },
-);
-
-/**
- * The piece of the fold at a cursor. Its cost is that of the piece: the sessions' bytes are kept, and the application
- * cuts its own state.
- */
-const foldedPiece = ({ opn, at }: Message<'statePiece'>, history: RsmHistory): FoldedPiece | undefined => {
-  const { app, parameters } = history.configuration;
-  const fold = history.folds[opn];
-  const sessions = history.sessionsAt(opn);
-  if (fold === undefined || sessions === undefined) return undefined;
-  if (at.tag === 'app') {
-    const piece = app.piece(fold.app, at.after, parameters.pieceBytesMax);
-    return piece && { bytes: piece.bytes, next: piece.next === null ? null : { tag: 'app', after: piece.next } };
-  }
-  const end = Math.min(sessions.length, at.offset + parameters.pieceBytesMax);
-  if (at.offset >= end) return undefined;
-  const rest: Cursor = end < sessions.length ? { tag: 'sessions', offset: end } : { tag: 'app', after: null };
-  return { bytes: sessions.subarray(at.offset, end), next: rest };
-};
-
-interface FoldedPiece {
-  readonly bytes: Uint8Array;
-  readonly next: Cursor | null;
-}
-
-const piecesAreOfTheFold: Invariant = everyPacket(
-  "a piece of a state is that of the fold of the chosen operations before it, with that piece's digest",
-  'IronFleet RSL, StateMachine: TransferredStatesAreConsistent; README.md, "The state on the wire"',
-  'statePiece',
-  (p, c) => {
-    const sender = senderOf(p, c);
-    if (sender === undefined) return undefined;
-    const { opn, at, bytes, next, digest } = p.message;
-    const piece = foldedPiece(p.message, c.history);
-    if (piece === undefined) return { sender, opn, at, chosen: c.history.folds.length - 1 };
-    const same = equalBytes(piece.bytes, bytes);
-    const sameNext = equalValues(piece.next, next);
-    const sameDigest = equalBytes(digestOf(bytes), digest);
-    return same && sameNext && sameDigest ? undefined : { sender, opn, at, same, sameNext, sameDigest };
-  },
-);
+const service = namedServiceInvariants<Replica, RsmMessage, RsmHistory>();
 
 /** In the order of strength: the first that is false says most about what went wrong. */
 export const messageInvariants: readonly Invariant[] = [
@@ -266,6 +210,6 @@ export const messageInvariants: readonly Invariant[] = [
   votesHaveProposals,
   chosenQuorumsMatch,
   suppliedBatchesWereProposed,
-  suppliedOperationsWereChosen,
-  piecesAreOfTheFold,
+  service.suppliedOperationsWereChosen,
+  service.piecesAreOfTheFold,
 ];

@@ -1,12 +1,12 @@
 /** Invariants about what the leader answers without the log (README.md, "Reads"). */
-import { type ClusterInvariant, everyHost, everyPacket } from '../../../../src/refinement/cluster/cluster.js';
+
+import { type ClusterInvariant, everyHost } from '../../../../src/refinement/cluster/cluster.js';
+import { namedServiceInvariants } from '../../../../src/replication/refinement/invariants/invariants.js';
 import { holds, violated } from '../../../../src/spec/check.js';
 import type { EndPoint } from '../../../../src/spec/endpoint.js';
 import type { Replica } from '../../protocol/protocol.js';
 import type { RsmMessage } from '../../shared/messages.js';
-import { readName } from '../../spec.js';
 import { ballotOrder, type RsmCluster, type RsmHistory } from '../history/history.js';
-import { reachedBy } from './replicas.js';
 
 type Invariant = ClusterInvariant<Replica, RsmMessage, RsmHistory>;
 
@@ -38,22 +38,11 @@ const confirmedIsNotOutbid: Invariant = {
   },
 };
 
-// Sound by change: how far a replica has come, in whichever life, only grows.
-const answersHoldWhatWasChosen: Invariant = everyPacket(
-  'a read is answered by who has executed all that was chosen when it was asked',
-  'Ongaro, Consensus: Bridging Theory and Practice, section 6.4; IronFleet RSL answers no reads without the log',
-  'answer',
-  ({ source, target, message }, c) => {
-    const chosen = c.history.reads.get(readName(target, message))?.opn;
-    if (!c.hosts.has(source) || message.value === null) return undefined;
-    const opsComplete = reachedBy(source, c);
-    return chosen !== undefined && chosen <= opsComplete ? undefined : { chosen: chosen ?? 'never asked', opsComplete };
-  },
-);
+const service = namedServiceInvariants<Replica, RsmMessage, RsmHistory>();
 
 /** Weakest first. */
 export const readInvariants: readonly Invariant[] = [
   countedConfirmationsWereSent,
   confirmedIsNotOutbid,
-  answersHoldWhatWasChosen,
+  service.answersHoldWhatWasChosen,
 ];

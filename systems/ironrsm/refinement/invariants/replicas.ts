@@ -2,27 +2,15 @@
  * Invariants about the replicas' states (IronFleet's RSL proof: Quorum, Learner, LogTruncationPoint, Execution,
  * StateMachine files).
  */
-import {
-  type ClusterInvariant,
-  type Evidence,
-  everyEntry,
-  everyHost,
-  everyStep,
-} from '../../../../src/refinement/cluster/cluster.js';
-import { changedEqual, firstDifference } from '../../../../src/refinement/values/index.js';
+
+import { type ClusterInvariant, everyEntry, everyHost, everyStep } from '../../../../src/refinement/cluster/cluster.js';
+import { namedServiceInvariants } from '../../../../src/replication/refinement/invariants/invariants.js';
+import { reachedBy } from '../../../../src/replication/refinement/invariants/states.js';
 import { equalBytes } from '../../../../src/spec/bytes.js';
 import type { EndPoint } from '../../../../src/spec/endpoint.js';
 import { quorumOf, type Replica } from '../../protocol/protocol.js';
 import type { RsmMessage } from '../../shared/messages.js';
-import {
-  ballotOrder,
-  ballotText,
-  type Fold,
-  type RsmChange,
-  type RsmCluster,
-  type RsmHistory,
-  sameBallot,
-} from '../history/history.js';
+import { ballotOrder, ballotText, type RsmCluster, type RsmHistory, sameBallot } from '../history/history.js';
 
 type Invariant = ClusterInvariant<Replica, RsmMessage, RsmHistory>;
 
@@ -96,10 +84,6 @@ const votesWereProposed: Invariant = everyEntry(
   },
 );
 
-/** How many operations a replica has executed, or had before it forgot them. */
-export const reachedBy = (host: EndPoint, c: RsmCluster): number =>
-  Math.max(c.history.reached.get(host) ?? 0, c.hosts.get(host)?.executor.opsComplete ?? 0);
-
 const truncatedWasExecuted: Invariant = everyHost(
   'a quorum has executed past every truncation point within a configuration',
   'IronFleet RSL, LogTruncationPoint: LogTruncationPointInvariant',
@@ -142,110 +126,7 @@ const slotsAreBacked: Invariant = everyEntry(
   },
 );
 
-/** Why `batch` is not what was chosen for the operation. */
-const notChosen = (opn: number, batch: Uint8Array, c: RsmCluster): Evidence => {
-  const chosen = c.history.chosen.get(opn);
-  if (chosen !== undefined && equalBytes(chosen, batch)) return undefined;
-  return { opn, chosen: chosen === undefined ? 'nothing' : 'another batch' };
-};
-
-const decidedWasChosen: Invariant = everyHost(
-  'a decided operation was chosen, and so was every operation before it',
-  'IronFleet RSL, Execution: DecidedOperationWasChosen',
-  (s, _host, c: RsmCluster) => {
-    const { opsComplete, decided } = s.executor;
-    if (opsComplete >= c.history.folds.length) return { opsComplete, chosen: c.history.folds.length - 1 };
-    return decided === null ? undefined : notChosen(opsComplete, decided.batch, c);
-  },
-);
-
-const suppliedWereChosen: Invariant = everyEntry(
-  'the batches that a catch-up brought were chosen',
-  'README.md, "catchUpSupply"',
-  (s: Replica) => s.transfer.supplied,
-  (batch, opn, _s, _host, c: RsmCluster) => notChosen(opn, batch, c),
-);
-
-const logEntriesWereChosen: Invariant = everyEntry(
-  'the log of executed batches holds chosen ones, below the position of its replica',
-  'README.md, "A replica\'s state"',
-  (s: Replica) => s.executor.log,
-  (batch, opn, s, _host, c: RsmCluster) => {
-    const { logStart, opsComplete } = s.executor;
-    return opn < logStart || opn >= opsComplete ? { opn, logStart, opsComplete } : notChosen(opn, batch, c);
-  },
-);
-
-const logIsWhole: Invariant = everyHost(
-  'the log of executed batches has no gap',
-  'README.md, "A replica\'s state"',
-  ({ executor: { log, logStart, opsComplete } }) =>
-    log.size === opsComplete - logStart ? undefined : { size: log.size, logStart, opsComplete },
-);
-
-/** The parts of a state that follow from the operations executed, of a replica and of the fold, in one form. */
-const partsOf = ({ executor: { machine } }: Replica) => {
-  const { uses, nextSession, live, tokens, ended, done, replyBytes } = machine.sessions;
-  return {
-    app: machine.app,
-    sessions: live,
-    tokens,
-    done,
-    ended: ended.items,
-    membership: machine.membership,
-    numbers: { time: machine.time, uses, nextSession, replyBytes, endedFirst: ended.first, endedNext: ended.next },
-  };
-};
-
-const foldedParts = ({ time, uses, nextSession, replyBytes, endedFirst, endedNext, ...tables }: Fold) => ({
-  ...tables,
-  numbers: { time, uses, nextSession, replyBytes, endedFirst, endedNext },
-});
-
-const partNames = ['app', 'sessions', 'tokens', 'done', 'ended', 'membership', 'numbers'] as const;
-
-/**
- * The first part of a replica's state that is not the fold's. Given a state before it that was a fold, looks only at
- * what the replica changed, and at what the operations between them change: the second finds what was forgotten.
- */
-const foldDifference = (s: Replica, c: RsmCluster, before?: Replica): Evidence => {
-  const { opsComplete } = s.executor;
-  const fold = c.history.folds[opsComplete];
-  if (fold === undefined) return { opsComplete, chosen: c.history.folds.length - 1 };
-  const [is, shouldBe] = [partsOf(s), foldedParts(fold)];
-  const was = before && partsOf(before);
-  const shouldHaveBeen = before && foldedParts(c.history.folds[before.executor.opsComplete] as Fold);
-  for (const part of partNames) {
-    const difference =
-      was === undefined || shouldHaveBeen === undefined
-        ? firstDifference(is[part], shouldBe[part])
-        : (changedEqual(was[part], is[part], shouldBe[part]) ??
-          changedEqual(shouldHaveBeen[part], shouldBe[part], is[part]));
-    if (difference !== undefined) return { opsComplete, part, path: difference.path.join('.') };
-  }
-  return undefined;
-};
-
-const statesFromScratch: Invariant = everyHost(
-  "a replica's application state, sessions and kept replies are the fold of the chosen operations before its position",
-  'IronFleet RSL, StateMachine: app state is the fold; ReplyCache: cached replies are those of chosen requests',
-  (s, _host, c: RsmCluster) => foldDifference(s, c),
-);
-
-/** By change: where the step changed them, they equal the fold; a state that was transferred is compared in full. */
-const statesAreFolds: Invariant = {
-  ...statesFromScratch,
-  checkChange: (cluster: RsmCluster, change: RsmChange) => {
-    const { before, after, host } = change;
-    const isSmall =
-      before !== undefined &&
-      after !== undefined &&
-      (before.executor === after.executor ||
-        (after.executor.opsComplete - before.executor.opsComplete <= 1 &&
-          foldDifference(after, cluster, before) === undefined));
-    return statesFromScratch.checkChange(cluster, { ...change, host: isSmall ? undefined : host });
-  },
-};
+const service = namedServiceInvariants<Replica, RsmMessage, RsmHistory>();
 
 /** Weakest first. */
 export const replicaInvariants: readonly Invariant[] = [
@@ -258,9 +139,9 @@ export const replicaInvariants: readonly Invariant[] = [
   checkpointsWereExecuted,
   truncatedWasExecuted,
   slotsAreBacked,
-  decidedWasChosen,
-  suppliedWereChosen,
-  logEntriesWereChosen,
-  logIsWhole,
-  statesAreFolds,
+  service.decidedWasChosen,
+  service.suppliedWereChosen,
+  service.logEntriesWereChosen,
+  service.logIsWhole,
+  service.statesAreFolds,
 ];

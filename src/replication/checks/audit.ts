@@ -1,0 +1,14 @@
+/** What `ironkeel audit` needs to know of any engine's journals. */
+import type { AuditedSystem } from '../../checks/audit/index.js';
+import type { EngineTypes } from '../refinement/types.js';
+import { parted } from '../shared/messages.js';
+import type { RsmStep } from '../spec.js';
+
+/** The `audit` part of an engine. Without a `forget` of the engine's own, an audit keeps the whole history. */
+export const serviceAudit = <T extends EngineTypes & { readonly specStep: RsmStep }>(): Pick<
+  AuditedSystem<T>,
+  'clientMessages' | 'requestsIn'
+> => ({
+  clientMessages: ['open', 'close', 'request', 'read', 'change', 'statusRequest', 'upgrade'],
+  requestsIn: (step: RsmStep) => (step.tag === 'execute' ? parted(step.value).length : 0),
+});

@@ -1,0 +1,77 @@
+/**
+ * A client machine of IronRSM under simulation: one end point, several sessions, each with the core that programs use
+ * and several users.
+ */
+import type { Random } from '../../../checks/simulator/random.js';
+import { SimulatedUsers, type UserHabits, type UsersParts } from '../../../checks/simulator/simulated-users.js';
+import type { EndPoint } from '../../../spec/endpoint.js';
+import { natMax } from '../../../spec/nat.js';
+import { ClientCore } from '../../client/core.js';
+import type { Outcome } from '../../client/outcome.js';
+import { type Asked, operationIn } from '../../client/pending.js';
+import type { AnyApplication } from '../../shared/application.js';
+import type { ServiceMessage } from '../../shared/messages.js';
+import type { RsmClientHistory } from './history.js';
+
+/** How the users of one session behave. More of them than `window` queue up. */
+export interface SessionHabits extends UserHabits {
+  readonly ordered: boolean;
+  readonly window: number;
+  readonly retryMs: number;
+  readonly retryMsMax: number;
+}
+
+/** What all machines of a run share. */
+export interface MachineParts {
+  readonly replicas: readonly EndPoint[];
+  /** The nodes that the cluster's file names behind these, asked for when a client begins. */
+  readonly joined?: () => readonly EndPoint[];
+  readonly app: AnyApplication;
+  readonly nextValue: (random: Random) => Uint8Array;
+  /** The cluster's. */
+  readonly requestBytesMax: number;
+  readonly history: RsmClientHistory;
+  /** How often clients ask who the members are; without it, only where they must. */
+  readonly membersMs?: number;
+}
+
+/**
+ * How often an operation is asked as one that reads. Most that read are, and some that do not. What those of a module
+ * do is not tried here: it may break its contract.
+ */
+const readShareOf = (app: AnyApplication, operation: Uint8Array): number => {
+  if (app.requests !== undefined) return 0.5;
+  return app.apply(app.initial, operation, 0).state === app.initial ? 0.8 : 0.05;
+};
+
+/** The users of a session for each of `habits`. They have a key if `opener` names one. */
+export const usersOf = (
+  parts: MachineParts,
+  habits: readonly SessionHabits[],
+  opener = '',
+): readonly UsersParts<ServiceMessage, Asked, Outcome, ClientCore>[] => {
+  const { requestBytesMax, app, nextValue, history, membersMs = Infinity } = parts;
+  return habits.map((one) => ({
+    habits: one,
+    client: (effects, random, before) => {
+      if (before?.busy === true) return before;
+      before?.close();
+      const drawn = {
+        random: () => random.next(),
+        // Even, which the tokens of a stranger's requests are not.
+        token: () => 2 * random.int(0, Math.floor(natMax / 2)),
+      };
+      const replicas = [...parts.replicas, ...(parts.joined?.() ?? [])];
+      return new ClientCore({ ...one, replicas, requestBytesMax, opener, membersMs, ...drawn }, effects);
+    },
+    next: (random) => {
+      const value = nextValue(random);
+      return random.chance(readShareOf(app, value)) ? { reads: value } : value;
+    },
+    record: ({ me, nowMs }, _, asked) => history.asked(me, operationIn(asked), nowMs()).settled,
+  }));
+};
+
+/** A machine with those users. */
+export const clientMachine = (parts: MachineParts, habits: readonly SessionHabits[], opener = '') =>
+  new SimulatedUsers(usersOf(parts, habits, opener));

@@ -1,0 +1,145 @@
+/** What the clients of a simulated cluster asked and were told. */
+import {
+  type Call,
+  type CallId,
+  EffectGuesses,
+  HistoryRecorder,
+  type HistoryVerdict,
+  type Result,
+} from '../../../checks/linearizability/index.js';
+import type { ClientHistory } from '../../../checks/simulator/simulated-system.js';
+import type { Ending } from '../../../checks/simulator/simulated-users.js';
+import type { Change } from '../../../refinement/cluster/cluster.js';
+import { type Check, holds, violated } from '../../../spec/check.js';
+import type { EndPoint } from '../../../spec/endpoint.js';
+import type { Outcome } from '../../client/outcome.js';
+import type { ServiceReplica } from '../../protocol/state.js';
+import type { Configuration } from '../../shared/configuration.js';
+import type { ServiceMessage } from '../../shared/messages.js';
+import { operationsIn } from '../../spec.js';
+import type { KeyVersions } from './key-versions.js';
+import { LogOrder, type ProposedIn } from './log-order.js';
+import { type Recording, recordingOf } from './recording.js';
+
+/** A request under way. */
+export interface Asked {
+  /** How it ended for its client. */
+  readonly settled: (outcome: Outcome, nowMs: number) => Ending;
+}
+
+const countRule =
+  'the counter stands at the increments acknowledged, and at most as many more as have unknown outcomes';
+
+/** Records the requests of clients, and those of which nobody sees the replies. */
+export class RsmClientHistory implements ClientHistory<ServiceMessage, ServiceReplica> {
+  readonly #recording: Recording;
+  readonly #guesses = new EffectGuesses();
+  readonly #order: LogOrder;
+  readonly #recorder: HistoryRecorder<Call, Result>;
+  readonly #versions: KeyVersions | undefined;
+  #requests = 0;
+  #nowMs = 0;
+
+  /** `versions` is for runs whose clients use key versions. */
+  constructor(configuration: Configuration, versions?: KeyVersions, proposedIn: ProposedIn = () => []) {
+    this.#versions = versions;
+    const recording = recordingOf(configuration.app);
+    this.#recording = recording;
+    this.#order = new LogOrder(configuration, recording, this.#guesses, proposedIn, versions);
+    this.#recorder = new HistoryRecorder(() => this.#nowMs * 1e6);
+  }
+
+  /** A client is about to ask for `operation`, which it has executed at most once. */
+  asked(client: EndPoint, operation: Uint8Array, nowMs: number): Asked {
+    const calls = this.#recording.calls(operation);
+    if (calls === undefined) throw new Error('a simulated client sent an invalid command');
+    const ids = calls.map((call) => this.#called(client, call, nowMs));
+    return {
+      settled: (outcome, laterMs) => {
+        this.#nowMs = laterMs;
+        const results = outcome.tag === 'reply' ? this.#recording.results(operation, outcome.value) : [];
+        for (const [i, id] of ids.entries()) {
+          if (outcome.tag === 'reply' && results !== undefined) this.#returned(id, results[i] as Result);
+          else if (outcome.tag === 'reply' || outcome.error.known === 'not executed') this.#failed(id);
+          // Also what was executed, but with an answer that nobody saw.
+          else this.#gaveUp(id);
+        }
+        if (outcome.tag !== 'reply') return outcome.error.known === 'not executed' ? 'not executed' : 'unknown';
+        this.#versions?.answered(operation, outcome.value);
+        return 'answered';
+      },
+    };
+  }
+
+  /**
+   * Somebody who ignores replies is about to send a request with these operations, once or often: each is executed once
+   * or never.
+   */
+  mayAsk(client: EndPoint, value: Uint8Array, nowMs: number): void {
+    for (const operation of operationsIn(value)) {
+      for (const call of this.#recording.calls(operation) ?? []) this.#called(client, call, nowMs);
+    }
+  }
+
+  /** Whether `operation` is a command, which a client may ask. */
+  isCommand(operation: Uint8Array): boolean {
+    return this.#recording.calls(operation) !== undefined;
+  }
+
+  handled(change: Change<ServiceReplica, ServiceMessage>): void {
+    this.#order.handled(change);
+  }
+
+  /** A stranger names no token of a session (`strangers`), so that nothing of it is executed. */
+  strangerSent(): void {}
+
+  spoil(): void {
+    this.#recording.spoil(this.#recorder);
+  }
+
+  /**
+   * Where all clocks run equally fast, what a client gave up happened before that, or never (README.md, "The log's
+   * clock"). Clocks that jump ahead make requests older, which does no harm.
+   */
+  judge(evenClocks: boolean): HistoryVerdict {
+    const defect = this.#versions?.defect;
+    if (defect !== undefined) return { answer: 'not', violation: { code: 'NOT_LINEARIZABLE', ...defect } };
+    for (const [id, place] of this.#guesses.guesses(evenClocks)) this.#recorder.tookEffect(id, place);
+    return this.#recording.judge(this.#recorder, { inTime: evenClocks });
+  }
+
+  /** Whether a counter that stands at `count` is exact, once nothing of the clients is under way. */
+  counted(count: number): Check {
+    const recorded = this.#recorder.recorded();
+    const acknowledgements = recorded.filter(({ outcome }) => outcome === 'ok').map(({ output }) => output);
+    const acknowledged = acknowledgements.length;
+    // Each increment has a number of its own.
+    const distinct = new Set(acknowledgements).size;
+    const unknown = recorded.filter(({ outcome }) => outcome === 'unknown').length;
+    if (distinct === acknowledged && acknowledged <= count && count <= acknowledged + unknown) return holds;
+    return violated('COUNT_NOT_EXACT', countRule, { count, acknowledged, distinct, unknown });
+  }
+
+  /** Each request is a client of its own: sessions have several outstanding, and the outcome of some is never known. */
+  #called(client: EndPoint, call: Call, nowMs: number): CallId {
+    this.#nowMs = nowMs;
+    const id = this.#recorder.call(`${client}#${++this.#requests}`, call);
+    this.#guesses.asked(id, { source: client, call, looks: false });
+    return id;
+  }
+
+  #returned(id: CallId, result: Result): void {
+    this.#recorder.returned(id, result);
+    this.#guesses.answered(id, result);
+  }
+
+  #gaveUp(id: CallId): void {
+    this.#recorder.gaveUp(id);
+    this.#guesses.gaveUp(id);
+  }
+
+  #failed(id: CallId): void {
+    this.#recorder.failed(id);
+    this.#guesses.refused(id);
+  }
+}

@@ -1,0 +1,140 @@
+/**
+ * The order in which a simulated cluster executes what its clients ask: that of the log, and for reads without the log
+ * the place that their leader had come to. A guess for the check of linearizability, which believes nothing of it.
+ */
+import type { EffectGuesses, ExecutedAt } from '../../../checks/linearizability/index.js';
+import type { Change } from '../../../refinement/cluster/cluster.js';
+import { equalBytes } from '../../../spec/bytes.js';
+import type { EndPoint } from '../../../spec/endpoint.js';
+import type { ServiceReplica } from '../../protocol/state.js';
+import { folded, foldOfNothing, type Taken } from '../../refinement/history/fold.js';
+import type { Configuration } from '../../shared/configuration.js';
+import type { ServiceMessage } from '../../shared/messages.js';
+import { applicationTime } from '../../shared/requests.js';
+import { operationsIn, readName } from '../../spec.js';
+import type { KeyVersions } from './key-versions.js';
+import type { Recording } from './recording.js';
+
+/** Places of one operation number: the first half is that of the reads before it. */
+const placesPerOpn = 2 ** 21;
+
+/** A batch that a message proposes for a position. */
+export interface Proposal {
+  readonly opn: number;
+  readonly batch: Uint8Array;
+}
+
+/** The proposals in one of an engine's messages. */
+export type ProposedIn<M = { readonly tag: string }> = (message: M) => readonly Proposal[];
+
+export class LogOrder {
+  readonly #proposedIn: ProposedIn;
+  readonly #recording: Recording;
+  readonly #guesses: EffectGuesses;
+  readonly #configuration: Configuration;
+  readonly #versions: KeyVersions | undefined;
+  #fold: ReturnType<typeof foldOfNothing>;
+  /** The first operation number that nobody has executed. */
+  #opn = 0;
+  /** What was proposed for each operation number, and when first. */
+  readonly #proposed = new Map<number, { readonly batch: Uint8Array; readonly since: number }[]>();
+  /** When the places of each operation number were taken: what is proposed later may fill a gap below. */
+  readonly #since: number[] = [];
+  /** How many places were given away, by operation number. */
+  readonly #reads = new Map<number, number>();
+  /** When each read first came to a replica, by its name. */
+  readonly #cameAt = new Map<string, number>();
+
+  constructor(
+    configuration: Configuration,
+    recording: Recording,
+    guesses: EffectGuesses,
+    proposedIn: ProposedIn,
+    versions?: KeyVersions,
+  ) {
+    this.#proposedIn = proposedIn;
+    this.#versions = versions;
+    this.#configuration = configuration;
+    this.#recording = recording;
+    this.#guesses = guesses;
+    this.#fold = foldOfNothing(configuration);
+  }
+
+  handled({ before, after, consumed, sends }: Change<ServiceReplica, ServiceMessage>): void {
+    for (const { message: m } of sends) for (const proposal of this.#proposedIn(m)) this.#propose(proposal);
+    if (consumed?.message.tag === 'read') {
+      const name = readName(consumed.source, consumed.message);
+      if (!this.#cameAt.has(name)) this.#cameAt.set(name, this.#guesses.now());
+    }
+    if (before === undefined || after === undefined || consumed !== undefined) return;
+    const { opsComplete, decided } = before.executor;
+    if (decided !== null && after.executor.opsComplete > opsComplete) {
+      if (opsComplete === this.#opn) this.#execute(decided.batch);
+      return;
+    }
+    const waiting = before.reads.queue;
+    for (const { target, message: m } of sends) {
+      if (m.tag !== 'answer' || m.value === null) continue;
+      for (let at = waiting.first; at < after.reads.queue.first; at++) {
+        const read = waiting.items.get(at);
+        if (read?.client === target && read.reader === m.reader && read.number === m.number)
+          this.#executed(target, read.value, m.value, () => this.#placeOfRead(opsComplete, readName(target, m)));
+      }
+    }
+  }
+
+  #propose({ opn, batch }: Proposal): void {
+    const known = this.#proposed.get(opn) ?? [];
+    if (known.some((one) => equalBytes(one.batch, batch))) return;
+    this.#proposed.set(opn, [...known, { batch, since: this.#guesses.now() }]);
+  }
+
+  #execute(batch: Uint8Array): void {
+    // What its client gave up was stamped before that, and may be executed later.
+    const proposed = this.#proposed.get(this.#opn)?.find((one) => equalBytes(one.batch, batch));
+    const since = Math.max(proposed?.since ?? this.#guesses.now(), this.#since.at(-1) ?? 0);
+    this.#since.push(since);
+    const { fold, taken } = folded(this.#configuration, this.#fold, this.#opn, batch);
+    let place = (this.#opn + 0.5) * placesPerOpn;
+    for (const { step, reply } of taken)
+      if (step.tag === 'execute' && reply !== undefined)
+        this.#executed(step.client, step.value, reply, () => ({ place: place++, since }));
+    // Keys expire by the application's time, which leaves out the leaps of the log's clock.
+    this.#judgeVersions(taken, applicationTime(fold));
+    this.#fold = fold;
+    this.#opn++;
+  }
+
+  #judgeVersions(taken: readonly Taken[], timeMs: number): void {
+    if (this.#versions === undefined) return;
+    let isSwitched = this.#fold.membership.version !== undefined;
+    for (const { step, reply } of taken) {
+      isSwitched ||= step.tag === 'upgrade';
+      if (step.tag !== 'execute' || reply === undefined) continue;
+      const operations = operationsIn(step.value);
+      for (const [i, answer] of operationsIn(reply).entries())
+        this.#versions.executed(operations[i] as Uint8Array, answer, timeMs, isSwitched);
+    }
+  }
+
+  /** Behind all that is executed below `opn`; it may be answered long after it came, when others are decided. */
+  #placeOfRead(opn: number, name: string): ExecutedAt {
+    const before = this.#reads.get(opn) ?? 0;
+    this.#reads.set(opn, before + 1);
+    const since = Math.max(this.#cameAt.get(name) ?? 0, this.#since[opn - 1] ?? 0);
+    return { place: opn * placesPerOpn + before, since, idle: true };
+  }
+
+  #executed(client: EndPoint, value: Uint8Array, reply: Uint8Array, nextPlace: () => ExecutedAt): void {
+    const replies = operationsIn(reply);
+    for (const [i, operation] of operationsIn(value).entries()) {
+      const answer = replies[i];
+      // Replies that are too long for a message: nothing was executed.
+      if (answer === undefined) return;
+      const results = this.#recording.results(operation, answer);
+      if (results === undefined) continue;
+      for (const [j, call] of (this.#recording.calls(operation) ?? []).entries())
+        this.#guesses.executed({ source: client, call, looks: false }, results[j], nextPlace());
+    }
+  }
+}

@@ -1,0 +1,60 @@
+/**
+ * What IronRSM tolerates while its members change: a majority of every configuration survives, of the present one and
+ * of those that may follow. Faults and the operator both keep to that, so that such a run owes progress.
+ */
+import type { Losses } from '../../../checks/simulator/simulated-system.js';
+import type { EndPoint } from '../../../spec/endpoint.js';
+import type { MemberChange, MembersTold } from '../../../system/member-office.js';
+import type { ServiceReplica } from '../../protocol/state.js';
+
+/** Members that the cluster has from `configuration` on, or may come to have. */
+interface Prospect {
+  readonly configuration: number;
+  readonly members: readonly EndPoint[];
+}
+
+/** With and without who is awaited: it may be let in, or be lost first. */
+const prospectsOf = (configuration: number, members: readonly EndPoint[], awaited?: EndPoint): Prospect[] =>
+  [members, ...(awaited === undefined ? [] : [[...members, awaited]])].map((members) => ({ configuration, members }));
+
+/** The hosts that one run has lost. */
+export class MemberLosses implements Losses<ServiceReplica> {
+  readonly #hosts: readonly EndPoint[];
+  readonly #lost = new Set<EndPoint>();
+  readonly #ordered: Prospect[] = [];
+
+  constructor(hosts: readonly EndPoint[]) {
+    this.#hosts = hosts;
+  }
+
+  /** `change` was ordered where the members were as `told`, and may be executed as long as they are. */
+  ordered({ configuration, members }: MembersTold, { add, remove }: MemberChange): void {
+    const rest = members.filter((member) => member !== remove);
+    this.#ordered.push(...prospectsOf(configuration, rest, add?.address));
+  }
+
+  canSpare(host: EndPoint, stateOf: (host: EndPoint) => ServiceReplica): boolean {
+    const survives = (other: EndPoint): boolean => other !== host && !this.isLost(other);
+    const membershipOf = (other: EndPoint) => stateOf(other).executor.machine.membership;
+    // What was chosen after that may be known to the lost alone, and has to be chosen again.
+    const known = Math.max(...this.#hosts.filter(survives).map((other) => membershipOf(other).configuration));
+    const present = this.#hosts.map(membershipOf).flatMap(({ configuration, members, awaited }) =>
+      prospectsOf(
+        configuration,
+        members.map(({ address }) => address),
+        awaited?.address,
+      ),
+    );
+    return [...present, ...this.#ordered].every(
+      ({ configuration, members }) => configuration < known || 2 * members.filter(survives).length > members.length,
+    );
+  }
+
+  lose(host: EndPoint): void {
+    this.#lost.add(host);
+  }
+
+  isLost(host: EndPoint): boolean {
+    return this.#lost.has(host);
+  }
+}

@@ -1,0 +1,131 @@
+/**
+ * Applications from modules of the user's under simulation. The histories of their clients are judged by the
+ * application itself, and that it is a function of its arguments by a second copy.
+ */
+import {
+  type Call,
+  type CallModel,
+  type HistoryRecorder,
+  type HistoryVerdict,
+  judgeRecordedBy,
+  type Result,
+  type RunJudgement,
+} from '../../../checks/linearizability/index.js';
+import { underOtherClock } from '../../../refinement/host/other-clock.js';
+import { equalValues, showValue, toPlain } from '../../../refinement/values/index.js';
+import { E, O } from '../../../spec/prelude.js';
+import { applicationApart } from '../../applications.js';
+import type { AnyApplication } from '../../shared/application.js';
+import { BrokenContract } from '../../shared/contract.js';
+
+/** One character for each byte: equal for equal bytes, and words stay readable. */
+const textOf = (bytes: Uint8Array): string => Buffer.from(bytes).toString('latin1');
+
+interface RequestCall extends Call {
+  readonly op: 'request';
+  readonly args: readonly [string];
+}
+
+/** States by number, each with what requests lead to from there: a search asks the same again and again. */
+class States {
+  readonly #app: AnyApplication;
+  readonly #numbers = new Map<string, number>();
+  readonly #states: unknown[] = [];
+  readonly #led: Map<string, readonly [state: number, reply: string]>[] = [];
+
+  constructor(app: AnyApplication) {
+    this.#app = app;
+  }
+
+  numberOf(state: unknown): number {
+    const text = JSON.stringify(toPlain(state));
+    const known = this.#numbers.get(text);
+    if (known !== undefined) return known;
+    this.#numbers.set(text, this.#states.length);
+    this.#led.push(new Map());
+    return this.#states.push(state) - 1;
+  }
+
+  apply(from: number, request: string): readonly [state: number, reply: string] {
+    const known = this.#led[from]?.get(request);
+    if (known !== undefined) return known;
+    const { state, reply } = this.#app.apply(this.#states[from], Buffer.from(request, 'latin1'), 0);
+    const led = [this.numberOf(state), textOf(reply)] as const;
+    this.#led[from]?.set(request, led);
+    return led;
+  }
+
+  describe(state: number): string {
+    return showValue(this.#states[state]);
+  }
+}
+
+const modelOf = (app: AnyApplication): CallModel<number, RequestCall, Result> => {
+  const states = new States(app);
+  return {
+    name: app.name,
+    init: states.numberOf(app.initial),
+    step: (before, { args: [request] }, output) => {
+      const [after, reply] = states.apply(before, request);
+      return output === undefined || output === reply ? O.some(after) : O.none;
+    },
+    stateKey: (state) => state,
+    operationKey: ({ args: [request] }) => request,
+    describe: ({ args: [request] }, output) => `"${request}" -> ${output === undefined ? '?' : JSON.stringify(output)}`,
+    describeState: (state) => states.describe(state),
+    read: (call, output) => E.right({ op: call as RequestCall, output }),
+  };
+};
+
+/**
+ * How such histories are recorded. An application that takes the log's time has none: nobody but the replicas knows the
+ * time of a request, and whether each reply is right is judged with the service.
+ */
+export const moduleRecording = (app: AnyApplication) => {
+  const model = modelOf(app);
+  return {
+    judge: (recorder: HistoryRecorder<Call, Result>, judgement: RunJudgement): HistoryVerdict =>
+      judgeRecordedBy(model, recorder, judgement),
+    calls: (request: Uint8Array): readonly Call[] =>
+      app.takesTime === true ? [] : [{ op: 'request', args: [textOf(request)] }],
+    results: (_: Uint8Array, reply: Uint8Array): readonly Result[] => (app.takesTime === true ? [] : [textOf(reply)]),
+    // No reply is null.
+    spoil: (recorder: HistoryRecorder<Call, Result>): void => {
+      recorder.returned(recorder.call('canary', { op: 'request', args: ['canary'] }), null);
+    },
+  };
+};
+
+/**
+ * Two copies of one application, `ours` and `theirs`, as one that throws `BrokenContract` where they do not answer
+ * alike: what they read, draw or keep besides their arguments is not the same.
+ */
+const asOne = (ours: AnyApplication, theirs: AnyApplication): AnyApplication => ({
+  ...ours,
+  apply: (state, request, timeMs) => {
+    const applied = ours.apply(state, request, timeMs);
+    const isSame = (): boolean =>
+      equalValues(
+        applied,
+        underOtherClock(() => theirs.apply(state, request, timeMs)),
+      );
+    // Twice, or both might keep the same.
+    if (isSame() && isSame()) return applied;
+    throw new BrokenContract(
+      `its reply to "${Buffer.from(request).toString('latin1')}" depends on something other than its arguments, such as a clock, a random number or a variable`,
+    );
+  },
+});
+
+/**
+ * The application in the module at the path `place`, for a simulation: two copies of it, which must answer alike.
+ * `Left`: one sentence.
+ */
+export const simulatedApplication = async (place: string): Promise<E.Either<string, AnyApplication>> => {
+  const [one, other] = [await applicationApart(place, 'host'), await applicationApart(place, 'judge')];
+  if (E.isLeft(one) || E.isLeft(other)) return one;
+  if ((one.right.requests ?? []).length > 0) return E.right(asOne(one.right, other.right));
+  return E.left(
+    `${place} cannot be simulated: list the requests that clients may send, as in "requests: ['deposit ann 10', 'balance ann']"`,
+  );
+};

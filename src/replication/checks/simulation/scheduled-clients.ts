@@ -1,0 +1,77 @@
+/** The clients of a schedule of IronRSM: what they asked and were told, from their packets alone. */
+import type { HistoryVerdict } from '../../../checks/linearizability/index.js';
+import type { ScheduledClients } from '../../../checks/simulator/simulated-system.js';
+import { closedError } from '../../../client/failure.js';
+import { equalBytes } from '../../../spec/bytes.js';
+import type { EndPoint } from '../../../spec/endpoint.js';
+import type { Packet } from '../../../spec/packet.js';
+import { failed } from '../../client/outcome.js';
+import type { Configuration } from '../../shared/configuration.js';
+import { type Message, parted, type ServiceMessage } from '../../shared/messages.js';
+import { readName } from '../../spec.js';
+import { type Asked, RsmClientHistory } from './history.js';
+
+/** A request of a session, or a read, from its first receive on. */
+interface Known {
+  readonly client: EndPoint;
+  readonly value: Uint8Array;
+  /** Take the outcomes of its operations; none once these came. */
+  asked: readonly (Asked | undefined)[];
+}
+
+const nameOf = (client: EndPoint, m: Message<'request' | 'reply' | 'read' | 'answer'>): string =>
+  'session' in m ? `${m.session}.${m.seqno}` : readName(client, m);
+
+/** What was asked as a read, and is none, is asked again as a request. */
+const notRead = failed(closedError(false));
+
+/**
+ * Requests are named by session and seqno. One whose reply never comes stays open for ever: its client may have given
+ * it up. So do two with one name, of which one may be executed: nobody knows whose reply a reply is. A schedule has no
+ * clock of its own, so the times of the history are those of its recorder: one event after the other.
+ */
+export class RsmScheduledClients implements ScheduledClients<ServiceMessage> {
+  readonly #history: RsmClientHistory;
+  readonly #known = new Map<string, Known>();
+
+  constructor(configuration: Configuration) {
+    this.#history = new RsmClientHistory(configuration);
+  }
+
+  sends({ source, message }: Packet<ServiceMessage>): boolean {
+    if (message.tag !== 'request' && message.tag !== 'read') return true;
+    const { value } = message;
+    const name = nameOf(source, message);
+    const before = this.#known.get(name);
+    if (before === undefined) {
+      // What is no command changes nothing, and its answer says nothing.
+      const asked = parted(value).map((operation) =>
+        this.#history.isCommand(operation) ? this.#history.asked(source, operation, 0) : undefined,
+      );
+      this.#known.set(name, { client: source, value, asked });
+    } else if (!equalBytes(before.value, value)) {
+      this.#history.mayAsk(source, value, 0);
+      before.asked = [];
+    }
+    return true;
+  }
+
+  receives({ target, message }: Packet<ServiceMessage>): boolean {
+    if (message.tag !== 'reply' && message.tag !== 'answer') return false;
+    const known = this.#known.get(nameOf(target, message));
+    if (known === undefined || known.asked.length === 0 || known.client !== target) return false;
+    const replies = message.value === null ? undefined : parted(message.value);
+    for (const [i, asked] of known.asked.entries()) {
+      const value = replies?.[i];
+      if (replies === undefined) asked?.settled(notRead, 0);
+      else if (value !== undefined) asked?.settled({ tag: 'reply', value }, 0);
+    }
+    known.asked = [];
+    return true;
+  }
+
+  judge(): HistoryVerdict {
+    // A schedule has no clock.
+    return this.#history.judge(false);
+  }
+}

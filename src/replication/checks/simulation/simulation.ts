@@ -1,0 +1,276 @@
+/** Any engine under simulation: small clusters, clients with sessions, and an operator. */
+
+import type { PlainConstants } from '../../../checks/counterexamples/plain-constants.js';
+import { arbitraryOf } from '../../../checks/simulator/arbitrary.js';
+import type { Healed, Progress } from '../../../checks/simulator/progress.js';
+import type { Random } from '../../../checks/simulator/random.js';
+import type { DrawOptions, SimulatedCluster, SimulatedSystem } from '../../../checks/simulator/simulated-system.js';
+import type { Resting } from '../../../checks/simulator/simulated-users.js';
+import { drawNumbers } from '../../../checks/simulator/steering.js';
+import { systemOptionsOf } from '../../../checks/simulator/system-options.js';
+import type { Schema } from '../../../network/codec/schema.js';
+import { networks } from '../../../protocol/network.js';
+import { type EndPoint, endPoint } from '../../../spec/endpoint.js';
+import { natMax } from '../../../spec/nat.js';
+import { E } from '../../../spec/prelude.js';
+import { ModuleFault } from '../../../system/modules.js';
+import type { EngineTypes, ServiceTypes } from '../../refinement/types.js';
+import type { AnyApplication } from '../../shared/application.js';
+import { counter } from '../../shared/applications/counter.js';
+import { kv } from '../../shared/applications/kv.js';
+import type { Configuration, ServiceParameters } from '../../shared/configuration.js';
+import type { ServiceMessage } from '../../shared/messages.js';
+import { servicePlain } from '../plain-constants.js';
+import { clientMachine, type MachineParts, type SessionHabits } from './client.js';
+import { drawLimits, drawSizes, increment, keys, kvCommands, requestsOf } from './draw.js';
+import { RsmClientHistory } from './history.js';
+import { KeyVersions } from './key-versions.js';
+import type { ProposedIn } from './log-order.js';
+import { MemberLosses } from './losses.js';
+import { Misuser } from './misuser.js';
+import { simulatedApplication } from './module-application.js';
+import { Operator } from './operator.js';
+import type { OrderBook } from './order-book.js';
+import { serviceProgress } from './progress.js';
+import { RsmScheduledClients } from './scheduled-clients.js';
+import type { RsmSteering } from './steering.js';
+import { probed } from './ttl-probe.js';
+
+/** What a campaign fixes, where the seed would draw it otherwise. */
+export interface Scenario<P = ServiceParameters> extends Omit<RsmSteering, 'changes' | 'handOvers'> {
+  /** Only the counter, whose exactness is judged. */
+  readonly counts?: boolean;
+  /**
+   * Clients begin, think and ask again this many times slower, and do not give up: many of them overload replicas
+   * otherwise.
+   */
+  readonly slowness?: number;
+  /** Requests whose outcome the users of one session never learn, at most: each may be executed, or not. */
+  readonly unknownMax?: number;
+  readonly parameters?: Partial<P>;
+  /** An application of the user's, whose requests clients then ask, in place of the built-in ones. */
+  readonly application?: AnyApplication;
+}
+
+/**
+ * Sessions in use beyond those that may live. Few, since with many of them clients mostly pause before they open
+ * another one, and little happens in a run.
+ */
+const crowdMax = 1;
+
+const sessionsOfMachineMax = 3;
+
+/** Where they are crowded, users are slower, so that most sessions are idle. */
+const crowdedThinkMs = 60;
+
+const drawHabits = (
+  random: Random,
+  window: number,
+  thinkMsMax: number,
+  requestsMax: number,
+  { slowness = 1, unknownMax = Infinity, users, impatientShare = 0.2 }: Scenario,
+): SessionHabits => ({
+  ordered: random.chance(0.4),
+  window: random.int(1, window),
+  users: users ?? random.int(1, slowness > 1 ? 2 : 4),
+  requestsMax,
+  startMsMax: 20 * slowness,
+  thinkMsMax: thinkMsMax * slowness,
+  retryMs: random.int(40, 80) * slowness,
+  retryMsMax: random.int(80, 400) * slowness,
+  timeoutMs: slowness > 1 ? Infinity : random.chance(impatientShare) ? random.int(30, 150) : random.int(800, 3_000),
+  unknownMax,
+  changeShare: 0.05,
+});
+
+type Cluster = SimulatedCluster<ServiceTypes>;
+
+const clientsOf = (scenario: Scenario, c: Configuration, random: Random, parts: MachineParts, options: DrawOptions) => {
+  const { rate, requests: requestsMax = Infinity } = options;
+  // Drawn in any case: a run with fewer clients is that run otherwise.
+  const drawn = scenario.machines ?? random.int(1, 3);
+  const machines = options.clients ?? drawn;
+  const { sessionWindow, sessionsMax } = c.parameters;
+  const sessions =
+    scenario.sessions ?? Math.min(machines * random.int(1, sessionsOfMachineMax), sessionsMax + crowdMax);
+  const crowded = sessions > sessionsMax ? crowdedThinkMs : 0;
+  const thinkMsMax = rate === undefined ? 15 + crowded : (2 * 1000 * sessions) / rate;
+  const window = Math.min(sessionWindow, 8);
+  const clients = Array.from({ length: machines }, (_, i) => {
+    const own = Math.floor((sessions + i) / machines);
+    return clientMachine(
+      parts,
+      Array.from({ length: own }, () => drawHabits(random, window, thinkMsMax, requestsMax, scenario)),
+      i % 2 === 0 ? '' : `key ${i}`,
+    );
+  });
+  const misuses = scenario.alwaysMisused === true || (random.chance(0.6) && scenario.wellBehaved !== true);
+  const misusers = misuses ? [new Misuser(parts, c.parameters, random.chance(0.5))] : [];
+  return { clients, misusers };
+};
+
+/** Sessions that most runs have. */
+const sessionsGuessed = 4;
+
+/**
+ * A stranger names sessions of others, whose numbers are small, in requests that would be executed but for their
+ * tokens. It guesses none of these: those of its requests are odd, and those of sessions even.
+ */
+const unauthorized = (m: ServiceMessage): ServiceMessage => {
+  if (m.tag === 'open') return { ...m, token: m.token - (m.token % 2) };
+  if (m.tag !== 'request') return m;
+  const floor = Math.min(m.floor, natMax - 1);
+  const [session, token] = [m.session % sessionsGuessed, m.token - (m.token % 2) + 1];
+  return { ...m, session, token, floor, seqno: floor + 1, until: natMax };
+};
+
+const hostsFrom = (first: number, count: number): readonly EndPoint[] =>
+  Array.from({ length: count }, (_, i) => endPoint(`10.0.0.${first + i + 1}:7000`));
+
+const administrator = endPoint('10.0.2.1:7000');
+
+/** What `serviceSimulation` needs to know of an engine. The remaining fields are passed on to the simulator. */
+export interface SimulatedEngine<T extends EngineTypes>
+  extends Partial<Omit<SimulatedSystem<T>, 'draw' | 'strangers'>> {
+  /** The messages that unauthorized senders draw from. Pass the schema of version 1, so that none can upgrade. */
+  readonly schema: Schema<T['message']>;
+  readonly defaultParameters: T['constants']['parameters'];
+  /** Usually `drawServiceParameters`, and the engine's own. */
+  readonly drawParameters: (random: Random) => T['constants']['parameters'];
+  /** It helps the linearizability check to guess when a request took effect. */
+  readonly proposedIn: ProposedIn<T['message']>;
+  /** By default `serviceProgress`. */
+  readonly progress?: (
+    constants: T['constants'],
+    clients: readonly Resting[],
+    history: RsmClientHistory,
+    healed: Healed<T['state']>,
+    orders?: OrderBook,
+  ) => Progress;
+  /** False if the engine's members cannot change, so that no run has an operator. */
+  readonly changes?: boolean;
+  /** The goals of a campaign with an application of the user's; by default a request and a state transfer. */
+  readonly applicationGoals?: readonly string[];
+}
+
+const drawCluster = (
+  engine: SimulatedEngine<ServiceTypes>,
+  fixed: Scenario,
+  random: Random,
+  options: DrawOptions,
+): Cluster => {
+  const wanted = systemOptionsOf(options) as RsmSteering;
+  const scenario: Scenario = { ...fixed, ...wanted };
+  // Few runs are long enough to shrink to one member and grow again.
+  const least = wanted.changes === true && options.forgets !== true ? 1 : 3;
+  const size = options.nodes ?? random.pick([least, 3, 3, 4, 5]);
+  const replicas = hostsFrom(0, size);
+  const counts =
+    scenario.app === undefined ? random.chance(0.3) || scenario.counts === true : scenario.app === 'counter';
+  // No machine has more sessions at a time, but for those that it left behind.
+  const share = scenario.sessions === undefined ? { sessionShare: sessionsOfMachineMax } : {};
+  const parameters = {
+    ...engine.drawParameters(random),
+    ...share,
+    ...scenario.parameters,
+    ...drawNumbers(random, options.parameters),
+  };
+  const application: AnyApplication = scenario.application ?? (counts ? counter : kv);
+  const founded: Configuration = { replicas, app: application, parameters };
+  const usesVersions = application === kv && options.holdVersion !== 1 && scenario.workload === undefined;
+  const versions = usesVersions ? new KeyVersions() : undefined;
+  const history = new RsmClientHistory(founded, versions, engine.proposedIn as ProposedIn);
+  const plainValue = application.requests
+    ? requestsOf(application.requests)
+    : counts
+      ? increment
+      : kvCommands(parameters.requestBytesMax, scenario);
+  const nextValue = versions?.mixedInto(plainValue, scenario.oneKey === true ? keys.slice(0, 1) : keys) ?? plainValue;
+  const { requestBytesMax } = parameters;
+  const file = { replicas, joined: () => joined, app: application, requestBytesMax };
+  const parts: MachineParts = { ...file, nextValue, history, membersMs: 100 };
+  const { clients, misusers } = clientsOf(scenario, founded, random, parts, options);
+  // Drawn last, so that the rest of a run is the same with and without them. Whoever forgot is let in by itself, in
+  // other runs.
+  const changes =
+    engine.changes !== false && options.forgets !== true && (wanted.changes ?? random.chance(0.4)) === true;
+  const joined: readonly EndPoint[] = changes ? hostsFrom(size, Math.max(2, 6 - size)) : [];
+  const hosts = [...replicas, ...joined];
+  const losses = new MemberLosses(hosts);
+  const operators = changes
+    ? [
+        new Operator({
+          ...{ bind: administrator, hosts, losses, pauseMsMax: random.int(20, 400) },
+          limitsShare: scenario.limitsShare,
+          drawLimits: (drawing) => drawLimits(drawing, parameters),
+        }),
+      ]
+    : [];
+  const [operator] = operators;
+  const constants = changes ? { ...founded, joined, administrators: [administrator] } : founded;
+  const cluster: Cluster = {
+    constants: { ...constants, sizes: drawSizes(random) },
+    ...{ hosts, history, clients: [...clients, ...misusers, ...operators] },
+    losses: operator && losses,
+    progress: (healed) => {
+      if (operator !== undefined) operator.running = healed.running;
+      return (engine.progress ?? serviceProgress)(
+        constants,
+        [...clients, ...operators],
+        history,
+        healed,
+        operator?.book,
+      );
+    },
+    tally: {
+      observe: ({ after }, isPartitioned) => operator?.book.observe(after.executor.machine.membership, isPartitioned),
+      counts: () => ({ ...operator?.book.counts, ...versions?.counts }),
+    },
+  };
+  return options.wrongDates === true && application === kv ? probed(cluster, parts) : cluster;
+};
+
+/** The parts of an engine's simulation. It also has the fields that the engine passed. */
+export type ServiceSimulation<T extends EngineTypes> = Pick<
+  SimulatedSystem<T>,
+  'draw' | 'claims' | 'strangers' | 'scheduledClients'
+> & { readonly plain?: PlainConstants<T['constants']> };
+
+/** Clusters and clients as a scenario wants them, the rest as the seed draws it. */
+export const serviceSimulationOf = <T extends EngineTypes>(
+  engine: SimulatedEngine<T>,
+  fixed: Scenario<T['constants']['parameters']>,
+): ServiceSimulation<T> => {
+  const { schema, defaultParameters, drawParameters, proposedIn, progress, changes, applicationGoals, ...passed } =
+    engine;
+  const general = engine as unknown as SimulatedEngine<ServiceTypes>;
+  const simulation: ServiceSimulation<ServiceTypes> = {
+    draw: (random, options) => drawCluster(general, fixed, random, options),
+    claims: { safeUnder: networks, liveUnder: networks },
+    scheduledClients: (constants) => new RsmScheduledClients(constants),
+    strangers: arbitraryOf(general.schema).map(unauthorized),
+  };
+  // Clients send only the service's messages, and ignore the engine's.
+  return { ...(simulation as unknown as ServiceSimulation<T>), ...passed };
+};
+
+/**
+ * The `simulation` part of an engine. `place` is the path of an application of the user's; the function throws, in one
+ * sentence, if that cannot be simulated.
+ */
+export const serviceSimulation =
+  <T extends EngineTypes>(engine: SimulatedEngine<T>) =>
+  async (place?: string): Promise<ServiceSimulation<T>> => {
+    if (place === undefined) return serviceSimulationOf(engine, {});
+    const loaded = await simulatedApplication(place);
+    if (E.isLeft(loaded)) throw new ModuleFault(loaded.left);
+    const application = loaded.right;
+    // An application is promised pieces of its own states alone, so it gets no detours.
+    const { applicationGoals: goals = ['executed request', 'state transfer'] } = engine;
+    // Few sessions, and none that nobody knows of: all requests are about one object, whose orders are many.
+    const scenario = { application, sessions: 3, unknownMax: 2, wellBehaved: true };
+    return {
+      ...serviceSimulationOf({ ...engine, detours: undefined, goals }, scenario),
+      plain: servicePlain(engine.defaultParameters, { place, application }) as PlainConstants<T['constants']>,
+    };
+  };

@@ -1,0 +1,45 @@
+/** The TTL probe as a client of the key-value application. */
+import { withTtlProbe } from '../../../checks/simulator/probed-cluster.js';
+import type { SimulatedCluster } from '../../../checks/simulator/simulated-system.js';
+import { type ProbeReply, type ProbeRequest, probeHabits } from '../../../checks/simulator/ttl-probe.js';
+import { E } from '../../../spec/prelude.js';
+import type { Outcome } from '../../client/outcome.js';
+import type { Asked } from '../../client/pending.js';
+import { isMember } from '../../protocol/members.js';
+import { membershipOf } from '../../protocol/state.js';
+import type { ServiceTypes } from '../../refinement/types.js';
+import { decodeReply, encodeCommand, type KvState } from '../../shared/applications/kv.js';
+import { versionOf } from '../../shared/messages.js';
+import { type MachineParts, usersOf } from './client.js';
+
+const askedOf = ({ key: text, ttlMs }: ProbeRequest): Asked => {
+  const key = Buffer.from(text);
+  return ttlMs === undefined
+    ? { reads: encodeCommand({ tag: 'ttl', key }) }
+    : encodeCommand({ tag: 'setWithTtl', key, value: Buffer.from('1'), when: 'absent', ttlMs });
+};
+
+const replyOf = (outcome: Outcome): ProbeReply => {
+  const decoded = outcome.tag === 'reply' ? decodeReply(outcome.value) : undefined;
+  if (decoded === undefined || E.isLeft(decoded)) return undefined;
+  const reply = decoded.right;
+  if (reply.tag !== 'ttl') return reply.tag === 'done' ? 'set' : undefined;
+  return { leftMs: reply.present ? (reply.endsInMs ?? Infinity) : null };
+};
+
+/** `cluster` with the probe. */
+export const probed = (
+  cluster: SimulatedCluster<ServiceTypes>,
+  parts: MachineParts,
+): SimulatedCluster<ServiceTypes> => {
+  const habits = { ...probeHabits, ordered: false, window: 1, retryMs: 60, retryMsMax: 200 };
+  return withTtlProbe(cluster, {
+    users: usersOf(parts, [habits]),
+    askedOf,
+    replyOf,
+    // A new leader counts the time from its 1a to each 1b twice, and elections may fill the whole run.
+    toleranceMs: (runMs) => runMs,
+    stores: (s, key) =>
+      versionOf(membershipOf(s)) >= 2 && isMember(s) && (s.executor.machine.app as KvState).values.has(key),
+  });
+};

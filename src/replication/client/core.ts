@@ -1,0 +1,378 @@
+/**
+ * A client as a deterministic state machine: times and packets go in, sends and outcomes come out (README.md, "What
+ * clients add"). It opens a session when it needs one. The simulator drives it under virtual time, a port on a socket.
+ */
+import { closedError, sessionExpired, timedOut } from '../../client/failure.js';
+import { type Ended, RequestCore } from '../../client/request-core.js';
+import { SessionOpener } from '../../client/session-opener.js';
+import { SessionWindow } from '../../client/session-window.js';
+import type { EndPoint } from '../../spec/endpoint.js';
+import type { Ballot, Message, ServiceMessage } from '../shared/messages.js';
+import { Leader } from './leader.js';
+import { LogTime } from './log-time.js';
+import { MembersWatch } from './members.js';
+import type { ClientCoreOptions, ClientEffects, ClientSession } from './options.js';
+import {
+  type ClientError,
+  failed,
+  noRoom,
+  type Outcome,
+  replyGone,
+  replyTooLarge,
+  seqnoReused,
+  tooLarge,
+} from './outcome.js';
+import {
+  type Asked,
+  type Pending,
+  pendingOf,
+  readsOnly,
+  repliesTo,
+  requestOf,
+  type Sharing,
+  takeOverdue,
+  takeTogether,
+  type Window,
+} from './pending.js';
+import { Reads } from './reads.js';
+
+/** Bytes that share a request: more gain little, and are executed, or lost, together. */
+const sharedBytesMax = 65_536;
+
+/** The same end for all that requests carry. */
+const endedAll = (requests: readonly Pending[], outcome: Outcome): readonly Ended<Outcome>[] =>
+  requests.flatMap(({ open }) => open.map(({ id }) => [id, outcome] as const));
+
+/** A client and its session. */
+export class ClientCore extends RequestCore<ServiceMessage, Asked, Outcome> {
+  readonly #options: ClientCoreOptions;
+  readonly #leader: Leader;
+  readonly #opener: SessionOpener<Message<'open'>, EndPoint | undefined>;
+  readonly #reads: Reads;
+  readonly #members: MembersWatch;
+  #window: Window | undefined;
+  /** Of the session that it asks for. Kept where nobody waits any more, so that one that was opened is not lost. */
+  #token: number | undefined;
+  /** The replicas had no room for it when it last asked. */
+  #hasNoRoom = false;
+  #log = new LogTime();
+  /** Its `bytesMax` falls where the cluster takes less than was believed. */
+  #sharing: Sharing;
+  #deferred = false;
+  protected readonly failed = failed;
+
+  constructor(options: ClientCoreOptions, effects: ClientEffects) {
+    super(options, effects);
+    if (!(options.window >= 1)) throw new RangeError('the window must be at least 1');
+    this.#options = options;
+    this.#leader = new Leader(options.replicas);
+    this.#members = new MembersWatch(this.#leader, effects, options.membersMs ?? Infinity);
+    const { requestBytesMax = Infinity, unchunkedBytesMax = Infinity } = options;
+    this.#sharing = { bytesMax: Math.min(requestBytesMax, sharedBytesMax), unchunkedBytesMax };
+    this.#opener = new SessionOpener(options, this.clock);
+    this.#reads = new Reads(options, this.clock, effects, this.#leader);
+  }
+
+  /** The session, `undefined` while none is open. */
+  get session(): ClientSession | undefined {
+    const w = this.#window;
+    return w === undefined ? undefined : { id: w.session.id, floor: w.floor, next: w.next };
+  }
+
+  /** Takes a packet. What is no answer to something outstanding, or comes from a stranger, is ignored. */
+  onPacket(source: EndPoint, message: ServiceMessage, nowMs: number): void {
+    if (!this.#leader.isReplica(source)) return;
+    switch (message.tag) {
+      case 'reply':
+        this.#onReply(source, message, nowMs);
+        return;
+      case 'opened':
+        this.#onOpened(source, message, nowMs);
+        return;
+      case 'refused':
+        this.#onRefused(message, nowMs);
+        return;
+      case 'noRoom':
+        this.#onNoRoom(message, nowMs);
+        return;
+      case 'ended':
+        this.#onEnded(message, nowMs);
+        return;
+      case 'answer': {
+        const [ended, toRequest] = this.#reads.onAnswer(source, message, nowMs);
+        this.#members.isServed(source, nowMs);
+        this.waiting.putBack(toRequest);
+        this.end(ended);
+        this.advance(nowMs);
+        return;
+      }
+      case 'status':
+        this.#members.onStatus(message, nowMs);
+        // As if it had sent this client to who leads.
+        this.#onRedirect(source, message.view);
+        return;
+      case 'redirect':
+        if (this.#leader.isBehind(message.view)) this.#members.ask([source]);
+        else this.#onRedirect(source, message.view);
+        return;
+      default:
+        return;
+    }
+  }
+
+  /** Asks who the members are by now. */
+  look(): void {
+    this.#members.look();
+  }
+
+  protected isServer(source: EndPoint): boolean {
+    return this.#leader.isReplica(source);
+  }
+
+  /** The log's time begins anew. */
+  protected override onAnotherBirth(nowMs: number): void {
+    this.#log = new LogTime();
+    if (this.#window !== undefined) this.#leave(this.#window, null, nowMs);
+  }
+
+  protected takeOverdue(nowMs: number): readonly Ended<Outcome>[] {
+    const sent = this.#window?.size ?? 0;
+    const requested = this.#window === undefined ? [] : takeOverdue(this.#window, nowMs);
+    this.clock.gaveUp(sent - (this.#window?.size ?? 0), nowMs);
+    return [...requested, ...this.#reads.takeOverdue(nowMs)].map(({ id, timeoutMs }) => [
+      id,
+      failed(timedOut(timeoutMs, true)),
+    ]);
+  }
+
+  protected override unsent(timeoutMs: number): Outcome {
+    return this.#hasNoRoom ? failed(noRoom(timeoutMs)) : super.unsent(timeoutMs);
+  }
+
+  protected leaveAll(): readonly Ended<Outcome>[] {
+    const window = this.#window;
+    this.#window = undefined;
+    this.#opener.end();
+    const unread = endedAll(this.#reads.takeAll(), failed(closedError(true)));
+    if (window === undefined) return unread;
+    // Once: if it is lost, the session ends when there is no room for it.
+    const { id: session, token } = window.session;
+    this.effects.send(this.#leader.targets, { tag: 'close', session, token });
+    return [...unread, ...endedAll(window.all(), failed(closedError(true)))];
+  }
+
+  /** Sends what waits, as far as the window has room. */
+  flush(nowMs: number): void {
+    this.#deferred = false;
+    this.#send(nowMs);
+  }
+
+  protected advance(nowMs: number): void {
+    if (this.waiting.empty || this.#deferred) return;
+    if (this.effects.defer === undefined) {
+      this.#send(nowMs);
+      return;
+    }
+    this.#deferred = true;
+    this.effects.defer();
+  }
+
+  /** Sends what the window has room for; opens a session where there is none. */
+  #send(nowMs: number): void {
+    const window = this.#window;
+    const { ordered } = this.#options;
+    // What is read without the log may find later requests executed, and earlier ones not.
+    const mayRead = !ordered || ((window?.size ?? 0) === 0 && this.waiting.every(readsOnly));
+    if (mayRead) this.#reads.ask(this.waiting, this.#sharing, nowMs);
+    if (this.waiting.empty || (ordered && this.#reads.underWay)) return;
+    if (window === undefined) {
+      this.#open(nowMs);
+      return;
+    }
+    if (window.full || !this.clock.allows(window.size, nowMs)) return;
+    const target = this.#leader.believed;
+    const waitMs = this.clock.firstWaitMs;
+    while (!window.full && this.clock.allows(window.size, nowMs)) {
+      const operations = takeTogether(this.waiting, this.#sharing);
+      if (operations.length === 0) break;
+      const pending = pendingOf(operations);
+      window.add(pending);
+      // What was given up is not to happen later, whoever asks on for what shared the request.
+      pending.until = this.#log.at(pending.deadlineMs);
+      pending.target = target;
+      pending.sentAtMs = nowMs;
+      pending.waitMs = waitMs;
+      pending.retryAtMs = this.clock.after(nowMs, waitMs);
+      this.effects.send(this.#leader.targets, requestOf(window, pending));
+    }
+  }
+
+  #open(nowMs: number): void {
+    const { token, ordered, opener = '' } = this.#options;
+    const target = this.#leader.believed;
+    const message = this.#opener.begin(nowMs, target, () => {
+      this.#token ??= token();
+      return { tag: 'open', token: this.#token, ordered, opener };
+    });
+    if (message !== undefined) this.effects.send(this.#leader.targets, message);
+  }
+
+  #onOpened(replica: EndPoint, { token, session: id, time }: Message<'opened'>, nowMs: number): void {
+    if (this.#token !== token) return;
+    this.#log.hear(time, nowMs);
+    this.#token = undefined;
+    this.#hasNoRoom = false;
+    this.#opener.end();
+    this.#leader.isLed(replica);
+    this.#window = new SessionWindow({ session: { id, token }, next: 1, openedAtMs: nowMs }, this.#options.window);
+    this.advance(nowMs);
+  }
+
+  #onReply(replica: EndPoint, { session, seqno, time, value }: Message<'reply'>, nowMs: number): void {
+    const pending = session === this.#window?.session.id ? this.#window.get(seqno) : undefined;
+    if (pending === undefined) return;
+    this.#log.hear(time, nowMs);
+    // Any replica answers a retry from what it keeps, so that the one known to lead is believed until it is silent.
+    if (this.#leader.believed === undefined) this.#leader.isLed(replica);
+    this.clock.answeredAfter(nowMs - pending.sentAtMs, nowMs);
+    this.#members.isServed(replica, nowMs);
+    if (value.length === 0) this.#fail(pending, replyTooLarge);
+    else this.#onReplies(pending, value);
+    this.advance(nowMs);
+  }
+
+  #onRefused({ session, seqno, time, reason }: Message<'refused'>, nowMs: number): void {
+    const window = this.#window;
+    const pending = session === window?.session.id ? window.get(seqno) : undefined;
+    if (window === undefined || pending === undefined) return;
+    this.#log.hear(time, nowMs);
+    if (reason === 'SEQNO_REUSED') this.#fail(pending, seqnoReused);
+    else if (reason === 'REPLY_GONE') this.#fail(pending, replyGone);
+    else if (reason === 'TOO_LATE') this.#askAnew(window, pending);
+    else if (pending.operations.length === 1) this.#fail(pending, tooLarge(pending.value.length));
+    else this.#split(window, pending);
+    this.advance(nowMs);
+  }
+
+  #onNoRoom({ token, time }: Message<'noRoom'>, nowMs: number): void {
+    if (this.#token !== token || this.#opener.underWay === undefined) return;
+    this.#log.hear(time, nowMs);
+    this.#hasNoRoom = true;
+    this.#opener.refused(nowMs);
+  }
+
+  #onEnded({ session, time, high }: Message<'ended'>, nowMs: number): void {
+    const window = this.#window;
+    if (window === undefined || session !== window.session.id) return;
+    this.#log.hear(time, nowMs);
+    this.#opener.expired(window.openedAtMs, nowMs);
+    this.#leave(window, high, nowMs);
+  }
+
+  /** What was executed of the rest is unknown; all above `high` was not, and is asked for in the next session. */
+  #leave(window: Window, high: number | null, nowMs: number): void {
+    this.#window = undefined;
+    const outstanding = window.all();
+    const isNew = ({ seqno }: Pending): boolean => high !== null && seqno > high;
+    this.waiting.putBack(outstanding.filter(isNew).flatMap(({ open }) => open));
+    const lost = outstanding.filter((pending) => !isNew(pending));
+    this.end(endedAll(lost, failed(sessionExpired)));
+    this.advance(nowMs);
+  }
+
+  /** Has the operations of a request that no replica takes asked for in smaller ones. */
+  #split(window: Window, pending: Pending): void {
+    const bytesMax = Math.min(this.#sharing.bytesMax, Math.floor(pending.value.length / 2));
+    this.#sharing = { ...this.#sharing, bytesMax };
+    this.#askAnew(window, pending);
+  }
+
+  /**
+   * Has the operations of a request that never is executed asked for in others. A seqno is used for one request only,
+   * so these get new ones; and where there is an order what was sent behind it is sent again behind them: none of it
+   * was executed, since it named a floor at or below the refused seqno, and nothing will be once the floor has passed
+   * it.
+   */
+  #askAnew(window: Window, pending: Pending): void {
+    const back = this.#options.ordered ? window.all().filter(({ seqno }) => seqno >= pending.seqno) : [pending];
+    for (const request of back) window.remove(request);
+    this.waiting.putBack(back.flatMap(({ open }) => open));
+  }
+
+  /** Asks the replica to which `source` sends this client for all that was sent to another one. */
+  #onRedirect(source: EndPoint, view: Ballot): void {
+    const proposer = this.#leader.redirect(source, view);
+    if (proposer === undefined) return;
+    const { targets } = this.#leader;
+    this.#reads.redirect(proposer);
+    const opening = this.#opener.underWay;
+    // What went to all went to this one too.
+    if (opening?.target !== undefined && opening.target !== proposer) {
+      opening.target = proposer;
+      this.effects.send(targets, opening.message);
+    }
+    const window = this.#window;
+    for (const pending of window?.all() ?? []) {
+      if (pending.target === undefined || pending.target === proposer) continue;
+      pending.target = proposer;
+      this.effects.send(targets, requestOf(window as Window, pending));
+    }
+  }
+
+  #onReplies(pending: Pending, value: Uint8Array): void {
+    const ended = repliesTo(pending, value);
+    // A replica answers every operation: what answers more or fewer is the reply to another program's request.
+    if (ended === undefined) return;
+    this.#window?.remove(pending);
+    this.end(ended);
+  }
+
+  #fail(pending: Pending, error: ClientError): void {
+    this.#window?.remove(pending);
+    this.end(endedAll([pending], failed(error)));
+  }
+
+  /**
+   * Sends again, in one bundle, what has waited long enough; all of it in an ordered session, where one lost request
+   * holds up the rest.
+   */
+  protected askAgain(nowMs: number): void {
+    if (!this.busy) {
+      this.#opener.end();
+      return;
+    }
+    this.waiting.putBack(this.#reads.takeDue(nowMs));
+    const window = this.#window;
+    const outstanding = window?.all() ?? [];
+    const due = outstanding.filter((p) => nowMs >= p.retryAtMs);
+    const opening = this.#opener.due(nowMs);
+    if (due.length === 0 && opening === undefined) return;
+    this.clock.spreadAnew();
+    const again = this.#options.ordered ? outstanding : due;
+    const silent = this.#leader.believed;
+    if (opening?.target === silent || due.some((p) => p.target === silent)) this.#leader.isSilent();
+    // To all: a leader that does not answer may be dead, and only replicas that have the request come to suspect it.
+    const { replicas } = this.#leader;
+    this.#members.isNotServed();
+    if (opening !== undefined) {
+      // Nobody answers any more: there may be room by now.
+      this.#hasNoRoom = false;
+      this.#opener.again(opening, nowMs);
+      opening.target = undefined;
+      this.effects.send(replicas, opening.message);
+    }
+    for (const pending of again) {
+      this.clock.backOff(pending, nowMs);
+      pending.target = undefined;
+      this.effects.send(replicas, requestOf(window as Window, pending));
+    }
+  }
+
+  protected nextWakeMs(): number {
+    let wakeMs = Math.min(this.#opener.retryAtMs, this.#reads.nextWakeMs());
+    for (const { deadlineMs, retryAtMs } of this.#window?.all() ?? []) {
+      wakeMs = Math.min(wakeMs, retryAtMs, deadlineMs);
+    }
+    return wakeMs;
+  }
+}

@@ -1,0 +1,40 @@
+/**
+ * What stands behind a gateway in a replica's process (README.md, "The gateway of the Redis protocol"): ordered
+ * sessions, whose requests enter the replicas as packets like any other client's, journaled and judged.
+ */
+import { drawToken } from '../../client/draw-token.js';
+import { type GatewayPlace, GatewaySessions } from '../../client/gateway-sessions.js';
+import { E } from '../../spec/prelude.js';
+import type { Configuration } from '../shared/configuration.js';
+import { type ServiceMessage, serviceCodec } from '../shared/messages.js';
+import { ClientCore } from './core.js';
+import type { Outcome } from './outcome.js';
+import type { Asked } from './pending.js';
+import { type ClientOptions, membersMs, naming, openClientTransport } from './port.js';
+
+/** What a gateway works on. */
+export interface GatewayParts extends GatewayPlace<ServiceMessage> {
+  readonly cluster: ClientOptions;
+  readonly configuration: Configuration;
+}
+
+const retries = { retryMs: 150, retryMsMax: 1000, paced: true, random: Math.random, membersMs };
+
+/** The sessions of a gateway; what they are asked is an operation each. `Left`: one sentence. */
+export const openRsmGateway = async (
+  parts: GatewayParts,
+): Promise<E.Either<string, GatewaySessions<ServiceMessage, Asked, Outcome>>> => {
+  const transport = await openClientTransport(parts.cluster);
+  if (E.isLeft(transport)) return transport;
+  const { replicas } = parts.cluster;
+  const { requestBytesMax, sessionWindow: window } = parts.configuration.parameters;
+  const { opener } = transport.right;
+  const options = { replicas, ordered: true, requestBytesMax, window, ...retries, token: drawToken, opener };
+  return E.right(
+    new GatewaySessions(transport.right, parts, {
+      codec: serviceCodec,
+      core: (effects) => new ClientCore(options, effects),
+      ...naming,
+    }),
+  );
+};

@@ -1,0 +1,153 @@
+/** The key-value application behind a gateway of the Redis protocol. */
+import type { GatewaySession } from '../../client/gateway-sessions.js';
+import {
+  type RespStore,
+  type StoreFailure,
+  type StoreSession,
+  type StoreSettlement,
+  splitConditions,
+} from '../../gateway/store.js';
+import { positions } from '../../protocol/maps/persistent-map.js';
+import { E } from '../../spec/prelude.js';
+import { clientSocketFor } from '../../system/cluster-file/cluster-file.js';
+import type { RespStoreParts } from '../../system/serve.js';
+import type { ServiceRoles } from '../host/service-host.js';
+import type { ServiceTypes } from '../refinement/types.js';
+import {
+  isReading,
+  type KvOperation,
+  type KvOperationReply,
+  type KvState,
+  keyBytesMax,
+  keysMax,
+  operationCodec,
+  operationReplyCodec,
+  stateKey,
+  valueBytesMax,
+} from '../shared/applications/kv.js';
+import { openRsmGateway } from './gateway.js';
+import { type Outcome, refusedAsTooLarge } from './outcome.js';
+import type { Asked } from './pending.js';
+
+const failed = (message: string): StoreFailure => ({ tag: 'failed', error: { message } });
+
+const sentences = {
+  MALFORMED: 'the replicas could not decode the command',
+  REPLY_TOO_LARGE: 'the reply would be larger than the store allows',
+} as const;
+
+const strange = (reply: KvOperationReply): StoreFailure =>
+  failed(reply.tag === 'refused' ? sentences[reply.error] : 'the replicas sent an unexpected reply');
+
+/** The reply, which is to be of the kind `tag`, or why there is none. */
+const replyOf = <T extends KvOperationReply['tag']>(
+  reply: E.Either<StoreFailure, KvOperationReply>,
+  tag: T,
+): Extract<KvOperationReply, { tag: T }> | StoreFailure => {
+  if (E.isLeft(reply)) return reply.left;
+  return reply.right.tag === tag ? (reply.right as Extract<KvOperationReply, { tag: T }>) : strange(reply.right);
+};
+
+const settlementOf = (reply: E.Either<StoreFailure, KvOperationReply>): StoreSettlement => {
+  if (E.isLeft(reply)) return reply.left;
+  const { right } = reply;
+  const isOfAll = right.tag === 'all' || right.tag === 'keys' || right.tag === 'versions' || right.tag === 'refused';
+  return isOfAll ? strange(right) : { tag: 'outcome', outcome: right };
+};
+
+/** A session whose commands are operations of the log. */
+const rsmSession = (session: GatewaySession<Asked, Outcome>, requestBytesMax: number): StoreSession => {
+  const ask = (command: KvOperation, settled: (reply: E.Either<StoreFailure, KvOperationReply>) => void): void => {
+    const operation = operationCodec.encode(command);
+    const refused = refusedAsTooLarge(operation, requestBytesMax);
+    if (refused !== undefined) {
+      process.nextTick(() => settled(E.left({ tag: 'failed', error: refused })));
+      return;
+    }
+    session.request(isReading(command) ? { reads: operation } : operation, (ended) => {
+      if (ended.tag === 'failed') settled(E.left(ended));
+      else {
+        const reply = operationReplyCodec.decode(ended.value);
+        settled(E.isLeft(reply) ? E.left(failed('the reply cannot be decoded')) : reply);
+      }
+    });
+  };
+  const answerTo = <T extends KvOperationReply['tag']>(command: KvOperation, tag: T) =>
+    new Promise<Extract<KvOperationReply, { tag: T }> | StoreFailure>((resolve) =>
+      ask(command, (reply) => resolve(replyOf(reply, tag))),
+    );
+  const keysFrom = (from: number, count: number) => answerTo({ tag: 'keys', from, count }, 'keys');
+  return {
+    request: (command, settled) => ask(command, (reply) => settled(settlementOf(reply))),
+    all: (commands, conditions, settled) => {
+      const { versions, expected } = splitConditions(conditions);
+      const operation: KvOperation =
+        versions.length === 0 ? { tag: 'all', expected, commands } : { tag: 'allIf', versions, expected, commands };
+      ask(operation, (reply) => {
+        const told = replyOf(reply, 'all');
+        settled(told.tag === 'failed' ? told : { tag: 'outcomes', outcomes: told.replies });
+      });
+    },
+    // The log decides whether the cluster has switched. This replica may lag behind it.
+    versions: (keys, settled) =>
+      ask({ tag: 'versions', keys }, (reply) => {
+        if (E.isRight(reply) && reply.right.tag === 'refused') settled({ tag: 'versions', versions: null });
+        else settled(replyOf(reply, 'versions'));
+      }),
+    keys: async (cursor, count) => {
+      // Any number is a place to go on from, as in Redis.
+      const found = await keysFrom(Number(BigInt(cursor) % BigInt(positions)), count);
+      return found.tag === 'failed' ? found.error.message : { keys: found.keys, next: String(found.next ?? 0) };
+    },
+    randomKey: async () => {
+      // From somewhere on to the end, and then all the way round.
+      let from = Math.floor(Math.random() * positions);
+      // Each search may cost a batch, so it widens quickly where keys have expired and are still stored.
+      for (let ends = 0, count = 1; ends < 2; count = Math.min(32 * count, keysMax)) {
+        const found = await keysFrom(from, count);
+        if (found.tag === 'failed') return found.error.message;
+        const key = found.keys[Math.floor(Math.random() * found.keys.length)];
+        if (key !== undefined) return key;
+        if (found.next === null) ends++;
+        from = found.next ?? 0;
+      }
+      return null;
+    },
+    clear: async () => {
+      const told = await answerTo({ tag: 'clear' }, 'done');
+      return told.tag === 'failed' ? told.error.message : undefined;
+    },
+    countKeys: async () => {
+      const told = await answerTo({ tag: 'size' }, 'number');
+      return told.tag === 'failed' ? undefined : told.number;
+    },
+    close: () => session.close(),
+  };
+};
+
+/** The key-value application: each command is one operation, however many keys it has. */
+export const rsmRespStore = async <H extends ServiceRoles>(
+  parts: RespStoreParts<ServiceTypes & { readonly host: H }>,
+  loading: (host: H) => string | undefined,
+): Promise<E.Either<string, RespStore>> => {
+  const { config, constants, host, hostActs, guard, me, openDoor, timeoutMs } = parts;
+  // Those with which the cluster began may all have left.
+  const cluster = { ...clientSocketFor(config), replicas: [...constants.replicas, ...(constants.joined ?? [])] };
+  const opened = await openRsmGateway({ cluster, configuration: constants, me, openDoor, timeoutMs });
+  if (E.isLeft(opened)) return opened;
+  const gateway = opened.right;
+  const { requestBytesMax } = constants.parameters;
+  return E.right({
+    keyBytesMax,
+    valueBytesMax: Math.min(valueBytesMax, requestBytesMax),
+    session: () => rsmSession(gateway.session(), requestBytesMax),
+    // How far an understudy has come is not known here; what it is asked goes through the log as ever.
+    loading: guard(() => (hostActs() ? loading(host) : undefined), undefined),
+    // The application is kv, as was checked, and its state what this replica executed so far.
+    sizeOf: guard(
+      (key: Uint8Array) => (host.executor.app as KvState).values.get(stateKey(key))?.length ?? 0,
+      undefined,
+    ),
+    close: () => gateway.close(),
+  });
+};

@@ -1,0 +1,233 @@
+/** Clients that speak the language of an application: key-value and counter. */
+import { badArgument, type KeyTooLong, keyTooLong, type ValueTooLarge, valueTooLarge } from '../../client/failure.js';
+import { ttlMsMax } from '../../key-value/commands.js';
+import { isInt } from '../../network/codec/schema.js';
+import { E } from '../../spec/prelude.js';
+import { decodeCount } from '../shared/applications/counter.js';
+import {
+  allCommandsMax,
+  decodeReply,
+  encodeCommand,
+  isReading,
+  type KvCommand,
+  type KvError,
+  type KvKeyCommand,
+  type KvKeyReply,
+  type KvReply,
+  keyBytesMax,
+  valueBytesMax,
+} from '../shared/applications/kv.js';
+import { type ClientError, tooLarge } from './outcome.js';
+
+/** What typed clients need of a client. */
+export interface Requester {
+  request(value: Uint8Array, options?: RequestOptions): Promise<E.Either<ClientError, Uint8Array>>;
+}
+
+/** How a request is made. */
+export interface RequestOptions {
+  /** How long it may take before its outcome is reported as unknown. */
+  readonly timeoutMs?: number | undefined;
+  /**
+   * The operation only reads: the leader answers it without the log. Where that is not so it goes through the log, a
+   * little later. Typed clients know it themselves.
+   */
+  readonly reads?: boolean;
+}
+
+/** The service answered, with a refusal of the application by name. Nothing was changed. */
+export interface ApplicationError {
+  readonly tag: 'Application';
+  readonly message: string;
+  readonly error: KvError | 'UNREADABLE_REPLY';
+}
+
+/** Why a command of an application has no result. */
+export type CommandError = ClientError | KeyTooLong | ValueTooLarge | ApplicationError;
+
+type Result<A> = Promise<E.Either<CommandError, A>>;
+
+const sentences: Readonly<Record<KvError | 'UNREADABLE_REPLY', string>> = {
+  MALFORMED: 'the replicas could not decode the command; check that the cluster runs the application kv',
+  NOT_AN_INTEGER: 'the value is not a decimal integer; it was not changed',
+  OUT_OF_RANGE: 'the value or the sum is outside the safe integer range; the value was not changed',
+  NOT_A_NUMBER: 'the value is not a decimal number; it was not changed',
+  KEYS_APART: 'the keys are on different hosts; none was changed',
+  VALUE_TOO_LARGE: 'the result would exceed the maximum value size; the value was not changed',
+  REPLY_TOO_LARGE: 'the values that the commands read are too large for one reply; none was executed',
+  UNREADABLE_REPLY: "the reply does not match this client's application; check which application the cluster runs",
+};
+
+const refused = (error: ApplicationError['error']): E.Either<CommandError, never> =>
+  E.left({ tag: 'Application', message: `${error}: ${sentences[error]}`, error });
+
+/** The values in a command. */
+const valuesIn = (command: KvKeyCommand): readonly Uint8Array[] => {
+  const old = command.tag === 'compareAndSet' && command.old !== null ? [command.old] : [];
+  return 'value' in command ? [...old, command.value] : old;
+};
+
+const commandsIn = (command: KvCommand): readonly KvKeyCommand[] => {
+  if (command.tag === 'all') return command.commands;
+  return 'key' in command ? [command] : [];
+};
+
+/** The part of a command that is above its bound, if one is. */
+const excessOf = (command: KvCommand): CommandError | undefined => {
+  const commands = commandsIn(command);
+  if (commands.length > allCommandsMax) return tooLarge(bytesOf(command));
+  for (const one of commands) {
+    if (one.key.length > keyBytesMax) return keyTooLong(one.key.length);
+    const long = valuesIn(one).find((value) => value.length > valueBytesMax);
+    if (long !== undefined) return valueTooLarge(long.length);
+  }
+  return undefined;
+};
+
+const keyCommandProblem = (command: KvKeyCommand): string | undefined => {
+  const isBytes = [command.key, ...valuesIn(command)].every((bytes) => bytes instanceof Uint8Array);
+  if (!isBytes) return 'keys and values must be Uint8Arrays';
+  if (command.tag === 'increment' && !Number.isSafeInteger(command.by))
+    return 'the increment must be an integer within ±(2^53 - 1)';
+  if (command.tag === 'set' && !['always', 'absent', 'present'].includes(command.when))
+    return '"when" must be always, absent or present';
+  if (command.tag === 'setWithTtl' && command.ttlMs !== null && !isInt(command.ttlMs, 0, ttlMsMax))
+    return 'a TTL must be a whole number of milliseconds, up to 2^52';
+  return undefined;
+};
+
+/** Why `command` is none, whatever its size, if so: what the types do not rule out, or a caller without types. */
+const problemOf = (command: KvCommand): string | undefined => {
+  for (const one of commandsIn(command)) {
+    const problem = keyCommandProblem(one);
+    if (problem !== undefined) return problem;
+  }
+  return undefined;
+};
+
+/** Bytes of a command's keys and values. */
+const bytesOf = (command: KvCommand): number =>
+  commandsIn(command).reduce(
+    (sum, c) => sum + c.key.length + valuesIn(c).reduce((bytes, value) => bytes + value.length, 0),
+    0,
+  );
+
+/** Byte strings by key. Each call is one operation; none is executed more than once. */
+export class KvClient {
+  readonly #client: Requester;
+
+  /** Uses `client`, which the caller closes. */
+  constructor(client: Requester) {
+    this.#client = client;
+  }
+
+  /** The value of `key`, `null` where there is none. */
+  get(key: Uint8Array, options?: RequestOptions): Result<Uint8Array | null> {
+    return this.#ask({ tag: 'get', key }, 'value', (r) => r.value, options);
+  }
+
+  /** Stores `value` under `key`; with a TTL, for so many milliseconds of the log's time. */
+  set(key: Uint8Array, value: Uint8Array, options?: RequestOptions & { readonly ttlMs?: number }): Result<void> {
+    const { ttlMs } = options ?? {};
+    const command = { key, value, when: 'always' } as const;
+    const asked =
+      ttlMs === undefined ? ({ tag: 'set', ...command } as const) : ({ tag: 'setWithTtl', ...command, ttlMs } as const);
+    return this.#ask(asked, 'done', () => undefined, options);
+  }
+
+  /** Removes `key`; says whether it was there. */
+  del(key: Uint8Array, options?: RequestOptions): Result<boolean> {
+    return this.#ask({ tag: 'delete', key }, 'done', (r) => r.done, options);
+  }
+
+  /** Stores `value` if `key` holds `old` (`null`: nothing); says whether it did. */
+  cas(key: Uint8Array, old: Uint8Array | null, value: Uint8Array, options?: RequestOptions): Result<boolean> {
+    return this.#ask({ tag: 'compareAndSet', key, old, value }, 'done', (r) => r.done, options);
+  }
+
+  /** Adds one to the decimal integer under `key` (absent counts as 0); the new number. */
+  incr(key: Uint8Array, options?: RequestOptions): Result<number> {
+    return this.add(key, 1, options);
+  }
+
+  /** Adds `by` to the decimal integer under `key` (absent counts as 0); the sum. */
+  add(key: Uint8Array, by: number, options?: RequestOptions): Result<number> {
+    // A sum may come out as -0, which messages do not know.
+    return this.#ask({ tag: 'increment', key, by: by + 0 }, 'number', (r) => r.number, options);
+  }
+
+  /** The length of the value of `key` in bytes, `null` where there is none. */
+  length(key: Uint8Array, options?: RequestOptions): Result<number | null> {
+    return this.#ask({ tag: 'length', key }, 'length', (r) => r.length, options);
+  }
+
+  /** Stores `value` only if `key` is absent, or only if it is present; says whether it did. */
+  setIf(key: Uint8Array, value: Uint8Array, when: 'absent' | 'present', options?: RequestOptions): Result<boolean> {
+    return this.#ask({ tag: 'set', key, value, when }, 'done', (r) => r.done, options);
+  }
+
+  /** Stores `value` under `key`; the value before, `null` where there was none. */
+  async swap(key: Uint8Array, value: Uint8Array, options?: RequestOptions): Result<Uint8Array | null> {
+    const set = { tag: 'set', key, value, when: 'always' } as const;
+    const told = await this.all([{ tag: 'get', key }, set], options);
+    if (E.isLeft(told)) return told;
+    const [before] = told.right;
+    return before?.tag === 'value' ? E.right(before.value) : refused('UNREADABLE_REPLY');
+  }
+
+  /** Appends `value` to that of `key`; the length of the result in bytes. */
+  append(key: Uint8Array, value: Uint8Array, options?: RequestOptions): Result<number> {
+    return this.#ask({ tag: 'append', key, value }, 'number', (r) => r.number, options);
+  }
+
+  /** Executes `commands` in order, and nothing else in between; the reply to each. */
+  all(commands: readonly KvKeyCommand[], options?: RequestOptions): Result<readonly KvKeyReply[]> {
+    return this.#ask({ tag: 'all', expected: [], commands }, 'all', (r) => r.replies ?? [], options);
+  }
+
+  /** The number of keys. */
+  size(options?: RequestOptions): Result<number> {
+    return this.#ask({ tag: 'size' }, 'number', (r) => r.number, options);
+  }
+
+  async #ask<T extends KvReply['tag'], A>(
+    command: KvCommand,
+    tag: T,
+    result: (reply: Extract<KvReply, { tag: T }>) => A,
+    options: RequestOptions | undefined,
+  ): Result<A> {
+    const problem = problemOf(command);
+    if (problem !== undefined) return E.left(badArgument(problem));
+    const excess = excessOf(command);
+    if (excess !== undefined) return E.left(excess);
+    const answer = await this.#client.request(encodeCommand(command), {
+      timeoutMs: options?.timeoutMs,
+      reads: isReading(command),
+    });
+    if (E.isLeft(answer)) return answer;
+    const decoded = decodeReply(answer.right);
+    if (E.isLeft(decoded)) return refused('UNREADABLE_REPLY');
+    const reply = decoded.right;
+    if (reply.tag === 'failed' || reply.tag === 'refused') return refused(reply.error);
+    if (reply.tag !== tag) return refused('UNREADABLE_REPLY');
+    return E.right(result(reply as Extract<KvReply, { tag: T }>));
+  }
+}
+
+/** The counter. */
+export class CounterClient {
+  readonly #client: Requester;
+
+  /** Uses `client`, which the caller closes. */
+  constructor(client: Requester) {
+    this.#client = client;
+  }
+
+  /** Adds one; the new count. */
+  async increment(options?: RequestOptions): Result<number> {
+    const answer = await this.#client.request(new Uint8Array(0), options);
+    if (E.isLeft(answer)) return answer;
+    const count = decodeCount(answer.right);
+    return E.isLeft(count) ? refused('UNREADABLE_REPLY') : E.right(count.right);
+  }
+}

@@ -1,0 +1,25 @@
+/** How a replica ends whose application breaks its contract. */
+import type { EndPoint } from '../../spec/endpoint.js';
+import type { ExecuteRequest } from '../shared/messages.js';
+
+/** The application threw, against its contract: which request it was, and as `cause` what it threw. The node stops. */
+export class ApplicationFailure extends Error {
+  override readonly name = 'ApplicationFailure';
+  readonly client: EndPoint;
+  /** `undefined` for what was read without the log. */
+  readonly session: number | undefined;
+  readonly seqno: number | undefined;
+
+  constructor(
+    application: string,
+    { client, session, seqno }: Pick<ExecuteRequest, 'client'> & Partial<ExecuteRequest>,
+    cause: unknown,
+  ) {
+    const what = cause instanceof Error ? cause.message : String(cause);
+    const which = session === undefined ? 'a read' : `request ${seqno} of session ${session}`;
+    super(`application ${application} failed on ${which} of client ${client}: ${what}`, { cause });
+    this.client = client;
+    this.session = session;
+    this.seqno = seqno;
+  }
+}

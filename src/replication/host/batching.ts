@@ -1,0 +1,40 @@
+/** How many queued requests go into one batch. */
+import { endPointExtraBytes } from '../../network/codec/packed-endpoint.js';
+import type { ServiceParameters } from '../shared/configuration.js';
+import { type Request, wireMax } from '../shared/messages.js';
+import type { PositionQueue } from './position-queue.js';
+import { bytesOfRequest } from './room.js';
+
+// In an encoded batch: the stamp and the length of the list, and of a request everything but its value (tag, client and
+// four numbers).
+const listBytesMax = 13;
+const requestBytesMax = 57;
+
+/** What host names and IPv6 addresses add to that. */
+const addressExtraBytes = (request: Request): number => {
+  if ('client' in request) return endPointExtraBytes(request.client);
+  if (request.tag !== 'change') return 0;
+  const { add: added, remove } = request;
+  return (added === null ? 0 : endPointExtraBytes(added.address)) + (remove === null ? 0 : endPointExtraBytes(remove));
+};
+
+/** What a public key adds. The allowance for a request leaves 32 bytes for the opener of an `open`. */
+const keyExtraBytes = (request: Request): number => {
+  if (request.tag === 'open') return Math.max(0, Buffer.byteLength(request.opener) - 32);
+  return request.tag === 'change' && request.add !== null ? Buffer.byteLength(request.add.key) : 0;
+};
+
+/** How many of the oldest requests surely fit into one batch. One alone may be larger. */
+export const fittingCount = (
+  queue: PositionQueue<Request>,
+  { batchRequestsMax, batchBytesMax }: ServiceParameters,
+): number => {
+  const countMax = Math.min(queue.length, batchRequestsMax, wireMax.batchRequests);
+  let bytes = listBytesMax;
+  for (let count = 0; count < countMax; count++) {
+    const request = queue.at(queue.first + count) as Request;
+    bytes += requestBytesMax + bytesOfRequest(request) + addressExtraBytes(request) + keyExtraBytes(request);
+    if (bytes > batchBytesMax && count > 0) return count;
+  }
+  return countMax;
+};

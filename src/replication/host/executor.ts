@@ -1,0 +1,341 @@
+/**
+ * The executor: applies decided operations in order, each request once, and keeps what lagging replicas may ask for
+ * (IronFleet, SOSP 2015, section 5.1).
+ */
+
+import type { EndPoint } from '../../spec/endpoint.js';
+import { successor } from '../../spec/nat.js';
+import { E } from '../../spec/prelude.js';
+import type { AnyApplication } from '../shared/application.js';
+import {
+  type Ballot,
+  batchCodec,
+  batchGapMsMax,
+  type DoneRecord,
+  type ExecuteRequest,
+  isOfMembers,
+  joined,
+  type Message,
+  type OpenRequest,
+  parted,
+  partHeaderBytes,
+  type Refusal,
+  type Request,
+  requestDigest,
+  type ServiceMessage,
+  type SessionsRecord,
+  wireMax,
+} from '../shared/messages.js';
+import { actions } from './action.js';
+import { ApplicationFailure } from './application-failure.js';
+import type { Cluster } from './cluster.js';
+import { Comparison } from './comparison.js';
+import type { Members } from './members.js';
+import { Sessions } from './sessions.js';
+import type { ServiceScope } from './step-scope.js';
+
+/** The batch of an operation that is decided. `ballot` null: it was learned from a replica that had executed it. */
+export interface Decided {
+  readonly ballot: Ballot | null;
+  readonly batch: Uint8Array;
+}
+
+/** What a replica has after `opn` operations. */
+export interface ExecutedState {
+  readonly opn: number;
+  readonly app: unknown;
+  readonly sessions: SessionsRecord;
+}
+
+/** The executor's native state and its reactions. The application's state alone is a persistent value. */
+export class Executor {
+  opsComplete = 0;
+  /** The log's time after the last batch. */
+  time = 0;
+  app: unknown;
+  /** The next operation, once its batch is known. */
+  decided: Decided | undefined;
+  /** Executed batches by operation number, from `logStart` to `opsComplete - 1`. */
+  readonly log = new Map<number, Uint8Array>();
+  logStart = 0;
+  /** The lengths of all batches in `log` together. */
+  logBytes = 0;
+  /** Requests under sessions that had ended; nothing rests on it. */
+  endedAsked = 0;
+  readonly sessions: Sessions;
+  readonly members: Members;
+  readonly comparison: Comparison;
+  /** Whether the batch that is applied now stays chosen, whatever this replica forgets of its last steps. */
+  #isSettled = false;
+  readonly #application: AnyApplication;
+  readonly #cluster: Cluster;
+  readonly #scope: ServiceScope;
+
+  constructor(application: AnyApplication, cluster: Cluster, scope: ServiceScope, members: Members) {
+    this.app = application.initial;
+    this.members = members;
+    this.sessions = new Sessions(cluster, scope, members.current.limits);
+    this.comparison = new Comparison(cluster);
+    this.#application = application;
+    this.#cluster = cluster;
+    this.#scope = scope;
+  }
+
+  /** The time that the application sees. */
+  get applicationTime(): number {
+    return this.time - (this.members.current.pausedMs ?? 0);
+  }
+
+  /** Whether this replica should see that `request` is executed. */
+  owes(request: Request): boolean {
+    if (request.tag === 'open') return !this.sessions.tokens.has(request.token);
+    if (isOfMembers(request)) return request.configuration === this.members.current.configuration;
+    if (request.tag === 'upgrade') return request.version > this.members.version;
+    if (request.tag === 'tick') return request.opn >= this.opsComplete;
+    // A session whose close is lost gives room once it is idle: no leader is suspected for it.
+    if (request.tag === 'close') return false;
+    const session = this.sessions.live.get(request.session);
+    return (
+      session !== undefined &&
+      request.seqno >= session.floor &&
+      request.until > this.time &&
+      this.sessions.outcomeOf(request.session, request.seqno) === undefined
+    );
+  }
+
+  /** Whether the batch of operation `opn` is still to be learned; one far ahead is not yet. */
+  awaits(opn: number): boolean {
+    const ahead = opn - this.opsComplete;
+    return ahead >= (this.decided === undefined ? 0 : 1) && ahead < this.#cluster.parameters.logLengthMax;
+  }
+
+  #tell(client: EndPoint, message: ServiceMessage): void {
+    this.#scope.answer(client, message, this.#isSettled);
+  }
+
+  /** Tells a client which session has the token that it named. */
+  tellSession(client: EndPoint, token: number, session: number): void {
+    this.#tell(client, { tag: 'opened', token, session, time: this.time });
+  }
+
+  /**
+   * A client asks. It is told at once what is known of its request, or why that is not taken; says whether the request
+   * is still to be executed.
+   */
+  onRequest(client: EndPoint, { session: id, token, seqno, floor, until, value }: Message<'request'>): boolean {
+    const { requestBytesMax, sessionWindow } = this.#cluster.parameters;
+    if (floor > seqno || id >= this.sessions.nextId) return false;
+    const session = this.sessions.live.get(id);
+    const known = this.sessions.outcomeOf(id, seqno);
+    if (session === undefined) this.#tellEnded(client, id);
+    // A stranger's, maybe with the client's address: not even a refusal may go there.
+    else if (token !== session.token) return false;
+    else if (value.length > requestBytesMax) this.#refuse(client, id, seqno, 'REQUEST_TOO_LARGE');
+    // The client has the outcome, and no longer listens for it.
+    else if (seqno < session.floor) return false;
+    else if (known !== undefined) this.#answer(client, known, requestDigest(value));
+    else if (until <= this.time) this.#refuse(client, id, seqno, 'TOO_LATE');
+    else return seqno - Math.max(floor, session.floor) < sessionWindow;
+    return false;
+  }
+
+  /** Tells a client that a session is not live any more, and what it had executed, as far as that is known. */
+  #tellEnded(client: EndPoint, session: number): void {
+    this.endedAsked++;
+    const high = this.sessions.highs.get(session) ?? null;
+    this.#tell(client, { tag: 'ended', session, time: this.time, high });
+  }
+
+  /** Sends what is known of an executed request, or that the seqno was used for another value. */
+  #answer(client: EndPoint, { session, seqno, digest, reply }: DoneRecord, asked: number): void {
+    if (digest !== asked) this.#refuse(client, session, seqno, 'SEQNO_REUSED');
+    else if (reply === null) this.#refuse(client, session, seqno, 'REPLY_GONE');
+    else this.#tell(client, { tag: 'reply', session, seqno, time: this.time, value: reply });
+  }
+
+  /** Tells a client why it gets no reply. */
+  #refuse(client: EndPoint, session: number, seqno: number, reason: Refusal): void {
+    this.#tell(client, { tag: 'refused', session, seqno, time: this.time, reason });
+  }
+
+  /** Action: the next operation's batch is known. */
+  decide(ballot: Ballot | null, batch: Uint8Array): void {
+    this.#scope.record(actions.decide);
+    this.decided = { ballot, batch };
+    this.#scope.touch('executor');
+  }
+
+  /**
+   * Action: apply the decided batch, and return its requests; `undefined` where none is decided. Only the proposer
+   * whose ballot it was answers, so that a client gets one reply. No member asks for the first `executedByAll`
+   * operations any more. With `isSettled`, the batch stays committed whatever this replica loses of its last steps, so
+   * replies need not wait for its disk. Throws `ApplicationFailure` and `StateDiffers`.
+   */
+  execute(executedByAll: number, isSettled = false): readonly Request[] | undefined {
+    const { decided } = this;
+    if (decided === undefined) return undefined;
+    this.#scope.record(actions.execute);
+    const isMine = decided.ballot?.proposer === this.#cluster.myIndex;
+    this.#isSettled = isMine && isSettled;
+    const needed = this.members.expectNewcomer ? 0 : Math.min(executedByAll, this.opsComplete);
+    const requests = this.#applyBatch(decided.batch, isMine);
+    this.#isSettled = false;
+    this.#keep(decided.batch, needed);
+    this.opsComplete = successor(this.opsComplete);
+    this.decided = undefined;
+    this.#scope.touch('executor');
+    this.comparison.executed(this);
+    return requests;
+  }
+
+  /**
+   * Takes over another replica's state, after more operations than this one executed. The replies come with it: without
+   * them a retry would be executed again.
+   */
+  install({ opn, app, sessions }: ExecutedState): void {
+    this.app = app;
+    this.time = sessions.time;
+    this.members.current = sessions.membership;
+    this.opsComplete = opn;
+    this.decided = undefined;
+    this.sessions.limits = sessions.membership.limits;
+    this.sessions.replaceBy(sessions);
+    for (const key of this.log.keys()) this.#scope.touch('executor.log', key);
+    this.log.clear();
+    this.logStart = opn;
+    this.logBytes = 0;
+    this.#scope.touch('executor');
+    this.#scope.touch('executor.app');
+    this.comparison.installed(this.time);
+  }
+
+  #applyBatch(batch: Uint8Array, answering: boolean): readonly Request[] {
+    const decoded = batchCodec.decode(batch);
+    if (E.isLeft(decoded)) return [];
+    const { stamp, requests } = decoded.right;
+    if (stamp > this.time) this.#advance(stamp);
+    for (let i = 0; i < requests.length; i++) {
+      const request = requests[i] as Request;
+      if (request.tag === 'execute') this.#execute(request, answering);
+      else if (request.tag === 'open') this.#open(request, answering);
+      else if (request.tag === 'close') this.sessions.drop(request.session);
+      else if (request.tag === 'upgrade') this.#upgrade(request.version);
+      else if (request.tag === 'tick') this.#tick();
+      else this.members.execute(request, this.opsComplete);
+    }
+    this.sessions.limits = this.members.current.limits;
+    return requests;
+  }
+
+  // A replica's clock leaps after a reboot, and takes the log's time along. That must not expire any key.
+  #advance(stamp: number): void {
+    const { members } = this;
+    const gapMs = stamp - this.time;
+    if (gapMs > batchGapMsMax && members.version >= 2)
+      members.current = { ...members.current, pausedMs: (members.current.pausedMs ?? 0) + gapMs };
+    this.time = stamp;
+  }
+
+  #tick(): void {
+    const { expiry } = this.#application;
+    if (expiry === undefined) return;
+    this.app = expiry.sweep(this.app, this.applicationTime);
+    this.#scope.touch('executor.app');
+  }
+
+  #upgrade(version: number): void {
+    const { members } = this;
+    if (version <= members.version) return;
+    members.current = { ...members.current, version };
+    if (this.#application.upgraded === undefined) return;
+    this.app = this.#application.upgraded(this.app, version);
+    this.#scope.touch('executor.app');
+  }
+
+  #open(request: OpenRequest, answering: boolean): void {
+    const { client, token } = request;
+    // Its client asked again: a second session would be nobody's.
+    const session = this.sessions.tokens.get(token) ?? this.sessions.open(request, this.time);
+    if (!answering || session === undefined) return;
+    if (session === 'noRoom') this.#tell(client, { tag: 'noRoom', token, time: this.time });
+    else this.tellSession(client, token, session);
+  }
+
+  #execute(request: ExecuteRequest, answering: boolean): void {
+    const { client, session: id, seqno, floor, until, value } = request;
+    const { sessions } = this;
+    const session = sessions.live.get(id);
+    if (session === undefined) {
+      if (answering && id < sessions.nextId) this.#tellEnded(client, id);
+      return;
+    }
+    if (floor > seqno) return;
+    if (floor > session.floor) sessions.raiseFloor(id, session, floor);
+    if (seqno < session.floor || seqno - session.floor >= this.#cluster.parameters.sessionWindow) return;
+    const digest = requestDigest(value);
+    const known = sessions.outcomeOf(id, seqno);
+    if (known !== undefined) {
+      if (answering) this.#answer(client, known, digest);
+      return;
+    }
+    if (until <= this.time) {
+      if (answering) this.#refuse(client, id, seqno, 'TOO_LATE');
+      return;
+    }
+    if (session.ordered && seqno !== Math.max(session.high + 1, session.floor)) return;
+    const reply = this.#apply(request);
+    sessions.executed(request, session, digest, reply, this.time);
+    this.comparison.replied(reply);
+    if (answering) this.#tell(client, { tag: 'reply', session: id, seqno, time: this.time, value: reply });
+  }
+
+  #apply(request: ExecuteRequest): Uint8Array {
+    const operations = parted(request.value);
+    const replies = new Array<Uint8Array>(operations.length);
+    const before = this.app;
+    // What this throws is no failure of `apply`, by which the protocol may go on.
+    const first =
+      operations.length > 1 ? this.#application.applyMany?.(before, operations, this.applicationTime) : undefined;
+    if (first !== undefined) this.app = first.state;
+    let bytes = 0;
+    try {
+      for (let i = 0; i < operations.length; i++) {
+        const reply = first?.replies[i] ?? this.#applyOne(operations[i] as Uint8Array);
+        bytes += partHeaderBytes + reply.length;
+        if (bytes > wireMax.valueBytes) {
+          this.app = before;
+          return joined([]);
+        }
+        replies[i] = reply;
+      }
+    } catch (cause) {
+      throw new ApplicationFailure(this.#application.name, request, cause);
+    }
+    if (before !== this.app) this.#scope.touch('executor.app');
+    return joined(replies);
+  }
+
+  #applyOne(operation: Uint8Array): Uint8Array {
+    const { state, reply } = this.#application.apply(this.app, operation, this.applicationTime);
+    this.app = state;
+    return reply;
+  }
+
+  // A replica that lags further behind than the log reaches gets a state.
+  #keep(batch: Uint8Array, needed: number): void {
+    this.log.set(this.opsComplete, batch);
+    this.logBytes += batch.length;
+    this.#scope.touch('executor.log', this.opsComplete);
+    const { retainOpsMax, retainBytesMax, catchUpOpsMax, catchUpBytesMax } = this.#cluster.parameters;
+    while (
+      this.log.size > retainOpsMax ||
+      this.logBytes > retainBytesMax ||
+      (this.logStart < needed && (this.log.size > catchUpOpsMax || this.logBytes > catchUpBytesMax))
+    ) {
+      const first = this.logStart++;
+      this.logBytes -= (this.log.get(first) as Uint8Array).length;
+      this.log.delete(first);
+      this.#scope.touch('executor.log', first);
+    }
+  }
+}

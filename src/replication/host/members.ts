@@ -1,0 +1,158 @@
+/**
+ * Who belongs to the cluster, as far as this replica has executed the log (README.md, "Configurations").
+ */
+import type { EndPoint } from '../../spec/endpoint.js';
+import { frozen } from '../../spec/frozen.js';
+import { type Configuration, firstLimits, type Limits, limitNames } from '../shared/configuration.js';
+import {
+  type Awaited,
+  type Ballot,
+  type ChangeRequest,
+  configurationOf,
+  configurationsMax,
+  formerMax,
+  type Membership,
+  type MembersRequest,
+  type Message,
+  type ReplaceRequest,
+  replicasMax,
+} from '../shared/messages.js';
+import type { Cluster } from './cluster.js';
+
+/** What a request leads to, but for its number. */
+type Next = Omit<Membership, 'configuration' | 'since'>;
+
+/** The members of one replica's cluster, and its own life. */
+export class Members {
+  /** This replica's life: drawn where it is new, or came back without its memory; 0 where it began the cluster. */
+  life = 0;
+  /** Those that are no members, and are told what was decided, or tell it. */
+  outsiders: ReadonlySet<EndPoint>;
+  /** Whether one of these is still to become a member. */
+  expectNewcomer: boolean;
+  #current: Membership;
+  readonly #cluster: Cluster;
+  readonly #joined: readonly EndPoint[];
+  readonly #administrators: readonly EndPoint[];
+
+  constructor(cluster: Cluster, { replicas, joined = [], administrators = [], parameters }: Configuration) {
+    this.#cluster = cluster;
+    this.#joined = joined;
+    this.#administrators = administrators;
+    const members = replicas.map((address) => ({ address, key: '', life: 0 }));
+    const limits = firstLimits(parameters);
+    this.#current = frozen({ configuration: 1, since: 0, members, awaited: null, former: [], limits });
+    this.outsiders = new Set(joined);
+    this.expectNewcomer = joined.some((address) => !replicas.includes(address));
+  }
+
+  /** Frozen: the judge compares it when it is replaced. */
+  get current(): Membership {
+    return this.#current;
+  }
+
+  /** Follows the log, or a state, to another configuration. */
+  set current(membership: Membership) {
+    this.#current = frozen(membership);
+    const { members, awaited, former } = membership;
+    this.#cluster.consistOf(members.map(({ address }) => address));
+    const outsiders = new Set([...this.#joined, ...former.map(({ address }) => address)]);
+    if (awaited !== null) outsiders.add(awaited.address);
+    for (const { address } of members) outsiders.delete(address);
+    this.outsiders = outsiders;
+    const removed = new Set(former.map(({ address }) => address));
+    this.expectNewcomer = awaited !== null || this.#joined.some((other) => outsiders.has(other) && !removed.has(other));
+  }
+
+  /** The active protocol version. */
+  get version(): number {
+    return this.#current.version ?? 1;
+  }
+
+  /** Whether this replica was one, in the life that it has, and is none any more. */
+  get excludeMe(): boolean {
+    return this.#current.former.some(({ address, life }) => address === this.#cluster.me && life === this.life);
+  }
+
+  /** Whether this replica may promise and vote: it remembers whatever it did in its place. */
+  get includeMe(): boolean {
+    return this.#current.members[this.#cluster.myIndex]?.life === this.life;
+  }
+
+  /** Whether a ballot belongs to the configuration that this replica has come to. */
+  hold(ballot: Ballot): boolean {
+    return configurationOf(ballot) === this.#current.configuration;
+  }
+
+  /** What is to be executed for a replica that asks to be let in; `undefined` where nothing is. */
+  requestOf(source: EndPoint, { configuration, life }: Message<'join'>): MembersRequest | undefined {
+    const { members, awaited } = this.#current;
+    let member = this.#cluster.indexOf.get(source);
+    if (member === undefined && awaited !== null && awaited.address === source) member = members.length;
+    if (member === undefined || configuration !== this.#current.configuration) return undefined;
+    return members[member]?.life === life ? undefined : { tag: 'replace', configuration, member, life };
+  }
+
+  /** What is to be executed for an order; `undefined` where `source` may give none, or nobody could follow it. */
+  orderOf(source: EndPoint, { configuration, add, remove, limits }: Message<'change'>): MembersRequest | undefined {
+    const order: MembersRequest = { tag: 'change', configuration, add, remove, limits };
+    const isHeard = this.#administrators.includes(source) && configuration === this.#current.configuration;
+    return isHeard && this.#after(order) !== undefined ? order : undefined;
+  }
+
+  /** Executes a change, which is a part of operation `opn`. */
+  execute(request: MembersRequest, opn: number): void {
+    const { configuration } = this.#current;
+    if (request.configuration !== configuration || configuration === configurationsMax) return;
+    const after = this.#after(request);
+    if (after !== undefined)
+      this.current = { ...this.#current, configuration: configuration + 1, since: opn + 1, ...after };
+  }
+
+  #after(request: MembersRequest): Next | undefined {
+    return request.tag === 'replace' ? this.#letIn(request) : this.#ordered(request);
+  }
+
+  #letIn({ member, life }: ReplaceRequest): Next | undefined {
+    const { members, awaited, former, limits } = this.#current;
+    if (member > members.length) return undefined;
+    if (member < members.length) {
+      return { members: members.map((m, i) => (i === member ? { ...m, life } : m)), awaited, former, limits };
+    }
+    if (awaited === null) return undefined;
+    return { members: members.concat({ ...awaited, life }), awaited: null, former, limits };
+  }
+
+  #ordered({ add, remove, limits }: ChangeRequest): Next | undefined {
+    const { current } = this;
+    let { members, awaited, former } = current;
+    if (remove !== null) {
+      const index = this.#cluster.indexOf.get(remove);
+      if (index !== undefined) members = members.toSpliced(index, 1);
+      else if (awaited !== null && awaited.address === remove) awaited = null;
+      else return undefined;
+      former = [
+        ...former,
+        { address: remove, life: index === undefined ? null : (current.members[index]?.life ?? null) },
+      ];
+    } else if (add === null && !this.#isNews(limits)) return undefined;
+    if (members.length === 0) return undefined;
+    if (add !== null) {
+      if (!this.#hasRoomFor(add, members, awaited)) return undefined;
+      awaited = add;
+      former = former.filter(({ address }) => address !== add.address);
+    }
+    return { members, awaited, former: former.slice(-formerMax), limits: limits ?? current.limits };
+  }
+
+  #isNews(limits: Limits | null): boolean {
+    const { limits: now } = this.#current;
+    return limits !== null && limitNames.some((name) => limits[name] !== now[name]);
+  }
+
+  // A second one that is awaited would make two steps of one, and majorities that miss each other.
+  #hasRoomFor(add: Awaited, members: Membership['members'], awaited: Awaited | null): boolean {
+    if (awaited !== null || members.length >= replicasMax) return false;
+    return members.every(({ address }) => address !== add.address);
+  }
+}

@@ -1,0 +1,43 @@
+/** What clients asked takes room, by number and by bytes (README.md, "Hold" and "read"). */
+import { TurnoverMap } from '../../host/turnover-map.js';
+import type { ServiceParameters } from '../shared/configuration.js';
+import type { Request } from '../shared/messages.js';
+
+/** Bytes of a request's value. */
+export const bytesOfRequest = (request: Request): number => (request.tag === 'execute' ? request.value.length : 0);
+
+/** Whether a value of `length` bytes may join `count` others, which have `bytes` together. */
+export const hasRoom = (parameters: ServiceParameters, count: number, bytes: number, length: number): boolean => {
+  const { requestsHeldMax, heldBytesMax } = parameters;
+  if (count >= requestsHeldMax) return false;
+  return bytes < heldBytesMax || length * requestsHeldMax <= heldBytesMax;
+};
+
+/** Requests by key, and the bytes of their values. */
+export class HeldRequests extends TurnoverMap<number | string, Request> {
+  #bytes = 0;
+
+  get bytes(): number {
+    return this.#bytes;
+  }
+
+  override set(key: number | string, request: Request): void {
+    this.#bytes += bytesOfRequest(request) - this.#bytesAt(key);
+    super.set(key, request);
+  }
+
+  override delete(key: number | string): boolean {
+    this.#bytes -= this.#bytesAt(key);
+    return super.delete(key);
+  }
+
+  override clear(): void {
+    this.#bytes = 0;
+    super.clear();
+  }
+
+  #bytesAt(key: number | string): number {
+    const held = this.get(key);
+    return held === undefined ? 0 : bytesOfRequest(held);
+  }
+}

@@ -1,0 +1,190 @@
+/** The host code that every engine shares: its roles, and the messages that need no consensus. */
+import type { ActionRecord } from '../../host/action-record.js';
+import type { EndPoint } from '../../spec/endpoint.js';
+import { versionSource } from '../../spec/version-source.js';
+import type { AnyApplication, Applied } from '../shared/application.js';
+import type { Configuration, ServiceParameters } from '../shared/configuration.js';
+import {
+  type AdmittedMessage,
+  joined,
+  type Message,
+  parted,
+  partHeaderBytes,
+  type Request,
+  type ServiceMessage,
+  type TransferMessage,
+  wireMax,
+} from '../shared/messages.js';
+import type { ServiceAction } from './action.js';
+import { ApplicationFailure } from './application-failure.js';
+import { Cluster } from './cluster.js';
+import type { StateDigest } from './comparison.js';
+import { Executor } from './executor.js';
+import { Members } from './members.js';
+import { StepScope } from './step-scope.js';
+import { Transfer } from './transfer.js';
+
+/** A question that waits. */
+export interface WaitingRead {
+  readonly client: EndPoint;
+  readonly reader: number;
+  readonly number: number;
+  readonly value: Uint8Array;
+  /** The round that confirms it, or any later one. */
+  readonly round: number;
+  /** How many operations must be executed before it is answered. */
+  readonly opn: number;
+}
+
+/** What an engine's host exposes, so that the library's abstraction function and gateway can read it. */
+export interface ServiceRoles {
+  readonly members: Members;
+  readonly executor: Executor;
+  readonly transfer: Transfer;
+}
+
+/** The library's half of a replica. `M` are the engine's messages, `P` its parameters, and `A` its action records. */
+export class ServiceHost<M, P extends ServiceParameters = ServiceParameters, A = ActionRecord> implements ServiceRoles {
+  readonly cluster: Cluster<P>;
+  readonly scope: StepScope<M | ServiceMessage, A | ServiceAction>;
+  readonly members: Members;
+  readonly executor: Executor;
+  readonly transfer: Transfer;
+  readonly #application: AnyApplication;
+
+  constructor(configuration: Configuration<P>, me: EndPoint) {
+    const { app } = configuration;
+    this.#application = app;
+    this.cluster = new Cluster(configuration, me);
+    this.scope = new StepScope(this.cluster);
+    this.members = new Members(this.cluster, configuration);
+    this.executor = new Executor(app, this.cluster, this.scope, this.members);
+    this.transfer = new Transfer(app, this.cluster, this.scope, this.executor);
+  }
+
+  /** Answers `message` at once, ignores it, or returns the request that the engine must order. */
+  admit(source: EndPoint, message: AdmittedMessage): Request | undefined {
+    switch (message.tag) {
+      case 'request': {
+        if (!this.executor.onRequest(source, message)) return undefined;
+        const { session, seqno, floor, until, value } = message;
+        return { tag: 'execute', client: source, session, seqno, floor, until, value };
+      }
+      case 'open':
+        return this.#onOpen(source, message);
+      case 'close':
+        return this.#onClose(source, message);
+      case 'join':
+        return this.members.requestOf(source, message);
+      case 'change':
+        return this.members.orderOf(source, message);
+      case 'upgrade':
+        return source === versionSource && this.executor.owes(message) ? { ...message } : undefined;
+    }
+  }
+
+  /** Consumes a message of state transfer from a known replica. Returns whether it installed a state. */
+  onTransfer(source: EndPoint, message: TransferMessage): boolean {
+    switch (message.tag) {
+      case 'catchUpRequest':
+        this.transfer.onCatchUpRequest(source, message);
+        return false;
+      case 'catchUpSupply':
+        this.transfer.onCatchUpSupply(source, message);
+        return false;
+      case 'stateRequest':
+        this.transfer.onStateRequest(source, message);
+        return false;
+      case 'statePiece': {
+        const state = this.transfer.onStatePiece(source, message);
+        if (state !== undefined) this.executor.install(state);
+        return state !== undefined;
+      }
+    }
+  }
+
+  /** Answers a `statusRequest`. */
+  sendStatus(
+    asker: EndPoint,
+    nonce: number,
+    { view, leading, truncationPoint }: Pick<Message<'status'>, 'view' | 'leading' | 'truncationPoint'>,
+  ): void {
+    const { members, awaited, limits } = this.members.current;
+    this.scope.send(asker, {
+      tag: 'status',
+      nonce,
+      view,
+      leading,
+      opsComplete: this.executor.opsComplete,
+      truncationPoint,
+      sessions: this.executor.sessions.live.size,
+      belongs: this.members.includeMe,
+      members: members.map(({ address, key }) => ({ address, key })),
+      awaited,
+      limits,
+    });
+  }
+
+  /** Answers a read from the executed state, and returns the answer's length. Throws `ApplicationFailure`. */
+  answerRead({ client, reader, number, value: asked }: Omit<WaitingRead, 'round' | 'opn'>): number {
+    const value = this.#read(client, asked);
+    this.scope.send(client, { tag: 'answer', reader, number, value });
+    return value === null ? 0 : value.length;
+  }
+
+  /** Asks every known replica to make this incarnation a voting member. */
+  askToJoin(): void {
+    const { current, life, outsiders } = this.members;
+    const message = { tag: 'join', configuration: current.configuration, life } as const;
+    this.scope.sendToOthers(message);
+    for (const outsider of outsiders) if (outsider !== this.cluster.me) this.scope.send(outsider, message);
+  }
+
+  /** Action: sends the other members the next digest of this replica's state, if there is one. */
+  tellDigest(): boolean {
+    const { untold } = this.executor.comparison;
+    if (untold.length === 0) return false;
+    const { opn, digest } = untold.shift() as StateDigest;
+    this.scope.record({ action: 'tellDigest', witness: { opn, digest } });
+    for (const other of this.cluster.others) this.scope.send(other, { tag: 'stateDigest', opn, digest });
+    return true;
+  }
+
+  #onOpen(client: EndPoint, { token, ordered, opener }: Message<'open'>): Request | undefined {
+    const session = this.executor.sessions.tokens.get(token);
+    if (session === undefined) return { tag: 'open', client, token, ordered, opener };
+    this.executor.tellSession(client, token, session);
+    return undefined;
+  }
+
+  #onClose(client: EndPoint, { session, token }: Message<'close'>): Request | undefined {
+    return this.executor.sessions.live.get(session)?.token !== token ? undefined : { tag: 'close', client, session };
+  }
+
+  // Null where it must go through the log: it changes something, or takes the log's time, or its replies are more than
+  // a message holds.
+  #read(client: EndPoint, value: Uint8Array): Uint8Array | null {
+    const { app } = this.executor;
+    const operations = parted(value);
+    const replies: Uint8Array[] = [];
+    let bytes = 0;
+    for (let i = 0; i < operations.length; i++) {
+      const read = this.#applied(client, operations[i] as Uint8Array);
+      bytes += read.reply.length + partHeaderBytes;
+      if (read.state !== app || bytes > wireMax.valueBytes) return null;
+      // Unless it says so of this very reply.
+      if (read.timeless === false || (read.timeless === undefined && this.#application.takesTime === true)) return null;
+      replies.push(read.reply);
+    }
+    return joined(replies);
+  }
+
+  #applied(client: EndPoint, operation: Uint8Array): Applied<unknown> {
+    const { app, applicationTime: time } = this.executor;
+    try {
+      return this.#application.apply(app, operation, time);
+    } catch (cause) {
+      throw new ApplicationFailure(this.#application.name, { client }, cause);
+    }
+  }
+}

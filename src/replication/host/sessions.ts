@@ -1,0 +1,300 @@
+/**
+ * The sessions of the replicated state: what they executed, and which of them gives room (README.md, "Executing a
+ * batch").
+ */
+import { TurnoverMap } from '../../host/turnover-map.js';
+import { successor } from '../../spec/nat.js';
+import type { Limits } from '../shared/configuration.js';
+import {
+  type DoneRecord,
+  type EndedRecord,
+  type ExecuteRequest,
+  type Membership,
+  type OpenRequest,
+  type SessionRecord,
+  type SessionsRecord,
+  sessionIdsMax,
+  sessionsCodec,
+} from '../shared/messages.js';
+import type { Cluster } from './cluster.js';
+import { executeKey } from './keys.js';
+import { ownBytes } from './own-bytes.js';
+import { PositionQueue } from './position-queue.js';
+import type { ServiceScope } from './step-scope.js';
+import { UseOrder } from './use-order.js';
+
+/** A live session. Changes in place. */
+export interface Session {
+  /** Known to its client alone. */
+  readonly token: number;
+  /** The client has the outcome of every seqno below it. */
+  floor: number;
+  /** The highest seqno executed, 0 before the first. */
+  high: number;
+  readonly ordered: boolean;
+  /** The key of who opened it; empty where there are no keys. */
+  readonly opener: string;
+  /** The number of its last use: its opening, or a request that it executed. */
+  use: number;
+  /** The log's time at that use. */
+  usedAt: number;
+}
+
+/** The sessions of one replica. Every replica that executed the same operations has the same. */
+export class Sessions {
+  /** How many sessions were opened and requests executed. */
+  uses = 0;
+  /** The id of the next session. */
+  nextId = 0;
+  /** The lengths of all replies in `done` together. */
+  replyBytes = 0;
+  /** The live sessions by id, ascending. */
+  readonly live = new Map<number, Session>();
+  /** The ids of the live sessions by token. */
+  readonly tokens = new Map<number, number>();
+  /** How many live sessions who opened them has; of those who have a key. */
+  readonly openers = new Map<string, number>();
+  /** The executed requests at or above their session's floor, by key. */
+  readonly done = new TurnoverMap<number, DoneRecord>();
+  /** The last sessions that gave room to others. */
+  ended: PositionQueue<EndedRecord>;
+  /** Follows from `ended`: the highs by session. */
+  readonly highs = new Map<number, number>();
+  // Who gives room to the next session, and who to the next reply: sessions without replies are passed there.
+  #byUse = new UseOrder(this.live);
+  #byUseWithReplies = new UseOrder(this.live);
+  /** What bounds them, from the next batch on. */
+  limits: Limits;
+  readonly #cluster: Cluster;
+  readonly #scope: ServiceScope;
+
+  constructor(cluster: Cluster, scope: ServiceScope, limits: Limits) {
+    this.limits = limits;
+    this.ended = new PositionQueue(cluster.sizes.queueUnusedMax);
+    this.#cluster = cluster;
+    this.#scope = scope;
+  }
+
+  /** What is known of `seqno` of `session`, `undefined` where it was not executed or lies below the floor. */
+  outcomeOf(session: number, seqno: number): DoneRecord | undefined {
+    const record = this.done.get(executeKey(session, seqno, this.#cluster.parameters.sessionWindow));
+    return record?.seqno === seqno ? record : undefined;
+  }
+
+  /**
+   * Opens a session under a token that no live one has, at `time` of the log. Its id; `noRoom` where all were used
+   * lately, `undefined` where the ids are used up.
+   */
+  open({ token, ordered, opener }: OpenRequest, time: number): number | 'noRoom' | undefined {
+    const id = this.nextId;
+    const { sessionShare, sessionsMax } = this.limits;
+    if (id >= sessionIdsMax) return undefined;
+    const own = this.openers.get(opener);
+    if (own !== undefined && own >= sessionShare) this.#endOwn(opener);
+    else if (this.live.size >= sessionsMax && !this.#endIdle(time)) return 'noRoom';
+    this.nextId = successor(id);
+    this.uses = successor(this.uses);
+    this.#add(id, { token, floor: 1, high: 0, ordered, opener, use: this.uses, usedAt: time });
+    return id;
+  }
+
+  /** Whether a session could be opened at `time` of the log. */
+  hasRoomAt(time: number): boolean {
+    return this.live.size < this.limits.sessionsMax || this.#idleAt(time) !== undefined;
+  }
+
+  /** Drops a session, if it is live, with all that is known of its requests. */
+  drop(id: number): void {
+    const session = this.live.get(id);
+    if (session === undefined) return;
+    this.live.delete(id);
+    this.tokens.delete(session.token);
+    this.#count(session.opener, -1);
+    this.#scope.touch('executor.sessions', id);
+    this.#scope.touch('executor.tokens', session.token);
+    this.#dropDone(id, session.floor, session.high);
+  }
+
+  /** Drops what `session` executed below `floor`, which is above its own. */
+  raiseFloor(id: number, session: Session, floor: number): void {
+    this.#dropDone(id, session.floor, Math.min(floor - 1, session.high));
+    session.floor = floor;
+    this.#scope.touch('executor.sessions', id);
+  }
+
+  /** Notes the reply to a request of a live session, which was executed at `time`, and makes room for it. */
+  executed(request: ExecuteRequest, session: Session, digest: number, reply: Uint8Array, time: number): void {
+    const { session: id, seqno } = request;
+    this.#setDone({ session: id, seqno, digest, reply: ownBytes(reply, this.#cluster.sizes) });
+    if (seqno > session.high) session.high = seqno;
+    this.uses = successor(this.uses);
+    session.use = this.uses;
+    session.usedAt = time;
+    this.#scope.touch('executor.sessions', id);
+    this.#makeRoom(id, seqno, reply.length);
+  }
+
+  /**
+   * The sessions as a transfer carries them, in bytes of the caller's own. Costs as much as there are sessions and
+   * replies. `time` is the log's.
+   */
+  encode(time: number, membership: Membership): Uint8Array {
+    const sessions: SessionRecord[] = [];
+    // Ascending: ids ascend as sessions are opened, and in what another replica sent.
+    for (const [id, { token, floor, high, ordered, opener, use, usedAt }] of this.live) {
+      sessions.push({ id, token, floor, high, ordered, opener, use, usedAt });
+    }
+    const done: DoneRecord[] = [];
+    for (const key of Float64Array.from(this.done.keys()).sort()) done.push(this.done.get(key) as DoneRecord);
+    const { first, next } = this.ended;
+    const ended: EndedRecord[] = [];
+    for (let position = first; position < next; position++) ended.push(this.ended.at(position) as EndedRecord);
+    const { uses, nextId: nextSession } = this;
+    return sessionsCodec.encode({ time, uses, nextSession, sessions, done, first, ended, membership });
+  }
+
+  /** Takes another replica's sessions over. */
+  replaceBy({ uses, nextSession, sessions, done, first, ended }: SessionsRecord): void {
+    this.#clear();
+    this.uses = uses;
+    this.nextId = nextSession;
+    for (const { id, token, floor, high, ordered, opener, use, usedAt } of sessions) {
+      this.#add(id, { token, floor, high, ordered, opener, use, usedAt });
+    }
+    // Own bytes: the supplied replies are views that would keep the bytes of all of them.
+    const { sizes } = this.#cluster;
+    for (const record of done) this.#setDone({ ...record, reply: record.reply && ownBytes(record.reply, sizes) });
+    this.ended = this.ended.emptyAt(first);
+    for (const record of ended) this.#pushEnded(record);
+    this.#byUse = new UseOrder(this.live);
+    this.#byUseWithReplies = new UseOrder(this.live);
+  }
+
+  /** Ends the least recently used session where it was idle for long enough; says whether it was. */
+  #endIdle(time: number): boolean {
+    const id = this.#idleAt(time);
+    if (id === undefined) return false;
+    this.#end(id);
+    return true;
+  }
+
+  /** Ends that session of `opener`, who has some, which was used least recently. */
+  #endOwn(opener: string): void {
+    let oldest = -1;
+    let use = Infinity;
+    for (const [id, session] of this.live) {
+      if (session.opener !== opener || session.use > use) continue;
+      oldest = id;
+      use = session.use;
+    }
+    this.#end(oldest);
+  }
+
+  /** Drops a session, and remembers how far it came. */
+  #end(id: number): void {
+    const { high } = this.live.get(id) as Session;
+    this.drop(id);
+    this.#pushEnded({ session: id, high });
+    // Several where fewer may be kept than before.
+    while (this.ended.length > this.limits.sessionsMax) this.#shiftEnded();
+  }
+
+  /** The least recently used session, if it was idle for long enough. */
+  #idleAt(time: number): number | undefined {
+    const id = this.#byUse.first();
+    const session = id === undefined ? undefined : this.live.get(id);
+    const isIdle = session !== undefined && time - session.usedAt > this.limits.sessionIdleMs;
+    return isIdle ? id : undefined;
+  }
+
+  /** Forgets replies of the sessions that were idle longest, never the one that was just given to `seqno` of `id`. */
+  #makeRoom(id: number, seqno: number, replyBytes: number): void {
+    const bytesMax = Math.max(this.limits.replyBytesMax, replyBytes);
+    while (this.replyBytes > bytesMax) {
+      const oldest = this.#byUseWithReplies.first();
+      if (oldest === undefined) return;
+      this.#forgetReplies(oldest, oldest === id ? seqno : undefined);
+      // It was used last: no other has replies. It keeps one, and with it its place.
+      if (oldest === id) return;
+      this.#byUseWithReplies.pass();
+    }
+  }
+
+  #forgetReplies(id: number, kept: number | undefined): void {
+    const { floor, high } = this.live.get(id) as Session;
+    const last = this.#lastOfWindow(floor, high);
+    for (let seqno = floor; seqno <= last; seqno++) {
+      const record = this.outcomeOf(id, seqno);
+      if (record === undefined || record.reply === null || seqno === kept) continue;
+      this.replyBytes -= record.reply.length;
+      this.#setDone({ ...record, reply: null });
+    }
+  }
+
+  #add(id: number, session: Session): void {
+    this.live.set(id, session);
+    this.tokens.set(session.token, id);
+    this.#count(session.opener, 1);
+    this.#scope.touch('executor.sessions', id);
+    this.#scope.touch('executor.tokens', session.token);
+  }
+
+  #count(opener: string, by: number): void {
+    if (opener === '') return;
+    const count = (this.openers.get(opener) ?? 0) + by;
+    if (count > 0) this.openers.set(opener, count);
+    else this.openers.delete(opener);
+    this.#scope.touch('executor.openers', opener);
+  }
+
+  #pushEnded(record: EndedRecord): void {
+    this.highs.set(record.session, record.high);
+    this.#scope.touch('executor.highs', record.session);
+    this.#scope.touch('executor.ended', this.ended.push(record));
+  }
+
+  #shiftEnded(): void {
+    this.#scope.touch('executor.ended', this.ended.first);
+    const { session } = this.ended.shift() as EndedRecord;
+    this.highs.delete(session);
+    this.#scope.touch('executor.highs', session);
+  }
+
+  #setDone(record: DoneRecord): void {
+    const key = executeKey(record.session, record.seqno, this.#cluster.parameters.sessionWindow);
+    this.done.set(key, record);
+    this.replyBytes += record.reply?.length ?? 0;
+    this.#scope.touch('executor.done', key);
+  }
+
+  #dropDone(id: number, from: number, to: number): void {
+    const last = this.#lastOfWindow(from, to);
+    for (let seqno = from; seqno <= last; seqno++) {
+      const key = executeKey(id, seqno, this.#cluster.parameters.sessionWindow);
+      const record = this.done.get(key);
+      if (record === undefined) continue;
+      this.done.delete(key);
+      this.replyBytes -= record.reply?.length ?? 0;
+      this.#scope.touch('executor.done', key);
+    }
+  }
+
+  // No session has more than a window of executed requests. A state that another replica sent could say that one has,
+  // and counting up to there would not end.
+  #lastOfWindow(floor: number, high: number): number {
+    return Math.min(high, floor + this.#cluster.parameters.sessionWindow - 1);
+  }
+
+  #clear(): void {
+    for (const id of this.live.keys()) this.#scope.touch('executor.sessions', id);
+    for (const token of this.tokens.keys()) this.#scope.touch('executor.tokens', token);
+    for (const key of this.done.keys()) this.#scope.touch('executor.done', key);
+    for (const opener of this.openers.keys()) this.#scope.touch('executor.openers', opener);
+    while (this.ended.length > 0) this.#shiftEnded();
+    this.live.clear();
+    this.tokens.clear();
+    this.openers.clear();
+    this.done.clear();
+    this.replyBytes = 0;
+  }
+}

@@ -1,0 +1,101 @@
+/**
+ * The step in progress, as the roles of a replica see it: its clock, its sends, its packets to itself, and the ghost
+ * records.
+ */
+import type { StepIo } from '../../host/step/step-io.js';
+import type { EndPoint } from '../../spec/endpoint.js';
+import type { ServiceMessage } from '../shared/messages.js';
+import type { ServiceAction } from './action.js';
+import type { Cluster } from './cluster.js';
+
+/** The part of a `StepScope` that the library's own roles use. */
+export interface ServiceScope {
+  readonly now: number;
+  send(target: EndPoint, message: ServiceMessage): void;
+  sendToOthers(message: ServiceMessage): void;
+  answer(client: EndPoint, message: ServiceMessage, settled: boolean): void;
+  record(action: ServiceAction): void;
+  touch(component: string, key?: string | number): void;
+}
+
+/** One object for the life of a replica, handed to all its roles; `begin` points it at the next step. */
+export class StepScope<M, A> {
+  /** The one clock reading of the step, in milliseconds. */
+  now = 0;
+  readonly #cluster: Cluster;
+  #io: StepIo<M, A> | undefined;
+  // Two arrays with one cursor, so that a packet to oneself costs no object.
+  #selfMessages: M[] = [];
+  #selfIndices: number[] = [];
+  #selfTaken = 0;
+
+  constructor(cluster: Cluster) {
+    this.#cluster = cluster;
+  }
+
+  /** Starts a step. */
+  begin(io: StepIo<M, A>, now: number): void {
+    this.#io = io;
+    this.now = now;
+  }
+
+  /** Sends to every replica. Its own copy waits for `nextToSelf` in this very step. */
+  sendToAll(message: M): void {
+    const io = this.#current();
+    io.broadcast(this.#cluster.others, message);
+    this.#deliverToSelf(io, message);
+  }
+
+  /** Sends to every replica but this one. */
+  sendToOthers(message: M): void {
+    this.#current().broadcast(this.#cluster.others, message);
+  }
+
+  /**
+   * Answers a client. `settled`: what it says is chosen, and this replica's part in that is on its disk
+   * (`StepIo.send`).
+   */
+  answer(client: EndPoint, message: M, settled: boolean): void {
+    this.#current().send(client, message, settled);
+  }
+
+  /** Sends to one end point, which may be this replica's own. */
+  send(target: EndPoint, message: M): void {
+    const io = this.#current();
+    if (target === this.#cluster.me) this.#deliverToSelf(io, message);
+    else io.send(target, message);
+  }
+
+  /** Ghost: what the replica is about to do. */
+  record(action: A): void {
+    this.#current().record(action);
+  }
+
+  /** Declares a change of a component of the state; before the first step, when a state is taken over, to nobody. */
+  touch(component: string, key?: string | number): void {
+    this.#io?.touch(component, key);
+  }
+
+  /** Hands the packets to oneself, oldest first, to `consume`, with those that this adds. */
+  drainToSelf(consume: (message: M, index: number) => void): void {
+    if (this.#selfMessages.length === 0) return;
+    while (this.#selfTaken < this.#selfMessages.length) {
+      const i = this.#selfTaken++;
+      consume(this.#selfMessages[i] as M, this.#selfIndices[i] as number);
+    }
+    // New lists: emptying one is a call into the engine.
+    this.#selfMessages = [];
+    this.#selfIndices = [];
+    this.#selfTaken = 0;
+  }
+
+  #deliverToSelf(io: StepIo<M, A>, message: M): void {
+    this.#selfIndices.push(io.deliverToSelf(message));
+    this.#selfMessages.push(message);
+  }
+
+  #current(): StepIo<M, A> {
+    if (this.#io === undefined) throw new Error('a replica acted outside a step');
+    return this.#io;
+  }
+}

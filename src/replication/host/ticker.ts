@@ -1,0 +1,71 @@
+/** Decides when a replica asks for a tick (README.md, "What the host adds"). No step of the protocol depends on it. */
+import type { AnyApplication } from '../shared/application.js';
+import { type Request, tickPeriodMs, tickSilenceMsMax } from '../shared/messages.js';
+import type { Executor } from './executor.js';
+import type { ServiceScope } from './step-scope.js';
+
+/** Between two samples of the keys with a TTL, at least. */
+const samplePeriodMs = 100;
+
+/** What the ticker asks of an engine. */
+export interface Leadership {
+  leading(): boolean;
+  /** While the replica leads: how far the log's time is ahead of its clock. */
+  readonly ahead: number;
+}
+
+/** The timers of ticks. They restart with the process. */
+export class Ticker {
+  /** When the replica last executed a batch or asked for a tick. */
+  #batchAtMs: number | undefined;
+  /** When it last asked for a tick. */
+  #tickAtMs = 0;
+  #nextSampleMs = 0;
+  readonly #application: AnyApplication;
+  readonly #scope: ServiceScope;
+  readonly #executor: Executor;
+  readonly #leadership: Leadership;
+
+  constructor(application: AnyApplication, scope: ServiceScope, executor: Executor, leadership: Leadership) {
+    this.#application = application;
+    this.#scope = scope;
+    this.#executor = executor;
+    this.#leadership = leadership;
+  }
+
+  /** When the next tick is due at the latest; `Infinity` while the application waits for no time. */
+  get dueMs(): number {
+    const { members, app } = this.#executor;
+    if (members.version < 2 || !members.includeMe) return Infinity;
+    const { expiry, takesTime = false } = this.#application;
+    if (!(expiry?.isPending(app) ?? takesTime)) return Infinity;
+    if (this.#leadership.leading()) return this.#tickAtMs + tickPeriodMs;
+    this.#batchAtMs ??= this.#scope.now;
+    return this.#batchAtMs + tickSilenceMsMax;
+  }
+
+  /** Whether to ask for a tick now. A `true` restarts the timers. */
+  poll(): boolean {
+    const { now } = this.#scope;
+    const { dueMs } = this;
+    if (dueMs === Infinity || (now < dueMs && !this.#findsBacklog())) return false;
+    this.#batchAtMs = now;
+    this.#tickAtMs = now;
+    return true;
+  }
+
+  /** A batch was executed. After a tick, the leader samples at once, so a backlog is removed without a pause. */
+  executed(requests: readonly Request[]): void {
+    this.#batchAtMs = this.#scope.now;
+    if (requests.some(({ tag }) => tag === 'tick')) this.#nextSampleMs = 0;
+  }
+
+  #findsBacklog(): boolean {
+    const { now } = this.#scope;
+    if (now < this.#nextSampleMs || !this.#leadership.leading()) return false;
+    this.#nextSampleMs = now + samplePeriodMs;
+    const { app, time, applicationTime } = this.#executor;
+    const sinceBatchMs = now + this.#leadership.ahead - time;
+    return this.#application.expiry?.hasBacklog(app, applicationTime + sinceBatchMs) === true;
+  }
+}

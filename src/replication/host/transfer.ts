@@ -1,0 +1,270 @@
+/**
+ * How replicas that lag catch up: from the log of another one, or by its state in pieces (README.md, "The state on the
+ * wire").
+ */
+
+import { equalBytes } from '../../spec/bytes.js';
+import type { EndPoint } from '../../spec/endpoint.js';
+import { E } from '../../spec/prelude.js';
+import type { AnyApplication } from '../shared/application.js';
+import { type Cursor, digestOf, type Message, type ServiceMessage, sessionsCodec } from '../shared/messages.js';
+import { actions } from './action.js';
+import type { Cluster } from './cluster.js';
+import type { ExecutedState, Executor } from './executor.js';
+import { firstCursor, InboundState, isConsistent, isFollowedBy, isSameCursor } from './inbound-state.js';
+import { ownBytes } from './own-bytes.js';
+import type { ServiceScope } from './step-scope.js';
+
+/** A state that is being sent. */
+export interface Outbound {
+  readonly opn: number;
+  readonly app: unknown;
+  readonly sessions: Uint8Array;
+  /** Whether it was asked for in this epoch. */
+  fresh: boolean;
+}
+
+/** The native state of the transfers and their reactions. */
+export class Transfer {
+  /** By operation number, batches that a replica ahead supplied. */
+  readonly supplied = new Map<number, Uint8Array>();
+  /** The replica to go on asking. */
+  source: EndPoint | null = null;
+  askedOpn = -1;
+  /** By replica, the state that it is being sent. */
+  readonly outbound = new Map<EndPoint, Outbound>();
+  /** The state that is being received. */
+  inbound: InboundState | undefined;
+  readonly #application: AnyApplication;
+  readonly #cluster: Cluster;
+  readonly #scope: ServiceScope;
+  readonly #executor: Executor;
+
+  constructor(application: AnyApplication, cluster: Cluster, scope: ServiceScope, executor: Executor) {
+    this.#application = application;
+    this.#cluster = cluster;
+    this.#scope = scope;
+    this.#executor = executor;
+  }
+
+  /** A replica asks for what was decided. */
+  onCatchUpRequest(sender: EndPoint, { opn }: Message<'catchUpRequest'>): void {
+    const executor = this.#executor;
+    if (opn >= executor.opsComplete) return;
+    if (opn < executor.logStart) {
+      this.offer(sender, opn);
+      return;
+    }
+    const { catchUpOpsMax, catchUpBytesMax } = this.#cluster.parameters;
+    const batches: Uint8Array[] = [];
+    let bytes = 0;
+    for (let n = opn; n < executor.opsComplete; n++) {
+      const batch = executor.log.get(n) as Uint8Array;
+      bytes += batch.length;
+      if (batches.length > 0 && (batches.length >= catchUpOpsMax || bytes > catchUpBytesMax)) break;
+      batches.push(batch);
+    }
+    this.#send(sender, { tag: 'catchUpSupply', opn, batches, opsComplete: executor.opsComplete });
+  }
+
+  /** A replica supplies what was decided. */
+  onCatchUpSupply(sender: EndPoint, { opn, batches, opsComplete }: Message<'catchUpSupply'>): void {
+    for (let i = 0; i < batches.length; i++) {
+      const n = opn + i;
+      if (!this.#executor.awaits(n) || this.supplied.has(n)) continue;
+      this.supplied.set(n, ownBytes(batches[i] as Uint8Array, this.#cluster.sizes));
+      this.#scope.touch('transfer.supplied', n);
+    }
+    this.#setSource(opsComplete - opn > batches.length ? sender : null);
+  }
+
+  /** A replica asks for the next piece of a state. */
+  onStateRequest(sender: EndPoint, { opn, at }: Message<'stateRequest'>): void {
+    const outbound = this.outbound.get(sender);
+    if (outbound === undefined || outbound.opn !== opn) return;
+    const piece = this.#pieceOf(outbound, at);
+    if (piece === undefined) return;
+    this.#refresh(sender, outbound);
+    this.#send(sender, piece);
+  }
+
+  /**
+   * A piece of a state. Only the one that comes next, from the replica that sent the others, is taken in. The last one
+   * gives the state.
+   */
+  onStatePiece(sender: EndPoint, message: Message<'statePiece'>): ExecutedState | undefined {
+    const { opn, at, bytes, next, digest } = message;
+    if (opn <= this.#executor.opsComplete) return undefined;
+    if (this.inbound === undefined && isSameCursor(at, firstCursor)) {
+      this.#setInbound(new InboundState(sender, opn, this.#application.initial));
+    }
+    const inbound = this.inbound;
+    if (inbound === undefined || inbound.supplier !== sender || inbound.opn !== opn) return undefined;
+    if (!isSameCursor(inbound.at, at)) return undefined;
+    const isSound = equalBytes(digestOf(bytes), digest) && isFollowedBy(at, bytes.length, next);
+    if (!isSound || !this.#takeIn(inbound, bytes)) {
+      this.#setInbound(undefined);
+      return undefined;
+    }
+    if (next === null) return this.#whole(inbound);
+    inbound.at = next;
+    inbound.fresh = true;
+    inbound.tries = 0;
+    this.#scope.touch('transfer');
+    this.#send(sender, { tag: 'stateRequest', opn, at: next });
+    return undefined;
+  }
+
+  /** A replica reports how many operations it executed: what it was being sent may be needless now. */
+  reported(sender: EndPoint, opsComplete: number): void {
+    const outbound = this.outbound.get(sender);
+    if (outbound !== undefined && outbound.opn <= opsComplete) {
+      this.outbound.delete(sender);
+      this.#scope.touch('transfer.outbound', sender);
+      this.#scope.touch('transfer.outboundApps', sender);
+    }
+  }
+
+  /** A replica is in a later configuration, and so has executed more: maybe nobody else will ever tell. */
+  isAhead(replica: EndPoint): void {
+    const { decided, opsComplete } = this.#executor;
+    if (decided !== undefined || this.inbound !== undefined || this.supplied.has(opsComplete)) return;
+    this.#setSource(replica);
+    this.askedOpn = -1;
+    this.#scope.touch('transfer');
+  }
+
+  /** The first `opsComplete` operations are executed: what would lead up to them is needless now. */
+  executed(opsComplete: number): void {
+    if (this.supplied.delete(opsComplete - 1)) this.#scope.touch('transfer.supplied', opsComplete - 1);
+    if (this.inbound !== undefined && this.inbound.opn <= opsComplete) this.#setInbound(undefined);
+  }
+
+  /** An epoch ended: states that nobody asked for in it are dropped, since they hold memory. */
+  endEpoch(): void {
+    for (const [target, outbound] of this.outbound) {
+      if (!outbound.fresh) {
+        this.outbound.delete(target);
+        this.#scope.touch('transfer.outboundApps', target);
+      }
+      outbound.fresh = false;
+      this.#scope.touch('transfer.outbound', target);
+    }
+  }
+
+  /** Action: ask for what follows what was supplied, once that is executed. */
+  catchUp(): boolean {
+    const { opsComplete, decided } = this.#executor;
+    if (this.source === null || this.askedOpn === opsComplete || this.inbound !== undefined) return false;
+    if (decided !== undefined || this.supplied.has(opsComplete)) return false;
+    this.#scope.record(actions.catchUp);
+    this.ask(this.source);
+    return true;
+  }
+
+  /** Asks a replica for what was decided from the next operation on. */
+  ask(target: EndPoint): void {
+    const { opsComplete } = this.#executor;
+    this.askedOpn = opsComplete;
+    this.#scope.touch('transfer');
+    this.#send(target, { tag: 'catchUpRequest', opn: opsComplete });
+  }
+
+  /** Sees to a state whose pieces fail to come; says whether it asked again. */
+  retry(): boolean {
+    const inbound = this.inbound;
+    if (inbound === undefined) return false;
+    this.#scope.touch('transfer');
+    if (inbound.fresh) {
+      inbound.fresh = false;
+      return false;
+    }
+    if (inbound.tries >= this.#cluster.parameters.transferTriesMax) {
+      this.#setInbound(undefined);
+      return false;
+    }
+    inbound.tries++;
+    this.#send(inbound.supplier, { tag: 'stateRequest', opn: inbound.opn, at: inbound.at });
+    return true;
+  }
+
+  /** Sends the first piece of this replica's state to `sender`, which has executed `opn` operations. */
+  offer(sender: EndPoint, opn = -1): void {
+    const { opsComplete, app, sessions, time, members } = this.#executor;
+    let outbound = this.outbound.get(sender);
+    // One that is under way still serves: a request that was repeated must not restart it.
+    if (outbound === undefined || outbound.opn <= opn) {
+      outbound = { opn: opsComplete, app, sessions: sessions.encode(time, members.current), fresh: true };
+      this.outbound.set(sender, outbound);
+      this.#scope.touch('transfer.outboundApps', sender);
+    }
+    this.#refresh(sender, outbound);
+    const piece = this.#pieceOf(outbound, firstCursor);
+    if (piece !== undefined) this.#send(sender, piece);
+  }
+
+  #pieceOf({ opn, app, sessions }: Outbound, at: Cursor): Message<'statePiece'> | undefined {
+    const { pieceBytesMax } = this.#cluster.parameters;
+    if (at.tag === 'sessions') {
+      if (at.offset >= sessions.length) return undefined;
+      const offset = Math.min(at.offset + pieceBytesMax, sessions.length);
+      const bytes = sessions.subarray(at.offset, offset);
+      const next: Cursor = offset < sessions.length ? { tag: 'sessions', offset } : { tag: 'app', after: null };
+      return { tag: 'statePiece', opn, at, bytes, next, digest: digestOf(bytes) };
+    }
+    const piece = this.#application.piece(app, at.after, pieceBytesMax);
+    if (piece === undefined) return undefined;
+    const { bytes } = piece;
+    const next: Cursor | null = piece.next === null ? null : { tag: 'app', after: piece.next };
+    return { tag: 'statePiece', opn, at, bytes, next, digest: digestOf(bytes) };
+  }
+
+  #takeIn(inbound: InboundState, bytes: Uint8Array): boolean {
+    if (inbound.at.tag === 'sessions') {
+      inbound.sessions.set(inbound.at.offset, ownBytes(bytes, this.#cluster.sizes));
+      this.#scope.touch('transfer.inboundSessions', inbound.at.offset);
+      return true;
+    }
+    const joined = this.#application.join(inbound.app, bytes);
+    if (E.isLeft(joined)) return false;
+    inbound.app = joined.right;
+    this.#scope.touch('transfer.inboundApp');
+    return true;
+  }
+
+  #whole({ supplier, opn, app, sessions: pieces }: InboundState): ExecutedState | undefined {
+    const sessions = sessionsCodec.decode(new Uint8Array(Buffer.concat([...pieces.values()])));
+    this.#setInbound(undefined);
+    const { sessionWindow } = this.#cluster.parameters;
+    if (E.isLeft(sessions) || !isConsistent(sessions.right, sessionWindow)) return undefined;
+    for (const n of this.supplied.keys()) {
+      if (n >= opn) continue;
+      this.supplied.delete(n);
+      this.#scope.touch('transfer.supplied', n);
+    }
+    this.#setSource(supplier);
+    return { opn, app, sessions: sessions.right };
+  }
+
+  #setInbound(inbound: InboundState | undefined): void {
+    for (const offset of this.inbound?.sessions.keys() ?? []) this.#scope.touch('transfer.inboundSessions', offset);
+    this.inbound = inbound;
+    this.#scope.touch('transfer');
+    this.#scope.touch('transfer.inboundApp');
+  }
+
+  #setSource(source: EndPoint | null): void {
+    if (this.source === source) return;
+    this.source = source;
+    this.#scope.touch('transfer');
+  }
+
+  #refresh(target: EndPoint, outbound: Outbound): void {
+    outbound.fresh = true;
+    this.#scope.touch('transfer.outbound', target);
+  }
+
+  #send(target: EndPoint, message: ServiceMessage): void {
+    this.#scope.send(target, message);
+  }
+}

@@ -1,0 +1,58 @@
+/** What a replica answers from its executed state, without the log. */
+import { applicationTime, joined, type Message, parted, partHeaderBytes, wireMax } from '../shared/messages.js';
+import { isMember } from './members.js';
+import type { Read, ServiceReplica } from './state.js';
+
+/**
+ * The replies to operations that leave the state as it is; null where one does not, or depends on the time, which goes
+ * on with the log alone, or where no message has room for the replies.
+ */
+const readOf = (s: ServiceReplica, value: Uint8Array): Uint8Array | null => {
+  const { app: application } = s.constants.configuration;
+  const { app } = s.executor.machine;
+  const time = applicationTime(s.executor.machine);
+  const replies: Uint8Array[] = [];
+  let room: number = wireMax.valueBytes;
+  for (const operation of parted(value)) {
+    const { state, reply, timeless } = application.apply(app, operation, time);
+    room -= reply.length + partHeaderBytes;
+    const isOfNow = !(timeless ?? application.takesTime !== true);
+    if (state !== app || isOfNow || room < 0) return null;
+    replies.push(reply);
+  }
+  return joined(replies);
+};
+
+/** The answer to a read. The engine must know that it has executed all that was committed when the read arrived. */
+export const readAnswer = (
+  s: ServiceReplica,
+  { reader, number, value }: Pick<Read, 'reader' | 'number' | 'value'>,
+): Message<'answer'> => ({
+  tag: 'answer',
+  reader,
+  number,
+  value: readOf(s, value),
+});
+
+/** The answer to a `statusRequest`. */
+export const statusOf = (
+  s: ServiceReplica,
+  nonce: number,
+  { view, leading, truncationPoint }: Pick<Message<'status'>, 'view' | 'leading' | 'truncationPoint'>,
+): Message<'status'> => {
+  const { opsComplete, machine } = s.executor;
+  const { members, awaited, limits } = machine.membership;
+  return {
+    tag: 'status',
+    nonce,
+    view,
+    leading,
+    opsComplete,
+    truncationPoint,
+    sessions: machine.sessions.live.size,
+    belongs: isMember(s),
+    members: members.map(({ address, key }) => ({ address, key })),
+    awaited,
+    limits,
+  };
+};

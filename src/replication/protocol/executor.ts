@@ -1,0 +1,90 @@
+/** Execution (README.md, "execute"; IronFleet, SOSP 2015, section 5.1). */
+import { successor } from '../../spec/nat.js';
+import type { Request, View } from '../shared/messages.js';
+import { type Answer, batchIn, ran } from './machine.js';
+import { expectsNewcomer } from './members.js';
+import { type Decided, type Executor, indexOf, type ServiceReplica, type Transfer } from './state.js';
+
+/**
+ * The log of executed batches with one more, and without those that are too old to be kept. Of those that nobody needs
+ * it keeps what one supply holds, for a replica that has just been removed.
+ */
+const logged = (
+  s: ServiceReplica,
+  batch: Uint8Array,
+  firstNeeded: number,
+): Pick<Executor, 'log' | 'logStart' | 'logBytes'> => {
+  const e = s.executor;
+  const { retainOpsMax, retainBytesMax, catchUpOpsMax, catchUpBytesMax } = s.constants.configuration.parameters;
+  // A newcomer reports no position, and needs the whole log.
+  const needed = expectsNewcomer(s) ? 0 : firstNeeded;
+  let { logStart } = e;
+  let logBytes = e.logBytes + batch.length;
+  const log = e.log.withMutations((draft) => {
+    draft.set(e.opsComplete, batch);
+    const isSpare = (): boolean =>
+      logStart < Math.min(needed, e.opsComplete) && (draft.size > catchUpOpsMax || logBytes > catchUpBytesMax);
+    while (draft.size > retainOpsMax || (logBytes > retainBytesMax && draft.size > 0) || isSpare()) {
+      logBytes -= (draft.get(logStart) as Uint8Array).length;
+      draft.delete(logStart);
+      logStart++;
+    }
+  });
+  return { log, logStart, logBytes };
+};
+
+/** Without what is of no use once operation `opn` is executed. */
+const transferAfter = (t: Transfer, opn: number): Transfer => {
+  const supplied = t.supplied.delete(opn);
+  const inbound = t.inbound !== null && t.inbound.opn <= successor(opn) ? null : t.inbound;
+  return supplied === t.supplied && inbound === t.inbound ? t : { ...t, supplied, inbound };
+};
+
+/** `e` with its next batch. Field by field, so that every executor has one shape. */
+export const withDecided = (
+  { opsComplete, machine, log, logStart, logBytes }: Executor,
+  decided: Decided,
+): Executor => ({
+  opsComplete,
+  machine,
+  decided,
+  log,
+  logStart,
+  logBytes,
+});
+
+/** The next batch is committed. The leader of `view` will reply to its clients; with null, this replica does not. */
+export const decide = <S extends ServiceReplica>(s: S, view: View | null, batch: Uint8Array): S => ({
+  ...s,
+  executor: withDecided(s.executor, { ballot: view, batch }),
+});
+
+/** The result of executing one batch. */
+export interface Execution {
+  readonly executor: Executor;
+  readonly transfer: Transfer;
+  /** All requests of the batch, whether or not they had an effect. */
+  readonly requests: readonly Request[];
+  /** The replies that this replica must send. */
+  readonly answers: readonly Answer[];
+}
+
+/**
+ * Executes the decided batch; `undefined` if there is none. `firstNeeded` is the first position that another replica
+ * may still ask for.
+ */
+export const execute = (s: ServiceReplica, firstNeeded: number): Execution | undefined => {
+  const { decided, opsComplete, machine } = s.executor;
+  if (decided === null) return undefined;
+  const { configuration } = s.constants;
+  const batch = batchIn(decided.batch);
+  const { machine: after, answers } = ran(configuration, machine, opsComplete, batch);
+  const { log, logStart, logBytes } = logged(s, decided.batch, firstNeeded);
+  const mine = decided.ballot !== null && decided.ballot.proposer === indexOf(s);
+  return {
+    executor: { opsComplete: successor(opsComplete), machine: after, decided: null, log, logStart, logBytes },
+    transfer: transferAfter(s.transfer, opsComplete),
+    requests: batch.requests,
+    answers: mine ? answers : [],
+  };
+};

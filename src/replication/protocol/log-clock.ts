@@ -1,0 +1,18 @@
+/** A replica's estimate of the log's time, which keeps running while no batch is proposed. */
+import { add } from '../../spec/nat.js';
+
+/** A time of the log, and when it was heard of, by the replica's clock. */
+export interface LogClock {
+  readonly stamp: number;
+  readonly atMs: number;
+}
+
+/** A clock that counts a little less, so that the leader's is the one that all follow. */
+const slowly = (elapsedMs: number): number => elapsedMs - Math.floor(elapsedMs / 2048);
+
+/** The log's time when the replica's own clock reads `nowMs`. */
+export const clockAt = ({ stamp, atMs }: LogClock, nowMs: number): number => add(stamp, slowly(nowMs - atMs));
+
+/** The clock after the replica has seen `stamp`. It never goes back. */
+export const clockAfter = (clock: LogClock, stamp: number, nowMs: number): LogClock =>
+  stamp > clockAt(clock, nowMs) ? { stamp, atMs: nowMs } : clock;

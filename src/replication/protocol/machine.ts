@@ -1,0 +1,349 @@
+/**
+ * The replicated state machine: the application behind its sessions (README.md, "Executing a batch"). A function of the
+ * operations executed, and so equal on all replicas that executed as many.
+ */
+import type { MapDraft, PersistentMap } from '../../protocol/maps/persistent-map.js';
+import type { EndPoint } from '../../spec/endpoint.js';
+import { successor } from '../../spec/nat.js';
+import { E } from '../../spec/prelude.js';
+import type { AnyApplication } from '../shared/application.js';
+import type { Configuration, Limits } from '../shared/configuration.js';
+import {
+  applicationTime,
+  type Batch,
+  batchCodec,
+  batchGapMsMax,
+  type CloseRequest,
+  type DoneRecord,
+  type ExecuteRequest,
+  isOfMembers,
+  joined,
+  type Membership,
+  type OpenRequest,
+  parted,
+  partHeaderBytes,
+  type Refusal,
+  requestDigest,
+  type ServiceMessage,
+  sessionIdsMax,
+  versionOf,
+  wireMax,
+} from '../shared/messages.js';
+import { changed, firstMembership } from './membership.js';
+import {
+  counted,
+  leastUsed,
+  noSessions,
+  ordersOf,
+  type Session,
+  type Sessions,
+  slotOf,
+  type UseOrder,
+  withOrders,
+} from './sessions.js';
+
+export interface Machine {
+  /** The log's. */
+  readonly time: number;
+  readonly app: unknown;
+  readonly sessions: Sessions;
+  readonly membership: Membership;
+}
+
+/** An answer to a client. */
+export interface Answer {
+  readonly client: EndPoint;
+  readonly message: ServiceMessage;
+}
+
+/** The machine before the first operation. */
+export const initMachine = (c: Configuration): Machine => ({
+  time: 0,
+  app: c.app.initial,
+  sessions: noSessions,
+  membership: firstMembership(c),
+});
+
+/** Executed by a session that is live no longer. */
+export const endedAnswer = ({ highs }: Pick<Sessions, 'highs'>, session: number, time: number): ServiceMessage => ({
+  tag: 'ended',
+  session,
+  time,
+  high: highs.get(session) ?? null,
+});
+
+/** Field by field, as all that is made for each request: a spread of what a spread made costs twenty times as much. */
+const sessionWith = (
+  { token, ordered, opener }: Pick<Session, 'token' | 'ordered' | 'opener'>,
+  floor: number,
+  high: number,
+  use: number,
+  usedAt: number,
+): Session => ({ token, floor, high, ordered, opener, use, usedAt });
+
+/** A batch under execution: drafts of the tables that requests change, thrown away with it. */
+class BatchRun {
+  app: unknown;
+  uses: number;
+  tokens: PersistentMap<number, number>;
+  openers: Sessions['openers'];
+  nextSession: number;
+  ended: Sessions['ended'];
+  highs: PersistentMap<number, number>;
+  replyBytes: number;
+  idlest: UseOrder;
+  oldestReplies: UseOrder;
+  readonly answers: Answer[] = [];
+  readonly #time: number;
+  readonly #applicationTime: number;
+  readonly #application: AnyApplication;
+  readonly #parameters: Limits;
+  readonly #window: number;
+  readonly #live: MapDraft<number, Session>;
+  readonly #done: MapDraft<number, DoneRecord>;
+
+  constructor(
+    { app, parameters }: Configuration,
+    { app: state, sessions: s, membership }: Machine,
+    time: number,
+    live: MapDraft<number, Session>,
+    done: MapDraft<number, DoneRecord>,
+  ) {
+    this.app = state;
+    this.#time = time;
+    this.#applicationTime = applicationTime({ time, membership });
+    this.uses = s.uses;
+    this.tokens = s.tokens;
+    this.openers = s.openers;
+    this.nextSession = s.nextSession;
+    this.ended = s.ended;
+    this.highs = s.highs;
+    this.replyBytes = s.replyBytes;
+    const { idlest, oldestReplies } = ordersOf(s);
+    this.idlest = idlest;
+    this.oldestReplies = oldestReplies;
+    this.#application = app;
+    // Those of the configuration that chose the batch, to its end.
+    this.#parameters = membership.limits;
+    this.#window = parameters.sessionWindow;
+    this.#live = live;
+    this.#done = done;
+  }
+
+  open({ client, token, ordered, opener }: OpenRequest): void {
+    const live = this.tokens.get(token);
+    if (live !== undefined) {
+      this.#opened(client, token, live);
+      return;
+    }
+    if (this.nextSession === sessionIdsMax) return;
+    if ((this.openers.get(opener) ?? 0) >= this.#parameters.sessionShare) this.#endOneOf(opener);
+    else if (this.#live.size >= this.#parameters.sessionsMax && !this.#giveRoom()) {
+      this.answers.push({ client, message: { tag: 'noRoom', token, time: this.#time } });
+      return;
+    }
+    const session = this.nextSession;
+    this.nextSession = successor(session);
+    this.#use(session, { token, floor: 1, ordered, opener }, 0);
+    this.openers = counted(this.openers, opener, 1);
+    this.tokens = this.tokens.set(token, session);
+    this.#opened(client, token, session);
+  }
+
+  tick(): void {
+    this.app = this.#application.expiry?.sweep(this.app, this.#applicationTime) ?? this.app;
+  }
+
+  close({ session }: CloseRequest): void {
+    const s = this.#live.get(session);
+    if (s !== undefined) this.#drop(session, s);
+  }
+
+  execute(r: ExecuteRequest): void {
+    const { client, session, seqno } = r;
+    let s = this.#live.get(session);
+    if (s === undefined) {
+      if (session < this.nextSession) this.answers.push({ client, message: endedAnswer(this, session, this.#time) });
+      return;
+    }
+    if (r.floor > seqno) return;
+    if (r.floor > s.floor) {
+      for (let below = s.floor; below <= s.high && below < r.floor; below++) this.#dropDone(session, below);
+      s = sessionWith(s, r.floor, s.high, s.use, s.usedAt);
+      this.#live.set(session, s);
+    }
+    const window = this.#window;
+    if (seqno < s.floor || seqno - s.floor >= window) return;
+    const key = slotOf(session, seqno, window);
+    const digest = requestDigest(r.value);
+    const entry = this.#done.get(key);
+    if (entry !== undefined && entry.seqno === seqno) {
+      this.answers.push({ client, message: answerAgain(entry, digest, this.#time) });
+      return;
+    }
+    if (r.until <= this.#time) {
+      this.answers.push({ client, message: refusal(r, 'TOO_LATE', this.#time) });
+      return;
+    }
+    if (s.ordered && seqno - 1 !== Math.max(s.high, s.floor - 1)) return;
+    const reply = this.#apply(r.value);
+    this.#done.set(key, { session, seqno, digest, reply });
+    this.replyBytes += reply.length;
+    this.#use(session, s, Math.max(s.high, seqno));
+    this.answers.push({ client, message: { tag: 'reply', session, seqno, time: this.#time, value: reply } });
+    this.#makeRoom(key, reply.length);
+  }
+
+  /** Applies the operations of a value; their replies. None of them where no message has room for the replies. */
+  #apply(value: Uint8Array): Uint8Array {
+    const operations = parted(value);
+    const replies = new Array<Uint8Array>(operations.length);
+    let { app } = this;
+    let room: number = wireMax.valueBytes;
+    for (let i = 0; i < operations.length; i++) {
+      const { state, reply } = this.#application.apply(app, operations[i] as Uint8Array, this.#applicationTime);
+      room -= reply.length + partHeaderBytes;
+      if (room < 0) return new Uint8Array();
+      app = state;
+      replies[i] = reply;
+    }
+    this.app = app;
+    return joined(replies);
+  }
+
+  #opened(client: EndPoint, token: number, session: number): void {
+    this.answers.push({ client, message: { tag: 'opened', token, session, time: this.#time } });
+  }
+
+  #use(session: number, s: Omit<Session, 'high' | 'use' | 'usedAt'>, high: number): void {
+    this.uses = successor(this.uses);
+    this.#live.set(session, sessionWith(s, s.floor, high, this.uses, this.#time));
+  }
+
+  /** Whether the least recently used session was idle: it ended then. */
+  #giveRoom(): boolean {
+    const { id, order } = leastUsed(this.idlest, this.#live);
+    this.idlest = order;
+    const s = this.#live.get(id) as Session;
+    const { sessionIdleMs } = this.#parameters;
+    if (this.#time - s.usedAt <= sessionIdleMs) return false;
+    this.#end(id, s);
+    return true;
+  }
+
+  /** The opener has its share of sessions: the least recently used of them ends. */
+  #endOneOf(opener: string): void {
+    const own = this.#live.entries().filter(([, s]) => s.opener === opener);
+    const [id, s] = own.reduce((first, one) => (one[1].use < first[1].use ? one : first));
+    this.#end(id, s);
+  }
+
+  #end(id: number, s: Session): void {
+    this.#drop(id, s);
+    let { first, next, items } = this.ended;
+    items = items.set(next, { session: id, high: s.high });
+    this.highs = this.highs.set(id, s.high);
+    next = successor(next);
+    // More than one where the limit was lowered.
+    while (next - first > this.#parameters.sessionsMax) {
+      this.highs = this.highs.delete(items.get(first)?.session as number);
+      items = items.delete(first);
+      first++;
+    }
+    this.ended = { first, next, items };
+  }
+
+  #drop(session: number, s: Session): void {
+    this.#live.delete(session);
+    this.tokens = this.tokens.delete(s.token);
+    this.openers = counted(this.openers, s.opener, -1);
+    for (let seqno = s.floor; seqno <= s.high; seqno++) this.#dropDone(session, seqno);
+  }
+
+  #dropDone(session: number, seqno: number): void {
+    const key = slotOf(session, seqno, this.#window);
+    const entry = this.#done.get(key);
+    if (entry?.seqno !== seqno) return;
+    this.replyBytes -= entry.reply?.length ?? 0;
+    this.#done.delete(key);
+  }
+
+  /** `given`: the key of the reply that stays. */
+  #makeRoom(given: number, givenBytes: number): void {
+    const { replyBytesMax } = this.#parameters;
+    while (this.replyBytes > Math.max(replyBytesMax, givenBytes)) {
+      const { id, order } = leastUsed(this.oldestReplies, this.#live);
+      this.oldestReplies = { ...order, at: order.at + 1 };
+      const { floor, high } = this.#live.get(id) as Session;
+      for (let seqno = floor; seqno <= high; seqno++) {
+        const key = slotOf(id, seqno, this.#window);
+        const entry = this.#done.get(key);
+        if (entry?.seqno !== seqno || entry.reply === null || key === given) continue;
+        this.replyBytes -= entry.reply.length;
+        this.#done.set(key, { ...entry, reply: null });
+      }
+    }
+  }
+}
+
+/** Tells that a request is not executed. */
+export const refusal = (
+  { session, seqno }: Pick<ExecuteRequest, 'session' | 'seqno'>,
+  reason: Refusal,
+  time: number,
+): ServiceMessage => ({ tag: 'refused', session, seqno, time, reason });
+
+/** What a client hears that asks again for what was executed; `digest`: of what it asks. */
+export const answerAgain = (entry: DoneRecord, digest: number, time: number): ServiceMessage => {
+  const { session, seqno, reply: value } = entry;
+  if (entry.digest !== digest) return refusal(entry, 'SEQNO_REUSED', time);
+  return value === null ? refusal(entry, 'REPLY_GONE', time) : { tag: 'reply', session, seqno, time, value };
+};
+
+const noBatch: Batch = { stamp: 0, requests: [] };
+
+/** The batch in these bytes; an empty one in bytes that are none. */
+export const batchIn = (bytes: Uint8Array): Batch => E.getOrElse(() => noBatch)(batchCodec.decode(bytes));
+
+/** `m` just before its time moves to `stamp`: a long gap does not count for the application. */
+const pausedUntil = (m: Machine, stamp: number): Machine => {
+  const { membership } = m;
+  const gapMs = stamp - m.time;
+  if (gapMs <= batchGapMsMax || versionOf(membership) < 2) return m;
+  return { ...m, membership: { ...membership, pausedMs: (membership.pausedMs ?? 0) + gapMs } };
+};
+
+/** The machine after the batch, which is operation `opn`, and the answers in order. */
+export const ran = (
+  c: Configuration,
+  before: Machine,
+  opn: number,
+  { stamp, requests }: Batch,
+): { readonly machine: Machine; readonly answers: readonly Answer[] } => {
+  const from = pausedUntil(before, stamp);
+  const time = Math.max(from.time, stamp);
+  if (requests.length === 0) return { machine: { ...from, time }, answers: [] };
+  let run: BatchRun | undefined;
+  let { membership } = from;
+  let { done } = from.sessions;
+  const live = from.sessions.live.withMutations((liveDraft) => {
+    done = done.withMutations((doneDraft) => {
+      run = new BatchRun(c, from, time, liveDraft, doneDraft);
+      for (const r of requests) {
+        if (r.tag === 'open') run.open(r);
+        else if (r.tag === 'close') run.close(r);
+        else if (isOfMembers(r)) membership = changed(membership, r, opn);
+        else if (r.tag === 'execute') run.execute(r);
+        else if (r.tag === 'tick') run.tick();
+        else if (r.version > versionOf(membership)) {
+          membership = { ...membership, version: r.version };
+          run.app = c.app.upgraded?.(run.app, r.version) ?? run.app;
+        }
+      }
+    });
+  });
+  const after = run as unknown as BatchRun;
+  const { app, answers, uses, tokens, openers, nextSession, ended, highs, replyBytes } = after;
+  const sessions: Sessions = { uses, nextSession, live, tokens, openers, ended, highs, done, replyBytes };
+  return { machine: { time, app, sessions: withOrders(sessions, after), membership }, answers };
+};

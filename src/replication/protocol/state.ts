@@ -1,0 +1,146 @@
+/** The part of a replica's protocol state that every engine shares. */
+import { PersistentMap } from '../../protocol/maps/persistent-map.js';
+import type { Successor } from '../../protocol/protocol.js';
+import type { EndPoint } from '../../spec/endpoint.js';
+import type { Packet } from '../../spec/packet.js';
+import type { Configuration, ServiceParameters } from '../shared/configuration.js';
+import type { Ballot, Cursor, Member, Membership, ServiceMessage } from '../shared/messages.js';
+import { initMachine, type Machine } from './machine.js';
+import { type Queue, queueOf } from './queue.js';
+
+/** What never changes: the cluster's configuration, and which replica this is. */
+export interface Constants<P extends ServiceParameters = ServiceParameters> {
+  readonly configuration: Configuration<P>;
+  readonly me: EndPoint;
+}
+
+/** The next batch. The proposer of `ballot` replies to its clients; it is null if the batch came by catch-up. */
+export interface Decided {
+  readonly ballot: Ballot | null;
+  readonly batch: Uint8Array;
+}
+
+export interface Executor {
+  readonly opsComplete: number;
+  readonly machine: Machine;
+  readonly decided: Decided | null;
+  readonly log: PersistentMap<number, Uint8Array>;
+  readonly logStart: number;
+  readonly logBytes: number;
+}
+
+/** A state on its way to this replica. `sessions`: the pieces of the sessions bytes by offset. */
+export interface Inbound {
+  readonly supplier: EndPoint;
+  readonly opn: number;
+  readonly at: Cursor;
+  readonly sessions: PersistentMap<number, Uint8Array>;
+  readonly app: unknown;
+  readonly fresh: boolean;
+  readonly tries: number;
+}
+
+/**
+ * A state on its way to another replica, as it was after `opn` operations; the application's lies beside it
+ * (`Transfer`).
+ */
+export interface Outbound {
+  readonly opn: number;
+  readonly sessions: Uint8Array;
+  readonly fresh: boolean;
+}
+
+export interface Transfer {
+  readonly supplied: PersistentMap<number, Uint8Array>;
+  readonly source: EndPoint | null;
+  readonly askedOpn: number;
+  readonly inbound: Inbound | null;
+  /** By who gets it. */
+  readonly outbound: PersistentMap<EndPoint, Outbound>;
+  /** The application's part of each outbound state. */
+  readonly outboundApps: PersistentMap<EndPoint, unknown>;
+}
+
+/** A question that waits at the leader (README.md, "Reads"). */
+export interface Read {
+  readonly client: EndPoint;
+  readonly reader: number;
+  readonly number: number;
+  readonly value: Uint8Array;
+  /** The first round whose confirmation counts for it. */
+  readonly round: number;
+  /** It is answered once every operation below is executed. */
+  readonly opn: number;
+}
+
+/** An engine's state extends this one. */
+export interface ServiceReplica<P extends ServiceParameters = ServiceParameters> {
+  readonly constants: Constants<P>;
+  /** The incarnation ID of a replica that is new or lost its state; 0 for a founding member. */
+  readonly life: number;
+  readonly executor: Executor;
+  readonly transfer: Transfer;
+  /** The engine decides when these may be answered, and may add fields for that. */
+  readonly reads: { readonly queue: Queue<Read> };
+}
+
+/** The result of one of the library's actions on an engine's state `S`. */
+export type Effect<S> = Successor<S, ServiceMessage>;
+
+/** No change, nothing sent. */
+export const nothing = <S>(state: S): Successor<S, never> => ({ state, sends: [] });
+
+/** The smallest number of replicas of which any two sets of that size meet. */
+export const quorumSize = (replicas: number): number => Math.floor(replicas / 2) + 1;
+
+/** Who belongs to the cluster, as far as a replica has come. */
+export const membershipOf = (s: ServiceReplica): Membership => s.executor.machine.membership;
+
+/** The quorum size of a replica's configuration. */
+export const quorumOf = (s: ServiceReplica): number => quorumSize(membershipOf(s).members.length);
+
+/** The index of `address` in a replica's configuration; -1 for who is no member. */
+export const indexIn = (s: ServiceReplica, address: EndPoint): number =>
+  membershipOf(s).members.findIndex((member) => member.address === address);
+
+/** A replica's own index; -1 where it is no member. */
+export const indexOf = (s: ServiceReplica): number => indexIn(s, s.constants.me);
+
+/** The address of a member. */
+export const addressOf = (s: ServiceReplica, index: number): EndPoint =>
+  (membershipOf(s).members[index] as Member).address;
+
+const initTransfer: Transfer = {
+  supplied: PersistentMap.empty(),
+  source: null,
+  askedOpn: -1,
+  inbound: null,
+  outbound: PersistentMap.empty(),
+  outboundApps: PersistentMap.empty(),
+};
+
+/** The shared state before the first step. */
+export const initService = <P extends ServiceParameters>(
+  configuration: Configuration<P>,
+  me: EndPoint,
+): ServiceReplica<P> => ({
+  constants: { configuration, me },
+  life: 0,
+  executor: {
+    opsComplete: 0,
+    machine: initMachine(configuration),
+    decided: null,
+    log: PersistentMap.empty(),
+    logStart: 0,
+    logBytes: 0,
+  },
+  transfer: initTransfer,
+  reads: { queue: queueOf(0) },
+});
+
+/** One packet from this replica. */
+export const packetTo = <const M>(s: ServiceReplica, target: EndPoint, message: M): Packet<M> => ({
+  source: s.constants.me,
+  target,
+  message,
+});

@@ -1,0 +1,289 @@
+/** How a replica that lags catches up (README.md, "catchUpRequest" to "statePiece", "catchUp", "checkProgress"). */
+import { PersistentMap } from '../../protocol/maps/persistent-map.js';
+import { equalBytes } from '../../spec/bytes.js';
+import type { EndPoint } from '../../spec/endpoint.js';
+import type { Packet } from '../../spec/packet.js';
+import { E } from '../../spec/prelude.js';
+import { type Cursor, digestOf, type Message, type ServiceMessage, wireMax } from '../shared/messages.js';
+import type { Machine } from './machine.js';
+import { decodeSessions, encodeSessions } from './sessions.js';
+import {
+  type Effect,
+  type Inbound,
+  nothing,
+  type Outbound,
+  packetTo,
+  type ServiceReplica,
+  type Transfer,
+} from './state.js';
+
+const start: Cursor = { tag: 'sessions', offset: 0 };
+
+const isStart = (c: Cursor): boolean => c.tag === 'sessions' && c.offset === 0;
+
+const sameCursor = (a: Cursor, b: Cursor): boolean => {
+  if (a.tag === 'sessions') return b.tag === 'sessions' && a.offset === b.offset;
+  if (b.tag === 'sessions') return false;
+  return a.after === null || b.after === null ? a.after === b.after : equalBytes(a.after, b.after);
+};
+
+/**
+ * Whether a piece may be the next one after a piece of `bytes` at `at`: so that a transfer ends, and what it holds is
+ * bounded.
+ */
+const follows = (at: Cursor, bytes: Uint8Array, next: Cursor | null): boolean => {
+  if (at.tag === 'app') return next === null || (next.tag === 'app' && next.after !== null);
+  if (next === null) return false;
+  if (next.tag === 'app') return next.after === null;
+  const end = at.offset + bytes.length;
+  return bytes.length > 0 && end <= wireMax.sessionsBytes && next.offset === end;
+};
+
+const withTransfer = <S extends ServiceReplica>(s: S, change: Partial<Transfer>): S => ({
+  ...s,
+  transfer: { ...s.transfer, ...change },
+});
+
+/** The piece of an outbound state at a cursor; `undefined` where there is none. */
+const pieceAt = (s: ServiceReplica, o: Outbound, state: unknown, at: Cursor): Message<'statePiece'> | undefined => {
+  const { app, parameters } = s.constants.configuration;
+  const max = parameters.pieceBytesMax;
+  const piece = (bytes: Uint8Array, next: Cursor | null): Message<'statePiece'> => ({
+    tag: 'statePiece',
+    opn: o.opn,
+    at,
+    bytes,
+    next,
+    digest: digestOf(bytes),
+  });
+  if (at.tag === 'sessions') {
+    const { length } = o.sessions;
+    if (at.offset >= length) return undefined;
+    const bytes = o.sessions.subarray(at.offset, at.offset + max);
+    const end = at.offset + bytes.length;
+    return piece(bytes, end < length ? { tag: 'sessions', offset: end } : { tag: 'app', after: null });
+  }
+  const part = app.piece(state, at.after, max);
+  if (part === undefined) return undefined;
+  return piece(part.bytes, part.next === null ? null : { tag: 'app', after: part.next });
+};
+
+const firstPiece = (s: ServiceReplica, o: Outbound, app: unknown, to: EndPoint): readonly Packet<ServiceMessage>[] => {
+  const piece = pieceAt(s, o, app, start);
+  return piece === undefined ? [] : [packetTo(s, to, piece)];
+};
+
+const suppliedFromLog = (s: ServiceReplica, opn: number): Message<'catchUpSupply'> => {
+  const { log, opsComplete } = s.executor;
+  const { catchUpOpsMax, catchUpBytesMax } = s.constants.configuration.parameters;
+  const batches: Uint8Array[] = [];
+  let bytes = 0;
+  for (let n = opn; n < opsComplete && batches.length < Math.max(catchUpOpsMax, 1); n++) {
+    const batch = log.get(n) as Uint8Array;
+    bytes += batch.length;
+    if (batches.length > 0 && bytes > catchUpBytesMax) break;
+    batches.push(batch);
+  }
+  return { tag: 'catchUpSupply', opn, batches, opsComplete };
+};
+
+const processCatchUpRequest = <S extends ServiceReplica>(
+  s: S,
+  source: EndPoint,
+  { opn }: Message<'catchUpRequest'>,
+): Effect<S> => {
+  const { opsComplete, logStart } = s.executor;
+  if (opn >= opsComplete) return nothing(s);
+  if (opn >= logStart) return { state: s, sends: [packetTo(s, source, suppliedFromLog(s, opn))] };
+  return stateOffered(s, source, opn);
+};
+
+/**
+ * Sends `source`, which has executed `opn` operations, the first piece of this replica's state. It then asks for the
+ * other pieces. A transfer that is in flight and still helps it is not restarted.
+ */
+export const stateOffered = <S extends ServiceReplica>(s: S, source: EndPoint, opn = -1): Effect<S> => {
+  const { opsComplete, machine } = s.executor;
+  const { outbound, outboundApps } = s.transfer;
+  const known = outbound.get(source);
+  const { sessionWindow } = s.constants.configuration.parameters;
+  if (known !== undefined && known.opn > opn) {
+    const state = withTransfer(s, { outbound: outbound.set(source, { ...known, fresh: true }) });
+    return { state, sends: firstPiece(s, known, outboundApps.get(source), source) };
+  }
+  const o: Outbound = {
+    opn: opsComplete,
+    sessions: encodeSessions(machine, sessionWindow),
+    fresh: true,
+  };
+  const state = withTransfer(s, {
+    outbound: outbound.set(source, o),
+    outboundApps: outboundApps.set(source, machine.app),
+  });
+  return { state, sends: firstPiece(s, o, machine.app, source) };
+};
+
+const processCatchUpSupply = <S extends ServiceReplica>(s: S, source: EndPoint, m: Message<'catchUpSupply'>): S => {
+  const { opsComplete, decided } = s.executor;
+  const { logLengthMax } = s.constants.configuration.parameters;
+  const supplied = s.transfer.supplied.withMutations((draft) => {
+    for (const [i, batch] of m.batches.entries()) {
+      const n = m.opn + i;
+      const wanted = n > opsComplete || (n === opsComplete && decided === null);
+      if (wanted && n - opsComplete < logLengthMax && !draft.has(n)) draft.set(n, batch);
+    }
+  });
+  return withTransfer(s, { supplied, source: m.opsComplete - m.batches.length > m.opn ? source : null });
+};
+
+const processStateRequest = <S extends ServiceReplica>(
+  s: S,
+  source: EndPoint,
+  { opn, at }: Message<'stateRequest'>,
+): Effect<S> => {
+  const { outbound } = s.transfer;
+  const o = outbound.get(source);
+  if (o === undefined || o.opn !== opn) return nothing(s);
+  const piece = pieceAt(s, o, s.transfer.outboundApps.get(source), at);
+  if (piece === undefined) return nothing(s);
+  const state = o.fresh ? s : withTransfer(s, { outbound: outbound.set(source, { ...o, fresh: true }) });
+  return { state, sends: [packetTo(s, source, piece)] };
+};
+
+/** `table` without the positions below `opn`. */
+export const below = <V>(table: PersistentMap<number, V>, opn: number): PersistentMap<number, V> =>
+  table.withMutations((draft) => {
+    for (const n of table.keys()) if (n < opn) draft.delete(n);
+  });
+
+const installed = <S extends ServiceReplica>(s: S, { opn, supplier }: Inbound, machine: Machine): S => ({
+  ...s,
+  executor: { opsComplete: opn, machine, decided: null, log: PersistentMap.empty(), logStart: opn, logBytes: 0 },
+  transfer: { ...s.transfer, supplied: below(s.transfer.supplied, opn), inbound: null, source: supplier },
+});
+
+/** The sessions bytes from their pieces, which came in order. */
+const joinedSessions = (parts: PersistentMap<number, Uint8Array>): Uint8Array => {
+  const inOrder = [...parts].sort(([a], [b]) => a - b);
+  return new Uint8Array(Buffer.concat(inOrder.map(([, bytes]) => bytes)));
+};
+
+/** The inbound state with a piece taken in; `undefined` where the application cannot join it. */
+const takenIn = (s: ServiceReplica, i: Inbound, bytes: Uint8Array): Inbound | undefined => {
+  if (i.at.tag === 'sessions') return { ...i, sessions: i.sessions.set(i.at.offset, bytes) };
+  const app = s.constants.configuration.app.join(i.app, bytes);
+  return E.isLeft(app) ? undefined : { ...i, app: app.right };
+};
+
+const processStatePiece = <S extends ServiceReplica>(s: S, source: EndPoint, m: Message<'statePiece'>): Effect<S> => {
+  const { opn, at, bytes, next } = m;
+  if (opn <= s.executor.opsComplete) return nothing(s);
+  const { configuration } = s.constants;
+  const begun: Inbound = {
+    supplier: source,
+    opn,
+    at,
+    sessions: PersistentMap.empty(),
+    app: configuration.app.initial,
+    fresh: true,
+    tries: 0,
+  };
+  const i = s.transfer.inbound ?? (isStart(at) ? begun : null);
+  if (i === null || i.supplier !== source || i.opn !== opn || !sameCursor(i.at, at)) return nothing(s);
+  const without = withTransfer(s, { inbound: null });
+  const sound = equalBytes(digestOf(bytes), m.digest) && follows(at, bytes, next);
+  const taken = sound ? takenIn(s, i, bytes) : undefined;
+  if (taken === undefined) return nothing(without);
+  if (next !== null) {
+    const inbound: Inbound = { ...taken, at: next, fresh: true, tries: 0 };
+    const request = packetTo(s, source, { tag: 'stateRequest', opn, at: next });
+    return { state: withTransfer(s, { inbound }), sends: [request] };
+  }
+  const sessions = decodeSessions(joinedSessions(taken.sessions), configuration);
+  if (E.isLeft(sessions)) return nothing(without);
+  return nothing(installed(s, taken, { app: taken.app, ...sessions.right }));
+};
+
+/** `undefined` unless a replica is known that has more than this one, and was not yet asked for it. */
+export const catchUpContinued = <S extends ServiceReplica>(s: S): Effect<S> | undefined => {
+  const { source, supplied, inbound, askedOpn } = s.transfer;
+  const { opsComplete, decided } = s.executor;
+  const idle = decided === null && !supplied.has(opsComplete) && inbound === null;
+  if (source === null || !idle || askedOpn === opsComplete) return undefined;
+  return askedToCatchUp(s, source);
+};
+
+/** Asks `target` for what it has executed beyond this replica. */
+export const askedToCatchUp = <S extends ServiceReplica>(s: S, target: EndPoint): Effect<S> => {
+  const { opsComplete } = s.executor;
+  return {
+    state: withTransfer(s, { askedOpn: opsComplete }),
+    sends: [packetTo(s, target, { tag: 'catchUpRequest', opn: opsComplete })],
+  };
+};
+
+/**
+ * Somebody is in a later configuration, and so has executed more. Nobody else may ever tell this replica: the others
+ * that it knows as members may have been removed, or have learned no more than it has.
+ */
+export const newsHeard = <S extends ServiceReplica>(s: S, source: EndPoint): S => {
+  const { executor: e, transfer: t } = s;
+  const isIdle = e.decided === null && !t.supplied.has(e.opsComplete) && t.inbound === null;
+  return isIdle ? withTransfer(s, { source, askedOpn: -1 }) : s;
+};
+
+/** The inbound state of a stalled replica: left alone once after each piece, then asked for again, then given up. */
+export const inboundChecked = <S extends ServiceReplica>(s: S, i: Inbound): Effect<S> => {
+  if (i.fresh) return nothing(withTransfer(s, { inbound: { ...i, fresh: false } }));
+  if (i.tries >= s.constants.configuration.parameters.transferTriesMax)
+    return nothing(withTransfer(s, { inbound: null }));
+  const again: Packet<ServiceMessage> = packetTo(s, i.supplier, { tag: 'stateRequest', opn: i.opn, at: i.at });
+  return { state: withTransfer(s, { inbound: { ...i, tries: i.tries + 1 } }), sends: [again] };
+};
+
+/**
+ * Consumes a message of state transfer from a known replica, and ignores other kinds. A state was installed if
+ * `executor.opsComplete` grew.
+ */
+export const processTransfer = <S extends ServiceReplica>(
+  s: S,
+  source: EndPoint,
+  message: { readonly tag: string },
+): Effect<S> => {
+  const m = message as ServiceMessage;
+  switch (m.tag) {
+    case 'catchUpRequest':
+      return processCatchUpRequest(s, source, m);
+    case 'catchUpSupply':
+      return nothing(processCatchUpSupply(s, source, m));
+    case 'stateRequest':
+      return processStateRequest(s, source, m);
+    case 'statePiece':
+      return processStatePiece(s, source, m);
+    default:
+      return nothing(s);
+  }
+};
+
+const withoutOutbound = (t: Transfer, target: EndPoint): Transfer => ({
+  ...t,
+  outbound: t.outbound.delete(target),
+  outboundApps: t.outboundApps.delete(target),
+});
+
+/** `target` has executed `opsComplete` operations, so it may no longer need the state that it is being sent. */
+export const positionReported = (t: Transfer, target: EndPoint, opsComplete: number): Transfer => {
+  const outbound = t.outbound.get(target);
+  return outbound !== undefined && outbound.opn <= opsComplete ? withoutOutbound(t, target) : t;
+};
+
+/** Drops the outbound states that nobody has asked for since the last call. */
+export const outboundAged = (before: Transfer): Transfer => {
+  let transfer = before;
+  for (const [target, o] of before.outbound) {
+    transfer = o.fresh
+      ? { ...transfer, outbound: transfer.outbound.set(target, { ...o, fresh: false }) }
+      : withoutOutbound(transfer, target);
+  }
+  return transfer;
+};

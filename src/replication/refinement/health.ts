@@ -1,0 +1,53 @@
+/** What operators are told of a replica. */
+import type { NodeHealth } from '../../refinement/health.js';
+import { quorumSize } from '../protocol/state.js';
+import { type Ballot, ballotSpan, configurationOf, type Membership } from '../shared/messages.js';
+
+/** What a replica's host and its protocol both know. */
+export interface HealthParts {
+  readonly membership: Membership;
+  readonly view: Ballot;
+  /** Requests and reads that wait at the leader. */
+  readonly owed: number;
+  readonly opsComplete: number;
+  readonly logStart: number;
+  /** The most operations that any replica is known to have executed. */
+  readonly highestCheckpoint: number;
+  readonly truncationPoint: number;
+  /** Whether it asks another replica for what it lacks. */
+  readonly isAsking: boolean;
+  readonly uses: number;
+  readonly sessions: number;
+  readonly sessionsMissed?: number;
+}
+
+/** A replica that lags by no more keeps up: so many batches are under way at any time. */
+const lagMax = 16;
+
+/** How a replica is. */
+export const healthFrom = (parts: HealthParts): NodeHealth => {
+  const { membership, view, owed, opsComplete, logStart, highestCheckpoint, isAsking, sessionsMissed } = parts;
+  const members = membership.members.map(({ address }) => address);
+  const lag = Math.max(0, highestCheckpoint - opsComplete);
+  const seqno = view.seqno % ballotSpan;
+  return {
+    members,
+    quorum: quorumSize(members.length),
+    leader: { view: `${configurationOf(view)}.${seqno}.${view.proposer}`, address: members[view.proposer] },
+    ...((isAsking || lag > lagMax) && { behind: lag }),
+    owed,
+    ...(sessionsMissed !== undefined && { sessionsMissed }),
+    figures: {
+      configuration: [configurationOf(view), 'Configuration number: 1 plus the number of membership changes'],
+      view: [seqno, "The replica's current view, which changes with the leader"],
+      log_batches: [opsComplete - logStart, 'Executed batches that are kept for lagging replicas'],
+      log_undecided_batches: [
+        Math.max(0, opsComplete - parts.truncationPoint),
+        'Executed batches that a majority is not yet known to have executed',
+      ],
+      batches_executed_total: [opsComplete, 'Log batches that the replica has executed'],
+      requests_executed_total: [parts.uses, 'Client requests executed, plus sessions opened'],
+      sessions: [parts.sessions, 'Live client sessions'],
+    },
+  };
+};

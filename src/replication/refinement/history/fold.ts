@@ -1,0 +1,389 @@
+/**
+ * The state machine that chosen operations fold to (README.md, "Executing a batch"), with the steps of the service that
+ * each takes. Written for the checks alone: it shares no code with hosts and protocol.
+ */
+import { PersistentMap } from '../../../protocol/maps/persistent-map.js';
+import { equalValues } from '../../../refinement/values/index.js';
+import { E } from '../../../spec/prelude.js';
+import { type Configuration, firstLimits, type ServiceParameters } from '../../shared/configuration.js';
+import {
+  batchCodec,
+  batchGapMsMax,
+  type CloseRequest,
+  configurationsMax,
+  type DoneRecord,
+  type EndedRecord,
+  type ExecuteRequest,
+  type Former,
+  formerMax,
+  type Membership,
+  type MembersRequest,
+  type OpenRequest,
+  replicasMax,
+  requestDigest,
+  sessionIdsMax,
+  sessionsCodec,
+  wireMax,
+} from '../../shared/messages.js';
+import { operationsIn, type RsmStep, replyOf } from '../../spec.js';
+
+/** A live session, as README.md's executor has it. */
+export interface FoldedSession {
+  readonly token: number;
+  readonly floor: number;
+  readonly high: number;
+  readonly ordered: boolean;
+  readonly opener: string;
+  readonly use: number;
+  readonly usedAt: number;
+}
+
+/** The state machine after a number of operations. */
+export interface Fold {
+  readonly time: number;
+  readonly app: unknown;
+  readonly uses: number;
+  readonly nextSession: number;
+  readonly sessions: PersistentMap<number, FoldedSession>;
+  readonly tokens: PersistentMap<number, number>;
+  /** By position, from `endedFirst` to `endedNext` - 1. */
+  readonly ended: PersistentMap<number, EndedRecord>;
+  readonly endedFirst: number;
+  readonly endedNext: number;
+  readonly done: PersistentMap<number, DoneRecord>;
+  readonly replyBytes: number;
+  readonly membership: Membership;
+}
+
+/**
+ * A step of the service that an operation takes; `reply`: what an execution answers; `app`: the application's state
+ * after it.
+ */
+export interface Taken {
+  readonly step: RsmStep;
+  readonly reply: Uint8Array | undefined;
+  readonly app: unknown;
+}
+
+/** The state machine before the first operation. */
+export const foldOfNothing = ({ app, replicas, parameters }: Configuration): Fold => ({
+  time: 0,
+  app: app.initial,
+  uses: 0,
+  nextSession: 0,
+  sessions: PersistentMap.empty(),
+  tokens: PersistentMap.empty(),
+  ended: PersistentMap.empty(),
+  endedFirst: 0,
+  endedNext: 0,
+  done: PersistentMap.empty(),
+  replyBytes: 0,
+  membership: {
+    ...{ configuration: 1, since: 0, awaited: null, former: [] },
+    members: replicas.map((address) => ({ address, key: '', life: 0 })),
+    limits: firstLimits(parameters),
+  },
+});
+
+/** The members after a request, with the numbers of before; `undefined` where it changes nothing. */
+const membersAfter = (m: Membership, r: MembersRequest): Membership | undefined => {
+  const byAddress = new Map(m.members.map((member) => [member.address, member]));
+  if (r.tag === 'replace') {
+    const member = m.members[r.member] ?? (r.member === m.members.length ? m.awaited : null);
+    if (member === null) return undefined;
+    // A map keeps the places of those that it has, and puts new ones at the end.
+    byAddress.set(member.address, { ...member, life: r.life });
+    const isNew = byAddress.size > m.members.length;
+    return { ...m, members: [...byAddress.values()], awaited: isNew ? null : m.awaited };
+  }
+  const { add, remove, limits } = r;
+  if (add === null && remove === null)
+    return limits === null || equalValues(limits, m.limits) ? undefined : { ...m, limits };
+  const isAwaited = remove !== null && m.awaited?.address === remove;
+  const isMember = remove !== null && byAddress.delete(remove);
+  if (remove !== null && !isAwaited && !isMember) return undefined;
+  if (byAddress.size === 0) return undefined;
+  const stays = isAwaited ? null : m.awaited;
+  if (add !== null && (stays !== null || byAddress.has(add.address) || byAddress.size >= replicasMax)) return undefined;
+  const former: Former[] = [...m.former];
+  const was = m.members.find(({ address }) => address === remove);
+  if (remove !== null) former.push({ address: remove, life: was === undefined ? null : was.life });
+  return {
+    ...m,
+    members: [...byAddress.values()],
+    awaited: add ?? stays,
+    limits: limits ?? m.limits,
+    former: former.filter(({ address }) => add === null || address !== add.address).slice(-formerMax),
+  };
+};
+
+/** One operation under way. */
+class Operation {
+  readonly taken: Taken[] = [];
+  readonly #c: Configuration;
+  /** Of the configuration in which it was chosen. */
+  readonly #parameters: ServiceParameters;
+  #fold: Fold;
+
+  constructor(c: Configuration, fold: Fold) {
+    this.#c = c;
+    this.#parameters = { ...c.parameters, ...fold.membership.limits };
+    this.#fold = fold;
+  }
+
+  get fold(): Fold {
+    return this.#fold;
+  }
+
+  /** The log's time is `stamp` from now on, or later. */
+  advance(stamp: number): void {
+    if (stamp <= this.#fold.time) return;
+    const { time, membership: m } = this.#fold;
+    const skips = (m.version ?? 1) >= 2 && stamp > time + batchGapMsMax;
+    const membership = skips ? { ...m, pausedMs: stamp - this.#applicationTime } : m;
+    this.#fold = { ...this.#fold, time: stamp, membership };
+    this.#took({ tag: skips ? 'skip' : 'advance', time: stamp });
+  }
+
+  get #applicationTime(): number {
+    return this.#fold.time - (this.#fold.membership.pausedMs ?? 0);
+  }
+
+  tick(): void {
+    const { app } = this.#fold;
+    this.#fold = { ...this.#fold, app: this.#c.app.expiry?.sweep(app, this.#applicationTime) ?? app };
+    this.#took({ tag: 'tick' });
+  }
+
+  open({ client, token, ordered, opener }: OpenRequest): void {
+    const id = this.#fold.nextSession;
+    if (this.#fold.tokens.has(token) || id >= sessionIdsMax) return;
+    const { sessionsMax, sessionIdleMs, sessionShare } = this.#parameters;
+    let instead: number | null = null;
+    const own = opener === '' ? [] : this.#byUse().filter((s) => this.#fold.sessions.get(s)?.opener === opener);
+    if (own.length >= sessionShare) {
+      instead = own[0] as number;
+      this.#end(instead, sessionsMax);
+    } else if (this.#fold.sessions.size >= sessionsMax) {
+      instead = this.#byUse()[0] as number;
+      const idleMs = this.#fold.time - (this.#fold.sessions.get(instead) as FoldedSession).usedAt;
+      if (idleMs <= sessionIdleMs) return;
+      this.#end(instead, sessionsMax);
+    }
+    const f = this.#fold;
+    const use = f.uses + 1;
+    this.#fold = {
+      ...f,
+      uses: use,
+      nextSession: id + 1,
+      sessions: f.sessions.set(id, { token, floor: 1, high: 0, ordered, opener, use, usedAt: f.time }),
+      tokens: f.tokens.set(token, id),
+    };
+    this.#took({ tag: 'open', client, token, ordered, opener, instead });
+  }
+
+  close({ client, session }: CloseRequest): void {
+    const live = this.#fold.sessions.get(session);
+    if (live === undefined) return;
+    this.#forgetSession(session);
+    this.#took({ tag: 'close', client, session, token: live.token });
+  }
+
+  /** The service takes no step: clients do not see who serves them. `opn`: which operation this is. */
+  changeMembers(r: MembersRequest, opn: number): void {
+    const { membership: m } = this.#fold;
+    if (m.configuration !== r.configuration || r.configuration >= configurationsMax) return;
+    const after = membersAfter(m, r);
+    if (after === undefined) return;
+    this.#fold = { ...this.#fold, membership: { ...after, configuration: m.configuration + 1, since: opn + 1 } };
+  }
+
+  upgrade(version: number): void {
+    const f = this.#fold;
+    if (version <= (f.membership.version ?? 1)) return;
+    const app = this.#c.app.upgraded?.(f.app, version) ?? f.app;
+    this.#fold = { ...f, app, membership: { ...f.membership, version } };
+    this.#took({ tag: 'upgrade', version });
+  }
+
+  /** Behind all requests: other limits are for those that come after. */
+  end(): void {
+    const { limits } = this.#fold.membership;
+    const { sessionsMax, sessionIdleMs, sessionShare, replyBytesMax } = this.#parameters;
+    if (!equalValues(limits, { sessionsMax, sessionIdleMs, sessionShare, replyBytesMax }))
+      this.#took({ tag: 'limit', limits });
+  }
+
+  execute(r: ExecuteRequest): void {
+    const live = this.#fold.sessions.get(r.session);
+    if (live === undefined || r.floor > r.seqno) return;
+    if (r.floor > live.floor) this.#raise(r, live);
+    const { sessionWindow: window } = this.#parameters;
+    const s = this.#fold.sessions.get(r.session) as FoldedSession;
+    const place = r.seqno - s.floor;
+    if (place < 0 || place >= window) return;
+    const key = r.session * window + (r.seqno % window);
+    if (
+      this.#fold.done.has(key) ||
+      this.#fold.time >= r.until ||
+      (s.ordered && r.seqno !== Math.max(s.high + 1, s.floor))
+    )
+      return;
+    this.#apply(r, s, key);
+    this.#makeRoom(key);
+  }
+
+  #took(step: RsmStep, reply?: Uint8Array): void {
+    this.taken.push({ step, reply, app: this.#fold.app });
+  }
+
+  #raise({ client, session, floor }: ExecuteRequest, s: FoldedSession): void {
+    const f = this.#fold;
+    const gone = this.#entries(session, (entry) => entry.seqno < floor);
+    const sessions = f.sessions.set(session, { ...s, floor });
+    this.#fold = { ...f, sessions, ...this.#without(gone) };
+    this.#took({ tag: 'raise', client, session, token: s.token, floor });
+  }
+
+  #apply({ client, session, seqno, until, value }: ExecuteRequest, s: FoldedSession, key: number): void {
+    const f = this.#fold;
+    const { app, reply } = this.#answered(value);
+    const [use, high] = [f.uses + 1, seqno > s.high ? seqno : s.high];
+    this.#fold = {
+      ...f,
+      app,
+      uses: use,
+      sessions: f.sessions.set(session, { ...s, high, use, usedAt: f.time }),
+      done: f.done.set(key, { session, seqno, digest: requestDigest(value), reply }),
+      replyBytes: f.replyBytes + reply.length,
+    };
+    this.#took({ tag: 'execute', client, session, token: s.token, seqno, until, value }, reply);
+  }
+
+  /** Replies that no message has room for undo what they answer. */
+  #answered(value: Uint8Array): { readonly app: unknown; readonly reply: Uint8Array } {
+    let { app } = this.#fold;
+    const time = this.#applicationTime;
+    let length = 0;
+    const replies: Uint8Array[] = [];
+    for (const operation of operationsIn(value)) {
+      const next = this.#c.app.apply(app, operation, time);
+      length += 4 + next.reply.length;
+      if (length > wireMax.valueBytes) return { app: this.#fold.app, reply: replyOf([]) };
+      app = next.state;
+      replies.push(next.reply);
+    }
+    return { app, reply: replyOf(replies) };
+  }
+
+  /** The live sessions, the least recently used first. */
+  #byUse(): readonly number[] {
+    return [...this.#fold.sessions].sort(([, a], [, b]) => a.use - b.use).map(([id]) => id);
+  }
+
+  #end(session: number, most: number): void {
+    const { high } = this.#fold.sessions.get(session) as FoldedSession;
+    this.#forgetSession(session);
+    const f = this.#fold;
+    const ended = f.ended.set(f.endedNext, { session, high });
+    const tooMany = Math.max(ended.size - most, 0);
+    const dropped = Array.from({ length: tooMany }, (_, i) => f.endedFirst + i);
+    this.#fold = {
+      ...f,
+      ended: dropped.reduce((rest, position) => rest.delete(position), ended),
+      endedFirst: f.endedFirst + tooMany,
+      endedNext: f.endedNext + 1,
+    };
+  }
+
+  #forgetSession(id: number): void {
+    const f = this.#fold;
+    const { token } = f.sessions.get(id) as FoldedSession;
+    const rest = this.#without(this.#entries(id, () => true));
+    this.#fold = { ...f, sessions: f.sessions.delete(id), tokens: f.tokens.delete(token), ...rest };
+  }
+
+  /** `given`: the key of the reply that stays. */
+  #makeRoom(given: number): void {
+    const { replyBytesMax, sessionWindow } = this.#parameters;
+    const stays = this.#fold.done.get(given)?.reply?.length ?? 0;
+    const isFull = (): boolean => this.#fold.replyBytes > replyBytesMax && this.#fold.replyBytes > stays;
+    if (!isFull()) return;
+    for (const session of this.#byUse()) {
+      if (!isFull()) return;
+      const keys = this.#entries(
+        session,
+        (e) => e.reply !== null && e.session * sessionWindow + (e.seqno % sessionWindow) !== given,
+      );
+      if (keys.length === 0) continue;
+      let { done, replyBytes } = this.#fold;
+      const seqnos: number[] = [];
+      for (const key of keys) {
+        const entry = done.get(key) as DoneRecord;
+        seqnos.push(entry.seqno);
+        replyBytes -= entry.reply?.length ?? 0;
+        done = done.set(key, { ...entry, reply: null });
+      }
+      this.#fold = { ...this.#fold, done, replyBytes };
+      this.#took({ tag: 'forget', session, seqnos });
+    }
+  }
+
+  /** The keys of a session's entries in `done`: they lie side by side. */
+  #entries(session: number, wanted: (entry: DoneRecord) => boolean): readonly number[] {
+    const { sessionWindow: window } = this.#parameters;
+    const { done } = this.#fold;
+    const keys: number[] = [];
+    const add = (key: number): void => {
+      const entry = done.get(key);
+      if (entry !== undefined && entry.session === session && wanted(entry)) keys.push(key);
+    };
+    if (done.size < window) for (const key of done.keys()) add(key);
+    else for (let key = session * window; key < (session + 1) * window; key++) add(key);
+    return keys;
+  }
+
+  #without(keys: readonly number[]): Pick<Fold, 'done' | 'replyBytes'> {
+    let { done, replyBytes } = this.#fold;
+    for (const key of keys) {
+      replyBytes -= done.get(key)?.reply?.length ?? 0;
+      done = done.delete(key);
+    }
+    return { done, replyBytes };
+  }
+}
+
+/**
+ * The state machine after one more operation, `opn`, and the service's steps that it took. Bytes that are no batch take
+ * none.
+ */
+export const folded = (
+  c: Configuration,
+  fold: Fold,
+  opn: number,
+  batch: Uint8Array,
+): { readonly fold: Fold; readonly taken: readonly Taken[] } => {
+  const decoded = batchCodec.decode(batch);
+  if (E.isLeft(decoded)) return { fold, taken: [] };
+  const operation = new Operation(c, fold);
+  operation.advance(decoded.right.stamp);
+  for (const r of decoded.right.requests) {
+    if (r.tag === 'open') operation.open(r);
+    else if (r.tag === 'close') operation.close(r);
+    else if (r.tag === 'replace' || r.tag === 'change') operation.changeMembers(r, opn);
+    else if (r.tag === 'upgrade') operation.upgrade(r.version);
+    else if (r.tag === 'tick') operation.tick();
+    else operation.execute(r);
+  }
+  operation.end();
+  return operation;
+};
+
+/** The sessions of a fold as a transfer carries them (README.md, "The state on the wire"). */
+export const sessionsBytes = (fold: Fold): Uint8Array => {
+  const sessions = [...fold.sessions].sort(([a], [b]) => a - b).map(([id, session]) => ({ id, ...session }));
+  const done = [...fold.done].sort(([a], [b]) => a - b).map(([, entry]) => entry);
+  const ended = [...fold.ended].sort(([a], [b]) => a - b).map(([, entry]) => entry);
+  const { time, uses, nextSession, endedFirst: first, membership } = fold;
+  return sessionsCodec.encode({ time, uses, nextSession, sessions, done, first, ended, membership });
+};

@@ -1,0 +1,168 @@
+/** The ghost history that every engine keeps: the committed log, and the states of the service that it folds to. */
+import { PersistentMap } from '../../../protocol/maps/persistent-map.js';
+import type { Change, Cluster, Tagged } from '../../../refinement/cluster/cluster.js';
+import type { EndPoint } from '../../../spec/endpoint.js';
+import type { ServiceReplica } from '../../protocol/state.js';
+import type { Configuration } from '../../shared/configuration.js';
+import type { Membership, Message, ServiceMessage } from '../../shared/messages.js';
+import { type Executed, type RsmSpec, readName, requestName, type SpecSession } from '../../spec.js';
+import { type Fold, folded, foldOfNothing, sessionsBytes, type Taken } from './fold.js';
+
+/** How many operations had been chosen without a gap, and how many requests were executed by them. */
+export interface Asked {
+  readonly opn: number;
+  readonly executions: number;
+}
+
+/** An engine extends this class with its own ghosts, and calls `append` for each position that becomes committed. */
+export class ServiceHistory {
+  readonly configuration: Configuration;
+  /** The batches of the folded operations: of what was chosen for one, that of its own configuration. */
+  readonly chosen = new Map<number, Uint8Array>();
+  /** Of each configuration that has begun, from configuration 1 on. */
+  readonly memberships: Membership[];
+  /** How many operations a replica had executed at most, whether or not it remembers. */
+  readonly reached = new Map<EndPoint, number>();
+  /** `folds[k]`: after the operations 0 to k - 1, as far as they are chosen without a gap. */
+  readonly folds: Fold[];
+  /** The steps of the service that operation k takes. */
+  readonly steps: (readonly Taken[])[] = [];
+  /** By `readName`, what was chosen without a gap when a read was asked first. */
+  readonly reads = new Map<string, Asked>();
+  /** By `requestName`, the values of all requests that were executed. */
+  readonly executed = new Map<string, Uint8Array>();
+  /** Operations that the last change added to the fold. */
+  appended = 0;
+  #executions = 0;
+  readonly #sessionsBytes = new Map<number, Uint8Array>();
+
+  constructor(configuration: Configuration) {
+    this.configuration = configuration;
+    const first = foldOfNothing(configuration);
+    this.folds = [first];
+    this.memberships = [first.membership];
+  }
+
+  /** Takes in the reads and the position of one change. Call it before `append`. */
+  observe({ host, after, sends }: Change<ServiceReplica, Tagged>): void {
+    this.appended = 0;
+    for (const { source, message } of sends) if (message.tag === 'read') this.ask(source, message as Message<'read'>);
+    if (host !== undefined && after !== undefined) this.rememberPosition(host, after);
+  }
+
+  /** A client sends a read, perhaps again. */
+  ask(client: EndPoint, m: Message<'read'>): void {
+    const name = readName(client, m);
+    if (!this.reads.has(name)) this.reads.set(name, { opn: this.folds.length - 1, executions: this.#executions });
+  }
+
+  /** `next` is committed at the position after the last one. */
+  append(next: Uint8Array): void {
+    const opn = this.folds.length - 1;
+    const before = this.folds[opn] as Fold;
+    const { configuration } = before.membership;
+    this.appended++;
+    const { fold, taken } = folded(this.configuration, before, opn, next);
+    this.chosen.set(opn, next);
+    this.folds.push(fold);
+    this.steps.push(taken);
+    for (const { step } of taken) {
+      // Each adds a state of the application, as an execution does.
+      if (step.tag === 'upgrade' || step.tag === 'tick') this.#executions++;
+      if (step.tag !== 'execute') continue;
+      this.#executions++;
+      this.executed.set(requestName(step.session, step.seqno), step.value);
+    }
+    if (fold.membership.configuration !== configuration) this.memberships.push(fold.membership);
+  }
+
+  /** Takes in where a replica stands. */
+  rememberPosition(host: EndPoint, { executor: { opsComplete } }: ServiceReplica): void {
+    if (opsComplete > (this.reached.get(host) ?? 0)) this.reached.set(host, opsComplete);
+  }
+
+  /**
+   * The sessions after `opn` operations as a transfer carries them; undefined where these are not chosen. Kept: a
+   * transfer takes many pieces.
+   */
+  sessionsAt(opn: number): Uint8Array | undefined {
+    const fold = this.folds[opn];
+    if (fold === undefined) return undefined;
+    let bytes = this.#sessionsBytes.get(opn);
+    if (bytes === undefined) {
+      bytes = sessionsBytes(fold);
+      if (this.#sessionsBytes.size >= statesKept) this.#sessionsBytes.clear();
+      this.#sessionsBytes.set(opn, bytes);
+    }
+    return bytes;
+  }
+}
+
+/** Sessions bytes of how many positions are kept. */
+const statesKept = 8;
+
+/** What the service remembers for ever, from its steps. */
+const ghostsOf = (
+  history: ServiceHistory,
+): Pick<RsmSpec, 'opened' | 'highs' | 'executed' | 'apps' | 'version' | 'reads'> => {
+  const apps: unknown[] = [history.configuration.app.initial];
+  const opened: [number, number][] = [];
+  const highs = new Map<number, number>();
+  const reached = new Map<number, number>();
+  const executed = new Map<string, Executed>();
+  for (const { step, reply, app } of history.steps.flat()) {
+    if (step.tag === 'execute' || step.tag === 'upgrade' || step.tag === 'tick') apps.push(app);
+    if (step.tag === 'open') {
+      opened.push([opened.length, step.token]);
+      if (step.instead !== null) highs.set(step.instead, reached.get(step.instead) ?? 0);
+    } else if (step.tag === 'execute' && reply !== undefined) {
+      const { session, seqno, until, value } = step;
+      executed.set(requestName(session, seqno), { until, value, reply, gone: false });
+      reached.set(session, Math.max(seqno, reached.get(session) ?? 0));
+    } else if (step.tag === 'forget') {
+      for (const name of step.seqnos.map((seqno) => requestName(step.session, seqno)))
+        executed.set(name, { ...(executed.get(name) as Executed), gone: true });
+    }
+  }
+  return {
+    opened: PersistentMap.of(opened),
+    highs: PersistentMap.of(highs),
+    executed: PersistentMap.of(executed),
+    apps: PersistentMap.of(apps.entries()),
+    version: apps.length - 1,
+    reads: PersistentMap.of([...history.reads].map(([name, { executions }]): [string, number] => [name, executions])),
+  };
+};
+
+/** The spec's state after the operations that a history knows to be chosen without a gap. */
+export const specOf = (history: ServiceHistory): RsmSpec => {
+  const { time, app, nextSession, sessions, tokens, done, replyBytes, membership } = history.folds.at(-1) as Fold;
+  const ghosts = ghostsOf(history);
+  const live = new Map<number, [number, Executed][]>([...sessions.keys()].map((id) => [id, []]));
+  for (const { session, seqno } of done.values()) {
+    const entry = ghosts.executed.get(requestName(session, seqno));
+    if (entry !== undefined) live.get(session)?.push([seqno, entry]);
+  }
+  return {
+    time,
+    ...(membership.pausedMs !== undefined && { pausedMs: membership.pausedMs }),
+    limits: membership.limits,
+    app,
+    nextSession,
+    sessions: PersistentMap.of(
+      [...sessions].map(([id, { token, floor, high, ordered, opener, usedAt }]): [number, SpecSession] => [
+        id,
+        { token, floor, high, ordered, opener, usedAt, done: PersistentMap.of(live.get(id) ?? []) },
+      ]),
+    ),
+    tokens,
+    replyBytes,
+    ...ghosts,
+  };
+};
+
+/** A cluster of any engine, as the library's invariants see it. */
+export type ServiceCluster = Cluster<ServiceReplica, ServiceMessage, ServiceHistory>;
+
+/** A change of such a cluster. */
+export type ServiceChange = Change<ServiceReplica, ServiceMessage>;

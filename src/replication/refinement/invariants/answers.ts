@@ -1,0 +1,76 @@
+/** Invariants about what a replica answers. The spec judges answers only by all that a client ever sent. */
+
+import type { Change, Cluster } from '../../../refinement/cluster/cluster.js';
+import { type ClusterInvariant, type Evidence, everyPacket } from '../../../refinement/cluster/cluster.js';
+import { equalBytes } from '../../../spec/bytes.js';
+import { holds, violated } from '../../../spec/check.js';
+import type { ServiceReplica } from '../../protocol/state.js';
+import type { Message, ServiceMessage } from '../../shared/messages.js';
+import { readName, requestName } from '../../spec.js';
+import type { ServiceHistory } from '../history/history.js';
+import { reachedBy } from './states.js';
+
+type Invariant = ClusterInvariant<ServiceReplica, ServiceMessage, ServiceHistory>;
+
+/** Of every message that a replica's step sends. It has no form from scratch: one state shows no step. */
+export const everyAnswer = <S, M extends { readonly tag: string }, G>(
+  name: string,
+  source: string,
+  predicate: (answer: M, change: Change<S, M>, cluster: Cluster<S, M, G>) => Evidence,
+): ClusterInvariant<S, M, G> => ({
+  name,
+  source,
+  check: () => holds,
+  checkChange: (cluster, change) => {
+    if (change.after === undefined) return holds;
+    for (const { message } of change.sends) {
+      const evidence = predicate(message, change, cluster);
+      if (evidence !== undefined) return violated('INVARIANT', name, evidence);
+    }
+    return holds;
+  },
+});
+
+/** Whether the answer says that what is asked now was executed; `undefined` where it says nothing of that. */
+const saysExecuted = (answer: Message<'reply' | 'refused'>): boolean | undefined => {
+  if (answer.tag === 'reply' || answer.reason === 'REPLY_GONE') return true;
+  return answer.reason === 'SEQNO_REUSED' ? false : undefined;
+};
+
+export const repliesAreToTheirRequests: Invariant = everyAnswer(
+  'who asks again is answered by what it asks, byte by byte',
+  'systems/ironrsm/README.md, "request": a seqno that is used for another request',
+  (answer, { consumed }, { history }) => {
+    if (consumed?.message.tag !== 'request' || (answer.tag !== 'reply' && answer.tag !== 'refused')) return undefined;
+    const { session, seqno, value } = consumed.message;
+    const said = saysExecuted(answer);
+    const executed = history.executed.get(requestName(session, seqno));
+    if (said === undefined || (executed !== undefined && equalBytes(executed, value)) === said) return undefined;
+    return { session, seqno, asked: value, executed, answer: answer.tag };
+  },
+);
+
+export const suppliesAreBounded: Invariant = everyAnswer(
+  'a catch-up brings one batch, or no more than the parameters allow',
+  'systems/ironrsm/README.md, "catchUpRequest"',
+  (answer, { after }) => {
+    if (answer.tag !== 'catchUpSupply' || after === undefined) return undefined;
+    const { catchUpOpsMax, catchUpBytesMax } = after.constants.configuration.parameters;
+    const batches = answer.batches.length;
+    const bytes = answer.batches.reduce((sum, { length }) => sum + length, 0);
+    return batches === 1 || (batches <= catchUpOpsMax && bytes <= catchUpBytesMax) ? undefined : { batches, bytes };
+  },
+);
+
+// Sound by change: how far a replica has come, in whichever life, only grows.
+export const answersHoldWhatWasChosen: Invariant = everyPacket(
+  'a read is answered by who has executed all that was chosen when it was asked',
+  'Ongaro, Consensus: Bridging Theory and Practice, section 6.4; IronFleet RSL answers no reads without the log',
+  'answer',
+  ({ source, target, message }, c) => {
+    const chosen = c.history.reads.get(readName(target, message))?.opn;
+    if (!c.hosts.has(source) || message.value === null) return undefined;
+    const opsComplete = reachedBy(source, c);
+    return chosen !== undefined && chosen <= opsComplete ? undefined : { chosen: chosen ?? 'never asked', opsComplete };
+  },
+);

@@ -1,0 +1,120 @@
+/** Invariants about what replicas have executed (IronFleet's RSL proof: Execution and StateMachine). */
+import { type ClusterInvariant, type Evidence, everyEntry, everyHost } from '../../../refinement/cluster/cluster.js';
+import { changedEqual, firstDifference } from '../../../refinement/values/index.js';
+import { equalBytes } from '../../../spec/bytes.js';
+import type { EndPoint } from '../../../spec/endpoint.js';
+import type { ServiceReplica } from '../../protocol/state.js';
+import type { ServiceMessage } from '../../shared/messages.js';
+import type { Fold } from '../history/fold.js';
+import type { ServiceChange, ServiceCluster, ServiceHistory } from '../history/history.js';
+
+type Invariant = ClusterInvariant<ServiceReplica, ServiceMessage, ServiceHistory>;
+
+/** How many operations a replica has executed, or had before it forgot them. */
+export const reachedBy = (host: EndPoint, c: Pick<ServiceCluster, 'history' | 'hosts'>): number =>
+  Math.max(c.history.reached.get(host) ?? 0, c.hosts.get(host)?.executor.opsComplete ?? 0);
+
+/** Why `batch` is not what was chosen for the operation. */
+const notChosen = (opn: number, batch: Uint8Array, c: ServiceCluster): Evidence => {
+  const chosen = c.history.chosen.get(opn);
+  if (chosen !== undefined && equalBytes(chosen, batch)) return undefined;
+  return { opn, chosen: chosen === undefined ? 'nothing' : 'another batch' };
+};
+
+export const decidedWasChosen: Invariant = everyHost(
+  'a decided operation was chosen, and so was every operation before it',
+  'IronFleet RSL, Execution: DecidedOperationWasChosen',
+  (s, _host, c: ServiceCluster) => {
+    const { opsComplete, decided } = s.executor;
+    if (opsComplete >= c.history.folds.length) return { opsComplete, chosen: c.history.folds.length - 1 };
+    return decided === null ? undefined : notChosen(opsComplete, decided.batch, c);
+  },
+);
+
+export const suppliedWereChosen: Invariant = everyEntry(
+  'the batches that a catch-up brought were chosen',
+  'systems/ironrsm/README.md, "catchUpSupply"',
+  (s: ServiceReplica) => s.transfer.supplied,
+  (batch, opn, _s, _host, c: ServiceCluster) => notChosen(opn, batch, c),
+);
+
+export const logEntriesWereChosen: Invariant = everyEntry(
+  'the log of executed batches holds chosen ones, below the position of its replica',
+  'systems/ironrsm/README.md, "A replica\'s state"',
+  (s: ServiceReplica) => s.executor.log,
+  (batch, opn, s, _host, c: ServiceCluster) => {
+    const { logStart, opsComplete } = s.executor;
+    return opn < logStart || opn >= opsComplete ? { opn, logStart, opsComplete } : notChosen(opn, batch, c);
+  },
+);
+
+export const logIsWhole: Invariant = everyHost(
+  'the log of executed batches has no gap',
+  'systems/ironrsm/README.md, "A replica\'s state"',
+  ({ executor: { log, logStart, opsComplete } }) =>
+    log.size === opsComplete - logStart ? undefined : { size: log.size, logStart, opsComplete },
+);
+
+/** The parts of a state that follow from the operations executed, of a replica and of the fold, in one form. */
+const partsOf = ({ executor: { machine } }: ServiceReplica) => {
+  const { uses, nextSession, live, tokens, ended, done, replyBytes } = machine.sessions;
+  return {
+    app: machine.app,
+    sessions: live,
+    tokens,
+    done,
+    ended: ended.items,
+    membership: machine.membership,
+    numbers: { time: machine.time, uses, nextSession, replyBytes, endedFirst: ended.first, endedNext: ended.next },
+  };
+};
+
+const foldedParts = ({ time, uses, nextSession, replyBytes, endedFirst, endedNext, ...tables }: Fold) => ({
+  ...tables,
+  numbers: { time, uses, nextSession, replyBytes, endedFirst, endedNext },
+});
+
+const partNames = ['app', 'sessions', 'tokens', 'done', 'ended', 'membership', 'numbers'] as const;
+
+/**
+ * The first part of a replica's state that is not the fold's. Given a state before it that was a fold, looks only at
+ * what the replica changed, and at what the operations between them change: the second finds what was forgotten.
+ */
+const foldDifference = (s: ServiceReplica, c: ServiceCluster, before?: ServiceReplica): Evidence => {
+  const { opsComplete } = s.executor;
+  const fold = c.history.folds[opsComplete];
+  if (fold === undefined) return { opsComplete, chosen: c.history.folds.length - 1 };
+  const [is, shouldBe] = [partsOf(s), foldedParts(fold)];
+  const was = before && partsOf(before);
+  const shouldHaveBeen = before && foldedParts(c.history.folds[before.executor.opsComplete] as Fold);
+  for (const part of partNames) {
+    const difference =
+      was === undefined || shouldHaveBeen === undefined
+        ? firstDifference(is[part], shouldBe[part])
+        : (changedEqual(was[part], is[part], shouldBe[part]) ??
+          changedEqual(shouldHaveBeen[part], shouldBe[part], is[part]));
+    if (difference !== undefined) return { opsComplete, part, path: difference.path.join('.') };
+  }
+  return undefined;
+};
+
+const statesFromScratch: Invariant = everyHost(
+  "a replica's application state, sessions and kept replies are the fold of the chosen operations before its position",
+  'IronFleet RSL, StateMachine: app state is the fold; ReplyCache: cached replies are those of chosen requests',
+  (s, _host, c: ServiceCluster) => foldDifference(s, c),
+);
+
+/** By change: where the step changed them, they equal the fold; a state that was transferred is compared in full. */
+export const statesAreFolds: Invariant = {
+  ...statesFromScratch,
+  checkChange: (cluster: ServiceCluster, change: ServiceChange) => {
+    const { before, after, host } = change;
+    const isSmall =
+      before !== undefined &&
+      after !== undefined &&
+      (before.executor === after.executor ||
+        (after.executor.opsComplete - before.executor.opsComplete <= 1 &&
+          foldDifference(after, cluster, before) === undefined));
+    return statesFromScratch.checkChange(cluster, { ...change, host: isSmall ? undefined : host });
+  },
+};

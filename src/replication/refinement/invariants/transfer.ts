@@ -1,0 +1,74 @@
+/** Invariants about what a lagging replica is sent. */
+import { type ClusterInvariant, everyPacket } from '../../../refinement/cluster/cluster.js';
+import { equalValues } from '../../../refinement/values/index.js';
+import { equalBytes } from '../../../spec/bytes.js';
+import type { EndPoint } from '../../../spec/endpoint.js';
+import type { Packet } from '../../../spec/packet.js';
+import type { ServiceReplica } from '../../protocol/state.js';
+import { type Cursor, digestOf, type Message, type ServiceMessage } from '../../shared/messages.js';
+import type { ServiceCluster, ServiceHistory } from '../history/history.js';
+
+type Invariant = ClusterInvariant<ServiceReplica, ServiceMessage, ServiceHistory>;
+
+/** A packet's source if it is a replica. Nothing is claimed of other senders. */
+const senderOf = (p: Packet<unknown>, c: ServiceCluster): EndPoint | undefined =>
+  c.hosts.has(p.source) ? p.source : undefined;
+
+export const suppliedOperationsWereChosen: Invariant = everyPacket(
+  'the batches of a catch-up were chosen, and its sender executed no more than was chosen',
+  'systems/ironrsm/README.md, "catchUpRequest"; IronFleet RSL, Execution: DecidedOperationWasChosen',
+  'catchUpSupply',
+  (p, c) => {
+    const sender = senderOf(p, c);
+    if (sender === undefined) return undefined;
+    const { opn, batches, opsComplete } = p.message;
+    if (opsComplete >= c.history.folds.length) return { sender, opsComplete, chosen: c.history.folds.length - 1 };
+    for (const [i, batch] of batches.entries()) {
+      const chosen = c.history.chosen.get(opn + i);
+      if (chosen === undefined || !equalBytes(chosen, batch))
+        return { sender, opn: opn + i, chosen: chosen === undefined ? 'nothing' : 'another batch' };
+    }
+    return undefined;
+  },
+);
+
+/**
+ * The piece of the fold at a cursor. Its cost is that of the piece: the sessions' bytes are kept, and the application
+ * cuts its own state.
+ */
+const foldedPiece = ({ opn, at }: Message<'statePiece'>, history: ServiceHistory): FoldedPiece | undefined => {
+  const { app, parameters } = history.configuration;
+  const fold = history.folds[opn];
+  const sessions = history.sessionsAt(opn);
+  if (fold === undefined || sessions === undefined) return undefined;
+  if (at.tag === 'app') {
+    const piece = app.piece(fold.app, at.after, parameters.pieceBytesMax);
+    return piece && { bytes: piece.bytes, next: piece.next === null ? null : { tag: 'app', after: piece.next } };
+  }
+  const end = Math.min(sessions.length, at.offset + parameters.pieceBytesMax);
+  if (at.offset >= end) return undefined;
+  const rest: Cursor = end < sessions.length ? { tag: 'sessions', offset: end } : { tag: 'app', after: null };
+  return { bytes: sessions.subarray(at.offset, end), next: rest };
+};
+
+interface FoldedPiece {
+  readonly bytes: Uint8Array;
+  readonly next: Cursor | null;
+}
+
+export const piecesAreOfTheFold: Invariant = everyPacket(
+  "a piece of a state is that of the fold of the chosen operations before it, with that piece's digest",
+  'IronFleet RSL, StateMachine: TransferredStatesAreConsistent; systems/ironrsm/README.md, "The state on the wire"',
+  'statePiece',
+  (p, c) => {
+    const sender = senderOf(p, c);
+    if (sender === undefined) return undefined;
+    const { opn, at, bytes, next, digest } = p.message;
+    const piece = foldedPiece(p.message, c.history);
+    if (piece === undefined) return { sender, opn, at, chosen: c.history.folds.length - 1 };
+    const same = equalBytes(piece.bytes, bytes);
+    const sameNext = equalValues(piece.next, next);
+    const sameDigest = equalBytes(digestOf(bytes), digest);
+    return same && sameNext && sameDigest ? undefined : { sender, opn, at, same, sameNext, sameDigest };
+  },
+);

@@ -1,0 +1,139 @@
+/** The parts of a node's definition that every engine shares: constants, versions, rejoining and the spec check. */
+import { type ClusterDescription, foundersOf, type NodeDefinition } from '../../refinement/definition.js';
+import { defaultsIn, memberMistakes, type ParameterTable, parameterMistakes } from '../../spec/constants.js';
+import { E } from '../../spec/prelude.js';
+import { applicationApart, applications } from '../applications.js';
+import { comingBack, isMember } from '../protocol/members.js';
+import type { AnyApplication } from '../shared/application.js';
+import { type Configuration, defaultServiceParameters, type ServiceParameters } from '../shared/configuration.js';
+import { type Awaited, type Membership, protocolVersion, replicasMax, versionOf } from '../shared/messages.js';
+import { batchService } from './service.js';
+import type { EngineTypes, ServiceTypes } from './types.js';
+
+/** What `serviceNodes` needs to know of an engine. */
+export interface EngineNodes<T extends EngineTypes> {
+  /** The parameters of `serviceParameterTable` that it leaves out keep their defaults. */
+  readonly parameters: ParameterTable;
+  /** One sentence for each pair of the engine's parameters that contradict each other. */
+  readonly mistakes?: (parameters: T['constants']['parameters']) => readonly string[];
+  /** Whether the replica was removed, and the others no longer need what it knows. */
+  readonly hasLeft: (state: T['state']) => boolean;
+}
+
+/** A replica drops what a supply holds beyond the log's length, and asks for it again only once it has stalled. */
+const mistakesIn = ({ catchUpOpsMax, logLengthMax }: ServiceParameters): readonly string[] =>
+  catchUpOpsMax > logLengthMax
+    ? [`catchUpOpsMax (${catchUpOpsMax}) must not exceed logLengthMax (${logLengthMax})`]
+    : [];
+
+/** Stands for an application whose module was not loaded: whoever only asks a cluster needs none. */
+const notLoaded = (name: string): AnyApplication => {
+  const refuse = (): never => {
+    throw new Error(`the application ${name} was not loaded`);
+  };
+  return { name, initial: null, apply: refuse, piece: refuse, join: refuse };
+};
+
+const configurationOf = (
+  engine: Omit<EngineNodes<ServiceTypes>, 'hasLeft'>,
+  cluster: ClusterDescription,
+  app: AnyApplication,
+): E.Either<readonly string[], Configuration> => {
+  const replicas = foundersOf(cluster.nodes).map((n) => n.address);
+  const joined = cluster.nodes.filter((n) => n.joined === true).map((n) => n.address);
+  const { administrators } = cluster;
+  const mistakes = [
+    ...memberMistakes([...replicas, ...joined], 'replica'),
+    ...parameterMistakes(engine.parameters, cluster.parameters),
+  ];
+  if (replicas.length < 1 || replicas.length > replicasMax)
+    mistakes.push(`a cluster must have 1 to ${replicasMax} replicas, not ${replicas.length}`);
+  const parameters = { ...defaultServiceParameters, ...defaultsIn(engine.parameters), ...cluster.parameters };
+  // Of parameters out of their ranges nothing else can be said.
+  if (mistakes.length === 0) mistakes.push(...(engine.mistakes?.(parameters) ?? []), ...mistakesIn(parameters));
+  if (mistakes.length > 0) return E.left(mistakes);
+  return E.right({
+    replicas,
+    app,
+    parameters,
+    ...(joined.length > 0 && { joined }),
+    ...(administrators && { administrators }),
+  });
+};
+
+const known = new WeakMap<Membership, readonly Awaited[]>();
+
+/** Those whose public keys the log names, for each configuration once. */
+export const newcomersIn = (membership: Membership): readonly Awaited[] => {
+  let newcomers = known.get(membership);
+  if (newcomers === undefined) {
+    const { members, awaited } = membership;
+    newcomers = [...members, ...(awaited === null ? [] : [awaited])].filter(({ key }) => key !== '');
+    known.set(membership, newcomers);
+  }
+  return newcomers;
+};
+
+const constantsOf = (
+  engine: EngineNodes<ServiceTypes>,
+  cluster: ClusterDescription,
+): E.Either<readonly string[], Configuration> => {
+  const name = cluster.application ?? '';
+  if (Object.hasOwn(applications, name)) return configurationOf(engine, cluster, applications[name] as AnyApplication);
+  const others = configurationOf(engine, cluster, notLoaded(name));
+  // The path of a module.
+  if (name.includes('/')) return others;
+  const known = `application must be one of ${Object.keys(applications).join(', ')}`;
+  return E.left([known, ...(E.isLeft(others) ? others.left : [])]);
+};
+
+type SharedPart =
+  | 'constants'
+  | 'constantsFor'
+  | 'agreed'
+  | 'returning'
+  | 'fixed'
+  | 'varying'
+  | 'toleratesClockLeap'
+  | 'versions'
+  | 'service';
+
+/** What `serviceNodes` returns. */
+export type ServiceNodes<T extends EngineTypes> = Required<Pick<NodeDefinition<T>, SharedPart>> &
+  Pick<NodeDefinition<T>, 'openerOf'>;
+
+/** Spread the result into an engine's `defineSystem`. */
+export const serviceNodes = <T extends EngineTypes>(engineNodes: EngineNodes<T>): ServiceNodes<T> => {
+  const engine = engineNodes as EngineNodes<EngineTypes>;
+  const nodes: ServiceNodes<ServiceTypes> = {
+    constants: (cluster) => constantsOf(engine, cluster),
+    constantsFor: async (cluster, side) => {
+      const app = await applicationApart(cluster.application ?? '', side);
+      return E.isLeft(app) ? E.left([app.left]) : configurationOf(engine, cluster, app.right);
+    },
+    agreed: ({ app }) => ({ application: `${app.name} ${app.version ?? 1}` }),
+    openerOf: (message) => (message.tag === 'open' ? message.opener : undefined),
+    returning: {
+      from: comingBack,
+      isIn: isMember,
+      hasLeft: engine.hasLeft,
+      newcomers: ({ executor }) => newcomersIn(executor.machine.membership),
+      parameters: ({ executor }) => executor.machine.membership.limits,
+    },
+    fixed: ['constants'],
+    varying: ['app', 'version', 'pausedMs'],
+    toleratesClockLeap: ({ executor }) => versionOf(executor.machine.membership) >= 2,
+    versions: {
+      current: protocolVersion,
+      // What version 2 adds to the state is absent until the switch, so there is nothing to migrate or revert.
+      earlier: { 1: {} },
+      switchover: {
+        message: (version) => ({ tag: 'upgrade', version }),
+        active: ({ executor }) => versionOf(executor.machine.membership),
+      },
+    },
+    service: batchService,
+  };
+  // The engine's types extend the library's, and its parameters come from its own table.
+  return nodes as unknown as ServiceNodes<T>;
+};

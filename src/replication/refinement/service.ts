@@ -1,0 +1,188 @@
+/**
+ * What the spec says of a batch that one replica executed. Where host and protocol differ, it tells whether the
+ * protocol is wrong, or the application that both run; it has one of its own.
+ */
+import { PersistentMap } from '../../protocol/maps/persistent-map.js';
+import { SentPackets } from '../../protocol/sent-packets.js';
+import type { ServiceCheck } from '../../refinement/host/host-refinement.js';
+import { underOtherClock } from '../../refinement/host/other-clock.js';
+import type { Transition } from '../../refinement/host/transition.js';
+import { equalValues } from '../../refinement/values/index.js';
+import { type Check, holds, violated } from '../../spec/check.js';
+import { E, O } from '../../spec/prelude.js';
+import type { ServiceReplica } from '../protocol/state.js';
+import type { AnyApplication } from '../shared/application.js';
+import type { Configuration } from '../shared/configuration.js';
+import {
+  applicationTime,
+  type Batch,
+  batchCodec,
+  type ExecuteRequest,
+  isOfClient,
+  type Message,
+  type ServiceMessage,
+  serviceCodec,
+  versionOf,
+} from '../shared/messages.js';
+import {
+  type Executed,
+  operationsIn,
+  type RsmSpec,
+  type RsmStep,
+  readName,
+  requestName,
+  rsmService,
+  type SpecSession,
+  timeOfApplication,
+} from '../spec.js';
+import type { ServiceTypes } from './types.js';
+
+type Machine = ServiceReplica['executor']['machine'];
+
+/** An execution that the spec allows, and the application's state and the time in which it began. */
+interface Execution {
+  readonly request: Pick<ExecuteRequest, 'client' | 'value'> & Partial<ExecuteRequest>;
+  readonly app: unknown;
+  readonly time: number;
+}
+
+/** Of a session as much as the batch is about: what was executed under the seqnos that it names. */
+const sessionIn = ({ sessions }: Machine, id: number, window: number, batch: Batch): SpecSession | undefined => {
+  const live = sessions.live.get(id);
+  if (live === undefined) return undefined;
+  const done = batch.requests.flatMap((r): [number, Executed][] => {
+    const entry =
+      r.tag === 'execute' && r.session === id ? sessions.done.get(id * window + (r.seqno % window)) : undefined;
+    if (entry === undefined) return [];
+    const reply = entry.reply ?? new Uint8Array();
+    return [[entry.seqno, { until: 0, value: new Uint8Array(), reply, gone: entry.reply === null }]];
+  });
+  return { ...live, done: PersistentMap.of(done) };
+};
+
+/** The service before the batch, with the sessions that it names alone. */
+const serviceBefore = (machine: Machine, init: RsmSpec, window: number, batch: Batch): RsmSpec => {
+  const ids = new Set(batch.requests.flatMap((r) => (r.tag === 'open' || !isOfClient(r) ? [] : [r.session])));
+  const sessions = [...ids].flatMap((id): [number, SpecSession][] => {
+    const session = sessionIn(machine, id, window, batch);
+    return session === undefined ? [] : [[id, session]];
+  });
+  const { time, app, membership } = machine;
+  const { limits, pausedMs = 0 } = membership;
+  return { ...init, time, pausedMs, limits, app, sessions: PersistentMap.of(sessions) };
+};
+
+/** The service after the batch, of which each request does what the spec allows; and the replies, by request. */
+const served = (
+  service: ReturnType<typeof rsmService>,
+  before: RsmSpec,
+  { stamp, requests }: Batch,
+  version: number,
+) => {
+  const executions: Execution[] = [];
+  const replies = new Map<string, Uint8Array>();
+  let s = before;
+  const next = (step: RsmStep): boolean => {
+    const after = service.next(s, step);
+    if (O.isSome(after)) s = after.value;
+    return O.isSome(after);
+  };
+  if (version < 2 || !next({ tag: 'skip', time: stamp })) next({ tag: 'advance', time: stamp });
+  for (const r of requests) {
+    if (r.tag === 'upgrade' || r.tag === 'tick') next(r);
+    if (r.tag === 'open' || !isOfClient(r)) continue;
+    const token = s.sessions.get(r.session)?.token;
+    if (token === undefined) continue;
+    if (r.tag === 'close') next({ ...r, token });
+    else if (r.floor <= r.seqno) {
+      next({ tag: 'raise', client: r.client, session: r.session, token, floor: r.floor });
+      const { app } = s;
+      const time = timeOfApplication(s);
+      if (next({ ...r, token })) executions.push({ request: r, app, time });
+      // At once: a later request of the session may say that its client has this one's outcome.
+      const entry = s.sessions.get(r.session)?.done.get(r.seqno);
+      if (entry !== undefined) replies.set(requestName(r.session, r.seqno), entry.reply);
+    }
+  }
+  return { after: s, executions, replies };
+};
+
+/** Whether the application alone explains that it gave two results; the first request of which it does. */
+const applicationAtFault = (theirs: AnyApplication, ours: AnyApplication, executions: readonly Execution[]): Check => {
+  for (const { request, app, time } of executions) {
+    for (const operation of operationsIn(request.value)) {
+      const first = underOtherClock(() => theirs.apply(app, operation, time));
+      if (equalValues(first, ours.apply(app, operation, time))) continue;
+      const { client, session = 'none: it reads', seqno = 'none' } = request;
+      return violated(
+        'APPLICATION_DIFFERS',
+        "an application's answer depends on its state, the request and the log's time, and on nothing that it reads, draws or keeps besides",
+        { application: ours.name, client, session, seqno },
+      );
+    }
+  }
+  return holds;
+};
+
+/** Judges what a replica answers without the log: each answer is the spec's, from the replica's state. */
+const readService = (c: Configuration, { before, after, sends }: Transition<ServiceTypes>): Check => {
+  const service = rsmService(c);
+  const { app } = before.executor.machine;
+  const time = applicationTime(before.executor.machine);
+  // Those that left the queue: thousands more may wait in it.
+  const { first, items } = before.reads.queue;
+  const waiting = Array.from({ length: after.reads.queue.first - first }, (_, i) => items.get(first + i) ?? []).flat();
+  const asked = new SentPackets<ServiceMessage>((m) => serviceCodec.encode(m));
+  for (const { client: source, reader, number, value } of waiting)
+    asked.add({ source, target: before.constants.me, message: { tag: 'read', reader, number, value } });
+  const reads = PersistentMap.of(waiting.map((read): [string, number] => [readName(read.client, read), 0]));
+  const state: RsmSpec = { ...service.init, app, time, apps: PersistentMap.of([[0, app]]), reads };
+  const wrong = sends.find((packet) => E.isLeft(service.justifies(state, packet, asked)));
+  if (wrong === undefined) return holds;
+  const executions = waiting.map((request) => ({ request, app, time }));
+  const fault = applicationAtFault(before.constants.configuration.app, c.app, executions);
+  if (E.isLeft(fault)) return fault;
+  return violated('NOT_AS_SPECIFIED', 'the protocol answers what reads as the spec says', { client: wrong.target });
+};
+
+/**
+ * Judges the batches that a replica executes, and what it reads. `c`: constants that neither its host nor its judge
+ * has.
+ */
+export const batchService = (c: Configuration): ServiceCheck<ServiceTypes> => {
+  const service = rsmService(c);
+  const { sessionWindow } = c.parameters;
+  return (transition) => {
+    const { before, step, after, sends } = transition;
+    if (step.tag === 'answerReads') return readService(c, transition);
+    const { decided, machine } = before.executor;
+    const decoded = step.tag === 'execute' && decided !== null ? batchCodec.decode(decided.batch) : undefined;
+    if (decoded === undefined || E.isLeft(decoded) || decoded.right.requests.length === 0) return undefined;
+    const batch = decoded.right;
+    // Which session gives room to a new one is known only who sees all: the cluster's checks do.
+    const isFull = machine.sessions.live.size + batch.requests.length > machine.membership.limits.sessionsMax;
+    if (isFull && batch.requests.some(({ tag }) => tag === 'open')) return undefined;
+    const {
+      after: spec,
+      executions,
+      replies,
+    } = served(
+      service,
+      serviceBefore(machine, service.init, sessionWindow, batch),
+      batch,
+      versionOf(machine.membership),
+    );
+    const wrong = sends
+      .map(({ message }) => message)
+      .find((m): m is Message<'reply'> => {
+        return m.tag === 'reply' && !equalValues(replies.get(requestName(m.session, m.seqno)), m.value);
+      });
+    if (wrong === undefined && equalValues(spec.app, after.executor.machine.app)) return holds;
+    const fault = applicationAtFault(before.constants.configuration.app, c.app, executions);
+    if (E.isLeft(fault)) return fault;
+    return violated('NOT_AS_SPECIFIED', 'the protocol executes what was decided as the spec says, once and in order', {
+      operation: before.executor.opsComplete,
+      ...(wrong && { session: wrong.session, seqno: wrong.seqno }),
+    });
+  };
+};

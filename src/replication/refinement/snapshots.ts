@@ -1,0 +1,88 @@
+/** How a new cluster, of any engine, begins from snapshots of an old one (docs/guides/backup-and-restore.md). */
+import type { WrittenCluster } from '../../refinement/definition.js';
+import { E } from '../../spec/prelude.js';
+import type { Beginning, ClockAtSave, NodeThen, SnapshotParts } from '../../system/snapshots/snapshot-parts.js';
+import type { LogClock } from '../protocol/log-clock.js';
+import type { Machine } from '../protocol/machine.js';
+import { quorumSize, type ServiceReplica } from '../protocol/state.js';
+import { type Configuration, defaultServiceParameters } from '../shared/configuration.js';
+import { applicationTime, batchGapMsMax, versionOf } from '../shared/messages.js';
+
+/** What `serviceSnapshots` needs to know of an engine. */
+export interface EngineSnapshots<S> {
+  /**
+   * The machine after every batch that may have been committed, from the states of enough members. `ahead` has
+   * executed the most, and `c` is the old cluster's configuration. `Left`: one sentence.
+   */
+  readonly recovered: (members: readonly NodeThen<S>[], c: Configuration, ahead: S) => E.Either<string, Machine>;
+  /** How many of so many members `recovered` needs; by default a majority. */
+  readonly needed?: (members: number) => number;
+  readonly clockOf: (state: S) => LogClock;
+  readonly withClock: (state: S, clock: LogClock) => S;
+}
+
+/** What a new cluster takes over. Sessions, members and the log belonged to the old one. */
+interface Carried {
+  readonly app: unknown;
+  readonly time: number;
+}
+
+/**
+ * The log's time stands still between batches, so a key can expire after the last one. The saved clock therefore
+ * records the application's time at which the snapshot is saved.
+ */
+const savedAt = (machine: Machine, { stamp, atMs }: LogClock, { lastMs, elapsedMs }: ClockAtSave): LogClock => {
+  const gapMs = stamp + (lastMs - atMs) - machine.time;
+  const isSkipped = gapMs > batchGapMsMax && versionOf(machine.membership) >= 2;
+  return { stamp: applicationTime(machine) + (isSkipped ? 0 : Math.max(0, gapMs)) + elapsedMs, atMs: 0 };
+};
+
+const carriedFrom = <S extends ServiceReplica>(
+  { recovered, needed = quorumSize, clockOf }: EngineSnapshots<S>,
+  initial: S,
+  then: readonly NodeThen<S>[],
+  { nodes, parameters }: WrittenCluster,
+  lost: readonly string[],
+): E.Either<string, Beginning<Carried>> => {
+  const enough = needed === quorumSize ? 'a majority of replicas' : 'the remaining replicas';
+  if (lost.length > 0)
+    return E.left(`--lose does not apply, because the snapshots of ${enough} are enough. Remove ${lost.join(', ')}`);
+  const ahead = then.reduce((a, b) => (b.state.executor.opsComplete > a.state.executor.opsComplete ? b : a));
+  const was = { ...initial.constants.configuration, parameters: { ...defaultServiceParameters, ...parameters } };
+  const { members } = ahead.state.executor.machine.membership;
+  // Those that were removed, or had not caught up yet, have no votes that count.
+  const voters = then.filter(({ index, state: { life } }) =>
+    members.some((member) => member.address === nodes[index]?.address && member.life === life),
+  );
+  const quorum = needed(members.length);
+  const isQuorum = voters.length >= quorum;
+  const machine = isQuorum ? recovered(voters, was, ahead.state) : E.right(ahead.state.executor.machine);
+  const lacks = `whatever replica ${nodes[ahead.index]?.id} had not yet executed when it was saved. To recover every acknowledged write, pass snapshots of ${quorum} of the ${members.length} replicas${voters.length < then.length ? '. Snapshots of nodes that were not members at the time do not count' : ''}`;
+  if (E.isLeft(machine)) return machine;
+  const time = Math.max(applicationTime(machine.right), ...then.map(({ state }) => clockOf(state).stamp));
+  return E.right({ state: { app: machine.right.app, time }, ...(!isQuorum && { lacks }) });
+};
+
+/** The `snapshots` part of an engine. Its snapshots restore into every other engine too. */
+export const serviceSnapshots = <S extends ServiceReplica>(engine: EngineSnapshots<S>): SnapshotParts<S> => {
+  const begunFrom = (initial: S, { app, time }: Carried): S => ({
+    // The application may hold times of the log, which never goes back.
+    ...engine.withClock(initial, { stamp: time, atMs: 0 }),
+    executor: { ...initial.executor, machine: { ...initial.executor.machine, app, time } },
+  });
+  return {
+    holds: ({ executor: { opsComplete } }) => `${opsComplete} ${opsComplete === 1 ? 'batch' : 'batches'} executed`,
+    rebased: (s, clock) => engine.withClock(s, savedAt(s.executor.machine, engine.clockOf(s), clock)),
+    restored: (initial, then, was, lost) => {
+      const carried = carriedFrom(engine, initial, then, was, lost);
+      return E.isLeft(carried)
+        ? carried
+        : E.right({ ...carried.right, state: begunFrom(initial, carried.right.state) });
+    },
+    portable: {
+      service: 'replication',
+      exported: (initial, then, was, lost) => carriedFrom(engine, initial, then, was, lost),
+      imported: (initial, carried) => begunFrom(initial, carried as Carried),
+    },
+  };
+};

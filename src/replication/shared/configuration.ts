@@ -1,0 +1,91 @@
+/** The constants of a replicated service, whichever engine orders its log. */
+import { defaultsIn, type ParametersIn, type ParameterTable } from '../../spec/constants.js';
+import type { EndPoint } from '../../spec/endpoint.js';
+import type { AnyApplication } from './application.js';
+import type { Sizes } from './sizes.js';
+
+/**
+ * Bytes of the largest message that a replica makes on purpose; the transport puts larger ones together, but they get
+ * lost more easily.
+ */
+const messageBytes = 16 * 1024 * 1024;
+
+/** The parameters that the library reads. An engine's table includes them. */
+export const serviceParameterTable = {
+  logLengthMax: [4096, 2, 65_536, 'operations that the log may hold above the truncation point'],
+  batchRequestsMax: [256, 1, 4096, 'requests in one batch', 'own'],
+  batchBytesMax: [1 << 18, 1024, messageBytes, 'bytes of one batch; a single request may exceed it', 'own'],
+  requestBytesMax: [1_114_112, 16, messageBytes, "bytes of one request's value"],
+  requestsHeldMax: [65_536, 1, 2 ** 24, 'requests held for execution; more are ignored, and asked again', 'own'],
+  heldBytesMax: [1 << 26, 1024, 2 ** 32, 'bytes of requests held, above which long ones are ignored', 'own'],
+  sessionsMax: [
+    10_000,
+    1,
+    2 ** 20,
+    'sessions that live at once; a further one replaces an idle one, or waits',
+    'changes',
+  ],
+  sessionIdleMs: [
+    60_000,
+    0,
+    604_800_000,
+    "unused for longer, by the log's clock, a session may be replaced",
+    'changes',
+  ],
+  sessionShare: [
+    2_500,
+    1,
+    2 ** 20,
+    'sessions that one key may have; a further one ends its least recently used',
+    'changes',
+  ],
+  // Ids of sessions are below 2^40: keys of requests stay below 2^52.
+  sessionWindow: [1024, 1, 4096, 'seqnos above its floor that a session may use'],
+  replyBytesMax: [
+    1 << 26,
+    1024,
+    2 ** 30,
+    'bytes of replies kept for retries; beyond, those of idle sessions go',
+    'changes',
+  ],
+  retainOpsMax: [65_536, 1, 2 ** 24, 'executed batches kept for replicas that lag', 'own'],
+  retainBytesMax: [1 << 24, 0, 2 ** 34, 'bytes of executed batches that are kept for replicas that lag', 'own'],
+  catchUpOpsMax: [1024, 1, 65_536, 'batches in one supply to a replica that lags', 'own'],
+  catchUpBytesMax: [1 << 18, 1024, messageBytes, 'bytes of batches in one supply to a replica that lags', 'own'],
+  pieceBytesMax: [1 << 17, 1024, messageBytes, 'bytes of one piece of a state that is transferred', 'own'],
+  transferTriesMax: [8, 1, 1000, 'how often a piece is asked for again before the transfer is begun anew', 'own'],
+} as const satisfies ParameterTable;
+
+/** A value for each of `serviceParameterTable`. */
+export type ServiceParameters = ParametersIn<typeof serviceParameterTable>;
+
+/** The defaults, which docs/configuration.md explains. */
+export const defaultServiceParameters: ServiceParameters = defaultsIn(serviceParameterTable);
+
+/** What bounds sessions: parameters that the log can change. */
+export const limitNames = ['sessionsMax', 'sessionIdleMs', 'sessionShare', 'replyBytesMax'] as const;
+
+/** A value for each of `limitNames`. */
+export type Limits = Pick<ServiceParameters, (typeof limitNames)[number]>;
+
+/** Those with which a cluster begins. */
+export const firstLimits = ({ sessionsMax, sessionIdleMs, sessionShare, replyBytesMax }: Limits): Limits => ({
+  sessionsMax,
+  sessionIdleMs,
+  sessionShare,
+  replyBytesMax,
+});
+
+/** The cluster as its file describes it. Who its members are later, the log says. */
+export interface Configuration<P extends ServiceParameters = ServiceParameters> {
+  /** Those with which it begins. */
+  readonly replicas: readonly EndPoint[];
+  /** Others that may have become members since, as far as the file knows. */
+  readonly joined?: readonly EndPoint[];
+  /** From where members are added and removed. */
+  readonly administrators?: readonly EndPoint[];
+  readonly app: AnyApplication;
+  readonly parameters: P;
+  /** Of the host code; its own unless given. */
+  readonly sizes?: Partial<Sizes>;
+}

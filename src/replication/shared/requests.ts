@@ -1,0 +1,500 @@
+/**
+ * Requests as batches hold them, the sessions that execute them as a state transfer carries them, and their digests
+ * (README.md, "Terms").
+ */
+import { hash } from 'node:crypto';
+import { BytePool } from '../../network/codec/byte-pool.js';
+import type { Codec } from '../../network/codec/codec.js';
+import { codecOf } from '../../network/codec/message-codec.js';
+import { type IronSchemable, type Schema, schema } from '../../network/codec/schema.js';
+import type { EndPoint } from '../../spec/endpoint.js';
+import { natMax } from '../../spec/nat.js';
+import { E } from '../../spec/prelude.js';
+import { type Limits, serviceParameterTable } from './configuration.js';
+
+/** A client asks for a session, which will answer to `token` alone. */
+export interface OpenRequest {
+  readonly tag: 'open';
+  readonly client: EndPoint;
+  readonly token: number;
+  readonly ordered: boolean;
+  /** The key of who asks; empty where there are no keys. */
+  readonly opener: string;
+}
+
+/** A request of a session, which came with its token. `client` is where the answer goes. */
+export interface ExecuteRequest {
+  readonly tag: 'execute';
+  readonly client: EndPoint;
+  readonly session: number;
+  readonly seqno: number;
+  readonly floor: number;
+  /** It is executed only before this time of the log. */
+  readonly until: number;
+  readonly value: Uint8Array;
+}
+
+/** A client is done with its session. */
+export interface CloseRequest {
+  readonly tag: 'close';
+  readonly client: EndPoint;
+  readonly session: number;
+}
+
+/**
+ * A replica that came back without its memory, or is new, asks to be let in: from the next operation on, `life` stands
+ * in the place of `member`. It says in which configuration it asks, and has no effect in any other.
+ */
+export interface ReplaceRequest {
+  readonly tag: 'replace';
+  readonly configuration: number;
+  /** The replica's index; as many as there are members: that of the one that is awaited. */
+  readonly member: number;
+  readonly life: number;
+}
+
+/** Somebody who is to become a member. */
+export interface Awaited {
+  readonly address: EndPoint;
+  /** Its public key; empty where the cluster has no keys, or its file names it. */
+  readonly key: string;
+}
+
+/**
+ * An administrator's order: who is to become a member, who is none, and what bounds sessions from the next operation
+ * on.
+ */
+export interface ChangeRequest {
+  readonly tag: 'change';
+  /** As in `ReplaceRequest`. */
+  readonly configuration: number;
+  readonly add: Awaited | null;
+  readonly remove: EndPoint | null;
+  /** Null: as before. */
+  readonly limits: Limits | null;
+}
+
+/** Switches all replicas to a protocol version, from this position in the batch on. */
+export interface UpgradeRequest {
+  readonly tag: 'upgrade';
+  readonly version: number;
+}
+
+/** Moves the application's time, and removes expired keys. A replica owes it until it has executed position `opn`. */
+export interface TickRequest {
+  readonly tag: 'tick';
+  readonly opn: number;
+}
+
+/** What clients ask for. */
+export type ClientRequest = OpenRequest | ExecuteRequest | CloseRequest;
+
+/** What ends a configuration. */
+export type MembersRequest = ReplaceRequest | ChangeRequest;
+
+/** What a batch is made of. */
+export type Request = ClientRequest | MembersRequest | UpgradeRequest | TickRequest;
+
+/** Whether a request is about who belongs to the cluster. No client asks for it. */
+export const isOfMembers = (r: Request): r is MembersRequest => r.tag === 'replace' || r.tag === 'change';
+
+/** Whether a client sent the request, and so waits for an answer. */
+export const isOfClient = (r: Request): r is ClientRequest =>
+  r.tag === 'execute' || r.tag === 'open' || r.tag === 'close';
+
+/** A replica that counts. */
+export interface Member extends Awaited {
+  /** 0: that with which the cluster began. */
+  readonly life: number;
+}
+
+/** A replica that was removed. */
+export interface Former {
+  readonly address: EndPoint;
+  /** The one that counted there; null where none ever did. */
+  readonly life: number | null;
+}
+
+/** Who belongs to the cluster, and with which limits, from the operation `since` on (README.md, "Configurations"). */
+export interface Membership {
+  /** Counted from 1. */
+  readonly configuration: number;
+  readonly since: number;
+  /** By index. Never empty. */
+  readonly members: readonly Member[];
+  /** Follows the log, and counts once it has caught up. */
+  readonly awaited: Awaited | null;
+  /** The last that were removed, the oldest first: they may lack the news. */
+  readonly former: readonly Former[];
+  /** What bounds sessions. */
+  readonly limits: Limits;
+  /** The active protocol version. Absent at version 1, so that those states keep the form that older builds have. */
+  readonly version?: number;
+  /** How far the application's time is behind the log's. Absent while it is 0, as it always is at version 1. */
+  readonly pausedMs?: number;
+}
+
+/** The protocol version of this build. */
+export const protocolVersion = 2;
+
+/** The protocol version under which the next request executes. */
+export const versionOf = ({ version }: Pick<Membership, 'version'>): number => version ?? 1;
+
+/** From version 2 on, a longer gap between two batches is an outage or a leap, and the application's time skips it. */
+export const batchGapMsMax = 60_000;
+
+/** Between two ticks of a leader whose application waits for some time to come. */
+export const tickPeriodMs = 1000;
+
+/** After so long without a batch a follower asks for a tick itself, and so comes to suspect a dead leader. */
+export const tickSilenceMsMax = 3 * tickPeriodMs;
+
+/** The time that the application sees. */
+export const applicationTime = ({ time, membership }: Pick<SessionsRecord, 'time' | 'membership'>): number =>
+  time - (membership.pausedMs ?? 0);
+
+/** The fields of `upgrade`, as an input and in the log. */
+export const upgradeFields = <S>(S: IronSchemable<S>) => ({
+  tag: S.literal('upgrade'),
+  version: S.int(2, protocolVersion),
+});
+
+/** Replicas of one cluster: their indices are below. */
+export const replicasMax = 256;
+
+/** Removed replicas that are remembered. */
+export const formerMax = 16;
+
+/** Upper bounds of the wire form; a cluster's parameters set lower ones. */
+export const wireMax = {
+  valueBytes: 1 << 24,
+  batchRequests: 4096,
+  batchBytes: 1 << 26,
+  votes: 65_536,
+  pieceBytes: 1 << 26,
+  cursorBytes: 1 << 16,
+  sessions: 1 << 24,
+  sessionsBytes: 1 << 29,
+  done: 1 << 26,
+} as const;
+
+/** UTF-16 units of an opener, or of a member's key: a public key is written in 44. */
+export const openerMax = 64;
+
+/** Ballots of one configuration: so many seqnos. */
+export const ballotSpan = 2 ** 32;
+
+/** The last configuration: its ballots end with the safe integers. */
+export const configurationsMax = 2 ** 21;
+
+/** Ids of sessions lie below: a session's keys stay within the safe integers. */
+export const sessionIdsMax = 2 ** 40;
+
+/** What `value`s are, in requests and replies. */
+export const replyFields = <S>(S: IronSchemable<S>) => ({ value: S.bytes(wireMax.valueBytes) });
+
+/** What is decided at one operation number. */
+export interface Batch {
+  /** The log's time when it was proposed. */
+  readonly stamp: number;
+  readonly requests: readonly Request[];
+}
+
+/** Who is awaited, in messages and in the log. */
+export const awaitedFields = <S>(S: IronSchemable<S>) => ({ address: S.endPoint, key: S.text(openerMax) });
+
+/** Limits, in messages and in the log: what no cluster could work with does not decode. */
+export const limitsOf = <S>(S: IronSchemable<S>) => {
+  const upTo = (name: keyof Limits, least: number) => S.int(least, serviceParameterTable[name][2]);
+  return S.struct<Limits>({
+    sessionsMax: upTo('sessionsMax', 1),
+    sessionIdleMs: upTo('sessionIdleMs', 0),
+    sessionShare: upTo('sessionShare', 1),
+    replyBytesMax: upTo('replyBytesMax', 1),
+  });
+};
+
+/** The requests of a batch. */
+export const requestsSchema: Schema<readonly Request[]> = schema((S) =>
+  S.list<Request>(
+    S.sum('tag')({
+      open: S.struct({
+        tag: S.literal('open'),
+        client: S.endPoint,
+        token: S.nat,
+        ordered: S.boolean,
+        opener: S.text(openerMax),
+      }),
+      execute: S.struct({
+        tag: S.literal('execute'),
+        client: S.endPoint,
+        session: S.nat,
+        seqno: S.nat,
+        floor: S.nat,
+        until: S.nat,
+        ...replyFields(S),
+      }),
+      close: S.struct({ tag: S.literal('close'), client: S.endPoint, session: S.nat }),
+      replace: S.struct({
+        tag: S.literal('replace'),
+        configuration: S.nat,
+        member: S.int(0, replicasMax - 1),
+        life: S.nat,
+      }),
+      change: S.struct({
+        tag: S.literal('change'),
+        configuration: S.nat,
+        add: S.nullable(S.struct<Awaited>(awaitedFields(S))),
+        remove: S.nullable(S.endPoint),
+        limits: S.nullable(limitsOf(S)),
+      }),
+      upgrade: S.struct(upgradeFields(S)),
+      tick: S.struct({ tag: S.literal('tick'), opn: S.nat }),
+    }),
+    wireMax.batchRequests,
+  ),
+);
+
+const requestsCodec = codecOf(requestsSchema);
+
+/** A stamp comes first, big-endian, so that it is read without the requests. */
+const stampBytes = 8;
+
+const batchPool = new BytePool();
+
+/** The stamp of a batch; 0 in bytes that are none. */
+export const stampOf = (batch: Uint8Array): number => {
+  if (batch.length < stampBytes) return 0;
+  // What is rounded on the way lies beyond `natMax`, and stays there.
+  let stamp = 0;
+  for (let i = 0; i < stampBytes; i++) stamp = stamp * 256 + (batch[i] as number);
+  return stamp <= natMax ? stamp : 0;
+};
+
+/** A batch as bytes and back. Equal batches have equal bytes. */
+export const batchCodec: Codec<Batch> = {
+  encode: ({ stamp, requests }) => {
+    const list = requestsCodec.encode(requests);
+    const bytes = batchPool.take(stampBytes + list.length);
+    for (let i = stampBytes - 1, rest = stamp; i >= 0; i--, rest = Math.floor(rest / 256)) bytes[i] = rest;
+    bytes.set(list, stampBytes);
+    return bytes;
+  },
+  decode: (bytes) => {
+    const stamp = stampOf(bytes);
+    const isNone = stamp === 0 && bytes.subarray(0, stampBytes).some((byte) => byte !== 0);
+    if (isNone || bytes.length < stampBytes) return E.left('no stamp');
+    const requests = requestsCodec.decode(bytes.subarray(stampBytes));
+    return E.isLeft(requests) ? requests : E.right({ stamp, requests: requests.right });
+  },
+};
+
+/** A live session. */
+export interface SessionRecord {
+  readonly id: number;
+  readonly token: number;
+  readonly floor: number;
+  readonly high: number;
+  readonly ordered: boolean;
+  readonly opener: string;
+  readonly use: number;
+  readonly usedAt: number;
+}
+
+/** An executed request at or above its session's floor. `reply` null: it is no longer kept. */
+export interface DoneRecord {
+  readonly session: number;
+  readonly seqno: number;
+  readonly digest: number;
+  readonly reply: Uint8Array | null;
+}
+
+/** A session that gave room to another, and the highest seqno that it executed. */
+export interface EndedRecord {
+  readonly session: number;
+  readonly high: number;
+}
+
+/** The sessions of a state as a transfer carries them. */
+export interface SessionsRecord {
+  /** The log's. */
+  readonly time: number;
+  readonly uses: number;
+  readonly nextSession: number;
+  /** Ascending by id. */
+  readonly sessions: readonly SessionRecord[];
+  /** Ascending by key. */
+  readonly done: readonly DoneRecord[];
+  /** The position of the first of `ended`. */
+  readonly first: number;
+  readonly ended: readonly EndedRecord[];
+  readonly membership: Membership;
+}
+
+/** The sessions of a state on its way. */
+export const sessionsSchema: Schema<SessionsRecord> = schema((S) =>
+  S.struct<SessionsRecord>({
+    time: S.nat,
+    uses: S.nat,
+    nextSession: S.int(0, sessionIdsMax),
+    sessions: S.list<SessionRecord>(
+      S.struct<SessionRecord>({
+        id: S.int(0, sessionIdsMax - 1),
+        token: S.nat,
+        floor: S.nat,
+        high: S.nat,
+        ordered: S.boolean,
+        opener: S.text(openerMax),
+        use: S.nat,
+        usedAt: S.nat,
+      }),
+      wireMax.sessions,
+    ),
+    done: S.list<DoneRecord>(
+      S.struct<DoneRecord>({
+        session: S.int(0, sessionIdsMax - 1),
+        seqno: S.nat,
+        digest: S.int(0, natMax),
+        reply: S.nullable(S.bytes(wireMax.valueBytes)),
+      }),
+      wireMax.done,
+    ),
+    first: S.nat,
+    ended: S.list<EndedRecord>(
+      S.struct<EndedRecord>({ session: S.int(0, sessionIdsMax - 1), high: S.nat }),
+      wireMax.sessions,
+    ),
+    membership: S.struct<Membership>({
+      configuration: S.int(1, configurationsMax),
+      since: S.nat,
+      members: S.list<Member>(S.struct<Member>({ ...awaitedFields(S), life: S.nat }), replicasMax),
+      awaited: S.nullable(S.struct<Awaited>(awaitedFields(S))),
+      former: S.list<Former>(S.struct<Former>({ address: S.endPoint, life: S.nullable(S.nat) }), formerMax),
+      limits: limitsOf(S),
+    }),
+  }),
+);
+
+const firstSessionsCodec = codecOf(sessionsSchema);
+
+/** No encoded record begins with this byte: MessagePack reserves it. */
+const versionMark = 0xc1;
+
+/** Bytes of the mark, the version and `pausedMs`. */
+const prefixBytes = 10;
+
+/** Sessions as bytes and back. From protocol version 2 on, `versionMark`, the version and `pausedMs` come first. */
+export const sessionsCodec: Codec<SessionsRecord> = {
+  encode: (record) => {
+    const { version, pausedMs = 0, ...membership } = record.membership;
+    const bytes = firstSessionsCodec.encode({ ...record, membership });
+    if (version === undefined) return bytes;
+    const prefix = Buffer.alloc(prefixBytes);
+    prefix.set([versionMark, version]);
+    prefix.writeBigUInt64BE(BigInt(pausedMs), 2);
+    return new Uint8Array(Buffer.concat([prefix, bytes]));
+  },
+  decode: (bytes) => {
+    if (bytes[0] !== versionMark) return firstSessionsCodec.decode(bytes);
+    const version = bytes[1] ?? 0;
+    if (version < 2 || version > protocolVersion) return E.left(`unsupported protocol version ${version}`);
+    const record = firstSessionsCodec.decode(bytes.subarray(prefixBytes));
+    if (E.isLeft(record)) return record;
+    const { time, membership } = record.right;
+    const pausedMs = Number(Buffer.from(bytes.subarray(2, prefixBytes)).readBigUInt64BE());
+    if (pausedMs > time) return E.left(`the pause of ${pausedMs} ms is longer than the log's time, ${time} ms`);
+    return E.right({ ...record.right, membership: { ...membership, version, ...(pausedMs > 0 && { pausedMs }) } });
+  },
+};
+
+/** Length of a digest of bytes. */
+export const digestBytes = 16;
+
+const digestPool = new BytePool();
+
+/**
+ * The digest by which votes name a batch and pieces of a state are checked: 16 bytes of SHA-256, the caller's own.
+ * Nobody is known to find two inputs with one digest.
+ */
+export const digestOf = (bytes: Uint8Array): Uint8Array => {
+  // As text: a Buffer of its own costs twice as much as the hash of a small batch.
+  const text = hash('sha256', bytes, 'binary');
+  const digest = digestPool.take(digestBytes);
+  for (let i = 0; i < digestBytes; i++) digest[i] = text.charCodeAt(i);
+  return digest;
+};
+
+/**
+ * The digest of a request's value, a safe integer: it tells a retry from a seqno that was used twice, which only a
+ * client with a bug does. 53 bits mixed as in MurmurHash3; not made to withstand an adversary.
+ */
+export const requestDigest = (value: Uint8Array): number => {
+  const { length } = value;
+  let a = 0x9747b28c ^ length;
+  let b = 0x41c6ce57;
+  let i = length % 2;
+  if (i === 1) {
+    a = Math.imul(a ^ (value[0] as number), 0x85ebca6b);
+    b = Math.imul(b ^ (value[0] as number), 0xc2b2ae35);
+  }
+  // Two bytes in a round, for half as many of the loop's own checks. States hold the values: they must not change.
+  for (; i < length; i += 2) {
+    const first = value[i] as number;
+    const second = value[i + 1] as number;
+    a = Math.imul(Math.imul(a ^ first, 0x85ebca6b) ^ second, 0x85ebca6b);
+    b = Math.imul(Math.imul(b ^ first, 0xc2b2ae35) ^ second, 0xc2b2ae35);
+  }
+  a = Math.imul(a ^ (a >>> 16), 0x85ebca6b) ^ Math.imul(b ^ (b >>> 13), 0xc2b2ae35);
+  b = Math.imul(b ^ (b >>> 16), 0x85ebca6b) ^ Math.imul(a ^ (a >>> 13), 0xc2b2ae35);
+  return (b & 0x1f_ffff) * 0x1_0000_0000 + (a >>> 0);
+};
+
+/** What a part costs in `joined` besides its own bytes. */
+export const partHeaderBytes = 4;
+
+// Replies live until their session's floor passes them, and digests as long as votes: neither should keep blocks of the
+// other alive.
+const joinedPool = new BytePool();
+
+/**
+ * Several byte strings as one, the caller's own: the operations that a request's value holds, and their replies. Each
+ * is its length in four bytes, big-endian, and its bytes.
+ */
+export const joined = (parts: readonly Uint8Array[]): Uint8Array => {
+  let length = 0;
+  for (let i = 0; i < parts.length; i++) length += partHeaderBytes + (parts[i] as Uint8Array).length;
+  const bytes = joinedPool.take(length);
+  let at = 0;
+  for (let i = 0; i < parts.length; i++) {
+    const part = parts[i] as Uint8Array;
+    bytes[at] = part.length >>> 24;
+    bytes[at + 1] = part.length >>> 16;
+    bytes[at + 2] = part.length >>> 8;
+    bytes[at + 3] = part.length;
+    at += partHeaderBytes;
+    // Most replies are that short, and a call costs more than their loop.
+    if (part.length <= 8) for (let j = 0; j < part.length; j++) bytes[at + j] = part[j] as number;
+    else bytes.set(part, at);
+    at += part.length;
+  }
+  return bytes;
+};
+
+/** What `joined` joined, as views of `bytes`; none where `bytes` are nothing that it made. */
+export const parted = (bytes: Uint8Array): readonly Uint8Array[] => {
+  const parts: Uint8Array[] = [];
+  // Asked for once: `subarray` for each part costs twice as much.
+  const { buffer, byteOffset } = bytes;
+  let at = 0;
+  while (at + partHeaderBytes <= bytes.length) {
+    const high = (bytes[at] as number) * 0x100_0000 + ((bytes[at + 1] as number) << 16);
+    const end = at + partHeaderBytes + high + ((bytes[at + 2] as number) << 8) + (bytes[at + 3] as number);
+    if (end > bytes.length) return [];
+    const part = new Uint8Array(buffer, byteOffset + at + partHeaderBytes, end - at - partHeaderBytes);
+    // Nearly always so. An array that grows from nothing takes room for seventeen.
+    if (at === 0 && end === bytes.length) return [part];
+    parts.push(part);
+    at = end;
+  }
+  return at === bytes.length ? parts : [];
+};

@@ -1,0 +1,29 @@
+/**
+ * What clients say in stories: `open`, `SESSION.SEQNO set KEY VALUE` and `SESSION.SEQNO get KEY` of the key-value
+ * store, and `read NUMBER KEY`, which does not go through the log.
+ */
+import { encodeCommand } from './applications/kv-commands.js';
+import type { ServiceMessage } from './messages.js';
+import { joined } from './requests.js';
+
+/** All clients of a story have it: it only keeps strangers away. */
+const token = 7;
+
+const bytes = (text: string): Uint8Array => new TextEncoder().encode(text);
+
+const get = (key: string): Uint8Array => joined([encodeCommand({ tag: 'get', key: bytes(key) })]).slice();
+
+const set = (key: string, value: string): Uint8Array =>
+  joined([encodeCommand({ tag: 'set', key: bytes(key), value: bytes(value), when: 'always' })]).slice();
+
+/** The message of these words; `undefined` where they are none. */
+export const said = (words: string): ServiceMessage | undefined => {
+  if (words === 'open') return { tag: 'open', token, ordered: false, opener: '' };
+  const [, number, name = ''] = /^read (\d+) (\w+)$/.exec(words) ?? [];
+  if (number !== undefined) return { tag: 'read', reader: token, number: Number(number), value: get(name) };
+  const [, session, count, verb, key = '', value] = /^(\d+)\.(\d+) (set|get) (\w+)(?: (\w+))?$/.exec(words) ?? [];
+  if (verb === undefined || (verb === 'set') !== (value !== undefined)) return undefined;
+  const seqno = Number(count);
+  const request = { session: Number(session), token, seqno, floor: seqno, until: 1_000_000 };
+  return { tag: 'request', ...request, value: value === undefined ? get(key) : set(key, value) };
+};

@@ -1,0 +1,42 @@
+/** Views: how a replica tells clients who leads. IronRSM's ballots are its views. */
+import type { IronSchemable } from '../../network/codec/schema.js';
+import { Ord } from '../../spec/prelude.js';
+import { ballotSpan, replicasMax } from './requests.js';
+
+/**
+ * A ballot: ordered by seqno, then by the proposer's index (IronFleet, SOSP 2015, section 5.1.1). The seqno names the
+ * configuration too, so that every ballot of a later one is higher.
+ */
+export interface Ballot {
+  readonly seqno: number;
+  readonly proposer: number;
+}
+
+/** The total order of ballots. */
+export const ballotOrd: Ord.Ord<Ballot> = Ord.fromCompare((a, b) => {
+  if (a.seqno !== b.seqno) return a.seqno < b.seqno ? -1 : 1;
+  if (a.proposer !== b.proposer) return a.proposer < b.proposer ? -1 : 1;
+  return 0;
+});
+
+/** The configuration to which a ballot belongs. */
+export const configurationOf = ({ seqno }: Ballot): number => 1 + Math.floor(seqno / ballotSpan);
+
+/** Where the ballots of a configuration begin. No replica proposes in this one. */
+export const firstBallotOf = (configuration: number): Ballot => ({
+  seqno: (configuration - 1) * ballotSpan,
+  proposer: 0,
+});
+
+/** A leader hint. Clients follow only ascending views, so two replicas cannot redirect them back and forth. */
+export type View = Ballot;
+
+/** The view in which the member at index `leader` leads `configuration`. `epoch`, such as a term, is below 2^32. */
+export const viewOf = (configuration: number, epoch: number, leader: number): View => ({
+  seqno: (configuration - 1) * ballotSpan + (epoch % ballotSpan),
+  proposer: leader,
+});
+
+/** A view in a message. */
+export const viewFields = <S>(S: IronSchemable<S>) =>
+  S.struct<Ballot>({ seqno: S.nat, proposer: S.int(0, replicasMax - 1) });

@@ -1,0 +1,497 @@
+/**
+ * What clients of IronRSM may rely on: one state machine that executes each request of a session at most once, and
+ * answers with the result of that one execution. Trusted: read it. (IronFleet, SOSP 2015, section 5.1.1, which does not
+ * demand exactly-once.)
+ */
+import { PersistentMap } from '../protocol/maps/persistent-map.js';
+import { equalBytes } from '../spec/bytes.js';
+import { holds, violated } from '../spec/check.js';
+import type { EndPoint } from '../spec/endpoint.js';
+import { O } from '../spec/prelude.js';
+import type { SentSet, Service } from '../spec/service.js';
+import { versionSource } from '../spec/version-source.js';
+import {
+  type Configuration,
+  firstLimits,
+  type Limits,
+  limitNames,
+  type ServiceParameters,
+} from './shared/configuration.js';
+import { batchGapMsMax, type Message, type ServiceMessage, sessionIdsMax, wireMax } from './shared/messages.js';
+
+/** A request that was executed. */
+export interface Executed {
+  readonly until: number;
+  readonly value: Uint8Array;
+  readonly reply: Uint8Array;
+  /** Whether the reply may be gone. */
+  readonly gone: boolean;
+}
+
+/**
+ * A live session. `token`: who names it speaks for the session. `high`: the highest seqno executed; `done`: what was
+ * executed at or above the floor, by seqno; `usedAt`: when it was opened, or executed something last.
+ */
+export interface SpecSession {
+  readonly token: number;
+  readonly floor: number;
+  readonly high: number;
+  readonly ordered: boolean;
+  /** The key of who opened it; empty where there are no keys. */
+  readonly opener: string;
+  readonly usedAt: number;
+  readonly done: PersistentMap<number, Executed>;
+}
+
+/** The service. What replicas hold of it is bounded; the ghosts are not. */
+export interface RsmSpec {
+  /** The log's, which never goes back. */
+  readonly time: number;
+  /** How far the application's time is behind `time`. Absent while it is 0. */
+  readonly pausedMs?: number;
+  /** What bounds sessions. */
+  readonly limits: Limits;
+  readonly app: unknown;
+  readonly nextSession: number;
+  readonly sessions: PersistentMap<number, SpecSession>;
+  /** Live sessions by token. */
+  readonly tokens: PersistentMap<number, number>;
+  /** Of all replies in `done` that are not gone. */
+  readonly replyBytes: number;
+  /** Ghost: the token of each session, by id; of those that ended too. */
+  readonly opened: PersistentMap<number, number>;
+  /** Ghost: the highest seqno executed of each session that gave room to another, by id. */
+  readonly highs: PersistentMap<number, number>;
+  /** Ghost: every request ever executed, by `requestName`. */
+  readonly executed: PersistentMap<string, Executed>;
+  /**
+   * Ghost: the application's states by number, a further one with each execution, tick or upgrade; the last is
+   * `version`.
+   */
+  readonly apps: PersistentMap<number, unknown>;
+  readonly version: number;
+  /** Ghost: by `readName`, the version when it was asked first. */
+  readonly reads: PersistentMap<string, number>;
+}
+
+/** One atomic step. */
+export type RsmStep =
+  | { readonly tag: 'advance'; readonly time: number }
+  /** The log's time moves past an outage, and the application's stands still. */
+  | { readonly tag: 'skip'; readonly time: number }
+  /** The application removes expired entries. */
+  | { readonly tag: 'tick' }
+  /** An administrator sets other bounds: of those who are served nobody is told, and what is live stays. */
+  | { readonly tag: 'limit'; readonly limits: Limits }
+  /** The cluster switches to a protocol version, which a built-in application may convert its state for. */
+  | { readonly tag: 'upgrade'; readonly version: number }
+  /** `instead`: the session that gives room to this one; null where there is some. */
+  | {
+      readonly tag: 'open';
+      readonly client: EndPoint;
+      readonly token: number;
+      readonly ordered: boolean;
+      readonly opener: string;
+      readonly instead: number | null;
+    }
+  | { readonly tag: 'close'; readonly client: EndPoint; readonly session: number; readonly token: number }
+  /** The client has the outcome of every seqno below `floor`. */
+  | {
+      readonly tag: 'raise';
+      readonly client: EndPoint;
+      readonly session: number;
+      readonly token: number;
+      readonly floor: number;
+    }
+  | {
+      readonly tag: 'execute';
+      readonly client: EndPoint;
+      readonly session: number;
+      readonly token: number;
+      readonly seqno: number;
+      readonly until: number;
+      readonly value: Uint8Array;
+    }
+  /** A client begins to ask for a read. The answer comes from this version, or a later one. */
+  | { readonly tag: 'ask'; readonly client: EndPoint; readonly reader: number; readonly number: number }
+  /** There is no room for the replies to these requests. */
+  | { readonly tag: 'forget'; readonly session: number; readonly seqnos: readonly number[] };
+
+/** Which request this is, for ever: ids of sessions never recur. */
+export const requestName = (session: number, seqno: number): string => `${session}.${seqno}`;
+
+/** Which read this is, for ever: a client draws a `reader` of its own. */
+export const readName = (client: EndPoint, { reader, number }: { reader: number; number: number }): string =>
+  `${client}#${reader}.${number}`;
+
+const bytesOf = (done: Iterable<Executed>): number => {
+  let bytes = 0;
+  for (const { reply, gone } of done) if (!gone) bytes += reply.length;
+  return bytes;
+};
+
+const without = (s: RsmSpec, id: number, session: SpecSession): RsmSpec => ({
+  ...s,
+  replyBytes: s.replyBytes - bytesOf(session.done.values()),
+  sessions: s.sessions.delete(id),
+  tokens: s.tokens.delete(session.token),
+});
+
+/**
+ * Who has its share of sessions gives up one of its own. Else only an idle session gives room to another, and only
+ * where there is none.
+ */
+const roomFor = (
+  s: RsmSpec,
+  { instead, opener }: Pick<RsmStep & { tag: 'open' }, 'instead' | 'opener'>,
+): RsmSpec | undefined => {
+  const p = s.limits;
+  const own = opener === '' ? 0 : [...s.sessions.values()].filter((session) => session.opener === opener).length;
+  const isFull = s.sessions.size >= p.sessionsMax;
+  if (instead === null) return isFull || own >= p.sessionShare ? undefined : s;
+  const session = s.sessions.get(instead);
+  if (session === undefined) return undefined;
+  const isIdle = s.time - session.usedAt > p.sessionIdleMs;
+  if (own >= p.sessionShare ? session.opener !== opener : !isFull || !isIdle) return undefined;
+  return { ...without(s, instead, session), highs: s.highs.set(instead, session.high) };
+};
+
+/** An open whose token a live session has opens nothing. */
+const opened = (before: RsmSpec, step: RsmStep & { tag: 'open' }): RsmSpec | undefined => {
+  const { token, ordered, opener } = step;
+  const id = before.nextSession;
+  if (id >= sessionIdsMax || before.opened.has(id) || before.tokens.has(token)) return undefined;
+  const s = roomFor(before, step);
+  if (s === undefined) return undefined;
+  const done: SpecSession['done'] = PersistentMap.empty();
+  const session: SpecSession = { token, floor: 1, high: 0, ordered, opener, usedAt: s.time, done };
+  return {
+    ...s,
+    nextSession: id + 1,
+    sessions: s.sessions.set(id, session),
+    tokens: s.tokens.set(token, id),
+    opened: s.opened.set(id, token),
+  };
+};
+
+const closed = (s: RsmSpec, { session: id, token }: RsmStep & { tag: 'close' }): RsmSpec | undefined => {
+  const session = s.sessions.get(id);
+  return session?.token === token ? without(s, id, session) : undefined;
+};
+
+const raised = (s: RsmSpec, { session: id, token, floor }: RsmStep & { tag: 'raise' }): RsmSpec | undefined => {
+  const session = s.sessions.get(id);
+  if (session === undefined || token !== session.token || floor <= session.floor) return undefined;
+  const done = session.done.withMutations((draft) => {
+    for (const seqno of session.done.keys()) if (seqno < floor) draft.delete(seqno);
+  });
+  const replyBytes = s.replyBytes - bytesOf(session.done.values()) + bytesOf(done.values());
+  return { ...s, replyBytes, sessions: s.sessions.set(id, { ...session, floor, done }) };
+};
+
+/** Bytes of the length before each operation, and before each reply. */
+const lengthBytes = 4;
+
+/**
+ * The operations in a request's value: the length of each, big-endian, and its bytes; none where the value is nothing
+ * of the kind. Read here, and not as replicas do.
+ */
+export const operationsIn = (value: Uint8Array): readonly Uint8Array[] => {
+  const view = new DataView(value.buffer, value.byteOffset, value.length);
+  const operations: Uint8Array[] = [];
+  let at = 0;
+  while (at + lengthBytes <= value.length) {
+    const begin = at + lengthBytes;
+    at = begin + view.getUint32(at);
+    operations.push(value.subarray(begin, at));
+  }
+  return at === value.length ? operations : [];
+};
+
+/** What a client is told: the replies to its operations, in the same form. */
+export const replyOf = (replies: readonly Uint8Array[]): Uint8Array => {
+  const bytes = new Uint8Array(replies.reduce((sum, { length }) => sum + lengthBytes + length, 0));
+  const view = new DataView(bytes.buffer);
+  let at = 0;
+  for (const reply of replies) {
+    view.setUint32(at, reply.length);
+    bytes.set(reply, at + lengthBytes);
+    at += lengthBytes + reply.length;
+  }
+  return bytes;
+};
+
+/** The time that the application sees. */
+export const timeOfApplication = ({ time, pausedMs = 0 }: Pick<RsmSpec, 'time' | 'pausedMs'>): number =>
+  time - pausedMs;
+
+/**
+ * The operations of `value`, one after the other; or none of them, with an empty reply, where no message has room for
+ * their replies.
+ */
+const applied = (
+  s: Pick<RsmSpec, 'app' | 'time' | 'pausedMs'>,
+  value: Uint8Array,
+  c: Configuration,
+): { app: unknown; reply: Uint8Array } => {
+  let { app } = s;
+  let bytes = 0;
+  const replies: Uint8Array[] = [];
+  for (const operation of operationsIn(value)) {
+    const { state, reply } = c.app.apply(app, operation, timeOfApplication(s));
+    app = state;
+    replies.push(reply);
+    bytes += lengthBytes + reply.length;
+    if (bytes > wireMax.valueBytes) return { app: s.app, reply: new Uint8Array() };
+  }
+  return { app, reply: replyOf(replies) };
+};
+
+const executed = (s: RsmSpec, step: RsmStep & { tag: 'execute' }, c: Configuration): RsmSpec | undefined => {
+  const { session: id, token, seqno, until, value } = step;
+  const session = s.sessions.get(id);
+  const name = requestName(id, seqno);
+  // The bounded part forbids a second execution, and so does, apart from it, the ghost.
+  if (session === undefined || session.done.has(seqno) || s.executed.has(name)) return undefined;
+  if (token !== session.token || s.time >= until) return undefined;
+  const { floor, high, ordered, done } = session;
+  if (seqno < floor || seqno - floor >= c.parameters.sessionWindow) return undefined;
+  // In order, but for those that their client has given up.
+  if (ordered && seqno !== Math.max(high + 1, floor)) return undefined;
+  if (value.length > c.parameters.requestBytesMax) return undefined;
+  const { app, reply } = applied(s, value, c);
+  const entry: Executed = { until, value, reply, gone: false };
+  return {
+    ...s,
+    app,
+    version: s.version + 1,
+    apps: s.apps.set(s.version + 1, app),
+    replyBytes: s.replyBytes + reply.length,
+    sessions: s.sessions.set(id, {
+      ...session,
+      high: Math.max(high, seqno),
+      usedAt: s.time,
+      done: done.set(seqno, entry),
+    }),
+    executed: s.executed.set(name, entry),
+  };
+};
+
+/** What was executed stays known, without its reply. */
+const forgotten = (s: RsmSpec, step: RsmStep & { tag: 'forget' }): RsmSpec | undefined => {
+  const { session: id, seqnos } = step;
+  const session = s.sessions.get(id);
+  if (session === undefined || s.replyBytes <= s.limits.replyBytesMax) return undefined;
+  let { done } = session;
+  let { executed, replyBytes } = s;
+  for (const seqno of seqnos) {
+    const entry = done.get(seqno);
+    if (entry === undefined || entry.gone) return undefined;
+    const gone: Executed = { ...entry, gone: true };
+    done = done.set(seqno, gone);
+    executed = executed.set(requestName(id, seqno), gone);
+    replyBytes -= entry.reply.length;
+  }
+  return { ...s, replyBytes, executed, sessions: s.sessions.set(id, { ...session, done }) };
+};
+
+const askedFirst = (s: RsmSpec, step: RsmStep & { tag: 'ask' }): RsmSpec | undefined => {
+  const name = readName(step.client, step);
+  return s.reads.has(name) ? undefined : { ...s, reads: s.reads.set(name, s.version) };
+};
+
+const upgraded = (s: RsmSpec, { version }: RsmStep & { tag: 'upgrade' }, c: Configuration): RsmSpec => {
+  const app = c.app.upgraded?.(s.app, version) ?? s.app;
+  return { ...s, app, version: s.version + 1, apps: s.apps.set(s.version + 1, app) };
+};
+
+const skipped = (s: RsmSpec, { time }: RsmStep & { tag: 'skip' }): RsmSpec | undefined =>
+  time - s.time > batchGapMsMax ? { ...s, time, pausedMs: time - timeOfApplication(s) } : undefined;
+
+const ticked = (s: RsmSpec, c: Configuration): RsmSpec => {
+  const app = c.app.expiry?.sweep(s.app, timeOfApplication(s)) ?? s.app;
+  return { ...s, app, version: s.version + 1, apps: s.apps.set(s.version + 1, app) };
+};
+
+const next = (s: RsmSpec, step: RsmStep, c: Configuration): RsmSpec | undefined => {
+  switch (step.tag) {
+    case 'advance':
+      return step.time > s.time ? { ...s, time: step.time } : undefined;
+    case 'skip':
+      return skipped(s, step);
+    case 'tick':
+      return ticked(s, c);
+    case 'limit':
+      return { ...s, limits: step.limits };
+    case 'upgrade':
+      return upgraded(s, step, c);
+    case 'open':
+      return opened(s, step);
+    case 'close':
+      return closed(s, step);
+    case 'raise':
+      return raised(s, step);
+    case 'execute':
+      return executed(s, step, c);
+    case 'ask':
+      return askedFirst(s, step);
+    case 'forget':
+      return forgotten(s, step);
+  }
+};
+
+const isSame = (a: Limits, b: Limits): boolean => limitNames.every((name) => a[name] === b[name]);
+
+/** Whether `client` ever sent a message for which `predicate` holds; the newest are looked at first. */
+const didSend = (sent: SentSet<ServiceMessage>, client: EndPoint, predicate: (m: ServiceMessage) => boolean): boolean =>
+  sent.from(client).findLast(({ message }) => predicate(message)) !== undefined;
+
+/** What replicas tell clients of their sessions. */
+const answers = ['opened', 'noRoom', 'reply', 'refused', 'ended'] as const;
+
+const isAnswer = (m: ServiceMessage): m is Message<(typeof answers)[number]> =>
+  (answers as readonly string[]).includes(m.tag);
+
+/** Why no replica may have sent this answer to `client`; undefined where one may. */
+const objection = (
+  s: RsmSpec,
+  client: EndPoint,
+  m: Message<(typeof answers)[number]>,
+  sent: SentSet<ServiceMessage>,
+  { requestBytesMax }: ServiceParameters,
+): string | undefined => {
+  // Who is told a time trusts that nothing is executed that was to be before.
+  if (m.time > s.time) return "the log's time is not there yet";
+  const didOpen = (token: number): boolean => didSend(sent, client, (r) => r.tag === 'open' && r.token === token);
+  if (m.tag === 'noRoom') return didOpen(m.token) ? undefined : 'the client did not ask for a session';
+  const token = s.opened.get(m.session);
+  if (m.tag === 'opened')
+    return token === m.token && didOpen(token) ? undefined : 'the client did not open this session';
+  if (m.tag === 'ended') {
+    if (token === undefined || s.sessions.has(m.session)) return 'the session has not ended';
+    if (m.high !== null && m.high !== s.highs.get(m.session)) return 'another request was its last';
+    // Whose it was is no secret any more, and who asks may be told.
+    return didSend(sent, client, (r) => r.tag === 'request' && r.session === m.session)
+      ? undefined
+      : 'the client did not ask this';
+  }
+  const done = s.executed.get(requestName(m.session, m.seqno));
+  const named = (predicate: (r: Message<'request'>) => boolean): boolean =>
+    didSend(sent, client, (r) => r.tag === 'request' && r.session === m.session && r.seqno === m.seqno && predicate(r));
+  const asked = (predicate: (value: Uint8Array) => boolean): boolean =>
+    named((r) => r.token === token && predicate(r.value));
+  if (m.tag === 'reply') {
+    if (done === undefined) return 'the request was not executed';
+    if (!equalBytes(done.reply, m.value)) return 'the request was answered otherwise';
+    return asked((value) => equalBytes(value, done.value)) ? undefined : 'the client did not ask this';
+  }
+  switch (m.reason) {
+    case 'REQUEST_TOO_LARGE':
+      return asked((value) => value.length > requestBytesMax)
+        ? undefined
+        : 'the client sent no request that is too large';
+    case 'SEQNO_REUSED':
+      if (done === undefined) return 'nothing was executed under this seqno';
+      return asked((value) => !equalBytes(value, done.value)) ? undefined : 'the client used the seqno for one value';
+    case 'REPLY_GONE':
+      if (done?.gone !== true) return 'the reply is kept, or there was none';
+      return asked((value) => equalBytes(value, done.value)) ? undefined : 'the client did not ask this';
+    case 'TOO_LATE':
+      // Another copy, which named a later time, may have been executed elsewhere.
+      return named((r) => r.token === token && r.until <= s.time && (done === undefined || done.until > r.until))
+        ? undefined
+        : 'the request was executed, or may be';
+  }
+};
+
+/**
+ * Why no replica may have given this answer to a read of `client`: it is that of one moment since the read was asked
+ * first, and changes nothing. Null says that there is none without the log.
+ */
+const misread = (
+  s: RsmSpec,
+  client: EndPoint,
+  m: Message<'answer'>,
+  sent: SentSet<ServiceMessage>,
+  c: Configuration,
+): string | undefined => {
+  const asked = s.reads.get(readName(client, m));
+  const { value } = m;
+  if (asked === undefined) return 'the client did not ask this';
+  if (value === null) return undefined;
+  const isAnswer = (question: Uint8Array): boolean => {
+    for (let version = asked; version <= s.version; version++) {
+      const app = s.apps.get(version);
+      const read = applied({ app, time: timeOfApplication(s) }, question, c);
+      if (read.app === app && equalBytes(read.reply, value)) return true;
+    }
+    return false;
+  };
+  return didSend(sent, client, (r) => {
+    return r.tag === 'read' && r.reader === m.reader && r.number === m.number && isAnswer(r.value);
+  })
+    ? undefined
+    : 'no moment since the question has this answer';
+};
+
+/** The service that a cluster with this configuration offers. */
+export const rsmService = (c: Configuration): Service<RsmSpec, RsmStep, ServiceMessage> => ({
+  name: 'ironrsm',
+  init: {
+    time: 0,
+    limits: firstLimits(c.parameters),
+    app: c.app.initial,
+    nextSession: 0,
+    sessions: PersistentMap.empty(),
+    tokens: PersistentMap.empty(),
+    replyBytes: 0,
+    opened: PersistentMap.empty(),
+    highs: PersistentMap.empty(),
+    executed: PersistentMap.empty(),
+    apps: PersistentMap.of([[0, c.app.initial]]),
+    version: 0,
+    reads: PersistentMap.empty(),
+  },
+  next: (state, step) => O.fromNullable(next(state, step, c)),
+  justifies: (state, { source, target, message: m }, sent) => {
+    const isReplica = c.replicas.includes(source) || c.joined?.includes(source) === true;
+    if (!isReplica || !(m.tag === 'answer' || isAnswer(m))) return holds;
+    const why =
+      m.tag === 'answer' ? misread(state, target, m, sent, c) : objection(state, target, m, sent, c.parameters);
+    if (why === undefined) return holds;
+    return violated('REPLY_UNJUSTIFIED', 'every answer is that of the one execution of what its client asked', {
+      ...{ replica: source, client: target, answer: m.tag, why },
+      ...('session' in m ? { session: m.session } : {}),
+      ...('seqno' in m ? { seqno: m.seqno } : {}),
+      ...('reader' in m ? { reader: m.reader, number: m.number } : {}),
+    });
+  },
+  asked: (step, sent) => {
+    if (step.tag === 'forget' || step.tag === 'advance' || step.tag === 'skip' || step.tag === 'tick') return holds;
+    if (step.tag === 'upgrade') {
+      if (didSend(sent, versionSource, (m) => m.tag === 'upgrade' && m.version === step.version)) return holds;
+      const rule = 'the cluster switches only to a version that all members support';
+      return violated('EXECUTED_UNASKED', rule, { version: step.version });
+    }
+    if (step.tag === 'limit') {
+      const isOrder = (m: ServiceMessage): boolean =>
+        m.tag === 'change' && m.limits !== null && isSame(m.limits, step.limits);
+      if (c.administrators?.some((administrator) => didSend(sent, administrator, isOrder)) === true) return holds;
+      return violated('EXECUTED_UNASKED', 'only what an administrator ordered bounds sessions', { ...step.limits });
+    }
+    const isAsked = didSend(sent, step.client, (m) => {
+      if (step.tag === 'open') {
+        const { token, ordered, opener } = step;
+        return m.tag === 'open' && m.token === token && m.ordered === ordered && m.opener === opener;
+      }
+      if (step.tag === 'ask') return m.tag === 'read' && m.reader === step.reader && m.number === step.number;
+      if (step.tag === 'close') return m.tag === 'close' && m.session === step.session && m.token === step.token;
+      if (m.tag !== 'request' || m.session !== step.session || m.token !== step.token) return false;
+      if (step.tag === 'raise') return m.floor === step.floor;
+      return m.seqno === step.seqno && m.until === step.until && equalBytes(m.value, step.value);
+    });
+    if (isAsked) return holds;
+    const { tag, client } = step;
+    return violated('EXECUTED_UNASKED', 'only what clients sent is executed', { step: tag, client });
+  },
+});

@@ -1,0 +1,69 @@
+/** The parts of a system that every engine shares. */
+import { handOversOption } from '../checks/simulator/system-options.js';
+import type { SystemParts } from '../system/define-system.js';
+import { applications } from './applications.js';
+import type { ServiceRoles } from './host/service-host.js';
+import type { EngineTypes, ServiceTypes } from './refinement/types.js';
+import { kv } from './shared/applications/kv.js';
+import { ballotSpan, configurationOf, serviceWireName } from './shared/messages.js';
+import { said } from './shared/said.js';
+
+type SharedPart =
+  | 'wireName'
+  | 'applications'
+  | 'applicationFiles'
+  | 'administrators'
+  | 'joins'
+  | 'status'
+  | 'gateway'
+  | 'members'
+  | 'simulationOptions'
+  | 'said';
+
+/** What `serviceParts` returns. */
+export type ServiceParts<T extends EngineTypes> = Required<Pick<SystemParts<T>, SharedPart>>;
+
+/** What `serviceParts` needs to know of an engine. */
+export interface EngineParts<H> {
+  /** Why the replica has not caught up since it started. Its Redis gateway answers LOADING until this is `undefined`. */
+  readonly loading?: (host: H) => string | undefined;
+}
+
+/** Spread the result into an engine's `defineSystem`. */
+export const serviceParts = <T extends EngineTypes & { readonly host: ServiceRoles }>({
+  loading = () => undefined,
+}: EngineParts<T['host']> = {}): ServiceParts<T> => {
+  const parts: ServiceParts<ServiceTypes & { readonly host: T['host'] }> = {
+    wireName: serviceWireName,
+    applications: Object.keys(applications),
+    applicationFiles: true,
+    administrators: 'own',
+    joins: true,
+    status: {
+      request: (nonce) => ({ tag: 'statusRequest', nonce }) as const,
+      fieldsIn: (message, nonce) => {
+        if (message.tag !== 'status' || message.nonce !== nonce) return undefined;
+        const { view, leading, opsComplete, truncationPoint, sessions, members, belongs } = message;
+        const configuration = configurationOf(view);
+        const shown = `${view.seqno % ballotSpan}.${view.proposer}`;
+        const executed = { opsComplete, truncationPoint, sessions };
+        return { view: shown, leading, ...executed, configuration, members: members.length, belongs };
+      },
+    },
+    gateway: {
+      open: async (node) => (await import('./client/resp-store.js')).rsmRespStore<T['host']>(node, loading),
+      problem: ({ application }) =>
+        application === kv.name
+          ? undefined
+          : `the application ${application} has no Redis gateway: --resp requires the application kv`,
+    },
+    members: async () => (await import('./client/office.js')).serviceOffice,
+    simulationOptions: {
+      changes: { type: 'boolean', description: 'add, remove and replace members throughout; by default in some runs' },
+      handOvers: handOversOption,
+    },
+    said,
+  };
+  // These parts send only the service's messages, and ignore the engine's.
+  return parts as unknown as ServiceParts<T>;
+};

@@ -1,0 +1,111 @@
+/** The load of `ironkeel bench rsm`. */
+
+import type { Operation } from '../../harness/bench/load-clients.js';
+import { preloadRecords } from '../../harness/bench/preload.js';
+import { inTurns, startLoad } from '../../harness/bench/store-load.js';
+import { operationsOf, type StoreRequests } from '../../harness/bench/workload.js';
+import { equalBytes } from '../../spec/bytes.js';
+import { E } from '../../spec/prelude.js';
+import type { LoadSettings, MeasuredLoad } from '../../system/tools/bench.js';
+import type { ToolContext } from '../../system/tools/context.js';
+import * as rsm from '../client/client.js';
+import { decodeCount } from '../shared/applications/counter.js';
+import { decodeReply, encodeCommand } from '../shared/applications/kv.js';
+import type { LoadOptions } from './closed-loop.js';
+
+const keyOf = (n: number): Uint8Array => Buffer.from(`key-${String(n).padStart(6, '0')}`);
+
+/** Stores what will be read. Throws where that fails. */
+export const preload = async (options: rsm.ClientOptions, valueBytes: number, keys: number): Promise<void> => {
+  const client = await rsm.RsmClient.open(options);
+  if (E.isLeft(client)) throw new Error(client.left);
+  const store = new rsm.KvClient(client.right);
+  const value = new Uint8Array(valueBytes).fill(0x78);
+  await preloadRecords(keys, (record) => store.set(keyOf(record), value));
+  await client.right.close();
+};
+
+/** Whether a reply is accepted by `judge`; of replies with equal bytes, which come in long runs, it is asked once. */
+const remembering = (judge: (reply: Uint8Array) => boolean): LoadOptions['accept'] => {
+  let accepted: Uint8Array | undefined;
+  return (reply) => {
+    if (accepted !== undefined && equalBytes(accepted, reply)) return true;
+    if (!judge(reply)) return false;
+    accepted = new Uint8Array(reply);
+    return true;
+  };
+};
+
+/** Whether a reply is what a read of a whole value, or a write, should get. */
+const toldBy = (op: 'get' | 'set', valueBytes: number): LoadOptions['accept'] =>
+  remembering((reply) => {
+    const decoded = decodeReply(reply);
+    if (E.isLeft(decoded)) return false;
+    const { right: told } = decoded;
+    return op === 'get' ? told.tag === 'value' && told.value?.length === valueBytes : told.tag === 'done' && told.done;
+  });
+
+const ending =
+  (accept: LoadOptions['accept']) =>
+  (outcome: rsm.Outcome): boolean =>
+    outcome.tag === 'reply' && accept(outcome.value);
+
+/** The store keeps its keys in no order that a client knows: a scan names them, and reads all at one moment. */
+const scanOf = (first: number, count: number, valueBytes: number): Operation<rsm.Asked, rsm.Outcome> => {
+  const commands = Array.from({ length: count }, (_, i) => ({ tag: 'get', key: keyOf(first + i) }) as const);
+  const accept = ending((reply) => {
+    const decoded = decodeReply(reply);
+    const replies = E.isRight(decoded) && decoded.right.tag === 'all' ? decoded.right.replies : null;
+    return replies?.length === count && replies.every((one) => one.tag === 'value' && one.value?.length === valueBytes);
+  });
+  return { asked: { reads: encodeCommand({ tag: 'all', expected: [], commands }) }, accept };
+};
+
+const storeRequests = (valueBytes: number): StoreRequests<rsm.Asked, rsm.Outcome> => {
+  const value = new Uint8Array(valueBytes).fill(0x78);
+  const [isRead, isWritten] = [ending(toldBy('get', valueBytes)), ending(toldBy('set', valueBytes))];
+  return {
+    read: (n) => ({ asked: { reads: encodeCommand({ tag: 'get', key: keyOf(n) }) }, accept: isRead }),
+    write: (n) => ({
+      asked: encodeCommand({ tag: 'set', key: keyOf(n), value, when: 'always' }),
+      accept: isWritten,
+    }),
+    scan: (first, count) => scanOf(first, count, valueBytes),
+  };
+};
+
+const increment: Operation<rsm.Asked, rsm.Outcome> = {
+  asked: new Uint8Array(0),
+  accept: ending((reply) => E.isRight(decodeCount(reply))),
+};
+
+/** What clients do, by client and sequence. */
+type Operations = (client: number, sequence: number) => Operation<rsm.Asked, rsm.Outcome>;
+
+/** Gets or Sets of the key-value store for clients that use `keys` keys in turn. */
+export const requestsOf = (
+  { op, valueBytes }: Pick<LoadSettings, 'op' | 'valueBytes'>,
+  keys: number,
+): Pick<LoadOptions, 'request' | 'accept'> => {
+  const { read, write } = storeRequests(valueBytes);
+  const operation = inTurns(op === 'get' ? read : write, keys);
+  return { request: (client, sequence) => operation(client, sequence).asked, accept: toldBy(op, valueBytes) };
+};
+
+const operationsFor = ({ op, workload, records, valueBytes }: LoadSettings): Operations => {
+  const requests = storeRequests(valueBytes);
+  if (workload !== undefined) return operationsOf(workload, records, requests);
+  return inTurns(op === 'get' ? requests.read : requests.write, records);
+};
+
+/** Writes the records that will be read, and starts the load. */
+export const startBench = async ({ config, socket }: ToolContext, settings: LoadSettings): Promise<MeasuredLoad> => {
+  const { op, workload, records, valueBytes } = settings;
+  const target = { ...socket, replicas: config.nodes.map(({ address }) => address) };
+  const isCounter = config.application === 'counter';
+  if (!isCounter && (op === 'get' || workload !== undefined)) await preload(target, valueBytes, records);
+  return startLoad<rsm.Asked, rsm.Outcome>(settings, {
+    openPort: () => rsm.ClientPort.open(target),
+    operation: isCounter ? () => increment : operationsFor(settings),
+  });
+};

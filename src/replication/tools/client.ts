@@ -1,0 +1,117 @@
+/** IronRSM's store and its further operations of `ironkeel client`. */
+import { E } from '../../spec/prelude.js';
+import {
+  type FailureExitCodes,
+  showBytes,
+  showValue,
+  type ToolResult,
+  toolResultOf,
+  withClient,
+} from '../../system/tools/answer.js';
+import type { ToolContext } from '../../system/tools/context.js';
+import type { ClientOperations, OperationContext } from '../../system/tools/operations.js';
+import { exitCodes, UsageError } from '../../system/tools/outcome.js';
+import type { StoreClient, StoreTool } from '../../system/tools/store.js';
+import * as rsm from '../client/client.js';
+import { defaultServiceParameters } from '../shared/configuration.js';
+
+const failureExitCodes: FailureExitCodes = {
+  SeqnoReused: exitCodes.internal,
+  TooLarge: exitCodes.usage,
+  ReplyTooLarge: exitCodes.usage,
+  Application: exitCodes.usage,
+};
+
+const integerOf = (word = ''): number => {
+  const number = Number(word);
+  // There is one zero on the wire.
+  if (/^[+-]?[0-9]+$/.test(word) && Number.isSafeInteger(number)) return number === 0 ? 0 : number;
+  throw new UsageError(`"${word}" is not an integer from ${Number.MIN_SAFE_INTEGER} to ${Number.MAX_SAFE_INTEGER}.`);
+};
+
+const openClient = ({ config, socket }: ToolContext): Promise<E.Either<string, rsm.RsmClient>> =>
+  rsm.RsmClient.open({
+    ...socket,
+    replicas: config.nodes.map(({ address }) => address),
+    requestBytesMax: config.parameters.requestBytesMax ?? defaultServiceParameters.requestBytesMax,
+    window: config.parameters.sessionWindow ?? defaultServiceParameters.sessionWindow,
+  });
+
+const storeOf = (client: rsm.RsmClient, options: rsm.RequestOptions): StoreClient => {
+  const kv = new rsm.KvClient(client);
+  return {
+    get: (key) => kv.get(key, options),
+    set: (key, value) => kv.set(key, value, options),
+    delete: (key) => kv.del(key, options),
+    compareAndSet: (key, old, value) => kv.cas(key, old, value, options),
+    increment: (key) => kv.incr(key, options),
+    close: () => client.close(),
+  };
+};
+
+/** The application `kv` as a store. */
+export const store: StoreTool = {
+  application: 'kv',
+  open: async (context, timeoutMs) =>
+    E.map((client: rsm.RsmClient) => storeOf(client, { timeoutMs }))(await openClient(context)),
+  exitCodes: failureExitCodes,
+};
+
+/**
+ * Sends every request through a session, even a read. If no session can be opened, `client` can then report that the
+ * request was not executed; a read that bypasses the log would end as unknown.
+ */
+const throughLog = (client: rsm.RsmClient, timeoutMs: number): rsm.Requester => ({
+  request: (value) => client.request(value, { timeoutMs }),
+});
+
+/** Makes one request with a client of its own. */
+const once =
+  <A>(
+    request: (client: rsm.Requester, context: OperationContext) => Promise<E.Either<rsm.CommandError, A>>,
+    show: (value: A, hex: boolean) => ToolResult,
+  ) =>
+  (context: OperationContext): Promise<ToolResult> =>
+    withClient(openClient(context), async (client) =>
+      toolResultOf(
+        await request(throughLog(client, context.timeoutMs), context),
+        (value) => show(value, context.hex),
+        failureExitCodes,
+      ),
+    );
+
+/** `get` through the log, and the operations that the common store interface does not have. */
+export const operations: ClientOperations = {
+  get: {
+    args: ['KEY'],
+    application: 'kv',
+    run: once((client, { bytes }) => new rsm.KvClient(client).get(bytes(0)), showBytes),
+  },
+  add: {
+    args: ['KEY', 'NUMBER'],
+    application: 'kv',
+    run: once((client, { args, bytes }) => new rsm.KvClient(client).add(bytes(0), integerOf(args[1])), showValue),
+  },
+  append: {
+    args: ['KEY', 'VALUE'],
+    application: 'kv',
+    run: once((client, { bytes }) => new rsm.KvClient(client).append(bytes(0), bytes(1)), showValue),
+  },
+  swap: {
+    args: ['KEY', 'VALUE'],
+    application: 'kv',
+    run: once((client, { bytes }) => new rsm.KvClient(client).swap(bytes(0), bytes(1)), showBytes),
+  },
+  size: {
+    application: 'kv',
+    run: once((client) => new rsm.KvClient(client).size(), showValue),
+  },
+  increment: {
+    application: 'counter',
+    run: once((client) => new rsm.CounterClient(client).increment(), showValue),
+  },
+  request: {
+    args: ['TEXT'],
+    run: once((client, { bytes }) => client.request(bytes(0)), showBytes),
+  },
+};

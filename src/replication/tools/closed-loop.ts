@@ -1,0 +1,41 @@
+/** A closed loop of IronRSM clients. */
+
+import { ClosedLoop } from '../../harness/bench/closed-loop.js';
+import type { ClientKeys } from '../../network/sealed/key-ring.js';
+import type { EndPoint } from '../../spec/endpoint.js';
+import * as rsm from '../client/client.js';
+import { defaultServiceParameters } from '../shared/configuration.js';
+
+/** What clients of IronRSM ask. */
+export interface LoadOptions {
+  readonly cluster: string;
+  readonly replicas: readonly EndPoint[];
+  /** For a cluster that has keys. */
+  readonly keys?: ClientKeys | undefined;
+  readonly clients: number;
+  /** Requests that each client keeps outstanding, at most `bundleMax`; those that it makes together leave together. */
+  readonly bundle: number;
+  /** The next request. */
+  readonly request: (client: number, sequence: number) => rsm.Asked;
+  /** Whether a reply is what the request should get. */
+  readonly accept: (reply: Uint8Array) => boolean;
+  /** Called for each reply that is accepted. */
+  readonly onAnswered?: () => void;
+}
+
+/** The window of a session, all of which may be outstanding. */
+const bundleMax = defaultServiceParameters.sessionWindow;
+
+/** Opens the clients and starts the load. Throws if a socket cannot be opened. */
+export const openClosedLoop = (options: LoadOptions): Promise<ClosedLoop<rsm.Asked, rsm.Outcome>> => {
+  const { cluster, replicas, keys, clients, bundle, request, accept, onAnswered } = options;
+  if (bundle > bundleMax) throw new RangeError(`a session can have at most ${bundleMax} requests in flight`);
+  const isAccepted = (outcome: rsm.Outcome): boolean => outcome.tag === 'reply' && accept(outcome.value);
+  return ClosedLoop.over<rsm.Asked, rsm.Outcome>({
+    openPort: () => rsm.ClientPort.open({ cluster, replicas, keys, datagramBytesMax: 8192 }),
+    operation: (client, sequence) => ({ asked: request(client, sequence), accept: isAccepted }),
+    clients,
+    bundle,
+    onAnswered,
+  });
+};

@@ -1,0 +1,33 @@
+/** Finds the leader of a cluster in processes. */
+import { setTimeout as sleep } from 'node:timers/promises';
+import type { NodeProcess } from '../../harness/processes/node-process.js';
+import type { ProcessCluster } from '../../harness/processes/process-cluster.js';
+import type { EndPoint } from '../../spec/endpoint.js';
+import { E } from '../../spec/prelude.js';
+import * as rsm from '../client/client.js';
+import { ballotOrd } from '../shared/messages.js';
+
+const askForMs = 500;
+const tries = 20;
+
+/** The address of the replica that leads in the highest view. Throws if none leads for several seconds. */
+export const findLeaderAmong = async (cluster: string, replicas: () => readonly EndPoint[]): Promise<EndPoint> => {
+  for (let i = 0; i < tries; i++) {
+    const answers = await rsm.askStatus({ cluster, replicas: replicas() }, askForMs);
+    if (E.isLeft(answers)) throw new Error(answers.left);
+    const leaders = answers.right.flatMap(({ address, status }) =>
+      status?.leading === true ? [{ address, status }] : [],
+    );
+    const [leader] = leaders.sort((a, b) => ballotOrd.compare(b.status.view, a.status.view));
+    if (leader !== undefined) return leader.address;
+    await sleep(100);
+  }
+  throw new Error('the cluster has no leader');
+};
+
+/** The process of the leader, among those that are running. */
+export const findLeader = async (cluster: ProcessCluster): Promise<NodeProcess> => {
+  const running = (): readonly EndPoint[] => cluster.nodes.filter(({ gone }) => !gone).map(({ address }) => address);
+  const leader = await findLeaderAmong(cluster.name, running);
+  return cluster.nodes.find(({ address }) => address === leader) as NodeProcess;
+};

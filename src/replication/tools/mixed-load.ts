@@ -1,0 +1,102 @@
+/**
+ * Clients of IronRSM that come and go, and ask for what the ways through a replica differ in: writes, reads without the
+ * log, and several commands at one moment.
+ */
+
+import { setTimeout as sleep } from 'node:timers/promises';
+import type { CallId } from '../../checks/linearizability/index.js';
+import { type History, newHistory } from '../../harness/history.js';
+import { Ledger } from '../../harness/ledger.js';
+import type { ProcessCluster } from '../../harness/processes/process-cluster.js';
+import { textOfKey } from '../../key-value/commands.js';
+import { callOf, resultOf } from '../../key-value/recorded.js';
+import { E } from '../../spec/prelude.js';
+import { bytesOf } from '../../system/tools/answer.js';
+import * as rsm from '../client/client.js';
+import type { KvKeyCommand, KvKeyReply } from '../shared/applications/kv.js';
+
+const clients = 4;
+/** Lanes of a client: requests under way at once, which leave together. */
+const lanes = 3;
+/** So many times each lane of a client asks before the client goes, and another one comes. */
+const rounds = 20;
+const counters = 16;
+/** Users think: a load that leaves no time for anything else makes views end, and nothing else. */
+const thinkMs = 2;
+/** Longer than any view change, so that few outcomes stay unknown. */
+const timeoutMs = 5000;
+
+const counterOf = (n: number): string => `count-${n % counters}`;
+
+const incrementOf = (key: string): KvKeyCommand => ({ tag: 'increment', key: bytesOf(key), by: 1 });
+const getOf = (key: string): KvKeyCommand => ({ tag: 'get', key: bytesOf(key) });
+
+/** What is asked as the `n`th request. Most read, since confirmations of leaders are for them alone. */
+const commandsOf = (n: number): readonly KvKeyCommand[] => {
+  const key = counterOf(n * 5);
+  if (n % 4 === 0) return [incrementOf(key)];
+  if (n % 4 === 1) return [incrementOf(key), getOf(counterOf(n)), incrementOf(counterOf(n * 3 + 1))];
+  return [getOf(key)];
+};
+
+/** Clients under way, and what they were told. */
+export class RsmLoad {
+  readonly ledger = new Ledger();
+  readonly history: History = newHistory();
+  readonly #cluster: Pick<ProcessCluster, 'name' | 'replicas'>;
+  #running = true;
+  #done: Promise<unknown> = Promise.resolve();
+
+  constructor(cluster: Pick<ProcessCluster, 'name' | 'replicas'>) {
+    this.#cluster = cluster;
+  }
+
+  start(): void {
+    this.#done = Promise.all(Array.from({ length: clients }, (_, i) => this.#clients(i)));
+    // Whoever stops it hears of a failure; nobody else has to.
+    this.#done.catch(() => undefined);
+  }
+
+  /** Lets each client finish its requests. Throws what a client threw. */
+  async stop(): Promise<void> {
+    this.#running = false;
+    await this.#done;
+  }
+
+  /** One after the other, each with a socket and a session of its own. */
+  async #clients(place: number): Promise<void> {
+    for (let n = place; this.#running; n += rounds) {
+      const opened = await rsm.RsmClient.open({ cluster: this.#cluster.name, replicas: this.#cluster.replicas });
+      if (E.isLeft(opened)) throw new Error(opened.left);
+      const store = new rsm.KvClient(opened.right);
+      await Promise.all(
+        Array.from({ length: lanes }, (_, lane) => this.#lane(store, `client ${place}.${lane}`, n + lane)),
+      );
+      await opened.right.close();
+    }
+  }
+
+  async #lane(store: rsm.KvClient, name: string, from: number): Promise<void> {
+    for (let n = from; this.#running && n < from + rounds; n++) {
+      await this.#ask(store, name, commandsOf(n));
+      await sleep(thinkMs);
+    }
+  }
+
+  /** To the model each command is a request of its own, which all are under way together. */
+  async #ask(store: rsm.KvClient, name: string, commands: readonly KvKeyCommand[]): Promise<void> {
+    const ids = commands.map((command, i) => this.history.call(`${name}.${i}`, callOf(command)));
+    const answer = await store.all(commands, { timeoutMs });
+    // What was certainly not executed counts as unknown too: that a contradiction cannot come from.
+    if (E.isLeft(answer) && !('known' in answer.left)) throw new Error(answer.left.message);
+    for (const [i, { tag, key }] of commands.entries()) {
+      this.#ended(ids[i] as CallId, E.isRight(answer) ? answer.right[i] : undefined);
+      if (tag === 'increment') this.ledger.incremented(textOfKey(key), E.isRight(answer));
+    }
+  }
+
+  #ended(id: CallId, reply: KvKeyReply | undefined): void {
+    if (reply === undefined) this.history.gaveUp(id);
+    else this.history.returned(id, resultOf(reply));
+  }
+}

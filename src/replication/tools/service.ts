@@ -1,0 +1,23 @@
+/** The clients of IronRSM in `ironkeel plants --everywhere`. */
+import { judgeHistory, lostIncrements } from '../../harness/service.js';
+import type { ToolContext } from '../../system/tools/context.js';
+import type { RunningService } from '../../system/tools/service.js';
+import { readBack } from './demo-load.js';
+import { RsmLoad } from './mixed-load.js';
+
+/** A service on a busy machine needs time to settle. */
+const readTimeoutMs = 30_000;
+
+/** Starts the clients. */
+export const startService = ({ config }: ToolContext): RunningService => {
+  const cluster = { name: config.cluster, replicas: config.nodes.map(({ address }) => address) };
+  const load = new RsmLoad(cluster);
+  const { history, ledger } = load;
+  load.start();
+  return {
+    history,
+    stop: () => load.stop(),
+    lost: async () => lostIncrements(ledger, await readBack(cluster, ledger.keys(), history, readTimeoutMs)),
+    judge: () => judgeHistory('table', history),
+  };
+};

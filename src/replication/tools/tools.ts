@@ -1,0 +1,43 @@
+/** What an engine adds to the command line. Loads are imported when they start, so that `client` stays quick. */
+import type { BenchTool } from '../../system/tools/bench.js';
+import type { SystemTools } from '../../system/tools/tools.js';
+import { defaultServiceParameters } from '../shared/configuration.js';
+import { operations, store } from './client.js';
+
+/** What `serviceTools` needs to know of an engine. */
+export interface EngineTools extends Pick<BenchTool, 'judge'> {
+  /** Its name in `ironkeel bench compare`. */
+  readonly label: string;
+  /** Short timeouts, so that leaders change often in `ironkeel plants --everywhere`. */
+  readonly parameters?: Readonly<Record<string, number>>;
+}
+
+/** The log is short, so that a replica that lags receives a state transfer in pieces. */
+const shortLog = { logLengthMax: 64, catchUpOpsMax: 64, retainOpsMax: 1, pieceBytesMax: 1024 };
+
+/** The client operations, the benchmark and the load of `ironkeel plants --everywhere`. */
+export const serviceTools = ({
+  label,
+  parameters,
+  judge,
+}: EngineTools): Required<Pick<SystemTools, 'operations' | 'store' | 'bench' | 'service'>> => ({
+  operations,
+  store,
+  bench: {
+    flags: ['--op', '--workload', '--records', '--value-bytes', '--sockets', '--nodes', '--keys'],
+    bundleMax: defaultServiceParameters.sessionWindow,
+    start: async (context, settings) => (await import('./bench.js')).startBench(context, settings),
+    ...(judge && { judge }),
+    gateway: {
+      label: `${label}, 3 replicas`,
+      node: async ({ config }) =>
+        (await import('./leader.js')).findLeaderAmong(config.cluster, () => config.nodes.map(({ address }) => address)),
+    },
+  },
+  service: {
+    nodes: 3,
+    application: 'kv',
+    parameters: { ...shortLog, ...parameters },
+    start: async (context) => (await import('./service.js')).startService(context),
+  },
+});

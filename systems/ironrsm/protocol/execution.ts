@@ -1,0 +1,23 @@
+/** What executing a batch means to the roles of Multi-Paxos (README.md, "execute"). */
+import { execute } from '../../../src/replication/protocol/executor.js';
+import { inConfiguration } from './configurations.js';
+import { forgetting } from './election.js';
+import { type Effect, packetTo, type Replica, withRoles } from './state.js';
+
+/** `undefined` unless the next operation is decided. */
+export const executed = (s: Replica): Effect | undefined => {
+  const { decided, opsComplete } = s.executor;
+  const execution = decided === null ? undefined : execute(s, Math.min(...s.acceptor.checkpoints));
+  if (execution === undefined) return undefined;
+  const { executor, transfer, requests, answers } = execution;
+  const state = withRoles(s, {
+    executor,
+    learner: { maxBal: s.learner.maxBal, slots: s.learner.slots.delete(opsComplete) },
+    transfer,
+    election: forgetting(s.election, requests, s.constants.configuration.parameters.sessionWindow),
+  });
+  return {
+    state: inConfiguration(s, state),
+    sends: answers.map(({ client, message }) => packetTo(s, client, message)),
+  };
+};
