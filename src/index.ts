@@ -118,6 +118,7 @@ export type {
 } from './system/member-office.js';
 export { membersOf, rolesOf } from './system/members.js';
 export type { ExploredHosts, ExploredProtocol, Models, ProtocolModel } from './system/models.js';
+export { ModuleFault } from './system/modules.js';
 export type { GatewayParts, RespStoreParts } from './system/serve.js';
 export type { ShortExploration } from './system/short-exploration.js';
 export type { ShortSimulation } from './system/short-simulation.js';

@@ -18,6 +18,7 @@ export type { SystemState } from './global-state.js';
 export type { ChangedKeys, MapValue, OnReplaced } from './maps/map-value.js';
 export { type OrderedDraft, OrderedMap } from './maps/ordered-map.js';
 export { type MapDraft, type MapKey, type MapPart, PersistentMap, positions } from './maps/persistent-map.js';
+export { SequenceMap } from './maps/sequence-map.js';
 export * as network from './network.js';
 export { type NetworkSemantics, networks } from './network.js';
 export type { ProtocolHost, Successor } from './protocol.js';

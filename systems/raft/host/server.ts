@@ -1,0 +1,211 @@
+/** The mutable state of a Raft server, which the parts of its host share, and the changes of role (README.md, "State"). */
+import { type ActionRecord, drawInt, type EndPoint, type StepIo } from '../../../src/host/index.js';
+import { type CoreParameters, clockLagPeriodMs, type Image, type Pieces } from '../shared/core.js';
+import type { Config, Cursor, Peer, PeerMessage, ServerId } from '../shared/messages.js';
+import { Log } from './log.js';
+
+/** What the core does with the I/O of a step. */
+export type PeerIo = Pick<StepIo<PeerMessage, ActionRecord>, 'send' | 'record' | 'touch'>;
+
+/** What a server knows from its cluster configuration. */
+export interface ServerOptions {
+  readonly me: EndPoint;
+  readonly founders: readonly EndPoint[];
+  /** The founders, and the other nodes of the cluster configuration. */
+  readonly contacts: readonly EndPoint[];
+  readonly parameters: CoreParameters;
+}
+
+/** What the core asks of the state machine that it replicates. */
+export interface HostFront {
+  readonly pieces: Pieces;
+  /** The node's incarnation ID. */
+  life(): number;
+  capture(): Image;
+  /** Takes over the state after `index` entries. Returns false, and changes nothing, if the image is malformed. */
+  install(index: number, image: Image): boolean;
+}
+
+/** What a leader knows of one follower. */
+export class Follower {
+  readonly address: EndPoint;
+  life = 0;
+  mode: 'probe' | 'stream' | 'snapshot' = 'probe';
+  next: number;
+  match = 0;
+  round = 0;
+  sentRound = 0;
+  sentCommit = 0;
+  active = false;
+
+  constructor(address: EndPoint, next: number) {
+    this.address = address;
+    this.next = next;
+  }
+}
+
+/** The state that only a leader has. */
+export interface Leadership {
+  readonly start: number;
+  readonly firstRound: number;
+  peers: Follower[];
+  handover: { readonly to: EndPoint; readonly untilMs: number; urged: boolean } | null;
+}
+
+interface SnapshotPosition {
+  readonly index: number;
+  readonly lastTerm: number;
+  readonly config: Config;
+}
+
+/** A snapshot that is being sent. */
+export interface SentSnapshot extends SnapshotPosition, Image {}
+
+/** A snapshot that is being received. It is replaced for each piece, so the judge compares only what is new. */
+export interface ReceivedSnapshot extends SnapshotPosition {
+  readonly at: Cursor | null;
+  readonly head: readonly Uint8Array[];
+  readonly app: unknown;
+}
+
+/** One server. */
+export class Server {
+  term = 0;
+  votedFor: ServerId | null = null;
+  role: 'follower' | 'preCandidate' | 'candidate' | 'leader' = 'follower';
+  leader: EndPoint | null = null;
+  votes: EndPoint[] = [];
+  forced = false;
+  readonly log: Log;
+  commit = 0;
+  applied = 0;
+  stable = 0;
+  clockStamp = 0;
+  clockAtMs = 0;
+  ahead = 0;
+  seed = 0;
+  heardMs = 0;
+  waitMs = 0;
+  beatMs = 0;
+  round = 0;
+  roundSent = false;
+  lead: Leadership | null = null;
+  outbound: SentSnapshot | null = null;
+  inbound: ReceivedSnapshot | null = null;
+  introduced: readonly Peer[] = [];
+  /** The clock reading of the current step. */
+  now = 0;
+  /** The I/O of the current step; `undefined` before the first. */
+  io: PeerIo | undefined;
+  readonly me: EndPoint;
+  readonly parameters: CoreParameters;
+  readonly contacts: readonly EndPoint[];
+  readonly front: HostFront;
+
+  constructor({ me, founders, contacts, parameters }: ServerOptions, front: HostFront) {
+    this.me = me;
+    this.contacts = contacts;
+    this.parameters = parameters;
+    this.front = front;
+    this.log = new Log(founders, (index) => this.io?.touch('raft.log', index));
+  }
+
+  get life(): number {
+    return this.front.life();
+  }
+
+  get quorum(): number {
+    return (this.log.config.members.voters.length >> 1) + 1;
+  }
+
+  /** Whether this server votes in the configuration in effect. */
+  get isVoter(): boolean {
+    return this.counts(this.me, this.life);
+  }
+
+  /** Whether it is a voter, or its removal is not applied yet. */
+  get mayCampaign(): boolean {
+    const { me, life } = this;
+    return this.log.configs.some(({ members }) => members.voters.some((v) => v.address === me && v.life === life));
+  }
+
+  /** Its estimate of the log's time. */
+  get logTime(): number {
+    const elapsedMs = this.now - this.clockAtMs;
+    return this.clockStamp + elapsedMs - Math.floor(elapsedMs / clockLagPeriodMs);
+  }
+
+  /** Whether the vote of this incarnation counts. */
+  counts(address: EndPoint, life: number): boolean {
+    const { voters } = this.log.config.members;
+    for (let i = 0; i < voters.length; i++) if (voters[i]?.address === address) return voters[i]?.life === life;
+    return false;
+  }
+
+  /** The other nodes that this server accepts messages from. */
+  known(): ReadonlySet<EndPoint> {
+    const { voters, learners, former } = this.log.config.members;
+    const known = new Set(this.contacts);
+    for (const peers of [voters, learners, this.introduced]) for (const { address } of peers) known.add(address);
+    for (const address of former) known.add(address);
+    known.delete(this.me);
+    return known;
+  }
+
+  follower(address: EndPoint): Follower | undefined {
+    return this.lead?.peers.find((peer) => peer.address === address);
+  }
+
+  send(target: EndPoint, message: PeerMessage): void {
+    this.io?.send(target, message);
+  }
+
+  record(action: ActionRecord): void {
+    this.io?.record(action);
+  }
+
+  /** An entry with this stamp has arrived. */
+  observeStamp(stamp: number): void {
+    if (stamp <= this.logTime) return;
+    this.clockStamp = stamp;
+    this.clockAtMs = this.now;
+  }
+
+  /** Starts the election timer with a new random length. */
+  restartTimer(): void {
+    const { electionTimeoutMs } = this.parameters;
+    const drawn = drawInt(this.seed, electionTimeoutMs, 2 * electionTimeoutMs);
+    this.seed = drawn.seed;
+    this.waitMs = drawn.value;
+    this.heardMs = this.now;
+  }
+
+  /** Becomes a follower that knows no leader. */
+  stepDown(): void {
+    if (this.lead !== null) this.restartTimer();
+    this.role = 'follower';
+    this.leader = null;
+    this.votes = [];
+    this.forced = false;
+    this.ahead = 0;
+    this.lead = null;
+    this.outbound = null;
+  }
+
+  /** Becomes a follower in a higher term. */
+  enterTerm(term: number): void {
+    this.stepDown();
+    this.term = term;
+    this.votedFor = null;
+    this.inbound = null;
+  }
+
+  /** A message of the current term's leader has arrived. */
+  follow(leader: EndPoint): void {
+    this.heardMs = this.now;
+    if (this.leader === leader) return;
+    this.stepDown();
+    this.restartTimer();
+    this.leader = leader;
+  }
+}

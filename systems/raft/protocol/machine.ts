@@ -1,0 +1,157 @@
+/** The protocol of `raft(stateMachine)`: the core, and one request for each log entry (README.md, "The transformer"). */
+import {
+  type ActionProtocol,
+  type ActionStep,
+  actionsOf,
+  anytime,
+  E,
+  type EndPoint,
+  equalBytes,
+  type Next,
+  type Packet,
+  PersistentMap,
+  protocolOf,
+} from '../../../src/protocol/index.js';
+import type { MemberChange } from '../shared/core.js';
+import {
+  type AppliedCodec,
+  type ClientMessage,
+  commandCodec,
+  type Executable,
+  type MachineConstants,
+  type MachineMessage,
+  noPieces,
+  type Reply,
+} from '../shared/machine.js';
+import { coreActions, type Front } from './core.js';
+import { appliedOne, nextCommitted } from './follower.js';
+import { appendedByLeader, mayPropose } from './leader.js';
+import { entriesFrom } from './log.js';
+import { caughtUp, promotionProposed } from './members.js';
+import { type Context, initRaft, isLeader, type Raft } from './state.js';
+
+/** What the applied entries have led to. */
+export interface Applied<A> {
+  readonly app: A;
+  readonly time: number;
+  /** The number of executed requests. */
+  readonly count: number;
+  /** Each client's last reply. */
+  readonly replies: PersistentMap<EndPoint, Reply>;
+}
+
+/** A node of `raft(stateMachine)`. `A` is the machine's state. */
+export interface MachineServer<A> {
+  readonly me: EndPoint;
+  readonly constants: MachineConstants;
+  readonly life: number;
+  readonly raft: Raft;
+  readonly machine: Applied<A>;
+}
+
+type Server = MachineServer<unknown>;
+type Result = Next<Server, MachineMessage>;
+
+const contextOf = ({ me, life, constants }: Server): Context => ({
+  me,
+  life,
+  contacts: constants.nodes,
+  parameters: constants.parameters,
+});
+
+const withRaft = (s: Server, raft: Raft): Server => ({ ...s, raft });
+
+const frontOf = (codec: AppliedCodec): Front<Server> => ({
+  contextOf,
+  withRaft,
+  piecesOf: () => noPieces,
+  capture: ({ machine }) => ({
+    head: codec.encode({ ...machine, replies: [...machine.replies].sort(([a], [b]) => (a < b ? -1 : 1)) }),
+    app: null,
+  }),
+  install: (s, _, { head }) => {
+    const record = codec.decode(head);
+    return record && { ...s, machine: { ...record, replies: PersistentMap.of(record.replies) } };
+  },
+});
+
+const answering = (s: Server, target: EndPoint, message: ClientMessage): Result => ({
+  state: s,
+  sends: [{ source: s.me, target, message }],
+});
+
+const admitted = (s: Server, packet: Packet<Extract<ClientMessage, { tag: 'request' }>>, nowMs: number): Result => {
+  const { source: client, message } = packet;
+  const { raft: r, machine } = s;
+  const { seqno, body } = message;
+  const unchanged = { state: s, sends: [] };
+  const last = machine.replies.get(client);
+  if (last !== undefined && seqno <= last.seqno) return seqno === last.seqno ? answering(s, client, last) : unchanged;
+  if (r.leader !== null && r.leader !== s.me) return answering(s, client, { tag: 'redirect', seqno, leader: r.leader });
+  if (!mayPropose(contextOf(s), r) || r.log.last - r.applied >= s.constants.parameters.requestsHeldMax)
+    return unchanged;
+  const data = new Uint8Array(commandCodec.encode({ client, seqno, body }));
+  if (entriesFrom(r.log, r.applied + 1, r.log.last - r.applied).some((entry) => equalBytes(entry.data, data)))
+    return unchanged;
+  return { state: withRaft(s, appendedByLeader(r, data, null, nowMs)), sends: [] };
+};
+
+const executed = (s: Server, executable: Executable<unknown>): Result => {
+  const entry = nextCommitted(s.raft);
+  if (entry === undefined) return undefined;
+  const next = withRaft(s, appliedOne(s.raft));
+  const command = commandCodec.decode(entry.data);
+  if (E.isLeft(command)) return { state: next, sends: [] };
+  const { client, seqno, body } = command.right;
+  const { app, count, replies } = s.machine;
+  // A client that retried at a new leader can have its request in the log twice.
+  if (seqno <= (replies.get(client)?.seqno ?? -1)) return { state: next, sends: [] };
+  const time = Math.max(s.machine.time, entry.stamp);
+  const result = executable.apply(app, body, time);
+  const reply: Reply = { tag: 'reply', seqno, count: count + 1, body: result.reply };
+  const state = {
+    ...next,
+    machine: { app: result.state, time, count: count + 1, replies: replies.set(client, reply) },
+  };
+  return isLeader(s.raft) ? answering(state, client, reply) : { state, sends: [] };
+};
+
+/** A node that lost its state votes again once it has caught up. The state machine does not see that. */
+const promoted = (s: Server, nowMs: number, address: EndPoint): Result => {
+  const c = contextOf(s);
+  const server = caughtUp(c, s.raft).find((one) => one.address === address);
+  if (server === undefined || !isLeader(s.raft)) return undefined;
+  const peers = s.constants.nodes.map((node) => ({ address: node, key: '' }));
+  const change: MemberChange = { data: () => new Uint8Array(), peers, former: [] };
+  return { state: withRaft(s, promotionProposed(c, s.raft, server, change, nowMs)), sends: [] };
+};
+
+/** The protocol called `name` that replicates `executable`. */
+export const machineProtocol = <A>(
+  name: string,
+  executable: Executable<A>,
+  codec: AppliedCodec,
+): ActionProtocol<MachineConstants, MachineServer<A>, MachineMessage, ActionStep<MachineMessage>> => {
+  const { onAt, when, choosing } = actionsOf<Server, MachineMessage>();
+  const { deciding, sending } = coreActions<Server, MachineMessage>(frontOf(codec));
+  const init = (constants: MachineConstants, me: EndPoint): Server => ({
+    me,
+    constants,
+    life: 0,
+    raft: initRaft(constants.nodes),
+    machine: { app: executable.initial, time: 0, count: 0, replies: PersistentMap.empty() },
+  });
+  const protocol = protocolOf(name, init, {
+    ...deciding,
+    admit: onAt('request', admitted),
+    execute: when((s) => executed(s, executable)),
+    promote: choosing((s) => caughtUp(contextOf(s), s.raft).map(({ address }) => address)).at(anytime, promoted),
+    ...sending,
+  });
+  return protocol as unknown as ActionProtocol<
+    MachineConstants,
+    MachineServer<A>,
+    MachineMessage,
+    ActionStep<MachineMessage>
+  >;
+};

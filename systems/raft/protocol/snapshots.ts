@@ -1,0 +1,137 @@
+/** Log compaction and snapshot transfer (README.md, "Compaction and snapshots"; Ongaro, 2014, chapter 5). */
+import { E, type EndPoint, equalBytes } from '../../../src/protocol/index.js';
+import { catchUpFactor, compactionEntries, type Image, type Pieces } from '../shared/core.js';
+import type { Config, Cursor, Entry, Peered } from '../shared/messages.js';
+import { hasEntry } from './follower.js';
+import { offersTo, stableIndex, withoutCompacted } from './leader.js';
+import { compactedTo, emptyLogAt, termAt } from './log.js';
+import { progressOf, withProgress } from './quorum.js';
+import {
+  type Context,
+  type Effect,
+  type Inbound,
+  isLeader,
+  type Leader,
+  type Outbound,
+  type Raft,
+  replying,
+  silent,
+} from './state.js';
+
+/** The last entry that no follower which is catching up needs. */
+const unneededIndex = (r: Raft): number => {
+  if (!isLeader(r)) return r.log.last;
+  const streamed = r.lead.peers.filter(({ mode }) => mode === 'stream').map(({ match }) => match);
+  return Math.min(r.outbound?.index ?? r.log.last, ...streamed);
+};
+
+/** The index to which a server without host code compacts, if that is worth a step. */
+export const compactionTargets = ({ parameters: p }: Context, r: Raft): readonly number[] => {
+  const { log, applied } = r;
+  const stable = isLeader(r) ? stableIndex(r) : r.stable;
+  const unneeded = unneededIndex(r);
+  const enough = Math.min(compactionEntries, p.retainOpsMax);
+  if (applied - log.base < enough && log.bytes <= p.retainBytesMax) return [];
+  let { base, bytes } = log;
+  for (; base < applied; base++) {
+    const factor = base < unneeded ? 1 : catchUpFactor;
+    if (base >= stable && applied - base <= factor * p.retainOpsMax && bytes <= factor * p.retainBytesMax) break;
+    bytes -= (log.entries.get(base + 1) as Entry).data.length;
+  }
+  return base > log.base ? [base] : [];
+};
+
+/** A server may drop any applied entries. */
+export const compacted = (r: Raft, base: number): Effect | undefined => {
+  if (!Number.isInteger(base) || base <= r.log.base || base > r.applied) return undefined;
+  const state = { ...r, log: compactedTo(r.log, base) };
+  return silent(isLeader(state) ? withoutCompacted(state) : state);
+};
+
+/** Whether a follower needs a snapshot, and the leader has none that its log continues. */
+export const needsSnapshot = (r: Raft): r is Leader =>
+  isLeader(r) && r.lead.peers.some(({ mode }) => mode === 'snapshot') && (r.outbound?.index ?? -1) < r.log.base;
+
+/** The leader captures its applied state, and offers it. */
+export const snapshotTaken = (c: Context, r: Leader, { head, app }: Image): Effect => {
+  const lastTerm = termAt(r.log, r.applied) as number;
+  const state = { ...r, outbound: { index: r.applied, lastTerm, config: r.configs[0] as Config, head, app } };
+  const waiting = r.lead.peers.filter(({ mode }) => mode === 'snapshot');
+  return { state, sends: waiting.flatMap(({ address }) => offersTo(c, state, address)) };
+};
+
+const acknowledging = (c: Context, r: Raft, leader: EndPoint, match: number): Effect =>
+  replying(c, r, leader, { tag: 'appended', term: r.term, life: c.life, match, round: 0 });
+
+const pulling = (c: Context, r: Raft, leader: EndPoint, inbound: Inbound): Effect => {
+  const { index, at } = inbound;
+  const state = { ...r, inbound };
+  return at === null ? silent(state) : replying(c, state, leader, { tag: 'pull', term: r.term, index, at });
+};
+
+/** The leader repeats its offer with every heartbeat, and the follower then repeats its last request. */
+export const onSnapshot = (c: Context, r: Raft, source: EndPoint, m: Peered<'snapshot'>, pieces: Pieces): Effect => {
+  const { index, lastTerm, config } = m;
+  if (hasEntry(r, index, lastTerm)) return acknowledging(c, r, source, index);
+  if (r.inbound !== null && r.inbound.index >= index) return pulling(c, r, source, r.inbound);
+  const at: Cursor = { tag: 'head', offset: 0 };
+  return pulling(c, r, source, { index, lastTerm, config, at, head: [], app: pieces.initial });
+};
+
+const pieceAt = (
+  { head, app }: Outbound,
+  at: Cursor,
+  bytesMax: number,
+  pieces: Pieces,
+): Pick<Peered<'piece'>, 'bytes' | 'next'> | undefined => {
+  if (at.tag === 'head') {
+    const offset = at.offset + bytesMax;
+    const next: Cursor = offset < head.length ? { tag: 'head', offset } : { tag: 'app', after: null };
+    return { bytes: head.subarray(at.offset, offset), next };
+  }
+  const piece = pieces.piece(app, at.after, bytesMax);
+  return piece && { bytes: piece.bytes, next: piece.next && { tag: 'app', after: piece.next } };
+};
+
+export const onPull = (
+  c: Context,
+  r: Leader,
+  source: EndPoint,
+  { index, at }: Peered<'pull'>,
+  pieces: Pieces,
+): Effect => {
+  const peer = progressOf(r, source);
+  if (peer === undefined) return silent(r);
+  const state = withProgress(r, { ...peer, active: true });
+  const piece = r.outbound?.index === index ? pieceAt(r.outbound, at, c.parameters.pieceBytesMax, pieces) : undefined;
+  if (piece === undefined) return silent(state);
+  return replying(c, state, source, { tag: 'piece', term: r.term, index, at, bytes: piece.bytes, next: piece.next });
+};
+
+const isSameCursor = (a: Cursor, b: Cursor): boolean => {
+  if (a.tag === 'head' || b.tag === 'head') return a.tag === 'head' && b.tag === 'head' && a.offset === b.offset;
+  return a.after === null || b.after === null ? a.after === b.after : equalBytes(a.after, b.after);
+};
+
+export const onPiece = (c: Context, r: Raft, source: EndPoint, m: Peered<'piece'>, pieces: Pieces): Effect => {
+  const { inbound } = r;
+  if (inbound?.index !== m.index || inbound.at === null || !isSameCursor(inbound.at, m.at)) return silent(r);
+  if (m.at.tag === 'head') return pulling(c, r, source, { ...inbound, at: m.next, head: [...inbound.head, m.bytes] });
+  const app = pieces.join(inbound.app, m.bytes);
+  if (E.isLeft(app)) return silent({ ...r, inbound: null });
+  return pulling(c, r, source, { ...inbound, at: m.next, app: app.right });
+};
+
+/**
+ * The image of a complete inbound snapshot; `undefined` if the log has reached its index meanwhile. Installing it then
+ * would undo applied entries, or drop acknowledged ones.
+ */
+export const imageToInstall = (r: Raft, { index, lastTerm, head, app }: Inbound): Image | undefined =>
+  hasEntry(r, index, lastTerm) ? undefined : { head: new Uint8Array(Buffer.concat(head)), app };
+
+/** The state machine has taken over the inbound snapshot, which replaces the whole log. */
+export const installed = (c: Context, r: Raft, { index, lastTerm, config }: Inbound): Effect => {
+  const log = emptyLogAt(index, lastTerm);
+  const state = { ...r, log, configs: [config], commit: index, applied: index, inbound: null };
+  return r.leader === null ? silent(state) : acknowledging(c, state, r.leader, index);
+};

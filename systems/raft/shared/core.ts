@@ -1,0 +1,69 @@
+/** What the Raft core needs from the system around it, in the host and in the protocol alike. */
+import type { E, EndPoint, ParametersIn, ParameterTable } from '../../../src/host/index.js';
+import type { Peer } from './messages.js';
+
+const messageBytes = 16 * 1024 * 1024;
+
+/** The parameters of the core: default, minimum, maximum, meaning. All are node-local. */
+export const coreParameterTable = {
+  electionTimeoutMs: [500, 2, 600_000, 'a follower campaigns after 1 to 2 times this long without a leader', 'own'],
+  heartbeatPeriodMs: [100, 1, 60_000, "between a leader's heartbeats, and between a candidate's requests", 'own'],
+  commitNoticeMs: [5, 0, 60_000, 'how long a leader waits for an append to carry a new commit index', 'own'],
+  inflightEntriesMax: [2048, 1, 65_536, 'entries sent to a follower and not yet acknowledged', 'own'],
+  inflightBytesMax: [1 << 22, 16, 2 ** 30, 'bytes sent to a follower and not yet acknowledged', 'own'],
+  catchUpOpsMax: [1024, 1, 65_536, 'entries in one append message', 'own'],
+  catchUpBytesMax: [1 << 18, 16, messageBytes, 'bytes of one append message; a single entry may exceed it', 'own'],
+  retainOpsMax: [65_536, 1, 2 ** 24, 'applied entries that are kept for lagging followers', 'own'],
+  retainBytesMax: [1 << 24, 0, 2 ** 34, 'bytes of entries that are kept for lagging followers', 'own'],
+  pieceBytesMax: [1 << 17, 16, messageBytes, 'bytes of one piece of a snapshot', 'own'],
+  receiveMax: [256, 1, 65_536, 'packets that a host takes in one step', 'own'],
+} as const satisfies ParameterTable;
+
+/** A value for each of `coreParameterTable`. */
+export type CoreParameters = ParametersIn<typeof coreParameterTable>;
+
+/** The mistakes that involve more than one parameter, one sentence each. */
+export const coreMistakes = ({ electionTimeoutMs, heartbeatPeriodMs }: CoreParameters): readonly string[] =>
+  electionTimeoutMs >= 2 * heartbeatPeriodMs
+    ? []
+    : [
+        `electionTimeoutMs (${electionTimeoutMs}) must be at least twice heartbeatPeriodMs (${heartbeatPeriodMs}), so that one lost heartbeat does not start an election`,
+      ];
+
+/** A learner that is at most this many entries behind the commit index has caught up. */
+export const caughtUpEntries = 16;
+
+/** While a follower is catching up, the leader keeps this many times `retainOpsMax` and `retainBytesMax` for it. */
+export const catchUpFactor = 4;
+
+/** Compaction waits until it can drop this many entries, or `retainOpsMax` if that is less. */
+export const compactionEntries = 64;
+
+/** A follower's estimate of the log's time loses 1 ms in this many, so that a fast clock never overtakes the leader. */
+export const clockLagPeriodMs = 2048;
+
+/** A state machine's state for a snapshot: bytes, and a persistent value that is sent in pieces. */
+export interface Image {
+  readonly head: Uint8Array;
+  readonly app: unknown;
+}
+
+/** Splits and joins `Image.app`. An `Application` has these members. */
+export interface Pieces {
+  readonly initial: unknown;
+  piece(
+    app: unknown,
+    after: Uint8Array | null,
+    bytesMax: number,
+  ): { readonly bytes: Uint8Array; readonly next: Uint8Array | null } | undefined;
+  join(app: unknown, bytes: Uint8Array): E.Either<string, unknown>;
+}
+
+/** A membership change that a state machine asks for. */
+export interface MemberChange {
+  /** The input that tells the state machine of the change, for an entry with this stamp. */
+  readonly data: (stamp: number) => Uint8Array;
+  /** All nodes that receive the log afterwards. Those that do not vote are learners. */
+  readonly peers: readonly Peer[];
+  readonly former: readonly EndPoint[];
+}

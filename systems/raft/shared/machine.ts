@@ -1,0 +1,87 @@
+/** What the host and the protocol of `raft(stateMachine)` share: messages, parameters and the form of a snapshot. */
+import {
+  type Boot,
+  bootSchema,
+  codecOf,
+  E,
+  type EndPoint,
+  joinSchemas,
+  type Members,
+  type ParameterTable,
+  type Schema,
+  schema,
+  type TypeOf,
+} from '../../../src/host/index.js';
+import { coreParameterTable, type Pieces } from './core.js';
+import { type PeerMessage, peerFields } from './messages.js';
+
+const requestBytesMax = 64 * 1024;
+const replyBytesMax = 1024 * 1024;
+
+const clientSchema = schema((S) =>
+  S.sum('tag')({
+    request: S.struct({ tag: S.literal('request'), seqno: S.nat, body: S.bytes(requestBytesMax) }),
+    reply: S.struct({ tag: S.literal('reply'), seqno: S.nat, count: S.nat, body: S.bytes(replyBytesMax) }),
+    redirect: S.struct({ tag: S.literal('redirect'), seqno: S.nat, leader: S.endPoint }),
+  }),
+);
+
+/** The messages between clients and servers. A reply's `count` is its request's position among all executed ones. */
+export type ClientMessage = TypeOf<typeof clientSchema>;
+export type Reply = Extract<ClientMessage, { tag: 'reply' }>;
+
+/** Every message of `raft(stateMachine)`. */
+export type MachineMessage = ClientMessage | PeerMessage | Boot;
+
+export const machineSchema: Schema<MachineMessage> = joinSchemas(
+  clientSchema,
+  bootSchema,
+  schema<PeerMessage>((S) => S.sum('tag')(peerFields(S))),
+);
+
+/** The data of a log entry: a client's request. */
+export interface Command {
+  readonly client: EndPoint;
+  readonly seqno: number;
+  readonly body: Uint8Array;
+}
+
+export const commandCodec = codecOf(
+  schema<Command>((S) => S.struct({ client: S.endPoint, seqno: S.nat, body: S.bytes(requestBytesMax) })),
+);
+
+export const machineParameterTable = {
+  ...coreParameterTable,
+  requestsHeldMax: [256, 1, 65_536, 'entries that a leader has not applied, above which it ignores requests', 'own'],
+} as const satisfies ParameterTable;
+
+/** The nodes and the parameters of a cluster. */
+export type MachineConstants = Members<typeof machineParameterTable>;
+
+/** The part of a state machine that a server runs. */
+export interface Executable<A> {
+  readonly initial: A;
+  apply(state: A, request: Uint8Array, timeMs: number): { readonly state: A; readonly reply: Uint8Array };
+}
+
+/** The applied state, as a snapshot carries it. */
+export interface AppliedRecord {
+  readonly app: unknown;
+  readonly time: number;
+  readonly count: number;
+  /** Each client's last reply, sorted by client. */
+  readonly replies: readonly (readonly [EndPoint, Reply])[];
+}
+
+/** Converts an applied state to a snapshot's head and back. */
+export interface AppliedCodec {
+  readonly encode: (record: AppliedRecord) => Uint8Array;
+  readonly decode: (bytes: Uint8Array) => AppliedRecord | undefined;
+}
+
+/** The whole state travels in the snapshot's head, so the part of the application is one empty piece. */
+export const noPieces: Pieces = {
+  initial: null,
+  piece: () => ({ bytes: new Uint8Array(), next: null }),
+  join: () => E.right(null),
+};

@@ -1,0 +1,59 @@
+/**
+ * What the clients of `raft(stateMachine)` may rely on: one state machine, which executes each request at most once.
+ * It is trusted: read it. The system `raft` refines the spec of `ironkeel/replication` instead.
+ */
+import {
+  type EndPoint,
+  equalBytes,
+  holds,
+  O,
+  PersistentMap,
+  type Service,
+  violated,
+} from '../../src/protocol/index.js';
+import type { Command, Executable, MachineMessage } from './shared/machine.js';
+
+/** The single copy of the machine. */
+export interface MachineSpec<A> {
+  readonly app: A;
+  readonly time: number;
+  /** The position of the last execution in the log. */
+  readonly index: number;
+  /** Each client's highest executed seqno. */
+  readonly highest: PersistentMap<EndPoint, number>;
+  /** The replies in the order of execution, from 1. */
+  readonly replies: PersistentMap<number, Command>;
+}
+
+/** One step executes one request. */
+export interface Execution extends Command {
+  readonly index: number;
+  readonly timeMs: number;
+}
+
+export const machineService = <A>(
+  name: string,
+  machine: Executable<A>,
+  nodes: readonly EndPoint[],
+): Service<MachineSpec<A>, Execution, MachineMessage> => ({
+  name,
+  init: { app: machine.initial, time: 0, index: 0, highest: PersistentMap.empty(), replies: PersistentMap.empty() },
+  next: (s, { client, seqno, body, index, timeMs }) => {
+    if (seqno <= (s.highest.get(client) ?? -1) || index <= s.index) return O.none;
+    const time = Math.max(s.time, timeMs);
+    const { state: app, reply } = machine.apply(s.app, body, time);
+    const replies = s.replies.set(s.replies.size + 1, { client, seqno, body: reply });
+    return O.some({ app, time, index, highest: s.highest.set(client, seqno), replies });
+  },
+  justifies: ({ replies }, { source, target, message }) => {
+    if (message.tag !== 'reply' || !nodes.includes(source)) return holds;
+    const reply = replies.get(message.count);
+    return reply?.client === target && reply.seqno === message.seqno && equalBytes(reply.body, message.body)
+      ? holds
+      : violated('REPLY_UNJUSTIFIED', "a reply is the machine's reply to that request", { target, ...message });
+  },
+  asked: ({ client, seqno, body }, sent) =>
+    nodes.some((target) => sent.has({ source: client, target, message: { tag: 'request', seqno, body } }))
+      ? holds
+      : violated('EXECUTED_UNASKED', 'what is executed was asked for', { client, seqno }),
+});

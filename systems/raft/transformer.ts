@@ -1,0 +1,167 @@
+/** `raft(stateMachine)`: replicates any deterministic state machine (README.md, "The transformer"). */
+import { isUtf8 } from 'node:buffer';
+import { type Call, type CallModel, checkedBy, handOversOption, type Result } from '../../src/checks/index.js';
+import {
+  type AskArguments,
+  askedOf,
+  type ClientParts,
+  type ClusterDescription,
+  E,
+  ModuleFault,
+  membersOf,
+  networks,
+  systemOf,
+  type TypedSystem,
+  wordsOf,
+} from '../../src/index.js';
+import type { StateMachine } from '../../src/transformers/index.js';
+import { machineExplorations } from './checks/models.js';
+import { machineProtocol } from './protocol/machine.js';
+import { configOf, hasVoter } from './protocol/quorum.js';
+import { appliedCodec } from './refinement/applied-codec.js';
+import { coreHealth } from './refinement/health.js';
+import { raftStepInvariants } from './refinement/invariants.js';
+import { machineCluster } from './refinement/machine-cluster.js';
+import type { MachineTypes } from './refinement/machine-types.js';
+import { coreMistakes } from './shared/core.js';
+import { type MachineConstants, type MachineMessage, machineParameterTable, machineSchema } from './shared/machine.js';
+
+/** The types of `raft(machine)`. `A` is the machine's state. */
+export type RaftTypes<A> = MachineTypes<A>;
+
+/** A request language for `ironkeel client`, and the linearizability model that checks it in simulations. */
+export interface RaftClients {
+  /** The arguments of each request, by its name. */
+  readonly askArguments: AskArguments;
+  /** The requests of simulated clients, such as `put a 1`. */
+  readonly asks: readonly string[];
+  /** The bytes of a request, from its name and arguments. */
+  readonly request: (words: readonly string[]) => Uint8Array;
+  readonly result: (reply: Uint8Array) => Result;
+  /** The operation that a request stands for; `undefined` if it is malformed, and so changes nothing. */
+  readonly call: (request: Uint8Array) => Call | undefined;
+  readonly model: CallModel<unknown, Call, Result>;
+}
+
+/** The options of `raft`. */
+export interface RaftOptions {
+  /** The system's name; by default `NAME-raft`. */
+  readonly name?: string;
+  /** By default, clients send `request TEXT` or `request-hex HEX`. */
+  readonly clients?: RaftClients;
+}
+
+/** The client parts of a system, without its nodes. */
+interface Language {
+  readonly asks: readonly string[];
+  readonly askArguments: AskArguments;
+  readonly words: Omit<ClientParts<MachineMessage>, 'targets' | 'redirect'>;
+}
+
+const hexOf = (bytes: Uint8Array): string => Buffer.from(bytes).toString('hex');
+
+/** Text as it is, and other bytes in hexadecimal. */
+const shown = (bytes: Uint8Array): string => {
+  const text = Buffer.from(bytes).toString();
+  return isUtf8(bytes) && !/[^\P{Cc}\n\t]/u.test(text) ? text : `0x${hexOf(bytes)}`;
+};
+
+const rawLanguage = (requests: readonly (string | Uint8Array)[]): Language => ({
+  asks: (requests.length > 0 ? requests : ['']).map((request) =>
+    askedOf(typeof request === 'string' ? ['request', request] : ['request-hex', hexOf(request)]),
+  ),
+  askArguments: { request: ['TEXT...'], 'request-hex': ['HEX'] },
+  words: {
+    request: (asked, seqno) => {
+      const [name, ...words] = wordsOf(asked);
+      const text = words.join(' ');
+      if (name === 'request-hex' && !/^([0-9a-f]{2})*$/i.test(text))
+        throw new RangeError(`"${text}" is not hexadecimal`);
+      return {
+        tag: 'request',
+        seqno,
+        body: new Uint8Array(Buffer.from(text, name === 'request-hex' ? 'hex' : 'utf8')),
+      };
+    },
+    answer: (_, seqno, m) => (m.tag === 'reply' && m.seqno === seqno ? shown(m.body) : undefined),
+    // The spec checks each reply against its position. That leaves the positions, which must behave like a counter.
+    model: 'counter',
+    recorded: (_, seqno, m) => (m.tag === 'reply' && m.seqno === seqno ? m.count : undefined),
+    call: ({ message }) => (message.tag === 'request' ? { op: 'increment', args: [] } : undefined),
+  },
+});
+
+const ownLanguage = ({ asks, askArguments, request, result, call, model }: RaftClients): Language => ({
+  asks,
+  askArguments,
+  words: {
+    request: (asked, seqno) => ({ tag: 'request', seqno, body: request(wordsOf(asked)) }),
+    answer: (_, seqno, m) => (m.tag === 'reply' && m.seqno === seqno ? result(m.body) : undefined),
+    call: ({ message }) => (message.tag === 'request' ? call(message.body) : undefined),
+    ...checkedBy(model),
+  },
+});
+
+const assertMachine = (machine: Partial<StateMachine<unknown>> | undefined): void => {
+  if (typeof machine === 'object' && machine !== null && 'parts' in machine)
+    throw new ModuleFault(
+      `raft needs a state machine, but ${machine.name} is a system: pass an object with name, initial and apply`,
+    );
+  if (typeof machine?.name !== 'string' || machine.initial === undefined || typeof machine.apply !== 'function')
+    throw new ModuleFault('raft needs a state machine: pass an object with name, initial and apply');
+};
+
+const members = membersOf(machineParameterTable, [1, 9]);
+
+const constantsOf = (cluster: ClusterDescription): E.Either<readonly string[], MachineConstants> => {
+  const constants = members.constants(cluster);
+  const mistakes = E.isLeft(constants) ? [] : coreMistakes(constants.right.parameters);
+  return mistakes.length > 0 ? E.left(mistakes) : constants;
+};
+
+const noNewcomers: readonly never[] = [];
+
+/**
+ * Replicates `machine` with Raft, on 1 to 9 nodes. The result is safe under every network, and live while a majority
+ * of the nodes can communicate. Throws a `ModuleFault` if `machine` is not a state machine.
+ */
+export const raft = <A>(machine: StateMachine<A>, options: RaftOptions = {}): TypedSystem<RaftTypes<A>> => {
+  assertMachine(machine as StateMachine<unknown>);
+  const name = options.name ?? `${machine.name}-raft`;
+  const { asks, askArguments, words } = options.clients
+    ? ownLanguage(options.clients)
+    : rawLanguage(machine.requests ?? []);
+  const clients = ({ nodes }: MachineConstants): ClientParts<MachineMessage> => ({
+    ...words,
+    targets: nodes,
+    redirect: (_, seqno, m) => (m.tag === 'redirect' && m.seqno === seqno ? m.leader : undefined),
+  });
+  return systemOf<RaftTypes<A>>({
+    ...members,
+    constants: constantsOf,
+    protocol: machineProtocol(name, machine, appliedCodec),
+    schema: machineSchema,
+    fixed: ['me', 'constants'],
+    varying: ['app'],
+    agreed: () => ({ 'version of the state machine': String(machine.version ?? 1) }),
+    returning: {
+      from: (initial, life) => ({ ...initial, life }),
+      isIn: ({ raft: { configs }, me, life }) => configs[0] !== undefined && hasVoter(configs[0].members, me, life),
+      hasLeft: () => false,
+      newcomers: () => noNewcomers,
+    },
+    stepInvariants: raftStepInvariants,
+    host: async () => (await import('./refinement/machine-host.js')).hostedMachine(machine, appliedCodec) as never,
+    cluster: (constants) => machineCluster(machine, constants),
+    health: (s) => ({ ...coreHealth(s.raft, configOf(s.raft)), requests: s.machine.count }),
+    asks,
+    askArguments,
+    clients,
+    audit: async () => ({ clientMessages: ['request'], requestsIn: () => 1 }),
+    claims: { safeUnder: networks, liveUnder: networks },
+    simulation: async () => (await import('./checks/machine-simulation.js')).machineSimulation(asks, clients),
+    simulationOptions: { handOvers: handOversOption },
+    explorations: (models) =>
+      machineExplorations(name, models, (i) => words.request(asks[i % asks.length] as string, 1)),
+  });
+};
