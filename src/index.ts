@@ -86,6 +86,7 @@ export * from './protocol/index.js';
 export * from './refinement/index.js';
 export { type AskArguments, askedOf, wordsOf } from './system/ask-words.js';
 export type { ClientParts, Told as AskResult } from './system/asked-system.js';
+export { readClusterConfig } from './system/cluster-file/client-config.js';
 export {
   type ClusterConfig,
   clientSocketFor,

@@ -130,7 +130,7 @@ export class User implements ClientProgram<WormMessage> {
       case 'captureSegment':
         return { op: choice, segment };
       case 'trim':
-        return { op: 'trim', segment: Math.max(0, segment - random.pick([0, 1, 4, 8])) };
+        return this.#randomTrim(segment);
       case 'capture':
       case 'read':
         return { op: choice, address };
@@ -141,6 +141,15 @@ export class User implements ClientProgram<WormMessage> {
       default:
         return { op: 'write', address, value, token: choice === 'write' ? null : this.#tokenFor(address, choice) };
     }
+  }
+
+  /** A trim of the current segment races with the calls on it, but also ends them, so it comes late and seldom. */
+  #randomTrim(current: number): Call {
+    const { random, nowMs } = this.#io;
+    const { segmentMs } = this.#workload;
+    const isLate = nowMs() % segmentMs > 0.7 * segmentMs;
+    const segment = current - (isLate && random.chance(0.4) ? 0 : random.pick([2, 4, 8]));
+    return segment < 0 ? { op: 'owner', segment: current } : { op: 'trim', segment };
   }
 
   #tokenFor(address: number, choice: 'tokenWrite' | 'unsafeWrite'): Token | null {

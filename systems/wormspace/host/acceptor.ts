@@ -18,7 +18,9 @@ export class Acceptor {
   handle(source: EndPoint, message: Message<(typeof paxosRequests)[number]>): boolean {
     const context = this.#context;
     const segment = segmentOfKey(message.key);
-    if (context.index < 0 || context.usesChain !== segment > segmentMax) return false;
+    const isConfiguration = segment > segmentMax;
+    if (context.index < 0 || message.servers !== context.servers.length) return false;
+    if (context.usesChain !== isConfiguration) return false;
     if (context.usesChain && (message.tag === 'prepareSegment' || !context.servers.includes(source))) return false;
     if (message.tag === 'drop') this.#store.trim(segment);
     if (message.tag === 'drop' || this.#store.watermarks.covers(segment))

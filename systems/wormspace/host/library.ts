@@ -128,8 +128,8 @@ export class RegisterLibrary {
     if (this.operations.open.size >= parameters.registerCallsMax) return 'busy';
     if (call.op !== 'write' || call.token === null) return undefined;
     const { address, token } = call;
-    if ((token.holder ?? me) !== me || !covers(token, address)) return 'tokenMismatch';
     if (token.incarnation !== null && token.incarnation !== this.operations.incarnation) return 'tokenStale';
+    if ((token.holder ?? me) !== me || !covers(token, address)) return 'tokenMismatch';
     const last = this.spent.get(address % spentSlots);
     return last !== undefined && last.address === address && last.ballot === token.ballot ? 'tokenSpent' : undefined;
   }

@@ -42,15 +42,15 @@ export const tokenBallotOf = ({ lookup, call }: HostOperation): number | undefin
     ? call.token.ballot
     : undefined;
 
-const requestFor = (nonce: number, operation: HostOperation): WormMessage => {
+const requestFor = (nonce: number, operation: HostOperation, servers: number): WormMessage => {
   const { phase, call, ballot, value } = operation;
   const key = operation.lookup ? ownerKeyOf(segmentOfCall(call)) : keyOfCall(call);
-  if (phase === 'accept') return { tag: 'accept', nonce, key, ballot, value: value as Uint8Array };
-  if (phase === 'drop') return { tag: 'drop', nonce, key };
+  if (phase === 'accept') return { tag: 'accept', nonce, key, servers, ballot, value: value as Uint8Array };
+  if (phase === 'drop') return { tag: 'drop', nonce, key, servers };
   if (phase === 'prepare')
-    return { tag: isDoing(operation, 'captureSegment') ? 'prepareSegment' : 'prepare', nonce, key, ballot };
+    return { tag: isDoing(operation, 'captureSegment') ? 'prepareSegment' : 'prepare', nonce, key, servers, ballot };
   const watch = call.op === 'listen';
-  if (phase === 'query') return { tag: 'query', nonce, key, watch };
+  if (phase === 'query') return { tag: 'query', nonce, key, servers, watch };
   return { tag: 'request', nonce, key, watch, value: proposalOf(operation), trimmed: call.op === 'trim' };
 };
 
@@ -93,12 +93,13 @@ export class Operations {
     operation.value = value;
     operation.replies.fill(null);
     this.#context.io.touch('operations', nonce);
-    if (phase === 'chain') this.#context.sendToServer(this.head, requestFor(nonce, operation));
+    if (phase === 'chain')
+      this.#context.sendToServer(this.head, requestFor(nonce, operation, operation.replies.length));
     else if (phase !== 'backoff') this.resend(nonce, operation);
   }
 
   resend(nonce: number, operation: HostOperation): void {
-    this.#context.sendToServers(requestFor(nonce, operation));
+    this.#context.sendToServers(requestFor(nonce, operation, operation.replies.length));
   }
 
   prepare(nonce: number, operation: HostOperation): void {

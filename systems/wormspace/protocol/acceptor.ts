@@ -70,7 +70,7 @@ export const acceptor = (
   const isAllowed = usesChain(s.constants)
     ? segment > segmentMax && serverIndex(s, source) >= 0 && message.tag !== 'prepareSegment'
     : segment <= segmentMax;
-  if (serverIndex(s, s.me) < 0 || !isAllowed) return undefined;
+  if (serverIndex(s, s.me) < 0 || !isAllowed || message.servers !== s.constants.roles.server.length) return undefined;
   if (message.tag === 'drop' || isTrimmed(s.store.watermarks, segment))
     return answer(s, trimmedThrough(s.store, segment), source, { tag: 'gone', nonce: message.nonce });
   switch (message.tag) {

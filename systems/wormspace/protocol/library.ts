@@ -35,8 +35,8 @@ export const bootedLibrary = (seed: number): Library => ({
 });
 
 const tokenRefusal = (s: Node, address: number, token: Token): Refusal | undefined => {
-  if (!covers(token, address) || (token.holder !== null && token.holder !== s.me)) return 'tokenMismatch';
   if (token.incarnation !== null && token.incarnation !== s.library.incarnation) return 'tokenStale';
+  if (!covers(token, address) || (token.holder !== null && token.holder !== s.me)) return 'tokenMismatch';
   const spent = s.library.spent.get(address % spentSlots);
   return spent?.address === address && spent.ballot === token.ballot ? 'tokenSpent' : undefined;
 };
@@ -123,7 +123,7 @@ const retryOne = (s: Node, nonce: number, earlier: Operation, nowMs: number): St
   const operation = { ...earlier, attempts, dueMs: add(nowMs, registerResendMs * Math.min(attempts, 4)) };
   // A listener that has seen a vote completes it: the writer, or a server that holds the other votes, may have failed.
   const sawVote = phase === 'query' && call.op === 'listen' && replies.some((reply) => reply !== null);
-  const request = requestOf(nonce, operation);
+  const request = requestOf(s, nonce, operation);
   if (request === undefined || sawVote) return prepare(s, nonce, operation);
   // The head may have changed, so a chain's request goes to every server too.
   return { state: withOperation(s, nonce, operation), sends: toServers(s, request) };

@@ -25,19 +25,20 @@ export const usableTokenOf = (call: Call): Token | null =>
   call.op === 'write' && call.token !== null && call.address >= call.token.free ? call.token : null;
 
 /** The message of the operation's phase; `undefined` while it backs off. */
-export const requestOf = (nonce: number, operation: Operation): WormMessage | undefined => {
+export const requestOf = (s: Node, nonce: number, operation: Operation): WormMessage | undefined => {
+  const servers = s.constants.roles.server.length;
   const { call, ballot } = operation;
   const key = operation.lookup ? ownerKeyOf(segmentOfCall(call)) : keyOfCall(call);
   const task = taskOf(operation);
   switch (operation.phase) {
     case 'query':
-      return { tag: 'query', nonce, key, watch: task === 'listen' };
+      return { tag: 'query', nonce, key, servers, watch: task === 'listen' };
     case 'prepare':
-      return { tag: task === 'captureSegment' ? 'prepareSegment' : 'prepare', nonce, key, ballot };
+      return { tag: task === 'captureSegment' ? 'prepareSegment' : 'prepare', nonce, key, servers, ballot };
     case 'accept':
-      return { tag: 'accept', nonce, key, ballot, value: operation.value as Uint8Array };
+      return { tag: 'accept', nonce, key, servers, ballot, value: operation.value as Uint8Array };
     case 'drop':
-      return { tag: 'drop', nonce, key };
+      return { tag: 'drop', nonce, key, servers };
     case 'backoff':
       return undefined;
     case 'chain': {
@@ -57,7 +58,7 @@ export const enter = (
   value: Uint8Array | null = null,
 ): Step => {
   const next = { ...operation, phase, ballot, value, replies: s.constants.roles.server.map(() => null) };
-  const request = requestOf(nonce, next);
+  const request = requestOf(s, nonce, next);
   const sends: Packet<WormMessage>[] =
     request === undefined ? [] : phase === 'chain' ? [toServer(s, s.library.head, request)] : toServers(s, request);
   return { state: withOperation(s, nonce, next), sends };

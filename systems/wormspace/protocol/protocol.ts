@@ -20,7 +20,8 @@ import {
 } from './reconfiguration.js';
 import { initialNode, type Node, serverIndex, silently, to } from './state.js';
 
-const roleOf = (s: Node): Message<'status'>['role'] => {
+/** A node's job, as `ironkeel status` shows it. */
+export const roleOf = (s: Node): Message<'status'>['role'] => {
   if (serverIndex(s, s.me) < 0) return 'library';
   if (!usesChain(s.constants)) return 'acceptor';
   const position = positionOf(s);

@@ -52,8 +52,9 @@ export const restore = (host: WormHost, { library, store, link }: Node): void =>
   host.link.state = { ...link, seals: link.seals && [...link.seals], heardMs: [...link.heardMs] };
 };
 
-export const health = ({ configuration, store, library, link }: WormHost): NodeHealth =>
+export const health = ({ configuration, store, library, link, role }: WormHost): NodeHealth =>
   healthOf(configuration, {
+    role,
     registers: store.cells.size,
     segments: store.segments.size,
     calls: library.operations.open.size,

@@ -50,18 +50,20 @@ export const decodeChain = (value: Uint8Array): Chain => {
 
 const paxosSchema = schema((S) => {
   const { nonce, ballot, key, value } = fields(S);
+  // A library whose configuration lists too few servers would count a minority as a quorum, so acceptors check it.
+  const request = { nonce, key, servers: S.int(1, serversMax) };
   const vote = { voted: ballot, value: S.nullable(value) };
   return S.sum('tag')({
-    query: S.struct({ tag: S.literal('query'), nonce, key, watch: S.boolean }),
+    query: S.struct({ tag: S.literal('query'), ...request, watch: S.boolean }),
     report: S.struct({ tag: S.literal('report'), nonce, ...vote }),
-    prepare: S.struct({ tag: S.literal('prepare'), nonce, key, ballot }),
+    prepare: S.struct({ tag: S.literal('prepare'), ...request, ballot }),
     promise: S.struct({ tag: S.literal('promise'), nonce, ballot, ...vote }),
-    prepareSegment: S.struct({ tag: S.literal('prepareSegment'), nonce, key, ballot }),
+    prepareSegment: S.struct({ tag: S.literal('prepareSegment'), ...request, ballot }),
     promiseSegment: S.struct({ tag: S.literal('promiseSegment'), nonce, ballot, free: S.int(0, addressMax + 1) }),
-    accept: S.struct({ tag: S.literal('accept'), nonce, key, ballot, value }),
+    accept: S.struct({ tag: S.literal('accept'), ...request, ballot, value }),
     accepted: S.struct({ tag: S.literal('accepted'), nonce, ballot }),
     nack: S.struct({ tag: S.literal('nack'), nonce, ballot, promised: ballot }),
-    drop: S.struct({ tag: S.literal('drop'), nonce, key }),
+    drop: S.struct({ tag: S.literal('drop'), ...request }),
     gone: S.struct({ tag: S.literal('gone'), nonce }),
   });
 });

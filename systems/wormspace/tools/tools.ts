@@ -1,0 +1,3 @@
+/** What WormSpace adds to the command line. */
+export { bench } from './bench.js';
+export { operations } from './operations.js';
