@@ -40,6 +40,7 @@ const alive = watch();
 
 const begin = async (told) => {
   setup = told;
+  (await import(hrefOf('src/checks/simulator/engine.js'))).tuneEngineForSimulation();
   register('./hooks.mjs', { parentURL: import.meta.url, data: told.mutants });
 };
 
@@ -53,8 +54,8 @@ const simulationOf = async (number, runner = 'host') => {
 };
 
 /**
- * Runs a seed as `ironkeel simulate` does, each third one with `--hand-overs`; with more patience again where the
- * processor was only busy elsewhere.
+ * Runs a seed as `ironkeel simulate --thorough` does, each third one with `--hand-overs`; with more patience again
+ * where the processor was only busy elsewhere.
  */
 const runOf = async (simulation, seed) => {
   const { faultsFor } = await import(hrefOf('src/cli/commands/simulate/flags.js'));

@@ -1,4 +1,5 @@
 /** Reads users' text files, whole or as a stream. Pipes such as `/dev/stdin` work too. */
+import { createHash } from 'node:crypto';
 import { closeSync, fstatSync, openSync, readSync } from 'node:fs';
 import { type DecodedText, decodeText } from './decode.js';
 import { type FileKind, sizeText } from './limits.js';
@@ -51,6 +52,14 @@ export function* fileChunks(file: string | number, kind?: FileKind): Generator<U
   return undefined;
 }
 
+const filesRead = createHash('sha256');
+
+/** A digest of everything that `readTextFile` has read in this thread. A TLA+ spec is code that no module contains. */
+export const digestOfFilesRead = (): string => filesRead.copy().digest('hex');
+
 /** Reads a whole file. Throws a `TextError`. */
-export const readTextFile = (path: string, kind: FileKind): DecodedText =>
-  decodeText(Buffer.concat([...fileChunks(path, kind)]), kind.allowsLatin1);
+export const readTextFile = (path: string, kind: FileKind): DecodedText => {
+  const bytes = Buffer.concat([...fileChunks(path, kind)]);
+  filesRead.update(`${bytes.length} `).update(bytes);
+  return decodeText(bytes, kind.allowsLatin1);
+};

@@ -49,10 +49,11 @@ describe('simulate', () => {
   });
 
   it('gives the same result with one thread and with two', async () => {
-    const args = ['simulate', 'lock', '--seed', '5', '--runs', '12', '--steps', '200', '--json'];
+    const args = ['simulate', 'lock', '--seed', '5', '--runs', '30', '--steps', '100', '--json'];
     const one = await bench.run(...args, '--jobs', '1');
     const two = await bench.run(...args, '--jobs', '2');
     expect(json(two.stdout)).toEqual(json(one.stdout));
+    expect(one.stdout).toMatch(/^coverage: .* [1-9]\d* were mutated$/m);
   });
 
   it('runs the faults of a network, for a stated simulated time, at a stated rate', async () => {
@@ -72,6 +73,7 @@ describe('simulate', () => {
   });
 
   it.each([
+    [['lock', '--mutations', '9:1,3:2'], '--mutations takes STEP:SEED pairs with increasing steps'],
     [['lock', '--shard', '5/4'], '--shard takes I/N'],
     [['lock', '--network', 'quantum'], 'Unknown network "quantum" in --network'],
     [['lock', '--faults', 'gremlins'], 'Unknown fault "gremlins" in --faults'],

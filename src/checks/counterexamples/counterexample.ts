@@ -14,8 +14,8 @@ export const counterexampleFormat = 'ironkeel-counterexample';
 /** Version 1 had no clients and no requests in its runs, and no steps of clients. */
 export const counterexampleVersion = 2;
 /**
- * Adds `run.systemOptions`, `run.protocolVersion`, `run.strengths` and `run.triggers`. Only a run that needs one of
- * them is written so: an older reader would replay it without them.
+ * Adds `run.systemOptions`, `run.protocolVersion`, `run.strengths`, `run.triggers` and `run.mutations`. Only a run that
+ * needs one of them is written so: an older reader would replay it without them.
  */
 export const counterexampleVersionWithOptions = 3;
 
@@ -61,6 +61,7 @@ const body = t.type({
       systemOptions: t.UnknownRecord,
       protocolVersion: wholeNumber(1),
       strengths: t.record(t.string, t.number),
+      mutations: t.array(t.type({ at: wholeNumber(0), seed: wholeNumber(0) })),
       triggers: t.array(
         t.intersection([t.type({ after: t.string, fault: t.keyof(triggeredFaults) }), t.partial({ chance: t.number })]),
       ),

@@ -33,6 +33,7 @@ export const headOf = (
     ...(protocolVersion > baseVersion && { protocolVersion }),
     ...(run.strengths && { strengths: { ...run.strengths } }),
     ...(run.triggers && { triggers: [...run.triggers] }),
+    ...(run.mutations?.length ? { mutations: [...run.mutations] } : {}),
   };
   return {
     format: counterexampleFormat,
@@ -125,6 +126,7 @@ export const runOptionsOf = (run: Counterexample['run']): E.Either<string, RunOp
     requests: requests ?? undefined,
     ...(run.strengths && { strengths: run.strengths }),
     ...(run.triggers && { triggers: run.triggers }),
+    ...(run.mutations && { mutations: run.mutations }),
     // A later release of the system may have a higher version, which the recorded run did not switch to.
     holdVersion: run.protocolVersion ?? baseVersion,
     ...splitAliases({ ...run, systemOptions: undefined }).aliases,

@@ -43,6 +43,7 @@ class RunSearch {
   async go({ nodes, clients }: DrawnSizes): Promise<SmallerRun> {
     for (let before: RunOptions | undefined; before !== this.#best && !this.#spent; ) {
       before = this.#best;
+      await this.#fewerMutations();
       await this.#fewerSteps();
       await this.#fewerFaults();
       await this.#fewer('nodes', upTo(2, this.#best.nodes ?? nodes));
@@ -66,6 +67,13 @@ class RunSearch {
     return true;
   }
 
+  /** The first few alone: leaving out an earlier one changes the steps to which the later ones refer. */
+  async #fewerMutations(): Promise<void> {
+    const { mutations = [] } = this.#best;
+    for (const count of upTo(0, mutations.length))
+      if (await this.#try({ ...this.#best, mutations: mutations.slice(0, count) })) return;
+  }
+
   /** The smallest of 0, 1, 2, 4, ... that will do, then halfway down to the one before it. */
   async #fewerSteps(): Promise<void> {
     const most = this.#best.steps;
@@ -83,6 +91,8 @@ class RunSearch {
   /** None, or one alone; else each of them left out. */
   async #fewerFaults(): Promise<void> {
     const { faults } = this.#best;
+    // Trying no faults again would count as progress, and the search would go on until its time limit.
+    if (faults.length === 0) return;
     for (const alone of faults.length > 1 ? [[], ...faults.map((fault) => [fault])] : [[]])
       if (await this.#try({ ...this.#best, faults: alone })) return;
     for (const fault of faults)

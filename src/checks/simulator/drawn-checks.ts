@@ -3,6 +3,8 @@
  * whichever it draws.
  */
 
+import { type Mutation, ownSeedOf } from './guidance/mutation.js';
+
 /**
  * - `fullComparison`: compare all of the host's state with the protocol's after every step. Without it, the judge
  *   compares what changed and a rotating slice, as on a real node.
@@ -20,13 +22,16 @@ export const drawPeriod = 5;
 /** What decides the checks of a run. */
 interface CheckOptions {
   readonly seed: number;
+  readonly mutations?: readonly Mutation[] | undefined;
   readonly drawChecks?: boolean | undefined;
   readonly everyCrashPoint?: boolean | undefined;
 }
 
 /** The expensive checks that a run makes. */
-export const checksOf = ({ seed, drawChecks, everyCrashPoint }: CheckOptions): readonly ExpensiveCheck[] =>
+export const checksOf = (run: CheckOptions): readonly ExpensiveCheck[] =>
   expensiveChecks.filter(
     (check, i) =>
-      drawChecks !== true || seed % drawPeriod === i + 1 || (check === 'crashPoints' && everyCrashPoint === true),
+      run.drawChecks !== true ||
+      ownSeedOf(run) % drawPeriod === i + 1 ||
+      (check === 'crashPoints' && run.everyCrashPoint === true),
   );

@@ -12,6 +12,8 @@ export class Random {
   #b: number;
   #c: number;
   #counter = 1;
+  /** Shared with every source that was forked from this one. */
+  #perturbation = { mask: 0 };
 
   /** `seed` is a natural number. */
   constructor(seed: number) {
@@ -29,7 +31,7 @@ export class Random {
     this.#b = (this.#c + (this.#c << 3)) | 0;
     this.#c = (this.#c << 21) | (this.#c >>> 11);
     this.#c = (this.#c + t) | 0;
-    return t >>> 0;
+    return (t ^ this.#perturbation.mask) >>> 0;
   }
 
   /** A number from 0, below 1. */
@@ -61,6 +63,13 @@ export class Random {
 
   /** An independent source that depends on this one's state. */
   fork(): Random {
-    return new Random(this.#next32() + this.#next32() * 2 ** 20);
+    const forked = new Random(this.#next32() + this.#next32() * 2 ** 20);
+    forked.#perturbation = this.#perturbation;
+    return forked;
+  }
+
+  /** Changes all further choices of this source and of those related to it by `fork`. `mask` has 32 bits. */
+  perturb(mask: number): void {
+    this.#perturbation.mask = mask | 0;
   }
 }

@@ -3,6 +3,8 @@ import type { CheckKind, Violation } from '../../spec/check.js';
 import type { ExpensiveCheck } from './drawn-checks.js';
 import type { FaultName, FaultStrengths, FaultsFired } from './faults/faults.js';
 import type { Trigger } from './faults/triggers.js';
+import type { Coverage } from './guidance/coverage.js';
+import type { Mutation } from './guidance/mutation.js';
 import type { ShownStep } from './shown-step.js';
 import type { WithSystemOptions } from './system-options.js';
 import type { Patience } from './watchdog.js';
@@ -26,6 +28,10 @@ export interface RunOptions extends Patience, WithSystemOptions {
   readonly everyCrashPoint?: boolean | undefined;
   /** Whether the seed draws which expensive checks the run makes. By default, it makes all of them. */
   readonly drawChecks?: boolean | undefined;
+  /** Where the run leaves the run of its seed, in the order of the steps. A guided campaign chooses them. */
+  readonly mutations?: readonly Mutation[] | undefined;
+  /** Whether the result has `coverage`. That does not change the run. */
+  readonly recordCoverage?: boolean | undefined;
   /** The highest protocol version that the cluster may switch to. By default, the system's current version. */
   readonly holdVersion?: number | undefined;
   /** Requests of all clients together in a simulated second; the system's own choice unless given. */
@@ -66,6 +72,9 @@ export interface RunResult {
   /** Of the expensive checks that apply to the system, whether the run made each. */
   readonly checks?: Readonly<Partial<Record<ExpensiveCheck, boolean>>>;
   readonly reached: Readonly<Record<string, number>>;
+  /** How often each action of the protocol was taken. */
+  readonly actions?: Readonly<Record<string, number>>;
+  readonly coverage?: Coverage | undefined;
   /** SHA-256 over every step of every node, in order: equal for equal runs. */
   readonly traceHash: string;
   readonly found: Found | undefined;

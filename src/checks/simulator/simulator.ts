@@ -13,6 +13,7 @@ import { type Check, holds, type Violation, violated } from '../../spec/check.js
 import type { EndPoint } from '../../spec/endpoint.js';
 import type { Packet } from '../../spec/packet.js';
 import { E } from '../../spec/prelude.js';
+import { actionNamesOf } from './action-names.js';
 import { Births, type LivingNode } from './births.js';
 import { blamed, tookWithoutRight } from './blame.js';
 import { ConductJudge } from './conduct.js';
@@ -31,6 +32,8 @@ import {
   triggeredFaults,
   triggersOf,
 } from './faults/triggers.js';
+import { GuidedRun } from './guidance/guided-run.js';
+import { ownSeedOf } from './guidance/mutation.js';
 import { controlOf } from './host-gate.js';
 import { stopSomeLibraries } from './libraries.js';
 import { type Healed, noProgress, type Progress } from './progress.js';
@@ -100,6 +103,9 @@ class Run<T extends SystemTypes> {
   readonly #triggerList: readonly Trigger[];
   /** Absent unless the system or the run asks for some. */
   readonly #triggers: Triggers | undefined;
+  /** Absent unless the run is mutated, or records its coverage. */
+  readonly #guided: GuidedRun<T> | undefined;
+  readonly #actions: Map<string, number>;
   readonly #environment: Environment<T['message']>;
   readonly #nodes = new Map<EndPoint, SimulatedNode<T>>();
   readonly #hash = new TraceHash();
@@ -149,9 +155,10 @@ class Run<T extends SystemTypes> {
     const { protocol, codec } = system.definition.refinement;
     this.#judge = new ClusterJudge(system.model(constants), protocol, constants, this.#participants, codec.encode);
     const detours = this.#checks.includes('differentialTests') ? system.detours : undefined;
-    this.#detours = detours && new DetoursOfRun(detours, system.conduct, constants, options.seed);
+    this.#detours = detours && new DetoursOfRun(detours, system.conduct, constants, ownSeedOf(options));
     this.#network = new SimulatedNetwork((datagram) => {
-      if (this.#triggers?.takes(datagram) !== true) this.#faults.send(datagram);
+      if (this.#triggers?.takes(datagram) !== true && this.#guided?.takes(datagram) !== true)
+        this.#faults.send(datagram);
     });
     this.#environment = new Environment({
       codec,
@@ -195,6 +202,8 @@ class Run<T extends SystemTypes> {
     this.#versions = VersionOffers.of(system.definition, options, this.#random, (packet) => this.#offer(packet));
     this.#storageLosses = this.#storageLossesOfRun();
     this.#triggers = this.#triggersOfRun();
+    this.#guided = this.#guidedRun();
+    this.#actions = new Map(actionNamesOf(system.definition).map((name) => [name, 0]));
     for (const goal of this.#versions?.goals ?? []) this.#reached[goal] = 0;
     for (const goal of system.goals) {
       const needed = system.goalsOfFaults?.[goal];
@@ -223,6 +232,25 @@ class Run<T extends SystemTypes> {
       onStrike: (trigger) => {
         this.#faults.fired[triggeredFaults[trigger.fault]]++;
         this.#count(goalOf(trigger));
+      },
+    });
+  }
+
+  #guidedRun(): GuidedRun<T> | undefined {
+    const { mutations = [], recordCoverage = false, faults, strengths } = this.#options;
+    if (mutations.length === 0 && !recordCoverage) return undefined;
+    return new GuidedRun({
+      mutations,
+      recordsCoverage: recordCoverage,
+      random: this.#random,
+      time: this.#time,
+      hosts: this.#cluster.hosts,
+      allows: (fault) =>
+        faults.includes(fault) && strengths?.[fault] !== 0 && (this.#isDurable || !storageFaults.includes(fault)),
+      control: { ...controlOf(this.#nodes), restart: (host, losesPower) => this.#restart(host, losesPower) },
+      calm: () => this.#faults.calm(),
+      onStrike: (fault) => {
+        this.#faults.fired[fault]++;
       },
     });
   }
@@ -318,6 +346,7 @@ class Run<T extends SystemTypes> {
     yield* this.#runWhile(() => this.#steps < steps && this.#time.nowMs < simulatedMs && !this.#idle);
     this.#faults.heal();
     this.#triggers?.heal();
+    this.#guided?.heal();
     yield* this.#demandProgress();
     this.#compareHosts();
     this.#judgeAll();
@@ -366,6 +395,8 @@ class Run<T extends SystemTypes> {
         ...(this.#system.detours && { differentialTests: this.#detours !== undefined }),
       },
       reached: { ...this.#reached, ...this.#cluster.tally?.counts() },
+      actions: Object.fromEntries(this.#actions),
+      ...(this.#options.recordCoverage === true && { coverage: this.#guided?.coverage() }),
       traceHash: this.#hash.digest(),
       found: this.#found && { ...this.#found, stoppedBeforeRelease: this.#stoppedBeforeRelease(this.#found) },
       understudies: [...this.#nodes.values()].filter((node) => node.protocolActs).length,
@@ -586,8 +617,11 @@ class Run<T extends SystemTypes> {
     const reached = this.#system.reached(transition) ?? [];
     for (const goal of typeof reached === 'string' ? [reached] : reached) this.#count(goal);
     this.#triggers?.observe(transition.host, [transition.step.tag, reached, this.#isDurable ? syncEvent : []].flat());
-    this.#cluster.tally?.observe(transition, this.#faults.isPartitioned || this.#triggers?.cuts === true);
+    const isPartitioned = this.#faults.isPartitioned || this.#triggers?.cuts === true || this.#guided?.cuts === true;
+    this.#cluster.tally?.observe(transition, isPartitioned);
+    this.#actions.set(transition.step.tag, (this.#actions.get(transition.step.tag) ?? 0) + 1);
     const consumed = this.#system.definition.refinement.protocol.consumes(transition.step);
+    this.#guided?.observe(transition, consumed);
     this.#cluster.history?.handled?.({ ...transition, consumed });
     // Where packets still wait, the stranger's may be among them.
     if (this.#nodes.get(transition.host)?.pending === 0) this.#fromStranger.delete(transition.host);

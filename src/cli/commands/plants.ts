@@ -19,6 +19,7 @@ export interface PlantsFlags {
   readonly record: boolean | undefined;
   readonly replayOnly: boolean | undefined;
   readonly changed: boolean | undefined;
+  readonly thorough?: boolean | undefined;
   readonly jobs: number;
   readonly json: boolean | undefined;
   readonly everywhere: boolean | undefined;
@@ -84,8 +85,9 @@ export const huntFor = async (
   const recorded = isFresh || kindOf(located.plant) === 'control' ? undefined : recordedSeedOf(located);
   const replayed = recorded && (await replay(located, recorded));
   const searches = replayed?.asExpected !== true && flags.replayOnly !== true;
-  const find = flags.record === true ? findSeed : search;
-  const verdict = searches ? await find(located, seed) : (replayed ?? noSeed(seed));
+  const find = (): Promise<Verdict> =>
+    flags.record === true ? findSeed(located, seed) : search(located, seed, flags.thorough);
+  const verdict = searches ? await find() : (replayed ?? noSeed(seed));
   if (flags.record === true) store(located, digest, verdict);
   return rowOf(located, verdict, replayed, searches, performance.now() - begunMs);
 };
@@ -176,6 +178,7 @@ export const registerPlants = (program: Command): void => {
     )
     .option('--seeds <n>', 'ignore recorded seeds, and search n times per plant', wholeFlag('--seeds', 1, 1000), 1)
     .option('--seed <n>', 'ignore recorded seeds, and search from this seed', wholeFlag('--seed', 0), 1)
+    .option('--thorough', 'make every expensive check in every run of a search')
     .option('--jobs <n>', 'plants to run at the same time', wholeFlag('--jobs', 1, 256), 2)
     .option('--everywhere', 'plant each host bug in every node of a real cluster, which must keep serving')
     .option(

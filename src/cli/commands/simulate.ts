@@ -6,6 +6,7 @@ import {
   type CampaignResult,
   SilentCanaries,
 } from '../../checks/simulator/campaign/campaign.js';
+import { tuneEngineForSimulation } from '../../checks/simulator/engine.js';
 import type { FaultName } from '../../checks/simulator/faults/faults.js';
 import type { Claims } from '../../checks/simulator/simulated-system.js';
 import type { RunOptions } from '../../checks/simulator/simulator.js';
@@ -18,9 +19,9 @@ import { simulationNamed, systemArgumentHelp, systemNamed } from '../systems/sys
 import { type Saved, saveCounterexample, shrinkSecondsDefault } from './counterexamples/save-counterexample.js';
 import { runHelp, runnerOf } from './run-flag.js';
 import { selfTestDirectory } from './simulate/cache-directory.js';
-import { checksLine } from './simulate/checks-line.js';
+import { checksLine, coverageLines } from './simulate/coverage-lines.js';
 import { faultOptionsFor } from './simulate/fault-flags.js';
-import { type CampaignFlags, faultsFor, sameRun, stepsFor, withCampaignFlags } from './simulate/flags.js';
+import { type CampaignFlags, faultsFor, isGuided, sameRun, stepsFor, withCampaignFlags } from './simulate/flags.js';
 import { runCampaign } from './simulate/run-campaign.js';
 import { parseSystemOptions } from './simulate/system-options.js';
 
@@ -95,6 +96,7 @@ export const tell = (system: string, result: CampaignResult, seed: number, repla
   for (const line of checksLine(result)) say(line);
   if (result.crashPoints > 0) say(`crash points: ${result.crashPoints}, all recoverable`);
   say(`reached: ${counts(result.reached)}`);
+  for (const line of coverageLines(result)) say(line);
   say(
     `liveness: met within ${result.livenessStepsMax} steps and ${result.livenessMsMax} simulated ms after the faults healed`,
   );
@@ -107,7 +109,8 @@ export const tell = (system: string, result: CampaignResult, seed: number, repla
   }
   const where = found.step > 0 ? `step ${found.step} of ${found.node}` : found.node;
   const faults = result.foundIn?.faults.length === 0 ? ', without faults' : '';
-  say(`VIOLATION ${found.check} in seed ${found.seed}${faults}, ${where}: ${violationWords(found)}`);
+  const mutated = result.foundIn?.mutations === undefined ? '' : ' (mutated)';
+  say(`VIOLATION ${found.check} in seed ${found.seed}${mutated}${faults}, ${where}: ${violationWords(found)}`);
   for (const line of found.trace.at(-1)?.events ?? []) say(`  ${line}`);
   say(`reproduce: ${replay}`);
 };
@@ -141,6 +144,8 @@ const campaignOf = (flags: SimulateFlags, seed: number, faults: readonly FaultNa
     everyCrashPoint,
     holdVersion: flags.holdVersion,
     drawChecks: flags.thorough !== true,
+    guided: isGuided(flags),
+    mutations: flags.mutations,
   };
 };
 
@@ -164,6 +169,7 @@ const orFailure = async (
 
 /** The simulation and the campaign that the flags select. */
 export const planSimulation = async (system: string, flags: SimulateFlags) => {
+  tuneEngineForSimulation();
   const runner = runnerOf(flags.run);
   const steering = await steeringOf(system, flags.plant);
   const named: Parameters<typeof simulationNamed> = [system, runner, flags.application, steering];

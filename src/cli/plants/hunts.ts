@@ -1,6 +1,7 @@
 /** Hunts for one plant: replaying its recorded seed, searching, and finding a seed to record. */
 import { existsSync } from 'node:fs';
 import { kindOf, type Plant } from '../../checks/plants/plant.js';
+import type { CheckKind } from '../../spec/check.js';
 import type { LocatedPlant } from './plants.js';
 import { type Catch, isCaughtBy, type Trial, type TrialAnswer, tryInChild } from './trial.js';
 
@@ -13,10 +14,15 @@ export interface Verdict {
   readonly seed: number;
   /** After a successful replay: the run in which the bug was caught, which can be recorded. */
   readonly replayed?: Catch;
+  /** The seeds missed the bug while they drew their checks, so they were repeated with every check. */
+  readonly neededThorough?: boolean;
 }
 
 /** Seeds that a recording tries to confirm before it gives up. */
 const candidatesMax = 5;
+
+/** What the expensive checks report. */
+const ofExpensiveChecks: readonly CheckKind[] = ['RC', 'SEC', 'DUR'];
 
 const foundIn = (answer: TrialAnswer): Catch | undefined => ('failure' in answer ? undefined : answer.found);
 
@@ -34,7 +40,7 @@ const isAsExpected = (plant: Plant, answer: TrialAnswer): boolean => {
   }
 };
 
-type Seeds = Pick<Trial, 'patches' | 'hunt' | 'seed' | 'runs' | 'scope' | 'selfTests' | 'cheapestOf'>;
+type Seeds = Omit<Trial, 'system' | 'steering'>;
 
 const attempt = async (located: LocatedPlant, plant: Plant, seeds: Seeds): Promise<Verdict> => {
   const missing = located.patchedFiles.find((file) => !existsSync(file));
@@ -45,12 +51,30 @@ const attempt = async (located: LocatedPlant, plant: Plant, seeds: Seeds): Promi
   return { asExpected: isAsExpected(plant, answer), answer, seed: seeds.seed };
 };
 
-/** Tries the plant's number of seeds from `seed` on. The first violation decides, whichever check reports it. */
-export const search = (located: LocatedPlant, seed: number): Promise<Verdict> => {
+/**
+ * Tries the plant's number of seeds from `seed` on. The first violation decides, whichever check reports it. Unless
+ * `thorough`, the search is guided and draws its expensive checks. If it misses a bug that one of those checks could
+ * report, the plain seeds are tried with all of them.
+ */
+export const search = async (located: LocatedPlant, seed: number, thorough = false): Promise<Verdict> => {
   const { plant, patches } = located;
+  const kind = kindOf(plant);
+  // One seed that catches the bug without the fault and misses it with the fault shows more than many quiet seeds.
+  if (kind === 'check fault' && !thorough) return findSeed(located, seed);
+  const seeds = { patches, hunt: plant.hunt, seed, runs: plant.hunt.runs, expected: plant.checks };
   // A bug that is reported proves that its checker works. A run without a report means little without the self-tests.
-  const selfTests = kindOf(plant) === 'bug' ? 'last' : 'first';
-  return attempt(located, plant, { patches, hunt: plant.hunt, seed, runs: plant.hunt.runs, selfTests });
+  if (kind !== 'bug') return attempt(located, plant, { ...seeds, selfTests: 'first', drawChecks: !thorough });
+  if (!thorough) {
+    const mayNeedMore = plant.checks.some((check) => ofExpensiveChecks.includes(check));
+    const drawn = await attempt(located, plant, {
+      ...seeds,
+      selfTests: mayNeedMore ? 'never' : 'last',
+      drawChecks: true,
+      guided: true,
+    });
+    if (!mayNeedMore || 'failure' in drawn.answer || drawn.answer.found !== undefined) return drawn;
+  }
+  return { ...(await attempt(located, plant, { ...seeds, selfTests: 'last' })), neededThorough: !thorough };
 };
 
 /** Runs one seed. For a check fault, the seed must catch the bug alone, and must not once the fault is added. */

@@ -4,6 +4,7 @@ import type { Hunt } from '../../checks/plants/plant.js';
 import type { Simulation } from '../../checks/simulator/campaign/simulation.js';
 import { type FaultName, faultNames } from '../../checks/simulator/faults/faults.js';
 import { safeFaults } from '../../checks/simulator/faults/faults-of-network.js';
+import { Guide } from '../../checks/simulator/guidance/guide.js';
 import type { RunOptions, RunResult } from '../../checks/simulator/run-result.js';
 import { withAliases } from '../../checks/simulator/system-options.js';
 import { checkedAlone } from '../../layers/checked-alone.js';
@@ -41,16 +42,29 @@ const catchIn = ({ seed, steps, found }: RunResult, scope: SeedScope): Catch | u
     stoppedBeforeRelease: found.stoppedBeforeRelease,
   };
 
+const runSeed = async (simulation: Simulation, run: RunOptions, trial: Trial, scope: SeedScope): Promise<RunResult> => {
+  const { drawChecks = false, expected = [] } = trial;
+  const result = await simulation.run({ ...run, drawChecks });
+  if (!drawChecks || result.found === undefined || isCaughtBy(expected, catchIn(result, scope))) return result;
+  // The expected check may be one that this seed left out.
+  const thorough = await simulation.run(run);
+  return thorough.found === undefined ? result : thorough;
+};
+
 const runSeeds = async (simulation: Simulation, trial: Trial, scope: SeedScope): Promise<TrialResult> => {
   const { cheapestOf } = trial;
   const run = runOf(trial.hunt, simulation, scope);
+  const guide = trial.guided === true ? new Guide() : undefined;
   let first: Catch | undefined;
   let best: Catch | undefined;
   let runs = 0;
   let steps = 0;
   let stepsSinceCatch = 0;
   while (runs < trial.runs) {
-    const result = await simulation.run({ ...run, seed: trial.seed + runs });
+    const plain = { ...run, seed: trial.seed + runs };
+    const planned = guide?.plan(runs, plain) ?? plain;
+    const result = await runSeed(simulation, planned, trial, scope);
+    guide?.add(runs, planned, result.coverage);
     const found = catchIn(result, scope);
     runs++;
     steps += result.steps;

@@ -27,6 +27,12 @@ export interface Trial {
   readonly runs: number;
   /** By default, everything that exists now. */
   readonly scope?: SeedScope | undefined;
+  /** Whether each seed draws its expensive checks, as in `ironkeel simulate`. By default, every run makes all. */
+  readonly drawChecks?: boolean;
+  /** Whether later seeds are replaced by mutations of earlier runs. Such a catch cannot be recorded as a seed. */
+  readonly guided?: boolean;
+  /** The checks that should report the plant. A run in which another one does is repeated with every check. */
+  readonly expected?: readonly CheckKind[];
   /** When the checkers' self-tests run: before the seeds, only if no seed violates anything, or never. */
   readonly selfTests: 'first' | 'last' | 'never';
   /** Look for a short run that one of these checks reports. By default the first violation ends the trial. */

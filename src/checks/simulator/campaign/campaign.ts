@@ -1,5 +1,6 @@
 /** Campaigns: many seeds, their sums, and whether they reached what makes them worth something. */
 
+import { Guide } from '../guidance/guide.js';
 import { OutOfTime, type RunOptions } from '../run-result.js';
 import { patienceOf, runsOf, type Seeds, seedsOf } from './plan.js';
 import { runOnceOrTwice } from './run.js';
@@ -18,6 +19,11 @@ export interface CampaignOptions extends RunOptions, Seeds {
   readonly timeLimitMs?: number | undefined;
   /** Runs every seed twice, and compares the traces. */
   readonly twice?: boolean | undefined;
+  /**
+   * Replaces most seeds by mutations of the runs that reached something rare. By default every run is a plain seed,
+   * whose result depends on no other.
+   */
+  readonly guided?: boolean | undefined;
   /** Skips the self-tests if this build has passed them. Without it, they always run. */
   readonly selfTestCache?: SelfTestCache | undefined;
   /** Told after each run how far the sums are. */
@@ -27,15 +33,19 @@ export interface CampaignOptions extends RunOptions, Seeds {
 /** Runs the canaries, then seeds until a violation or the end, in this thread. Throws `CampaignFailure`. */
 export const campaign = async (simulation: Simulation, options: CampaignOptions): Promise<CampaignResult> => {
   const patience = patienceOf(options);
+  const guide = options.guided === true ? new Guide() : undefined;
   let sums = new CampaignSums(seedsOf(options).length);
   try {
     const { silent, untried, violating, cached } = await runSelfTests(simulation, patience, options.selfTestCache);
     const runs = runsOf(options, silent, violating);
     sums = new CampaignSums(runs.length + (violating === undefined ? 0 : 1), untried, cached);
     if (violating !== undefined) sums.add(runs.length, { ...violating, same: undefined });
-    for (const [place, run] of runs.entries()) {
+    for (const [place, plain] of runs.entries()) {
+      const run = guide?.plan(place, plain) ?? plain;
       const order = { options: { ...run, ...patience }, twice: options.twice === true };
-      sums.add(place, { ...(await runOnceOrTwice(simulation, order)), options: run });
+      const done = await runOnceOrTwice(simulation, order);
+      sums.add(place, { ...done, options: run });
+      guide?.add(place, run, done.result.coverage);
       options.onRun?.(sums);
       if (sums.complete) break;
       // Lets signals in.
@@ -45,5 +55,5 @@ export const campaign = async (simulation: Simulation, options: CampaignOptions)
     if (!(error instanceof OutOfTime)) throw error;
     sums.giveUp(error.message);
   }
-  return sums.result();
+  return { ...sums.result(), ...(guide && { guidance: guide.result(sums.runs) }) };
 };

@@ -1,5 +1,5 @@
 /** One run of a campaign, done twice where its determinism is in question. */
-import { OutOfTime, type RunOptions } from '../run-result.js';
+import { OutOfTime, type RunOptions, type RunResult } from '../run-result.js';
 import { CampaignFailure } from './failure.js';
 import type { Simulation } from './simulation.js';
 import type { CampaignRun } from './sums.js';
@@ -11,14 +11,26 @@ export interface RunOrder {
   readonly twice: boolean;
 }
 
+/**
+ * Runs a seed. If it drew its checks and failed, it is repeated with all of them: one that it had left out may report
+ * the bug closer to its cause, and a failing seed then has the same result in both modes.
+ */
+export const runConfirmed = async ({ run }: Simulation, options: RunOptions): Promise<RunResult> => {
+  const result = await run(options);
+  if (options.drawChecks !== true || result.found === undefined || result.endless === true) return result;
+  const thorough = await run({ ...options, drawChecks: false });
+  // A system that is not deterministic may pass the second time, but it has failed once.
+  return thorough.found === undefined ? result : thorough;
+};
+
 /** Runs a seed. An exception, other than that it is out of time, says which seed it was. */
 export const runOnceOrTwice = async (
-  { run }: Simulation,
+  simulation: Simulation,
   { options, twice }: RunOrder,
 ): Promise<Omit<CampaignRun, 'options'>> => {
   try {
-    const result = await run(options);
-    const again = twice ? await run(options) : undefined;
+    const result = await runConfirmed(simulation, options);
+    const again = twice ? await runConfirmed(simulation, options) : undefined;
     return { result, same: again === undefined ? undefined : again.traceHash === result.traceHash };
   } catch (error) {
     if (error instanceof OutOfTime) throw error;

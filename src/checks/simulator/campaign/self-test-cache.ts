@@ -1,11 +1,12 @@
 /**
- * Remembers which builds have passed the checkers' self-tests. A build is identified by the source text that this thread
- * has compiled, so the key covers a user's system, its dependencies, generated code and a plant's patches.
+ * Remembers which builds have passed the checkers' self-tests. A build is identified by the content of the modules that
+ * this thread has loaded, so the key covers a user's system, its dependencies and a plant's patches.
  */
 import { createHash } from 'node:crypto';
-import { existsSync, mkdirSync, readdirSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { join } from 'node:path';
+import { digestOfFilesRead } from '../../../text/file.js';
 import type { CanaryReport } from '../canary.js';
 import type { Patience } from '../watchdog.js';
 import type { Simulation } from './simulation.js';
@@ -26,13 +27,13 @@ export interface SelfTestReport extends CanaryReport {
 const entryAgeMsMax = 30 * 24 * 3_600_000;
 const entryName = /^[0-9a-f]{64}$/;
 
-/** The SHA-256 hash of every script that this thread has compiled, as V8 reports it. */
-const scriptHashes = async (): Promise<readonly string[]> => {
+/** The SHA-256 hash of every ES module of this thread, as V8 compiled it: after all patches and transforms. */
+const esModuleHashes = async (): Promise<readonly string[]> => {
   const { Session } = await import('node:inspector');
   const session = new Session();
   const hashes = new Set<string>();
-  session.on('Debugger.scriptParsed', ({ params: { url, hash } }) => {
-    if (!url.startsWith('node:')) hashes.add(hash);
+  session.on('Debugger.scriptParsed', ({ params: { isModule, hash } }) => {
+    if (isModule === true) hashes.add(hash);
   });
   session.connect();
   // A session in the inspected thread is served synchronously.
@@ -42,19 +43,19 @@ const scriptHashes = async (): Promise<readonly string[]> => {
   return [...hashes].sort();
 };
 
-/** JSON modules are not scripts, so V8 does not report them. */
-const jsonModules = (): readonly unknown[] =>
-  Object.entries(createRequire(import.meta.url).cache)
-    .filter(([path]) => path.endsWith('.json'))
-    .map(([, module]): unknown => module?.exports);
+/** V8 never sees a JSON module, and may already have collected the script of a CommonJS one. */
+const commonJsHashes = (): readonly string[] =>
+  Object.keys(createRequire(import.meta.url).cache)
+    .map((path) => createHash('sha256').update(readFileSync(path)).digest('hex'))
+    .sort();
 
 /** `undefined` if the code cannot be identified, as in a build of Node without the inspector. */
 const keyOf = async (subject: unknown): Promise<string | undefined> => {
   try {
-    const hashes = await scriptHashes();
+    const hashes = await esModuleHashes();
     if (hashes.length === 0) return undefined;
     return createHash('sha256')
-      .update(JSON.stringify([process.version, subject, hashes, jsonModules()]))
+      .update(JSON.stringify([process.version, subject, hashes, commonJsHashes(), digestOfFilesRead()]))
       .digest('hex');
   } catch {
     return undefined;

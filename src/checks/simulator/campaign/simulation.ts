@@ -1,5 +1,6 @@
 /** A system's simulation with its types closed: what campaigns, tables and worker threads hold. */
 import type { SystemTypes } from '../../../refinement/system-types.js';
+import { actionNamesOf } from '../action-names.js';
 import { type CanaryReport, tryCanaries } from '../canary.js';
 import { sureOfTheEnd } from '../endless.js';
 import { syncEvent } from '../faults/triggers.js';
@@ -20,29 +21,13 @@ export interface Simulation {
   readonly protocolVersion?: number | undefined;
 }
 
-const eventsOf = <T extends SystemTypes>({ definition, goals }: SimulatedSystem<T>): readonly string[] => {
-  const { names = [] } = definition.refinement.protocol as { readonly names?: readonly string[] };
-  return [...new Set([...names, ...goals, syncEvent])];
-};
-
-/**
- * A run that drew its checks and failed is repeated with all of them. One that it had left out may report the bug
- * closer to its cause, and a failing seed then has the same result in both modes.
- */
-const confirmedRun = async <T extends SystemTypes>(
-  system: SimulatedSystem<T>,
-  options: RunOptions,
-): Promise<RunResult> => {
-  const result = await sureOfTheEnd(() => simulate(system, options));
-  if (options.drawChecks !== true || result.found === undefined || result.endless === true) return result;
-  const thorough = await sureOfTheEnd(() => simulate(system, { ...options, drawChecks: false }));
-  // A system that is not deterministic may pass the second time, but it has failed once.
-  return thorough.found === undefined ? result : thorough;
-};
+const eventsOf = <T extends SystemTypes>({ definition, goals }: SimulatedSystem<T>): readonly string[] => [
+  ...new Set([...actionNamesOf(definition), ...goals, syncEvent]),
+];
 
 /** The simulation of `system`. */
 export const simulationOf = <T extends SystemTypes>(system: SimulatedSystem<T>): Simulation => ({
-  run: (options) => confirmedRun(system, options),
+  run: (options) => sureOfTheEnd(() => simulate(system, options)),
   tryCanaries: (patience) => tryCanaries(system, simulate, patience),
   claims: system.claims,
   events: eventsOf(system),

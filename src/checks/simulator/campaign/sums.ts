@@ -1,4 +1,5 @@
 /** The sums of a campaign, taken in the order of the seeds, so that they do not depend on which run ended first. */
+import type { GuidanceResult } from '../guidance/guide.js';
 import type { Found, RunOptions, RunResult } from '../run-result.js';
 
 /** What a campaign showed. */
@@ -25,6 +26,10 @@ export interface CampaignResult {
   readonly foundIn: RunOptions | undefined;
   /** Goals that no run reached: what the campaign shows about them is nothing. */
   readonly unreached: readonly string[];
+  /** Actions of the protocol that no run took. */
+  readonly unreachedActions?: readonly string[];
+  /** Absent unless the campaign was guided. */
+  readonly guidance?: GuidanceResult;
   /** Of the single run of a campaign of one. */
   readonly traceHash: string | undefined;
   /** Whether every run that was asked for ended, or those up to a violation did. */
@@ -61,6 +66,7 @@ export class CampaignSums {
   readonly #faultsFired: Record<string, number> = {};
   readonly #checkedRuns: Record<string, number> = {};
   readonly #reached: Record<string, number> = {};
+  readonly #actions: Record<string, number> = {};
   readonly #differing: number[] = [];
   readonly #undecided: { readonly seed: number; readonly why: string }[] = [];
   readonly #givenUpIn: string[] = [];
@@ -130,6 +136,7 @@ export class CampaignSums {
       found: violating?.result.found === undefined ? [] : [violating.result.found],
       foundIn: violating?.options,
       unreached: Object.keys(reached).filter((goal) => reached[goal] === 0),
+      unreachedActions: Object.keys(this.#actions).filter((action) => this.#actions[action] === 0),
       traceHash: this.#runs === 1 ? this.#traceHash : undefined,
       complete: this.complete,
       differing: this.#differing,
@@ -147,6 +154,7 @@ export class CampaignSums {
     this.#max.livenessMsMax = Math.max(this.#max.livenessMsMax, result.livenessMs);
     addTo(this.#faultsFired, result.faultsFired);
     addTo(this.#reached, result.reached);
+    addTo(this.#actions, result.actions ?? {});
     for (const [check, wasMade] of Object.entries(result.checks ?? {}))
       addTo(this.#checkedRuns, { [check]: Number(wasMade) });
     this.#traceHash = result.traceHash;

@@ -1,9 +1,11 @@
 /** Campaigns on several worker threads. Which thread runs which seed, and how fast, does not change the result. */
 import { Worker } from 'node:worker_threads';
+import { Guide } from '../guidance/guide.js';
 import type { RunOptions, RunResult } from '../run-result.js';
 import type { Patience } from '../watchdog.js';
 import { CampaignFailure, type CampaignOptions, seedsOf } from './campaign.js';
 import { patienceOf, runsOf } from './plan.js';
+import { runConfirmed } from './run.js';
 import type { Simulation } from './simulation.js';
 import { type CampaignResult, CampaignSums } from './sums.js';
 import type { SimulationSource, ToldRun, WorkerAnswer, WorkerOrder, WorkerStart } from './worker.js';
@@ -40,7 +42,9 @@ class Crew {
   readonly #atHand = new Map<Worker, string[]>();
   /** Whether a worker has tried the canaries: then it is known what is to be run. */
   #begun = false;
-  #runs: readonly RunOptions[] = [];
+  /** Plain seeds, each replaced by the guide's plan when it is handed out. */
+  #runs: RunOptions[] = [];
+  readonly #guide: Guide | undefined;
   #sums: CampaignSums;
   #nextPlace = 0;
   /** The lowest place that violated: later ones need not run. */
@@ -53,6 +57,7 @@ class Crew {
   constructor(simulation: Simulation, options: CampaignOptions) {
     this.#simulation = simulation;
     this.#options = options;
+    this.#guide = options.guided === true ? new Guide() : undefined;
     this.#patience = patienceOf(options);
     this.#sums = new CampaignSums(seedsOf(options).length);
   }
@@ -64,7 +69,7 @@ class Crew {
       const timer = timeLimitMs === undefined ? undefined : setTimeout(late, timeLimitMs + graceMs);
       this.#end = (result) => {
         clearTimeout(timer);
-        resolve(result);
+        resolve({ ...result, ...(this.#guide && { guidance: this.#guide.result(result.runs) }) });
       };
       this.#fail = (error) => {
         clearTimeout(timer);
@@ -119,7 +124,7 @@ class Crew {
     const runs = runsOf(this.#options, silent, violating);
     if (this.#begun) return;
     this.#begun = true;
-    this.#runs = runs;
+    this.#runs = [...runs];
     this.#sums = new CampaignSums(runs.length + (violating === undefined ? 0 : 1), untried, cached);
     if (violating !== undefined) await this.#count(runs.length, violating.options, violating);
   }
@@ -135,8 +140,10 @@ class Crew {
     const orders = this.#atHand.get(worker) ?? [];
     while (orders.length < ordersAhead && this.#nextPlace <= this.#violatedPlace) {
       const place = this.#nextPlace;
-      const run = this.#runs[place];
+      const plain = this.#runs[place];
+      const run = plain === undefined || this.#guide === undefined ? plain : this.#guide.plan(place, plain);
       if (run === undefined) return;
+      this.#runs[place] = run;
       this.#nextPlace++;
       orders.push(`seed ${run.seed}`);
       const order = { place, options: { ...run, ...this.#patience }, twice: this.#options.twice === true };
@@ -148,12 +155,13 @@ class Crew {
     let whole: RunResult = { ...result, found };
     if (violated && found === undefined) {
       this.#again++;
-      whole = await this.#simulation.run({ ...options, stepMsMax: this.#patience.stepMsMax });
+      whole = await runConfirmed(this.#simulation, { ...options, stepMsMax: this.#patience.stepMsMax });
       this.#again--;
       // This thread finds nothing: the run is not deterministic, and the campaign goes on.
       if (whole.found === undefined) this.#violatedPlace = Infinity;
     }
     this.#sums.add(place, { options, result: whole, same: whole.traceHash === result.traceHash ? same : false });
+    this.#guide?.add(place, options, whole.coverage);
     this.#options.onRun?.(this.#sums);
   }
 }

@@ -131,6 +131,19 @@ export interface FaultParts {
   readonly deliver: (datagram: SimulatedDatagram) => void;
 }
 
+/** The faults that `calm` ends: those that keep a connected majority from making progress. */
+const disruptive: readonly FaultName[] = [
+  'partition',
+  'one-way',
+  'clog',
+  'loss',
+  'delay',
+  'pause',
+  'jump',
+  'restart',
+  'power',
+];
+
 const baseDelayMs = 1;
 
 const present = <T>(value: T | undefined): value is T => value !== undefined;
@@ -142,6 +155,7 @@ export class Faults {
   readonly #time: VirtualTime;
   readonly #deliver: (datagram: SimulatedDatagram) => void;
   #active: readonly ActiveFault[] = [];
+  readonly #disruptive = new Set<ActiveFault>();
   #takes: readonly NonNullable<ActiveFault['takes']>[] = [];
   #copies: readonly NonNullable<ActiveFault['copies']>[] = [];
   #alters: readonly NonNullable<ActiveFault['alters']>[] = [];
@@ -166,7 +180,10 @@ export class Faults {
           this.fired[name]++;
         },
       };
-      if (world.strength > 0) active.push(fault.begin(world));
+      const begun = world.strength > 0 ? fault.begin(world) : undefined;
+      if (begun === undefined) continue;
+      active.push(begun);
+      if (disruptive.includes(name)) this.#disruptive.add(begun);
     }
     this.#use(active);
   }
@@ -204,6 +221,13 @@ export class Faults {
     this.#healed = true;
     this.#use([]);
     for (const fault of active) fault.heal?.();
+  }
+
+  /** Ends the disruptive faults, and leaves the others active. */
+  calm(): void {
+    const ended = this.#active.filter((fault) => this.#disruptive.has(fault));
+    this.#use(this.#active.filter((fault) => !this.#disruptive.has(fault)));
+    for (const fault of ended) fault.heal?.();
   }
 
   #use(active: readonly ActiveFault[]): void {

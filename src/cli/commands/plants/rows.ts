@@ -16,6 +16,8 @@ export interface Row {
   /** What the recorded seed did; `none` if no seed was replayed. */
   readonly replay: 'caught' | 'missed' | 'none';
   readonly searched: boolean;
+  /** The search missed the bug with drawn checks, and was repeated with every check. */
+  readonly neededThorough?: boolean;
   /** A bug was caught by a named check, a control stayed green, or a check fault was noticed. */
   readonly asExpected: boolean;
   readonly caughtBy: string;
@@ -54,6 +56,7 @@ export const rowOf = (
     seed: verdict.seed,
     replay: replayed === undefined ? 'none' : replayed.asExpected ? 'caught' : 'missed',
     searched,
+    neededThorough: verdict.neededThorough === true,
     asExpected: verdict.asExpected,
     caughtBy: caughtBy(verdict),
     rule: result?.found?.rule ?? '',
@@ -64,10 +67,11 @@ export const rowOf = (
   };
 };
 
-const how = ({ replay, searched }: Row): string => {
-  if (replay === 'missed') return searched ? 'replay missed, searched' : 'replay missed';
+const how = ({ replay, searched, neededThorough }: Row): string => {
+  const search = neededThorough === true ? 'searched again with every check' : 'searched';
+  if (replay === 'missed') return searched ? `replay missed, ${search}` : 'replay missed';
   if (replay === 'caught') return 'replayed';
-  return searched ? 'searched' : 'not run';
+  return searched ? search : 'not run';
 };
 
 const status = (row: Row): string => (row.asExpected ? 'ok' : 'FAILED');

@@ -3,12 +3,14 @@ import type { Command } from 'commander';
 import type { Shard } from '../../../checks/simulator/campaign/campaign.js';
 import { type FaultName, faultNames } from '../../../checks/simulator/faults/faults.js';
 import { faultsOf, safeFaults } from '../../../checks/simulator/faults/faults-of-network.js';
+import type { Mutation } from '../../../checks/simulator/guidance/mutation.js';
 import type { RunOptions } from '../../../checks/simulator/run-result.js';
 import type { Claims } from '../../../checks/simulator/simulated-system.js';
 import { stepMsMaxDefault } from '../../../checks/simulator/watchdog.js';
 import { networkNames, networks } from '../../../protocol/network.js';
 import { UsageError, wholeFlag } from '../../../system/tools/outcome.js';
 import { type FaultFlags, faultFlagsOf } from './fault-flags.js';
+import { mutationFlagOf, mutationsIn } from './mutation-flag.js';
 import { type SystemOptionFlags, systemOptionFlags } from './system-options.js';
 
 /** What a campaign runs. */
@@ -31,6 +33,8 @@ export interface CampaignFlags extends SystemOptionFlags, FaultFlags {
   readonly checkDeterminism?: boolean | undefined;
   readonly everyCrashPoint?: boolean | undefined;
   readonly thorough?: boolean | undefined;
+  readonly guidance?: boolean | undefined;
+  readonly mutations?: readonly Mutation[] | undefined;
   readonly holdVersion?: number | undefined;
 }
 
@@ -64,6 +68,10 @@ export const shardFlag = (text: string): Shard => {
 export const stepsFor = ({ steps, simulatedMs }: CampaignFlags): number =>
   steps ?? (simulatedMs === undefined ? 1000 : Number.MAX_SAFE_INTEGER);
 
+/** Whether a campaign is guided. Shards are not, because together they must run exactly the seeds of the whole. */
+export const isGuided = ({ guidance, thorough, shard, mutations }: CampaignFlags): boolean =>
+  guidance !== false && thorough !== true && shard === undefined && mutations === undefined;
+
 /** The faults of a campaign. */
 export const faultsFor = ({ faults, network }: CampaignFlags, claims: Claims): readonly FaultName[] => {
   if (faults !== undefined && network !== undefined)
@@ -82,8 +90,10 @@ export const sameRun = (run: RunOptions, claims: Claims): string => {
     ...(simulatedMs === undefined ? [] : [`--simulated-ms ${simulatedMs}`]),
     ...(rate === undefined ? [] : [`--rate ${rate}`]),
     ...(holdVersion === undefined ? [] : [`--hold-version ${holdVersion}`]),
+    ...(run.everyCrashPoint === true ? ['--every-crash-point'] : []),
     ...faultFlagsOf(run),
     ...systemOptionFlags(run),
+    ...mutationFlagOf(run.mutations),
   ].join(' ');
 };
 
@@ -130,6 +140,12 @@ export const withCampaignFlags = (command: Command): Command =>
       `treat a step that runs for this many seconds as an infinite loop (default: ${stepMsMaxDefault / 1000})`,
       wholeFlag('--step-limit', 1, 86_400),
     )
-    .option('--thorough', 'make every expensive check in every run, and always run the self-tests of the checkers')
+    .option('--thorough', 'run plain seeds with every expensive check, and always run the self-tests of the checkers')
+    .option('--no-guidance', 'run plain seeds only, instead of mutating the runs that reached something rare')
+    .option(
+      '--mutations <list>',
+      'repeat a mutated run: STEP:SEED pairs, as a guided campaign prints them',
+      mutationsIn,
+    )
     .option('--every-crash-point', 'test crash recovery at every disk operation instead of a sample')
     .option('--check-determinism', 'run every seed twice, and compare the traces');

@@ -1,0 +1,49 @@
+/** The coverage of one run: which outcomes of actions and which abstract states it reached, and when. */
+import type { Packet } from '../../../spec/packet.js';
+import { type AbstractStep, hashOf, mix } from './abstraction.js';
+
+/** Hashes of what a run reached, each with the protocol step that first reached it, counted from 0. */
+export type Features = readonly (readonly [hash: number, at: number])[];
+
+/** What a run reached. */
+export interface Coverage {
+  /** An action with the kind of message that it consumed, and one kind that it sent or one field that it changed. */
+  readonly outcomes: Features;
+  /** The modes of all nodes, or a change of a field in a mode of its node. */
+  readonly states: Features;
+  /** Protocol steps before the faults healed. */
+  readonly faultySteps: number;
+}
+
+/** Bounds the memory of a run whose state has fields or words without end. */
+const featuresMax = 20_000;
+
+const note = (features: Map<number, number>, hash: number, at: number): void => {
+  // Thirty bits make a small integer, which a map stores without allocating.
+  const key = hash >>> 2;
+  if (!features.has(key) && features.size < featuresMax) features.set(key, at);
+};
+
+type Tagged = Packet<{ readonly tag: string }>;
+
+/** Collects the coverage of one run. */
+export class CoverageRecorder {
+  readonly #outcomes = new Map<number, number>();
+  readonly #states = new Map<number, number>();
+
+  /** Takes the protocol step number `at`. */
+  add(at: number, action: string, consumed: Tagged | undefined, sends: readonly Tagged[], step: AbstractStep): void {
+    const cause = mix(hashOf(action), hashOf(consumed?.message.tag ?? ''));
+    note(this.#outcomes, cause, at);
+    for (const { message } of sends) note(this.#outcomes, mix(cause, hashOf(message.tag)), at);
+    for (const change of step.changes) {
+      note(this.#outcomes, mix(cause, change), at);
+      note(this.#states, mix(step.mode, change), at);
+    }
+    note(this.#states, step.clusterMode, at);
+  }
+
+  result(faultySteps: number): Coverage {
+    return { outcomes: [...this.#outcomes], states: [...this.#states], faultySteps };
+  }
+}

@@ -1,0 +1,126 @@
+/**
+ * Plans the runs of a guided campaign. For everything that some run has reached, the guide keeps the run that reached
+ * it earliest. A mutated run repeats a kept run up to something that few runs have reached, and goes another way from
+ * there (after FairFuzz: Lemieux and Sen, ASE 2018).
+ */
+import { Random } from '../random.js';
+import type { RunOptions } from '../run-result.js';
+import type { Coverage, Features } from './coverage.js';
+
+/** What guidance did in a campaign. */
+export interface GuidanceResult {
+  /** Distinct outcomes of actions, and distinct abstract states. */
+  readonly outcomes: number;
+  readonly states: number;
+  /** Runs that reached something new. */
+  readonly keptRuns: number;
+  readonly mutatedRuns: number;
+}
+
+/** A campaign begins with this many plain seeds, and after them every `plainPeriod`-th run is a plain seed. */
+const plainRunsFirst = 16;
+const plainPeriod = 3;
+
+/**
+ * A run is planned without the results of the runs just before it, so that threads can work on those meanwhile. The
+ * distance does not depend on the number of threads, so neither does the campaign.
+ */
+const knownBefore = (place: number): number => place - Math.min(Math.max(8, Math.floor(place / 4)), 1024);
+
+/** A mutation needs time to have an effect, so it comes within this share of the steps before the faults heal. */
+const mutableShare = 0.6;
+
+const mutationsMax = 8;
+const featuresMax = 200_000;
+
+/** The number of features that compete for one mutation. */
+const candidates = 32;
+
+/** Separates these choices from those of the run that has the same seed. */
+const seedOffset = 2 ** 49;
+
+/** Something that runs have reached. */
+interface Feature {
+  /** Runs that reached it, plus mutations that started from it. */
+  uses: number;
+  /** The run that reached it earliest, unless all runs were too late for a mutation. */
+  start: { readonly run: RunOptions; readonly at: number } | undefined;
+}
+
+/** The plan of one campaign. The options of a run depend only on the campaign's options. */
+export class Guide {
+  readonly #outcomes = new Map<number, Feature>();
+  readonly #states = new Map<number, Feature>();
+  /** The features that have a `start`. */
+  readonly #mutable: Feature[] = [];
+  /** Runs that have ended, and that the plan may not use yet. */
+  readonly #ended = new Map<number, { readonly run: RunOptions; readonly coverage: Coverage | undefined }>();
+  #learned = 0;
+  #keptRuns = 0;
+  #mutatedRuns = 0;
+
+  /**
+   * The run at `place`, given the plain seed that an unguided campaign has there. `undefined` if an earlier run has to
+   * end first. Places must be planned in order, each once.
+   */
+  plan(place: number, plain: RunOptions): RunOptions | undefined {
+    const recorded = { ...plain, recordCoverage: true };
+    if (place < plainRunsFirst || place % plainPeriod === 0) return recorded;
+    if (!this.#learnBefore(knownBefore(place))) return undefined;
+    const start = this.#chooseStart(new Random(seedOffset + plain.seed));
+    if (start === undefined) return recorded;
+    const { run, at } = start;
+    const inherited = (run.mutations ?? []).filter((mutation) => mutation.at < at);
+    return { ...run, mutations: [...inherited, { at, seed: plain.seed }] };
+  }
+
+  /** The run at `place` has ended. Runs may end in any order. */
+  add(place: number, run: RunOptions, coverage: Coverage | undefined): void {
+    this.#ended.set(place, { run, coverage });
+  }
+
+  /** The result for the first `runs` runs. Nothing may be planned afterwards. */
+  result(runs: number): GuidanceResult {
+    this.#learnBefore(runs);
+    const [outcomes, states] = [this.#outcomes.size, this.#states.size];
+    return { outcomes, states, keptRuns: this.#keptRuns, mutatedRuns: this.#mutatedRuns };
+  }
+
+  /** Whether all runs before `place` have ended. */
+  #learnBefore(place: number): boolean {
+    for (; this.#learned < place; this.#learned++) {
+      const ended = this.#ended.get(this.#learned);
+      if (ended === undefined) return false;
+      this.#ended.delete(this.#learned);
+      const { run, coverage } = ended;
+      if (run.mutations !== undefined) this.#mutatedRuns++;
+      if (coverage === undefined) continue;
+      const known = this.#outcomes.size + this.#states.size;
+      const lastAt = Math.min(mutableShare * coverage.faultySteps, run.mutations?.[mutationsMax - 1]?.at ?? Infinity);
+      this.#learn(this.#outcomes, coverage.outcomes, run, lastAt);
+      this.#learn(this.#states, coverage.states, run, lastAt);
+      if (this.#outcomes.size + this.#states.size > known) this.#keptRuns++;
+    }
+    return true;
+  }
+
+  #learn(features: Map<number, Feature>, reached: Features, run: RunOptions, lastAt: number): void {
+    for (const [hash, at] of reached) {
+      if (!features.has(hash) && features.size < featuresMax) features.set(hash, { uses: 0, start: undefined });
+      const feature = features.get(hash);
+      if (feature === undefined) continue;
+      feature.uses++;
+      if (at > lastAt || at >= (feature.start?.at ?? Infinity)) continue;
+      if (feature.start === undefined) this.#mutable.push(feature);
+      feature.start = { run, at };
+    }
+  }
+
+  #chooseStart(random: Random): Feature['start'] {
+    if (this.#mutable.length === 0) return undefined;
+    const drawn = Array.from({ length: candidates }, () => random.pick(this.#mutable));
+    const rarest = drawn.reduce((a, b) => (b.uses < a.uses ? b : a));
+    rarest.uses++;
+    return rarest.start;
+  }
+}

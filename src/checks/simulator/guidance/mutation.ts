@@ -1,0 +1,13 @@
+/** A mutation makes a run leave the run of its seed at a chosen protocol step. */
+
+/** The run is unchanged before the protocol step `at`, counted from 0. After it, `seed` affects its choices. */
+export interface Mutation {
+  readonly at: number;
+  readonly seed: number;
+}
+
+/** The seed that the campaign gave to this run. Runs that are mutated from one parent share `seed`, but not this. */
+export const ownSeedOf = (run: {
+  readonly seed: number;
+  readonly mutations?: readonly Mutation[] | undefined;
+}): number => run.mutations?.at(-1)?.seed ?? run.seed;
