@@ -21,7 +21,7 @@ const { values } = parseArgs({
   },
 });
 const rounds = Number(values.rounds);
-const isLog = values.system === 'ironrsm';
+const isLog = values.system !== 'ironkv';
 const patienceMs = 60_000;
 /** How long members may take to say who they are, under load. */
 const answerMs = 5_000;

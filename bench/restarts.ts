@@ -25,7 +25,7 @@ const { values } = parseArgs({
   },
 });
 const durable = !values['in-memory'];
-const isLog = values.system === 'ironrsm';
+const isLog = values.system !== 'ironkv';
 const cluster = await ProcessCluster.start({
   ...{ name: 'restarts', system: values.system, nodes: 3, check: 'inline', durable, within: process.cwd() },
   ...(isLog && { application: 'counter' }),

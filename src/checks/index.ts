@@ -227,6 +227,7 @@ export {
   type ParameterChoices,
   type Steering,
 } from './simulator/steering.js';
+export { storageGoals } from './simulator/storage/storage-goals.js';
 export {
   handOversOption,
   type SimulationOption,

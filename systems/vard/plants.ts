@@ -81,7 +81,11 @@ const ofElections: readonly Plant[] = [
     checks: ['INV'],
     patches: [
       inProtocol('election', "role: 'follower', leader: null,", "role: 'follower', leader: null, votedFor: null,"),
-      inHost('server', "this.role = 'follower';", "this.role = 'follower'; this.votedFor = null;"),
+      inHost(
+        'server',
+        "this.role = 'follower'; this.leader = null;",
+        "this.role = 'follower'; this.leader = this.votedFor = null;",
+      ),
     ],
     hunt,
   },

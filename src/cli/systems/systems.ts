@@ -19,6 +19,7 @@ const own: Readonly<Record<string, () => Promise<System>>> = {
   'lockserv-seqnum': async () => (await import('../../../systems/lockserv/system.js')).lockServSeqNum,
   'lockserv-reliable': async () => (await import('../../../systems/lockserv/system.js')).lockServReliable,
   'primary-backup': async () => (await import('../../../systems/primary-backup/system.js')).primaryBackup,
+  raft: async () => (await import('../../../systems/raft/system.js')).raftSystem,
   vard: async () => (await import('../../../systems/vard/system.js')).vard,
   wormspace: async () => (await import('../../../systems/wormspace/system.js')).wormspace,
 };

@@ -63,7 +63,9 @@ const ask: MemberOffice['ask'] = async (config, timeoutMs) => {
 };
 
 /** A socket at an end point from which orders are heard. */
-const openAdministrator = async (config: ClusterConfig): Promise<E.Either<string, Transport<ServiceMessage>>> => {
+export const openAdministrator = async (
+  config: ClusterConfig,
+): Promise<E.Either<string, Transport<ServiceMessage>>> => {
   const { administrators = [] } = config;
   const reasons: string[] = [];
   for (const me of administrators) {

@@ -109,6 +109,14 @@ export class Members {
       this.current = { ...this.#current, configuration: configuration + 1, since: opn + 1, ...after };
   }
 
+  /** The members that executing `request` now would lead to; `undefined` if it would change nothing. */
+  preview(request: MembersRequest): Pick<Membership, 'members' | 'awaited' | 'former'> | undefined {
+    const { configuration } = this.#current;
+    return request.configuration === configuration && configuration < configurationsMax
+      ? this.#after(request)
+      : undefined;
+  }
+
   #after(request: MembersRequest): Next | undefined {
     return request.tag === 'replace' ? this.#letIn(request) : this.#ordered(request);
   }

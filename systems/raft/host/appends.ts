@@ -24,6 +24,7 @@ const reject = (s: Server, leader: EndPoint, { prevIndex, prevTerm }: Peered<'ap
 /** Takes an append of the current term's leader, and answers it. */
 export const acceptAppend = (s: Server, leader: EndPoint, m: Peered<'append'>): void => {
   const { log } = s;
+  s.reportedCommit = m.commit;
   if (!log.matches(m.prevIndex, m.prevTerm)) {
     reject(s, leader, m);
     return;

@@ -93,6 +93,8 @@ export class Server {
   outbound: SentSnapshot | null = null;
   inbound: ReceivedSnapshot | null = null;
   introduced: readonly Peer[] = [];
+  /** The commit index that a leader last reported; -1 before the first. Only health reports read it. */
+  reportedCommit = -1;
   /** The clock reading of the current step. */
   now = 0;
   /** The I/O of the current step; `undefined` before the first. */

@@ -11,7 +11,7 @@ export const coreParameterTable = {
   commitNoticeMs: [5, 0, 60_000, 'how long a leader waits for an append to carry a new commit index', 'own'],
   inflightEntriesMax: [2048, 1, 65_536, 'entries sent to a follower and not yet acknowledged', 'own'],
   inflightBytesMax: [1 << 22, 16, 2 ** 30, 'bytes sent to a follower and not yet acknowledged', 'own'],
-  catchUpOpsMax: [1024, 1, 65_536, 'entries in one append message', 'own'],
+  catchUpOpsMax: [1024, 1, 4096, 'entries in one append message', 'own'],
   catchUpBytesMax: [1 << 18, 16, messageBytes, 'bytes of one append message; a single entry may exceed it', 'own'],
   retainOpsMax: [65_536, 1, 2 ** 24, 'applied entries that are kept for lagging followers', 'own'],
   retainBytesMax: [1 << 24, 0, 2 ** 34, 'bytes of entries that are kept for lagging followers', 'own'],

@@ -1,0 +1,59 @@
+/** The system `raft` under simulation, with the replication library's clients and operator. */
+import { storageGoals } from '../../../src/checks/index.js';
+import type { Transition } from '../../../src/refinement/index.js';
+import {
+  drawServiceParameters,
+  serviceGoals,
+  serviceReached,
+  serviceSimulation,
+} from '../../../src/replication/checks/index.js';
+import { votersIn } from '../refinement/history.js';
+import type { ReplicaTypes } from '../refinement/replica-types.js';
+import { defaultParameters, raftSchemaOf } from '../shared/replica.js';
+import { drawCoreParameters } from './draw.js';
+import { coreEvents, coreTriggers, reachedBy } from './goals.js';
+
+const reached = (t: Transition<ReplicaTypes>): readonly string[] => {
+  const [before, after] = [t.before.raft, t.after.raft];
+  const ofService = t.step.tag === 'redirect' && t.sends.length > 0 ? 'redirect' : serviceReached(t);
+  const added = after.lead === null ? 0 : votersIn(after).length - votersIn(before).length;
+  return [
+    ...reachedBy(t).filter((name) => name !== 'redirect'),
+    ...(ofService === undefined ? [] : [ofService]),
+    ...(added === 0 ? [] : [added > 0 ? 'voter added' : 'voter removed']),
+    ...(t.step.tag === 'becomeLeader' && before.forced ? ['leadership transferred'] : []),
+  ];
+};
+
+/** The `simulation` part of the system. */
+export const replicaSimulation = serviceSimulation<ReplicaTypes>({
+  schema: raftSchemaOf(1),
+  defaultParameters,
+  drawParameters: (random) => ({
+    ...drawServiceParameters(random),
+    ...drawCoreParameters(random),
+    pipelineMax: random.pick([1, 2, 4]),
+    logLengthMax: defaultParameters.logLengthMax,
+    transferTriesMax: defaultParameters.transferTriesMax,
+  }),
+  proposedIn: (m) =>
+    m.tag === 'append' ? m.entries.map(({ data }, i) => ({ opn: m.prevIndex + i, batch: data })) : [],
+  goals: [
+    // Raft's own snapshot transfer replaces the library's.
+    ...serviceGoals.filter((goal) => goal !== 'state transfer'),
+    ...Object.keys(coreEvents),
+    'compact',
+    'voter added',
+    'voter removed',
+    'leadership transferred',
+    ...Object.values(storageGoals),
+  ],
+  goalsOfFaults: {
+    [storageGoals.rollback]: 'rollback',
+    [storageGoals.truncate]: 'truncate',
+    [storageGoals.rejoin]: 'truncate',
+  },
+  applicationGoals: ['executed request', 'leader changed', 'snapshot installed'],
+  triggers: coreTriggers,
+  reached,
+});

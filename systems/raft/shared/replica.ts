@@ -1,0 +1,74 @@
+/** What the host and the protocol of the system `raft` share: its messages and its parameters. */
+import {
+  type Boot,
+  bootSchema,
+  defaultsIn,
+  type EndPoint,
+  joinSchemas,
+  type ParameterTable,
+  type Schema,
+} from '../../../src/host/index.js';
+import {
+  batchCodec,
+  type Configuration,
+  defaultServiceParameters,
+  type EngineMessage,
+  engineSchema,
+  type Membership,
+  type MembersRequest,
+  type ServiceParameters,
+  serviceParameterTable,
+} from '../../../src/replication/shared/index.js';
+import { type CoreParameters, coreParameterTable, type MemberChange } from './core.js';
+import { type PeerMessage, peerFields } from './messages.js';
+
+/** An administrator asks the leader of `term` to transfer its leadership; with null, to the best successor. */
+export interface TransferRequest {
+  readonly tag: 'transferLeadership';
+  readonly term: number;
+  readonly to: EndPoint | null;
+}
+
+/** Every message of the system. */
+export type RaftMessage = EngineMessage<PeerMessage | TransferRequest> | Boot;
+
+/** The messages of one version of the service. Version 1 lacks `upgrade`. */
+export const raftSchemaOf = (version?: number): Schema<RaftMessage> =>
+  joinSchemas(
+    engineSchema<PeerMessage | TransferRequest>(
+      (S) => ({
+        ...peerFields(S),
+        transferLeadership: S.struct({ tag: S.literal('transferLeadership'), term: S.nat, to: S.nullable(S.endPoint) }),
+      }),
+      version,
+    ),
+    bootSchema,
+  );
+
+export const raftSchema = raftSchemaOf();
+
+// These two bound IronRSM's votes and its state transfer, which Raft does not have.
+const { logLengthMax: _, transferTriesMax: __, ...ofService } = serviceParameterTable;
+
+export const parameterTable = {
+  ...ofService,
+  ...coreParameterTable,
+  pipelineMax: [4, 1, 1024, 'batches appended and not yet committed, above which batches fill', 'own'],
+} as const satisfies ParameterTable;
+
+export type Parameters = ServiceParameters & CoreParameters & { readonly pipelineMax: number };
+
+export const defaultParameters: Parameters = { ...defaultServiceParameters, ...defaultsIn(parameterTable) };
+
+/** The constants of a cluster. */
+export type RaftConfiguration = Configuration<Parameters>;
+
+/** The entry that carries `request`, which leads to these members. Such a request has a batch to itself. */
+export const changeOf = (
+  request: MembersRequest,
+  { members, awaited, former }: Pick<Membership, 'members' | 'awaited' | 'former'>,
+): MemberChange => ({
+  data: (stamp) => batchCodec.encode({ stamp, requests: [request] }),
+  peers: awaited === null ? members : [...members, awaited],
+  former: former.map(({ address }) => address),
+});

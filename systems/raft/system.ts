@@ -1,0 +1,66 @@
+/** The system `raft` as one value: the replicated service of IronRSM, with Raft as its engine. */
+import { systemOf } from '../../src/index.js';
+import { serviceAudit, servicePlain } from '../../src/replication/checks/index.js';
+import { serviceParts } from '../../src/replication/index.js';
+import { membershipOf, wasRemoved } from '../../src/replication/protocol/index.js';
+import { serviceNodes } from '../../src/replication/refinement/index.js';
+import { raftProtocol } from './protocol/engine.js';
+import { configOf } from './protocol/quorum.js';
+import { raftStepInvariants } from './refinement/invariants.js';
+import { replicaCluster } from './refinement/replica-cluster.js';
+import { keyedPeers, replicaHealth } from './refinement/replica-reports.js';
+import { replicaSnapshots } from './refinement/replica-snapshots.js';
+import type { ReplicaTypes } from './refinement/replica-types.js';
+import { coreMistakes } from './shared/core.js';
+import { defaultParameters, parameterTable, raftSchema } from './shared/replica.js';
+import { raft } from './transformer.js';
+
+const nodes = serviceNodes<ReplicaTypes>({
+  parameters: parameterTable,
+  mistakes: coreMistakes,
+  hasLeft: (s) => wasRemoved(s) && s.raft.lead === null,
+});
+
+/** The models run the same core over a counter, because the service's sessions would only multiply their states. */
+const counterOnRaft = raft(
+  { name: 'counter', initial: 0, apply: (count) => ({ state: count + 1, reply: Uint8Array.of(count) }) },
+  { name: 'raft' },
+);
+
+/** Any IronRSM application, replicated with Raft. */
+export const raftSystem = systemOf<ReplicaTypes>({
+  ...serviceParts<ReplicaTypes>({
+    loading: ({ readyIndex, executor: { opsComplete } }) => {
+      if (readyIndex === undefined) return 'the replica is waiting for a leader';
+      if (opsComplete >= readyIndex) return undefined;
+      return `the replica is catching up: it has executed ${opsComplete} of ${readyIndex} operations`;
+    },
+  }),
+  ...nodes,
+  returning: {
+    ...nodes.returning,
+    newcomers: (s) => keyedPeers(membershipOf(s), configOf(s.raft), s.raft.introduced),
+  },
+  protocol: raftProtocol,
+  schema: raftSchema,
+  parameters: parameterTable,
+  stepInvariants: raftStepInvariants,
+  health: ({ raft: server, executor: { machine }, requests, reads }) =>
+    replicaHealth(server, server.commit, {
+      membership: machine.membership,
+      uses: machine.sessions.uses,
+      sessions: machine.sessions.live.size,
+      queued: requests.queue.items.size + reads.queue.items.size,
+    }),
+  host: () => import('./refinement/replica-host.js'),
+  tools: () => import('./tools.js'),
+  cluster: replicaCluster,
+  snapshots: replicaSnapshots,
+  simulation: async (application) => (await import('./checks/replica-simulation.js')).replicaSimulation(application),
+  plain: servicePlain(defaultParameters),
+  audit: async () => {
+    const audit = serviceAudit<ReplicaTypes>();
+    return { ...audit, clientMessages: [...audit.clientMessages, 'transferLeadership'] };
+  },
+  explorations: () => counterOnRaft.explorations,
+});
