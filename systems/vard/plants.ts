@@ -16,7 +16,8 @@ const inHost = (file: string, find: string, replace: string): Patch => ({
   replace,
 });
 
-const hunt: Hunt = { runs: 100, steps: 1000 };
+/** These bugs need no disk, and a run without one is much cheaper. */
+const hunt: Hunt = { runs: 100, steps: 1000, faults: ['loss', 'duplicate', 'delay', 'reorder', 'partition', 'clog'] };
 
 /** Short election timeouts and single entries make terms overlap. */
 const stormy: Hunt = {
@@ -50,7 +51,7 @@ const ofElections: readonly Plant[] = [
       inProtocol('election', 'seed, inbound: null }', 'seed, inbound: null, votedFor: null }'),
       inHost('elections', 's.seed = seed;', 's.seed = seed; s.votedFor = null;'),
     ],
-    hunt,
+    hunt: { ...hunt, faults: ['partition', 'restart'] },
   },
   {
     id: 'V3',
@@ -71,7 +72,7 @@ const ofElections: readonly Plant[] = [
     planted: both,
     checks: ['INV'],
     patches: acceptsEarlier('voted'),
-    hunt: stormy,
+    hunt: { ...stormy, nodes: 5, parameters: { electionTimeoutMs: { from: 3, to: 10 }, heartbeatPeriodMs: 3 } },
   },
   {
     id: 'V5',

@@ -1,0 +1,62 @@
+/**
+ * Known bugs of Raft implementations that need reads or membership changes, and bugs of the host alone. The other
+ * bugs of the core are in systems/vard/plants.ts, where a run is cheaper.
+ */
+import type { Hunt, Plant } from '../../../../src/checks/index.js';
+
+const hunt: Hunt = { runs: 100, steps: 1000, nodes: 3, faults: ['delay', 'reorder'] };
+
+/** The corpus for the system `raft`: docs/plants.md has the table. */
+export const plants: readonly Plant[] = [
+  {
+    id: 'V11',
+    title: "a read is answered before the leader's first commit",
+    seenIn: 'etcd 7331',
+    planted: 'protocol and host',
+    checks: ['INV', 'REF', 'LIN'],
+    patches: [
+      {
+        file: 'systems/raft/protocol/reads.js',
+        find: 'index: r.log.last',
+        replace: 'index: r.commit < r.lead.start ? r.commit : r.log.last',
+      },
+      {
+        file: 'systems/raft/host/reads.js',
+        find: 'opn: server.log.last',
+        replace: 'opn: server.commit < server.lead.start ? server.commit : server.log.last',
+      },
+    ],
+    hunt: {
+      ...hunt,
+      faults: ['reorder', 'partition'],
+      parameters: { electionTimeoutMs: 30, heartbeatPeriodMs: 10, commitNoticeMs: 1000, inflightEntriesMax: 1 },
+      systemOptions: { app: 'kv', workload: 'mostly reads', changes: false, handOvers: true },
+    },
+  },
+  {
+    id: 'V14',
+    title: "members change before the leader's first commit",
+    seenIn: 'copycat 23; Ongaro, raft-dev, 2015',
+    planted: 'protocol and host',
+    checks: ['INV'],
+    patches: [
+      { file: 'systems/raft/protocol/members.js', find: '&& r.applied >= r.lead.start', replace: '' },
+      { file: 'systems/raft/host/membership.js', find: '&& s.log.termAt(s.applied) === s.term', replace: '' },
+    ],
+    hunt: {
+      ...hunt,
+      clients: 1,
+      parameters: { electionTimeoutMs: 30, heartbeatPeriodMs: 10 },
+      systemOptions: { changes: true, handOvers: true },
+    },
+  },
+  {
+    id: 'VH1',
+    title: 'the size of the log misses every entry that is appended',
+    seenIn: 'folklore: a counter beside the data that it counts',
+    planted: 'host',
+    checks: ['RC'],
+    patches: [{ file: 'systems/raft/host/log.js', find: 'this.bytes += entry.data.length;', replace: '' }],
+    hunt,
+  },
+];
