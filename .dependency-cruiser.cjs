@@ -90,6 +90,7 @@ module.exports = {
     ...['audit', 'counterexamples', 'suite'].map((room) =>
       layer(`${room}-stands-on-the-simulator`, `src/checks/${room}`, [
         `src/checks/${room}`,
+        ...(room === 'counterexamples' ? ['src/web'] : []),
         'src/checks/simulator',
         'src/birth',
         'src/checks/linearizability',
@@ -112,6 +113,7 @@ module.exports = {
     layer('key-value-knows-network-and-spec', 'src/key-value', [
       ...['src/key-value', 'src/checks/linearizability', 'src/network', 'src/spec'],
     ]),
+    layer('web-knows-the-judges', 'src/web', ['src/web', 'src/harness/package-root', ...judged]),
     layer('gateway-knows-its-language', 'src/gateway', ['src/gateway', 'src/key-value', 'src/spec']),
     layer('tla-stands-on-the-model-checker', 'src/tla', ['src/tla', 'src/checks/explorer', ...judged]),
     {

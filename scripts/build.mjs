@@ -1,7 +1,7 @@
 /**
- * Compiles src and systems to dist. With `--if-stale` it does nothing if dist was built from exactly the current
- * inputs, and otherwise compiles only what changed. Vitest runs it that way first, so tests never see a stale build and
- * a CI run builds only once.
+ * Compiles src and systems to dist, and bundles the pages in web. With `--if-stale` it skips each of the two if its
+ * inputs are unchanged, and compiles only what changed. Vitest runs it that way first, so tests never see a stale build
+ * and a CI run builds only once.
  */
 import { spawnSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
@@ -13,21 +13,30 @@ process.chdir(fileURLToPath(new URL('..', import.meta.url)));
 
 const sourceDirectories = ['src', 'systems'];
 const settings = ['package-lock.json', 'tsconfig.json', 'tsconfig.build.json', 'scripts/build.mjs'];
-// Deleted first and written last, so a failed or interrupted build has no stamp.
-const stampFile = 'dist/.inputs-sha256';
 
-const sourcesIn = (directory) =>
+const filesIn = (directory, pattern) =>
   readdirSync(directory, { recursive: true })
-    .filter((name) => /\.[cm]?ts$/.test(name))
+    .filter((name) => pattern.test(name))
     .map((name) => join(directory, name));
 
-const hash = createHash('sha256');
-for (const path of [...sourceDirectories.flatMap(sourcesIn), ...settings].sort()) {
-  hash.update(`${path}\0`).update(readFileSync(path)).update('\0');
-}
-// Computed before compiling: a file that is edited while the compiler runs must cause another build.
-const inputs = hash.digest('hex');
-const isFresh = existsSync(stampFile) && readFileSync(stampFile, 'utf8') === inputs;
+const digestOf = (paths) => {
+  const hash = createHash('sha256');
+  for (const path of paths.sort()) hash.update(`${path}\0`).update(readFileSync(path)).update('\0');
+  return hash.digest('hex');
+};
+
+/** Runs Node with `args`, unless `stampFile` shows that the last run had the same `inputs`. */
+const update = (stampFile, inputs, args, prepare = () => undefined) => {
+  // Computed before the run: a file that is edited meanwhile must cause another build.
+  const digest = digestOf(inputs);
+  if (existsSync(stampFile) && readFileSync(stampFile, 'utf8') === digest) return;
+  // Deleted first and written last, so a failed or interrupted build has no stamp.
+  rmSync(stampFile, { force: true });
+  prepare();
+  const { status } = spawnSync(process.execPath, args, { stdio: 'inherit' });
+  if (status === 0) writeFileSync(stampFile, digest);
+  else process.exitCode = status ?? 1;
+};
 
 /** An incremental build leaves the output of a deleted source file behind. */
 const removeOrphans = () => {
@@ -42,13 +51,13 @@ const removeOrphans = () => {
   }
 };
 
-const ifStale = process.argv.includes('--if-stale');
-if (!(isFresh && ifStale)) {
-  rmSync(ifStale ? stampFile : 'dist', { recursive: true, force: true });
-  removeOrphans();
-  const incremental = ['--incremental', '--tsBuildInfoFile', 'dist/.tsbuildinfo'];
-  const compiler = ['node_modules/typescript-7/bin/tsc', '-p', 'tsconfig.build.json', ...incremental];
-  const { status } = spawnSync(process.execPath, compiler, { stdio: 'inherit' });
-  if (status === 0) writeFileSync(stampFile, inputs);
-  else process.exitCode = status ?? 1;
-}
+if (!process.argv.includes('--if-stale')) rmSync('dist', { recursive: true, force: true });
+
+const incremental = ['--incremental', '--tsBuildInfoFile', 'dist/.tsbuildinfo'];
+const compiler = ['node_modules/typescript-7/bin/tsc', '-p', 'tsconfig.build.json', ...incremental];
+const sources = sourceDirectories.flatMap((directory) => filesIn(directory, /\.[cm]?ts$/));
+update('dist/.inputs-sha256', [...sources, ...settings], compiler, removeOrphans);
+
+// The pages import only types from src, so a change there does not change them.
+const bundler = 'scripts/build-web.mjs';
+update('dist/.web-sha256', [...filesIn('web', /\.(tsx?|css|json)$/), bundler, 'package-lock.json'], [bundler]);

@@ -26,7 +26,7 @@ import {
   type SystemDefinition,
   type WrittenCluster,
 } from '../refinement/definition.js';
-import { type NodeTrace, type Replayed, replayNodeTrace } from '../refinement/host/node-trace.js';
+import { type NodeTrace, type OnReplayedStep, type Replayed, replayNodeTrace } from '../refinement/host/node-trace.js';
 import type { AtomicObject } from '../refinement/objects/object.js';
 import { copyingMonitor, providing } from '../refinement/objects/provided.js';
 import { type Alone, alone } from '../refinement/run/alone.js';
@@ -164,7 +164,7 @@ export interface System extends SystemShape, StoredMessages {
   /** Why no node of this cluster can have a gateway, in one sentence; `undefined` where each can. */
   gatewayProblem(config: ClusterConfig, runner: Runner): string | undefined;
   /** Judges the steps of a trace of this system again. `Left`: one sentence. */
-  replay(trace: NodeTrace): Promise<E.Either<string, Replayed>>;
+  replay(trace: NodeTrace, onStep?: OnReplayedStep): Promise<E.Either<string, Replayed>>;
   /**
    * What each node says of itself, in the file's order, `undefined` where it does not answer. `Left`: no socket. Absent
    * if the system has no `status` part.
@@ -364,9 +364,9 @@ class DefinedSystem<T extends ActionTypes & SystemTypes> implements TypedSystem<
   }
 
   /** Traces hold protocol states and packets alone: host code is needed for its records only. */
-  async replay(trace: NodeTrace): Promise<E.Either<string, Replayed>> {
+  async replay(trace: NodeTrace, onStep?: OnReplayedStep): Promise<E.Either<string, Replayed>> {
     const refusal = whyNotJudged(this, trace.version);
-    return refusal === undefined ? replayNodeTrace(alone(this.#nodes), trace) : E.left(refusal);
+    return refusal === undefined ? replayNodeTrace(alone(this.#nodes), trace, onStep) : E.left(refusal);
   }
 
   async simulation(runner: Runner, application?: string, steering?: Steering): Promise<Simulation> {

@@ -110,7 +110,7 @@ describe('ironkeel lincheck', () => {
     const call = event(0, 'invoke', 'write', '1');
     await refused(`${call}\n${call}`, /history:2: process 0 /, ...model);
     await refused(event(0, 'invoke', 'pop', '1'), /history:1: the model register supports read and write/, ...model);
-    await refused(good.join('\n'), /lincheck needs --model: choose from register,/);
+    await refused(good.join('\n'), /names no model, so it needs --model: choose from register,/);
     await refused(good.join('\n'), /--model names an unknown model, "set"/, '--model', 'set');
     await refused(good.join('\n'), /--time-limit takes seconds/, ...model, '--time-limit', 'soon');
     const missing = await bench.run('lincheck', join(dir, 'nothing'), ...model);

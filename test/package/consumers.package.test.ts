@@ -4,7 +4,9 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { freePorts, releasePorts } from '../../src/harness/processes/free-ports.js';
 import { sized } from '../campaign-size.js';
+import { Bench } from '../cli/command-line.js';
 import { command, RawClient } from '../gateway/raw-client.js';
+import { addressOf, chromiumPath, Pages } from '../web/browser.js';
 import { Outside } from './outside.js';
 import { blocksIn } from './read-document.js';
 
@@ -66,6 +68,23 @@ it('the gateway runs a Lua script', async () => {
       raw.socket.destroy();
     },
   );
+});
+
+it.skipIf(chromiumPath === undefined)('the viewer and the dashboard run (needs chromium on PATH)', async () => {
+  expect(installed('dist/web/THIRD-PARTY-LICENSES.txt')).toMatch(/preact [\s\S]*MIT[\s\S]*uplot [\s\S]*MIT/);
+  const [bench, pages] = [new Bench(), await Pages.launch()];
+  const program = join(outside.folder, 'mine/node_modules/ironkeel/bin/ironkeel.js');
+  const open = async (...args: readonly string[]) => pages.open(await addressOf(bench.startWith({ program }, args)));
+  try {
+    const viewer = await open('view', bench.file('t.itf.json', '{"states": [{"light": "red"}]}'));
+    await viewer.getByText('"red"').waitFor();
+    const dashboard = await open('dashboard', '--config', await bench.cluster(3));
+    await dashboard.getByRole('heading', { name: 'The cluster is unavailable' }).waitFor();
+    expect(await pages.closePages()).toEqual([]);
+  } finally {
+    await pages.close();
+    await bench.clean();
+  }
 });
 
 it('TypeScript: every program in the documents type-checks, and one is compiled and runs', async () => {

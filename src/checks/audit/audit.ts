@@ -15,7 +15,7 @@ import { type ClusterJournals, headersOf, whyNotPartOf } from './journals.js';
 import { type Head, Lane } from './lane.js';
 import { DigestedPackets } from './packet-digests.js';
 import type { LaneEnd, Start } from './restarts.js';
-import { StepJudge } from './step-judge.js';
+import { type AuditedStep, StepJudge } from './step-judge.js';
 import { explainStuck, type LaneViolation } from './stuck.js';
 
 /** A violation, and where it is. */
@@ -78,6 +78,8 @@ export interface AuditOptions {
   readonly every: number;
   /** Whether a journal without an end may still grow. */
   readonly follow: boolean;
+  /** Called for each step, in the order in which they are judged. */
+  readonly onStep?: (step: AuditedStep) => void;
 }
 
 /**
@@ -112,7 +114,7 @@ class Audit<T extends SystemTypes> implements RunningAudit {
     const hosts = journals.cluster.nodes.map((node) => endPoint(node.address));
     const members = new Set(hosts);
     this.#sent = new DigestedPackets(codec.encode, members);
-    this.#judge = new StepJudge({ system, constants, hosts, sent: this.#sent });
+    this.#judge = new StepJudge({ system, constants, hosts, sent: this.#sent, onStep: options.onStep });
     this.#lanes = journals.nodes.map(
       (journal) =>
         new Lane({

@@ -2,10 +2,12 @@
  * Judges the steps of a merged behavior, one atomic step after the other: first each host by its protocol, then the
  * whole cluster.
  */
+import type { StepRecord } from '../../host/step/step-io.js';
 import { ClusterJudge } from '../../refinement/cluster/cluster-judge.js';
 import type { HostRefinement } from '../../refinement/host/host-refinement.js';
 import { type Judged, refineStep } from '../../refinement/host/macro-step.js';
 import type { OnSame } from '../../refinement/host/sends.js';
+import type { Transition } from '../../refinement/host/transition.js';
 import type { SystemTypes } from '../../refinement/system-types.js';
 import { showValue } from '../../refinement/values/index.js';
 import type { Violation } from '../../spec/check.js';
@@ -19,12 +21,26 @@ import type { DigestedPackets } from './packet-digests.js';
 import type { Start } from './restarts.js';
 import { SharedMessages, sharedBytesMin } from './shared-messages.js';
 
+/** A step that an audit has judged, whether it passed or not. */
+export interface AuditedStep {
+  readonly node: EndPoint;
+  readonly record: StepRecord<unknown>;
+  /** The protocol steps that it refines. */
+  readonly taken: readonly unknown[];
+  /** The protocol's state, without its constants. */
+  readonly before: unknown;
+  readonly after: unknown;
+  /** Absent if the step's place among those of other nodes is unknown, as when a journal is missing. */
+  readonly spec?: { readonly before: unknown; readonly after: unknown };
+}
+
 /** What the judge works on. */
 export interface StepJudgeParts<T extends SystemTypes> {
   readonly system: AuditedSystem<T>;
   readonly constants: T['constants'];
   readonly hosts: readonly EndPoint[];
   readonly sent: DigestedPackets<T['message']>;
+  readonly onStep?: ((step: AuditedStep) => void) | undefined;
 }
 
 /** Owns the protocol's states of all hosts. After a violation it must not be asked again. */
@@ -111,18 +127,39 @@ export class StepJudge<T extends SystemTypes> {
 
   /** The next step of the behavior. */
   judge(me: EndPoint, head: Pick<Head<T['action']>, 'record' | 'needs'>): Violation | undefined {
-    const verdict = this.refine(me, head);
-    if (E.isLeft(verdict)) return verdict.left;
-    return this.#observe(verdict.right);
+    const taken: Transition<T>[] = [];
+    const before = this.#cluster.spec;
+    const verdict = this.#refine(me, head, taken);
+    const violation = E.isLeft(verdict) ? verdict.left : this.#observe(verdict.right);
+    this.#parts.onStep?.({ ...this.#audited(me, head.record, taken), spec: { before, after: this.#cluster.spec } });
+    return violation;
   }
 
   /** Host refinement alone, which needs no order between the hosts. */
-  refine(me: EndPoint, { record, needs }: Pick<Head<T['action']>, 'record' | 'needs'>): E.Either<Violation, Judged<T>> {
+  refine(me: EndPoint, head: Pick<Head<T['action']>, 'record' | 'needs'>): E.Either<Violation, Judged<T>> {
+    const taken: Transition<T>[] = [];
+    const verdict = this.#refine(me, head, taken);
+    this.#parts.onStep?.(this.#audited(me, head.record, taken));
+    return verdict;
+  }
+
+  #audited(node: EndPoint, record: StepRecord<unknown>, taken: readonly Transition<T>[]): AuditedStep {
+    const { strip } = this.#refinement.trace;
+    const state = this.#states.get(node) as T['state'];
+    const [before, after] = [taken[0]?.before ?? state, taken.at(-1)?.after ?? state].map((each) => strip(each));
+    return { node, record, taken: taken.map(({ step }) => step), before, after };
+  }
+
+  #refine(
+    me: EndPoint,
+    { record, needs }: Pick<Head<T['action']>, 'record' | 'needs'>,
+    taken: Transition<T>[],
+  ): E.Either<Violation, Judged<T>> {
     const { refinement } = this.#parts.system.definition;
     const before = this.#states.get(me) as T['state'];
     const { sent } = this.#parts;
     sent.nextStep(needs);
-    const verdict = refineStep(this.#refinement, me, before, record, this.#onSame);
+    const verdict = refineStep(this.#refinement, me, before, record, this.#onSame, taken);
     if (E.isLeft(verdict)) {
       const { code, rule, evidence } = verdict.left;
       const nearest = nearestAllowedStep(refinement, me, before, record);

@@ -50,6 +50,9 @@ export const counterexamplesOf = <T extends SystemTypes>(
   plain?: PlainConstants<T['constants']>,
 ): Counterexamples => new Maker(system, plain);
 
+/** A counterexample that was not shrunk shows the host's state only in this many of its last steps. */
+const stepsWithSidesMax = 500;
+
 /** What a file with a schedule says. */
 interface ReadSchedule<C> {
   readonly cluster: DrawnCluster<C>;
@@ -135,7 +138,11 @@ class Maker<T extends SystemTypes> implements Counterexamples {
     if (read.right === undefined) return this.#wholeRuns.show(file);
     const { cluster, schedule, clients } = read.right;
     const steps: ExecutedStep<T>[] = [];
-    const { found } = execute(this.#system, cluster, schedule, { clients, onStep: (step) => steps.push(step) });
+    const { found } = execute(this.#system, cluster, schedule, {
+      clients,
+      sidesFrom: schedule.length - stepsWithSidesMax,
+      onStep: (step) => steps.push(step),
+    });
     return E.right({ ...shownIn(this.#system, cluster, steps), window: undefined, found });
   }
 

@@ -6,11 +6,13 @@ import type { StepRecord } from '../../host/step/step-io.js';
 import { Inbox } from '../../network/inbox.js';
 import type { SystemDefinition } from '../../refinement/definition.js';
 import { HostJudge, type Thoroughness } from '../../refinement/host/host-judge.js';
+import { refineStep } from '../../refinement/host/macro-step.js';
 import type { Transition } from '../../refinement/host/transition.js';
 import type { HostOf, HostTypes } from '../../refinement/system-types.js';
 import type { Check, Violation } from '../../spec/check.js';
 import type { EndPoint } from '../../spec/endpoint.js';
 import { E } from '../../spec/prelude.js';
+import { type Sides, sidesOf } from './sides.js';
 import { type WatchedStep, watched } from './watched-host.js';
 
 /** What a node is made of. */
@@ -43,6 +45,7 @@ export class ScheduledNode<T extends HostTypes> {
   readonly #inbox = new Inbox<T['message']>(inboxMessagesMax);
   readonly #loop: MainLoop<T['message'], T['action']>;
   #nowMs = 0;
+  #refused: StepRecord<T['action']> | undefined;
   #busy: 'host' | 'judge' | undefined;
 
   /** `state`: what it begins from, in a life after the first. */
@@ -78,6 +81,15 @@ export class ScheduledNode<T extends HostTypes> {
     return this.#judge.state;
   }
 
+  /** The host's state beside the protocol's. After a refused step, the latter is where the host's actions lead. */
+  get sides(): Sides {
+    const { refinement } = this.#parts.definition;
+    const taken: Transition<T>[] = [];
+    if (this.#refused !== undefined)
+      refineStep(refinement, this.#parts.me, this.state, this.#refused, undefined, taken);
+    return sidesOf(refinement.components, this.#host, taken.at(-1)?.after ?? this.state);
+  }
+
   /** Steps that were begun. */
   get steps(): number {
     return this.#loop.steps;
@@ -109,7 +121,10 @@ export class ScheduledNode<T extends HostTypes> {
 
   #judged(record: StepRecord<T['action']>): E.Either<Violation, unknown> {
     const verdict = this.#judge.judge(record, this.#host);
-    if (E.isLeft(verdict)) return verdict;
+    if (E.isLeft(verdict)) {
+      this.#refused = record;
+      return verdict;
+    }
     for (const transition of verdict.right) {
       const check = this.#parts.onTransition(transition);
       if (E.isLeft(check)) return check;

@@ -18,6 +18,7 @@ import type { DrawnCluster } from './recorder.js';
 import { packetKey, type Received, type Schedule, type ScheduledStep } from './schedule.js';
 import { ScheduleHash } from './schedule-hash.js';
 import { ScheduledNode } from './scheduled-node.js';
+import type { Sides } from './sides.js';
 import { clientStep, type WatchedStep } from './watched-host.js';
 
 /** A violation in a schedule. */
@@ -46,6 +47,8 @@ export interface ExecutedStep<T extends SystemTypes> {
   readonly transitions: readonly Transition<T>[];
   readonly watched: WatchedStep<unknown> | undefined;
   readonly refused: boolean;
+  /** The host's state beside the protocol's, if `sidesFrom` asks for them. */
+  readonly sides?: { readonly before: Sides; readonly after: Sides };
 }
 
 /** What running a schedule came to. */
@@ -66,6 +69,8 @@ export interface Execution {
 /** What an execution tells and keeps besides its result. */
 export interface ExecutionOptions<T extends SystemTypes> {
   readonly onStep?: (step: ExecutedStep<T>) => void;
+  /** `onStep` gets `sides` from this step on, counted from 0. They copy the host's whole state twice per step. */
+  readonly sidesFrom?: number;
   /**
    * How much is judged: everything; or, for a search that judges everything at its end, what changed in each host, and
    * the cluster or not. Only an execution that judges everything, or that somebody looks at, has hashes.
@@ -204,6 +209,7 @@ class Run<T extends SystemTypes> {
     this.#happened.push(scheduled);
     const before = last.state;
     const node = step.life === undefined ? last : this.#comesBack(step.node, step.life);
+    const sides = this.#happened.length > (this.#options.sidesFrom ?? Infinity) ? node.sides : undefined;
     node.step(step.timeMs, receives);
     this.#idle.push(this.#released === 0 && node.state === before && this.#found === undefined);
     this.#hashes.push(this.#hash.digest());
@@ -215,6 +221,7 @@ class Run<T extends SystemTypes> {
       transitions: this.#transitions,
       watched: this.#watched,
       refused: this.#found !== undefined,
+      ...(sides && { sides: { before: sides, after: node.sides } }),
     });
   }
 

@@ -99,6 +99,7 @@ export class WholeRuns<T extends SystemTypes> {
       clients: withClients,
       // Hosts that wait repeat themselves, and the network loses little once it has healed.
       origin: 'last',
+      sidesFrom: schedule.length - windowSteps,
       onStep: (step) => window.add(step),
     });
     if (execution.traceHash !== (withClients ? recorder.traceHashWithClients : recorder.traceHash))

@@ -1,22 +1,13 @@
 /** `ironkeel trace`: counterexamples in the formats of other tools, and as a page to look at. */
-import { basename } from 'node:path';
 import { type Command, Option } from 'commander';
-import { type Counterexample, isCounterexample } from '../../checks/counterexamples/counterexample.js';
-import type { ShownExecution } from '../../checks/counterexamples/counterexamples.js';
+import { isCounterexample } from '../../checks/counterexamples/counterexample.js';
 import { htmlOf } from '../../checks/counterexamples/export/html.js';
 import { itfOf } from '../../checks/counterexamples/export/itf.js';
 import { shivizOf } from '../../checks/counterexamples/export/shiviz.js';
-import { recordedExecution } from '../../checks/counterexamples/recorded.js';
-import { E } from '../../spec/prelude.js';
 import { conclude, exitCodes, UsageError } from '../../system/tools/outcome.js';
 import { systemHelp } from '../systems/systems.js';
-import {
-  counterexampleIn,
-  NotExecutable,
-  openCounterexample,
-  readJson,
-  writeText,
-} from './counterexamples/counterexample-file.js';
+import { type ShownCounterexample, showCounterexample } from '../viewer/counterexample.js';
+import { readJson, writeText } from './counterexamples/counterexample-file.js';
 
 const formats = ['itf', 'shiviz', 'html'] as const;
 
@@ -28,53 +19,15 @@ interface ExportFlags {
   readonly json: boolean | undefined;
 }
 
-const exported = (
-  format: ExportFlags['format'],
-  path: string,
-  file: Counterexample,
-  execution: ShownExecution,
-): string => {
-  const source = basename(path);
+const exported = (format: ExportFlags['format'], { execution, facts }: ShownCounterexample): string => {
   switch (format) {
     case 'itf':
-      return itfOf(execution, source);
+      return itfOf(execution, facts.source);
     case 'shiviz':
       return shivizOf(execution);
     case 'html':
-      return htmlOf(execution, {
-        source,
-        plant: file.plant ?? undefined,
-        seed: file.run.seed,
-        traceHash: file.traceHash,
-      });
+      return htmlOf(execution, facts);
   }
-};
-
-const warn = (line: string): void => {
-  process.stderr.write(`ironkeel: ${line}\n`);
-};
-
-/** Executes the steps again. `Left`: why this build cannot. */
-const executed = async (
-  path: string,
-  parsed: unknown,
-  system: string | undefined,
-): Promise<E.Either<string, ShownExecution>> => {
-  try {
-    const { of, file } = await openCounterexample(path, parsed, system);
-    return await of.show(file);
-  } catch (error) {
-    if (error instanceof NotExecutable) return E.left(error.why);
-    throw error;
-  }
-};
-
-/** Why the export does not show how the file's violation came about; `undefined` if it does. */
-const shortcomingOf = (path: string, file: Counterexample, shown: ShownExecution): string | undefined => {
-  if (shown.recordedOnly === true && file.schedule === null)
-    return `${path} records a seed and no steps, so the export holds only its violation. The release that wrote it can export the steps.`;
-  if (shown.found?.code === file.violation.code) return undefined;
-  return `the violation in ${path} no longer occurs, and the export shows the behavior of the current code. Add --recorded to export the steps in the file.`;
 };
 
 const exportTrace = async (path: string, { format, out, recorded, system, json }: ExportFlags): Promise<void> => {
@@ -85,18 +38,12 @@ const exportTrace = async (path: string, { format, out, recorded, system, json }
     throw new UsageError(
       `${path} is not a counterexample. This command exports only files from \`ironkeel simulate --out\`. To export a node trace, use \`ironkeel inspect FILE --export OUT\`.`,
     );
-  const file = counterexampleIn(path, parsed);
-  const execution = recorded === true ? E.right(recordedExecution(file)) : await executed(path, parsed, system);
-  if (E.isLeft(execution))
-    warn(
-      `${path} cannot be executed again: ${execution.left}. The export shows what the file records: the received messages and the violation, without states or sends.`,
-    );
-  const shown = E.isLeft(execution) ? recordedExecution(file) : execution.right;
-  const text = exported(format, path, file, shown);
+  const counterexample = await showCounterexample(path, parsed, { recorded, system });
+  const { execution: shown, facts, isConclusive } = counterexample;
+  const text = exported(format, counterexample);
   if (out === undefined) process.stdout.write(text);
   else writeText(out, text);
-  const shortcoming = shortcomingOf(path, file, shown);
-  if (shortcoming !== undefined) warn(shortcoming);
+  for (const note of facts.notes) process.stderr.write(`ironkeel: ${note}\n`);
   const fields = {
     system: shown.system,
     format,
@@ -106,7 +53,7 @@ const exportTrace = async (path: string, { format, out, recorded, system, json }
   };
   conclude({
     command: 'trace export',
-    exitCode: shortcoming === undefined ? exitCodes.ok : exitCodes.inconclusive,
+    exitCode: isConclusive ? exitCodes.ok : exitCodes.inconclusive,
     json: json === true,
     fields,
   });

@@ -22,7 +22,7 @@ export const builtInExamples: Readonly<Record<string, readonly string[]>> = {
     '# Show the options and examples of a command',
     'ironkeel serve --help',
   ],
-  'ironkeel demo': ['ironkeel demo', '# Keep the cluster running afterwards', 'ironkeel demo --seconds 5 --keep'],
+  'ironkeel demo': ['ironkeel demo', '# Afterwards, break the clusters yourself from a dashboard', 'ironkeel demo --seconds 5 --keep'],
   'ironkeel serve': [
     '# Start three replicas on this machine; node a also serves Redis clients',
     `ironkeel serve ${replicas} --node a --resp 6379 &`,
@@ -35,6 +35,7 @@ export const builtInExamples: Readonly<Record<string, readonly string[]>> = {
     `ironkeel client ${replicas} get greeting`,
   ],
   'ironkeel status': [running, `ironkeel status ${replicas}`],
+  'ironkeel dashboard': [running, `ironkeel dashboard ${replicas} --listen 8080`],
   'ironkeel member list': [running, `ironkeel member list ${replicas}`],
   'ironkeel member add': [...withNodeD, 'ironkeel member add d --config examples/four-replicas.yaml'],
   'ironkeel member remove': [running, `ironkeel member remove c ${replicas}`],
@@ -63,6 +64,12 @@ export const builtInExamples: Readonly<Record<string, readonly string[]>> = {
   'ironkeel plants': ['ironkeel plants lock', '# Run one plant', 'ironkeel plants ironrsm --only R22'],
   'ironkeel replay': [saveCounterexample, 'ironkeel replay two-holders.json'],
   'ironkeel scenario': ['ironkeel scenario lock systems/lock/scenarios/goes-round.txt'],
+  'ironkeel view': [
+    saveCounterexample,
+    'ironkeel view two-holders.json',
+    '# Write a page that needs no server',
+    'ironkeel view two-holders.json --out trace.html',
+  ],
   'ironkeel trace export': [
     saveCounterexample,
     'ironkeel trace export two-holders.json --format html --out trace.html',

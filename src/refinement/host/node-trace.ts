@@ -15,6 +15,7 @@ import { fromPlain, toPlain } from '../values/index.js';
 import { writtenNodeType } from '../written-node.js';
 import { refineStep } from './macro-step.js';
 import { upgradeTraceV1 } from './node-trace-v1.js';
+import type { Transition } from './transition.js';
 
 const format = 'ironkeel-trace';
 
@@ -113,6 +114,9 @@ export interface Replayed {
   readonly violation: Violation | undefined;
 }
 
+/** Receives the protocol steps of each replayed step, and the protocol's states around them, without constants. */
+export type OnReplayedStep = (taken: readonly unknown[], before: unknown, after: unknown) => void;
+
 /**
  * Judges the steps of a trace again, by the protocol alone: the host's state is gone, so a STATE_MISMATCH of the last
  * step shows as steps that all pass. `Left`: the trace does not fit the system.
@@ -120,6 +124,7 @@ export interface Replayed {
 export const replayNodeTrace = async <T extends HostTypes>(
   { refinement, constantsFor }: SystemDefinition<T>,
   trace: NodeTrace,
+  onStep?: OnReplayedStep,
 ): Promise<E.Either<string, Replayed>> => {
   if (trace.configuration !== firstConfiguration)
     return E.left(
@@ -135,9 +140,13 @@ export const replayNodeTrace = async <T extends HostTypes>(
     for (const [passed, plain] of trace.steps.entries()) {
       const step = fromPlain(plain);
       if (E.isLeft(step)) return E.left(`step ${passed + 1} of the trace cannot be read: ${step.left}`);
-      const verdict = refineStep(refinement, me, state, step.right as StepRecord<T['action']>);
+      const taken: Transition<T>[] = [];
+      const verdict = refineStep(refinement, me, state, step.right as StepRecord<T['action']>, undefined, taken);
+      const after = taken.at(-1)?.after ?? state;
+      const steps = taken.map((transition) => transition.step);
+      onStep?.(steps, refinement.trace.strip(state), refinement.trace.strip(after));
       if (E.isLeft(verdict)) return E.right({ passed, steps: trace.steps.length, violation: verdict.left });
-      state = verdict.right.at(-1)?.after ?? state;
+      state = after;
     }
     return E.right({ passed: trace.steps.length, steps: trace.steps.length, violation: undefined });
   } catch (error) {

@@ -1,17 +1,18 @@
 /** Exports of counterexamples: other tools' formats as they read them, and a page that hostile values cannot change. */
 import { beforeAll, describe, expect, it } from 'vitest';
 import type { ShownExecution } from '../../../src/checks/counterexamples/counterexamples.js';
-import { escapeHtml } from '../../../src/checks/counterexamples/export/escape.js';
 import { htmlOf } from '../../../src/checks/counterexamples/export/html.js';
 import { itfOf } from '../../../src/checks/counterexamples/export/itf.js';
 import { shivizOf, shivizParser } from '../../../src/checks/counterexamples/export/shiviz.js';
 import { spaceTimeOf } from '../../../src/checks/counterexamples/export/space-time.js';
-import { stateRows } from '../../../src/checks/counterexamples/export/state-rows.js';
 import { simulate } from '../../../src/checks/simulator/simulator.js';
 import { PersistentMap } from '../../../src/protocol/maps/persistent-map.js';
 import { toItf } from '../../../src/refinement/values/index.js';
 import { E } from '../../../src/spec/prelude.js';
+import { escapeHtml } from '../../../src/web/escape.js';
+import { stateRows } from '../../../src/web/trace/state-rows.js';
 import { firstSeed, greedyLock, lockCounterexamples, made, run, shrunkFully } from '../../refinement/broken-systems.js';
+import { traceIn } from '../../web/page-data.js';
 
 let execution: ShownExecution;
 beforeAll(async () => {
@@ -109,27 +110,33 @@ describe('a ShiViz export', () => {
 });
 
 describe('the page of an execution', () => {
-  it('shows each host as a line, each packet as an arrow, and marks the step that fails', () => {
-    const page = htmlOf(execution, facts);
-    const { arrows, events } = spaceTimeOf(execution);
-    expect(page.match(/class="line host"/g)?.length).toBe(2);
-    expect(page.match(/class="arrow"/g)?.length).toBe(arrows.length);
-    expect(page.match(/<section class="panel"/g)?.length).toBe(events.length);
-    expect(page.match(/class="event step fails"/g)?.length).toBe(1);
-    expect(page.match(/<section class="panel" id="p\d+">/g)?.length).toBe(1);
+  it('has each host as a lane, each packet as an arrow, and the details of every step', () => {
+    const { view, details } = traceIn(htmlOf(execution, facts));
+    expect(view.lanes.filter(({ isHost }) => isHost).map(({ name }) => name)).toEqual(execution.hosts);
+    const delivered = view.arrows.count.filter((_, i) => view.arrows.to[i] !== -1);
+    expect(delivered.reduce((sum, count) => sum + count)).toBe(spaceTimeOf(execution).arrows.length);
+    expect(details.length).toBe(execution.steps.length);
+    expect(view.failing).toBe(execution.found?.at);
+    expect(details.flatMap(({ verdict }, at) => (verdict === undefined ? [] : [at]))).toEqual([view.failing]);
   });
 
-  it('says in words what does not hold, and marks where host and protocol differ', () => {
-    const page = htmlOf(execution, facts);
-    expect(page).toContain('This does not hold: the host&#39;s state abstracts to the state that the protocol reaches');
-    expect(page).toMatch(/the host has<\/dt><dd><code>.*<mark>.*<\/mark>/);
-    expect(page).toContain('<tr class="changed">');
+  it('says what does not hold, and marks where host and protocol differ', () => {
+    const { view, details } = traceIn(htmlOf(execution, facts));
+    expect(view.violation?.rule).toBe("the host's state abstracts to the state that the protocol reaches");
+    expect(view.violation?.difference?.host).not.toBe(view.violation?.difference?.protocol);
+    const marked = details.map(({ states }) => states.map(({ rows }) => rows.some(({ differs }) => differs)));
+    expect(marked).toEqual(details.map((_, at) => [at === view.failing, at === view.failing, false]));
+    expect(details[0]?.states.map(({ name }) => name)).toEqual(['Host', 'Protocol', 'Spec']);
+    expect(details[0]?.states[0]?.rows).toContainEqual(expect.objectContaining({ change: 'changed' }));
   });
 
-  it('needs nothing from anywhere', () => {
-    const page = htmlOf(execution, facts);
+  it('needs nothing from anywhere, and carries the license of its library', () => {
+    // XML namespaces look like addresses, but are never loaded.
+    const page = htmlOf(execution, facts).replaceAll('http://www.w3.org/', '');
     expect(page).not.toMatch(/https?:|\/\/[a-z]|url\((?!#)|@import|<link|<img|<iframe| src=/);
     expect(page).toContain("default-src 'none'");
+    expect(page).not.toMatch(/unsafe-inline|connect-src/);
+    expect(page).toMatch(/preact [\d.]+\s+The MIT License/);
   });
 
   it('shows hostile values, and is not changed by them', () => {
@@ -152,12 +159,14 @@ describe('the page of an execution', () => {
       },
       { ...facts, source: hostile, plant: hostile },
     );
-    expect(page.match(/<script/g)?.length).toBe(1);
+    // One element holds the data, and one the code.
+    expect(page.match(/<\/?script/g)?.length).toBe(4);
     expect(page).not.toContain('<img');
     expect(page).not.toContain('\u202e');
     expect(page).toContain('\\u202e');
     // Everything that was let through is as many tags as without: texts add none.
-    expect(page.match(/<section/g)?.length).toBe(htmlOf(execution, facts).match(/<section/g)?.length);
+    expect(page.match(/</g)?.length).toBe(htmlOf(execution, facts).match(/</g)?.length);
+    expect(traceIn(page).view.heading.title).toContain('</script><script>alert(1)');
   });
 
   it('escapes what ends an attribute or an element', () => {

@@ -35,6 +35,7 @@ import { joined, type RsmMessage } from '../../../systems/ironrsm/shared/message
 import { isCampaign, sized } from '../../campaign-size.js';
 import { lockSimulation } from '../../lock/lock.js';
 import { firstSeed, made, rsmCounterexamples, run, shrunkFully, unshrunk } from '../../refinement/broken-systems.js';
+import { traceIn } from '../../web/page-data.js';
 
 /**
  * A store that forgets: whatever it is told to set, it does not. Its service is as forgetful, so that only clients
@@ -141,10 +142,11 @@ describe('a history that is not linearizable', () => {
     const shown = shownOf(await forgetfulCounterexamples.show(file));
     expect(shown.found?.at).toBe(shown.steps.length - 1);
     const page = htmlOf(shown, facts);
-    expect(page).toMatch(/<pre>The first \d+ operations/);
+    const { view } = traceIn(page);
+    expect(view.violation?.picture[0]).toMatch(/^The first \d+ operations/);
     expect(page).toContain('This reply makes the client history non-linearizable');
     expect(page).not.toContain('\\u000a');
-    expect(page).toMatch(/class="event[^"]* fails"/);
+    expect(view.failing).toBe(shown.steps.length - 1);
     const last = shivizOf(shown).trimEnd().split('\n').at(-1);
     expect(last).toMatch(/told; VIOLATION LIN NOT_LINEARIZABLE/);
     const { states } = JSON.parse(itfOf(shown, 'x')) as { readonly states: readonly Record<string, unknown>[] };

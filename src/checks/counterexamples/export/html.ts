@@ -1,16 +1,12 @@
-/**
- * An execution as one page that needs nothing else: a space-time diagram, the step that fails, and behind each event
- * what it received, did and sent, and the state before and after. Values may be hostile: every text goes through
- * `escapeHtml`.
- */
-import type { ShownExecution } from '../counterexamples.js';
-import { diagramOf } from './diagram.js';
-import { escapeHtml } from './escape.js';
-import { windowWords } from './itf.js';
-import { script } from './page-script.js';
-import { style } from './page-style.js';
-import { panelOf, violationBox } from './panel.js';
-import { spaceTimeOf } from './space-time.js';
+/** An executed counterexample in the viewer. */
+import { layOut } from '../../../web/trace/layout.js';
+import { stateRows, withDifferences } from '../../../web/trace/state-rows.js';
+import { counted, ioOf, type TraceStep, violationView } from '../../../web/trace/trace.js';
+import type { StatePane } from '../../../web/viewer-model.js';
+import { exportedViewer, type Viewable } from '../../../web/viewer-page.js';
+import type { ShownExecutedStep, ShownExecution } from '../counterexamples.js';
+import type { FoundInSchedule } from '../scheduled-run.js';
+import { ofClient, windowWords } from './itf.js';
 
 /** What the page says about where the execution comes from. */
 export interface PageFacts {
@@ -19,44 +15,81 @@ export interface PageFacts {
   readonly plant: string | undefined;
   readonly seed: number;
   readonly traceHash: string;
+  /** Sentences on what the page cannot show. */
+  readonly notes?: readonly string[];
 }
 
-/** Nothing is loaded, from anywhere. */
-const policy = "default-src 'none'; style-src 'unsafe-inline'; script-src 'unsafe-inline'";
-
-/** The text of the page. */
-export const htmlOf = (execution: ShownExecution, facts: PageFacts): string => {
-  const { system, found, steps, hosts, window } = execution;
-  const spaceTime = spaceTimeOf(execution);
-  const planted = facts.plant === undefined ? '' : ` with the planted bug ${facts.plant}`;
-  const shown = spaceTime.events.findIndex((event) => event.tag === 'step' && event.fails);
-  const selected = shown < 0 ? spaceTime.events.length - 1 : shown;
-  return `<!doctype html>
-<html lang="en">
-<head>
-<meta charset="utf-8">
-<meta name="viewport" content="width=device-width, initial-scale=1">
-<meta http-equiv="Content-Security-Policy" content="${policy}">
-<title>${escapeHtml(`${system}: ${found?.rule ?? 'no violation'}`)}</title>
-<style>${style}</style>
-</head>
-<body>
-<header>
-<h1>${escapeHtml(system)}<span>${escapeHtml(planted)}</span></h1>
-<p class="facts">${steps.length} steps of ${hosts.length} ${hosts.length === 1 ? 'host' : 'hosts'}${escapeHtml(windowWords(window, steps.length))} · seed ${facts.seed} · ${escapeHtml(facts.source)} · trace <code>${escapeHtml(facts.traceHash.slice(0, 16))}</code></p>
-${violationBox(found)}
-</header>
-<main>
-<div class="diagram" tabindex="-1">
-${diagramOf(spaceTime, selected)}
-</div>
-<aside aria-live="polite">
-<p class="hint">Click an event, or walk with the arrow keys.</p>
-${spaceTime.events.map((event, at) => panelOf(execution, spaceTime, event, at, at === selected)).join('\n')}
-</aside>
-</main>
-<script>${script}</script>
-</body>
-</html>
-`;
+const nodePanes = ({ sides, before, after }: ShownExecutedStep): readonly StatePane[] => {
+  if (sides === undefined) return [{ name: 'Protocol', rows: stateRows(before, after) }];
+  const { host, protocol } = sides.after;
+  return [
+    { name: 'Host', rows: withDifferences(stateRows(sides.before.host, host), host, protocol) },
+    { name: 'Protocol', rows: withDifferences(stateRows(sides.before.protocol, protocol), host, protocol) },
+  ];
 };
+
+const verdictOf = ({ check, stoppedBeforeRelease }: FoundInSchedule): string => {
+  if (check === 'LIN') return 'This reply makes the client history non-linearizable.';
+  if (check === 'LIVE') return 'The liveness bound expires here.';
+  return stoppedBeforeRelease === true
+    ? 'The judge refused this step. None of its packets left the node.'
+    : 'The violation shows after this step.';
+};
+
+const stepsOf = ({ steps, initialSpec, found }: ShownExecution): readonly TraceStep[] => {
+  const indexOf = new Map(steps.map(({ scheduled }, at) => [scheduled.id, at]));
+  return steps.map((step, at): TraceStep => {
+    const { node, timeMs, receives } = step.scheduled;
+    const received = receives.map(({ source, bytes, origin }) => ({
+      peer: source,
+      bytes,
+      sentIn: origin && (indexOf.get(origin.step) ?? -1),
+    }));
+    const passive = { node, received, sent: [], actions: [], states: () => [] };
+    const note = 'This step was not executed again, so its actions, sends and states are unknown.';
+    if (step.recordedOnly === true) return { ...passive, timeMs, label: 'step', note };
+    if (ofClient(step)) return { ...passive, label: 'receives a reply' };
+    const isWithheld = found?.at === at && found.stoppedBeforeRelease === true;
+    const specBefore = at === 0 ? initialSpec : steps[at - 1]?.spec;
+    return {
+      node,
+      timeMs,
+      received,
+      sent: ioOf(step.watched?.events ?? []).sent,
+      actions: isWithheld ? (step.watched?.actions ?? []) : step.transitions.map((transition) => transition.step),
+      isWithheld,
+      states: () => [...nodePanes(step), { name: 'Spec', rows: stateRows(specBefore, step.spec) }],
+    };
+  });
+};
+
+/** The diagram of an execution. */
+export const viewableOf = (execution: ShownExecution, facts: PageFacts): Viewable => {
+  const { system, found, steps, hosts, window, decode } = execution;
+  const shown = windowWords(window, steps.length).replace(/^; (.)(.*)/, (_, a: string, b) => `${a.toUpperCase()}${b}.`);
+  // A check of the whole cluster can fail after the last step.
+  const failing = Math.min(found?.at ?? -1, steps.length - 1);
+  return layOut({
+    heading: {
+      kind: 'Counterexample',
+      title: system,
+      source: facts.source,
+      facts: [
+        `${counted(steps.length, 'step')} of ${counted(hosts.length, 'host')}`,
+        `seed ${facts.seed}`,
+        ...(facts.plant === undefined ? [] : [`injected bug ${facts.plant}`]),
+        `trace ${facts.traceHash.slice(0, 16)}`,
+      ],
+      notes: [...(facts.notes ?? []), ...(shown === '' ? [] : [shown])],
+    },
+    hosts: hosts.map((address) => ({ address })),
+    steps: stepsOf(execution),
+    decode,
+    violation: found && violationView(found, [`check ${found.check}`, `at ${found.node}`]),
+    failing: found === undefined || failing < 0 ? undefined : { step: failing, verdict: verdictOf(found) },
+  });
+};
+
+/** The viewer with this execution, as one page that needs nothing else. */
+export const htmlOf = (execution: ShownExecution, facts: PageFacts): string =>
+  exportedViewer(viewableOf(execution, facts));

@@ -99,6 +99,6 @@ const words = (
     ...(isCutShort ? [`a smaller counterexample may exist: shrinking stopped at its limit of ${limits}`] : []),
     ...(deterministic ? [] : ['two executions of the same steps differed: the host code is not deterministic']),
     `inspect it: ironkeel replay ${path}${module}`,
-    `            ironkeel trace export --format html ${path} --out trace.html${module}`,
+    `            ironkeel view ${path}${module}`,
   ];
 };

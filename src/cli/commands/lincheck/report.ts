@@ -28,7 +28,8 @@ export interface LincheckRequest {
 const modelNamed = (path: string, history: RecordedHistory, flag: string | undefined): ModelName => {
   const name = flag ?? history.model;
   const isModel = (text: string): text is ModelName => (modelNames as readonly string[]).includes(text);
-  if (name === undefined) throw new UsageError(`lincheck needs --model: choose from ${modelNames.join(', ')}.`);
+  if (name === undefined)
+    throw new UsageError(`${path} names no model, so it needs --model: choose from ${modelNames.join(', ')}.`);
   if (isModel(name)) return name;
   const source = flag === undefined ? `${path} names` : '--model names';
   throw new UsageError(`${source} an unknown model, "${name}". Choose from ${modelNames.join(', ')}.`);
@@ -103,11 +104,19 @@ export interface LincheckReport {
   };
 }
 
+/** A history that was read and checked. */
+export interface CheckedHistory {
+  readonly history: RecordedHistory;
+  readonly model: ModelName;
+  readonly judged: JudgedHistory;
+  readonly seconds: number;
+}
+
 /** Checks the history in the open file `fd`, and closes it. Throws a `UsageError` if the history is unreadable. */
-export const lincheckReport = (
+export const checkHistoryFile = (
   fd: number,
   { path, model: flag, timeLimit, keyed }: LincheckRequest,
-): LincheckReport => {
+): CheckedHistory => {
   const read = readHistoryFile(fd, { keyed });
   if (E.isLeft(read)) throw new UsageError(`${placeIn(path, read.left.line)}: ${read.left.why}.`);
   const history = read.right;
@@ -121,8 +130,15 @@ export const lincheckReport = (
     const { line, index, why } = judged.left;
     throw new UsageError(`${placeIn(path, line)}: ${line === undefined ? `operation ${index + 1}: ` : ''}${why}.`);
   }
-  const { result } = judged.right;
-  const shown = result.answer === 'not' ? shownOf(history, judged.right.words) : [];
+  return { history, model, judged: judged.right, seconds };
+};
+
+/** Like `checkHistoryFile`, with the result in words. */
+export const lincheckReport = (fd: number, request: LincheckRequest): LincheckReport => {
+  const { path } = request;
+  const { history, model, judged, seconds } = checkHistoryFile(fd, request);
+  const { result } = judged;
+  const shown = result.answer === 'not' ? shownOf(history, judged.words) : [];
   const { operations, parts, steps } = result;
   const open = history.operations.filter((o) => o.answer === undefined).length;
   // A history without a single result is linearizable whatever the system did, so it is evidence of nothing.
@@ -131,7 +147,7 @@ export const lincheckReport = (
     `${path}: ${operations} operations, ${open} of unknown outcome, ${parts} part${parts === 1 ? '' : 's'}, model ${model}`,
     ...(isVacuous ? ['unknown: no operation completed, so there is nothing to check'] : verdictLines(result, shown)),
   ];
-  const found = foundIn(judged.right, shown, `ironkeel lincheck ${path} --model ${model}`);
+  const found = foundIn(judged, shown, `ironkeel lincheck ${path} --model ${model}`);
   const limit = result.answer === 'unknown' ? { limit: result.limit } : {};
   const counts = { operations, open, failed: history.failed, parts, steps, seconds, violations: found.length };
   return { lines, fields: { model, answer: isVacuous ? 'unknown' : result.answer, ...limit, ...counts, found } };

@@ -1,0 +1,47 @@
+/** The JSON that the dashboard page receives. It has only types, so that `web/` can share it. */
+import type { ClusterView } from '../../system/monitoring/cluster-view.js';
+
+export interface Percentiles {
+  readonly p50Ms: number;
+  readonly p99Ms: number;
+}
+
+/** One poll, for the charts. A field is absent if nothing was measured. */
+export interface Sample {
+  readonly timeMs: number;
+  readonly requestsPerSecond?: number | undefined;
+  /** The latency of client requests. */
+  readonly request?: Percentiles | undefined;
+  /** The duration of host steps on the slowest node. */
+  readonly step?: Percentiles | undefined;
+}
+
+/** A button of the demo. */
+export interface Control {
+  readonly action: string;
+  readonly label: string;
+  /** The ID of the node; absent for the whole cluster. */
+  readonly node?: string;
+  readonly isEnabled: boolean;
+  readonly hint: string;
+}
+
+export interface ClusterPanel {
+  readonly view: ClusterView;
+  /** Oldest first. */
+  readonly samples: readonly Sample[];
+  /** Only the demo has them. Its server also opens the traces of refused steps. */
+  readonly controls?: readonly Control[];
+}
+
+export interface DashboardState {
+  readonly clusters: readonly ClusterPanel[];
+  /** Why the figures are no longer updated. */
+  readonly problem?: string | undefined;
+}
+
+/** The result of pressing a button. */
+export interface ActionResult {
+  readonly ok: boolean;
+  readonly text: string;
+}

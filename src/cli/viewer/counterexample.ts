@@ -1,0 +1,69 @@
+/** Opens a counterexample for the viewer and for `trace export`. */
+import { basename } from 'node:path';
+import type { Counterexample } from '../../checks/counterexamples/counterexample.js';
+import type { ShownExecution } from '../../checks/counterexamples/counterexamples.js';
+import type { PageFacts } from '../../checks/counterexamples/export/html.js';
+import { recordedExecution } from '../../checks/counterexamples/recorded.js';
+import { E } from '../../spec/prelude.js';
+import {
+  counterexampleIn,
+  NotExecutable,
+  openCounterexample,
+} from '../commands/counterexamples/counterexample-file.js';
+
+export interface ShownCounterexample {
+  readonly execution: ShownExecution;
+  /** Its `notes` are the warnings to print. */
+  readonly facts: Required<PageFacts>;
+  /** Whether the execution shows how the file's violation came about. */
+  readonly isConclusive: boolean;
+}
+
+/** Executes the steps again. `Left`: why this build cannot. */
+const executed = async (
+  path: string,
+  parsed: unknown,
+  system: string | undefined,
+): Promise<E.Either<string, ShownExecution>> => {
+  try {
+    const { of, file } = await openCounterexample(path, parsed, system);
+    return await of.show(file);
+  } catch (error) {
+    if (error instanceof NotExecutable) return E.left(error.why);
+    throw error;
+  }
+};
+
+/** Why `shown` does not show how the file's violation came about; `undefined` if it does. */
+const shortcomingOf = (path: string, file: Counterexample, shown: ShownExecution): string | undefined => {
+  if (shown.recordedOnly === true && file.schedule === null)
+    return `${path} records a seed and no steps, so the output holds only its violation. The release that wrote it can export the steps.`;
+  if (shown.found?.code === file.violation.code) return undefined;
+  return `the violation in ${path} no longer occurs, and the output shows the behavior of the current code. Add --recorded to get the steps in the file.`;
+};
+
+/** Executes the file, unless `recorded` is set or this build cannot. Throws a `UsageError` if it is damaged. */
+export const showCounterexample = async (
+  path: string,
+  parsed: unknown,
+  { recorded, system }: { readonly recorded?: boolean | undefined; readonly system?: string | undefined },
+): Promise<ShownCounterexample> => {
+  const file = counterexampleIn(path, parsed);
+  const result = recorded === true ? E.right(recordedExecution(file)) : await executed(path, parsed, system);
+  const execution = E.isLeft(result) ? recordedExecution(file) : result.right;
+  const fallback = E.isLeft(result)
+    ? `${path} cannot be executed again: ${result.left}. The output shows what the file records: the received messages and the violation, without states or sends.`
+    : undefined;
+  const shortcoming = shortcomingOf(path, file, execution);
+  return {
+    execution,
+    facts: {
+      source: basename(path),
+      plant: file.plant ?? undefined,
+      seed: file.run.seed,
+      traceHash: file.traceHash,
+      notes: [fallback, shortcoming].filter((note) => note !== undefined),
+    },
+    isConclusive: shortcoming === undefined,
+  };
+};

@@ -1,0 +1,49 @@
+/** What node traces and journals share: step records, with the states that replaying them gives. */
+import type { StepRecord } from '../../host/step/step-io.js';
+import { E } from '../../spec/prelude.js';
+import type { System } from '../../system/define-system.js';
+import { decoderFor } from '../../system/earlier-files.js';
+import { stateRows } from '../../web/trace/state-rows.js';
+import { ioOf, type Trace, type TraceStep } from '../../web/trace/trace.js';
+import type { StatePane } from '../../web/viewer-model.js';
+
+/** The result of replaying one record. */
+export interface ReplayedStep {
+  readonly taken: readonly unknown[];
+  readonly before: unknown;
+  readonly after: unknown;
+  readonly spec?: { readonly before: unknown; readonly after: unknown };
+}
+
+const hostPane: StatePane = {
+  name: 'Host',
+  note: "This file does not store the host's memory. A running node compares it with the protocol's state.",
+  rows: [],
+};
+
+const noSpec: StatePane = { name: 'Spec', note: "The spec's state needs the journals of all nodes.", rows: [] };
+
+const panesOf = ({ before, after, spec }: ReplayedStep): readonly StatePane[] => [
+  hostPane,
+  { name: 'Protocol', rows: stateRows(before, after) },
+  spec === undefined ? noSpec : { name: 'Spec', rows: stateRows(spec.before, spec.after) },
+];
+
+/** A record as a step of a trace. Without `replayed` it has no states. */
+export const recordStep = (node: string, record: StepRecord<unknown>, replayed?: ReplayedStep): TraceStep => ({
+  node,
+  number: record.step,
+  ...ioOf(record.events),
+  // The protocol takes fewer steps than the host recorded only if it refused one.
+  actions: replayed !== undefined && replayed.taken.length >= record.actions.length ? replayed.taken : record.actions,
+  states: () => (replayed === undefined ? [] : panesOf(replayed)),
+});
+
+/** Decodes the messages in a file of this format version. */
+export const messagesOf = async (system: System, version: number): Promise<Trace['decode']> => {
+  const decode = await decoderFor(system, version);
+  return (bytes) => {
+    const message = decode?.(bytes);
+    return message === undefined || E.isLeft(message) ? undefined : message.right;
+  };
+};

@@ -1,0 +1,23 @@
+/** Makes users' text safe to put on a page. */
+
+const entities: Readonly<Record<string, string>> = {
+  '&': '&amp;',
+  '<': '&lt;',
+  '>': '&gt;',
+  '"': '&quot;',
+  "'": '&#39;',
+};
+
+/** Shows control and formatting characters by their number, because they can hide or reorder the text around them. */
+const visible = (text: string): string =>
+  text.replace(/[\p{Cc}\p{Cf}\p{Zl}\p{Zp}\p{Cs}]/gu, (c) => `\\u${c.charCodeAt(0).toString(16).padStart(4, '0')}`);
+
+/** `text` as HTML, for use in an element or a quoted attribute. */
+export const escapeHtml = (text: string): string => visible(text).replace(/[&<>"']/g, (c) => entities[c] as string);
+
+/** `value` as JSON for a page: every string is visible, and the text cannot end a script element. */
+export const pageJson = (value: unknown): string =>
+  JSON.stringify(value, (_, item: unknown) => (typeof item === 'string' ? visible(item) : item)).replaceAll(
+    '<',
+    '\\u003c',
+  );

@@ -1,0 +1,155 @@
+/** Reads a trace in the Informal Trace Format (Apalache's ADR-015), as Ironkeel, Quint and Apalache write it. */
+import { E } from '../../spec/prelude.js';
+import type { StatePane } from '../viewer-model.js';
+import { stateRows, type ValueReader, valueLengthMax } from './state-rows.js';
+import { counted, type Trace, type TraceStep } from './trace.js';
+
+type Fields = Readonly<Record<string, unknown>>;
+
+const isFields = (value: unknown): value is Fields =>
+  typeof value === 'object' && value !== null && !Array.isArray(value);
+
+const listAt = (value: Fields, tag: string): readonly unknown[] | undefined =>
+  Array.isArray(value[tag]) ? value[tag] : undefined;
+
+const pairsOf = (value: Fields): readonly (readonly unknown[])[] | undefined =>
+  listAt(value, '#map')?.map((pair) => (Array.isArray(pair) ? pair : [pair]));
+
+const isVariant = (value: Fields): boolean =>
+  typeof value.tag === 'string' && 'value' in value && Object.keys(value).length === 2;
+
+/** The whole text of a value. Sets, maps and records are sorted, so equal values have equal texts. */
+const textOf = (value: unknown): string => {
+  if (Array.isArray(value)) return `[${value.map(textOf).join(', ')}]`;
+  if (!isFields(value)) return JSON.stringify(value) ?? 'nothing';
+  const atom = value['#bigint'] ?? value['#unserializable'];
+  if (typeof atom === 'string') return atom;
+  const tuple = listAt(value, '#tup');
+  if (tuple !== undefined) return `(${tuple.map(textOf).join(', ')})`;
+  if (isVariant(value)) return `${value.tag}(${textOf(value.value)})`.replace(/\(\(\)\)$/, '');
+  const items =
+    listAt(value, '#set')?.map(textOf) ??
+    pairsOf(value)?.map(([key, item]) => `${textOf(key)} -> ${textOf(item)}`) ??
+    Object.entries(value).map(([name, item]) => `${name}: ${textOf(item)}`);
+  return `{${items.toSorted().join(', ')}}`;
+};
+
+const keyOf = (value: unknown): string => (typeof value === 'string' ? value : textOf(value));
+
+const itfValues: ValueReader = {
+  equal: (a, b) => a === b || textOf(a) === textOf(b),
+  show: (value) => {
+    const text = textOf(value);
+    return text.length > valueLengthMax ? `${text.slice(0, valueLengthMax)}...` : text;
+  },
+  parts: (value) => {
+    if (!isFields(value)) return undefined;
+    const pairs = pairsOf(value);
+    if (pairs !== undefined) return new Map(pairs.map(([key, item]) => [keyOf(key), item]));
+    const isRecord = !isVariant(value) && Object.keys(value).every((name) => !name.startsWith('#'));
+    return isRecord ? new Map(Object.entries(value)) : undefined;
+  },
+};
+
+/** Long sets and lists are compared by element, so that a change cannot hide in the part that is cut off. */
+const reader: ValueReader = {
+  ...itfValues,
+  parts: (value) => {
+    const elements = Array.isArray(value) ? value : isFields(value) ? listAt(value, '#set') : undefined;
+    if (elements === undefined || textOf(value).length <= valueLengthMax) return itfValues.parts(value);
+    return new Map(elements.map((item, i) => [Array.isArray(value) ? String(i) : textOf(item), item]));
+  },
+};
+
+/** The choice of a step that names who takes it. */
+const actorNames = ['node', 'host', 'self', 'process', 'replica', 'actor'];
+
+/** Quint wraps each choice in an option, and the choices that a step did not make are `None`. */
+const picksOf = (state: Fields): Fields => {
+  const picks = state['mbt::nondetPicks'];
+  const entries = Object.entries(isFields(picks) ? picks : {}).flatMap(([name, value]) => {
+    if (!isFields(value) || !isVariant(value)) return [[name, value] as const];
+    return value.tag === 'None' ? [] : [[name, value.tag === 'Some' ? value.value : value] as const];
+  });
+  return Object.fromEntries(entries);
+};
+
+const actorOf = (picks: Fields): string | undefined => {
+  const choices = isFields(picks.action) ? picks.action : picks;
+  const name = actorNames.find((candidate) => choices[candidate] !== undefined);
+  return name === undefined ? undefined : keyOf(choices[name]);
+};
+
+const variablesOf = (state: Fields): Fields => {
+  const entries = Object.entries(state).filter(([name]) => name !== '#meta' && !name.startsWith('mbt::'));
+  // Ironkeel's model checker has the single variable `state`.
+  const [name, value] = entries[0] ?? [];
+  const isWrapped = entries.length === 1 && name === 'state' && isFields(value) && !isVariant(value);
+  return isWrapped && itfValues.parts(value)?.size === Object.keys(value).length ? value : Object.fromEntries(entries);
+};
+
+const panesOf = (before: Fields, after: Fields, picks: Fields): readonly StatePane[] => {
+  const pane = (name: string, a: unknown, b: unknown): StatePane => ({ name, rows: stateRows(a, b, reader) });
+  const choices = Object.keys(picks).length === 0 ? [] : [pane('Choices', picks, picks)];
+  if (!('hosts' in after && 'spec' in after)) return [pane('State', before, after), ...choices];
+  const rest = ({ hosts: _, spec: __, ...others }: Fields): Fields => others;
+  return [
+    pane('Protocol', before.hosts, after.hosts),
+    pane('Spec', before.spec, after.spec),
+    pane('Other variables', rest(before), rest(after)),
+  ];
+};
+
+const sharedLane = 'system';
+
+const stepOf = (state: Fields, at: number, states: readonly Fields[]): TraceStep => {
+  const picks = picksOf(state);
+  const action = state['mbt::actionTaken'];
+  return {
+    node: actorOf(picks) ?? sharedLane,
+    label: typeof action === 'string' && action !== '' ? action : at === 0 ? 'init' : 'next',
+    received: [],
+    sent: [],
+    actions: [],
+    states: () => panesOf(variablesOf(states[at - 1] ?? state), variablesOf(state), picks),
+  };
+};
+
+/** Whether a parsed file claims to be an ITF trace. */
+export const isItf = (parsed: unknown): parsed is Fields =>
+  isFields(parsed) && ('states' in parsed || (isFields(parsed['#meta']) && 'vars' in parsed));
+
+/** `Left`: what is wrong with the file, as the end of a sentence. */
+export const itfTrace = (file: Fields, source: string): E.Either<string, Trace> => {
+  const { states, loop } = file;
+  if (!Array.isArray(states) || states.length === 0) return E.left('its field "states" is not a list of states');
+  const bad = states.findIndex((state) => !isFields(state));
+  if (bad >= 0) return E.left(`its field "states.${bad}" is not an object`);
+  if (loop !== undefined && !(typeof loop === 'number' && loop in states))
+    return E.left(`its field "loop" is ${JSON.stringify(loop)}, but must be from 0 to ${states.length - 1}`);
+  const meta = isFields(file['#meta']) ? file['#meta'] : {};
+  const metaText = (name: string): string | undefined => (typeof meta[name] === 'string' ? meta[name] : undefined);
+  const steps = (states as readonly Fields[]).map(stepOf);
+  const lanes = [...new Set(steps.map(({ node }) => node))];
+  const description = metaText('description');
+  const isViolation = meta.status === 'violation';
+  // Quint and Apalache describe the tool, and not the property.
+  const rule = description === undefined || /^Created by /.test(description) ? 'the checked property' : description;
+  const verdict =
+    loop === undefined ? 'The trace ends in the violation.' : `The behavior repeats forever from step ${loop + 1}.`;
+  return E.right({
+    heading: {
+      kind: 'Model checker trace',
+      title: metaText('source') ?? source,
+      source,
+      facts: [counted(states.length, 'state'), ...(isViolation || description === undefined ? [] : [description])],
+      notes: [],
+    },
+    hosts: [lanes[0] as string, ...lanes.slice(1).sort()].map((id) => ({ address: id })),
+    steps,
+    decode: () => undefined,
+    violation: isViolation ? { rule, facts: [], evidence: [], picture: [] } : undefined,
+    failing: isViolation ? { step: steps.length - 1, verdict } : undefined,
+    loopFrom: loop,
+  });
+};

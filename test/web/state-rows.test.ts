@@ -1,0 +1,34 @@
+/** Large states: a change stays visible, and the rows stay few. */
+import { expect, it } from 'vitest';
+import { PersistentMap } from '../../src/protocol/maps/persistent-map.js';
+import { stateRows, withDifferences } from '../../src/web/trace/state-rows.js';
+
+const numbers = Array.from({ length: 1_000 }, (_, n) => n);
+
+it('a change at the end of a long list or in a large map gets a row of its own', () => {
+  const table = PersistentMap.of(numbers.map((n) => [n, n] as const));
+  const rows = stateRows({ log: numbers, table }, { log: [...numbers, 7], table: table.set(999, 0) });
+  expect(rows.map(({ path, after }) => `${path} ${after}`)).toEqual([
+    'log.1000 7',
+    'log.… 1000 more entries',
+    'table.999 0',
+    'table.… 999 more entries',
+  ]);
+});
+
+it('too many changes are cut, and the last row says so', () => {
+  const rows = stateRows(
+    numbers,
+    numbers.map((n) => n + 1),
+  );
+  expect([rows.length, rows.at(-1)?.after]).toEqual([301, 'only the first 300 places are listed']);
+});
+
+it('an unchanged row is marked if host and protocol disagree inside it', () => {
+  const host = { a: { b: 1 }, ab: 1 };
+  const rows = withDifferences(stateRows(host, host), host, { a: { b: 2 }, ab: 1 });
+  expect(rows.map(({ path, differs }) => [path, differs])).toEqual([
+    ['a', true],
+    ['ab', undefined],
+  ]);
+});

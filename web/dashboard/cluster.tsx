@@ -1,0 +1,150 @@
+/** One cluster: its health, its figures, its nodes and its events. */
+import type { ComponentChildren, VNode } from 'preact';
+import type { ActionResult, ClusterPanel } from '../../src/cli/dashboard/model.js';
+import type { ClusterView } from '../../src/system/monitoring/cluster-view.js';
+import { capitalized } from '../shared/page.js';
+import { Chart } from './chart.js';
+import { Events, Refusal } from './events.js';
+import { bytes, count, milliseconds } from './format.js';
+import { type Act, Buttons, NodeCard } from './nodes.js';
+import { Shards } from './shards.js';
+
+const healths = {
+  healthy: ['good', 'Healthy'],
+  degraded: ['warn', 'Serving, but degraded'],
+  unavailable: ['bad', 'The cluster is unavailable'],
+} as const;
+
+const summaryOf = ({ nodes, leader }: ClusterView): string => {
+  const members = nodes.filter(({ state }) => state !== 'removed');
+  const up = members.filter(({ state }) => state === 'up').length;
+  return `${up} of ${members.length} nodes are up.${leader === undefined ? '' : ` The leader is ${leader}.`}`;
+};
+
+const sumOf = (values: readonly (number | undefined)[]): number | undefined =>
+  values.every((value) => value === undefined)
+    ? undefined
+    : values.reduce<number>((sum, value) => sum + (value ?? 0), 0);
+
+interface FigureProps {
+  readonly name: string;
+  readonly value: string;
+  readonly aside?: string | undefined;
+  readonly children?: ComponentChildren;
+}
+
+const Figure = ({ name, value, aside, children }: FigureProps): VNode => (
+  <section class="card figure" aria-label={name}>
+    <h3>{name}</h3>
+    <p>
+      <b>{value}</b> <span class="muted">{aside}</span>
+    </p>
+    {children}
+  </section>
+);
+
+const Figures = ({ panel: { view, samples } }: { readonly panel: ClusterPanel }): VNode => {
+  const { nodes, events, requestsPerSecond } = view;
+  const kind = samples.some(({ request }) => request !== undefined) ? 'request' : 'step';
+  const latency = samples.at(-1)?.[kind];
+  const times = samples.map(({ timeMs }) => timeMs);
+  const marks = events.filter(({ event, refusal }) => refusal !== undefined || event === 'nodeDown');
+  const chart = (
+    format: (value: number | undefined) => string,
+    ...series: readonly (number | undefined)[][]
+  ): VNode => <Chart times={times} series={series} marks={marks} format={format} />;
+  const checkedPerSecond = sumOf(nodes.map((node) => node.stepsCheckedPerSecond));
+  const stored = sumOf(nodes.map((node) => node.storageBytes));
+  return (
+    <div class="figures">
+      <Figure
+        name="Requests per second"
+        value={count(requestsPerSecond)}
+        aside={requestsPerSecond === undefined ? 'not reported' : undefined}
+      >
+        {chart(
+          count,
+          samples.map((sample) => sample.requestsPerSecond),
+        )}
+      </Figure>
+      <Figure
+        name={kind === 'request' ? 'Request latency' : 'Step latency'}
+        value={milliseconds(latency?.p50Ms)}
+        aside={latency && `median · ${milliseconds(latency.p99Ms)} p99 (dashed)`}
+      >
+        {chart(
+          milliseconds,
+          samples.map((sample) => sample[kind]?.p50Ms),
+          samples.map((sample) => sample[kind]?.p99Ms),
+        )}
+      </Figure>
+      <div class="totals">
+        <Figure
+          name="Steps checked"
+          value={count(sumOf(nodes.map((node) => node.stepsChecked)))}
+          aside={checkedPerSecond === undefined ? undefined : `${count(checkedPerSecond)} per second`}
+        />
+        <Figure
+          name="Storage"
+          value={bytes(stored)}
+          aside={stored === undefined ? 'no data directory reported' : 'on all nodes'}
+        />
+      </div>
+    </div>
+  );
+};
+
+interface ClusterProps {
+  readonly panel: ClusterPanel;
+  readonly result: ActionResult | undefined;
+  readonly act: Act;
+}
+
+export const Cluster = ({ panel, result, act }: ClusterProps): VNode => {
+  const { view, controls } = panel;
+  const [tone, health] = healths[view.health];
+  const controlsOf = (node: string | undefined) => controls?.filter((control) => control.node === node) ?? [];
+  return (
+    <>
+      <section class={`banner health ${tone}`} aria-label="Health">
+        <div aria-live="polite">
+          <h2>{health}</h2>
+          <p>
+            {[
+              summaryOf(view),
+              ...view.problems.map(
+                (problem) => `${/^(node|the|no|only) /.test(problem) ? capitalized(problem) : problem}.`,
+              ),
+            ].join(' ')}
+          </p>
+        </div>
+        <Buttons controls={controlsOf(undefined)} act={act} />
+      </section>
+      <Figures panel={panel} />
+      <div class="columns">
+        <div class="column">
+          <div class="row">
+            <h2>Nodes</h2>
+            <p role="status" class={result?.ok === false ? 'failed' : 'muted'}>
+              {result?.text}
+            </p>
+          </div>
+          <div class="nodes">
+            {view.nodes.map((node) => (
+              <NodeCard
+                key={node.id}
+                node={node}
+                isLeader={node.id === view.leader}
+                controls={controlsOf(node.id)}
+                act={act}
+              />
+            ))}
+          </div>
+          <Refusal panel={panel} />
+          {view.shards && <Shards shards={view.shards} nodes={view.nodes} />}
+        </div>
+        <Events panel={panel} />
+      </div>
+    </>
+  );
+};

@@ -1,0 +1,68 @@
+/** The key ranges of a sharded system, with their owners, their load and the moves in progress. */
+import type { VNode } from 'preact';
+import type { NodeView, ShardsView } from '../../src/system/monitoring/cluster-view.js';
+import { bytes, count } from './format.js';
+
+const colors = 6;
+
+export const Shards = ({
+  shards: { ranges, moves },
+  nodes,
+}: {
+  readonly shards: ShardsView;
+  readonly nodes: readonly NodeView[];
+}): VNode => {
+  const requests = ranges.reduce((sum, range) => sum + range.requests, 0);
+  const colorOf = (owner: string | null): string =>
+    owner === null
+      ? 'unowned'
+      : `owner-${
+          Math.max(
+            0,
+            nodes.findIndex(({ id }) => id === owner),
+          ) % colors
+        }`;
+  return (
+    <section class="card shards" aria-label="Key ranges">
+      <h2>Key ranges</h2>
+      <div class="key-space" aria-hidden="true">
+        {ranges.map(({ owner, keys }, i) => (
+          <span key={i} class={colorOf(owner)} style={{ flexGrow: keys + 1 }}>
+            {owner ?? '?'}
+          </span>
+        ))}
+      </div>
+      {moves.map(({ from, to, next, hi }, i) => (
+        <p key={i} class="banner info">
+          {from} is moving keys to {to}.{' '}
+          {next === null ? 'All are sent.' : `Those from "${next}" to ${hi === null ? 'the end' : `"${hi}"`} remain.`}
+        </p>
+      ))}
+      <table>
+        <thead>
+          <tr>
+            {['Range', 'Owner', 'Load', 'Keys', 'Size'].map((name) => (
+              <th key={name} scope="col">
+                {name}
+              </th>
+            ))}
+          </tr>
+        </thead>
+        <tbody>
+          {ranges.map((range, i) => (
+            <tr key={i}>
+              <td>
+                {range.lo === '' ? 'start' : <code>{range.lo}</code>} →{' '}
+                {range.hi === null ? 'end' : <code>{range.hi}</code>}
+              </td>
+              <td class={range.owner === null ? 'failed' : undefined}>{range.owner ?? 'unreachable'}</td>
+              <td>{requests === 0 ? '–' : `${Math.round((100 * range.requests) / requests)} %`}</td>
+              <td>{count(range.owner === null ? undefined : range.keys)}</td>
+              <td>{bytes(range.owner === null ? undefined : range.bytes)}</td>
+            </tr>
+          ))}
+        </tbody>
+      </table>
+    </section>
+  );
+};

@@ -1,0 +1,242 @@
+/** The space-time diagram. Only the rows in view are drawn, so its cost does not depend on the length of the trace. */
+import type { VNode } from 'preact';
+import { useLayoutEffect, useMemo, useRef } from 'preact/hooks';
+import type { TraceView } from '../../src/web/viewer-model.js';
+import { clamp, classes, useViewport } from '../shared/page.js';
+import { lowerBound, type Stepping } from './stepping.js';
+
+const gutter = 56;
+const headHeight = 44;
+const arrowsMax = 1_500;
+
+/** Browsers cut off larger elements. */
+const heightMax = 16_000_000;
+
+/** Where things are, relative to the top of the visible rows. */
+interface Frame {
+  readonly view: TraceView;
+  readonly selected: number;
+  readonly rowHeight: number;
+  readonly laneWidth: number;
+  readonly height: number;
+  /** The row of each step, or -1 if it is hidden. */
+  readonly rowOf: Int32Array;
+  readonly x: (lane: number) => number;
+  readonly y: (row: number) => number;
+}
+
+const cut = (text: string, length: number): string => (text.length > length ? `${text.slice(0, length - 1)}…` : text);
+
+const radiusOf = (rowHeight: number): number => clamp(rowHeight / 6, 1.5, 7);
+
+/** An end that is hidden or not in the trace is drawn as a dashed stub, close to the other end. */
+const Arrow = ({
+  frame,
+  index,
+  tier,
+}: {
+  readonly frame: Frame;
+  readonly index: number;
+  readonly tier: number;
+}): VNode => {
+  const { view, selected, rowHeight, rowOf, x, y } = frame;
+  const of = (column: keyof TraceView['arrows']): number => view.arrows[column][index] as number;
+  const [from, to] = [rowOf[of('from')] ?? -1, rowOf[of('to')] ?? -1];
+  const [x1, x2] = [x(of('fromLane')), x(of('toLane'))];
+  const [y1, y2] = [from < 0 ? y(to - 0.4) : y(from), to < 0 ? y(from + 0.4) : y(to)];
+  const length = Math.hypot(x2 - x1, y2 - y1) || 1;
+  const [dx, dy] = [(x2 - x1) / length, (y2 - y1) / length];
+  const gap = to < 0 ? 1 : radiusOf(rowHeight) + 2;
+  const isNear = of('from') === selected || of('to') === selected;
+  const isStub = from < 0 || to < 0;
+  // The label stays near the end that the reader is looking at.
+  const along = Math.min(length / 2, frame.laneWidth * 0.55);
+  const atSender = to < 0 || (of('from') === selected && y2 > frame.height);
+  const [labelX, labelY] = atSender ? [x1 + dx * along, y1 + dy * along] : [x2 - dx * along, y2 - dy * along];
+  const count = of('count') > 1 ? ` ×${of('count')}` : '';
+  return (
+    <g class={classes('arrow', isStub && 'stub', isNear && 'near')}>
+      <line
+        x1={x1}
+        y1={y1}
+        x2={x2 - dx * gap}
+        y2={y2 - dy * gap}
+        marker-end={rowHeight >= 16 ? `url(#${isNear ? 'near' : 'head'})` : undefined}
+      />
+      {(isNear || (rowHeight >= 44 && tier === 0 && to >= 0)) && (
+        <text x={labelX} y={labelY - 4 - tier * 12}>
+          {cut(view.labels[of('label')] ?? '', 24) + count}
+        </text>
+      )}
+    </g>
+  );
+};
+
+const arrowsIn = (frame: Frame, first: number, last: number): readonly VNode[] => {
+  const { view, rowOf, selected } = frame;
+  const { from, to, fromLane, toLane } = view.arrows;
+  const [far, near]: [VNode[], VNode[]] = [[], []];
+  const tiers = new Map<string, number>();
+  for (let i = 0; i < from.length; i++) {
+    const [a, b] = [rowOf[from[i] as number] ?? -1, rowOf[to[i] as number] ?? -1];
+    const isNear = from[i] === selected || to[i] === selected;
+    const hasEndInView = (a >= first && a <= last) || (b >= first && b <= last);
+    if ((a < 0 && b < 0) || !(isNear || (hasEndInView && far.length < arrowsMax))) continue;
+    // Labels that would share a place are stacked.
+    const place = `${b < 0 ? `s${a}` : b} ${(fromLane[i] as number) < (toLane[i] as number)}`;
+    const tier = tiers.get(place) ?? 0;
+    tiers.set(place, tier + 1);
+    (isNear ? near : far).push(<Arrow key={i} frame={frame} index={i} tier={tier} />);
+  }
+  return [...far, ...near];
+};
+
+const Step = ({ frame, at }: { readonly frame: Frame; readonly at: number }): VNode => {
+  const { view, selected, rowHeight, laneWidth, rowOf } = frame;
+  const lane = view.steps.lane[at] as number;
+  const label = view.labels[view.steps.label[at] as number] ?? '';
+  const [x, y] = [frame.x(lane), frame.y(rowOf[at] as number)];
+  const fails = at === view.failing;
+  const radius = radiusOf(rowHeight) + (fails ? 2 : 0);
+  const room = Math.floor(((view.lanes.length - lane - 0.5) * laneWidth + laneWidth * 0.4 - 30) / 6.6);
+  return (
+    <g
+      id={`step-${at}`}
+      role="option"
+      class={classes('step', fails && 'fails', view.steps.idle[at] === 1 && 'idle')}
+      aria-selected={at === selected}
+      aria-label={`Step ${at + 1}, ${view.lanes[lane]?.name}: ${label}${fails ? ', fails' : ''}`}
+    >
+      <circle cx={x} cy={y} r={radius} />
+      {(rowHeight >= 16 || (rowOf[at] as number) % Math.ceil(40 / rowHeight) === 0) && (
+        <text class="number" x={gutter - 6} y={y + 4}>
+          {at === view.loopFrom ? `↻ ${at + 1}` : at + 1}
+        </text>
+      )}
+      {rowHeight >= 16 && (
+        <text x={x + radius + (rowHeight >= 28 ? 14 : 6)} y={y + 4}>
+          {cut(label, clamp(room, 8, 48))}
+        </text>
+      )}
+    </g>
+  );
+};
+
+const Lanes = ({ frame }: { readonly frame: Frame }): VNode => (
+  <g>
+    <defs>
+      {['head', 'near'].map((id) => (
+        <marker
+          key={id}
+          id={id}
+          viewBox="0 0 8 8"
+          refX="7"
+          refY="4"
+          markerWidth="8"
+          markerHeight="8"
+          markerUnits="userSpaceOnUse"
+          orient="auto"
+        >
+          <path d="M0 .8 8 4 0 7.200z" />
+        </marker>
+      ))}
+    </defs>
+    {frame.view.lanes.map(({ name, isHost }, lane) => (
+      <line
+        key={name}
+        class={classes('lane', isHost && 'host')}
+        x1={frame.x(lane)}
+        x2={frame.x(lane)}
+        y2={frame.height}
+      />
+    ))}
+  </g>
+);
+
+const Heads = ({ frame, width }: { readonly frame: Frame; readonly width: number }): VNode => (
+  <g class="heads">
+    <rect width={width} height={headHeight} />
+    {frame.view.lanes.map(({ name, caption }, lane) => (
+      <g key={name}>
+        <text class="name" x={frame.x(lane)} y={19}>
+          {cut(name, Math.floor(frame.laneWidth / 7))}
+        </text>
+        <text x={frame.x(lane)} y={34}>
+          {cut(caption, Math.floor(frame.laneWidth / 6))}
+        </text>
+      </g>
+    ))}
+  </g>
+);
+
+interface DiagramProps {
+  readonly view: TraceView;
+  readonly stepping: Stepping;
+  readonly rowHeight: number;
+}
+
+export const Diagram = ({ view, stepping: { shown, selected, select }, rowHeight: wanted }: DiagramProps): VNode => {
+  const ref = useRef<HTMLDivElement>(null);
+  const viewport = useViewport(ref);
+  const rowHeight = Math.min(wanted, heightMax / shown.length);
+  const rowOf = useMemo(() => {
+    const rows = new Int32Array(view.steps.lane.length).fill(-1);
+    for (const [row, step] of shown.entries()) rows[step] = row;
+    return rows;
+  }, [view, shown]);
+  const laneWidth = clamp((viewport.width - gutter) / (view.lanes.length + 0.4), 112, 320);
+  const width = Math.max(viewport.width, Math.floor(gutter + laneWidth * (view.lanes.length + 0.4)));
+  const x = (lane: number): number => gutter + laneWidth * (lane + 0.5);
+  const y = (row: number): number => headHeight + (row + 0.5) * rowHeight - viewport.top;
+  const frame: Frame = { view, selected, rowHeight, laneWidth, height: viewport.height, rowOf, x, y };
+  const row = lowerBound(shown, selected);
+  const laneX = x(view.steps.lane[selected] as number);
+  useLayoutEffect(() => {
+    const box = ref.current as HTMLElement;
+    const [top, room] = [row * rowHeight, box.clientHeight - headHeight - rowHeight];
+    const nearest = clamp(box.scrollTop, top - room + rowHeight, top - rowHeight);
+    box.scrollTop = Math.abs(nearest - box.scrollTop) > 2 * rowHeight ? top - room / 2 : nearest;
+    box.scrollLeft = clamp(box.scrollLeft, laneX + 110 - box.clientWidth, laneX - 60);
+  }, [row, rowHeight, laneX]);
+  const first = Math.floor(viewport.top / rowHeight);
+  const last = Math.ceil((viewport.top + viewport.height) / rowHeight);
+  const inView = shown.slice(first, last);
+  const band = (step: number | undefined, name: string): VNode | false =>
+    inView.includes(step ?? -1) && (
+      <rect class={name} y={y((rowOf[step as number] as number) - 0.5)} width={width} height={rowHeight} />
+    );
+  const onClick = ({ clientY }: MouseEvent): void => {
+    const offset = clientY - (ref.current as HTMLElement).getBoundingClientRect().top - headHeight;
+    const step = shown[Math.floor((offset + viewport.top) / rowHeight)];
+    if (offset >= 0 && step !== undefined) select(step);
+  };
+  return (
+    <div
+      ref={ref}
+      class="diagram"
+      role="listbox"
+      tabIndex={0}
+      aria-label="Space-time diagram"
+      aria-activedescendant={inView.includes(selected) ? `step-${selected}` : undefined}
+    >
+      <div
+        style={{
+          width: `${width}px`,
+          height: `${Math.max(viewport.height, headHeight + (shown.length + 0.5) * rowHeight)}px`,
+        }}
+      >
+        {/* biome-ignore lint/a11y/noStaticElementInteractions: the list around it handles the keyboard */}
+        <svg role="presentation" width={width} height={viewport.height} onClick={onClick}>
+          {band(selected, 'selection')}
+          {band(view.failing, 'failure')}
+          <Lanes frame={frame} />
+          {arrowsIn(frame, first, last)}
+          {inView.map((at) => (
+            <Step key={at} frame={frame} at={at} />
+          ))}
+          <Heads frame={frame} width={width} />
+        </svg>
+      </div>
+    </div>
+  );
+};

@@ -1,0 +1,129 @@
+/** A history: the verdict, the operations as intervals, and the order that explains them. */
+import type { VNode } from 'preact';
+import { useMemo, useState } from 'preact/hooks';
+import type { HistoryView, OperationView } from '../../src/web/viewer-model.js';
+import { clamp, classes, Facts, formatCount } from '../shared/page.js';
+import { Intervals, statusOf } from './intervals.js';
+import { KeyHints, Stepper, type Stepping } from './stepping.js';
+
+const columnWidths = [4, 12, 28, 56, 90, 140, 240];
+
+const verdicts = {
+  linearizable: ['good', 'The history is linearizable'],
+  not: ['bad', 'The history is not linearizable'],
+  unknown: ['warn', 'The result is unknown'],
+} as const;
+
+/** The order is listed this far on each side of the selected operation. */
+const reach = 12;
+
+const Order = ({ view, stepping }: { readonly view: HistoryView; readonly stepping: Stepping }): VNode => {
+  const { operations, failing, state } = view;
+  const { shown, selected, select } = stepping;
+  const at = (index: number): OperationView => operations[index] as OperationView;
+  const order = useMemo(
+    () =>
+      shown
+        .filter((i) => operations[i]?.position !== undefined)
+        .sort((a, b) => (operations[a]?.position ?? 0) - (operations[b]?.position ?? 0)),
+    [shown, operations],
+  );
+  const middle = at(selected).position ?? order.length;
+  const [from, to] = [Math.max(0, middle - reach), Math.min(order.length, middle + reach)];
+  const hasFailing = failing !== undefined && at(failing).part === at(selected).part;
+  const entry = (index: number): VNode => (
+    <li key={index}>
+      <button
+        type="button"
+        class={classes('entry', at(index).isUnplaced && 'fails')}
+        aria-pressed={index === selected}
+        onClick={() => select(index)}
+      >
+        <b>{at(index).isUnplaced ? '✕' : at(index).position}</b> <code>{at(index).text}</code>{' '}
+        <span>client {at(index).client}</span>
+      </button>
+    </li>
+  );
+  return (
+    <>
+      {hasFailing && <h3>Cannot be placed</h3>}
+      {hasFailing && (
+        <ul>
+          {shown
+            .filter((index) => at(index).isUnplaced)
+            .slice(0, reach)
+            .map(entry)}
+        </ul>
+      )}
+      {hasFailing && state !== undefined && (
+        <p>
+          The state after the longest valid order is <code>{state}</code>.
+        </p>
+      )}
+      <h3>{view.answer === 'not' ? 'Longest valid order' : 'Valid order'}</h3>
+      <ol class="order">
+        {order.length === 0 && <li class="muted">No operation here is in the order.</li>}
+        {from > 0 && <li class="muted">{formatCount(from)} earlier</li>}
+        {order.slice(from, to).map(entry)}
+        {to < order.length && <li class="muted">{formatCount(order.length - to)} later</li>}
+      </ol>
+    </>
+  );
+};
+
+export const HistoryPage = ({ view }: { readonly view: HistoryView }): VNode => {
+  const { operations, failing } = view;
+  const [selected, select] = useState(failing ?? 0);
+  const [level, setLevel] = useState(columnWidths.length - (operations.length < 8 ? 2 : 3));
+  const operation = operations[selected] as OperationView;
+  const { part } = operation;
+  const parts = useMemo(() => [...new Set(operations.map((each) => each.part))].sort(), [operations]);
+  const shown = useMemo(() => [...operations.keys()].filter((i) => operations[i]?.part === part), [operations, part]);
+  const zoom = (by: number): void => setLevel((now) => clamp(now + by, 0, columnWidths.length - 1));
+  const stepping: Stepping = { shown, selected, select, failing, zoom };
+  const [tone, verdict] = verdicts[view.answer];
+  const line = operation.line === undefined ? [] : [`line ${operation.line}`];
+  return (
+    <>
+      <section class={`banner ${tone}`} aria-label="Verdict">
+        <h2>{verdict}</h2>
+        <p>{view.explanation.join(' ')}</p>
+      </section>
+      <div class="split wide">
+        <section class="card canvas" aria-label="Diagram">
+          <div class="tools">
+            <Stepper stepping={stepping} noun="operation" />
+            {parts.length > 1 && (
+              <label class="row muted">
+                Key
+                <select
+                  value={part}
+                  onChange={({ currentTarget }) =>
+                    select(operations.findIndex((each) => each.part === currentTarget.value))
+                  }
+                >
+                  {parts.map((name) => (
+                    <option key={name} value={name}>
+                      {name}
+                    </option>
+                  ))}
+                </select>
+              </label>
+            )}
+            <span class="muted">Time runs to the right. The line is the valid order.</span>
+          </div>
+          <Intervals operations={operations} stepping={stepping} columnWidth={columnWidths[level] as number} />
+          <KeyHints />
+        </section>
+        {/* biome-ignore lint/a11y/noNoninteractiveTabindex: the keyboard must be able to scroll it */}
+        <section class="card detail scrolls" aria-label="Selected operation" tabIndex={0}>
+          <div>
+            <h2>{operation.text}</h2>
+            <Facts facts={[`client ${operation.client}`, statusOf(operation), ...line]} />
+          </div>
+          <Order view={view} stepping={stepping} />
+        </section>
+      </div>
+    </>
+  );
+};

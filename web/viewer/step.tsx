@@ -1,0 +1,126 @@
+/** The selected step: its packets and actions, and the states of the layers side by side. */
+import type { VNode } from 'preact';
+import { useEffect, useState } from 'preact/hooks';
+import type { ItemList, StatePane, StateRow, StepDetail, TraceView, ViewerData } from '../../src/web/viewer-model.js';
+import { Marked } from '../shared/difference.js';
+import { addressOf, classes, Facts, fetchJson, formatCount } from '../shared/page.js';
+
+/** The details of a step, or a sentence on why there are none. While a step loads, the previous one stays. */
+const useDetail = (details: ViewerData['details'], at: number): StepDetail | string => {
+  const [fetched, setFetched] = useState<StepDetail | string>('Loading…');
+  useEffect(() => {
+    let isCurrent = details === undefined;
+    const keep = (result: StepDetail | string): void => void (isCurrent && setFetched(result));
+    if (isCurrent) fetchJson<StepDetail>(addressOf('step', { at })).then(keep, (error: Error) => keep(error.message));
+    return () => {
+      isCurrent = false;
+    };
+  }, [details, at]);
+  if (details === undefined) return fetched;
+  const { first, steps } = details;
+  const range = `${formatCount(first + 1)} to ${formatCount(first + steps.length)}`;
+  return steps[at - first] ?? `This page has the details of steps ${range}. Run "ironkeel view" without --out for all.`;
+};
+
+const List = ({ list, select }: { readonly list: ItemList; readonly select: (step: number) => void }): VNode => (
+  <section class="items">
+    <h3>{list.name}</h3>
+    <ul>
+      {list.items.map(({ name, text, peer, steps = [] }, i) => (
+        <li key={i}>
+          <b>{name}</b> {peer !== undefined && <span class="muted">{peer} </span>}
+          {steps.slice(0, 5).map((step) => (
+            <button key={step} type="button" class="link" onClick={() => select(step)}>
+              step {formatCount(step + 1)}
+            </button>
+          ))}{' '}
+          <code>{text}</code>
+        </li>
+      ))}
+      {list.total > list.items.length && <li class="muted">and {formatCount(list.total - list.items.length)} more</li>}
+    </ul>
+  </section>
+);
+
+const Row = ({ row: { path, change, before, after, differs } }: { readonly row: StateRow }): VNode => (
+  <li class={classes(change, differs && 'differs')}>
+    <code class="path">{path}</code> {differs && <span class="badge bad">differs</span>}{' '}
+    {change === 'same' && <code>{after}</code>}
+    {(change === 'changed' || change === 'removed') && <del>{before}</del>}
+    {(change === 'changed' || change === 'added') && (
+      <ins>{change === 'added' ? after : <Marked text={after} other={before} />}</ins>
+    )}
+  </li>
+);
+
+const weightOf = ({ change, differs }: StateRow): number => (differs ? 0 : change === 'same' ? 2 : 1);
+
+const Pane = ({ pane, onlyChanges }: { readonly pane: StatePane; readonly onlyChanges: boolean }): VNode => {
+  const changes = pane.rows.filter(({ change }) => change !== 'same').length;
+  const rows = pane.rows.filter((row) => !onlyChanges || weightOf(row) < 2).sort((a, b) => weightOf(a) - weightOf(b));
+  return (
+    <section class="pane" aria-label={`${pane.name} state`}>
+      <div class="row">
+        <h3>{pane.name}</h3>
+        {pane.note === undefined && (
+          <span class="muted push">{changes === 0 ? 'unchanged' : `${changes} changed`}</span>
+        )}
+      </div>
+      {pane.note !== undefined && <p class="muted">{pane.note}</p>}
+      <ul>
+        {rows.map((row, i) => (
+          <Row key={i} row={row} />
+        ))}
+      </ul>
+    </section>
+  );
+};
+
+interface StepPanelProps {
+  readonly view: TraceView;
+  readonly details: ViewerData['details'];
+  readonly at: number;
+  readonly select: (step: number) => void;
+}
+
+export const StepPanel = ({ view, details, at, select }: StepPanelProps): VNode => {
+  const detail = useDetail(details, at);
+  const [onlyChanges, setOnlyChanges] = useState(false);
+  const hasStates = typeof detail !== 'string' && detail.states.length > 0;
+  return (
+    // biome-ignore lint/a11y/noNoninteractiveTabindex: the keyboard must be able to scroll it
+    <section class="card detail scrolls" aria-label="Selected step" tabIndex={0}>
+      <div class="row">
+        <h2>
+          Step {formatCount(at + 1)} · {view.lanes[view.steps.lane[at] as number]?.name} ·{' '}
+          {view.labels[view.steps.label[at] as number]}
+        </h2>
+        {typeof detail !== 'string' && <Facts facts={detail.facts} />}
+        {hasStates && (
+          <button type="button" class="push" aria-pressed={onlyChanges} onClick={() => setOnlyChanges(!onlyChanges)}>
+            Only changes
+          </button>
+        )}
+      </div>
+      {at === view.loopFrom && <p class="banner info">The behavior repeats forever from this step.</p>}
+      {typeof detail === 'string' ? (
+        <p class="muted" role="status">
+          {detail}
+        </p>
+      ) : (
+        <>
+          {detail.verdict !== undefined && <p class="banner bad">{detail.verdict}</p>}
+          {detail.note !== undefined && <p class="muted">{detail.note}</p>}
+          {detail.lists.map((list) => (
+            <List key={list.name} list={list} select={select} />
+          ))}
+          <div class="panes">
+            {detail.states.map((pane) => (
+              <Pane key={pane.name} pane={pane} onlyChanges={onlyChanges} />
+            ))}
+          </div>
+        </>
+      )}
+    </section>
+  );
+};
