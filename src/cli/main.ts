@@ -6,6 +6,7 @@ import { ModuleFault } from '../system/modules.js';
 import { exitCodes, UsageError } from '../system/tools/outcome.js';
 import { printable } from '../text/printable.js';
 import { type ProcessEnd, prepareNodeProcess } from './commands/serve/node-process.js';
+import { environmentNotes, withEnvironmentFlags } from './environment-flags.js';
 import { completeHelp } from './help/help.js';
 import { listenForInterrupts } from './output/interrupt.js';
 import { addSystems } from './systems/systems.js';
@@ -40,12 +41,13 @@ const commands: Readonly<
   new: async () => (await import('./commands/new.js')).registerNew,
   maelstrom: async () => (await import('./commands/maelstrom.js')).registerMaelstrom,
   keys: async () => (await import('./commands/keys.js')).registerKeys,
+  completion: async () => (await import('./commands/completion.js')).registerCompletion,
 };
 
 /** Commander puts its guess at what was meant on a line of its own. */
 const oneLine = (text: string): string => text.replace(/^error: /, '').replace('\n(', ' (');
 
-/** The command line as far as `argv` needs it: all of it if `argv` names no command. */
+/** The command line as far as `argv` needs it: all of it if `argv` names no command, or `completion`. */
 const newProgram = async (argv: readonly string[]): Promise<Command> => {
   const program = new Command('ironkeel')
     .description('Build, test and run distributed systems that check every step against their protocol.')
@@ -54,12 +56,13 @@ const newProgram = async (argv: readonly string[]): Promise<Command> => {
     .configureOutput({ outputError: (text, write) => write(`ironkeel: ${printable(oneLine(text).trimEnd())}\n`) })
     .exitOverride();
   const [called = ''] = argv;
-  if (Object.hasOwn(commands, called)) {
+  const needsAll = called === 'completion';
+  if (Object.hasOwn(commands, called) && !needsAll) {
     await (await commands[called]?.())?.(program, argv);
     return program;
   }
   const { registerCalledCommand, registerSystemCommands } = await import('./system-commands.js');
-  if (await registerCalledCommand(program, argv)) return program;
+  if (!needsAll && (await registerCalledCommand(program, argv))) return program;
   for (const load of Object.values(commands)) await (await load())(program);
   await registerSystemCommands(program);
   return program;
@@ -87,15 +90,18 @@ const mistakesIn = (error: unknown): readonly string[] | undefined => {
  * caller's is thrown. `planted` runs a command again where it needs a planted bug.
  */
 export const runCommand = async (argv: readonly string[], planted = runPlanted): Promise<number> => {
+  let program: Command | undefined;
   try {
-    await completeHelp(await newProgram(argv)).parseAsync(argv as string[], { from: 'user' });
+    program = withEnvironmentFlags(completeHelp(await newProgram(argv)));
+    await program.parseAsync(argv as string[], { from: 'user' });
     return Number(process.exitCode ?? exitCodes.ok);
   } catch (error) {
     if (error instanceof PlantNeeded) return planted(error.plant, argv);
     if (error instanceof CommanderError) return error.exitCode === 0 ? exitCodes.ok : exitCodes.usage;
     const mistakes = mistakesIn(error);
     if (mistakes === undefined) throw error;
-    for (const sentence of mistakes) process.stderr.write(`ironkeel: ${printable(sentence)}\n`);
+    const notes = program === undefined ? [] : environmentNotes(program, mistakes.join(' '));
+    for (const sentence of [...mistakes, ...notes]) process.stderr.write(`ironkeel: ${printable(sentence)}\n`);
     return exitCodes.usage;
   }
 };

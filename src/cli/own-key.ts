@@ -54,7 +54,13 @@ export const loadAsClient = async ({ config: file, key }: ClientClusterFlags): P
       `The cluster accepts only the client keys listed in ${file}. Pass your secret key file with --key.`,
     );
   const own = key === undefined ? undefined : keyIn(key);
-  return withKeys(loaded, { own, onNews: ({ message }) => process.stderr.write(`ironkeel: ${message}.\n`) });
+  // A command may open several sockets, and each learns the same.
+  const printed = new Set<string>();
+  const onNews: ClientKeys['onNews'] = ({ message }) => {
+    if (!printed.has(message)) process.stderr.write(`ironkeel: ${message}.\n`);
+    printed.add(message);
+  };
+  return withKeys(loaded, { own, onNews });
 };
 
 /** `loaded` for its node `id`, whose secret key is in `key`. A `UsageError` where that is not the one of the file. */

@@ -5,6 +5,7 @@ import { ModuleFault } from '../system/modules.js';
 import type { CommandContext, CommandFlag, SystemCommand } from '../system/tools/commands.js';
 import { conclude, UsageError, wholeFlag } from '../system/tools/outcome.js';
 import { loadCluster } from './cluster-config.js';
+import { environmentValue } from './environment-flags.js';
 import { setExamples } from './help/help.js';
 import { type ClientClusterFlags, keyFlag, loadAsClient } from './own-key.js';
 import { systemNamed, systemNames } from './systems/systems.js';
@@ -75,8 +76,8 @@ const configIn = (argv: readonly string[]): string | undefined => {
 /** Adds the command `argv[0]` if the system of the cluster in `--config` has it, and returns whether it did. */
 export const registerCalledCommand = async (program: Command, argv: readonly string[]): Promise<boolean> => {
   const [name = ''] = argv;
-  const file = configIn(argv);
-  if (file === undefined || name.startsWith('-')) return false;
+  const file = configIn(argv) ?? environmentValue('--config');
+  if (file === undefined || name.startsWith('-') || name === '' || name === 'help') return false;
   const loaded = await loadCluster(file).catch((error: unknown) => {
     // Help must not depend on a valid cluster configuration.
     if (error instanceof UsageError && (argv.includes('--help') || argv.includes('-h'))) return undefined;

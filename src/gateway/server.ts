@@ -11,6 +11,7 @@ import { KeyQueue } from './key-queues.js';
 import type { ScriptLimits } from './lua/jobs.js';
 import { Scripts } from './lua/scripts.js';
 import type { RespStore } from './store.js';
+import type { Handshake } from './tls.js';
 import type { Users } from './users.js';
 
 /** What a gateway says of itself, and whom it tells what. */
@@ -27,6 +28,8 @@ export interface GatewayOptions {
   readonly onAnswered?: ((ms: number) => void) | undefined;
   /** Connections that may be open at once. Further clients get an error and are disconnected. */
   readonly connectionsMax?: number;
+  /** Makes the port speak TLS, and nothing else. */
+  readonly handshake?: Handshake | undefined;
   /** Overrides the default limits on Lua scripts. */
   readonly scriptLimits?: Partial<ScriptLimits>;
 }
@@ -56,6 +59,8 @@ const listenFailure = (address: string, { code, message }: NodeJS.ErrnoException
 export class RespPort {
   readonly #server: Server;
   readonly #connections = new Map<Socket, RespConnection>();
+  /** The TCP sockets under TLS, including those whose handshake is still in flight. */
+  readonly #encrypted = new Set<Socket>();
   readonly #backing = new Backing();
   readonly #held: HeldBytes;
   readonly #scripts: Scripts;
@@ -83,12 +88,7 @@ export class RespPort {
       },
     };
     this.counts = figures;
-    server.on('connection', (socket) => {
-      if (open.size >= connectionsMax) {
-        figures.rejected++;
-        rejectConnection(socket);
-        return;
-      }
+    const accept = (socket: Socket): void => {
       socket.once('close', () => open.delete(socket));
       const [backing, all, id] = [this.#backing, held, ++figures.connections];
       // A socket that was ended has no address.
@@ -97,6 +97,19 @@ export class RespPort {
       // No spread, which would give the parts of each connection a shape of their own.
       const parts = { socket, backing, scripts, limits, all, id, figures, users, onAnswered, onHttp: reportHttp };
       open.set(socket, new RespConnection(parts));
+    };
+    const secure = options.handshake?.(accept);
+    server.on('connection', (socket) => {
+      if (Math.max(open.size, this.#encrypted.size) >= connectionsMax) {
+        figures.rejected++;
+        // A TLS client could not read the error without a handshake, which would hold the descriptor.
+        if (secure === undefined) rejectConnection(socket);
+        else socket.destroy();
+      } else if (secure === undefined) accept(socket);
+      else {
+        this.#encrypted.add(socket.once('close', () => this.#encrypted.delete(socket)));
+        secure(socket);
+      }
     });
   }
 
@@ -129,6 +142,12 @@ export class RespPort {
     return this.#held.bytes;
   }
 
+  /** Why commands are answered with `LOADING` now; `undefined` if they are executed. */
+  get whyLoading(): string | undefined {
+    const store = this.#backing.ready();
+    return E.isLeft(store) ? store.left : undefined;
+  }
+
   /** What clients are told until there is a store: why the node cannot serve yet, in one sentence. */
   loading(sentence: string): void {
     this.#backing.loading(sentence);
@@ -158,7 +177,7 @@ export class RespPort {
   /** Ends all connections, and listens no more. */
   async close(): Promise<void> {
     const closed = new Promise<void>((resolve) => this.#server.close(() => resolve()));
-    for (const socket of this.#connections.keys()) socket.destroy();
+    for (const socket of [...this.#connections.keys(), ...this.#encrypted]) socket.destroy();
     await Promise.all([closed, this.#scripts.close()]);
   }
 }

@@ -1,4 +1,6 @@
 /** `ironkeel/tools`: what a system needs to add operations, status, benchmarks and commands to the command line. */
+
+export type { MoveView, RangeView, ShardsView } from '../system/monitoring/cluster-view.js';
 export {
   type FailureExitCodes,
   type RequestFailure,
@@ -31,6 +33,7 @@ export type { ToolContext } from '../system/tools/context.js';
 export type { ClientOperation, ClientOperations, OperationContext } from '../system/tools/operations.js';
 export { type ExitCode, exitCodes, UsageError } from '../system/tools/outcome.js';
 export type { RunningService, ServiceTool } from '../system/tools/service.js';
+export type { ShardsReader, ShardsTool } from '../system/tools/shards.js';
 export type { StoreClient, StoreTool } from '../system/tools/store.js';
 export { table as formatTable } from '../system/tools/table.js';
 export type { SystemTools } from '../system/tools/tools.js';

@@ -12,7 +12,7 @@ export interface NodeHealth {
   readonly joining?: readonly EndPoint[];
   /** Former members, if the system remembers them. */
   readonly removed?: readonly EndPoint[];
-  /** Grows with each membership change. Tools believe the node with the highest number. */
+  /** Grows with each membership change; absent if the members never change. Tools believe the highest number. */
   readonly configuration?: number;
   /** How many of the members must run so that anybody is served; absent where each serves by itself. */
   readonly quorum?: number;

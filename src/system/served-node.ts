@@ -60,6 +60,8 @@ export class ServedHost<T extends HostTypes> {
   #violations = 0;
   /** Whether the protocol acts in the place of host code that was refused a step. */
   isUnderstudy = false;
+  /** Why and since when it does. */
+  understudy: Understudy | undefined;
   #halted = false;
   #hasLeft = false;
   #hasAnnouncedReturn = false;
@@ -258,11 +260,6 @@ export class ServedHost<T extends HostTypes> {
     return this.#health?.members ?? this.#nodes.map(({ address }) => address);
   }
 
-  /** Why and since when the protocol acts in place of the host code, if it does. */
-  get understudy(): Understudy | undefined {
-    return this.#participation.understudy ?? undefined;
-  }
-
   get versions(): VersionStatus {
     return this.#versions.status;
   }
@@ -447,7 +444,8 @@ export class ServedHost<T extends HostTypes> {
     if (understudy === undefined) return undefined;
     const { code, rule } = violation;
     const told = { code: code.slice(0, violationMax.code), rule: rule.slice(0, violationMax.rule) };
-    this.#participation.understudy = { ...told, sinceMs: Date.now() };
+    this.understudy = { ...told, sinceMs: Date.now() };
+    this.#participation.understudy = this.understudy;
     this.isUnderstudy = true;
     return this.#acting(understudy);
   }

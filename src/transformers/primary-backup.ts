@@ -83,9 +83,12 @@ export const primaryBackup = <A>(machine: StateMachine<A>): TypedSystem<PrimaryB
     fixed: ['me', 'constants'],
     agreed: () => ({ 'version of the state machine': String(machine.version ?? 1) }),
     cluster: (constants) => pairCluster(machine, constants),
-    health: ({ constants: { nodes }, queue, count }) => ({
+    health: ({ me, constants: { nodes }, queue, count }) => ({
       members: nodes,
       quorum: 2,
+      role: me === nodes[0] ? 'primary' : 'backup',
+      applied: { value: count, unit: 'requests' },
+      requests: count,
       owed: queue.length,
       figures: { applied_requests_total: [count, 'requests that this node has applied'] },
     }),

@@ -11,7 +11,9 @@ const guide = (name: string): readonly Step[] => page(`docs/guides/${name}.md`);
 const localCluster = (): readonly Step[] =>
   guide('local-cluster').filter(({ heading }) => heading === 'Start the cluster');
 
-const missing = ['redis-cli', 'curl'].filter((program) => spawnSync(program, ['--version']).status !== 0);
+const missing = ['redis-cli', 'curl', 'openssl'].filter(
+  (program) => spawnSync(program, ['--version']).error !== undefined,
+);
 
 /** Guides that leave the members unchanged share one cluster, which saves starting it again. */
 const sessions: Readonly<Record<string, () => readonly Step[]>> = {

@@ -5,7 +5,7 @@
  * - An `sh` block runs as a whole. Its output is not compared.
  * - A block after a line that ends in "as `NAME`:" is saved as the file NAME.
  * - `<!-- not run: REASON -->` above a block skips it.
- * - `<!-- output varies -->` above a block ignores numbers and yes/no values in its output.
+ * - `<!-- output varies -->` above a block ignores numbers, their units, yes/no values and which node leads.
  */
 import { blocksIn } from '../package/read-document.js';
 
@@ -48,7 +48,11 @@ export const matches = ({ output, varies }: Step, actual: string): boolean => {
   const unquoted = (text: string): string => text.trim().replace(/^\(error\) |^"(.*)"$/, '$1');
   // Free ports have more digits than the documented ones, which widens table columns.
   const plain = (text: string): string => unquoted(text).replace(/ +/g, ' ');
-  const masked = (text: string): string => text.replace(/\d[\d,.]*/g, '0').replace(/\b(yes|no)\b/g, 'yes');
+  const masked = (text: string): string =>
+    text
+      .replace(/\d[\d,.]*( (batch(es)?|keys?|([KMG]i)?B)\b)?/g, '0')
+      .replace(/\b(yes|no)\b/g, 'yes')
+      .replace(/\b(follower|candidate|leader without quorum)\b/g, 'leader');
   if (output === undefined) return true;
   return varies ? masked(plain(output)) === masked(plain(actual)) : plain(output) === plain(actual);
 };

@@ -11,7 +11,7 @@ import { matches, type Step } from './page-steps.js';
 const root = fileURLToPath(new URL('../..', import.meta.url));
 
 /** Pages use 7xxx for UDP, and the usual ports of Redis and Prometheus exporters for TCP. */
-const documentedPort = /\b(7\d{3}|6379|9464)\b/g;
+const documentedPort = /\b(7\d{3}|6379|6380|9464)\b/g;
 const marker = '@@ end of step';
 
 const examples = (): readonly (readonly [string, string])[] =>

@@ -2,6 +2,7 @@
 import type { Command } from 'commander';
 import { E } from '../../spec/prelude.js';
 import { askedOf, askForms } from '../../system/ask-words.js';
+import type { System } from '../../system/define-system.js';
 import { bytesOf, type ToolResult } from '../../system/tools/answer.js';
 import { type ClientOperation, type ClientOperations, fitsArguments } from '../../system/tools/operations.js';
 import { conclude, exitCodes, UsageError, wholeFlag } from '../../system/tools/outcome.js';
@@ -34,7 +35,8 @@ const askOperation = (name: string, argumentNames: readonly string[]): ClientOpe
   },
 });
 
-const operationsOf = async ({ system }: LoadedCluster): Promise<ClientOperations> => {
+/** The operations of `system`, by name. */
+export const operationsOf = async (system: System): Promise<ClientOperations> => {
   const { store, operations } = await toolsOf(system);
   const asks = Object.fromEntries(
     Object.entries(askForms(system)).map(([name, args]) => [name, askOperation(name, args)]),
@@ -54,7 +56,7 @@ const runOperation = async (
   { timeout, absent = false, hex = false }: ClientFlags,
 ): Promise<ToolResult> => {
   const { config } = loaded;
-  const operations = await operationsOf(loaded);
+  const operations = await operationsOf(loaded.system);
   const names = Object.keys(operations);
   if (names.length === 0) throw new UsageError(`The system ${config.system} has no client operations.`);
   const operation = names.includes(name) ? operations[name] : undefined;
@@ -86,7 +88,7 @@ export const registerClient = (program: Command): void => {
   program
     .command('client')
     .description(
-      'Send one request to a cluster. The operations depend on the system and its application. The built-in ones are: get KEY, set KEY VALUE, del KEY, cas KEY OLD NEW, incr KEY, add KEY NUMBER, append KEY VALUE, swap KEY VALUE, size, increment, request TEXT, shard LO HI HOST, take-back HOST and status.',
+      'Send one request to a cluster. The operations depend on the system and its application. The built-in ones are: get KEY, set KEY VALUE, del KEY, cas KEY OLD NEW, incr KEY, keys [PREFIX], add KEY NUMBER, append KEY VALUE, swap KEY VALUE, size, increment, request TEXT, shard LO HI HOST, take-back HOST and status.',
     )
     .requiredOption('--config <file>', 'cluster configuration file (YAML)')
     .option(...keyFlag)

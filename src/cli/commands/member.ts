@@ -16,6 +16,8 @@ import { conclude, exitCodes, UsageError, wholeFlag } from '../../system/tools/o
 import { table } from '../../system/tools/table.js';
 import type { LoadedCluster } from '../cluster-config.js';
 import { keyFlag, loadAsClient } from '../own-key.js';
+import { assertAdministratorKey, assertClientKey } from '../refused-key.js';
+import { awaitServing } from './member/readiness.js';
 
 interface MemberFlags {
   readonly config: string;
@@ -39,8 +41,9 @@ const openOffice = async (flags: MemberFlags): Promise<Office> => {
   const office = await system.members?.();
   if (office === undefined) throw new UsageError(`The system ${system.name} does not support membership changes.`);
   const told = await office.ask(config, answerTimeoutMs);
-  if (E.isLeft(told)) throw new UsageError(`Cannot read the member list: ${told.left}.`);
-  return { ...loaded, office, told: told.right };
+  if (E.isRight(told)) return { ...loaded, office, told: told.right };
+  await assertClientKey(config, flags);
+  throw new UsageError(`Cannot read the member list: ${told.left}.`);
 };
 
 type Node = LoadedCluster['config']['nodes'][number];
@@ -141,12 +144,17 @@ const show = (office: Office, flags: MemberFlags, exitCode: 0 | 4 = exitCodes.ok
 
 const change = async (flags: MemberFlags, goes?: string, comes?: string): Promise<void> => {
   const office = await openOffice(flags);
+  await assertAdministratorKey(office.config, flags);
   const wanted = await wantedOf(office, flags.config, goes, comes);
+  const deadlineMs = performance.now() + flags.timeout;
   const ended = await office.office.order(office.config, office.told, wanted, flags.timeout);
   if (E.isLeft(ended)) throw new UsageError(`Nothing was changed: ${ended.left}.`);
   const { told, late, rest = 'it continues in the background' } = ended.right;
   if (late) process.stderr.write(`ironkeel: the change was not confirmed within ${flags.timeout} ms: ${rest}.\n`);
-  show({ ...office, told }, flags, late ? exitCodes.inconclusive : exitCodes.ok);
+  const unready = late || wanted.add === null ? undefined : await awaitServing(office, wanted.add.address, deadlineMs);
+  if (unready !== undefined)
+    process.stderr.write(`ironkeel: ${comes} is a member, but did not serve within ${flags.timeout} ms: ${unready}.\n`);
+  show({ ...office, told }, flags, late || unready !== undefined ? exitCodes.inconclusive : exitCodes.ok);
 };
 
 const withFlags = (command: Command): Command =>
@@ -168,7 +176,7 @@ export const registerMember = (program: Command): void => {
     member
       .command('add')
       .description(
-        'Add a node to the cluster. The node must be running, and listed in the configuration with "joined: true". Waits until it has caught up and is a voting member.',
+        'Add a node to the cluster. The node must be running, and listed in the configuration with "joined: true". Waits until it has caught up, is a voting member and serves clients.',
       )
       .argument('<id>', 'ID of the new node'),
   ).action((comes: string, flags: MemberFlags) => change(flags, undefined, comes));

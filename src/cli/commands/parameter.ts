@@ -7,6 +7,7 @@ import { conclude, exitCodes, UsageError, wholeFlag } from '../../system/tools/o
 import { table } from '../../system/tools/table.js';
 import type { LoadedCluster } from '../cluster-config.js';
 import { keyFlag, loadAsClient } from '../own-key.js';
+import { assertAdministratorKey, assertClientKey } from '../refused-key.js';
 
 interface ParameterFlags {
   readonly config: string;
@@ -24,15 +25,16 @@ interface Agreed extends LoadedCluster {
   readonly now: Readonly<Record<string, number>>;
 }
 
-const ask = async (loaded: LoadedCluster): Promise<Agreed> => {
+const ask = async (loaded: LoadedCluster, flags: ParameterFlags): Promise<Agreed> => {
   const { config, system } = loaded;
   const office = await system.members?.();
   const mayChange = Object.values(system.parameters).some(([, , , , whose]) => whose === 'changes');
   if (office === undefined || !mayChange)
     throw new UsageError(`The system ${system.name} has no parameters that can change at run time.`);
   const told = await office.ask(config, answerTimeoutMs);
-  if (E.isLeft(told)) throw new UsageError(`Cannot read the parameters: ${told.left}.`);
-  return { ...loaded, office, told: told.right, now: told.right.parameters ?? {} };
+  if (E.isRight(told)) return { ...loaded, office, told: told.right, now: told.right.parameters ?? {} };
+  await assertClientKey(config, flags);
+  throw new UsageError(`Cannot read the parameters: ${told.left}.`);
 };
 
 /** With what the cluster began, as its file has it. */
@@ -69,9 +71,10 @@ const valueFor = ({ system }: LoadedCluster, name: string, text: string): number
 const set = async (name: string, text: string, flags: ParameterFlags): Promise<void> => {
   const loaded = await loadAsClient(flags);
   const value = valueFor(loaded, name, text);
-  const agreed = await ask(loaded);
+  const agreed = await ask(loaded, flags);
   const { office, config, told, now } = agreed;
   if (now[name] === value) throw new UsageError(`${name} is already ${value}.`);
+  await assertAdministratorKey(config, flags);
   const change = { add: null, remove: null, parameters: { [name]: value } };
   const ended = await office.order(config, told, change, flags.timeout);
   if (E.isLeft(ended)) throw new UsageError(`Nothing was changed: ${ended.left}.`);
@@ -98,7 +101,7 @@ export const registerParameter = (program: Command): void => {
       .description(
         'List the parameters that can change at run time. Shows each current value next to the value in the configuration file.',
       ),
-  ).action(async (flags: ParameterFlags) => show(await ask(await loadAsClient(flags)), flags));
+  ).action(async (flags: ParameterFlags) => show(await ask(await loadAsClient(flags), flags), flags));
   withFlags(
     parameter
       .command('set')

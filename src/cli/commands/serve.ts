@@ -2,13 +2,11 @@
 import { writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import type { Command } from 'commander';
-import { type GatewayAddress, gatewayAddressOf } from '../../gateway/address.js';
-import type { GatewayOptions, RespGateway, RespPort } from '../../gateway/server.js';
+import type { RespGateway, RespPort } from '../../gateway/server.js';
 import { packageVersion } from '../../harness/package-root.js';
 import { Parent } from '../../harness/processes/parent.js';
 import { systemDisk } from '../../host/disk.js';
 import { folderProblem, privateFileMode, reportsResourceFault } from '../../host/folder.js';
-import { monotonicNowMs } from '../../host/real-time.js';
 import type { Violation } from '../../spec/check.js';
 import { E } from '../../spec/prelude.js';
 import { hasIdentity } from '../../storage/identity.js';
@@ -30,10 +28,11 @@ import { onInterrupt } from '../output/interrupt.js';
 import { violationWords } from '../output/violation-words.js';
 import { asNode } from '../own-key.js';
 import { runHelp, runnerOf } from './run-flag.js';
-import { connectionBudget, type Descriptors, lowLimitWarning, processDescriptors } from './serve/connection-budget.js';
+import { connectionBudget, processDescriptors } from './serve/connection-budget.js';
 import { drained } from './serve/drain.js';
 import { tuneEngine } from './serve/engine.js';
-import { assertDistinctAddresses, listenAddress, logNameEvents } from './serve/host-names.js';
+import { checkGatewayFlags, type GatewayFlags, openGatewayPort } from './serve/gateway-port.js';
+import { assertDistinctAddresses, logNameEvents } from './serve/host-names.js';
 import { metricsAddress, openMetricsPort } from './serve/metrics-flag.js';
 import type { MetricsPort } from './serve/metrics-port.js';
 import { nodeEvents, onTerminate, startLog } from './serve/node-process.js';
@@ -43,7 +42,7 @@ import { trustedNetwork } from './serve/trust.js';
 
 type ClusterNode = LoadedCluster['config']['nodes'][number];
 
-interface ServeFlags {
+interface ServeFlags extends GatewayFlags {
   readonly config: string;
   readonly node: string;
   readonly dataDir?: string;
@@ -52,8 +51,6 @@ interface ServeFlags {
   readonly join?: boolean;
   readonly check: string;
   readonly traceDir: string;
-  readonly resp?: string;
-  readonly respTimeout?: number;
   readonly metrics?: string;
   readonly journal?: string;
   readonly run?: string;
@@ -67,9 +64,6 @@ interface ServeFlags {
 /** After which a command of a client of Redis is answered with an error where the store did not answer. */
 const respTimeoutMsDefault = 30_000;
 
-/** So long no further line is written of clients that speak HTTP. */
-const httpTellMs = 60_000;
-
 /** The check level of the flag `--check`. */
 export const checkLevelOf = (text: string): CheckLevel => {
   if (text === 'inline' || text === 'off') return text;
@@ -81,27 +75,6 @@ const logLevelOf = (text: string): LogLevel => {
   const level = logLevels.find((known) => known === text);
   if (level === undefined) throw new UsageError(`--log-level takes info, warn or error, not "${text}".`);
   return level;
-};
-
-/** The address of the flag `--resp`. */
-const respAddress = (text: string): GatewayAddress => {
-  const address = gatewayAddressOf(text);
-  if (address === undefined) throw new UsageError(`--resp takes PORT, HOST:PORT or [IPV6]:PORT, not "${text}".`);
-  return address;
-};
-
-/** Takes the port of the gateway that `--resp` asks for. Throws a `UsageError` where that is not possible. */
-const gatewayPort = async (
-  { config, system }: LoadedCluster,
-  resp: GatewayAddress,
-  runner: Runner,
-  options: GatewayOptions,
-): Promise<RespPort> => {
-  const { RespPort } = await import('../../gateway/server.js');
-  const problem = system.gatewayProblem(config, runner);
-  const taken = problem === undefined ? await RespPort.take(resp, undefined, options) : E.left(problem);
-  if (E.isLeft(taken)) throw new UsageError(`The gateway cannot start: ${taken.left}.`);
-  return taken.right;
 };
 
 /** A node's life, from its socket's opening to its exit code. */
@@ -119,7 +92,6 @@ class NodeLife {
   #takingPart: TakingPart | undefined;
   #stopping = false;
   #ending = false;
-  #httpToldMs = Number.NEGATIVE_INFINITY;
   #end: (code: ExitCode) => void = () => undefined;
 
   constructor(flags: ServeFlags, check: CheckLevel, runner: Runner) {
@@ -140,26 +112,25 @@ class NodeLife {
     const ended = new Promise<ExitCode>((resolve) => {
       this.#end = resolve;
     });
-    const { journal, resp, metrics, forget, join, config: file } = this.#flags;
+    const { journal, metrics, forget, join, config: file } = this.#flags;
     const inMemory = this.#flags.inMemory === true;
     const dataDir = inMemory ? undefined : dataDirOf(this.#flags, config.cluster);
     const hasData = dataDir !== undefined && hasIdentity(systemDisk, dataDir);
     const takingPart = new TakingPart({ config, file, id: node.id, inMemory }, this.#log, hasData);
     this.#takingPart = takingPart;
-    const observer = new NodeObserver({
-      nodes: config.nodes,
-      me: node.address,
-      release: packageVersion(),
-      dataDir,
-      events: nodeEvents,
-      waitingFor: () => takingPart.waitingWords,
-    });
-    this.#observer = observer;
+    const observer = this.#observe(loaded, node, dataDir, takingPart);
     if (trusted !== undefined) this.#log('warn', 'trustNetwork', { message: trusted });
     const { times } = observer;
     const descriptors = processDescriptors();
     // Ports first: an in-memory node that has joined its cluster cannot start again after it fails to get one.
-    const port = resp === undefined ? undefined : await this.#takePort(loaded, resp, times, descriptors);
+    const onAnswered = (ms: number): void => times.command.add(ms);
+    const port = await openGatewayPort(this.#flags, {
+      loaded,
+      runner: this.#runner,
+      descriptors,
+      log: this.#log,
+      onAnswered,
+    });
     this.#port = port;
     port?.loading(takingPart.waitingWords);
     try {
@@ -187,24 +158,10 @@ class NodeLife {
           // The host is there once this call has ended.
           setImmediate(() => this.#ready(loaded, node, taken, port).catch(this.#failed));
         },
-        onRecovered: (isRestart) => {
-          takingPart.recovered(isRestart);
-          port?.loading(takingPart.waitingWords);
-        },
-        onReturning: () => {
-          takingPart.returning();
-          port?.loading(takingPart.waitingWords);
-        },
-        onExcluded: (refusal, mayJoin) => this.#excluded(takingPart.excluded(refusal, mayJoin)),
-        onOtherBirth: (members) => this.#excluded(takingPart.ofOtherBirth(members)),
         onFolderFault: (why) => this.#excluded(`The node "${node.id}" cannot start: ${why}.`),
         onLeft: () => this.#stop('removed from the cluster, which no longer needs this node'),
         onParameters: (now) => this.#compareParameters(loaded, now),
-        onWaiting: (waiting) => {
-          takingPart.waiting(waiting);
-          port?.loading(takingPart.waitingWords);
-        },
-        onOtherBuild: (source, version) => takingPart.otherBuild(source, version),
+        ...this.#bootstrapOptions(takingPart),
         ...this.#versionOptions(takingPart),
         ...this.#storageOptions(),
         onHostThrew: (message) => this.#log('error', 'hostThrew', { message }),
@@ -224,23 +181,45 @@ class NodeLife {
     return ended;
   }
 
-  async #takePort(
-    loaded: LoadedCluster,
-    resp: string,
-    times: NodeObserver['times'],
-    descriptors: Descriptors,
-  ): Promise<RespPort> {
-    const connectionsMax = connectionBudget(descriptors).gateway;
-    const message = lowLimitWarning(descriptors);
-    if (message !== undefined) this.#log('warn', 'connectionLimit', { message, connectionsMax });
-    return gatewayPort(loaded, await listenAddress(respAddress(resp), '--resp', this.#log), this.#runner, {
-      version: packageVersion(),
-      cluster: loaded.config.cluster,
-      users: loaded.config.users,
-      connectionsMax,
-      onHttp: (address) => this.#spokeHttp(address),
-      onAnswered: (ms) => times.command.add(ms),
+  #observe(
+    { config }: LoadedCluster,
+    node: ClusterNode,
+    dataDir: string | undefined,
+    takingPart: TakingPart,
+  ): NodeObserver {
+    this.#observer = new NodeObserver({
+      nodes: config.nodes,
+      me: node.address,
+      release: packageVersion(),
+      dataDir,
+      events: nodeEvents,
+      waitingFor: () => takingPart.waitingWords,
+      gatewayLoading: () => this.#port?.whyLoading,
     });
+    return this.#observer;
+  }
+
+  #bootstrapOptions(
+    takingPart: TakingPart,
+  ): Pick<ServeOptions, 'onReturning' | 'onExcluded' | 'onWaiting'> & Partial<ServeOptions> {
+    const updateGateway = (): void => this.#port?.loading(takingPart.waitingWords);
+    return {
+      onRecovered: (isRestart) => {
+        takingPart.recovered(isRestart);
+        updateGateway();
+      },
+      onReturning: () => {
+        takingPart.returning();
+        updateGateway();
+      },
+      onWaiting: (waiting) => {
+        takingPart.waiting(waiting);
+        updateGateway();
+      },
+      onExcluded: (refusal, mayJoin) => this.#excluded(takingPart.excluded(refusal, mayJoin)),
+      onOtherBirth: (members) => this.#excluded(takingPart.ofOtherBirth(members)),
+      onOtherBuild: (source, version) => takingPart.otherBuild(source, version),
+    };
   }
 
   #storageOptions(): Partial<ServeOptions> {
@@ -322,15 +301,6 @@ class NodeLife {
     if (store === undefined) throw new Error('a gateway was requested for a system that has none');
     if (E.isLeft(store)) throw new UsageError(`The gateway cannot start: ${store.left}.`);
     this.#gateway = port.serve(store.right);
-  }
-
-  /** One line, however many there are: a page in a browser may try again and again. */
-  #spokeHttp(address: string): void {
-    const nowMs = monotonicNowMs();
-    if (nowMs - this.#httpToldMs < httpTellMs) return;
-    this.#httpToldMs = nowMs;
-    const message = `closed the connection of ${address}, which sent an HTTP request to the Redis port`;
-    this.#log('warn', 'http', { message, address });
   }
 
   #stats(): NodeStats | undefined {
@@ -460,6 +430,9 @@ export const registerServe = (program: Command): void => {
       `fail a Redis command after this long without a reply; its outcome is then unknown (default: ${respTimeoutMsDefault})`,
       wholeFlag('--resp-timeout', 1),
     )
+    .option('--resp-cert <file>', 'require TLS on the Redis port, with this certificate chain (PEM)')
+    .option('--resp-key <file>', 'private key of --resp-cert (PEM)')
+    .option('--resp-ca <file>', 'accept only Redis clients with a certificate from these authorities (PEM)')
     .option('--metrics <port>', 'serve /livez, /readyz and /metrics on this loopback port, or on ADDRESS:PORT')
     .option('--journal <dir>', 'record every step in this directory, for ironkeel audit')
     .option('--trace-dir <dir>', 'directory for the traces of violations', '.')
@@ -469,8 +442,7 @@ export const registerServe = (program: Command): void => {
       const level = checkLevelOf(flags.check);
       if (!['stop', 'understudy'].includes(flags.onViolation))
         throw new UsageError(`--on-violation takes stop or understudy, not "${flags.onViolation}".`);
-      if (flags.resp !== undefined) respAddress(flags.resp);
-      else if (flags.respTimeout !== undefined) throw new UsageError('--resp-timeout requires --resp.');
+      checkGatewayFlags(flags);
       if (flags.metrics !== undefined) metricsAddress(flags.metrics);
       const loaded = await loadCluster(flags.config);
       const runner = loaded.system.hosted ? runnerOf(flags.run) : 'protocol';

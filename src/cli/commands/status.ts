@@ -1,14 +1,16 @@
 /** `ironkeel status`: asks every node of a cluster how it is. */
+import { setTimeout as sleep } from 'node:timers/promises';
 import type { Command } from 'commander';
 import { E } from '../../spec/prelude.js';
-import { askConditions, type Condition } from '../../system/ask-conditions.js';
-import type { StatusFields } from '../../system/status.js';
+import { askConditions } from '../../system/ask-conditions.js';
+import type { ClusterMonitor } from '../../system/monitoring/cluster-monitor.js';
+import type { NodeView } from '../../system/monitoring/cluster-view.js';
 import type { ClusterStatus } from '../../system/tools/cluster-status.js';
 import { conclude, exitCodes, wholeFlag } from '../../system/tools/outcome.js';
-import { table } from '../../system/tools/table.js';
 import type { LoadedCluster } from '../cluster-config.js';
 import { keyFlag, loadAsClient } from '../own-key.js';
-import { contextOf, toolsOf } from '../tool-context.js';
+import { contextOf, openMonitor, toolsOf } from '../tool-context.js';
+import { type NodeRow, nodeTable } from './status/node-table.js';
 
 /** How long answers are waited for where nobody says. */
 export const statusTimeoutMsDefault = 1000;
@@ -19,50 +21,27 @@ export interface StatusFlags {
   readonly key?: string;
   readonly timeout: number;
   readonly json?: boolean;
+  readonly verbose?: boolean;
+  readonly watch?: boolean;
+  readonly interval?: number;
 }
 
-interface Row {
-  readonly id: string;
-  readonly address: string;
-  readonly fields: StatusFields | undefined;
-  /** The ids of the nodes that it waits for before it takes part; `undefined` where it does not wait. */
-  readonly waitsFor: readonly string[] | undefined;
+interface Row extends NodeRow {
   /** Since when and why its protocol acts in the place of its host code, if it does. */
   readonly understudy: { readonly since: string; readonly code: string; readonly rule: string } | undefined;
 }
 
-const shownValue = (value: string | number | boolean | undefined): string =>
-  typeof value === 'boolean' ? (value ? 'yes' : 'no') : String(value ?? '');
+const intervalMsDefault = 2000;
 
-const waitingWords = (ids: readonly string[]): string =>
-  ids.length === 0 ? 'waiting for bootstrap' : `waiting for ${ids.join(', ')}`;
+const clearScreen = '\u001b[H\u001b[2J';
 
-const shown = (rows: readonly Row[]): string => {
-  // Nodes in different roles may report different fields.
-  const reported = [...new Set(rows.flatMap(({ fields }) => Object.keys(fields ?? {})))];
-  const names = reported.length === 0 ? ['answer'] : reported;
-  return table(
-    ['id', 'address', ...names],
-    rows.map(({ id, address, fields, waitsFor }) => [
-      id,
-      address,
-      ...(fields === undefined
-        ? [waitsFor === undefined ? 'no answer' : waitingWords(waitsFor)]
-        : names.map((name) => shownValue(fields[name]))),
-    ]),
-  );
-};
+const understudyIn = ({ understudy }: NodeView): Row['understudy'] =>
+  understudy && { since: new Date(understudy.sinceMs).toISOString(), code: understudy.code, rule: understudy.rule };
 
-const understudyIn = (condition: Condition | undefined): Row['understudy'] => {
-  if (condition === undefined || condition.understudy === null) return undefined;
-  const { sinceMs, code, rule } = condition.understudy;
-  return { since: new Date(sinceMs).toISOString(), code, rule };
-};
-
-const understudyWords = ({ id, understudy: u }: Row): string =>
+const understudyWords = ({ view, understudy: u }: Row): string =>
   u === undefined
     ? ''
-    : `On ${id}, the protocol took over at ${u.since}: the host code broke the rule "${u.rule}" (${u.code}).\n`;
+    : `On ${view.id}, the protocol took over at ${u.since}: the host code broke the rule "${u.rule}" (${u.code}).\n`;
 
 /**
  * A minority may be cut off: what it says is no news of the cluster. Nor is what a node says that answers, and decides
@@ -96,34 +75,79 @@ const askCluster = async (loaded: LoadedCluster, timeoutMs: number): Promise<Clu
   return { ...found, exitCode, problems: [...problems, ...(found.problems ?? [])] };
 };
 
-/** Asks, and shows what was answered. */
-export const runStatus = async (flags: StatusFlags): Promise<void> => {
-  const loaded = await loadAsClient(flags);
+/** The fields that every system's row has in the JSON output. A system's own field of the same name replaces one. */
+const commonFields = ({ id, address, state, role, release, protocolVersion, lag, size, storageBytes }: NodeView) => ({
+  id,
+  address,
+  state,
+  role,
+  release,
+  protocolVersion,
+  lag,
+  size,
+  storageBytes,
+});
+
+const showStatus = async (loaded: LoadedCluster, monitor: ClusterMonitor, flags: StatusFlags): Promise<void> => {
   const { config } = loaded;
-  const [status, conditions] = await Promise.all([
+  const [status, conditions, cluster] = await Promise.all([
     askCluster(loaded, flags.timeout),
     askConditions(config, flags.timeout),
+    monitor.poll(flags.timeout),
   ]);
   const { nodes, exitCode = exitCodes.ok, problems = [], fields, text = '' } = status;
-  const rows = config.nodes.map(({ id, address }, i): Row => {
+  const rows = cluster.nodes.map((seen, i): Row => {
     const condition = E.isLeft(conditions) ? undefined : conditions.right[i];
     const waitsFor = condition?.birth === 0 ? condition.missing.map((of) => config.nodes[of]?.id ?? '') : undefined;
-    return { id, address, fields: nodes[i], waitsFor, understudy: understudyIn(condition) };
+    // A slow node may answer one request in time and miss another.
+    const state = seen.state === 'down' && nodes[i] !== undefined ? 'up' : seen.state;
+    const understudy = seen.understudy ?? condition?.understudy;
+    const view = { ...seen, state, ...(understudy && { understudy }) };
+    return { view, fields: nodes[i], waitsFor, understudy: understudyIn(view) };
   });
   const json = flags.json === true;
-  if (!json)
-    process.stdout.write(
-      shown(rows) + (text === '' || text.endsWith('\n') ? text : `${text}\n`) + rows.map(understudyWords).join(''),
-    );
+  if (!json) {
+    const heading = `${process.stdout.isTTY ? clearScreen : '\n'}${config.cluster} at ${new Date().toISOString()}\n`;
+    const below = (text === '' || text.endsWith('\n') ? text : `${text}\n`) + rows.map(understudyWords).join('');
+    process.stdout.write((flags.watch === true ? heading : '') + nodeTable(rows, flags.verbose === true) + below);
+  }
   for (const problem of problems) process.stderr.write(`ironkeel: ${problem}.\n`);
-  const plain = rows.map((row) => ({
-    ...{ id: row.id, address: row.address, answered: row.fields !== undefined },
+  const listed = rows.slice(0, config.nodes.length);
+  const plain = listed.map((row) => ({
+    ...commonFields(row.view),
+    answered: row.fields !== undefined,
     ...(row.waitsFor && { waitsFor: row.waitsFor }),
     ...(row.understudy && { understudy: row.understudy }),
     ...row.fields,
   }));
-  const answered = plain.filter((row) => row.answered).length;
-  conclude({ command: 'status', exitCode, json, fields: { rows: plain, answered, nodes: rows.length, ...fields } });
+  const answered = listed.filter((row) => row.fields !== undefined).length;
+  const unlisted = rows.slice(listed.length).map(({ view }) => commonFields(view));
+  conclude({
+    command: 'status',
+    exitCode,
+    json,
+    fields: { rows: plain, answered, nodes: listed.length, unlisted, ...fields },
+  });
+};
+
+/** Prints the status once, or with `watch` until the process is interrupted or its reader has gone. */
+export const runStatus = async (flags: StatusFlags): Promise<void> => {
+  const loaded = await loadAsClient(flags);
+  const monitor = await openMonitor(loaded, { userData: false, withShards: false });
+  let isWatching = flags.watch === true;
+  if (isWatching)
+    process.stdout.on('error', () => {
+      isWatching = false;
+    });
+  try {
+    do {
+      const pause = isWatching ? sleep(flags.interval ?? intervalMsDefault) : undefined;
+      await showStatus(loaded, monitor, flags);
+      await pause;
+    } while (isWatching);
+  } finally {
+    await monitor.close();
+  }
 };
 
 /** Adds `status` to the command line. */
@@ -136,6 +160,14 @@ export const registerStatus = (program: Command): void => {
     .requiredOption('--config <file>', 'cluster configuration file (YAML)')
     .option(...keyFlag)
     .option('--timeout <ms>', 'how long to wait for replies', wholeFlag('--timeout', 1), statusTimeoutMsDefault)
-    .option('--json', 'print one JSON object as the last line')
+    .option('--verbose', "also show the system's internal fields")
+    .option('--watch', 'show the status again and again, until interrupted')
+    .option(
+      '--interval <ms>',
+      'with --watch: the time between two updates',
+      wholeFlag('--interval', 100, 86_400_000),
+      intervalMsDefault,
+    )
+    .option('--json', 'print one JSON object as the last line, or with --watch one for each update')
     .action(runStatus);
 };

@@ -22,7 +22,11 @@ export const builtInExamples: Readonly<Record<string, readonly string[]>> = {
     '# Show the options and examples of a command',
     'ironkeel serve --help',
   ],
-  'ironkeel demo': ['ironkeel demo', '# Afterwards, break the clusters yourself from a dashboard', 'ironkeel demo --seconds 5 --keep'],
+  'ironkeel demo': [
+    'ironkeel demo',
+    '# Afterwards, break the clusters yourself from a dashboard',
+    'ironkeel demo --seconds 5 --keep',
+  ],
   'ironkeel serve': [
     '# Start three replicas on this machine; node a also serves Redis clients',
     `ironkeel serve ${replicas} --node a --resp 6379 &`,
@@ -33,6 +37,8 @@ export const builtInExamples: Readonly<Record<string, readonly string[]>> = {
     running,
     `ironkeel client ${replicas} set greeting hello`,
     `ironkeel client ${replicas} get greeting`,
+    '# List the keys that begin with "gr"',
+    `ironkeel client ${replicas} keys gr`,
   ],
   'ironkeel status': [running, `ironkeel status ${replicas}`],
   'ironkeel dashboard': [running, `ironkeel dashboard ${replicas} --listen 8080`],
@@ -95,6 +101,10 @@ export const builtInExamples: Readonly<Record<string, readonly string[]>> = {
   'ironkeel maelstrom': [
     '# Put this line in the script that you pass to Maelstrom with --bin',
     'ironkeel maelstrom ironrsm',
+  ],
+  'ironkeel completion': [
+    '# To load it, add this to ~/.bashrc: source <(ironkeel completion bash)',
+    'ironkeel completion bash',
   ],
   'ironkeel keys password': ['ironkeel keys password'],
   'ironkeel keys new': ['ironkeel keys new a.key'],

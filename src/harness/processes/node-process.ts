@@ -5,6 +5,7 @@ import type { EndPoint } from '../../spec/endpoint.js';
 import type { Runner } from '../../system/define-system.js';
 import type { NodeStats } from '../../system/serve.js';
 import { binFile } from '../package-root.js';
+import { withoutEnvironmentFlags } from './environment.js';
 import { type NodeMessage, statsRequest } from './parent.js';
 import { withPlant } from './planted-process.js';
 
@@ -112,7 +113,7 @@ export class NodeProcess {
     const execArgv = [...(loaded?.execArgv ?? []), ...(options.execArgv ?? [])];
     this.#child = spawn(process.execPath, [...execArgv, options.bin ?? binFile, ...flags], {
       stdio: ['ignore', log, log, 'ipc'],
-      env: loaded?.env ?? process.env,
+      env: withoutEnvironmentFlags(loaded?.env ?? process.env),
     });
     closeSync(log);
     const child = this.#child;

@@ -1,6 +1,6 @@
 /** Clients that speak the language of an application: key-value and counter. */
 import { badArgument, type KeyTooLong, keyTooLong, type ValueTooLarge, valueTooLarge } from '../../client/failure.js';
-import { ttlMsMax } from '../../key-value/commands.js';
+import { textOfKey, ttlMsMax } from '../../key-value/commands.js';
 import { isInt } from '../../network/codec/schema.js';
 import { E } from '../../spec/prelude.js';
 import { decodeCount } from '../shared/applications/counter.js';
@@ -15,6 +15,7 @@ import {
   type KvKeyReply,
   type KvReply,
   keyBytesMax,
+  keysMax,
   valueBytesMax,
 } from '../shared/applications/kv.js';
 import { type ClientError, tooLarge } from './outcome.js';
@@ -188,6 +189,28 @@ export class KvClient {
   /** The number of keys. */
   size(options?: RequestOptions): Result<number> {
     return this.#ask({ tag: 'size' }, 'number', (r) => r.number, options);
+  }
+
+  /**
+   * The keys that begin with `prefix`, ascending. The store has no key order, so this reads all keys, a page for each
+   * request. A key that is written or deleted meanwhile may or may not be listed.
+   */
+  async keys(prefix: Uint8Array, options?: RequestOptions): Result<readonly Uint8Array[]> {
+    const found = new Map<string, Uint8Array>();
+    for (let from: number | null = 0; from !== null; ) {
+      const page: Awaited<Result<Extract<KvReply, { tag: 'keys' }>>> = await this.#ask(
+        { tag: 'keys', from, count: keysMax },
+        'keys',
+        (r) => r,
+        options,
+      );
+      if (E.isLeft(page)) return page;
+      for (const key of page.right.keys)
+        if (Buffer.compare(key.subarray(0, prefix.length), prefix) === 0)
+          found.set(textOfKey(key), new Uint8Array(key));
+      from = page.right.next;
+    }
+    return E.right([...found.values()].sort(Buffer.compare));
   }
 
   async #ask<T extends KvReply['tag'], A>(

@@ -62,6 +62,8 @@ export class Executor {
   logBytes = 0;
   /** Requests under sessions that had ended; nothing rests on it. */
   endedAsked = 0;
+  /** Reads that this replica has answered without the log; only for monitoring. */
+  readsAnswered = 0;
   readonly sessions: Sessions;
   readonly members: Members;
   readonly comparison: Comparison;
@@ -70,6 +72,10 @@ export class Executor {
   readonly #application: AnyApplication;
   readonly #cluster: Cluster;
   readonly #scope: ServiceScope;
+
+  get application(): AnyApplication {
+    return this.#application;
+  }
 
   constructor(application: AnyApplication, cluster: Cluster, scope: ServiceScope, members: Members) {
     this.app = application.initial;

@@ -128,6 +128,7 @@ export class ServiceHost<M, P extends ServiceParameters = ServiceParameters, A =
   /** Answers a read from the executed state, and returns the answer's length. Throws `ApplicationFailure`. */
   answerRead({ client, reader, number, value: asked }: Omit<WaitingRead, 'round' | 'opn'>): number {
     const value = this.#read(client, asked);
+    this.executor.readsAnswered++;
     this.scope.send(client, { tag: 'answer', reader, number, value });
     return value === null ? 0 : value.length;
   }

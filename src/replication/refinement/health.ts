@@ -1,6 +1,7 @@
 /** What operators are told of a replica. */
 import type { NodeHealth } from '../../refinement/health.js';
 import { quorumSize } from '../protocol/state.js';
+import type { Application } from '../shared/application.js';
 import { type Ballot, ballotSpan, configurationOf, type Membership } from '../shared/messages.js';
 
 /** What a replica's host and its protocol both know. */
@@ -19,7 +20,22 @@ export interface HealthParts {
   readonly uses: number;
   readonly sessions: number;
   readonly sessionsMissed?: number;
+  /** Reads that were answered without the log. Only host code counts them. */
+  readonly readsAnswered?: number;
+  /** The application and its state, for the replica's size. */
+  readonly application?: Pick<Application<unknown>, 'sizeOf'>;
+  readonly app?: unknown;
 }
+
+/** An application's own code must not stop a replica for the sake of a report. */
+const sizeOf = ({ application, app }: HealthParts): Pick<NodeHealth, 'size'> => {
+  try {
+    const { value, unit } = application?.sizeOf?.(app) ?? {};
+    return typeof value === 'number' && typeof unit === 'string' ? { size: { value, unit } } : {};
+  } catch {
+    return {};
+  }
+};
 
 /** A replica that lags by no more keeps up: so many batches are under way at any time. */
 const lagMax = 16;
@@ -32,7 +48,13 @@ export const healthFrom = (parts: HealthParts): NodeHealth => {
   const seqno = view.seqno % ballotSpan;
   return {
     members,
+    joining: membership.awaited === null ? [] : [membership.awaited.address],
+    removed: membership.former.map(({ address }) => address),
+    configuration: membership.configuration,
     quorum: quorumSize(members.length),
+    applied: { value: opsComplete, unit: 'batches' },
+    requests: parts.uses + (parts.readsAnswered ?? 0),
+    ...sizeOf(parts),
     leader: { view: `${configurationOf(view)}.${seqno}.${view.proposer}`, address: members[view.proposer] },
     ...((isAsking || lag > lagMax) && { behind: lag }),
     owed,

@@ -41,6 +41,8 @@ export interface Application<A> {
    * why the bytes are no piece.
    */
   join(state: A, bytes: Uint8Array): E.Either<string, A>;
+  /** How much the state holds, for `status` and the dashboard. It is called several times a second. */
+  sizeOf?(state: A): { readonly value: number; readonly unit: string };
   /** What clients ask in a simulation, one as often as the other. Where there are none, it cannot be simulated. */
   readonly requests?: readonly (string | Uint8Array)[];
 }

@@ -54,6 +54,8 @@ export const store: StoreTool = {
   application: 'kv',
   open: async (context, timeoutMs) =>
     E.map((client: rsm.RsmClient) => storeOf(client, { timeoutMs }))(await openClient(context)),
+  listKeys: (context, prefix, timeoutMs) =>
+    withClient(openClient(context), (client) => new rsm.KvClient(client).keys(prefix, { timeoutMs })),
   exitCodes: failureExitCodes,
 };
 

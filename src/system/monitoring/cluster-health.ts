@@ -14,11 +14,14 @@ const problemsOf = ({ id, state, understudy, unreachable = [] }: NodeView, down:
 };
 
 /** Why the cluster cannot serve all requests; `undefined` if it can. */
-const outageOf = (members: readonly NodeView[], { quorum }: Roster, shards?: ShardsView): string | undefined => {
+const outageOf = (nodes: readonly NodeView[], roster: Roster, shards?: ShardsView): string | undefined => {
+  const { quorum } = roster;
+  const members = nodes.filter(({ address }) => roster.members?.includes(address) ?? true);
   const serving = members.filter(({ state }) => state === 'up' || state === 'catching up');
   const needed = quorum ?? 1;
   if (serving.length === 0) return 'no node is serving';
-  if (serving.length < needed) return `no quorum: ${serving.length} members are serving, and ${needed} are needed`;
+  if (serving.length < needed)
+    return `no quorum: ${serving.length} of ${members.length} members are serving, and ${needed} are needed`;
   const reached = ({ unreachable = [] }: NodeView): number =>
     serving.filter(({ id }) => !unreachable.includes(id)).length;
   if (serving.every((node) => reached(node) < needed)) return `no quorum: no node can reach ${needed} members`;

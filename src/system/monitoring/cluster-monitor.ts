@@ -64,7 +64,10 @@ export class ClusterMonitor {
       config.keys?.onNews?.(news);
     };
     const keys = config.keys && { ...config.keys, onNews };
-    const opened = await openClientSocket(config.system, birthCodec, { ...clientSocketFor(config), keys });
+    const opened = await openClientSocket(config.wireName ?? config.system, birthCodec, {
+      ...clientSocketFor(config),
+      keys,
+    });
     if (E.isLeft(opened)) return opened;
     monitor = new ClusterMonitor(config, options, opened.right as Transport<unknown>);
     return E.right(monitor);

@@ -38,6 +38,8 @@ export interface NodeView {
   readonly role?: string;
   /** Why the node cannot serve, or why little is known about it. One sentence without a full stop. */
   readonly problem?: string;
+  /** Why the node's Redis gateway answers `LOADING`, if it does. */
+  readonly gatewayLoading?: string;
   /** The version of Ironkeel. */
   readonly release?: string;
   /** The protocol version in use. */

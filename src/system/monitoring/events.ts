@@ -55,6 +55,7 @@ export interface EventFields {
   stopping: { why: string };
   storageRolledBack: Described;
   storageSetAside: Described & { cause: string; directory: string };
+  tls: Described;
   trustNetwork: Described;
   unlocked: Described;
   versionActive: { version: number };

@@ -26,6 +26,8 @@ export interface ObserverParts {
   readonly events: NodeEvents;
   /** What the node waits for before it joins its cluster, in one sentence. */
   readonly waitingFor: () => string;
+  /** Why its gateway cannot execute commands; `undefined` if it can, or if there is none. */
+  readonly gatewayLoading: () => string | undefined;
 }
 
 /** An event as JSON, for readers with and without the right to users' data. */
@@ -166,6 +168,7 @@ export class NodeObserver {
       uptimeMs: Math.round(process.uptime() * 1000),
       phase: this.#phase,
       unready: this.unready(),
+      gatewayLoading: this.#parts.gatewayLoading(),
       protocolVersion: versions?.active ?? versions?.agreed,
       steps: stats?.steps,
       stepsChecked: stats?.stepsChecked,

@@ -53,7 +53,9 @@ export const nodesOf = (
 
 /** The state of a node that the roster does not have; `undefined` for one that it has. */
 export const outsideState = ({ address, joined }: ListedNode, roster: Roster): NodeState | undefined => {
-  const { members, joining = [], removed = [] } = roster;
+  const { members, joining = [], removed = [], configuration } = roster;
+  // If the members never change, a node that is none of them has another role, such as that of a client.
+  if (configuration === undefined) return undefined;
   if (members === undefined || members.includes(address) || joining.includes(address)) return undefined;
   return joined !== true || removed.includes(address) ? 'removed' : 'not a member';
 };
@@ -131,6 +133,7 @@ export const nodeViews = (poll: Poll, canAsk: (address: EndPoint) => boolean): r
       state,
       role: hasRole ? roleOf(address, health, leader) : undefined,
       problem: reported.unready,
+      gatewayLoading: reported.gatewayLoading,
       release: reported.release,
       protocolVersion: reported.protocolVersion,
       lag: health && lagOf(health, answers),

@@ -34,6 +34,8 @@ const state = t.type({
   phase: t.keyof({ starting: null, joining: null, serving: null, stopping: null }),
   /** Why the node cannot serve. */
   unready: optional(t.string),
+  /** Why its Redis gateway answers LOADING. */
+  gatewayLoading: optional(t.string),
   protocolVersion: optional(t.number),
   steps: optional(t.number),
   stepsChecked: optional(t.number),

@@ -63,6 +63,19 @@ const valueFields = (value: Uint8Array | null): Readonly<Record<string, unknown>
   return exact ? { value: text } : { valueBase64: Buffer.from(value).toString('base64') };
 };
 
+/** A key as it is if that is printable text, and otherwise in hexadecimal after `0x`. */
+export const keyText = (key: Uint8Array): string => {
+  const text = Buffer.from(key).toString('utf8');
+  const exact = Buffer.compare(Buffer.from(text, 'utf8'), key) === 0;
+  return exact && /^[^\p{C}]*$/u.test(text) && !text.startsWith('0x') ? text : `0x${Buffer.from(key).toString('hex')}`;
+};
+
+/** Shows keys in ascending order, one on each line, as the JSON field `keys`. With `hex` all are hexadecimal. */
+export const showKeys = (found: readonly Uint8Array[], hex = false): ToolResult => {
+  const keys = found.toSorted(Buffer.compare).map((key) => (hex ? Buffer.from(key).toString('hex') : keyText(key)));
+  return { ...(keys.length > 0 && { text: keys.join('\n') }), fields: { keys } };
+};
+
 /** Shows a number, a boolean or a string, as the JSON field `value`. */
 export const showValue = (value: boolean | number | string): ToolResult => ({ text: String(value), fields: { value } });
 

@@ -4,6 +4,7 @@ import {
   type FailureExitCodes,
   type RequestFailure,
   showBytes,
+  showKeys,
   showValue,
   type ToolResult,
   toolResultOf,
@@ -31,11 +32,20 @@ export interface StoreTool {
   readonly application?: string;
   /** Opens a client whose requests give up after `timeoutMs`. `Left`: the reason, as one sentence. */
   open(context: ToolContext, timeoutMs: number): Promise<E.Either<string, StoreClient>>;
+  /**
+   * Provides `client keys`: every key that begins with `prefix` and exists throughout the call, once, in any order.
+   * `timeoutMs` applies to each request.
+   */
+  listKeys?(
+    context: ToolContext,
+    prefix: Uint8Array,
+    timeoutMs: number,
+  ): Promise<E.Either<RequestFailure, readonly Uint8Array[]>>;
   /** Exit codes for the store's own failures; see `toolResultOf`. */
   readonly exitCodes?: FailureExitCodes;
 }
 
-/** The operations get, set, del, cas and incr of `tool`. */
+/** The operations get, set, del, cas, incr and keys of `tool`. */
 export const storeOperations = (tool: StoreTool): ClientOperations => {
   const operation = <A>(
     args: readonly string[],
@@ -51,6 +61,15 @@ export const storeOperations = (tool: StoreTool): ClientOperations => {
       );
     },
   });
+  const listKeys = tool.listKeys?.bind(tool);
+  const keys: ClientOperation | undefined = listKeys && {
+    args: ['[PREFIX]'],
+    application: tool.application,
+    run: async (context) => {
+      const found = await listKeys(context, context.bytes(0), context.timeoutMs);
+      return toolResultOf(found, (list) => showKeys(list, context.hex), tool.exitCodes);
+    },
+  };
   return {
     get: operation(['KEY'], (store, [key]) => store.get(key), showBytes),
     set: operation(
@@ -69,6 +88,7 @@ export const storeOperations = (tool: StoreTool): ClientOperations => {
       argsIfAbsent: ['KEY', 'NEW'],
     },
     incr: operation(['KEY'], (store, [key]) => store.increment(key), showValue),
+    ...(keys && { keys }),
   };
 };
 

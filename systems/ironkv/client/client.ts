@@ -160,6 +160,27 @@ export class KvStoreClient {
     return this.#ask({ tag: 'together', key, expected: options?.expected ?? [], commands: writes }, options, doneOf);
   }
 
+  /**
+   * The keys that begin with `prefix`, ascending. It takes a request for each page and range, so it is no snapshot: a
+   * key that is written or deleted meanwhile may or may not be listed.
+   */
+  async keys(prefix: Uint8Array, options?: RequestOptions): Answer<readonly Uint8Array[]> {
+    const hasPrefix = (key: Uint8Array): boolean => Buffer.compare(key.subarray(0, prefix.length), prefix) === 0;
+    const found: Uint8Array[] = [];
+    // The keys with a prefix are adjacent. Stopping behind them spares the hosts of later ranges, which may be down.
+    for (let from: Uint8Array | null = prefix; from !== null && hasPrefix(from); ) {
+      const page: Awaited<Answer<KeysPage>> = await this.#ask(
+        { tag: 'keys', key: from, count: wireMax.keys },
+        options,
+        pageOf,
+      );
+      if (E.isLeft(page)) return page;
+      for (const key of page.right.keys) if (hasPrefix(key)) found.push(new Uint8Array(key));
+      from = page.right.next;
+    }
+    return E.right(found);
+  }
+
   /** Closes the socket, unless others share it; what is unanswered fails as `Closed`. May be called again. */
   close(): Promise<void> {
     return this.#client.close();
@@ -187,6 +208,10 @@ export class KvStoreClient {
 }
 
 const doneOf = (o: Outcome): boolean | undefined => (o.tag === 'done' ? o.done : undefined);
+
+type KeysPage = Extract<Outcome, { tag: 'keys' }>;
+
+const pageOf = (o: Outcome): KeysPage | undefined => (o.tag === 'keys' ? o : undefined);
 
 const numberOf = (o: Outcome): number | undefined => (o.tag === 'number' ? o.number : undefined);
 

@@ -2,19 +2,13 @@
 import { type EndPoint, parseEndPoint } from '../../../src/spec/endpoint.js';
 import { E } from '../../../src/spec/prelude.js';
 import type { ClusterConfig } from '../../../src/system/cluster-file/cluster-file.js';
-import type { ToolResult } from '../../../src/system/tools/answer.js';
+import { type ToolResult, withClient } from '../../../src/system/tools/answer.js';
+import type { ToolContext } from '../../../src/system/tools/context.js';
 import type { ClientOperations, OperationContext } from '../../../src/system/tools/operations.js';
 import { exitCodes, UsageError } from '../../../src/system/tools/outcome.js';
 import type { StoreClient, StoreTool } from '../../../src/system/tools/store.js';
 import * as kv from '../client/client.js';
 import { clientOptionsFor } from './client-options.js';
-
-/** A key for a person: as it is where that is printable text, else in hexadecimal. */
-export const keyText = (key: Uint8Array): string => {
-  const text = Buffer.from(key).toString('utf8');
-  const exact = Buffer.compare(Buffer.from(text, 'utf8'), key) === 0;
-  return exact && /^[^\p{C}]*$/u.test(text) && !text.startsWith('0x') ? text : `0x${Buffer.from(key).toString('hex')}`;
-};
 
 const storeOf = (client: kv.KvStoreClient, options: kv.RequestOptions): StoreClient => ({
   get: (key) => client.get(key, options),
@@ -25,12 +19,15 @@ const storeOf = (client: kv.KvStoreClient, options: kv.RequestOptions): StoreCli
   close: () => client.close(),
 });
 
+const openClient = ({ config, socket }: ToolContext): Promise<E.Either<string, kv.KvStoreClient>> =>
+  kv.KvStoreClient.open({ ...clientOptionsFor(config), ...socket });
+
 /** IronKV as a store. */
 export const store: StoreTool = {
-  open: async ({ config, socket }, timeoutMs) =>
-    E.map((client: kv.KvStoreClient) => storeOf(client, { timeoutMs }))(
-      await kv.KvStoreClient.open({ ...clientOptionsFor(config), ...socket }),
-    ),
+  open: async (context, timeoutMs) =>
+    E.map((client: kv.KvStoreClient) => storeOf(client, { timeoutMs }))(await openClient(context)),
+  listKeys: (context, prefix, timeoutMs) =>
+    withClient(openClient(context), (client) => client.keys(prefix, { timeoutMs })),
   exitCodes: { Failed: exitCodes.usage },
 };
 

@@ -1,9 +1,9 @@
 /** The ranges of a cluster of IronKV and their load, for people and programs. */
 
 import type { ClusterConfig } from '../../../src/system/cluster-file/cluster-file.js';
+import { keyText } from '../../../src/system/tools/answer.js';
 import { table } from '../../../src/system/tools/table.js';
 import * as kv from '../client/client.js';
-import { keyText } from './client.js';
 
 /** A range, with the id of its host. */
 export interface ShownRange {

@@ -4,12 +4,13 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { E } from '../../../src/spec/prelude.js';
 import type { ClusterConfig } from '../../../src/system/cluster-file/cluster-file.js';
 import type { ToolResult } from '../../../src/system/tools/answer.js';
+import { keyText } from '../../../src/system/tools/answer.js';
 import { type CommandContext, defineCommand } from '../../../src/system/tools/commands.js';
 import { exitCodes, UsageError } from '../../../src/system/tools/outcome.js';
 import { table } from '../../../src/system/tools/table.js';
 import * as kv from '../client/client.js';
 import { defaultParameters } from '../shared/configuration.js';
-import { keyText, openAdministrator } from './client.js';
+import { openAdministrator } from './client.js';
 import { clientOptionsFor } from './client-options.js';
 import { hostId, shownBounds, withHosts } from './ranges.js';
 

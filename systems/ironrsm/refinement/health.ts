@@ -15,6 +15,8 @@ export const replicaHealth = (s: Replica): NodeHealth => {
     owed: isLeading(s) ? queued + Math.max(0, proposer.nextOpn - executor.opsComplete) : 0,
     ...{ opsComplete: executor.opsComplete, logStart: executor.logStart },
     highestCheckpoint: Math.max(...acceptor.checkpoints),
+    application: s.constants.configuration.app,
+    app: executor.machine.app,
     truncationPoint: acceptor.truncationPoint,
     isAsking: transfer.source !== null || transfer.inbound !== null,
     ...{ uses: sessions.uses, sessions: sessions.live.size },

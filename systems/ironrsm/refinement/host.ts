@@ -32,6 +32,9 @@ export const health = ({ executor, members: known, election, proposer, acceptor,
     isAsking: transfer.source !== null || transfer.inbound !== undefined,
     ...{ uses: executor.sessions.uses, sessions: executor.sessions.live.size },
     sessionsMissed: executor.endedAsked,
+    readsAnswered: executor.readsAnswered,
+    application: executor.application,
+    app: executor.app,
   });
 
 /** What a replica knows of the members. */

@@ -5,6 +5,7 @@
 import { parseArgs } from 'node:util';
 import { type Log, type LogLevel, NodeEvents } from '../../../system/monitoring/events.js';
 import { exitCodes } from '../../../system/tools/outcome.js';
+import { environmentValue } from '../../environment-flags.js';
 import { BoundedOutput } from '../../output/bounded-output.js';
 import { logWriter } from '../../output/log.js';
 
@@ -45,7 +46,7 @@ export const onTerminate = (handler: () => void): void => {
 /** The value of `--node`. The command itself reports mistakes in the flags. */
 const nodeIdIn = (argv: readonly string[]): string => {
   const { node } = parseArgs({ args: [...argv], options: { node: { type: 'string' } }, strict: false }).values;
-  return typeof node === 'string' ? node : '';
+  return typeof node === 'string' ? node : (environmentValue('--node') ?? '');
 };
 
 /** Node.js prints warnings as plain text, from a listener that `--no-warnings` leaves out. */

@@ -7,6 +7,7 @@ import { UsageError } from '../../../system/tools/outcome.js';
 interface TrustFlags {
   readonly config: string;
   readonly resp?: string;
+  readonly respCa?: string;
   readonly metrics?: string;
   readonly trustNetwork?: boolean;
 }
@@ -41,7 +42,7 @@ export const trustedNetwork = (config: ClusterConfig, flags: TrustFlags): string
 };
 
 /** All that has to be trusted. */
-const trustsIn = (config: ClusterConfig, { config: file, resp, metrics }: TrustFlags): readonly Trust[] => {
+const trustsIn = (config: ClusterConfig, { config: file, resp, respCa, metrics }: TrustFlags): readonly Trust[] => {
   const trusts: Trust[] = [];
   const open = config.nodes.map(({ address }) => addressOf(address)).find((address) => !isLoopback(address));
   if (config.keys === undefined && !isLocal(config))
@@ -51,7 +52,7 @@ const trustsIn = (config: ClusterConfig, { config: file, resp, metrics }: TrustF
       mend: 'Generate keys with ironkeel keys new',
     });
   const gateway = publicHostIn(resp);
-  if (config.users === undefined && gateway !== undefined)
+  if (config.users === undefined && respCa === undefined && gateway !== undefined)
     trusts.push({
       meaning: ofGateway,
       lack: `${file} has no users, and ${gateway}`,

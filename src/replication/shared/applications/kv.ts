@@ -391,6 +391,7 @@ export const kv = {
   name: 'kv',
   version: 2,
   initial,
+  sizeOf: ({ values }) => ({ value: values.size, unit: 'keys' }),
   apply: (state, request, timeMs = 0) => {
     const command = operationCodec.decode(request);
     if (E.isLeft(command)) return answer(malformed(state));

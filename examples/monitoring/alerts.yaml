@@ -1,0 +1,85 @@
+# Prometheus alert rules for Ironkeel nodes. docs/guides/monitor.md explains how to load them.
+groups:
+  - name: ironkeel
+    rules:
+      - alert: IronkeelNodeDown
+        expr: up == 0 and on (job, instance) last_over_time(ironkeel_info[1h])
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: "{{ $labels.instance }} cannot be scraped"
+          description: Check that the node runs, and read the end of its log. After a planned removal, delete the scrape target.
+      - alert: IronkeelNodeNotReady
+        expr: ironkeel_ready == 0
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: "{{ $labels.instance }} cannot serve"
+          description: Read /readyz on the node for the reason. Start the missing members, or replace a node that lost its state.
+      - alert: IronkeelViolation
+        expr: ironkeel_violations_total > 0 or ironkeel_understudy == 1
+        labels: { severity: critical }
+        annotations:
+          summary: "{{ $labels.instance }} found a bug in its host code"
+          description: The node refused a step. Keep the trace file that its log names, and follow docs/guides/handle-a-violation.md.
+      - alert: IronkeelRequestsStalled
+        expr: min_over_time(ironkeel_requests_owed[2m]) > 0 and rate(ironkeel_requests_total[2m]) == 0
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: "{{ $labels.instance }} accepts requests and executes none"
+          description: The leader cannot reach a majority. Check ironkeel_peer_up.
+      - alert: IronkeelPeerUnreachable
+        expr: ironkeel_peer_up == 0
+        for: 2m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }} cannot reach node {{ $labels.peer }}"
+          description: Check that node and the network. One more failure may cost the quorum.
+      - alert: IronkeelFrequentLeaderChanges
+        expr: changes(ironkeel_leader[10m]) > 4
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }} keeps gaining and losing leadership"
+          description: Check disk syncs, CPU and the network, or raise the election timeout (viewTimeoutMs in IronRSM).
+      - alert: IronkeelReplicaBehind
+        expr: ironkeel_behind_batches > 0
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }} cannot keep up"
+          description: Compare its disk and CPU with those of the other replicas.
+      - alert: IronkeelSlowDisk
+        expr: histogram_quantile(0.99, rate(ironkeel_sync_seconds_bucket[5m])) > 0.05
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: "Disk syncs on {{ $labels.instance }} take over 50 ms"
+          description: Replies wait for these syncs. Use a faster disk.
+      - alert: IronkeelStorageSetAside
+        expr: ironkeel_storage_set_aside > 0
+        labels: { severity: warning }
+        annotations:
+          summary: "The disk of {{ $labels.instance }} lost data"
+          description: The node copies the data from its peers. Check the disk and delete the old files, as in docs/guides/recover-from-disk-damage.md.
+      - alert: IronkeelOverloaded
+        expr: rate(ironkeel_dropped_total{reason="InboxFull"}[5m]) > 0
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }} drops packets"
+          description: Reduce the load, or use a faster machine.
+      - alert: IronkeelSessionsEvicted
+        expr: rate(ironkeel_sessions_missed_total[5m]) > 0
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: "Active clients of {{ $labels.instance }} lose their sessions"
+          description: Raise sessionsMax, as in docs/guides/change-parameters.md.
+      - alert: IronkeelConnectionLimit
+        expr: ironkeel_gateway_connections / ironkeel_gateway_connections_max > 0.9
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }} is close to its limit of Redis connections"
+          description: Look for clients that leak connections, or raise the limit on open files.

@@ -1,0 +1,110 @@
+/** `serve --resp`: checks the gateway's flags, and opens its port. */
+import { type GatewayAddress, gatewayAddressOf } from '../../../gateway/address.js';
+import type { RespPort } from '../../../gateway/server.js';
+import type { Handshake } from '../../../gateway/tls.js';
+import { packageVersion } from '../../../harness/package-root.js';
+import { monotonicNowMs } from '../../../host/real-time.js';
+import { isLoopback } from '../../../spec/endpoint.js';
+import { E } from '../../../spec/prelude.js';
+import type { Runner } from '../../../system/define-system.js';
+import type { Log } from '../../../system/monitoring/events.js';
+import { UsageError } from '../../../system/tools/outcome.js';
+import type { LoadedCluster } from '../../cluster-config.js';
+import { connectionBudget, type Descriptors, lowLimitWarning } from './connection-budget.js';
+import { listenAddress } from './host-names.js';
+
+/** The flags of the gateway. */
+export interface GatewayFlags {
+  readonly resp?: string;
+  readonly respTimeout?: number;
+  readonly respCert?: string;
+  readonly respKey?: string;
+  readonly respCa?: string;
+}
+
+/** What a gateway's port needs besides its flags. */
+export interface GatewayPortParts {
+  readonly loaded: LoadedCluster;
+  readonly runner: Runner;
+  readonly descriptors: Descriptors;
+  readonly log: Log;
+  readonly onAnswered: (ms: number) => void;
+}
+
+/** A misconfigured client may reconnect without end, so each kind of mistake is logged once in this time. */
+const repeatMs = 60_000;
+
+const throttled = (report: (detail: string) => void): ((detail: string) => void) => {
+  let reportedMs = Number.NEGATIVE_INFINITY;
+  return (detail) => {
+    const nowMs = monotonicNowMs();
+    if (nowMs - reportedMs < repeatMs) return;
+    reportedMs = nowMs;
+    report(detail);
+  };
+};
+
+const respAddress = (text: string): GatewayAddress => {
+  const address = gatewayAddressOf(text);
+  if (address === undefined) throw new UsageError(`--resp takes PORT, HOST:PORT or [IPV6]:PORT, not "${text}".`);
+  return address;
+};
+
+/** Throws a `UsageError` if the flags do not fit together. */
+export const checkGatewayFlags = ({ resp, respTimeout, respCert, respKey, respCa }: GatewayFlags): void => {
+  if (resp !== undefined) respAddress(resp);
+  const requirements = [
+    ['--resp-timeout', respTimeout, '--resp', resp],
+    ['--resp-cert', respCert, '--resp', resp],
+    ['--resp-cert', respCert, '--resp-key', respKey],
+    ['--resp-key', respKey, '--resp-cert', respCert],
+    ['--resp-ca', respCa, '--resp-cert', respCert],
+  ] as const;
+  for (const [flag, value, other, otherValue] of requirements)
+    if (value !== undefined && otherValue === undefined) throw new UsageError(`${flag} requires ${other}.`);
+};
+
+const handshakeOf = async ({ respCert, respKey, respCa }: GatewayFlags, log: Log): Promise<Handshake | undefined> => {
+  if (respCert === undefined || respKey === undefined) return undefined;
+  const { gatewayTls } = await import('../../../gateway/tls.js');
+  const files = {
+    certificate: { flag: '--resp-cert', path: respCert },
+    key: { flag: '--resp-key', path: respKey },
+    clientAuthorities: respCa === undefined ? undefined : { flag: '--resp-ca', path: respCa },
+  };
+  const onFailure = (reason: string): void =>
+    log('warn', 'tls', { message: `a TLS handshake on the Redis port failed: ${reason}` });
+  const tls = gatewayTls(files, throttled(onFailure));
+  if (E.isLeft(tls)) throw new UsageError(`The gateway cannot start: ${tls.left}.`);
+  if (tls.right.warning !== undefined) log('warn', 'tls', { message: tls.right.warning });
+  return tls.right.handshake;
+};
+
+/** Opens the port of `--resp`, if that flag is given. Throws a `UsageError` if it cannot. */
+export const openGatewayPort = async (flags: GatewayFlags, parts: GatewayPortParts): Promise<RespPort | undefined> => {
+  if (flags.resp === undefined) return undefined;
+  const { loaded, runner, descriptors, log, onAnswered } = parts;
+  const { config, system } = loaded;
+  const connectionsMax = connectionBudget(descriptors).gateway;
+  const lowLimit = lowLimitWarning(descriptors);
+  if (lowLimit !== undefined) log('warn', 'connectionLimit', { message: lowLimit, connectionsMax });
+  const problem = system.gatewayProblem(config, runner);
+  if (problem !== undefined) throw new UsageError(`The gateway cannot start: ${problem}.`);
+  const handshake = await handshakeOf(flags, log);
+  const listenAt = await listenAddress(respAddress(flags.resp), '--resp', log);
+  if (handshake === undefined && config.users !== undefined && !isLoopback(listenAt.host)) {
+    const message =
+      'passwords and data of Redis clients cross the network unencrypted: pass --resp-cert and --resp-key';
+    log('warn', 'tls', { message });
+  }
+  const onHttp = throttled((address) => {
+    const message = `closed the connection of ${address}, which sent an HTTP request to the Redis port`;
+    log('warn', 'http', { message, address });
+  });
+  const { RespPort } = await import('../../../gateway/server.js');
+  const { cluster, users } = config;
+  const options = { version: packageVersion(), cluster, users, connectionsMax, handshake, onHttp, onAnswered };
+  const taken = await RespPort.take(listenAt, undefined, options);
+  if (E.isLeft(taken)) throw new UsageError(`The gateway cannot start: ${taken.left}.`);
+  return taken.right;
+};

@@ -1,0 +1,79 @@
+/** The table of nodes that `ironkeel status` prints. */
+import type { Amount, NodeView } from '../../../system/monitoring/cluster-view.js';
+import type { StatusFields } from '../../../system/status.js';
+import { table } from '../../../system/tools/table.js';
+import { printable } from '../../../text/printable.js';
+
+/** What is known about a node. */
+export interface NodeRow {
+  readonly view: NodeView;
+  /** From the system's own status request; `undefined` for no reply. */
+  readonly fields: StatusFields | undefined;
+  /** The IDs of the nodes that it waits for before the cluster bootstraps; `undefined` if it does not wait. */
+  readonly waitsFor: readonly string[] | undefined;
+}
+
+type Column = readonly [name: string, cell: (row: NodeRow) => string | undefined];
+
+const shownValue = (value: string | number | boolean | undefined): string | undefined =>
+  typeof value === 'boolean' ? (value ? 'yes' : 'no') : value?.toString();
+
+const shownAmount = (amount: Amount | undefined): string | undefined => {
+  if (amount === undefined) return undefined;
+  const singular = amount.unit.replace(/ies$/, 'y').replace(/(?<=ch|sh|x|ss)es$|s$/, '');
+  return `${amount.value} ${amount.value === 1 ? singular : amount.unit}`;
+};
+
+const shownBytes = (bytes: number | undefined): string | undefined => {
+  if (bytes === undefined) return undefined;
+  const units = ['B', 'KiB', 'MiB', 'GiB', 'TiB'];
+  const power = Math.min(units.length - 1, Math.floor(Math.log2(Math.max(1, bytes)) / 10));
+  return `${(bytes / 1024 ** power).toFixed(power === 0 ? 0 : 1)} ${units[power]}`;
+};
+
+const stateOf = ({ view, waitsFor }: NodeRow): string => {
+  if (view.state === 'down') return 'no answer';
+  if (view.state !== 'starting' || waitsFor === undefined) return view.state;
+  return waitsFor.length === 0 ? 'waiting for bootstrap' : `waiting for ${waitsFor.join(', ')}`;
+};
+
+const roleOf = ({ view, fields }: NodeRow): string | undefined => {
+  // All that an earlier release of a replicated system says about its role.
+  const earlier = typeof fields?.leading === 'boolean' ? (fields.leading ? 'leader' : 'follower') : undefined;
+  return shownValue(fields?.role) ?? view.role ?? (view.state === 'up' ? earlier : undefined);
+};
+
+const commonColumns: readonly Column[] = [
+  ['id', ({ view }) => view.id],
+  ['address', ({ view }) => view.address],
+  ['state', stateOf],
+  ['role', roleOf],
+  ['version', ({ view }) => view.release],
+  ['protocol', ({ view }) => shownValue(view.protocolVersion)],
+  ['lag', ({ view }) => shownAmount(view.lag)],
+  ['size', ({ view }) => shownAmount(view.size)],
+  ['on disk', ({ view }) => shownBytes(view.storageBytes)],
+  ['requests/s', ({ view }) => view.requestsPerSecond?.toFixed(0)],
+];
+
+/** A system that reports lag or size has described its nodes. Its own fields are then details, for `verbose`. */
+const systemColumns = (rows: readonly NodeRow[], verbose: boolean): readonly Column[] => {
+  const isDescribed = rows.some(({ view }) => view.lag !== undefined || view.size !== undefined);
+  if (isDescribed && !verbose) return [];
+  // Nodes in different roles may report different fields.
+  const names = [...new Set(rows.flatMap(({ fields }) => Object.keys(fields ?? {})))];
+  return names
+    .filter((name) => name !== 'role' && name !== 'takesPart')
+    .map((name) => [name, ({ fields }) => shownValue(fields?.[name])]);
+};
+
+/** The table, without the columns that are empty for every node. */
+export const nodeTable = (rows: readonly NodeRow[], verbose: boolean): string => {
+  const columns = [...commonColumns, ...systemColumns(rows, verbose)].filter(([, cell]) =>
+    rows.some((row) => cell(row) !== undefined),
+  );
+  return table(
+    columns.map(([name]) => name),
+    rows.map((row) => columns.map(([, cell]) => printable(cell(row) ?? ''))),
+  );
+};

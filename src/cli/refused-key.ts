@@ -1,0 +1,73 @@
+/** Finds out whether a cluster refuses this program's key. Without it, an admin command would wait for its timeout. */
+import { drawNumber } from '../birth/draw.js';
+import { birthCodec } from '../birth/messages.js';
+import { openClientSocket } from '../client/session-port.js';
+import type { KeyNews } from '../network/sealed/sealing.js';
+import type { EndPoint } from '../spec/endpoint.js';
+import { E } from '../spec/prelude.js';
+import { type ClusterConfig, clientSocketFor } from '../system/cluster-file/cluster-file.js';
+import { UsageError } from '../system/tools/outcome.js';
+import type { ClientClusterFlags } from './own-key.js';
+
+const retryMs = 200;
+
+/** While a new key is rolled out, some nodes refuse it and others accept it. This is the time for those to answer. */
+const acceptanceMs = 1000;
+
+/** Whether a node refuses the key from `source`, and none accepts it; `undefined` if no socket can be opened there. */
+const isRefused = async (config: ClusterConfig, timeoutMs: number, source?: EndPoint): Promise<boolean | undefined> => {
+  if (config.keys === undefined) return false;
+  let resolve: (refused: boolean) => void = () => undefined;
+  const verdict = new Promise<boolean>((settle) => {
+    resolve = settle;
+  });
+  let deadline: NodeJS.Timeout | undefined;
+  const onNews = ({ what }: KeyNews): void => {
+    if (what !== 'refused') return;
+    clearTimeout(deadline);
+    deadline = setTimeout(resolve, acceptanceMs, true);
+  };
+  const options = { ...clientSocketFor(config), keys: { ...config.keys, onNews } };
+  const opened = await openClientSocket(config.wireName ?? config.system, birthCodec, options, source);
+  if (E.isLeft(opened)) return undefined;
+  const socket = opened.right;
+  const probe = birthCodec.encode({ tag: 'inquire', question: drawNumber() });
+  const probeAll = (): void => {
+    for (const { address } of config.nodes) socket.sendAside(address, probe);
+  };
+  socket.onAside(() => resolve(false));
+  deadline = setTimeout(resolve, timeoutMs, false);
+  const retry = setInterval(probeAll, retryMs);
+  probeAll();
+  const refused = await verdict;
+  clearInterval(retry);
+  clearTimeout(deadline);
+  await socket.close();
+  return refused;
+};
+
+const keyWords = ({ key }: ClientClusterFlags): string =>
+  key === undefined ? 'a program without a key' : `the key in ${key}`;
+
+/** Throws a `UsageError` if the nodes do not accept the key from a client. */
+export const assertClientKey = async (config: ClusterConfig, flags: ClientClusterFlags): Promise<void> => {
+  if ((await isRefused(config, acceptanceMs)) !== true) return;
+  throw new UsageError(
+    `The nodes reject ${keyWords(flags)}. Pass --key with a secret key whose public key their configuration lists under "keys".`,
+  );
+};
+
+/** Throws a `UsageError` if the nodes do not accept the key from the address that admin commands will use. */
+export const assertAdministratorKey = async (
+  config: ClusterConfig,
+  flags: ClientClusterFlags & { readonly timeout: number },
+): Promise<void> => {
+  for (const source of config.administrators ?? []) {
+    const refused = await isRefused(config, flags.timeout, source);
+    if (refused === false) return;
+    if (refused === true)
+      throw new UsageError(
+        `Nothing was changed: the nodes do not accept admin commands from ${keyWords(flags)}. Pass --key with a secret key whose public key their configuration lists under "keys.administrators".`,
+      );
+  }
+};

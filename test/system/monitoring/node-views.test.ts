@@ -1,0 +1,137 @@
+/** What a monitor concludes from the reports of one poll. */
+import { expect, it } from 'vitest';
+import { nodeTable } from '../../../src/cli/commands/status/node-table.js';
+import { type EndPoint, endPoint } from '../../../src/spec/endpoint.js';
+import { healthOf, requestRateOf } from '../../../src/system/monitoring/cluster-health.js';
+import { nodesOf, nodeViews, type Poll, rosterIn } from '../../../src/system/monitoring/node-views.js';
+import { ratesOf } from '../../../src/system/monitoring/rates.js';
+import type { ReportedState } from '../../../src/system/monitoring/report.js';
+import type { NodeAnswer } from '../../../src/system/monitoring/report-client.js';
+
+const [a, b, c, d] = [1, 2, 3, 4].map((port) => endPoint(`127.0.0.1:${port}`)) as [
+  EndPoint,
+  EndPoint,
+  EndPoint,
+  EndPoint,
+];
+const founders = [a, b, c].map((address, i) => ({ id: 'abc'.charAt(i), address }));
+const listed = [...founders, { id: 'd', address: d, joined: true }];
+const none = { counts: [], sumMs: 0 };
+
+const state = (health: ReportedState['health'], more: Partial<ReportedState> = {}): ReportedState => ({
+  run: 1,
+  release: '0.2.0',
+  uptimeMs: 1000,
+  phase: 'serving',
+  unready: undefined,
+  gatewayLoading: undefined,
+  protocolVersion: 2,
+  steps: 0,
+  stepsChecked: 0,
+  violations: 0,
+  cpuMs: 0,
+  memoryBytes: 0,
+  storageBytes: undefined,
+  understudy: undefined,
+  peers: [],
+  times: { command: none, step: none, judge: none, sync: none },
+  health,
+  ...more,
+});
+
+const replica = (leader: EndPoint, applied: number, health: ReportedState['health'] = {}): ReportedState =>
+  state({
+    members: [a, b, c],
+    configuration: 1,
+    quorum: 2,
+    leader: { view: '1', address: leader },
+    applied: { value: applied, unit: 'entries' },
+    ...health,
+  });
+
+const viewOf = (states: readonly (readonly [EndPoint, ReportedState])[], config: Poll['nodes'] = listed) => {
+  const answers = new Map<EndPoint, NodeAnswer>(
+    states.map(([address, one]) => [address, { tag: 'report', report: { state: one, events: [] }, roundTripMs: 1 }]),
+  );
+  const roster = rosterIn(answers, {});
+  const nodes = nodeViews({ nodes: nodesOf(config, roster), answers, roster, before: new Map() }, () => true);
+  return { nodes, ...healthOf(nodes, roster, undefined, undefined) };
+};
+
+it('believes the leader that a quorum follows, and measures lag against the most advanced member', () => {
+  const { nodes, health } = viewOf([
+    [a, replica(a, 5)],
+    [b, replica(b, 9, { size: { value: 1, unit: 'keys' } })],
+    [c, replica(b, 8)],
+  ]);
+  expect(health).toBe('healthy');
+  const rows = nodes.map((view) => ({ view, fields: { opsComplete: 9 }, waitsFor: undefined }));
+  expect(nodeTable(rows, false)).toBe(
+    `id  address      state         role                   version  protocol  lag        size
+a   127.0.0.1:1  up            leader without quorum  0.2.0    2         4 entries
+b   127.0.0.1:2  up            leader                 0.2.0    2         0 entries  1 key
+c   127.0.0.1:3  up            follower               0.2.0    2         1 entry
+d   127.0.0.1:4  not a member
+`,
+  );
+  expect(nodeTable(rows, true)).toContain('size   opsComplete\n');
+});
+
+it('takes the members from the newest configuration, including one that the file does not list', () => {
+  const changed = { members: [a, b, d], configuration: 2 };
+  const { nodes, health, problems } = viewOf(
+    [
+      [a, replica(a, 5, changed)],
+      [b, replica(a, 4)],
+    ],
+    founders,
+  );
+  expect(nodes.map(({ id, state }) => `${id} ${state}`)).toEqual(['a up', 'b up', 'c removed', `${d} down`]);
+  expect([health, problems]).toEqual(['degraded', [`node ${d} does not answer`]]);
+});
+
+it('does not take a node with another role for a removed one if the members never change', () => {
+  const fixed = state({ members: [a, b], quorum: 2 });
+  const { nodes, problems } = viewOf(
+    [
+      [a, fixed],
+      [c, fixed],
+    ],
+    founders,
+  );
+  expect(nodes.map((node) => node.state)).toEqual(['up', 'down', 'up']);
+  expect(problems[0]).toBe('no quorum: 1 of 2 members are serving, and 2 are needed');
+});
+
+it('reports no quorum when members are down, rejoining, or cut off from each other', () => {
+  const cutOff = (me: EndPoint): readonly [EndPoint, ReportedState] => {
+    const peers = [a, b, c].filter((peer) => peer !== me).map((address) => ({ address, answers: false }));
+    return [me, { ...replica(a, 1), peers }];
+  };
+  const rejoining = viewOf([
+    [a, replica(a, 1)],
+    [b, state(undefined, { phase: 'joining' })],
+  ]);
+  expect([rejoining, viewOf([a, b, c].map(cutOff))].map(({ health, problems }) => [health, problems[0]])).toEqual([
+    ['unavailable', 'no quorum: 1 of 3 members are serving, and 2 are needed'],
+    ['unavailable', 'no quorum: no node can reach 2 members'],
+  ]);
+});
+
+it('derives rates and percentiles from two reports of one process, and none across a restart', () => {
+  const before = state({ requests: 100 });
+  const command = { counts: [0, 0, 98, 0, 0, 2], sumMs: 50 };
+  const now = state({ requests: 700 }, { uptimeMs: 3000, cpuMs: 500, times: { ...before.times, command } });
+  expect(ratesOf(before, now)).toEqual({
+    requestsPerSecond: 300,
+    stepsCheckedPerSecond: 0,
+    cpuShare: 0.25,
+    latency: { command: { count: 100, meanMs: 0.5, p50Ms: 0.004, p99Ms: 0.032 } },
+  });
+  expect(ratesOf(before, { ...now, run: 2 })).toEqual({});
+});
+
+it('counts a replicated request once, and adds up the requests of shards', () => {
+  const nodes = founders.map((node, i) => ({ ...node, state: 'up' as const, requestsPerSecond: 10 + i }));
+  expect([requestRateOf(nodes, { quorum: 2 }, 'b'), requestRateOf(nodes, {})]).toEqual([11, 33]);
+});
