@@ -5,6 +5,7 @@ import { loadSystem, systemNames } from '../src/cli/systems/systems.js';
 import type { ParameterTable } from '../src/spec/constants.js';
 import { E } from '../src/spec/prelude.js';
 import { parseConfig } from '../src/system/cluster-file/cluster-file.js';
+import { wormspace } from '../systems/wormspace/system.js';
 
 const root = fileURLToPath(new URL('..', import.meta.url));
 const document = readFileSync(`${root}docs/configuration.md`, 'utf8');
@@ -23,12 +24,21 @@ const accepted = (text: string): boolean => {
 
 /** The rows of the document's tables of parameters, as `name default min max`. */
 const parameters = document.slice(0, document.indexOf('## Network'));
-const rows = [...parameters.matchAll(/^\| `(\w+)` \| (\d+) \| (\d+) \| (\d+) \|/gm)].map((m) =>
+const rows = [...parameters.matchAll(/^\| `(\w+)` \| (\w+) \| (\w+) \| (\w+) \|/gm)].map((m) =>
   m.slice(1, 5).join(' '),
 );
 
 const expected = (table: ParameterTable): readonly string[] =>
-  Object.entries(table).map(([name, [value, least, most]]) => `${name} ${value} ${least} ${most}`);
+  Object.entries(table).map(([name, [value, least, most, , , names]]) =>
+    [name, ...[value, least, most].map((number) => names?.[number] ?? number)].join(' '),
+  );
+
+/** A stack on the registers inherits their parameters, which the document lists once. */
+const ownParameters = (name: string | undefined): ParameterTable => {
+  const tableOf = (of: string | undefined) => systems.find((system) => system.name === of)?.parameters ?? {};
+  const inherited = name === 'wormspace' ? [] : Object.values(wormspace.parameters);
+  return Object.fromEntries(Object.entries(tableOf(name)).filter(([, parameter]) => !inherited.includes(parameter)));
+};
 
 describe('docs/configuration.md', () => {
   it('shows a file that is accepted, as are those under examples', () => {
@@ -42,7 +52,7 @@ describe('docs/configuration.md', () => {
   it('has the defaults and ranges of every parameter', () => {
     const named = [...document.matchAll(/^## Parameters of ([\w-]+)$/gm)].map(([, name]) => name);
     expect(new Set([...named, 'lockserv-seqnum', 'lockserv-reliable'])).toEqual(new Set(systemNames()));
-    const tables = named.map((name) => systems.find((system) => system.name === name)?.parameters ?? {});
+    const tables = named.map(ownParameters);
     expect(rows).toEqual(tables.flatMap(expected));
   });
 

@@ -155,6 +155,7 @@ const breaches = [
     'key-value-knows-network-and-spec',
   ],
   ['a system imports a command', 'src/system/a.ts', imports('../cli/b.js'), 'system-stands-below-the-command-line'],
+  ['a stack imports a command', 'src/layers/a.ts', imports('../cli/b.js'), 'layers-stand-on-system'],
   [
     'a transformer imports a command',
     'src/transformers/a.ts',

@@ -1,8 +1,11 @@
 /** Judged client libraries: a system's host code and its judge inside a program that is no member of the cluster. */
 import { randomInt } from 'node:crypto';
+import { setTimeout as delay } from 'node:timers/promises';
 import { openClientSocket } from '../client/session-port.js';
-import { RunningNode } from '../host/node.js';
-import type { ActionTypes } from '../refinement/definition.js';
+import { type LocalDoor, RunningNode } from '../host/node.js';
+import type { Codec } from '../network/codec/codec.js';
+import type { Transport } from '../network/transport.js';
+import type { ActionTypes, SystemDefinition } from '../refinement/definition.js';
 import { HostJudge, traceBytesMax, traceStepsMax } from '../refinement/host/host-judge.js';
 import type { SystemTypes } from '../refinement/system-types.js';
 import { bootSource, seedMax } from '../spec/boot.js';
@@ -12,14 +15,16 @@ import { libraryCaller } from '../spec/library.js';
 import { E } from '../spec/prelude.js';
 import { type ClusterConfig, clientSocketFor } from '../system/cluster-file/cluster-file.js';
 import type { TypedSystem } from '../system/define-system.js';
+import { termsOf } from '../system/terms.js';
+import { clusterAgrees } from './agreement.js';
 
 /** What a program tells `openLibrary`. */
 export interface LibraryOptions<M> {
   /** Called with each message that the host code sends to `libraryCaller`, after its step has passed the judge. */
   readonly onMessage: (message: M) => void;
   /**
-   * Called when the judge refuses a step. Nothing of that step was sent, and the library has stopped. By default, the
-   * violation becomes a warning of the process.
+   * Called when the library has stopped: the judge refused a step, of which nothing was sent, or the first node to
+   * reply has another configuration. By default, the violation becomes a warning of the process.
    */
   readonly onViolation?: (violation: Violation) => void;
 }
@@ -36,10 +41,122 @@ export interface Library<M> {
   close(): Promise<void>;
 }
 
+/** The messages that may wait for the confirmation of the configuration. */
+const heldMax = 4096;
+
+const socketRetryMs = 500;
+
 const warn = ({ code, rule, evidence }: Violation): void =>
   process.emitWarning(`a library stopped after the violation ${code} (${rule}): ${JSON.stringify(evidence)}`);
 
-/** Starts the host code of `system` as a client of the cluster `config`. `Left`: why it cannot, in one sentence. */
+const differs: Violation = {
+  code: 'CONFIGURATION_DIFFERS',
+  rule: "the library's configuration differs from the cluster's in its nodes or parameters; use the cluster's file",
+  evidence: {},
+};
+
+/** Starts host and judge on `transport`, and closes it if the host's first state is wrong. */
+const started = async <T extends ActionTypes>(
+  definition: SystemDefinition<T>,
+  constants: { readonly host: T['constants']; readonly judge: T['constants'] },
+  transport: Transport<T['message']>,
+  onViolation: (violation: Violation) => void,
+) => {
+  const { refinement, name } = definition;
+  const { codec, protocol } = refinement;
+  const { me } = transport;
+  const host = definition.createHost(constants.host, me);
+  const judge = new HostJudge(refinement, constants.judge, me, 'changed', definition.service?.(constants.judge));
+  const init = judge.compareAll(host);
+  if (E.isLeft(init)) {
+    await transport.close();
+    return E.left(
+      `the host code of ${name} does not start in its protocol's state: ${JSON.stringify(init.left.evidence)}`,
+    );
+  }
+  const boot = protocol.boot?.(randomInt(seedMax + 1));
+  if (boot !== undefined)
+    transport.inbox.putBack({ packet: { source: bootSource, target: me, message: boot }, bytes: codec.encode(boot) });
+  const limits = { journalStepsMax: traceStepsMax, journalBytesMax: traceBytesMax };
+  const node = new RunningNode<T['message'], T['action']>(
+    { ...limits, host, me, codec, ghost: true, judge: (record) => judge.judge(record, host), onViolation },
+    transport,
+  );
+  return E.right({ node, judge });
+};
+
+class RunningLibrary<M, W> implements Library<M> {
+  readonly me: EndPoint;
+  readonly caller = libraryCaller;
+  readonly #node: RunningNode<M, W>;
+  readonly #judge: { readonly stepsChecked: number };
+  readonly #codec: Codec<M>;
+  readonly #door: LocalDoor<M>;
+  /** The program's messages, until a node has confirmed the configuration. */
+  #held: (readonly [M, Uint8Array])[] | undefined = [];
+
+  constructor(
+    node: RunningNode<M, W>,
+    judge: { readonly stepsChecked: number },
+    codec: Codec<M>,
+    onMessage: (message: M) => void,
+  ) {
+    this.me = node.me;
+    this.#node = node;
+    this.#judge = judge;
+    this.#codec = codec;
+    this.#door = node.openDoor(libraryCaller, (messages) => {
+      for (const bytes of messages) {
+        const message = codec.decode(bytes);
+        if (E.isRight(message)) onMessage(message.right);
+      }
+    });
+  }
+
+  get stepsChecked(): number {
+    return this.#judge.stepsChecked;
+  }
+
+  send(message: M): boolean {
+    // The host gets a copy, so that the program may reuse its buffers.
+    const bytes = this.#codec.encode(message);
+    const copy = this.#codec.decode(bytes);
+    if (E.isLeft(copy)) throw new TypeError(copy.left);
+    if (this.#node.stopped) return false;
+    if (this.#held === undefined) return this.#door.put(copy.right, bytes);
+    return this.#held.length < heldMax && this.#held.push([copy.right, bytes]) > 0;
+  }
+
+  /** Asks until a node replies, starting from the answer `first`. Then delivers the held messages, or stops. */
+  async confirm(
+    first: boolean | undefined,
+    ask: () => ReturnType<typeof clusterAgrees>,
+    onDiffers: () => void,
+  ): Promise<void> {
+    let agrees = first;
+    while (agrees === undefined && !this.#node.stopped) {
+      const answer = await ask();
+      if (E.isRight(answer)) agrees = answer.right;
+      else await delay(socketRetryMs);
+    }
+    if (this.#node.stopped) return;
+    if (agrees === false) {
+      this.#node.halt();
+      return onDiffers();
+    }
+    for (const [message, bytes] of this.#held ?? []) this.#door.put(message, bytes);
+    this.#held = undefined;
+  }
+
+  close(): Promise<void> {
+    return this.#node.close();
+  }
+}
+
+/**
+ * Starts the host code of `system` as a client of the cluster `config`. `Left`: why it cannot, in one sentence. The
+ * host gets no message until a node has confirmed that `config` is the cluster's configuration.
+ */
 export const openLibrary = async <T extends ActionTypes & SystemTypes>(
   system: TypedSystem<T>,
   config: ClusterConfig,
@@ -51,68 +168,31 @@ export const openLibrary = async <T extends ActionTypes & SystemTypes>(
   if (config.system !== name)
     return E.left(`the configuration is for ${config.system}, but the library is for ${name}`);
   const definition = await system.definition();
-  const [forHost, forJudge] = [
-    await definition.constantsFor(config, 'host'),
-    await definition.constantsFor(config, 'judge'),
+  // Constants are made from a copy, and a client's configuration can hold functions, which cannot be copied.
+  const { nodes, application, administrators, parameters } = config;
+  const cluster = { nodes, application, parameters, ...(administrators && { administrators }) };
+  const [host, judge] = [
+    await definition.constantsFor(cluster, 'host'),
+    await definition.constantsFor(cluster, 'judge'),
   ];
-  if (E.isLeft(forHost)) return E.left(forHost.left.join('; '));
-  if (E.isLeft(forJudge)) return E.left(forJudge.left.join('; '));
-  const { codec, protocol } = definition.refinement;
-  const socket = { ...clientSocketFor(config), inboxMessagesMax: config.network.inboxMessagesMax };
-  const opened = await openClientSocket(parts.wireName ?? name, codec, socket);
+  if (E.isLeft(host)) return E.left(host.left.join('; '));
+  if (E.isLeft(judge)) return E.left(judge.left.join('; '));
+  const wireName = parts.wireName ?? name;
+  const ask = () => clusterAgrees(wireName, config, termsOf(config, system, definition.agreed(judge.right)));
+  // The settings of a restored cluster include the digest of its snapshots, which no configuration has.
+  const agrees = parts.snapshots === undefined ? await ask() : E.right(true);
+  if (E.isLeft(agrees)) return agrees;
+  if (agrees.right === false) return E.left(differs.rule);
+  const { codec } = definition.refinement;
+  const socket = {
+    ...clientSocketFor(config),
+    inboxMessagesMax: Math.max(config.network.inboxMessagesMax, 2 * heldMax),
+  };
+  const opened = await openClientSocket(wireName, codec, socket);
   if (E.isLeft(opened)) return opened;
-  const transport = opened.right;
-  const { me } = transport;
-  const host = definition.createHost(forHost.right, me);
-  const judge = new HostJudge(
-    definition.refinement,
-    forJudge.right,
-    me,
-    'changed',
-    definition.service?.(forJudge.right),
-  );
-  const init = judge.compareAll(host);
-  if (E.isLeft(init)) {
-    await transport.close();
-    return E.left(
-      `the first state of the host code of ${name} is not its protocol's: ${JSON.stringify(init.left.evidence)}`,
-    );
-  }
-  const boot = protocol.boot?.(randomInt(seedMax + 1));
-  if (boot !== undefined)
-    transport.inbox.putBack({ packet: { source: bootSource, target: me, message: boot }, bytes: codec.encode(boot) });
-  const node = new RunningNode<T['message'], T['action']>(
-    {
-      host,
-      me,
-      codec,
-      ghost: true,
-      judge: (record) => judge.judge(record, host),
-      journalStepsMax: traceStepsMax,
-      journalBytesMax: traceBytesMax,
-      onViolation,
-    },
-    transport,
-  );
-  const door = node.openDoor(libraryCaller, (messages) => {
-    for (const bytes of messages) {
-      const message = codec.decode(bytes);
-      if (E.isRight(message)) onMessage(message.right);
-    }
-  });
-  return E.right({
-    me,
-    caller: libraryCaller,
-    get stepsChecked() {
-      return judge.stepsChecked;
-    },
-    send: (message) => {
-      // The host gets a copy, so that the program may reuse its buffers.
-      const bytes = codec.encode(message);
-      const copy = codec.decode(bytes);
-      if (E.isLeft(copy)) throw new TypeError(copy.left);
-      return !node.stopped && door.put(copy.right, bytes);
-    },
-    close: () => node.close(),
-  });
+  const running = await started(definition, { host: host.right, judge: judge.right }, opened.right, onViolation);
+  if (E.isLeft(running)) return running;
+  const library = new RunningLibrary(running.right.node, running.right.judge, codec, onMessage);
+  void library.confirm(agrees.right, ask, () => onViolation(differs));
+  return E.right(library);
 };

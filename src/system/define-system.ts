@@ -142,7 +142,10 @@ export interface SystemParts<T extends ActionTypes & SystemTypes>
   readonly simulationOptions?: SimulationOptions;
   /** How a counterexample's file holds the constants; without it, runs are kept whole. */
   readonly plain?: PlainConstants<T['constants']>;
-  readonly audit?: () => Promise<Omit<AuditedSystem<T>, 'definition' | 'model'>>;
+  /** `withoutInvariants` names the invariants that need the steps of libraries, which write no journals. */
+  readonly audit?: () => Promise<
+    Omit<AuditedSystem<T>, 'definition' | 'model'> & { readonly withoutInvariants?: readonly string[] }
+  >;
   /**
    * The bounded models for the model checker. A function returns several by name, starting with the one that has the
    * system's name.
@@ -403,13 +406,17 @@ class DefinedSystem<T extends ActionTypes & SystemTypes> implements TypedSystem<
   async audits(cluster: WrittenCluster, each: readonly WrittenCluster[] = []): Promise<Audits> {
     const { auditsOf } = await import('../checks/audit/index.js');
     const { audit, asks = [], clients, libraries } = this.parts;
-    const model = clusterModelOf(this.parts);
     const definition = await this.definition();
     for (const header of each) assertAuditable(definition, header);
     const constants = await definition.constantsFor(clusterIn(cluster), 'judge');
     const asked = clients === undefined || E.isLeft(constants) ? [] : asks.map(clients(constants.right).request);
     const clientMessages = asked.map(({ tag }) => tag);
-    const own = (await audit?.()) ?? { clientMessages, requestsIn: () => 0 };
+    const own = (await audit?.()) ?? { clientMessages, requestsIn: () => 0, withoutInvariants: [] };
+    const without: readonly string[] = own.withoutInvariants ?? [];
+    const model = (of: T['constants']): ModelOf<T> => {
+      const whole = clusterModelOf(this.parts)(of);
+      return { ...whole, invariants: whole.invariants.filter(({ name }) => !without.includes(name)) };
+    };
     // The inputs of a switchover and of a boot come from outside the cluster too.
     const inputs = [
       definition.versions?.switchover?.message(currentVersion(definition)),

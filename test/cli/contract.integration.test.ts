@@ -13,6 +13,8 @@ interface Row {
   readonly settings?: string;
   /** Arguments of `ironkeel client` that add one to a counter and print its new value. */
   readonly increment?: readonly string[];
+  /** For a system without a counter: arguments of `ironkeel client` that raise a number, and that print it. */
+  readonly rising?: { readonly raise: readonly string[]; readonly read: readonly string[] };
   /** For a system without clients: a field of `ironkeel status` that grows while the cluster works. */
   readonly growingField?: string;
 }
@@ -22,6 +24,8 @@ const rows: Readonly<Record<string, Row>> = {
   ironkv: { increment: ['incr', 'n'] },
   lock: { settings: 'parameters: { holdMs: 20 }\n', growingField: 'epoch' },
   'primary-backup': { increment: ['increment'] },
+  wormlog: { rising: { raise: ['append', 'x'], read: ['tail'] } },
+  wormtx: { rising: { raise: ['deposit', 'a/x', '1'], read: ['balance', 'a/x'] } },
 };
 
 const patienceMs = 60_000;
@@ -72,11 +76,23 @@ const largest = async (cluster: Cluster, field: string): Promise<number> => {
 };
 
 /** Expects the cluster to go on from the value that it had reached, and returns the new value. */
-const advance = async (cluster: Cluster, { increment, growingField }: Row, reached: number): Promise<number> => {
+const advance = async (
+  cluster: Cluster,
+  { increment, rising, growingField }: Row,
+  reached: number,
+): Promise<number> => {
   expect(await ask(cluster, 'status')).toMatchObject({ answered: cluster.ids.length });
   if (increment !== undefined) {
     for (const next of [1, 2]) expect((await ask(cluster, 'client', ...increment)).value).toBe(reached + next);
     return reached + 2;
+  }
+  if (rising !== undefined) {
+    const read = async (): Promise<number> => Number((await ask(cluster, 'client', ...rising.read)).value);
+    const before = await read();
+    expect(before).toBeGreaterThanOrEqual(reached);
+    // A transaction may abort on a busy machine.
+    while ((await read()) === before) await ask(cluster, 'client', ...rising.raise);
+    return before + 1;
   }
   const refused = await bench.run('client', '--config', cluster.config, 'anything');
   expect(refused.stderr, 'a system with clients needs `increment` in its row').toContain('has no client operations');
@@ -124,5 +140,6 @@ it.each(systemNames())('%s serves, answers, recovers after a crash, and passes a
   expect({ code, ...audit }).toMatchObject({ code: 0, violations: 0, notKnown: [], stepsChecked: audit.steps });
   expect(audit.steps).toBeGreaterThan(0);
   expect(audit.rows).toHaveLength(crashed.length + recovered.length);
-  if (reached > 0) expect(audit.specSteps).toBeGreaterThan(0);
+  // The clients of WormLog are libraries, which take the steps of its spec and write no journals.
+  if (reached > 0 && system !== 'wormlog') expect(audit.specSteps).toBeGreaterThan(0);
 });

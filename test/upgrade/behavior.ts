@@ -82,10 +82,16 @@ const noChecks: ModelOf<Types> = {
   },
 };
 
-/** The actions that no segment has. Some hosts never need `ignore`. */
+/**
+ * The actions that no segment has. Some hosts never need `ignore`. In a stack every other action has its layer as a
+ * prefix, and the lower layer, which comes first, has a recording of its own.
+ */
 export const unrecorded = ({ actions, segments }: Omit<Recording, 'version'>): readonly string[] => {
   const taken = new Set(segments.flatMap(({ steps }) => steps.map(({ action }) => action)));
-  return actions.filter((action) => action !== ignoring && !taken.has(action));
+  const named = actions.filter((action) => action !== ignoring);
+  const layerOf = (action = ''): string => action.slice(0, action.indexOf('.') + 1);
+  const own = named.every(layerOf) ? named.filter((action) => layerOf(action) === layerOf(named.at(-1))) : named;
+  return own.filter((action) => !taken.has(action));
 };
 
 /** Runs one seed; each node's steps, cut into segments. */

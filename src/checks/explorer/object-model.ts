@@ -27,6 +27,12 @@ export interface ObjectModelParts<S> {
    * node has forgotten. Without it every retry leads to a new state, and `within` must bound the number of calls.
    */
   readonly renumberCalls?: (state: S) => readonly [S, (id: number) => number | undefined];
+  /**
+   * A call returns in the step in which it takes effect, and a forgotten call ends once it cannot change the object.
+   * The model is much smaller. It lacks the behaviors in which a node hears of its call's effect from another node
+   * before the call returns.
+   */
+  readonly promptReturns?: boolean;
 }
 
 interface Pending {
@@ -38,14 +44,16 @@ interface Pending {
 
 type State<S, M, G> = ExploredCluster<S, M, G> & { readonly object: ObjectState; readonly calls: readonly Pending[] };
 
-/** A step of the object. It carries its result, so that it can be replayed. */
-interface ObjectStep {
+/** A step of the object. `call` and `results` are there for the reader of a trace. */
+interface ObjectStep extends Partial<OpenCall> {
   readonly tag: string;
   /** The position of the call that takes effect; absent for a step without a call. */
   readonly index?: number;
   readonly choice: number;
-  readonly shown: string;
 }
+
+/** A step of a node or of the object. With `effect`, the call takes effect in the same step as its return. */
+type Action<Step> = HostStep<Step> & { readonly effect?: HostStep<Step> };
 
 const isObjectStep = ({ tag }: Tagged): boolean => tag === 'object.call' || tag === 'object.happen';
 
@@ -89,10 +97,7 @@ class ObjectExplorer<C, S, M extends Tagged, Step extends Tagged, G, Spec, SpecS
       name: `${nodes.name}, on the spec of ${this.#object.name}`,
       init: () => [...nodes.init()].map((state) => ({ ...state, object: initialObject, calls: [] })),
       actions: (state) => this.#actions(state),
-      next: (state, action) =>
-        isObjectStep(action) ? this.#afterObject(state, action) : this.#afterNode(state, action),
-      showAction: (action) =>
-        isObjectStep(action) ? (action.step as Tagged as ObjectStep).shown : (nodes.showAction?.(action) ?? action.tag),
+      next: (state, action) => this.#next(state, action),
       show: (state) => ({ ...(nodes.show?.(state) as object), object: state.object, calls: state.calls }),
     };
   }
@@ -103,30 +108,41 @@ class ObjectExplorer<C, S, M extends Tagged, Step extends Tagged, G, Spec, SpecS
     return isReturn ? (packet.message as Tagged as Tagged & { readonly id: number }) : undefined;
   }
 
-  *#actions(state: State<S, M, G>): Iterable<HostStep<Step>> {
-    const object = this.#object;
-    const { enabledSteps, timeMs: nowMs = 0, hosts } = this.#parts;
-    const ofObject = (host: EndPoint, step: ObjectStep) => ({ tag: step.tag, host, step: step as Tagged as Step });
-    yield* this.#nodes.actions(state);
-    for (const [index, { host, id, open }] of state.calls.entries()) {
-      for (const [choice, [, after]] of effectsOf(object, state.object, open).entries()) {
-        const step = { tag: 'object.call', index, choice };
-        const shown = (): string =>
-          `${host} ${showValue(open.call)} takes effect: ${showValue(resultOf(object, after) ?? after.results)}`;
-        yield ofObject(host, Object.defineProperty(step, 'shown', { get: shown }) as ObjectStep);
-      }
-      const ended = resultOf(object, open);
-      if (ended === undefined || state.crashed?.includes(host)) continue;
-      const inbox = [{ source: host, target: host, message: { tag: object.returnTag, id, ...ended } as Tagged as M }];
-      for (const step of enabledSteps(state.hosts.get(host) as S, { inbox, nowMs }))
-        if (this.#returnOf(step) !== undefined) yield { tag: step.tag, host, step };
+  *#actions(state: State<S, M, G>): Iterable<Action<Step>> {
+    // A first boot commutes with the steps of other nodes and with the object's, so one order of them is enough.
+    const [booting] = state.boots?.waiting.filter((host) => state.crashed?.includes(host) !== true) ?? [];
+    if (booting !== undefined) {
+      for (const action of this.#nodes.actions(state)) if (action.host === booting) yield action;
+      return;
     }
+    yield* this.#nodes.actions(state);
+    for (const pending of state.calls) yield* this.#returns(state, pending);
+    const object = this.#object;
+    const action = (host: EndPoint, step: ObjectStep) => ({ tag: step.tag, host, step: step as Tagged as Step });
+    for (const [index, pending] of state.calls.entries())
+      for (const [choice, [, open]] of effectsOf(object, state.object, pending.open).entries()) {
+        const effect = action(pending.host, { tag: 'object.call', index, choice, ...open });
+        const returns = this.#parts.promptReturns === true ? [...this.#returns(state, { ...pending, open })] : [];
+        if (returns.length === 0) yield effect;
+        for (const one of returns) yield { ...one, effect };
+      }
     for (const choice of spontaneousStates(object, state.object).keys())
-      yield ofObject(hosts[0] as EndPoint, {
-        tag: 'object.happen',
-        choice,
-        shown: `${object.name} changes without a call`,
-      });
+      yield action(this.#parts.hosts[0] as EndPoint, { tag: 'object.happen', choice });
+  }
+
+  *#returns({ crashed, hosts }: State<S, M, G>, { host, id, open }: Pending): Iterable<HostStep<Step>> {
+    const { enabledSteps, timeMs: nowMs = 0 } = this.#parts;
+    const ended = resultOf(this.#object, open);
+    if (ended === undefined || id < 0 || crashed?.includes(host)) return;
+    const message = { tag: this.#object.returnTag, id, ...ended } as Tagged as M;
+    for (const step of enabledSteps(hosts.get(host) as S, { inbox: [{ source: host, target: host, message }], nowMs }))
+      if (this.#returnOf(step) !== undefined) yield { tag: step.tag, host, step };
+  }
+
+  #next(state: State<S, M, G>, action: Action<Step>): State<S, M, G> | undefined {
+    if (isObjectStep(action)) return this.#tidied(this.#afterObject(state, action));
+    const from = action.effect === undefined ? state : this.#afterObject(state, action.effect);
+    return from && this.#tidied(this.#afterNode(from, action));
   }
 
   #afterObject(state: State<S, M, G>, action: HostStep<Step>): State<S, M, G> | undefined {
@@ -141,7 +157,7 @@ class ObjectExplorer<C, S, M extends Tagged, Step extends Tagged, G, Spec, SpecS
       effect && {
         ...state,
         object: effect[0],
-        calls: this.#kept(state.calls.with(index, { ...pending, open: effect[1] })),
+        calls: state.calls.with(index, { ...pending, open: effect[1] }),
       }
     );
   }
@@ -160,7 +176,7 @@ class ObjectExplorer<C, S, M extends Tagged, Step extends Tagged, G, Spec, SpecS
         return { host, id, open: openCall(this.#object, call) };
       }),
     ].map((pending) => (pending.host === host ? { ...pending, id: idOf(pending.id) ?? -1 } : pending));
-    return { ...next, calls: this.#kept(calls) };
+    return { ...next, calls };
   }
 
   #taken(): { readonly calls: readonly Packet<M>[]; readonly idOf: (id: number) => number | undefined } {
@@ -168,9 +184,15 @@ class ObjectExplorer<C, S, M extends Tagged, Step extends Tagged, G, Spec, SpecS
     return this.#last;
   }
 
-  /** Without the calls whose results no node waits for, and in one order, so that equal states are equal values. */
-  #kept(calls: readonly Pending[]): readonly Pending[] {
-    return calls.filter(({ id, open }) => id >= 0 || open.results.includes(null)).sort(inOrder);
+  /** Drops the forgotten calls that no longer matter, and sorts the rest, so that equal states are equal values. */
+  #tidied(state: State<S, M, G> | undefined): State<S, M, G> | undefined {
+    const matters = ({ id, open }: Pending): boolean => {
+      if (id >= 0) return true;
+      if (this.#parts.promptReturns !== true) return open.results.includes(null);
+      const { object } = state as State<S, M, G>;
+      return effectsOf(this.#object, object, open).some(([next]) => next !== object);
+    };
+    return state && { ...state, calls: state.calls.filter(matters).sort(inOrder) };
   }
 }
 

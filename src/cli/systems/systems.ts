@@ -22,6 +22,8 @@ const own: Readonly<Record<string, () => Promise<System>>> = {
   raft: async () => (await import('../../../systems/raft/system.js')).raftSystem,
   vard: async () => (await import('../../../systems/vard/system.js')).vard,
   wormspace: async () => (await import('../../../systems/wormspace/system.js')).wormspace,
+  wormlog: async () => (await import('../../../systems/wormlog/system.js')).wormlog,
+  wormtx: async () => (await import('../../../systems/wormtx/system.js')).wormtx,
 };
 
 /** The subjects of `ironkeel bench` that are short for a system. `bench judge` and `bench compare` measure these. */

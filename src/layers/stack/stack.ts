@@ -3,6 +3,7 @@ import { joinSchemas } from '../../network/codec/join.js';
 import type { Schema } from '../../network/codec/schema.js';
 import type { Tagged } from '../../refinement/cluster/cluster.js';
 import { type ActionTypes, type ClusterDescription, storedWithout } from '../../refinement/definition.js';
+import { providedInvariant } from '../../refinement/objects/provided.js';
 import type { SystemTypes } from '../../refinement/system-types.js';
 import { type SystemParts, systemOf, type TypedSystem } from '../../system/define-system.js';
 import { ModuleFault } from '../../system/modules.js';
@@ -121,10 +122,12 @@ const storageParts = ({ systems }: Stack) => {
 const auditOf =
   ({ systems }: Stack): NonNullable<Parts['audit']> =>
   async () => {
-    const { audit } = systems.upper.parts;
+    const { audit, libraries, uses } = systems.upper.parts;
     const { clientMessages, requestsIn, forget } = await (audit as NonNullable<typeof audit>)();
     return {
       clientMessages,
+      // The monitor would miss the calls of libraries, and so could not explain what members read.
+      ...(libraries && uses && { withoutInvariants: [`${systems.lower.name}: ${providedInvariant(uses)}`] }),
       requestsIn: ({ side, step }) => (side === 'upper' ? requestsIn(step) : 0),
       ...(forget && {
         forget: ({ history, spec, hosts, ended, keepFromOutside }) => ({

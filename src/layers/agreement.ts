@@ -1,0 +1,35 @@
+/** Whether a library's configuration is that of its cluster. With fewer servers in it, it would count wrong quorums. */
+import { AsideLane } from '../birth/aside-lane.js';
+import { digestOfTerms } from '../birth/constants.js';
+import { drawNumber } from '../birth/draw.js';
+import { birthCodec, type Term } from '../birth/messages.js';
+import { askAll } from '../client/ask-all.js';
+import { openClientSocket } from '../client/session-port.js';
+import { equalBytes } from '../spec/bytes.js';
+import { E } from '../spec/prelude.js';
+import { type ClusterConfig, clientSocketFor } from '../system/cluster-file/cluster-file.js';
+
+/** How long one attempt waits for the first reply. */
+const attemptMs = 500;
+
+/** Whether the first node to reply has the cluster-wide settings `terms`; `undefined` if none replies in time. */
+export const clusterAgrees = async (
+  wireName: string,
+  config: ClusterConfig,
+  terms: readonly Term[],
+): Promise<E.Either<string, boolean | undefined>> => {
+  const opened = await openClientSocket(wireName, birthCodec, clientSocketFor(config));
+  if (E.isLeft(opened)) return opened;
+  const question = drawNumber();
+  const targets = config.nodes.map(({ address }) => address);
+  const answers = await askAll(new AsideLane(opened.right), birthCodec, {
+    targets,
+    message: { tag: 'inquire', question },
+    answerIn: (m) => (m.tag === 'condition' && m.question === question && m.birth !== 0 ? m.terms : undefined),
+    goneBy: () => targets,
+    timeoutMs: attemptMs,
+  });
+  await opened.right.close();
+  const [digest] = answers.values();
+  return E.right(digest && equalBytes(digest, digestOfTerms(terms)));
+};

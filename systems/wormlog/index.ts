@@ -1,0 +1,4 @@
+/** `ironkeel/systems/wormlog`: a shared log on write-once registers. */
+export { LogClient, type LogClientOptions, type LogFailure, type LogPlace, type LogReply } from './client.js';
+export { logLayer } from './layer.js';
+export { wormlog } from './system.js';

@@ -1,0 +1,10 @@
+/** `ironkeel/systems/wormtx`: non-blocking atomic commit on write-once registers. */
+export {
+  type Account,
+  type AccountChange,
+  TxClient,
+  type TxClientOptions,
+  type TxFailure,
+  type TxReply,
+} from './client.js';
+export { txLayer, wormtx } from './system.js';
