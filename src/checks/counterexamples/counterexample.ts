@@ -14,8 +14,8 @@ export const counterexampleFormat = 'ironkeel-counterexample';
 /** Version 1 had no clients and no requests in its runs, and no steps of clients. */
 export const counterexampleVersion = 2;
 /**
- * Adds `run.systemOptions`, `run.protocolVersion`, `run.strengths`, `run.triggers` and `run.mutations`. Only a run that
- * needs one of them is written so: an older reader would replay it without them.
+ * Adds `run.systemOptions`, `run.protocolVersion`, `run.strengths`, `run.triggers`, `run.mutations` and
+ * `run.settledSends`. Only a run that needs one of them is written so: an older reader would ignore them.
  */
 export const counterexampleVersionWithOptions = 3;
 
@@ -58,6 +58,8 @@ const body = t.type({
     t.partial({
       changes: t.boolean,
       handOvers: t.boolean,
+      /** Of a whole run: whether sends that are marked as settled left before their step was on disk. */
+      settledSends: t.boolean,
       systemOptions: t.UnknownRecord,
       protocolVersion: wholeNumber(1),
       strengths: t.record(t.string, t.number),

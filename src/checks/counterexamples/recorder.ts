@@ -25,6 +25,18 @@ export class Recorder<T extends SystemTypes> {
   #clients = 0;
   readonly #made = new Set<EndPoint>();
   #isFromDisk = false;
+  #hasSettledSends = false;
+  readonly #keepsSettled: boolean;
+
+  /** Without `keepsSettled`, every send waits for the disk, as in the whole runs that earlier releases saved. */
+  constructor(keepsSettled = true) {
+    this.#keepsSettled = keepsSettled;
+  }
+
+  /** Whether a host has marked a send as settled. */
+  get hasSettledSends(): boolean {
+    return this.#hasSettledSends;
+  }
 
   /** The hosts' steps so far. */
   get schedule(): Schedule {
@@ -68,6 +80,10 @@ export class Recorder<T extends SystemTypes> {
     const { definition } = system;
     const { returning, refinement, understudy } = definition;
     const { codec } = refinement;
+    const keepsSettled = (): boolean => {
+      this.#hasSettledSends = true;
+      return this.#keepsSettled;
+    };
     // Who comes back is made at once after its first state.
     let returned: number | undefined;
     const from: NonNullable<typeof returning>['from'] = (initial, life) => {
@@ -85,7 +101,7 @@ export class Recorder<T extends SystemTypes> {
             understudy: (me, state) => {
               this.#isFromDisk = true;
               const runner = understudy(me, state);
-              return watched(runner as never, me, codec, (step) => this.#add(step)) as typeof runner;
+              return watched(runner as never, me, codec, (step) => this.#add(step), keepsSettled) as typeof runner;
             },
           }),
         createHost: (constants, me) => {
@@ -93,7 +109,7 @@ export class Recorder<T extends SystemTypes> {
           else if (this.#made.has(me)) this.#isFromDisk = true;
           this.#made.add(me);
           returned = undefined;
-          return watched(definition.createHost(constants, me), me, codec, (step) => this.#add(step));
+          return watched(definition.createHost(constants, me), me, codec, (step) => this.#add(step), keepsSettled);
         },
       },
       draw: (random, options) => {

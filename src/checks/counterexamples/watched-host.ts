@@ -31,8 +31,10 @@ class WatchingIo<M, W> implements StepIo<M, W> {
   readonly actions: W[] = [];
   readonly #io: StepIo<M, W>;
   readonly #codec: Codec<M>;
+  readonly #keepsSettled: () => boolean;
 
-  constructor(io: StepIo<M, W>, codec: Codec<M>) {
+  constructor(io: StepIo<M, W>, codec: Codec<M>, keepsSettled: () => boolean) {
+    this.#keepsSettled = keepsSettled;
     this.me = io.me;
     this.#io = io;
     this.#codec = codec;
@@ -57,8 +59,8 @@ class WatchingIo<M, W> implements StepIo<M, W> {
     return timeMs;
   }
 
-  send(target: EndPoint, message: M): void {
-    this.#io.send(target, message);
+  send(target: EndPoint, message: M, settled = false): void {
+    this.#io.send(target, message, settled && this.#keepsSettled());
     this.events.push({ tag: 'send', target, bytes: this.#codec.encode(message) });
   }
 
@@ -92,17 +94,18 @@ class WatchingIo<M, W> implements StepIo<M, W> {
 
 /**
  * Makes `host` tell `onStep` of each of its steps, when it has ended and before it is judged. Mutates and returns
- * `host`.
+ * `host`. `keepsSettled` is asked at each send that is marked as settled, and says whether the mark is passed on.
  */
 export const watched = <M, W, H extends Host<M, W>>(
   host: H,
   me: EndPoint,
   codec: Codec<M>,
   onStep: (step: WatchedStep<W>) => void,
+  keepsSettled: () => boolean = () => true,
 ): H => {
   const next = host.next.bind(host);
   host.next = (io: StepIo<M, W>): void => {
-    const watching = new WatchingIo(io, codec);
+    const watching = new WatchingIo(io, codec, keepsSettled);
     let threw = true;
     try {
       next(watching);

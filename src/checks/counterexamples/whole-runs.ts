@@ -9,7 +9,7 @@ import type { Found, RunOptions, RunResult } from '../simulator/run-result.js';
 import type { SimulatedSystem } from '../simulator/simulated-system.js';
 import { simulate } from '../simulator/simulator.js';
 import { highestVersion } from '../simulator/version-offers.js';
-import type { Counterexample } from './counterexample.js';
+import { type Counterexample, counterexampleVersionWithOptions } from './counterexample.js';
 import {
   isSame,
   type Made,
@@ -50,9 +50,17 @@ export class WholeRuns<T extends SystemTypes> {
     const recorder = new Recorder<T>();
     const again = await simulate(recorder.watch(this.#system), small);
     const twice = await simulate(this.#system, small);
+    const head = headOf(this.#system.definition.name, small, plant, highestVersion(this.#system.definition, small));
+    // Only a disk can hold a send back, and a file that does not need the field stays readable by earlier releases.
+    const hasDisks = again.checks?.crashPoints !== undefined;
     return {
       counterexample: {
-        ...headOf(this.#system.definition.name, small, plant, highestVersion(this.#system.definition, small)),
+        ...head,
+        ...(hasDisks &&
+          recorder.hasSettledSends && {
+            version: counterexampleVersionWithOptions,
+            run: { ...head.run, settledSends: true },
+          }),
         cluster: null,
         schedule: null,
         violation: violationOf(again.found ?? found),
@@ -71,7 +79,7 @@ export class WholeRuns<T extends SystemTypes> {
   async replay(file: Counterexample): Promise<E.Either<string, ReplayedCounterexample>> {
     const options = runOptionsOf(file.run);
     if (E.isLeft(options)) return options;
-    const [one, two] = [new Recorder<T>(), new Recorder<T>()];
+    const [one, two] = [recorderFor<T>(file), recorderFor<T>(file)];
     const { found } = await simulate(one.watch(this.#system), options.right);
     await simulate(two.watch(this.#system), options.right);
     const violation = found === undefined ? undefined : { ...found, check: found.check as FoundInSchedule['check'] };
@@ -88,7 +96,7 @@ export class WholeRuns<T extends SystemTypes> {
   async show(file: Counterexample): Promise<E.Either<string, ShownExecution>> {
     const options = runOptionsOf(file.run);
     if (E.isLeft(options)) return options;
-    const recorder = new Recorder<T>();
+    const recorder = recorderFor<T>(file);
     const result = await simulate(recorder.watch(this.#system), options.right);
     const withClients = this.#system.scheduledClients !== undefined;
     const schedule = withClients ? recorder.scheduleWithClients : recorder.schedule;
@@ -117,6 +125,9 @@ export class WholeRuns<T extends SystemTypes> {
     });
   }
 }
+
+const recorderFor = <T extends SystemTypes>({ run }: Counterexample): Recorder<T> =>
+  new Recorder<T>(run.settledSends === true);
 
 const stepsBeforeHeal = ({ steps, livenessSteps }: RunResult): number => steps - livenessSteps;
 
