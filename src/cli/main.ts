@@ -29,6 +29,7 @@ const commands: Readonly<
   simulate: async () => (await import('./commands/simulate.js')).registerSimulate,
   explore: async () => (await import('./commands/explore.js')).registerExplore,
   plants: async () => (await import('./commands/plants.js')).registerPlants,
+  campaign: async () => (await import('./commands/campaign.js')).registerCampaign,
   replay: async () => (await import('./commands/replay.js')).registerReplay,
   scenario: async () => (await import('./commands/scenario.js')).registerScenario,
   view: async () => (await import('./commands/view.js')).registerView,

@@ -4,6 +4,8 @@ const replicas = '--config examples/three-replicas.yaml';
 const running = '# With the cluster from "ironkeel serve --help" running';
 const saveCounterexample = 'ironkeel simulate lockserv --faults duplicate --seed 1 --out two-holders.json';
 const saveSnapshot = 'ironkeel snapshot save backup.snapshot --data-dir ironkeel-data/example-a';
+const onNats = '# With "nats-server -js" running, and its address in NATS_URL';
+const submitSeeds = 'ironkeel campaign submit simulate lock --runs 10000 --name nightly';
 const withNodeD = [
   '# With the cluster from "ironkeel serve --help" running; four-replicas.yaml also lists node d',
   'ironkeel serve --config examples/four-replicas.yaml --node d --join &',
@@ -68,6 +70,19 @@ export const builtInExamples: Readonly<Record<string, readonly string[]>> = {
     'ironkeel explore lockserv',
   ],
   'ironkeel plants': ['ironkeel plants lock', '# Run one plant', 'ironkeel plants ironrsm --only R22'],
+  'ironkeel campaign': [onNats, submitSeeds, 'ironkeel campaign work nightly &', 'ironkeel campaign watch nightly'],
+  'ironkeel campaign submit simulate': [onNats, submitSeeds],
+  'ironkeel campaign submit plants': [onNats, 'ironkeel campaign submit plants ironrsm --seed 52001'],
+  'ironkeel campaign submit mutants': [onNats, 'ironkeel campaign submit mutants lock --count 50'],
+  'ironkeel campaign submit walks': [onNats, 'ironkeel campaign submit walks paxos --size 5 --runs 1000'],
+  'ironkeel campaign work': [
+    onNats,
+    'ironkeel campaign work',
+    '# Also take campaigns of your own system',
+    'ironkeel campaign work --module ./system.ts',
+  ],
+  'ironkeel campaign watch': [onNats, submitSeeds, 'ironkeel campaign watch nightly --junit junit.xml'],
+  'ironkeel campaign cancel': [onNats, submitSeeds, 'ironkeel campaign cancel nightly --delete'],
   'ironkeel replay': [saveCounterexample, 'ironkeel replay two-holders.json'],
   'ironkeel scenario': ['ironkeel scenario lock systems/lock/scenarios/goes-round.txt'],
   'ironkeel view': [

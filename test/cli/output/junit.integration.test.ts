@@ -2,6 +2,7 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, it } from 'vitest';
+import { campaignOnly } from '../../campaign-size.js';
 import { Bench } from '../command-line.js';
 
 let bench: Bench;
@@ -24,12 +25,14 @@ it.each([
     4,
     /<error type="INCONCLUSIVE" message="incomplete \(states\)"/,
   ],
-  [
-    'simulate lockserv --faults duplicate --seed 1 --jobs 1',
-    1,
-    /failures="1" errors="0".*message="seed \d+: the rule .*reproduce: ironkeel simulate lockserv --seed/s,
-  ],
-  ['plants lock --only L1', 0, /failures="0" errors="0".*name="lock L1: /s],
+  ...campaignOnly<readonly [string, number, RegExp]>(
+    [
+      'simulate lockserv --faults duplicate --seed 1 --jobs 1',
+      1,
+      /failures="1" errors="0".*message="seed \d+: the rule .*reproduce: ironkeel simulate lockserv --seed/s,
+    ],
+    ['plants lock --only L1', 0, /failures="0" errors="0".*name="lock L1: /s],
+  ),
 ])('"%s" exits with %i and reports it', async (line, code, report) => {
   expect(await reportOf(line)).toEqual([code, expect.stringMatching(report)]);
 });

@@ -47,15 +47,21 @@ export interface Saved {
   readonly traceHash: string;
 }
 
-/** Saves a counterexample; tells people about it on stdout. `undefined`: there is none, which is told too. */
-export const saveCounterexample = async (options: SaveOptions): Promise<Saved | undefined> => {
-  const { system, application, run, plant, path, shrinkSeconds } = options;
+/** Runs the seed again, and shrinks what happened. `Left` says why the violation did not recur. */
+export const makeCounterexample = async (options: Omit<SaveOptions, 'path'>): Promise<E.Either<string, Made>> => {
+  const { system, application, run, plant, shrinkSeconds } = options;
   const shrink = shrinkSeconds === undefined ? undefined : { stepsMax, msMax: 1000 * shrinkSeconds, nowMs: cpuMs };
   const counterexamples = await (await checkedAlone(await systemNamed(system))).counterexamples(
     application && placeFrom(process.cwd(), application),
     await steeringOf(system, plant),
   );
-  const made = await counterexamples.make(run, { plant, shrink });
+  return counterexamples.make(run, { plant, shrink });
+};
+
+/** Saves a counterexample; tells people about it on stdout. `undefined`: there is none, which is told too. */
+export const saveCounterexample = async (options: SaveOptions): Promise<Saved | undefined> => {
+  const { path } = options;
+  const made = await makeCounterexample(options);
   if (E.isLeft(made)) {
     say(`no counterexample saved: ${made.left}; the system is not deterministic`);
     return undefined;
