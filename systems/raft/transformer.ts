@@ -136,10 +136,12 @@ export const raft = <A>(machine: StateMachine<A>, options: RaftOptions = {}): Ty
     targets: nodes,
     redirect: (_, seqno, m) => (m.tag === 'redirect' && m.seqno === seqno ? m.leader : undefined),
   });
+  const protocol = machineProtocol(name, machine, appliedCodec);
+  const cluster = (constants: MachineConstants) => machineCluster(machine, constants);
   return systemOf<RaftTypes<A>>({
     ...members,
     constants: constantsOf,
-    protocol: machineProtocol(name, machine, appliedCodec),
+    protocol,
     schema: machineSchema,
     fixed: ['me', 'constants'],
     varying: ['app'],
@@ -152,7 +154,7 @@ export const raft = <A>(machine: StateMachine<A>, options: RaftOptions = {}): Ty
     },
     stepInvariants: raftStepInvariants,
     host: async () => (await import('./refinement/machine-host.js')).hostedMachine(machine, appliedCodec) as never,
-    cluster: (constants) => machineCluster(machine, constants),
+    cluster,
     health: (s) => ({ ...coreHealth(s.raft, configOf(s.raft)), requests: s.machine.count }),
     asks,
     askArguments,
@@ -162,6 +164,6 @@ export const raft = <A>(machine: StateMachine<A>, options: RaftOptions = {}): Ty
     simulation: async () => (await import('./checks/machine-simulation.js')).machineSimulation(asks, clients),
     simulationOptions: { handOvers: handOversOption },
     explorations: (models) =>
-      machineExplorations(name, models, (i) => words.request(asks[i % asks.length] as string, 1)),
+      machineExplorations(protocol, cluster, models, (i) => words.request(asks[i % asks.length] as string, 1)),
   });
 };

@@ -8,10 +8,11 @@ import { ironrsm } from '../../systems/ironrsm/system.js';
 import { lock } from '../../systems/lock/system.js';
 import { lockServ } from '../../systems/lockserv/system.js';
 import { primaryBackup } from '../../systems/primary-backup/system.js';
+import { vard } from '../../systems/vard/system.js';
 
 const systems = new URL('../../systems/', import.meta.url).pathname;
 
-for (const system of [ironkv, ironrsm, lock, lockServ, primaryBackup])
+for (const system of [ironkv, ironrsm, lock, lockServ, primaryBackup, vard])
   scenarioSuite(system, join(systems, system.name, 'scenarios'));
 
 describe('a scenario', () => {

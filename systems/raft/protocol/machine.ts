@@ -133,7 +133,9 @@ export const machineProtocol = <A>(
   codec: AppliedCodec,
 ): ActionProtocol<MachineConstants, MachineServer<A>, MachineMessage, ActionStep<MachineMessage>> => {
   const { onAt, when, choosing } = actionsOf<Server, MachineMessage>();
-  const { deciding, sending } = coreActions<Server, MachineMessage>(frontOf(codec));
+  const { deciding, sending: all } = coreActions<Server, MachineMessage>(frontOf(codec));
+  // No leader is ever removed from a cluster whose nodes are fixed.
+  const { abdicate: _, ...sending } = all;
   const init = (constants: MachineConstants, me: EndPoint): Server => ({
     me,
     constants,
