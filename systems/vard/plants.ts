@@ -84,8 +84,8 @@ const ofElections: readonly Plant[] = [
       inProtocol('election', "role: 'follower', leader: null,", "role: 'follower', leader: null, votedFor: null,"),
       inHost(
         'server',
-        "this.role = 'follower'; this.leader = null;",
-        "this.role = 'follower'; this.leader = this.votedFor = null;",
+        'if (this.lead !== null) this.restartTimer();',
+        'if (this.lead !== null) this.restartTimer(); this.votedFor = null;',
       ),
     ],
     hunt,

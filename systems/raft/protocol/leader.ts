@@ -60,7 +60,7 @@ const afterSending = (r: Leader, peer: Progress, count: number): Progress => ({
 
 const sendingAppend = (c: Context, r: Leader, peer: Progress, count: number): Effect => {
   const state = withProgress(r, afterSending(r, peer, count));
-  return replying(c, r.roundSent ? state : { ...state, roundSent: true }, peer.address, appendFor(r, peer, count));
+  return replying(c, r.roundSent ? state : { ...state, roundSent: true }, peer.address, appendFor(state, peer, count));
 };
 
 /** How many entries fit into the next append, within the limits of one message and of the follower's window. */
