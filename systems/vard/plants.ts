@@ -19,10 +19,28 @@ const inHost = (file: string, find: string, replace: string): Patch => ({
 /** These bugs need no disk, and a run without one is much cheaper. */
 const hunt: Hunt = { runs: 100, steps: 1000, faults: ['loss', 'duplicate', 'delay', 'reorder', 'partition', 'clog'] };
 
-/** Short election timeouts and single entries make terms overlap. */
-const stormy: Hunt = {
+/** Isolated leaders keep appending, so logs diverge. */
+const diverging: Hunt = {
   ...hunt,
-  parameters: { electionTimeoutMs: { from: 8, to: 30 }, heartbeatPeriodMs: 4, catchUpOpsMax: 1, retainOpsMax: 1024 },
+  nodes: 3,
+  faults: ['partition'],
+  strengths: 2,
+  parameters: {
+    electionTimeoutMs: 20,
+    heartbeatPeriodMs: 8,
+    inflightEntriesMax: 1,
+    retainOpsMax: 1024,
+    requestsHeldMax: 256,
+  },
+};
+
+/** Answers arrive several terms late. */
+const delayed: Hunt = {
+  ...hunt,
+  nodes: 3,
+  faults: ['delay', 'duplicate', 'loss'],
+  strengths: 1.5,
+  parameters: { electionTimeoutMs: { from: 4, to: 12 }, heartbeatPeriodMs: 3 },
 };
 
 /** A short log makes followers need snapshots. */
@@ -72,7 +90,7 @@ const ofElections: readonly Plant[] = [
     planted: both,
     checks: ['INV'],
     patches: acceptsEarlier('voted'),
-    hunt: { ...stormy, nodes: 5, parameters: { electionTimeoutMs: { from: 3, to: 10 }, heartbeatPeriodMs: 3 } },
+    hunt: delayed,
   },
   {
     id: 'V5',
@@ -104,7 +122,7 @@ const ofElections: readonly Plant[] = [
       ),
       inHost('elections', 'lastTerm === log.lastTerm ?', 'true ?'),
     ],
-    hunt: stormy,
+    hunt: diverging,
   },
   {
     id: 'V15',
@@ -118,7 +136,14 @@ const ofElections: readonly Plant[] = [
       inHost('consensus', "s.send(source, { tag: 'outdated', term: s.term });", '{}'),
       inHost('elections', "s.send(source, { tag: 'outdated', term: s.term });", '{}'),
     ],
-    hunt,
+    hunt: {
+      ...hunt,
+      nodes: 2,
+      faults: ['loss'],
+      strengths: 1.5,
+      handOvers: true,
+      parameters: { electionTimeoutMs: 40, heartbeatPeriodMs: 35 },
+    },
   },
 ];
 
@@ -139,7 +164,7 @@ const ofReplication: readonly Plant[] = [
     planted: both,
     checks: ['INV'],
     patches: countsOlderTerms,
-    hunt: { ...stormy, nodes: 3, withoutInvariants: ['CommitRecordedCommitted'] },
+    hunt: { ...diverging, withoutInvariants: ['CommitRecordedCommitted'] },
   },
   {
     id: 'V7',
@@ -163,7 +188,7 @@ const ofReplication: readonly Plant[] = [
       inProtocol('follower', 'Math.min(m.commit, match)', 'Math.min(m.commit, log.last)'),
       inHost('appends', 'Math.min(m.commit, match)', 'Math.min(m.commit, log.last)'),
     ],
-    hunt: stormy,
+    hunt: diverging,
   },
   {
     id: 'V9',
@@ -172,7 +197,7 @@ const ofReplication: readonly Plant[] = [
     planted: both,
     checks: ['INV'],
     patches: acceptsEarlier('appended'),
-    hunt: stormy,
+    hunt: delayed,
   },
   {
     id: 'V10',
@@ -205,7 +230,12 @@ const ofSnapshots: readonly Plant[] = [
       inHost('snapshots', 'if (s.log.matches(index, lastTerm)) return;', ''),
       inHost('consensus', 's.inbound !== null && s.inbound.index <= s.applied', 'false'),
     ],
-    hunt: { ...compacting, nodes: 5 },
+    hunt: {
+      ...hunt,
+      nodes: 5,
+      strengths: 1,
+      parameters: { ...compacting.parameters, electionTimeoutMs: 300, heartbeatPeriodMs: 10 },
+    },
   },
   {
     id: 'V13',

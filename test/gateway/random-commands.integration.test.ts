@@ -31,7 +31,7 @@ const systems = {
     const config = await bench.cluster(1, 'system: raft\napplication: kv\n');
     const [port] = await bench.ports(1);
     const node = await bench.serve(config, 'a', '--resp', String(port), '--hold-version', String(version));
-    if (version > 1) await node.printed('EVENT');
+    if (version > 1) await node.printed('"event":"versionActive"');
     const client = new PipelinedClient(port as number);
     await expect
       .poll(async () => (await client.send([['DBSIZE']])).join(), { timeout: 60_000 })
