@@ -1,5 +1,5 @@
 /** WormSpace without its tools. The client needs the system and the tools need the client, so system.ts adds them. */
-import { defineSystem, rolesOf } from '../../src/index.js';
+import { defineSystem, E, rolesOf } from '../../src/index.js';
 import { explorations } from './checks/explorations.js';
 import { wormProtocol } from './protocol/protocol.js';
 import { protocolHealth } from './refinement/health.js';
@@ -8,8 +8,21 @@ import { implementations, parameterTable, roleTable } from './shared/configurati
 import { paxosRequests, wormSchema } from './shared/messages.js';
 import { registers } from './spec.js';
 
+const members = rolesOf(parameterTable, roleTable);
+
+const constants: typeof members.constants = (cluster) => {
+  const checked = members.constants(cluster);
+  if (E.isLeft(checked)) return checked;
+  const { registerSuspectMs, registerHeartbeatMs } = checked.right.parameters;
+  if (registerSuspectMs >= 2 * registerHeartbeatMs) return checked;
+  return E.left([
+    `registerSuspectMs (${registerSuspectMs}) must be at least twice registerHeartbeatMs (${registerHeartbeatMs}), or the chain keeps removing healthy servers`,
+  ]);
+};
+
 export const core = defineSystem({
-  ...rolesOf(parameterTable, roleTable),
+  ...members,
+  constants,
   protocol: wormProtocol,
   schema: wormSchema,
   provides: registers,
