@@ -1,23 +1,23 @@
 /**
- * The costs of the web pages. `npm run bench:web -- viewer` draws the journals of a real cluster in Chromium.
+ * The costs of the web pages. `npm run bench:web -- viewer` draws a generated trace in Chromium, or given files.
  * `npm run bench:web -- dashboard` compares a cluster's throughput with and without a dashboard.
  */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { existsSync, mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { existsSync } from 'node:fs';
 import { delimiter, join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
 import { chromium } from 'playwright-core';
 import { openViewable } from '../src/cli/viewer/open.js';
-import { median } from '../src/harness/bench/median.js';
+import { medianOf } from '../src/harness/bench/median.js';
 import { binFile } from '../src/harness/package-root.js';
 import { ProcessCluster } from '../src/harness/processes/process-cluster.js';
 import { openClosedLoop } from '../src/replication/tools/closed-loop.js';
 import { E } from '../src/spec/prelude.js';
 import { htmlReply, jsonReply, WebServer } from '../src/web/server.js';
-import { servedViewer } from '../src/web/viewer-page.js';
+import { layOut } from '../src/web/trace/layout.js';
+import { servedViewer, type Viewable } from '../src/web/viewer-page.js';
 import * as rsm from '../systems/ironrsm/index.js';
 
 const { values, positionals } = parseArgs({
@@ -31,8 +31,8 @@ const { values, positionals } = parseArgs({
 
 const request = rsm.encodeCommand({ tag: 'increment', key: Buffer.from('count'), by: 1 });
 
-const loaded = async (clients: number, journal?: string) => {
-  const options = { system: 'ironrsm', name: 'web', nodes: 3, application: 'kv', check: 'inline', journal } as const;
+const loaded = async (clients: number) => {
+  const options = { system: 'ironrsm', name: 'web', nodes: 3, application: 'kv', check: 'inline' } as const;
   const cluster = await ProcessCluster.start(options);
   const counter = { answered: 0 };
   const load = await openClosedLoop({
@@ -84,13 +84,27 @@ const draw = async (url: string): Promise<void> => {
   }
 };
 
+/** Three hosts in turn: each receives the last broadcasts of the other two, and sends its own. */
+const generated = (): Viewable => {
+  const hostAt = (step: number): string => `10.0.0.${(step + 3) % 3}:7000`;
+  const bytesAt = (step: number): Uint8Array => Buffer.from(String(step));
+  return layOut({
+    heading: { kind: 'Generated', title: 'bench', source: 'none', facts: [], notes: [] },
+    hosts: [0, 1, 2].map((step) => ({ address: hostAt(step) })),
+    steps: Array.from({ length: Number(values.steps) }, (_, step) => ({
+      node: hostAt(step),
+      received: [step - 2, step - 1].map((sender) => ({ peer: hostAt(sender), bytes: bytesAt(sender) })),
+      sent: [step + 1, step + 2].map((receiver) => ({ peer: hostAt(receiver), bytes: bytesAt(step) })),
+      actions: [{ tag: 'relay' }],
+      states: () => [],
+    })),
+    decode: () => ({ tag: 'ping' }),
+  });
+};
+
 const viewer = async (): Promise<void> => {
-  const journal = mkdtempSync(join(tmpdir(), 'ironkeel-web-'));
-  process.once('exit', () => rmSync(journal, { recursive: true }));
-  const { cluster, stop } = await loaded(1, journal);
-  while ((await cluster.totals()).steps < Number(values.steps)) await sleep(200);
-  await stop();
-  const viewable = await timed('reading and auditing the journals', () => openViewable([journal]));
+  const paths = positionals.slice(1);
+  const viewable = await timed('loading', async () => (paths.length === 0 ? generated() : openViewable(paths)));
   const { view } = viewable;
   if (view.tag === 'trace') console.log(`${view.steps.lane.length} steps, ${view.arrows.from.length} arrows`);
   const routes = {
@@ -127,7 +141,7 @@ const dashboard = async (): Promise<void> => {
     console.log(`${Math.round(open)} requests/s with the dashboard, ${Math.round(closed)} without`);
   }
   const range = `${Math.min(...ratios).toFixed(3)} to ${Math.max(...ratios).toFixed(3)}`;
-  console.log(`throughput with the dashboard: ${median(ratios).toFixed(3)} of that without (median; ${range})`);
+  console.log(`throughput with the dashboard: ${medianOf(ratios).toFixed(3)} of that without (median; ${range})`);
   child.kill('SIGKILL');
   await stop();
 };

@@ -25,7 +25,9 @@ const color = (name: string) => (): string => getComputedStyle(document.document
 
 const drawMarks = (plot: uPlot, marks: readonly EventView[]): void => {
   const { left, top, width, height: length } = plot.bbox;
-  for (const { timeMs, refusal } of marks) {
+  const labeled: number[] = [];
+  // Where labels would overlap, that of a refused step wins.
+  for (const { timeMs, refusal } of marks.toSorted((a, b) => Number(!a.refusal) - Number(!b.refusal))) {
     const x = plot.valToPos(timeMs, 'x', true);
     if (!(x >= left && x <= left + width)) continue;
     plot.ctx.fillStyle = color(refusal === undefined ? '--bad' : '--warn')();
@@ -33,6 +35,8 @@ const drawMarks = (plot: uPlot, marks: readonly EventView[]): void => {
     plot.ctx.textAlign = 'center';
     plot.ctx.textBaseline = 'bottom';
     plot.ctx.fillRect(x, top, devicePixelRatio, length);
+    if (labeled.some((other) => Math.abs(other - x) < 34 * devicePixelRatio)) continue;
+    labeled.push(x);
     plot.ctx.fillText(refusal === undefined ? 'down' : 'bug', x, top);
   }
 };

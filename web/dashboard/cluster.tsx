@@ -15,10 +15,18 @@ const healths = {
   unavailable: ['bad', 'The cluster is unavailable'],
 } as const;
 
-const summaryOf = ({ nodes, leader }: ClusterView): string => {
+const summaryOf = ({ nodes, leader, problems }: ClusterView): string => {
   const members = nodes.filter(({ state }) => state !== 'removed');
   const up = members.filter(({ state }) => state === 'up').length;
-  return `${up} of ${members.length} nodes are up.${leader === undefined ? '' : ` The leader is ${leader}.`}`;
+  const understudies = nodes.filter(({ understudy }) => understudy !== undefined).map(({ id }) => id);
+  const sentences = [
+    `${up} of ${members.length} nodes are up`,
+    ...(leader === undefined ? [] : [`the leader is ${leader}`]),
+    // A bug usually strikes every replica, and one sentence is enough for all of them.
+    ...problems.filter((problem) => understudies.length === 0 || !problem.includes('has taken over')),
+    ...(understudies.length === 0 ? [] : [`the protocol has replaced faulty host code on ${understudies.join(', ')}`]),
+  ];
+  return sentences.map((sentence) => `${capitalized(sentence)}.`).join(' ');
 };
 
 const sumOf = (values: readonly (number | undefined)[]): number | undefined =>
@@ -109,14 +117,7 @@ export const Cluster = ({ panel, result, act }: ClusterProps): VNode => {
       <section class={`banner health ${tone}`} aria-label="Health">
         <div aria-live="polite">
           <h2>{health}</h2>
-          <p>
-            {[
-              summaryOf(view),
-              ...view.problems.map(
-                (problem) => `${/^(node|the|no|only) /.test(problem) ? capitalized(problem) : problem}.`,
-              ),
-            ].join(' ')}
-          </p>
+          <p>{summaryOf(view)}</p>
         </div>
         <Buttons controls={controlsOf(undefined)} act={act} />
       </section>

@@ -76,23 +76,25 @@ export const Events = ({ panel }: { readonly panel: ClusterPanel }): VNode => (
     <section class="card" aria-label="Recent events" tabIndex={0}>
       <ol>
         {panel.view.events.length === 0 && <li class="muted">Nothing has happened yet.</li>}
-        {panel.view.events.toReversed().map((event) => {
-          const address = traceAddress(panel, event);
-          return (
-            <li key={event.id}>
-              <time class="muted">{timeOfDay(event.timeMs)}</time>
-              <span class={`badge ${tones[event.level]}`}>{event.node}</span>
-              <span>
-                {event.text}{' '}
-                {address !== undefined && (
-                  <a href={address} target="_blank" rel="noreferrer">
-                    Trace of {event.node}
-                  </a>
-                )}
-              </span>
-            </li>
-          );
-        })}
+        {panel.view.events
+          .toSorted((a, b) => b.timeMs - a.timeMs || b.id - a.id)
+          .map((event) => {
+            const address = traceAddress(panel, event);
+            return (
+              <li key={event.id}>
+                <time class="muted">{timeOfDay(event.timeMs)}</time>
+                <span class={`badge ${tones[event.level]}`}>{event.node}</span>
+                <span>
+                  {event.text}{' '}
+                  {address !== undefined && (
+                    <a href={address} target="_blank" rel="noreferrer">
+                      Trace of {event.node}
+                    </a>
+                  )}
+                </span>
+              </li>
+            );
+          })}
       </ol>
     </section>
   </div>

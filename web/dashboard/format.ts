@@ -20,7 +20,7 @@ export const bytes = orDash((size: number) => {
 
 export const amount = orDash(({ value, unit }: Amount) => {
   if (unit === 'bytes') return bytes(value);
-  return `${formatCount(value)} ${value === 1 ? unit.replace(/ies$/, 'y').replace(/s$/, '') : unit}`;
+  return `${formatCount(value)} ${value === 1 ? unit.replace(/ies$/, 'y').replace(/(?<=ch|sh|x)es$|s$/, '') : unit}`;
 });
 
 export const timeOfDay = (timeMs: number): string => new Date(timeMs).toLocaleTimeString('en-GB');

@@ -13,7 +13,7 @@ export const Buttons = ({ controls, act }: { readonly controls: readonly Control
     {controls.map((control) => {
       const { action, label, node, hint } = control;
       const isEnabled = control.isEnabled && act !== undefined;
-      // A `disabled` button would lose the keyboard's focus at the moment it is pressed.
+      // A `disabled` button would lose the keyboard's focus at the moment it is pressed. The server decides.
       return (
         <button
           key={action}
@@ -21,7 +21,7 @@ export const Buttons = ({ controls, act }: { readonly controls: readonly Control
           class={classes(node === undefined && isEnabled && 'primary')}
           title={hint}
           aria-disabled={!isEnabled}
-          onClick={() => isEnabled && act(control)}
+          onClick={() => act?.(control)}
         >
           {label}
         </button>

@@ -12,19 +12,20 @@ import { type HistoryVerdict, jsonHistory, judgeRecorded } from '../../checks/li
 import { GapRecorder } from '../../harness/gap-recorder.js';
 import { Ledger } from '../../harness/ledger.js';
 import type { NodeProcess } from '../../harness/processes/node-process.js';
-import { ProcessCluster, totalsOf } from '../../harness/processes/process-cluster.js';
+import { ProcessCluster, type Totals, totalsOf } from '../../harness/processes/process-cluster.js';
 import { folderProblem } from '../../host/folder.js';
 import { monotonicNowMs } from '../../host/real-time.js';
 import { DemoLoad, readBack } from '../../replication/tools/demo-load.js';
 import { findLeader } from '../../replication/tools/leader.js';
 import { conclude, exitCodes, UsageError, wholeFlag } from '../../system/tools/outcome.js';
 import { demoPlant, type StruckBug, strikeBug } from '../demo/bug.js';
-import { onInterrupt } from '../output/interrupt.js';
 import { violationWords } from '../output/violation-words.js';
+import { type WebFlags, withWebFlags } from '../web-port.js';
 
-interface DemoFlags {
+interface DemoFlags extends WebFlags {
   readonly seconds: number;
   readonly keep?: boolean;
+  readonly skipScript?: boolean;
   readonly journal?: string;
   readonly json?: boolean;
 }
@@ -141,15 +142,6 @@ const runLoad = async (cluster: ProcessCluster, { seconds, journal }: DemoFlags,
   };
 };
 
-const keepRunning = async (cluster: ProcessCluster, say: Say): Promise<void> => {
-  say('');
-  say('The remaining replicas keep running until Ctrl-C. Try them from another terminal:');
-  say(`  npx ironkeel client --config ${cluster.configFile} set greeting hello`);
-  say(`  npx ironkeel client --config ${cluster.configFile} get greeting`);
-  say(`  npx ironkeel status --config ${cluster.configFile}`);
-  await new Promise<void>((resolve) => onInterrupt(resolve));
-};
-
 /** Makes the folder of the journals, which belong to one cluster: a folder with anything in it is refused. */
 const emptyFolder = (folder: string): void => {
   const problem = folderProblem(folder);
@@ -163,6 +155,18 @@ const isBroken = ({ contradictions, history, keysMoved, violations, failed }: Mo
 
 const historyWords = (answer: HistoryVerdict['answer']): string => (answer === 'not' ? 'NOT linearizable' : answer);
 
+const sayReplicas = (findings: Findings, totals: Totals, refused: number, say: Say): void => {
+  say('');
+  say(`requests answered            ${findings.requestsAnswered}`);
+  say(`outcomes unknown             ${findings.outcomesUnknown}`);
+  say(`steps checked                ${totals.stepsChecked} of ${totals.steps}`);
+  say(`injected bugs contained      ${refused}`);
+  say(`other violations             ${totals.violations}`);
+  say(`acknowledged requests lost   ${findings.lost}`);
+  say(`client history               ${historyWords(findings.history)}`);
+  say(`longest gap after the kill   ${findings.gapMs} ms`);
+};
+
 const sayShard = (shard: MovedShard, say: Say): void => {
   say('IronKV:');
   say(`requests answered            ${shard.requestsAnswered}`);
@@ -174,11 +178,15 @@ const sayShard = (shard: MovedShard, say: Say): void => {
   say(`client history               ${historyWords(shard.history)}`);
 };
 
-const runDemo = async (flags: DemoFlags): Promise<void> => {
+const keepRunning = async (flags: DemoFlags, say: Say): Promise<void> =>
+  (await import('../demo/playground.js')).runPlayground(flags, say);
+
+const runScript = async (flags: DemoFlags): Promise<void> => {
   const { seconds, journal } = flags;
   if (journal !== undefined) emptyFolder(journal);
   const json = flags.json === true;
   const say = narrator(json);
+  if (flags.keep === true) say('The dashboard starts after the scripted part. Add --skip-script to start it at once.');
   const watchdog = setTimeout(
     () => {
       say('The demo timed out.');
@@ -206,7 +214,6 @@ const runDemo = async (flags: DemoFlags): Promise<void> => {
     judge: (history, model) => judge(history, model, say),
   });
   clearTimeout(watchdog);
-  if (flags.keep === true) await keepRunning(cluster, say);
   const reports = await cluster.stop();
   const { violations: refused, ...totals } = totalsOf(reports.map((r) => r.stats));
   // Each replica has its planted bug, and tells of it in the end; the one that came back has not met it again.
@@ -226,20 +233,13 @@ const runDemo = async (flags: DemoFlags): Promise<void> => {
     findings.bug.understudies !== replicas ||
     failed.length > 0 ||
     isBroken(shard);
-  say('');
-  say(`requests answered            ${findings.requestsAnswered}`);
-  say(`outcomes unknown             ${findings.outcomesUnknown}`);
-  say(`steps checked                ${totals.stepsChecked} of ${totals.steps}`);
-  say(`injected bugs contained      ${refused}`);
-  say(`other violations             ${violations}`);
-  say(`acknowledged requests lost   ${findings.lost}`);
-  say(`client history               ${historyWords(findings.history)}`);
-  say(`longest gap after the kill   ${findings.gapMs} ms`);
+  sayReplicas(findings, { ...totals, violations }, refused, say);
   sayShard(shard, say);
   if (journal !== undefined) {
     say(`Audit the run from its journals: npx ironkeel audit ${journal}`);
     say(`                                 npx ironkeel audit ${join(journal, 'ironkv')}`);
   }
+  if (flags.keep === true) await keepRunning(flags, say);
   const interrupted = flags.keep === true && !broken;
   const known = findings.history === 'linearizable' && shard.history === 'linearizable';
   const fine = known ? exitCodes.ok : exitCodes.inconclusive;
@@ -252,16 +252,27 @@ const runDemo = async (flags: DemoFlags): Promise<void> => {
   });
 };
 
+const runDemo = async (flags: DemoFlags): Promise<void> => {
+  const { keep, skipScript, listen, allowHost, journal, json = false } = flags;
+  if (keep !== true && (skipScript ?? listen ?? allowHost) !== undefined)
+    throw new UsageError('--skip-script, --listen and --allow-host apply to the dashboard, which needs --keep.');
+  if (skipScript !== true) return runScript(flags);
+  if (journal !== undefined) throw new UsageError('--journal records the scripted part. Remove it, or --skip-script.');
+  await keepRunning(flags, narrator(json));
+  conclude({ command: 'demo', exitCode: exitCodes.interrupted, json, fields: {} });
+};
+
 /** Adds `demo` to the command line. */
 export const registerDemo = (program: Command): void => {
-  program
+  const command = program
     .command('demo')
     .description(
       'Run a self-contained demo on local processes. Three IronRSM replicas under load survive a bug in all of them and the loss of their leader. Then three IronKV hosts move a shard under load.',
     )
     .option('--seconds <n>', 'duration of the load', wholeFlag('--seconds', 2, 30), 12)
-    .option('--keep', 'leave the replicas running until Ctrl-C')
+    .option('--keep', 'afterwards, run both systems until Ctrl-C, with a dashboard whose buttons inject faults')
+    .option('--skip-script', 'with --keep: start the dashboard at once')
     .option('--journal <dir>', 'write the journals and the client history to this new directory, for ironkeel audit')
-    .option('--json', 'print one JSON object as the last line')
-    .action(runDemo);
+    .option('--json', 'print one JSON object as the last line');
+  withWebFlags(command).action(runDemo);
 };

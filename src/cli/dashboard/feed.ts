@@ -5,7 +5,9 @@ import type { ClusterView } from '../../system/monitoring/cluster-view.js';
 import type { ClusterPanel, Percentiles, Sample } from './model.js';
 
 const periodMs = 1_000;
-const timeoutMs = 800;
+
+/** A busy node can take more than a period to answer, and must not be shown as down then. */
+const timeoutMs = 1_500;
 
 /** Five minutes. */
 const samplesMax = 300;

@@ -8,7 +8,8 @@ import type { DemoLoad } from '../../replication/tools/demo-load.js';
 /** It shows with the first request that is longer than those of the demo's clients. */
 export const demoPlant = 'ironrsm/R59';
 
-const longKey = 'a counter with a longer name than the others have';
+/** A request for this key triggers the bug. */
+export const longKey = 'a counter with a longer name than the others have';
 
 /** All replicas execute the request soon after its client was answered, unless they are very busy. */
 const waitMsMax = 10_000;

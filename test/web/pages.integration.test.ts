@@ -1,0 +1,25 @@
+/** The web pages in Chromium. The cases share one browser, and none may log an error or contact another host. */
+import { afterAll, afterEach, beforeAll, beforeEach, describe, expect } from 'vitest';
+import { Bench } from '../cli/command-line.js';
+import { chromiumPath, Pages } from './browser.js';
+import { dashboardCases } from './dashboard-cases.js';
+import { viewerCases } from './viewer-cases.js';
+
+describe.skipIf(chromiumPath === undefined)('in a browser (needs chromium on PATH)', () => {
+  const fixture = {} as { bench: Bench; pages: Pages };
+  beforeAll(async () => {
+    fixture.pages = await Pages.launch();
+  });
+  beforeEach(() => {
+    fixture.bench = new Bench();
+  });
+  afterEach(async () => {
+    const problems = await fixture.pages.closePages();
+    await fixture.bench.clean();
+    expect(problems).toEqual([]);
+  });
+  afterAll(() => fixture.pages?.close());
+
+  describe('the viewer', () => viewerCases(fixture));
+  describe('the dashboard', () => dashboardCases(fixture));
+});
