@@ -131,8 +131,8 @@ export const viewerCases = (fixture: Fixture): void => {
   it('shows journals with the states of protocol and spec', async () => {
     const page = await openExported(fixture, stored('journals/lock'));
     await page.getByText('no violation found').waitFor();
-    await page.getByRole('searchbox').fill('accept');
-    await page.getByRole('option').first().locator('circle').click();
+    await page.getByRole('searchbox').fill('grant');
+    await page.getByRole('option', { name: /b: grant/ }).first().locator('circle').click();
     for (const name of ['Protocol', 'Spec']) await pane(page, name).locator('ins').first().waitFor();
     expect(await axeViolations(page)).toEqual([]);
   });
