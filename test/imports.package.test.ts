@@ -163,6 +163,12 @@ const breaches = [
     'transformers-know-systems-as-values',
   ],
   [
+    'the tools of replication import the command line',
+    'src/replication/tools/a.ts',
+    imports('../../cli/b.js'),
+    'replication-tools-use-the-harness',
+  ],
+  [
     'replication imports the harness',
     'src/replication/a.ts',
     imports('../harness/b.js'),

@@ -1,5 +1,7 @@
 /** `ironkeel/replication`: the applications and clients of a replicated service, and the parts of an engine's system. */
 export { applications } from './applications.js';
+export { serviceAudit } from './checks/audit.js';
+export { servicePlain } from './checks/plain-constants.js';
 export { RsmClient, type RsmClientOptions } from './client/client.js';
 export { openAdministrator } from './client/office.js';
 export type { ClientError } from './client/outcome.js';

@@ -6,12 +6,9 @@ export {
   type Asked,
   askStatus,
   type BadArgument,
-  ClientCore,
   type ClientCoreOptions,
-  type ClientEffects,
   type ClientError,
   type ClientOptions,
-  ClientPort,
   type ClientSession,
   type CommandError,
   CounterClient,
@@ -56,7 +53,6 @@ export {
   stateKey,
   valueBytesMax,
 } from '../../src/replication/shared/applications/kv.js';
-export { rsmService } from '../../src/replication/spec.js';
 export {
   encodeCommand,
   ironrsm,
@@ -136,3 +132,4 @@ export {
   type UpgradeRequest,
   wireMax,
 } from './shared/messages.js';
+export { ClientCore, type ClientEffects, ClientPort, rsmService } from './typed.js';

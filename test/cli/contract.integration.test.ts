@@ -21,6 +21,7 @@ interface Row {
 
 const rows: Readonly<Record<string, Row>> = {
   ironrsm: { settings: 'application: kv\n', increment: ['incr', 'n'] },
+  wormpaxos: { settings: 'application: kv\n', increment: ['incr', 'n'] },
   ironkv: { increment: ['incr', 'n'] },
   lock: { settings: 'parameters: { holdMs: 20 }\n', growingField: 'epoch' },
   'primary-backup': { increment: ['increment'] },

@@ -21,6 +21,7 @@ const own: Readonly<Record<string, () => Promise<System>>> = {
   'primary-backup': async () => (await import('../../../systems/primary-backup/system.js')).primaryBackup,
   raft: async () => (await import('../../../systems/raft/system.js')).raftSystem,
   vard: async () => (await import('../../../systems/vard/system.js')).vard,
+  wormpaxos: async () => (await import('../../../systems/wormpaxos/system.js')).wormpaxos,
   wormspace: async () => (await import('../../../systems/wormspace/system.js')).wormspace,
   wormlog: async () => (await import('../../../systems/wormlog/system.js')).wormlog,
   wormtx: async () => (await import('../../../systems/wormtx/system.js')).wormtx,

@@ -28,7 +28,7 @@ export interface ProcessClusterOptions {
   readonly check: CheckLevel;
   /** Whose steps the nodes take; by default their host code's. */
   readonly run?: Runner | undefined;
-  readonly parameters?: Readonly<Record<string, number>> | undefined;
+  readonly parameters?: Readonly<Record<string, number | string>> | undefined;
   /** The largest datagram that nodes send; by default that of every cluster on one machine. */
   readonly datagramBytesMax?: number | undefined;
   /** The folder of the nodes' journals, if they write any. */

@@ -12,12 +12,11 @@ import {
   membershipOf,
   packetTo,
   type Read,
-  type Constants as ServiceConstants,
   type Transfer,
 } from '../../../src/replication/protocol/state.js';
 import type { EndPoint } from '../../../src/spec/endpoint.js';
 import type { Packet } from '../../../src/spec/packet.js';
-import type { Configuration, Parameters } from '../shared/configuration.js';
+import type { Configuration } from '../shared/configuration.js';
 import type { Ballot, Membership, Request, RsmMessage } from '../shared/messages.js';
 
 export type { RequestKey } from '../../../src/replication/protocol/admission.js';
@@ -40,7 +39,10 @@ export {
 } from '../../../src/replication/protocol/state.js';
 
 /** What never changes: the cluster's configuration, and which replica this is. */
-export type Constants = ServiceConstants<Parameters>;
+export interface Constants {
+  readonly configuration: Configuration;
+  readonly me: EndPoint;
+}
 
 /** An acceptor's vote; `digest` is that of the batch. */
 export interface Vote {

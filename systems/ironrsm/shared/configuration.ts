@@ -1,12 +1,14 @@
 /** The constants of an IronRSM cluster, known to every replica and never changed while it runs. */
 
 import {
+  type Limits,
   type Configuration as ServiceConfiguration,
   serviceParameterTable as service,
+  firstLimits as serviceLimits,
 } from '../../../src/replication/shared/configuration.js';
 import { defaultsIn, type ParametersIn, type ParameterTable } from '../../../src/spec/constants.js';
 
-export { firstLimits, type Limits, limitNames } from '../../../src/replication/shared/configuration.js';
+export { type Limits, limitNames } from '../../../src/replication/shared/configuration.js';
 
 /** Tunable numbers: default, least, most, meaning; what is not a node's own business is the same on every node. */
 export const parameterTable = {
@@ -52,4 +54,9 @@ export type Parameters = ParametersIn<typeof parameterTable>;
 export const defaultParameters: Parameters = defaultsIn(parameterTable);
 
 /** The cluster as its configuration file describes it. The log records later membership changes. */
-export type Configuration = ServiceConfiguration<Parameters>;
+export interface Configuration extends ServiceConfiguration<Parameters> {
+  readonly parameters: Parameters;
+}
+
+/** The limits with which a cluster begins. */
+export const firstLimits: (parameters: Parameters) => Limits = serviceLimits;

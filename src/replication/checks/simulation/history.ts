@@ -37,11 +37,18 @@ export class RsmClientHistory implements ClientHistory<ServiceMessage, ServiceRe
   readonly #order: LogOrder;
   readonly #recorder: HistoryRecorder<Call, Result>;
   readonly #versions: KeyVersions | undefined;
+  readonly #keepsDeadlines: boolean;
   #requests = 0;
   #nowMs = 0;
 
   /** `versions` is for runs whose clients use key versions. */
-  constructor(configuration: Configuration, versions?: KeyVersions, proposedIn: ProposedIn = () => []) {
+  constructor(
+    configuration: Configuration,
+    versions?: KeyVersions,
+    proposedIn: ProposedIn = () => [],
+    keepsDeadlines = true,
+  ) {
+    this.#keepsDeadlines = keepsDeadlines;
     this.#versions = versions;
     const recording = recordingOf(configuration.app);
     this.#recording = recording;
@@ -104,8 +111,9 @@ export class RsmClientHistory implements ClientHistory<ServiceMessage, ServiceRe
   judge(evenClocks: boolean): HistoryVerdict {
     const defect = this.#versions?.defect;
     if (defect !== undefined) return { answer: 'not', violation: { code: 'NOT_LINEARIZABLE', ...defect } };
-    for (const [id, place] of this.#guesses.guesses(evenClocks)) this.#recorder.tookEffect(id, place);
-    return this.#recording.judge(this.#recorder, { inTime: evenClocks });
+    const inTime = evenClocks && this.#keepsDeadlines;
+    for (const [id, place] of this.#guesses.guesses(inTime)) this.#recorder.tookEffect(id, place);
+    return this.#recording.judge(this.#recorder, { inTime });
   }
 
   /** Whether a counter that stands at `count` is exact, once nothing of the clients is under way. */

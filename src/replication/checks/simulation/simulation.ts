@@ -149,6 +149,11 @@ export interface SimulatedEngine<T extends EngineTypes>
   ) => Progress;
   /** False if the engine's members cannot change, so that no run has an operator. */
   readonly changes?: boolean;
+  /**
+   * False if the engine does not promise that a request is never executed after its client has given up. The
+   * linearizability check then lets such a request take effect at any later time.
+   */
+  readonly keepsDeadlines?: boolean;
   /** The goals of a campaign with an application of the user's; by default a request and a state transfer. */
   readonly applicationGoals?: readonly string[];
 }
@@ -179,7 +184,7 @@ const drawCluster = (
   const founded: Configuration = { replicas, app: application, parameters };
   const usesVersions = application === kv && options.holdVersion !== 1 && scenario.workload === undefined;
   const versions = usesVersions ? new KeyVersions() : undefined;
-  const history = new RsmClientHistory(founded, versions, engine.proposedIn as ProposedIn);
+  const history = new RsmClientHistory(founded, versions, engine.proposedIn as ProposedIn, engine.keepsDeadlines);
   const plainValue = application.requests
     ? requestsOf(application.requests)
     : counts
@@ -241,8 +246,17 @@ export const serviceSimulationOf = <T extends EngineTypes>(
   engine: SimulatedEngine<T>,
   fixed: Scenario<T['constants']['parameters']>,
 ): ServiceSimulation<T> => {
-  const { schema, defaultParameters, drawParameters, proposedIn, progress, changes, applicationGoals, ...passed } =
-    engine;
+  const {
+    schema,
+    defaultParameters,
+    drawParameters,
+    proposedIn,
+    progress,
+    changes,
+    keepsDeadlines,
+    applicationGoals,
+    ...passed
+  } = engine;
   const general = engine as unknown as SimulatedEngine<ServiceTypes>;
   const simulation: ServiceSimulation<ServiceTypes> = {
     draw: (random, options) => drawCluster(general, fixed, random, options),

@@ -11,6 +11,7 @@ import { equalBytes } from '../../../../src/spec/bytes.js';
 import type { EndPoint } from '../../../../src/spec/endpoint.js';
 import type { Packet } from '../../../../src/spec/packet.js';
 import type { Replica } from '../../protocol/protocol.js';
+import type { Configuration } from '../../shared/configuration.js';
 import { type Ballot, digestOf, type Membership, type Message, type RsmMessage } from '../../shared/messages.js';
 
 export type { Fold, FoldedSession, Taken } from '../../../../src/replication/refinement/history/fold.js';
@@ -51,6 +52,7 @@ export interface Conflict {
 }
 
 export class RsmHistory extends ServiceHistory {
+  declare readonly configuration: Configuration;
   /** 2a's by operation. */
   readonly proposals = new Map<number, Proposed[]>();
   /** 2b's by operation and ballot. */
@@ -71,6 +73,10 @@ export class RsmHistory extends ServiceHistory {
       const sender = this.indexAt(message.ballot, source);
       if (sender >= 0) this.#rememberFrom(sender, message);
     }
+  }
+
+  override rememberPosition(host: EndPoint, state: Replica): void {
+    super.rememberPosition(host, state);
   }
 
   /** The members of a ballot's configuration; those of the last one, where none like that has begun. */

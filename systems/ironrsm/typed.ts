@@ -1,0 +1,50 @@
+/** The replication library's spec and low-level clients, with the types under which IronRSM exports them. */
+import type * as client from '../../src/client/session-port.js';
+import type { SharedSocket } from '../../src/client/shared-socket.js';
+import type { Transport } from '../../src/network/transport.js';
+import { ClientCore as ServiceCore } from '../../src/replication/client/core.js';
+import type { ClientCoreOptions } from '../../src/replication/client/options.js';
+import type { Outcome } from '../../src/replication/client/outcome.js';
+import {
+  type ClientOptions,
+  openClientTransport,
+  ClientPort as ServicePort,
+} from '../../src/replication/client/port.js';
+import type { ServiceMessage } from '../../src/replication/shared/messages.js';
+import { type RsmSpec, type RsmStep, rsmService as service } from '../../src/replication/spec.js';
+import type { EndPoint } from '../../src/spec/endpoint.js';
+import { E } from '../../src/spec/prelude.js';
+import type { Service } from '../../src/spec/service.js';
+import type { Configuration } from './shared/configuration.js';
+import type { RsmMessage } from './shared/messages.js';
+
+/** The service that a cluster with this configuration offers. It ignores the messages of Multi-Paxos. */
+export const rsmService = service as (c: Configuration) => Service<RsmSpec, RsmStep, RsmMessage>;
+
+/** What a client does to the world. */
+export type ClientEffects = client.ClientEffects<RsmMessage, Outcome>;
+
+/** A client and its session. It ignores the messages of Multi-Paxos. */
+export class ClientCore extends ServiceCore {
+  constructor(options: ClientCoreOptions, effects: ClientEffects) {
+    super(options, effects);
+  }
+
+  override onPacket(source: EndPoint, message: RsmMessage, nowMs: number): void {
+    super.onPacket(source, message as ServiceMessage, nowMs);
+  }
+}
+
+/** One client and its socket. */
+export class ClientPort extends ServicePort {
+  /** Takes over a transport, or takes a place on a shared socket. */
+  constructor(on: Transport<RsmMessage> | SharedSocket<RsmMessage>, options: ClientOptions) {
+    super(on as Transport<ServiceMessage> | SharedSocket<ServiceMessage>, options);
+  }
+
+  /** Opens a client on a socket of its own. `Left` says in one sentence why that is not possible. */
+  static override async open(options: ClientOptions): Promise<E.Either<string, ClientPort>> {
+    const transport = await openClientTransport(options);
+    return E.isLeft(transport) ? transport : E.right(new ClientPort(transport.right as Transport<RsmMessage>, options));
+  }
+}

@@ -1,0 +1,465 @@
+/** A WormPaxos replica as a machine runs it: imperative, and written from README.md. */
+import {
+  type ActionRecord,
+  add,
+  bootSource,
+  type EndPoint,
+  type Host,
+  Scheduler,
+  type StepIo,
+  successor,
+} from '../../src/host/index.js';
+import {
+  bytesOfRequest,
+  type Executor,
+  fittingCount,
+  hasRoom,
+  keyOf,
+  type Members,
+  ownBytes,
+  PositionQueue,
+  processActions,
+  ServiceHost,
+  type Transfer,
+} from '../../src/replication/host/index.js';
+import {
+  type AdmittedMessage,
+  batchCodec,
+  type Request,
+  stampOf,
+  tickPeriodMs,
+  type View,
+  viewOf,
+} from '../../src/replication/shared/index.js';
+import { type Call, type Result, type Token, unsafeToken } from '../wormspace/public/shared.js';
+import {
+  addressAt,
+  type Configuration,
+  type Heartbeat,
+  type OpenCall,
+  type Parameters,
+  type PaxosMessage,
+  type Peer,
+  rotates,
+  type Slot,
+  segmentAt,
+} from './shared.js';
+
+type Io = StepIo<PaxosMessage, ActionRecord>;
+
+const receiveMax = 256;
+
+/** The host of one replica. Others may read its fields, and only `restore` changes them. */
+export class PaxosHost implements Host<PaxosMessage, ActionRecord> {
+  readonly members: Members;
+  readonly executor: Executor;
+  readonly transfer: Transfer;
+  readonly control = {
+    epoch: 0,
+    peers: [] as Peer[],
+    next: 0,
+    clock: { stamp: 0, atMs: 0 },
+    nextCall: 0,
+    prepared: -1,
+    trimmed: -1,
+    tokens: [] as { readonly segment: number; readonly token: Token }[],
+    heartbeatAtMs: 0,
+    tickAtMs: 0,
+    ageAtMs: 0,
+    executedAtHeartbeat: 0,
+  };
+  queue: PositionQueue<Request>;
+  readonly queued = new Map<number | string, true>();
+  readonly slots = new Map<number, Slot>();
+  readonly calls = new Map<number, OpenCall>();
+  readonly #service: ServiceHost<PaxosMessage, Parameters>;
+  readonly #application: Configuration['app'];
+  readonly #parameters: Parameters;
+  readonly #me: number;
+  readonly #scheduler: Scheduler;
+  readonly #received = processActions(false);
+  #io = undefined as unknown as Io;
+  #nowMs = 0;
+  #isUnfinished = false;
+  #isStopping = false;
+
+  constructor(configuration: Configuration, me: EndPoint) {
+    const service = new ServiceHost<PaxosMessage, Parameters>(configuration, me);
+    this.#service = service;
+    this.members = service.members;
+    this.executor = service.executor;
+    this.transfer = service.transfer;
+    this.#application = configuration.app;
+    this.#parameters = configuration.parameters;
+    this.#me = service.cluster.myIndex;
+    this.control.peers = configuration.replicas.map(() => ({ executed: 0, heardAtMs: 0, suspected: false }));
+    this.queue = new PositionQueue(service.cluster.sizes.queueUnusedMax, bytesOfRequest);
+    const inOrder = {
+      decide: () => this.#decide(),
+      execute: () => this.#execute(),
+      catchUp: () => this.transfer.catchUp(),
+      tellDigest: () => service.tellDigest(),
+      prepare: () => this.#prepare(),
+      write: () => this.#writeNext(),
+      trim: () => this.#trim(),
+      handOver: () => this.#handOver(),
+      heartbeat: () => this.#heartbeat(),
+    };
+    const actions = Object.entries(inOrder).map(([name, run]) => ({ name, run }));
+    this.#scheduler = new Scheduler(actions, service.cluster.sizes.roundsMax, () => undefined);
+  }
+
+  next(io: Io): void {
+    const packets = io.receiveAll(receiveMax);
+    this.#io = io;
+    this.#nowMs = io.clock();
+    this.#service.scope.begin(io, this.#nowMs);
+    for (const [index, { source, message }] of packets.entries()) {
+      if (message.tag === 'boot' && source === bootSource) this.#boot(index);
+      else {
+        io.record(this.#received(index));
+        this.#process(source, message);
+      }
+    }
+    this.#isUnfinished = !this.#scheduler.run();
+    io.touch('control');
+  }
+
+  wakeAtMs(): number {
+    return this.#isUnfinished || this.#isStopping ? 0 : this.control.heartbeatAtMs;
+  }
+
+  /** The replica is about to stop. Returns whether it is the coordinator, and so passes that on in its next step. */
+  handOver(): boolean {
+    this.#isStopping = this.#coordinates && this.control.peers.length > 1;
+    return this.#isStopping;
+  }
+
+  get coordinator(): number {
+    return this.control.epoch % this.control.peers.length;
+  }
+
+  /** The most that a replica which is not suspected has executed. */
+  get frontier(): number {
+    let frontier = this.executor.opsComplete;
+    for (const peer of this.control.peers) if (!peer.suspected && peer.executed > frontier) frontier = peer.executed;
+    return frontier;
+  }
+
+  get #coordinates(): boolean {
+    return this.coordinator === this.#me;
+  }
+
+  get #serves(): boolean {
+    return rotates(this.#parameters) || this.#coordinates;
+  }
+
+  get #view(): View {
+    return viewOf(this.members.current.configuration, this.control.epoch, this.#serves ? this.#me : this.coordinator);
+  }
+
+  /** The log's time. The clock runs slightly slow, so that replicas do not push each other's clocks ahead. */
+  get #time(): number {
+    const elapsedMs = this.#nowMs - this.control.clock.atMs;
+    return add(this.control.clock.stamp, elapsedMs - Math.floor(elapsedMs / 2048));
+  }
+
+  get #positions(): number[] {
+    return this.control.peers.map((peer, i) => (i === this.#me ? this.executor.opsComplete : peer.executed));
+  }
+
+  #boot(index: number): void {
+    this.#io.record({ action: 'boot', index });
+    const peers = this.control.peers.map(({ executed }) => ({ executed, heardAtMs: this.#nowMs, suspected: false }));
+    Object.assign(this.control, { peers, prepared: -1, trimmed: -1, tokens: [], heartbeatAtMs: 0 });
+    for (const [opn, { status, batch }] of this.slots)
+      if (status === 'writing') this.#setSlot(opn, { status: 'waiting', batch });
+    for (const id of this.calls.keys()) this.#io.touch('calls', id);
+    this.calls.clear();
+  }
+
+  #process(source: EndPoint, m: PaxosMessage): void {
+    const { cluster } = this.#service;
+    if (m.tag === 'request' || m.tag === 'open' || m.tag === 'close' || m.tag === 'upgrade') this.#admit(source, m);
+    else if (m.tag === 'change' && m.add === null && m.remove === null) this.#admit(source, m);
+    else if (m.tag === 'read')
+      this.#io.send(source, { tag: 'answer', reader: m.reader, number: m.number, value: null });
+    else if (m.tag === 'statusRequest') {
+      const truncationPoint = (this.control.trimmed + 1) * this.#parameters.segmentBatches;
+      this.#service.sendStatus(source, m.nonce, { view: this.#view, leading: this.#serves, truncationPoint });
+    } else if (source === cluster.me) {
+      if (m.tag === 'registerReturn') this.#onReturn(m.id, m.result);
+    } else if (cluster.indexOf.has(source)) this.#processOfPeer(source, m);
+  }
+
+  #processOfPeer(source: EndPoint, m: PaxosMessage): void {
+    if (m.tag === 'heartbeat') this.#onHeartbeat(source, m);
+    else if (m.tag === 'written') this.#learn(m.opn, 'told', m.batch);
+    else if (m.tag === 'stateDigest') this.executor.comparison.told(source, m);
+    else if (
+      m.tag === 'catchUpRequest' ||
+      m.tag === 'catchUpSupply' ||
+      m.tag === 'stateRequest' ||
+      m.tag === 'statePiece'
+    ) {
+      if (!this.#service.onTransfer(source, m)) return;
+      for (const opn of this.slots.keys()) if (opn < this.executor.opsComplete) this.#setSlot(opn, undefined);
+    }
+  }
+
+  #admit(source: EndPoint, message: AdmittedMessage): void {
+    const request = this.#service.admit(source, message);
+    if (request === undefined) return;
+    if (this.#serves) this.#enqueue(request);
+    else if ('client' in request) this.#io.send(source, { tag: 'redirect', view: this.#view });
+  }
+
+  #enqueue(request: Request): void {
+    const key = keyOf(request, this.#parameters.sessionWindow);
+    if (
+      this.queued.has(key) ||
+      !hasRoom(this.#parameters, this.queue.length, this.queue.bytes, bytesOfRequest(request))
+    )
+      return;
+    this.queued.set(key, true);
+    this.#io.touch('queued', key);
+    this.#io.touch('queue', this.queue.push(request));
+  }
+
+  #dequeue(count: number): Request[] {
+    const { first } = this.queue;
+    const requests = this.queue.take(count);
+    for (const [i, request] of requests.entries()) {
+      const key = keyOf(request, this.#parameters.sessionWindow);
+      this.queued.delete(key);
+      this.#io.touch('queued', key);
+      this.#io.touch('queue', first + i);
+    }
+    return requests;
+  }
+
+  #setSlot(opn: number, slot: Slot | undefined): void {
+    if (slot === undefined) this.slots.delete(opn);
+    else this.slots.set(opn, slot);
+    this.#io.touch('slots', opn);
+  }
+
+  #call(at: number, call: Call & Pick<OpenCall, 'op'>): void {
+    const id = this.control.nextCall;
+    this.control.nextCall = successor(id);
+    this.calls.set(id, { op: call.op, at });
+    this.#io.touch('calls', id);
+    this.#io.send(this.#io.me, { tag: 'registerCall', id, call });
+  }
+
+  #allocate(segment: number): void {
+    this.#call(segment, { op: 'alloc', segment, owner: Uint8Array.of(this.#me) });
+  }
+
+  #write(opn: number, batch: Uint8Array, token: Token | null): void {
+    this.#setSlot(opn, { status: 'writing', batch });
+    this.#call(opn, { op: 'write', address: addressAt(opn, this.#parameters), value: batch, token });
+  }
+
+  #onReturn(id: number, result: Result): void {
+    const call = this.calls.get(id);
+    if (call === undefined) return;
+    this.calls.delete(id);
+    this.#io.touch('calls', id);
+    const { op, at } = call;
+    if (op === 'write') this.#onWriteReturn(at, result);
+    else if (rotates(this.#parameters) || !this.#coordinates) return;
+    else if (op === 'alloc' && result.is === 'written') this.#call(at, { op: 'captureSegment', segment: at });
+    else if (result.is === 'captured')
+      this.control.tokens = this.control.tokens
+        .filter(({ segment }) => segment !== at)
+        .slice(-2)
+        .concat({ segment: at, token: result.token });
+  }
+
+  #onWriteReturn(opn: number, result: Result): void {
+    const slot = this.slots.get(opn);
+    if (slot?.status !== 'writing') return;
+    if (result.is === 'written') {
+      const batch = result.value;
+      this.#learn(opn, 'written', batch);
+      this.#service.scope.sendToOthers({ tag: 'written', opn, batch });
+      return;
+    }
+    const segment = segmentAt(opn, this.#parameters);
+    this.control.tokens = this.control.tokens.filter((held) => held.segment !== segment);
+    if (result.is === 'unknown') this.#write(opn, slot.batch, null);
+    else this.#setSlot(opn, { status: 'waiting', batch: slot.batch });
+    if (result.is === 'refused') this.#allocate(segment);
+  }
+
+  #learn(opn: number, status: 'written' | 'told', batch: Uint8Array): void {
+    const { opsComplete } = this.executor;
+    if (opn < opsComplete || opn >= opsComplete + this.#parameters.logLengthMax) return;
+    if (this.slots.get(opn)?.status === 'written') return;
+    this.#setSlot(opn, { status, batch: ownBytes(batch, this.#service.cluster.sizes) });
+    this.#observe(opn + 1, stampOf(batch));
+  }
+
+  #observe(next: number, stamp: number): void {
+    if (next > this.control.next) this.control.next = next;
+    if (stamp > this.#time) this.control.clock = { stamp, atMs: this.#nowMs };
+  }
+
+  #onHeartbeat(source: EndPoint, { epoch, executed, next, time }: Heartbeat): void {
+    const { peers } = this.control;
+    const sender = this.#service.cluster.indexOf.get(source) as number;
+    peers[sender] = {
+      executed: Math.max(executed, (peers[sender] as Peer).executed),
+      heardAtMs: this.#nowMs,
+      suspected: false,
+    };
+    this.#observe(next, time);
+    this.transfer.reported(source, executed);
+    this.#enterEpoch(epoch);
+  }
+
+  #enterEpoch(epoch: number): void {
+    if (epoch <= this.control.epoch) return;
+    Object.assign(this.control, { epoch, prepared: -1, tokens: [], heartbeatAtMs: 0 });
+    if (!this.#serves) this.#dequeue(this.queue.length);
+  }
+
+  #firstUnsuspected(from: number): number {
+    const { peers } = this.control;
+    let number = from;
+    while ((peers[number % peers.length] as Peer).suspected) number++;
+    return number;
+  }
+
+  #decide(): boolean {
+    const { executor } = this;
+    if (executor.decided !== undefined) return false;
+    const slot = this.slots.get(executor.opsComplete);
+    const isKnown = slot?.status === 'written' || slot?.status === 'told';
+    const batch = isKnown ? slot.batch : this.transfer.supplied.get(executor.opsComplete);
+    if (batch !== undefined)
+      executor.decide(slot?.status === 'written' ? { seqno: 0, proposer: this.#me } : null, batch);
+    return batch !== undefined;
+  }
+
+  #execute(): boolean {
+    const { executor } = this;
+    if (executor.decided === undefined) return false;
+    executor.execute(Math.min(...this.#positions));
+    this.#setSlot(executor.opsComplete - 1, undefined);
+    this.transfer.executed(executor.opsComplete);
+    return true;
+  }
+
+  #prepare(): boolean {
+    const { control } = this;
+    const current = segmentAt(Math.max(control.next, this.executor.opsComplete), this.#parameters);
+    if (!this.#coordinates || control.prepared > current || control.next + this.queue.length === 0) return false;
+    this.#io.record({ action: 'prepare' });
+    control.prepared = Math.max(current, control.prepared + 1);
+    this.#allocate(control.prepared);
+    return true;
+  }
+
+  #writeNext(): boolean {
+    const p = this.#parameters;
+    const { next, peers, tokens } = this.control;
+    let open = 0;
+    for (const { status } of this.slots.values()) if (status === 'writing' || status === 'waiting') open++;
+    if (!this.#serves || open >= p.pipelineMax) return false;
+    let opn = this.frontier;
+    while (this.slots.has(opn) || (rotates(p) && this.#firstUnsuspected(opn) % peers.length !== this.#me)) opn++;
+    const isMyTurn = rotates(p) && opn % peers.length === this.#me;
+    const count = isMyTurn || (!rotates(p) && opn >= next) ? fittingCount(this.queue, p) : 0;
+    if (opn >= this.executor.opsComplete + p.logLengthMax || (count === 0 && opn >= next)) return false;
+    this.#io.record({ action: 'write', witness: count });
+    const captured = tokens.find(({ segment }) => segment === segmentAt(opn, p))?.token ?? null;
+    this.#write(
+      opn,
+      batchCodec.encode({ stamp: this.#time, requests: this.#dequeue(count) }),
+      isMyTurn ? unsafeToken : captured,
+    );
+    if (opn < next) return true;
+    this.control.next = opn + 1;
+    if (rotates(p)) this.#announce();
+    return true;
+  }
+
+  #trim(): boolean {
+    if (!this.#coordinates) return false;
+    const stored = this.#positions.sort((a, b) => b - a)[this.#service.cluster.quorum - 1] as number;
+    const segment = segmentAt(stored, this.#parameters) - 1;
+    if (segment <= this.control.trimmed) return false;
+    this.#io.record({ action: 'trim' });
+    this.control.trimmed = segment;
+    this.#call(segment, { op: 'trim', segment });
+    return true;
+  }
+
+  #handOver(): boolean {
+    const isWanted = this.#isStopping && this.#coordinates;
+    this.#isStopping = false;
+    if (!isWanted) return false;
+    const epoch = this.#firstUnsuspected(this.control.epoch + 1);
+    this.#io.record({ action: 'handOver', witness: epoch });
+    this.#enterEpoch(epoch);
+    return true;
+  }
+
+  #heartbeat(): boolean {
+    const { control } = this;
+    const nowMs = this.#nowMs;
+    if (nowMs < control.heartbeatAtMs) return false;
+    this.#io.record({ action: 'heartbeat' });
+    const { suspectMs, heartbeatPeriodMs } = this.#parameters;
+    control.peers = control.peers.map((peer, i) => ({
+      ...peer,
+      suspected: i !== this.#me && nowMs - peer.heardAtMs > suspectMs,
+    }));
+    this.#enterEpoch(this.#firstUnsuspected(control.epoch));
+    this.#tick();
+    if (nowMs >= control.ageAtMs) {
+      control.ageAtMs = add(nowMs, suspectMs);
+      this.transfer.endEpoch();
+    }
+    control.heartbeatAtMs = add(nowMs, heartbeatPeriodMs);
+    this.executor.comparison.heartbeat();
+    this.#announce();
+    this.#catchUp();
+    for (const [opn, { status, batch }] of [...this.slots].sort(([a], [b]) => a - b))
+      if (status === 'waiting') this.#write(opn, batch, null);
+    return true;
+  }
+
+  #announce(): void {
+    const { epoch, next } = this.control;
+    this.#service.scope.sendToOthers({
+      tag: 'heartbeat',
+      epoch,
+      executed: this.executor.opsComplete,
+      next,
+      time: this.#time,
+    });
+  }
+
+  #tick(): void {
+    const { app, applicationTime, opsComplete } = this.executor;
+    const { expiry, takesTime = false } = this.#application;
+    if (!this.#coordinates || this.members.version < 2 || !(expiry?.isPending(app) ?? takesTime)) return;
+    if (this.#nowMs < this.control.tickAtMs && expiry?.hasBacklog(app, applicationTime) !== true) return;
+    this.control.tickAtMs = add(this.#nowMs, tickPeriodMs);
+    this.#enqueue({ tag: 'tick', opn: opsComplete });
+  }
+
+  #catchUp(): void {
+    const { control, frontier } = this;
+    const { opsComplete } = this.executor;
+    if (control.executedAtHeartbeat !== opsComplete) control.executedAtHeartbeat = opsComplete;
+    else if (this.transfer.inbound !== undefined) this.transfer.retry();
+    else if (frontier > opsComplete) {
+      const ahead = control.peers.findIndex((peer) => !peer.suspected && peer.executed === frontier);
+      this.transfer.ask(this.#service.cluster.replicas[ahead] as EndPoint);
+    }
+  }
+}

@@ -1,0 +1,96 @@
+/** What WormPaxos's host and protocol share: parameters, messages, and the address of each log position. */
+import {
+  bootSchema,
+  choice,
+  defaultsIn,
+  joinSchemas,
+  type ParametersIn,
+  type ParameterTable,
+  type Schema,
+  type TypeOf,
+} from '../../src/host/index.js';
+import {
+  type EngineMessage,
+  engineSchema,
+  type PeerMessages,
+  type Configuration as ServiceConfiguration,
+  serviceParameterTable,
+  wireMax,
+} from '../../src/replication/shared/index.js';
+import { addressOf, type RegisterMessage, registerSchema, segmentSize } from '../wormspace/public/shared.js';
+
+export const policies = ['sticky', 'rotating'] as const;
+
+export const parameterTable = {
+  ...serviceParameterTable,
+  leadership: choice(policies, 'whether one replica writes all positions, or the replicas take turns'),
+  segmentBatches: [segmentSize, 1, segmentSize, 'log positions in each segment of registers'],
+  pipelineMax: [
+    2,
+    1,
+    1024,
+    'writes that a replica has in flight; further requests wait, and form larger batches',
+    'own',
+  ],
+  heartbeatPeriodMs: [50, 5, 60_000, 'the time between two heartbeats', 'own'],
+  suspectMs: [500, 20, 600_000, 'how long a replica may be silent before another takes over its positions', 'own'],
+} as const satisfies ParameterTable;
+
+export type Parameters = ParametersIn<typeof parameterTable>;
+export type Configuration = ServiceConfiguration<Parameters>;
+
+export const defaultParameters: Parameters = defaultsIn(parameterTable);
+
+/** Whether the replicas take turns, as in Mencius. */
+export const rotates = ({ leadership }: Parameters): boolean => leadership === 1;
+
+/** The segment that holds position `opn`. */
+export const segmentAt = (opn: number, { segmentBatches }: Parameters): number => Math.floor(opn / segmentBatches);
+
+/** The register that holds position `opn`. */
+export const addressAt = (opn: number, parameters: Parameters): number =>
+  addressOf(segmentAt(opn, parameters), opn % parameters.segmentBatches);
+
+export interface Heartbeat {
+  readonly tag: 'heartbeat';
+  readonly epoch: number;
+  readonly executed: number;
+  readonly next: number;
+  readonly time: number;
+}
+
+type PeerMessage = Heartbeat | { readonly tag: 'written'; readonly opn: number; readonly batch: Uint8Array };
+
+export type PaxosMessage = EngineMessage<PeerMessage> | RegisterMessage | TypeOf<typeof bootSchema>;
+
+const peerMessages: PeerMessages<PeerMessage> = (S) => ({
+  heartbeat: S.struct({ tag: S.literal('heartbeat'), epoch: S.nat, executed: S.nat, next: S.nat, time: S.nat }),
+  written: S.struct({ tag: S.literal('written'), opn: S.nat, batch: S.bytes(wireMax.batchBytes) }),
+});
+
+/** The messages of protocol version 1, without calls and boots. */
+export const firstSchema = engineSchema(peerMessages, 1) as Schema<PaxosMessage>;
+
+export const paxosSchema: Schema<PaxosMessage> = joinSchemas(engineSchema(peerMessages), registerSchema, bootSchema);
+
+/** What a replica knows of another, or of itself. */
+export interface Peer {
+  readonly executed: number;
+  readonly heardAtMs: number;
+  readonly suspected: boolean;
+}
+
+/**
+ * A position that is not executed yet. `writing`: a call is open. `waiting`: the call had no effect, and is repeated
+ * with the next heartbeat. `written`: this replica's call returned the batch. `told`: another replica's did.
+ */
+export interface Slot {
+  readonly status: 'writing' | 'waiting' | 'written' | 'told';
+  readonly batch: Uint8Array;
+}
+
+/** An open call. `at` is the position of a write, and the segment of any other call. */
+export interface OpenCall {
+  readonly op: 'write' | 'alloc' | 'captureSegment' | 'trim';
+  readonly at: number;
+}

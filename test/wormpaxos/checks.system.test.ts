@@ -1,0 +1,33 @@
+/** WormPaxos in the simulator and the model checker. */
+import { expect, it } from 'vitest';
+import { faultNames } from '../../src/checks/simulator/faults/faults.js';
+import { onSpec } from '../../src/index.js';
+import { wormpaxos, wormpaxosLayer } from '../../systems/wormpaxos/system.js';
+import { explored, goodRuns } from '../transformers/runs.js';
+
+it.each([
+  ['paxos', 'sticky'],
+  ['chain', 'rotating'],
+])(
+  'serves its clients under all faults on %s registers, with %s leadership',
+  async (registers, leadership) => {
+    const options = { steps: 200, nodes: 3, systemOptions: { registers, leadership } };
+    const reached = await goodRuns(await wormpaxos.simulated(), 2, faultNames, options);
+    expect(reached['executed request']).toBeGreaterThan(0);
+    expect(reached.trim).toBeGreaterThan(0);
+  },
+  240_000,
+);
+
+it("serves its clients on the registers' spec alone", async () => {
+  const reached = await goodRuns(await onSpec(wormpaxosLayer).simulated(), 2, ['loss', 'restart'], { nodes: 3 });
+  expect(reached['executed request']).toBeGreaterThan(0);
+}, 240_000);
+
+it.each(['wormpaxos', 'rotating'])(
+  "has no violation in the model %s, on the registers' spec",
+  async (name) => {
+    expect(await explored(wormpaxos, name, [2, 1])).toMatchObject({ complete: true, found: [], fault: undefined });
+  },
+  240_000,
+);
