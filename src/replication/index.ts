@@ -1,4 +1,4 @@
-/** `ironkeel/replication`: the applications and clients of a replicated service, and the parts of an engine's system. */
+/** `ironkeel/replication`: the applications and clients of the service, and the parts of an engine's system. */
 export { applications } from './applications.js';
 export { serviceAudit } from './checks/audit.js';
 export { servicePlain } from './checks/plain-constants.js';

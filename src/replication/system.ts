@@ -25,7 +25,7 @@ export type ServiceParts<T extends EngineTypes> = Required<Pick<SystemParts<T>, 
 
 /** What `serviceParts` needs to know of an engine. */
 export interface EngineParts<H> {
-  /** Why the replica has not caught up since it started. Its Redis gateway answers LOADING until this is `undefined`. */
+  /** Why the replica has not caught up since it started. Its gateway answers LOADING until this is `undefined`. */
   readonly loading?: (host: H) => string | undefined;
 }
 

@@ -64,7 +64,7 @@ it('tells a node that the others run another engine', async () => {
     bench.startNode(clusters.configOf('mixed'), 'a'),
     bench.startNode(withEngine('mixed', 'wormpaxos'), 'b'),
   ];
-  await Promise.any(nodes.map((node) => node.printed('in system')));
+  await Promise.any(nodes.map((node) => node.printed('runs another system')));
   await end(nodes, 'SIGKILL');
   for (const { ended } of nodes) expect((await ended).stderr).not.toContain('"event":"ready"');
 }, 120_000);

@@ -46,6 +46,10 @@ export interface NodeName {
 const otherSnapshots = (other: string | undefined): string =>
   `this node and node ${other} were not restored from the same snapshots. Run ironkeel snapshot restore with the same files for every node`;
 
+/** Two systems differ in most of their parameters too, and listing those would hide the cause. */
+const otherSystem = (other: string | undefined, { system }: ClusterConfig): string =>
+  `this node runs ${system}, but node ${other} runs another system; set "system" to the same value on every node`;
+
 const beginAnew = 'To start a new, empty cluster, stop every node and restart each with --forget';
 
 const foldersAnew =
@@ -67,6 +71,7 @@ export const exclusionSentence = (
     return `${cannot}: the cluster uses a wire version that this build does not support. Run the same build as node ${teller}.`;
   }
   const names = different[refusal.by] ?? [];
+  if (names.includes('system')) return `${cannot}: ${otherSystem(teller, config)}.`;
   if (names.includes(snapshotTerm)) return `${cannot}: ${otherSnapshots(teller)}.`;
   const differs = (what: string): string =>
     `${cannot}: ${file} differs from the configuration of node ${teller} in ${what}. Cluster-wide settings must be identical on every node. Correct the file that is wrong.`;
@@ -149,9 +154,10 @@ export class TakingPart {
     for (const [i, terms] of different.entries()) {
       if (terms.length === 0 || String(terms) === String(this.#different[i] ?? [])) continue;
       const other = nodes[i]?.id;
-      const message = terms.includes(snapshotTerm)
+      const differs = terms.includes(snapshotTerm)
         ? otherSnapshots(other)
         : `the configuration of node ${other} differs from this node's in ${terms.join(', ')}; cluster-wide settings must be identical on every node`;
+      const message = terms.includes('system') ? otherSystem(other, this.#name.config) : differs;
       this.#log('warn', 'differs', { other, terms, message });
     }
     this.#different = different;
