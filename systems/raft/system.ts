@@ -45,11 +45,13 @@ export const raftSystem = systemOf<ReplicaTypes>({
   schema: raftSchema,
   parameters: parameterTable,
   stepInvariants: raftStepInvariants,
-  health: ({ raft: server, executor: { machine }, requests, reads }) =>
+  health: ({ constants, raft: server, executor: { machine }, requests, reads }) =>
     replicaHealth(server, server.commit, {
       membership: machine.membership,
       uses: machine.sessions.uses,
       sessions: machine.sessions.live.size,
+      application: constants.configuration.app,
+      app: machine.app,
       queued: requests.queue.items.size + reads.queue.items.size,
     }),
   host: () => import('./refinement/replica-host.js'),

@@ -1,6 +1,7 @@
 /** WormLog as a layer that uses the registers. */
 import { defineSystem, entry, rolesOf } from '../../src/index.js';
 import { registers } from '../wormspace/public/spec.js';
+import { health } from './health.js';
 import { logCluster } from './invariants.js';
 import { logProtocol } from './protocol.js';
 import { logSchema, parameterTable, roleTable } from './shared.js';
@@ -19,6 +20,7 @@ export const logLayer = defineSystem({
   cluster: logCluster,
   // Time only triggers retries and takeovers.
   toleratesClockLeap: () => true,
+  health,
   status: {
     request: (nonce) => ({ tag: 'statusRequest', nonce }) as const,
     fieldsIn: (m, nonce) =>

@@ -4,6 +4,8 @@ import { LogHost } from './host.js';
 import type { Node } from './protocol.js';
 import type { Configuration } from './shared.js';
 
+export { health } from './health.js';
+
 export const createHost = (constants: Configuration, me: EndPoint): LogHost => new LogHost(constants, me);
 
 export const components: readonly Component<LogHost, Node>[] = [

@@ -14,7 +14,7 @@ import { type Layers, type Side, sides } from './routes.js';
 type Both = Layers<unknown>;
 type Parts = Partial<SystemParts<AnyStack>>;
 
-/** The upper layer's health, with the figures of both layers. */
+/** The upper layer's health, with the figures of both layers. One without members builds on the lower layer's. */
 export const stackedHealth = ({
   upper,
   lower,
@@ -22,7 +22,8 @@ export const stackedHealth = ({
   if (upper === undefined) return lower && ((both) => lower(both.lower));
   return (both) => {
     const health = upper(both.upper);
-    return { ...health, figures: { ...lower?.(both.lower).figures, ...health.figures } };
+    const below = lower?.(both.lower);
+    return { ...(health.members === undefined && below), ...health, figures: { ...below?.figures, ...health.figures } };
   };
 };
 

@@ -73,6 +73,9 @@ export const health = ({ consensus: { server }, executor, requests, reads }: Rep
     uses: executor.sessions.uses,
     sessions: executor.sessions.live.size,
     sessionsMissed: executor.endedAsked,
+    readsAnswered: executor.readsAnswered,
+    application: executor.application,
+    app: executor.app,
     queued: requests.queue.length + reads.queue.length,
   });
 
