@@ -1,4 +1,4 @@
-/** Where the NATS server is and how to log in, from flags and the environment. Secrets have no flags: `ps` shows those. */
+/** The NATS server's address and credentials. Passwords and tokens have no flags, because `ps` would show them. */
 import { type Command, Option } from 'commander';
 import { UsageError } from '../../system/tools/outcome.js';
 
@@ -49,7 +49,7 @@ const parseServer = (text: string) => {
   throw new UsageError(`--server takes nats://HOST:PORT or tls://HOST:PORT, not "${text.replace(/^.*@/s, '')}".`);
 };
 
-/** Throws a `UsageError` if the flags do not fit together. An empty value, as of a CI secret that is not set, is none. */
+/** Throws a `UsageError` if the flags do not fit together. An empty value counts as unset. */
 export const serverSettingsOf = (flags: ServerFlags, env: NodeJS.ProcessEnv = process.env): ServerSettings => {
   if (!flags.server)
     throw new UsageError('A campaign needs a NATS server, so pass --server nats://HOST:4222 or set NATS_URL.');

@@ -84,8 +84,9 @@ const watch = async (name: string, flags: WatchFlags): Promise<void> => {
     const campaign = await queue.campaign(name);
     const signal = timeLimit === undefined ? new AbortController().signal : AbortSignal.timeout(timeLimit * 1000);
     signal.addEventListener('abort', () => closeSoon(queue));
-    const ended = await new Watcher(queue, campaign, await kindOf(campaign), { out, results, signal }).run();
-    conclude({ command: 'campaign watch', json: flags.json === true, ...ended });
+    const watcher = new Watcher(queue, campaign, await kindOf(campaign), { out, results, signal });
+    const { exitCode, fields } = await watcher.run();
+    conclude({ command: 'campaign watch', exitCode, json: flags.json === true, fields });
   };
   await withQueue(flags, run, log);
 };

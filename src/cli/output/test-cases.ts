@@ -1,4 +1,4 @@
-/** A command's JSON result as test cases. Their names contain no random seed, so a CI server can track their history. */
+/** A command's JSON result as test cases. Their names contain no seed, so a CI server can track them over time. */
 import type { Violation } from '../../spec/check.js';
 import { type Conclusion, exitCodes } from '../../system/tools/outcome.js';
 import { violationWords } from './violation-words.js';
