@@ -32,7 +32,8 @@ export const membersOf = <T extends ParameterTable>(parameters: T, [least, most]
 
 /** Like `membersOf`, for a system with roles. It adds the `roles` part, and the constants list the nodes of each role. */
 export const rolesOf = <T extends ParameterTable, const R extends RoleTable>(parameters: T, roles: R) => {
-  const members = membersOf(parameters, [1, Object.values(roles).reduce((sum, { max }) => sum + max, 0)]);
+  // The roles limit the size of the cluster.
+  const members = membersOf(parameters, [1, Infinity]);
   const constants = (cluster: ClusterDescription): E.Either<readonly string[], RoleMembers<T, R>> => {
     const mistakes = roleMistakes(roles, cluster.nodes);
     const common = mistakes.length > 0 ? E.left(mistakes) : members.constants(cluster);

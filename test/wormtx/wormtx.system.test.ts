@@ -1,5 +1,6 @@
 import { describe, expect, it } from 'vitest';
-import { codecOf, defaultsIn, E, endPoint, faultNames, onSpec, PersistentMap, SentPackets } from '../../src/index.js';
+import { codecOf, defaultsIn, E, endPoint, faultNames, onSpec, PersistentMap } from '../../src/index.js';
+import { SentPackets } from '../../src/protocol/sent-packets.js';
 import { txLayer, wormtx } from '../../systems/wormtx/index.js';
 import { txCluster } from '../../systems/wormtx/invariants.js';
 import { type Node, txProtocol } from '../../systems/wormtx/protocol.js';
