@@ -122,7 +122,7 @@ const ofElections: readonly Plant[] = [
       ),
       inHost('elections', 'lastTerm === log.lastTerm ?', 'true ?'),
     ],
-    hunt: diverging,
+    hunt: { ...delayed, faults: ['loss', 'partition'], strengths: 2 },
   },
   {
     id: 'V15',

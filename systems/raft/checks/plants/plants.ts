@@ -28,9 +28,24 @@ export const plants: readonly Plant[] = [
     ],
     hunt: {
       ...hunt,
-      faults: ['reorder', 'partition'],
-      parameters: { electionTimeoutMs: 30, heartbeatPeriodMs: 10, commitNoticeMs: 1000, inflightEntriesMax: 1 },
-      systemOptions: { app: 'kv', workload: 'mostly reads', changes: false, handOvers: true },
+      faults: ['loss', 'reorder'],
+      strengths: 1.5,
+      parameters: {
+        electionTimeoutMs: 30,
+        heartbeatPeriodMs: 15,
+        commitNoticeMs: 1000,
+        pipelineMax: 4,
+        batchRequestsMax: 1,
+        sessionsMax: 64,
+      },
+      systemOptions: {
+        app: 'kv',
+        workload: 'readers and writers',
+        machines: 3,
+        users: 3,
+        changes: false,
+        handOvers: true,
+      },
     },
   },
   {
