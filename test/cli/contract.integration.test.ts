@@ -15,6 +15,8 @@ interface Row {
   readonly increment?: readonly string[];
   /** For a system without a counter: arguments of `ironkeel client` that raise a number, and that print it. */
   readonly rising?: { readonly raise: readonly string[]; readonly read: readonly string[] };
+  /** Arguments of `ironkeel client` that, followed by a number and a value, keep the first value and print it. */
+  readonly writeOnce?: readonly string[];
   /** For a system without clients: a field of `ironkeel status` that grows while the cluster works. */
   readonly growingField?: string;
 }
@@ -25,6 +27,7 @@ const rows: Readonly<Record<string, Row>> = {
   ironkv: { increment: ['incr', 'n'] },
   lock: { settings: 'parameters: { holdMs: 20 }\n', growingField: 'epoch' },
   'primary-backup': { increment: ['increment'] },
+  wormspace: { writeOnce: ['alloc'] },
   wormlog: { rising: { raise: ['append', 'x'], read: ['tail'] } },
   wormtx: { rising: { raise: ['deposit', 'a/x', '1'], read: ['balance', 'a/x'] } },
 };
@@ -79,7 +82,7 @@ const largest = async (cluster: Cluster, field: string): Promise<number> => {
 /** Expects the cluster to go on from the value that it had reached, and returns the new value. */
 const advance = async (
   cluster: Cluster,
-  { increment, rising, growingField }: Row,
+  { increment, rising, growingField, writeOnce }: Row,
   reached: number,
 ): Promise<number> => {
   expect(await ask(cluster, 'status')).toMatchObject({ answered: cluster.ids.length });
@@ -94,6 +97,11 @@ const advance = async (
     // A transaction may abort on a busy machine.
     while ((await read()) === before) await ask(cluster, 'client', ...rising.raise);
     return before + 1;
+  }
+  if (writeOnce !== undefined) {
+    for (let place = 0; place <= reached; place++)
+      expect((await ask(cluster, 'client', ...writeOnce, String(place), `v${reached}`)).value).toBe(`v${place}`);
+    return reached + 1;
   }
   const refused = await bench.run('client', '--config', cluster.config, 'anything');
   expect(refused.stderr, 'a system with clients needs `increment` in its row').toContain('has no client operations');
@@ -142,5 +150,6 @@ it.each(systemNames())('%s serves, answers, recovers after a crash, and passes a
   expect(audit.steps).toBeGreaterThan(0);
   expect(audit.rows).toHaveLength(crashed.length + recovered.length);
   // The clients of WormLog are libraries, which take the steps of its spec and write no journals.
-  if (reached > 0 && system !== 'wormlog') expect(audit.specSteps).toBeGreaterThan(0);
+  // The calls of a register run in the client's library, which has no journal.
+  if (row.writeOnce === undefined && reached > 0 && system !== 'wormlog') expect(audit.specSteps).toBeGreaterThan(0);
 });
