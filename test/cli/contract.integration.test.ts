@@ -11,6 +11,8 @@ import { Bench, lastJson, logLines, type Running } from './command-line.js';
 interface Row {
   /** Extra lines for the cluster configuration. */
   readonly settings?: string;
+  /** For a store without a counter: a key for `ironkeel client get` and `put`. */
+  readonly register?: string;
   /** Arguments of `ironkeel client` that add one to a counter and print its new value. */
   readonly increment?: readonly string[];
   /** For a system without a counter: arguments of `ironkeel client` that raise a number, and that print it. */
@@ -25,6 +27,8 @@ const rows: Readonly<Record<string, Row>> = {
   ironrsm: { settings: 'application: kv\n', increment: ['incr', 'n'] },
   wormpaxos: { settings: 'application: kv\n', increment: ['incr', 'n'] },
   ironkv: { increment: ['incr', 'n'] },
+  raft: { settings: 'application: kv\n', increment: ['incr', 'n'] },
+  vard: { register: 'n' },
   lock: { settings: 'parameters: { holdMs: 20 }\n', growingField: 'epoch' },
   'primary-backup': { increment: ['increment'] },
   wormspace: { writeOnce: ['alloc'] },
@@ -82,10 +86,15 @@ const largest = async (cluster: Cluster, field: string): Promise<number> => {
 /** Expects the cluster to go on from the value that it had reached, and returns the new value. */
 const advance = async (
   cluster: Cluster,
-  { increment, rising, growingField, writeOnce }: Row,
+  { increment, register, rising, growingField, writeOnce }: Row,
   reached: number,
 ): Promise<number> => {
   expect(await ask(cluster, 'status')).toMatchObject({ answered: cluster.ids.length });
+  if (register !== undefined) {
+    expect(Number((await ask(cluster, 'client', 'get', register)).value)).toBe(reached);
+    await ask(cluster, 'client', 'put', register, String(reached + 1));
+    return reached + 1;
+  }
   if (increment !== undefined) {
     for (const next of [1, 2]) expect((await ask(cluster, 'client', ...increment)).value).toBe(reached + next);
     return reached + 2;
