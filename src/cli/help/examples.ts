@@ -81,7 +81,7 @@ export const builtInExamples: Readonly<Record<string, readonly string[]>> = {
     '# Also take campaigns of your own system',
     'ironkeel campaign work --module ./system.ts',
   ],
-  'ironkeel campaign watch': [onNats, submitSeeds, 'ironkeel campaign watch nightly --junit junit.xml'],
+  'ironkeel campaign watch': [onNats, submitSeeds, 'ironkeel campaign watch nightly --time-limit 3600'],
   'ironkeel campaign cancel': [onNats, submitSeeds, 'ironkeel campaign cancel nightly --delete'],
   'ironkeel replay': [saveCounterexample, 'ironkeel replay two-holders.json'],
   'ironkeel scenario': ['ironkeel scenario lock systems/lock/scenarios/goes-round.txt'],
