@@ -12,7 +12,7 @@ const card = (page: Page, id: string): Locator => region(page, `Node ${id}`);
 
 const healthIs = (page: Page, name: string): Promise<void> => page.getByRole('heading', { name }).waitFor();
 
-/** Presses a button with the keyboard. On a slow machine a node can seem down for a moment, which refuses the action. */
+/** Presses a button with the keyboard. It retries, because a node on a slow machine can seem down for a moment. */
 const press = async (within: Locator, name: string): Promise<void> => {
   const attempt = async (): Promise<unknown> => {
     const [response] = await Promise.all([

@@ -3,6 +3,7 @@ import { afterAll, afterEach, beforeAll, beforeEach, describe, expect } from 'vi
 import { Bench } from '../cli/command-line.js';
 import { chromiumPath, Pages } from './browser.js';
 import { dashboardCases } from './dashboard-cases.js';
+import { systemCases } from './system-cases.js';
 import { viewerCases } from './viewer-cases.js';
 
 describe.skipIf(chromiumPath === undefined)('in a browser (needs chromium on PATH)', () => {
@@ -21,5 +22,6 @@ describe.skipIf(chromiumPath === undefined)('in a browser (needs chromium on PAT
   afterAll(() => fixture.pages?.close());
 
   describe('the viewer', () => viewerCases(fixture));
+  describe('for every system, the viewer', () => systemCases(fixture));
   describe('the dashboard', () => dashboardCases(fixture));
 });

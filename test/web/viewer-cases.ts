@@ -132,7 +132,11 @@ export const viewerCases = (fixture: Fixture): void => {
     const page = await openExported(fixture, stored('journals/lock'));
     await page.getByText('no violation found').waitFor();
     await page.getByRole('searchbox').fill('grant');
-    await page.getByRole('option', { name: /b: grant/ }).first().locator('circle').click();
+    await page
+      .getByRole('option', { name: /b: grant/ })
+      .first()
+      .locator('circle')
+      .click();
     for (const name of ['Protocol', 'Spec']) await pane(page, name).locator('ins').first().waitFor();
     expect(await axeViolations(page)).toEqual([]);
   });

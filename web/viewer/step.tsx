@@ -22,25 +22,41 @@ const useDetail = (details: ViewerData['details'], at: number): StepDetail | str
   return steps[at - first] ?? `This page has the details of steps ${range}. Run "ironkeel view" without --out for all.`;
 };
 
-const List = ({ list, select }: { readonly list: ItemList; readonly select: (step: number) => void }): VNode => (
-  <section class="items">
-    <h3>{list.name}</h3>
-    <ul>
-      {list.items.map(({ name, text, peer, steps = [] }, i) => (
-        <li key={i}>
-          <b>{name}</b> {peer !== undefined && <span class="muted">{peer} </span>}
-          {steps.slice(0, 5).map((step) => (
-            <button key={step} type="button" class="link" onClick={() => select(step)}>
-              step {formatCount(step + 1)}
-            </button>
-          ))}{' '}
-          <code>{text}</code>
-        </li>
-      ))}
-      {list.total > list.items.length && <li class="muted">and {formatCount(list.total - list.items.length)} more</li>}
-    </ul>
-  </section>
-);
+/** A busy step has dozens of long packets, which would push the states out of view. */
+const briefItemsMax = 4;
+
+const List = ({ list, select }: { readonly list: ItemList; readonly select: (step: number) => void }): VNode => {
+  const [isWhole, setWhole] = useState(false);
+  const items = isWhole ? list.items : list.items.slice(0, briefItemsMax);
+  return (
+    <section class={classes('items', !isWhole && 'brief')}>
+      <h3>
+        <button
+          type="button"
+          aria-expanded={isWhole}
+          title={isWhole ? 'Show less' : 'Show in full'}
+          onClick={() => setWhole(!isWhole)}
+        >
+          {list.name}
+        </button>
+      </h3>
+      <ul>
+        {items.map(({ name, text, peer, steps = [] }, i) => (
+          <li key={i}>
+            <b>{name}</b> {peer !== undefined && <span class="muted">{peer} </span>}
+            {steps.slice(0, 5).map((step) => (
+              <button key={step} type="button" class="link" onClick={() => select(step)}>
+                step {formatCount(step + 1)}
+              </button>
+            ))}{' '}
+            <code>{text}</code>
+          </li>
+        ))}
+        {list.total > items.length && <li class="muted">and {formatCount(list.total - items.length)} more</li>}
+      </ul>
+    </section>
+  );
+};
 
 const Row = ({ row: { path, change, before, after, differs } }: { readonly row: StateRow }): VNode => (
   <li class={classes(change, differs && 'differs')}>

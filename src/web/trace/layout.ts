@@ -5,7 +5,7 @@ import type { Viewable } from '../viewer-page.js';
 import { packetId, type Trace, type TracePacket, type TraceStep } from './trace.js';
 
 /** More clients than this share one lane. */
-const clientLanesMax = 3;
+const clientLanesMax = 2;
 
 const itemsMax = 40;
 const textLengthMax = 500;
@@ -145,7 +145,7 @@ class Layout implements Viewable {
     const isShared = clients.length > clientLanesMax;
     const lanes: Lane[] = isShared
       ? [{ name: 'clients', caption: `${clients.length} addresses`, isHost: false }]
-      : clients.map((name) => ({ name, caption: 'client', isHost: false }));
+      : clients.map((caption, i) => ({ name: `client ${i + 1}`, caption, isHost: false }));
     for (const [i, client] of clients.entries()) this.#laneOf.set(client, isShared ? 0 : i);
     for (const { address, id } of hosts) {
       this.#laneOf.set(address, lanes.length);
