@@ -22,13 +22,16 @@ const recordingOf = (name: string, version: number): Recording =>
 const advice =
   'The protocol has changed. Raise versions.current, and declare how the earlier version is replayed (docs/guides/evolve-a-system.md)';
 
+/** Engines share the versions of the replication library. No build had these engines at an earlier one. */
+const firstVersions: Readonly<Record<string, number>> = { raft: 2, wormpaxos: 2 };
+
 describe.each(systemNames())('the protocol of %s', (name) => {
   it('does what each of its versions did', async () => {
     const system = (await loadSystem(name)) as AnySystem;
     const current = currentVersion(await system.definition());
     if (!existsSync(fileOf(name, current)) && process.env.RECORD_BEHAVIOR === '1')
       writeFileSync(fileOf(name, current), brotliCompressSync(JSON.stringify(await record(system, 16))));
-    for (let version = 1; version <= current; version++) {
+    for (let version = firstVersions[name] ?? 1; version <= current; version++) {
       const missing = `Run this test with RECORD_BEHAVIOR=1 to record version ${version}`;
       expect(existsSync(fileOf(name, version)), missing).toBe(true);
       const recording = recordingOf(name, version);
