@@ -1,4 +1,4 @@
-/** The linearizability model of VarD: that of a key-value store, with compare-and-delete. It does not run the machine. */
+/** The linearizability model of VarD: a key-value store with compare-and-delete. It does not run the machine. */
 import { type Call, type CallModel, callKey, callText, type Result, readerOf } from '../../src/checks/index.js';
 import { O } from '../../src/protocol/index.js';
 

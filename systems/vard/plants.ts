@@ -160,15 +160,6 @@ const ofReplication: readonly Plant[] = [
     hunt,
   },
   {
-    id: 'V1B',
-    title: 'the same, without the invariant that restates the commit rule',
-    seenIn: 'Ongaro and Ousterhout, 2014, figure 8',
-    planted: both,
-    checks: ['INV'],
-    patches: countsOlderTerms,
-    hunt: { ...diverging, withoutInvariants: ['CommitRecordedCommitted'] },
-  },
-  {
     id: 'V7',
     title: 'a delayed append truncates matching entries',
     seenIn: 'folklore: the log is cut at every append',

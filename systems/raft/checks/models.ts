@@ -69,7 +69,7 @@ const timeouts = (nodes: readonly EndPoint[], terms: number): readonly Packet<Ma
 /** What a host does at once. The network may delay the resulting packets for any time, or lose them. */
 const immediate = ['becomeLeader', 'canvass', 'heartbeat', 'commit', 'execute', 'replicate'];
 
-/** A step that changes no state is explored only if it sends one of these. The others are hints and repeated replies. */
+/** A step that changes no state is explored only if it sends one of these. The others are only hints. */
 const counted = ['voted', 'append', 'appended', 'rejected'];
 
 /** Only compaction reads `stable`, and this model does not compact. Every delayed append would change it. */

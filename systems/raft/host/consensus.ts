@@ -75,7 +75,7 @@ export class Consensus {
 
   /**
    * Whether `nextCommitted` stays committed even if this leader loses its unsynced steps. A follower's acknowledgement
-   * shows that the leader had synced the entry before sending it. The same must hold for the configuration that counted.
+   * shows that the leader had synced the entry before sending it. The same must hold for the configuration.
    */
   get isSettled(): boolean {
     const { lead, log, applied } = this.server;

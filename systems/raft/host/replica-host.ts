@@ -114,7 +114,7 @@ export class ReplicaHost implements Host<RaftMessage, ActionRecord>, ServiceRole
     return Math.min(this.#resumeAtMs, this.consensus.wakeAtMs());
   }
 
-  /** Clients wait for a follower's acknowledgement, and not for its execution, so a long batch is acknowledged first. */
+  /** Clients wait for a follower's acknowledgement, not for its execution, so it acknowledges a long batch first. */
   #answersFirst(bytesBefore: number): boolean {
     const { lead, log, commit, applied } = this.consensus.server;
     const { parameters, sizes } = this.#service.cluster;

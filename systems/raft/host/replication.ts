@@ -195,7 +195,7 @@ export class Replication {
     return count;
   }
 
-  /** Prefers the voters that have confirmed the latest rounds. If one of them has failed, the notice reaches the rest. */
+  /** Prefers the voters that have confirmed the latest rounds. If one has failed, the notice reaches the rest. */
   #sendRound(): void {
     const s = this.#server;
     const voters = this.#lead.peers.filter((peer) => peer.mode === 'stream' && s.counts(peer.address, peer.life));

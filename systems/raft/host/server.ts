@@ -1,4 +1,4 @@
-/** The mutable state of a Raft server, which the parts of its host share, and the changes of role (README.md, "State"). */
+/** The mutable state of a Raft server, which the parts of its host share (README.md, "State"). */
 import { type ActionRecord, drawInt, type EndPoint, type StepIo } from '../../../src/host/index.js';
 import { type CoreParameters, clockLagPeriodMs, type Image, type Pieces } from '../shared/core.js';
 import type { Config, Cursor, Peer, PeerMessage, ServerId } from '../shared/messages.js';

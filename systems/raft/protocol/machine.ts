@@ -1,4 +1,4 @@
-/** The protocol of `raft(stateMachine)`: the core, and one request for each log entry (README.md, "The transformer"). */
+/** The protocol of `raft(stateMachine)`: the core, and one request per entry (README.md, "The transformer"). */
 import {
   type ActionProtocol,
   type ActionStep,

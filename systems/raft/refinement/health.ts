@@ -23,7 +23,7 @@ export const coreFigures = ({ term, commit, log }: ServerView): Readonly<Record<
   raft_log_bytes: [log.bytes, 'Bytes of the entries that are not compacted'],
 });
 
-/** The entries that a leader still has to apply. A leadership transfer counts too, so that a stopping node finishes it. */
+/** The entries that a leader still has to apply. A leadership transfer counts, so a stopping node finishes it. */
 export const owedBy = ({ lead, log, applied }: ServerView): number =>
   lead === null ? 0 : log.last - applied + Number(lead.handover !== null);
 

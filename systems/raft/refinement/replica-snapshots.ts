@@ -7,7 +7,7 @@ import { hasEntry } from '../protocol/follower.js';
 import { entriesFrom, lastTermOf, termAt } from '../protocol/log.js';
 import type { Replica } from '../protocol/replica.js';
 
-/** The most up-to-date log of a majority has every committed entry, for the same reason that it could win an election. */
+/** The most up-to-date log of a majority has every committed entry, which is why it could win an election. */
 const recovered = (
   voters: readonly SnapshotNode<Replica>[],
   c: Configuration,
