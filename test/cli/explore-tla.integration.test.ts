@@ -15,7 +15,7 @@ Spec == Init /\ [][Next]_done /\ WF_done(Next)
 Few == \A w \in Workers : Cardinality(done[w]) < 3
 Broken == \A w \in Workers : Cardinality(done[w]) < 2 \/ done[0] = {}
 Ends == <>(\A w \in Workers : Cardinality(done[w]) = Jobs)
-Endless == done \in {n \in 1..4000000 : \E m \in 1..4000000 : m < 0}
+Endless == done \in {n \in 1..4000000 : \E m \in 1..4000000 : m + n < 0}
 Talks == Say("started") /\ Endless`;
 
 describe('ironkeel explore FILE.tla', { timeout: 120_000 }, () => {
