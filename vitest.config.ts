@@ -30,7 +30,7 @@ const builtPackage: Plugin = {
 const optionsOf = (name: string, timeoutMs: number, resources: 'none' | 'sockets and processes'): ProjectConfig => ({
   name,
   include: [`test/**/*.${name}.test.ts`],
-  setupFiles: ['test/setup/fixed-seed.ts', 'test/setup/equal-bytes.ts'].concat(
+  setupFiles: ['test/setup/engine-flags.ts', 'test/setup/fixed-seed.ts', 'test/setup/equal-bytes.ts'].concat(
     resources === 'none' ? 'test/setup/no-sockets-or-processes.ts' : [],
   ),
   server: { deps: { external: [/\/dist\//] } },
