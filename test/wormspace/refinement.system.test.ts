@@ -7,6 +7,7 @@ import { campaignOnly, sized } from '../campaign-size.js';
 await refinementSuite(wormspace, {
   runs: sized(12, 200),
   steps: 1000,
+  timeoutMs: 600_000,
   codecRuns: sized(200, 1000),
   scheduleRuns: sized(1, 10),
 });

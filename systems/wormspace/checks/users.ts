@@ -1,4 +1,6 @@
-/** Simulated programs that call a library: random calls on a few contended registers, and a last round after the heal. */
+/**
+ * Simulated programs that call a library: random calls on a few contended registers, and a last round after the heal.
+ */
 import {
   type ClientIo,
   type ClientProgram,

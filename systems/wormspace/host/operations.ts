@@ -1,4 +1,6 @@
-/** The open operations of a library, and what it has learned from finished ones. Written from README.md, "The library". */
+/**
+ * The open operations of a library, and what it has learned from finished ones. Written from README.md, "The library".
+ */
 import { type EndPoint, successor } from '../../../src/host/index.js';
 import { addressOf, ownerKeyOf, segmentSize } from '../shared/addresses.js';
 import { type Call, keyOfCall, type Result, segmentOfCall } from '../shared/calls.js';

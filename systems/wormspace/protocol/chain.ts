@@ -85,7 +85,9 @@ const pageFrom = (s: Node, from: number): Pick<Message<'page'>, 'entries' | 'nex
   return { entries, next: key };
 };
 
-/** Only the head supplies pages. Another member may hold an uncommitted value, which could overwrite a committed one. */
+/**
+ * Only the head supplies pages. Another member may hold an uncommitted value, which could overwrite a committed one.
+ */
 export const supply = (s: Node, { source, message: { epoch, from } }: Packet<Message<'fetch'>>): Step | undefined => {
   if (positionOf(s) !== 0 || serverIndex(s, source) < 0 || epoch !== s.link.chain.epoch) return undefined;
   const watermarks = s.store.watermarks.filter((segment) => segment <= segmentMax);

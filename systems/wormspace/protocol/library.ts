@@ -27,7 +27,9 @@ import {
 } from './state.js';
 import { isTrimmed } from './store.js';
 
-/** The library of a new process. Its nonces start at a random number, so late replies to an earlier one match nothing. */
+/**
+ * The library of a new process. Its nonces start at a random number, so late replies to an earlier one match nothing.
+ */
 export const bootedLibrary = (seed: number): Library => ({
   ...initialLibrary,
   incarnation: seed,

@@ -1,4 +1,6 @@
-/** The clients of `ironkeel plants --everywhere`. They race for registers, and record a history of the key-value model. */
+/**
+ * The clients of `ironkeel plants --everywhere`. They race for registers, and record a history of the key-value model.
+ */
 import { judgeHistory, newHistory, type ServiceTool } from '../../../src/harness/index.js';
 import { E } from '../../../src/host/index.js';
 import { WormSpaceClient } from '../client/client.js';
