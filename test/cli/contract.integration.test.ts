@@ -32,8 +32,14 @@ const rows: Readonly<Record<string, Row>> = {
   lock: { settings: 'parameters: { holdMs: 20 }\n', growingField: 'epoch' },
   'primary-backup': { increment: ['increment'] },
   wormspace: { writeOnce: ['alloc'] },
-  wormlog: { rising: { raise: ['append', 'x'], read: ['tail'] } },
-  wormtx: { rising: { raise: ['deposit', 'a/x', '1'], read: ['balance', 'a/x'] } },
+  wormlog: {
+    settings: 'parameters: { retryMs: 1s, takeoverMs: 3s, registerResendMs: 1s, segmentLength: 8 }\n',
+    rising: { raise: ['append', 'x'], read: ['tail'] },
+  },
+  wormtx: {
+    settings: 'parameters: { voteTimeoutMs: 8s, registerResendMs: 1s }\n',
+    rising: { raise: ['deposit', 'a/x', '1'], read: ['balance', 'a/x'] },
+  },
 };
 
 const patienceMs = 60_000;

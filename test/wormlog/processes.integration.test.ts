@@ -21,6 +21,9 @@ const positions: Model<number, 'append' | 'tail', number> = {
   describeState: String,
 };
 
+/** On an overloaded machine, the default timers would make the sequencers depose each other all the time. */
+const timers = 'retryMs: 1s, heartbeatMs: 500, takeoverMs: 5s, registerResendMs: 1s';
+
 const roles = { a: 'server', b: '[server, sequencer]', c: '[server, sequencer]' };
 
 it.each(sized(['paxos'], ['paxos', 'chain']))(
@@ -30,7 +33,7 @@ it.each(sized(['paxos'], ['paxos', 'chain']))(
       bench,
       wormlog,
       roles,
-      `registers: ${registers}, segmentLength: 16, registerBytesMax: 100`,
+      `registers: ${registers}, segmentLength: 16, registerBytesMax: 100, ${timers}`,
     );
     const history = new HistoryRecorder<'append' | 'tail', number>(() => Number(process.hrtime.bigint() % 2n ** 52n));
     const acknowledged = new Map<number, string>();

@@ -10,6 +10,9 @@ beforeEach(() => {
 });
 afterEach(() => bench.clean());
 
+/** On an overloaded machine, the default timers would abort every transaction. */
+const timers = 'voteTimeoutMs: 8s, tickMs: 500, registerResendMs: 1s';
+
 const roles = { east: '[manager, server]', west: '[manager, server]', middle: '[coordinator, server]' };
 const clusters = sized(
   ['registers: paxos, variant: E'],
@@ -17,7 +20,7 @@ const clusters = sized(
 );
 
 it.each(clusters)('moves money exactly once with %s, while a server and a manager are killed', async (parameters) => {
-  const cluster = await RoleCluster.start(bench, wormtx, roles, `${parameters}, voteTimeoutMs: 2000`);
+  const cluster = await RoleCluster.start(bench, wormtx, roles, `${parameters}, ${timers}`);
   const client = must(await TxClient.open(cluster.config, { timeoutMs: Infinity }));
   const [funds, accounts] = [1_000_000, ['alice', 'bob', 'carol']];
   let [isRunning, commits] = [true, 0];

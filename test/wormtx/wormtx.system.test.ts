@@ -20,15 +20,12 @@ describe('WormTX', () => {
     expect(reached.returned).toBeGreaterThan(0);
   });
 
-  const models = campaignOnly('commit-a', 'commit-b', 'commit-c', 'commit-d', 'wormtx', 'commit-f');
-  it.each<[string, number]>([['commit-trim', 1], ...models.map((model): [string, number] => [model, 2])])(
-    'has no violation in the model %s with %i managers',
-    async (model, managers) => {
-      const { complete, found, reached } = await explored(wormtx, model, [managers]);
-      expect({ complete, found }).toEqual({ complete: true, found: [] });
-      expect(Math.min(reached.commit ?? 0, reached.abort ?? 0)).toBeGreaterThan(0);
-    },
-  );
+  const models = campaignOnly('commit-a', 'commit-b', 'commit-c', 'commit-d', 'commit-f', 'commit-trim');
+  it.each(['wormtx', ...models])('has no violation in the model %s', async (model) => {
+    const { complete, found, reached } = await explored(wormtx, model, [2]);
+    expect({ complete, found }).toEqual({ complete: true, found: [] });
+    expect(Math.min(reached.commit ?? 0, reached.abort ?? 0)).toBeGreaterThan(0);
+  });
 
   it('refuses a variant with a coordinator if no node has that role', () => {
     const nodes = [{ id: 'a', address: endPoint('10.0.0.1:7000'), roles: ['manager', 'server'] }];

@@ -80,7 +80,8 @@ export const requestOf = async (name: string, entry: ExplorationEntry, flags: Mo
   }
   const planted =
     flags.plant === undefined ? undefined : await explorationPlantNamed(await fullModelName(name), flags.plant);
-  const asked = flags.bound ?? (entry.bound && planted?.bound) ?? (flags.inductive === true ? entry.induction?.bound : undefined);
+  const asked =
+    flags.bound ?? (entry.bound && planted?.bound) ?? (flags.inductive === true ? entry.induction?.bound : undefined);
   return {
     size: numberOf('--size', flags.size ?? planted?.size, entry.size, name),
     bound: numberOf('--bound', asked, entry.bound, name),
