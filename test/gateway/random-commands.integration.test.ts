@@ -3,7 +3,7 @@ import { describe, expect, it, onTestFinished } from 'vitest';
 import { Random } from '../../src/checks/simulator/random.js';
 import { commandTable } from '../../src/gateway/dispatch.js';
 import { sized } from '../campaign-size.js';
-import { Bench } from '../cli/command-line.js';
+import { Bench, logLines } from '../cli/command-line.js';
 import { LoopbackCluster } from '../ironkv/loopback-cluster.js';
 import { openGateway } from './kv-gateway.js';
 import { PipelinedClient, type Value, type Words } from './pipelined-client.js';
@@ -29,15 +29,15 @@ const systems = {
     const bench = new Bench();
     onTestFinished(() => bench.clean());
     const config = await bench.cluster(1, 'system: raft\napplication: kv\n');
-    const [port] = await bench.ports(1);
-    const node = await bench.serve(config, 'a', '--resp', String(port), '--hold-version', String(version));
+    const node = await bench.serve(config, 'a', '--resp', '0', '--hold-version', String(version));
+    const port = Number(logLines(node.stderr).find(({ event }) => event === 'ready')?.resp);
     if (version > 1) await node.printed('"event":"versionActive"');
-    const client = new PipelinedClient(port as number);
+    const client = new PipelinedClient(port);
     await expect
       .poll(async () => (await client.send([['DBSIZE']])).join(), { timeout: 60_000 })
       .not.toContain('LOADING');
     client.close();
-    return port as number;
+    return port;
   },
   ironkv: async (version: number): Promise<number> => {
     const cluster = await LoopbackCluster.start(1, {}, version);
