@@ -2,7 +2,7 @@ import { readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { describe, expect, it } from 'vitest';
 import { loadSystem, systemNames } from '../src/cli/systems/systems.js';
-import type { ParameterTable } from '../src/spec/constants.js';
+import { choicesOf, type ParameterTable } from '../src/spec/constants.js';
 import { E } from '../src/spec/prelude.js';
 import { parseConfig } from '../src/system/cluster-file/cluster-file.js';
 import { wormspace } from '../systems/wormspace/system.js';
@@ -29,8 +29,8 @@ const rows = [...parameters.matchAll(/^\| `(\w+)` \| (\w+) \| (\w+) \| (\w+) \|/
 );
 
 const expected = (table: ParameterTable): readonly string[] =>
-  Object.entries(table).map(([name, [value, least, most, , , names]]) =>
-    [name, ...[value, least, most].map((number) => names?.[number] ?? number)].join(' '),
+  Object.entries(table).map(([name, parameter]) =>
+    [name, ...[0, 1, 2].map((at) => choicesOf(parameter)?.[parameter[at]] ?? parameter[at])].join(' '),
   );
 
 /** A stack on the registers inherits their parameters, which the document lists once. */

@@ -11,19 +11,19 @@ export type Parameter = readonly [
   least: number,
   most: number,
   meaning: string,
-  whose?: 'own' | 'changes' | undefined,
-  names?: readonly string[],
+  whose?: 'own' | 'changes',
 ];
 
-/** A parameter that the configuration sets to one of `names`, by default the first. Constants see the name's index. */
-export const choice = (names: readonly [string, ...string[]], meaning: string): Parameter => [
-  0,
-  0,
-  names.length - 1,
-  meaning,
-  undefined,
-  names,
-];
+/** A parameter that the configuration sets to one of `names`, by default `initial`. Constants see the name's index. */
+export const choice = <const N extends string>(
+  names: readonly [N, ...N[]],
+  meaning: string,
+  initial: NoInfer<N> = names[0],
+): Parameter => Object.assign([names.indexOf(initial), 0, names.length - 1, meaning] as const, { names });
+
+/** The names of a parameter that `choice` made; `undefined` for a number. */
+export const choicesOf = (parameter: Parameter): readonly string[] | undefined =>
+  (parameter as { readonly names?: readonly string[] }).names;
 
 /** The parameters of a system, by name. */
 export type ParameterTable = Readonly<Record<string, Parameter>>;

@@ -12,7 +12,6 @@ import {
 } from '../../src/replication/client/port.js';
 import type { ServiceMessage } from '../../src/replication/shared/messages.js';
 import { type RsmSpec, type RsmStep, rsmService as service } from '../../src/replication/spec.js';
-import type { EndPoint } from '../../src/spec/endpoint.js';
 import { E } from '../../src/spec/prelude.js';
 import type { Service } from '../../src/spec/service.js';
 import type { Configuration } from './shared/configuration.js';
@@ -28,10 +27,6 @@ export type ClientEffects = client.ClientEffects<RsmMessage, Outcome>;
 export class ClientCore extends ServiceCore {
   constructor(options: ClientCoreOptions, effects: ClientEffects) {
     super(options, effects);
-  }
-
-  override onPacket(source: EndPoint, message: RsmMessage, nowMs: number): void {
-    super.onPacket(source, message as ServiceMessage, nowMs);
   }
 }
 

@@ -1,6 +1,7 @@
 /** What WormTX's host and protocol share: configuration, messages, and the form of votes. */
 import {
   bootSchema,
+  choice,
   codecOf,
   type EndPoint,
   joinSchemas,
@@ -18,7 +19,7 @@ export const variants = ['A', 'B', 'C', 'D', 'E', 'F'] as const;
 export const managersMax = 8;
 
 export const parameterTable = {
-  variant: [4, 0, 5, 'how the votes reach the managers', undefined, variants],
+  variant: choice(variants, 'how the votes reach the managers', 'E'),
   segmentLength: [128, 1, segmentSize / managersMax, 'the transactions in a segment, which is the unit of trimming'],
   openMax: [1024, 1, 100_000, 'how far transactions may run ahead of the slowest manager'],
   retained: [4096, 0, 1_000_000, 'how many decided transactions a manager remembers for retries of clients'],

@@ -119,9 +119,11 @@ describe('the format versions that are written only when needed', () => {
 
 /** Builds with protocol version 2 rebase these fields to the moment at which they save a snapshot. */
 const withoutClocks = ({ ends: _ends, ...state }: Record<string, unknown>): Record<string, unknown> => {
-  if (state.acceptor === undefined) return state;
-  const { clock: _clock, ...acceptor } = state.acceptor as Record<string, unknown>;
-  return { ...state, acceptor };
+  if (state.upper !== undefined) return { ...state, upper: withoutClocks(state.upper as Record<string, unknown>) };
+  const keeper = ['acceptor', 'control', 'raft'].find((part) => state[part] !== undefined);
+  if (keeper === undefined) return state;
+  const { clock: _clock, ...rest } = state[keeper] as Record<string, unknown>;
+  return { ...state, [keeper]: rest };
 };
 
 describe('the snapshots of an earlier release', () => {

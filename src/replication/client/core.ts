@@ -43,6 +43,9 @@ const sharedBytesMax = 65_536;
 const endedAll = (requests: readonly Pending[], outcome: Outcome): readonly Ended<Outcome>[] =>
   requests.flatMap(({ open }) => open.map(({ id }) => [id, outcome] as const));
 
+/** A message that an engine adds to the service's. */
+type EngineMessage = { readonly tag: string; readonly [field: string]: unknown };
+
 /** A client and its session. */
 export class ClientCore extends RequestCore<ServiceMessage, Asked, Outcome> {
   readonly #options: ClientCoreOptions;
@@ -79,9 +82,10 @@ export class ClientCore extends RequestCore<ServiceMessage, Asked, Outcome> {
     return w === undefined ? undefined : { id: w.session.id, floor: w.floor, next: w.next };
   }
 
-  /** Takes a packet. What is no answer to something outstanding, or comes from a stranger, is ignored. */
-  onPacket(source: EndPoint, message: ServiceMessage, nowMs: number): void {
+  /** Takes a packet. It ignores other senders than replicas, engines' messages, and replies that nothing waits for. */
+  onPacket(source: EndPoint, received: ServiceMessage | EngineMessage, nowMs: number): void {
     if (!this.#leader.isReplica(source)) return;
+    const message = received as ServiceMessage;
     switch (message.tag) {
       case 'reply':
         this.#onReply(source, message, nowMs);

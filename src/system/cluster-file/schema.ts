@@ -2,7 +2,7 @@
  * The shape of a cluster's configuration file, as io-ts types that refuse what they do not know and say what to mend.
  */
 import * as t from 'io-ts';
-import type { Parameter, ParameterTable } from '../../spec/constants.js';
+import { choicesOf, type Parameter, type ParameterTable } from '../../spec/constants.js';
 import { type EndPoint, namelessProblem, parseEndPoint } from '../../spec/endpoint.js';
 import { E } from '../../spec/prelude.js';
 import type { RoleTable } from '../../spec/roles.js';
@@ -295,7 +295,9 @@ export interface SystemShape {
   readonly roles?: RoleTable | undefined;
 }
 
-const parameterOf = (key: string, [, min, max, , , names]: Parameter): t.Mixed => {
+const parameterOf = (key: string, parameter: Parameter): t.Mixed => {
+  const [, min, max] = parameter;
+  const names = choicesOf(parameter);
   if (names === undefined) return setting(key, min, max);
   const validate = (u: unknown, c: t.Context) =>
     E.map((name: string) => names.indexOf(name))(oneOf(names).validate(u, c));
