@@ -13,6 +13,10 @@ const mayNameSystems = /^cli\/(systems\/|demo\/|commands\/demo\.ts$)/;
 const isModelName = (file: string, name: string): boolean =>
   name === 'lock' && file.startsWith('checks/linearizability/');
 
+/** Datagrams of every replication engine carry IronRSM's name, because released clients send it. */
+const isWireName = (file: string, name: string): boolean =>
+  name === 'ironrsm' && file === 'replication/shared/messages.ts';
+
 /** The system names that `source` has as a whole string, or as the key of a table. */
 const namesIn = (source: string): readonly string[] => {
   const code = source.replace(/^\s*(\/\/|\/?\*).*$/gm, '');
@@ -30,7 +34,7 @@ describe('src/', () => {
       .filter((file) => !mayNameSystems.test(file))
       .flatMap((file) =>
         namesIn(readFileSync(src + file, 'utf8'))
-          .filter((name) => !isModelName(file, name))
+          .filter((name) => !isModelName(file, name) && !isWireName(file, name))
           .map((name) => `${file}: ${name}`),
       );
     expect(found).toEqual([]);

@@ -17,7 +17,14 @@ import {
   limitNames,
   type ServiceParameters,
 } from './shared/configuration.js';
-import { batchGapMsMax, type Message, type ServiceMessage, sessionIdsMax, wireMax } from './shared/messages.js';
+import {
+  batchGapMsMax,
+  type Message,
+  type ServiceMessage,
+  serviceWireName,
+  sessionIdsMax,
+  wireMax,
+} from './shared/messages.js';
 
 /** A request that was executed. */
 export interface Executed {
@@ -436,7 +443,7 @@ const misread = (
 
 /** The service that a cluster with this configuration offers. */
 export const rsmService = (c: Configuration): Service<RsmSpec, RsmStep, ServiceMessage> => ({
-  name: 'ironrsm',
+  name: serviceWireName,
   init: {
     time: 0,
     limits: firstLimits(c.parameters),

@@ -25,6 +25,8 @@ export type ClientEffects = client.ClientEffects<RsmMessage, Outcome>;
 
 /** A client and its session. It ignores the messages of Multi-Paxos. */
 export class ClientCore extends ServiceCore {
+  declare protected readonly effects: ClientEffects;
+
   constructor(options: ClientCoreOptions, effects: ClientEffects) {
     super(options, effects);
   }
@@ -32,9 +34,19 @@ export class ClientCore extends ServiceCore {
 
 /** One client and its socket. */
 export class ClientPort extends ServicePort {
+  declare protected readonly socket: SharedSocket<RsmMessage> & SharedSocket<ServiceMessage>;
+  declare protected readonly core: ClientCore;
+  readonly #options: ClientOptions;
+
   /** Takes over a transport, or takes a place on a shared socket. */
   constructor(on: Transport<RsmMessage> | SharedSocket<RsmMessage>, options: ClientOptions) {
     super(on as Transport<ServiceMessage> | SharedSocket<ServiceMessage>, options);
+    this.#options = options;
+  }
+
+  /** One more client on this one's socket, with its options but for `choices`. Throws where the socket is closed. */
+  override another(choices: client.SessionChoices = {}): ClientPort {
+    return new ClientPort(this.socket, { ...this.#options, ...choices });
   }
 
   /** Opens a client on a socket of its own. `Left` says in one sentence why that is not possible. */

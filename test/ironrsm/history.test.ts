@@ -1,6 +1,7 @@
 /** The history of IronRSM: which operations the votes chose, and their fold. */
 import { describe, expect, it } from 'vitest';
-import { RsmHistory, specOf } from '../../systems/ironrsm/refinement/history/history.js';
+import { specOf } from '../../src/replication/refinement/history/history.js';
+import { RsmHistory } from '../../systems/ironrsm/refinement/history/history.js';
 import { digestOf, joined } from '../../systems/ironrsm/shared/messages.js';
 import { membershipOf } from './recorder.js';
 import {

@@ -34,17 +34,22 @@ export const requestTimeoutMsDefault = 5000;
 /** What `RsmClient.open` takes. */
 export type RsmClientOptions = ClientOptions;
 
+/** The public part of a `ClientPort`, so that an engine's own subclass fits too. */
+interface Port extends Omit<ClientPort, 'another'> {
+  another(choices?: SessionChoices): Port;
+}
+
 /**
  * One client with a session of its own, which is opened with the first request. Many requests may be outstanding; they
  * are executed in the order in which they were made only if the client was opened as `ordered`.
  */
 export class RsmClient implements Requester {
   readonly #client: TimedClient<Asked, Outcome>;
-  readonly #port: ClientPort;
+  readonly #port: Port;
   readonly #requestBytesMax: number;
 
   /** Takes over `port`. */
-  constructor(port: ClientPort, requestBytesMax = wireMax.valueBytes) {
+  constructor(port: Port, requestBytesMax = wireMax.valueBytes) {
     this.#port = port;
     this.#client = new TimedClient(port);
     this.#requestBytesMax = requestBytesMax;

@@ -43,9 +43,6 @@ const sharedBytesMax = 65_536;
 const endedAll = (requests: readonly Pending[], outcome: Outcome): readonly Ended<Outcome>[] =>
   requests.flatMap(({ open }) => open.map(({ id }) => [id, outcome] as const));
 
-/** A message that an engine adds to the service's. */
-type EngineMessage = { readonly tag: string; readonly [field: string]: unknown };
-
 /** A client and its session. */
 export class ClientCore extends RequestCore<ServiceMessage, Asked, Outcome> {
   readonly #options: ClientCoreOptions;
@@ -83,7 +80,7 @@ export class ClientCore extends RequestCore<ServiceMessage, Asked, Outcome> {
   }
 
   /** Takes a packet. It ignores other senders than replicas, engines' messages, and replies that nothing waits for. */
-  onPacket(source: EndPoint, received: ServiceMessage | EngineMessage, nowMs: number): void {
+  onPacket(source: EndPoint, received: unknown, nowMs: number): void {
     if (!this.#leader.isReplica(source)) return;
     const message = received as ServiceMessage;
     switch (message.tag) {

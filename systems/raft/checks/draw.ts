@@ -19,3 +19,13 @@ export const drawCoreParameters = (random: Random): CoreParameters => {
     receiveMax: random.pick([1, 4, 64]),
   };
 };
+
+/** A simulated step takes a few milliseconds, so one packet per step is a few packets in a shorter period. */
+const singlePacketPeriodMsMin = 30;
+
+/**
+ * Raft is live only if a message is answered within an election timeout. With many nodes, clients and a short heartbeat
+ * period, a node that takes one packet per step falls further behind forever, and every vote that it reads is stale.
+ */
+export const withinCapacity = (p: CoreParameters): CoreParameters =>
+  p.receiveMax === 1 && p.heartbeatPeriodMs < singlePacketPeriodMsMin ? { ...p, receiveMax: 4 } : p;

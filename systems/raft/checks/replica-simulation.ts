@@ -10,7 +10,7 @@ import {
 import { votersIn } from '../refinement/history.js';
 import type { ReplicaTypes } from '../refinement/replica-types.js';
 import { defaultParameters, raftSchemaOf } from '../shared/replica.js';
-import { drawCoreParameters } from './draw.js';
+import { drawCoreParameters, withinCapacity } from './draw.js';
 import { coreEvents, coreTriggers, reachedBy } from './goals.js';
 
 const reached = (t: Transition<ReplicaTypes>): readonly string[] => {
@@ -31,7 +31,7 @@ export const replicaSimulation = serviceSimulation<ReplicaTypes>({
   defaultParameters,
   drawParameters: (random) => ({
     ...drawServiceParameters(random),
-    ...drawCoreParameters(random),
+    ...withinCapacity(drawCoreParameters(random)),
     pipelineMax: random.pick([1, 2, 4]),
     logLengthMax: defaultParameters.logLengthMax,
     transferTriesMax: defaultParameters.transferTriesMax,
