@@ -17,7 +17,7 @@ export const magic = 'IKJRNL';
 /** The version of the form. */
 export const version = 6;
 
-/** Version 5 lacks `protocolVersion` and text endpoints. It is written if possible, so that older builds can read. */
+/** Version 5 lacks `protocolVersion`, roles and text endpoints. It is written if possible, for older builds to read. */
 const versionWithoutProtocol = 5;
 
 /** The oldest that can be read: 4 is the same without a `life`, and 3 without a `salt` too. */
@@ -188,7 +188,9 @@ export const recordChecksum = (bytes: Buffer, from: number, to: number, step: nu
   checksumOf(bytes, from, to, step >>> 0);
 
 const fitsVersion5 = ({ protocolVersion, nodes, administrators = [] }: JournalHeader): boolean =>
-  protocolVersion === undefined && [...nodes.map(({ address }) => address), ...administrators].every(isIpv4EndPoint);
+  protocolVersion === undefined &&
+  nodes.every(({ roles }) => roles === undefined) &&
+  [...nodes.map(({ address }) => address), ...administrators].every(isIpv4EndPoint);
 
 /** A header's bytes: preamble, JSON, the digest before the file, and the digest of all that. */
 export const encodeHeader = (header: JournalHeader, before: Uint8Array): Buffer => {
