@@ -38,7 +38,7 @@ afterAll(() => bench.clean());
 
 it('restores a snapshot of one engine into another, and back', async () => {
   let files = saved;
-  for (const [i, engine] of ['wormpaxos', 'ironrsm'].entries()) {
+  for (const [i, engine] of ['raft', 'wormpaxos', 'ironrsm'].entries()) {
     await clusters.add(engine, 1, counterOn(engine));
     await clusters.restoreAll(engine, 'a', files);
     const [count, next] = await incremented(engine);
@@ -47,23 +47,24 @@ it('restores a snapshot of one engine into another, and back', async () => {
   }
 }, 240_000);
 
-it('refuses the data directory of another engine in one sentence, and leaves it unchanged', async () => {
-  const directory = clusters.folderOf('first', 'a');
-  const held = () => readdirSync(directory).map((name) => [name, readFileSync(`${directory}/${name}`)]);
-  const before = held();
-  const flags = ['--config', withEngine('first', 'wormpaxos'), '--node', 'a', '--data-dir', directory];
-  const { code, stderr } = await bench.start('serve', ...flags).ended;
-  expect(stderr).toMatch(/^ironkeel: [^\n]*ironrsm[^\n]*wormpaxos[^\n]*\.\n$/);
-  expect(code).toBe(2);
-  expect(held()).toEqual(before);
-}, 120_000);
+it.each(['raft', 'wormpaxos'])(
+  '%s refuses the data directory of IronRSM in one sentence, and leaves it unchanged',
+  async (engine) => {
+    const directory = clusters.folderOf('first', 'a');
+    const held = () => readdirSync(directory).map((name) => [name, readFileSync(`${directory}/${name}`)]);
+    const before = held();
+    const flags = ['--config', withEngine('first', engine), '--node', 'a', '--data-dir', directory];
+    const { code, stderr } = await bench.start('serve', ...flags).ended;
+    expect(stderr).toMatch(new RegExp(`^ironkeel: [^\\n]*ironrsm[^\\n]*${engine}[^\\n]*\\.\\n$`));
+    expect(code).toBe(2);
+    expect(held()).toEqual(before);
+  },
+  120_000,
+);
 
 it('tells a node that the others run another engine', async () => {
   await clusters.add('mixed', 2, counterOn('ironrsm'));
-  const nodes = [
-    bench.startNode(clusters.configOf('mixed'), 'a'),
-    bench.startNode(withEngine('mixed', 'wormpaxos'), 'b'),
-  ];
+  const nodes = [bench.startNode(clusters.configOf('mixed'), 'a'), bench.startNode(withEngine('mixed', 'raft'), 'b')];
   await Promise.any(nodes.map((node) => node.printed('runs another system')));
   await end(nodes, 'SIGKILL');
   for (const { ended } of nodes) expect((await ended).stderr).not.toContain('"event":"ready"');
