@@ -39,7 +39,7 @@ declare class Acceptor$ironrsm {
   lowestCheckpoint: number;
   highestCheckpoint: number;
   quorumCheckpoint: number;
-  constructor(cluster: Cluster$ironrsm, scope: StepScope, members: Members$ironrsm);
+  constructor(cluster: Cluster$ironrsm, scope: StepScope$ironrsm, members: Members$host);
   logTime(): number;
   on1a(sender: number, message: Message$ironrsm<"1a">): void;
   on2a(sender: number, message: Message$ironrsm<"2a">): void;
@@ -49,6 +49,13 @@ declare class Acceptor$ironrsm {
   truncateTo(point: number): void;
   enter(first: Ballot, since: number): void;
   logEnd(): number;
+}
+interface Account {
+  readonly store: string;
+  readonly account: string;
+}
+interface AccountChange extends Account {
+  readonly amount: number;
 }
 interface Ack {
   readonly tag: "ack";
@@ -115,16 +122,21 @@ declare class Administrator {
   status(timeoutMs?: number): Promise<readonly HostStatus[]>;
   shard(order: ShardOrder, timeoutMs: number): Promise<E.Either<ShardError, ShardDone>>;
   takeBack(recipient: EndPoint): Promise<number>;
-  member(order: Omit<Message<"member">, "tag">): Promise<MemberVerdict | undefined>;
+  member(order: Omit<Message$ironkv<"member">, "tag">): Promise<MemberVerdict | undefined>;
   close(): Promise<void>;
 }
 interface AdministratorOptions extends ClientOptions {
   readonly administrators: readonly EndPoint[];
   readonly nameOf?: (host: EndPoint) => string;
 }
-interface AdmitHost {
-  readonly packet: Packet<Message<"member">>;
+interface Admission {
+  readonly answer?: ServiceMessage;
+  readonly request?: Request$shared | undefined;
 }
+interface AdmitHost {
+  readonly packet: Packet<Message$ironkv<"member">>;
+}
+type AdmittedMessage = Message<"open" | "request" | "close" | "change" | "join" | "upgrade">;
 type After = (delayMs: number, callback: () => void) => () => void;
 type Alone<T extends HostTypes> = Omit<T, "host" | "action"> & {
   readonly host: ProtocolRunner<T["constants"], T["state"], T["message"]>;
@@ -133,22 +145,37 @@ type Alone<T extends HostTypes> = Omit<T, "host" | "action"> & {
 type Always<S> = Extract<StateProperty<S>, {
   kind: "always";
 }>;
-type Answer<A> = Promise<E.Either<RequestError, A>>;
+interface Answer {
+  readonly client: EndPoint;
+  readonly message: ServiceMessage;
+}
 type Answer$ironkv<A> = Promise<E.Either<RequestError, A>>;
+type Answer$ironkv2<A> = Promise<E.Either<RequestError, A>>;
+type Answer$wormspace = Exclude<Result$wormspace, {
+  readonly is: "unknown" | "refused";
+}>;
 type AnswersFirst<M> = (packets: readonly Packet<M>[]) => boolean;
 interface AnyApplication extends Application<unknown> {
   readonly takesTime?: boolean;
   upgraded?(state: unknown, protocolVersion: number): unknown;
   readonly expiry?: Expiry<unknown>;
 }
+interface AnyLayer extends ActionTypes, SystemTypes {
+  readonly action: ActionRecord;
+  readonly step: ActionStep<Tagged>;
+}
 interface Application<A> {
   readonly name: string;
   readonly version?: number;
   readonly initial: A;
-  apply(state: A, request: Uint8Array, timeMs: number): Applied$ironrsm<A>;
+  apply(state: A, request: Uint8Array, timeMs: number): Applied$replication<A>;
   applyMany?(state: A, requests: readonly Uint8Array[], timeMs: number): AppliedMany<A>;
   piece(state: A, after: Uint8Array | null, bytesMax: number): Piece | undefined;
   join(state: A, bytes: Uint8Array): E.Either<string, A>;
+  sizeOf?(state: A): {
+    readonly value: number;
+    readonly unit: string;
+  };
   readonly requests?: readonly (string | Uint8Array)[];
 }
 interface ApplicationError {
@@ -166,7 +193,13 @@ declare class ApplicationFailure extends Error {
 interface Applied extends Held {
   readonly outcome: Outcome;
 }
-interface Applied$ironrsm<A> {
+interface Applied$raft<A> {
+  readonly app: A;
+  readonly time: number;
+  readonly count: number;
+  readonly replies: PersistentMap<EndPoint, Reply>;
+}
+interface Applied$replication<A> {
   readonly state: A;
   readonly reply: Uint8Array;
   readonly timeless?: boolean;
@@ -179,14 +212,18 @@ type AskArguments = Readonly<Record<string, readonly string[]>>;
 type Asked = Uint8Array | {
   readonly reads: Uint8Array;
 };
-interface Asked$ironrsm {
-  readonly opn: number;
-  readonly executions: number;
+interface Asked$checks {
+  readonly settled: (outcome: Outcome$ironrsm, nowMs: number) => Ending;
 }
-interface Asked$ironrsm2 {
+interface Asked$ironrsm {
   readonly fetchFrom: number | null;
   readonly askFrom: number | null;
 }
+interface Asked$refinement {
+  readonly opn: number;
+  readonly executions: number;
+}
+type Asker = Message$wormlog2<"pass">["askers"][number];
 declare class AskingClient<Asked, Answer> {
   #private;
   private constructor();
@@ -223,7 +260,16 @@ interface AskingWords<M, Asked, Answer> {
   readonly call: (packet: Packet<M>) => Call | undefined;
   readonly result: (answer: Answer) => Result | undefined;
 }
+interface Assigned {
+  readonly address: EndPoint;
+  readonly roles?: readonly string[] | undefined;
+}
 type Atom<S> = StateAtom<S> | StepAtom<S>;
+interface AtomicObject<N extends string = string, S = unknown, C = unknown, R = unknown> extends ObjectParts<N, S, C, R> {
+  readonly callTag: `${N}Call`;
+  readonly returnTag: `${N}Return`;
+  readonly schema: Schema<CallMessage<N, C> | ReturnMessage<N, R>>;
+}
 interface AuditFound extends Violation {
   readonly node: string;
   readonly step: number;
@@ -233,6 +279,7 @@ interface AuditFound extends Violation {
 interface AuditOptions {
   readonly every: number;
   readonly follow: boolean;
+  readonly onStep?: (step: AuditedStep) => void;
 }
 interface AuditReport {
   readonly found: AuditFound | undefined;
@@ -254,6 +301,17 @@ interface AuditedNode {
   readonly events: number;
   readonly end: LaneEnd;
 }
+interface AuditedStep {
+  readonly node: EndPoint;
+  readonly record: StepRecord<unknown>;
+  readonly taken: readonly unknown[];
+  readonly before: unknown;
+  readonly after: unknown;
+  readonly spec?: {
+    readonly before: unknown;
+    readonly after: unknown;
+  };
+}
 interface AuditedSystem<T extends SystemTypes> {
   readonly definition: SystemDefinition<T>;
   readonly model: (constants: T["constants"]) => ModelOf<T>;
@@ -265,7 +323,7 @@ interface Audits {
   readonly system: string;
   readonly open: (journals: ClusterJournals, options: AuditOptions) => E.Either<readonly string[], RunningAudit>;
 }
-interface Awaited$ironrsm {
+interface Awaited$shared {
   readonly address: EndPoint;
   readonly key: string;
 }
@@ -291,13 +349,24 @@ interface Ballotted {
   readonly digest: Uint8Array;
   readonly senders: Set<number>;
 }
+interface Bank {
+  readonly decided: PersistentMap<number, {
+    readonly changes: Changes | null;
+  }>;
+  readonly balances: PersistentMap<string, number>;
+}
 interface Batch {
   readonly stamp: number;
-  readonly requests: readonly Request$ironrsm[];
+  readonly requests: readonly Request$shared[];
 }
 interface Beginning<S> {
   readonly state: S;
   readonly lacks?: string;
+}
+interface Begun {
+  readonly request: Request$wormlog;
+  readonly end: number;
+  readonly wasClosed: boolean;
 }
 interface BenchTool {
   readonly nodes?: number;
@@ -353,6 +422,11 @@ interface Booted {
   readonly nowMs: number;
   readonly seed: number;
 }
+type Bound = readonly [
+  table: string,
+  holds: number,
+  most: number
+];
 interface BoundSocket extends Place {
   readonly socket: SocketAsPromised;
 }
@@ -389,11 +463,53 @@ interface Call {
   readonly key?: string;
   readonly args: readonly Value[];
 }
+type Call$wormspace = {
+  readonly op: "alloc";
+  readonly segment: number;
+  readonly owner: Uint8Array;
+} | {
+  readonly op: "owner";
+  readonly segment: number;
+} | {
+  readonly op: "trim";
+  readonly segment: number;
+} | {
+  readonly op: "captureSegment";
+  readonly segment: number;
+} | {
+  readonly op: "capture";
+  readonly address: number;
+} | {
+  readonly op: "write";
+  readonly address: number;
+  readonly value: Uint8Array;
+  readonly token: Token | null;
+} | {
+  readonly op: "read";
+  readonly address: number;
+} | {
+  readonly op: "listen";
+  readonly address: number;
+  readonly patient: boolean;
+};
+interface CallEvent<C> {
+  readonly key: string;
+  readonly call: C;
+  readonly result: string | null;
+}
 type CallId = number & {
   readonly CallId: unique symbol;
 };
+interface CallMessage<N extends string, C> {
+  readonly tag: `${N}Call`;
+  readonly id: number;
+  readonly call: C;
+}
 interface CallModel<S, Op extends Call, Out extends Result> extends Model<S, Op, Out> {
   read(call: Call, result: Result | undefined): E.Either<string, ReadCall<Op, Out>>;
+}
+interface CallOptions {
+  readonly timeoutMs?: number;
 }
 interface CallShape {
   readonly keyed?: boolean;
@@ -411,6 +527,8 @@ declare class CampaignFailure extends Error {
 interface CampaignOptions extends RunOptions, Seeds {
   readonly timeLimitMs?: number | undefined;
   readonly twice?: boolean | undefined;
+  readonly guided?: boolean | undefined;
+  readonly selfTestCache?: SelfTestCache | undefined;
   readonly onRun?: (sums: CampaignSums) => void;
 }
 interface CampaignResult {
@@ -423,10 +541,14 @@ interface CampaignResult {
   readonly livenessStepsMax: number;
   readonly livenessMsMax: number;
   readonly faultsFired: Readonly<Record<string, number>>;
+  readonly checkedRuns?: Readonly<Record<string, number>>;
+  readonly selfTestsCached?: boolean;
   readonly reached: Readonly<Record<string, number>>;
   readonly found: readonly Found[];
   readonly foundIn: RunOptions | undefined;
   readonly unreached: readonly string[];
+  readonly unreachedActions?: readonly string[];
+  readonly guidance?: GuidanceResult;
   readonly traceHash: string | undefined;
   readonly complete: boolean;
   readonly differing: readonly number[];
@@ -444,7 +566,7 @@ interface CampaignRun {
 }
 declare class CampaignSums {
   #private;
-  constructor(runsAsked: number, untried?: readonly string[]);
+  constructor(runsAsked: number, untried?: readonly string[], selfTestsCached?: boolean);
   get runs(): number;
   get complete(): boolean;
   get steps(): number;
@@ -461,6 +583,9 @@ interface CanaryReport {
   readonly untried: readonly string[];
   readonly violating: DoneRun | undefined;
 }
+type Captured = Extract<Answer$wormspace, {
+  readonly is: "captured" | "written";
+}>;
 type CasRegisterCall = RegisterCall | {
   readonly op: "cas";
   readonly args: readonly [
@@ -468,6 +593,23 @@ type CasRegisterCall = RegisterCall | {
     Value
   ];
 };
+interface Cell extends Vote$wormlog {
+  readonly promised: number;
+  readonly watchers: readonly Asker[];
+}
+type Chain = TypeOf<typeof chainSchema>;
+declare class ChainLink {
+  #private;
+  state: LinkState;
+  constructor(context: Context, store: RegisterStore);
+  get position(): number;
+  get isCopying(): boolean;
+  order(library: EndPoint, request: Message$wormlog2<"request">): boolean;
+  forward(from: number, pass: Message$wormlog2<"pass">): boolean;
+  fetch(): void;
+  supply(to: number, { epoch, from }: Message$wormlog2<"fetch">): boolean;
+  copy(from: number, page: Message$wormlog2<"page">): boolean;
+}
 interface Change<S, M> {
   readonly host: EndPoint | undefined;
   readonly before: S | undefined;
@@ -483,7 +625,7 @@ interface ChangeEnd {
 interface ChangeRequest {
   readonly tag: "change";
   readonly configuration: number;
-  readonly add: Awaited$ironrsm | null;
+  readonly add: Awaited$shared | null;
   readonly remove: EndPoint | null;
   readonly limits: Limits | null;
 }
@@ -491,6 +633,7 @@ type ChangedKeys<K> = readonly [
   own: readonly K[],
   others: readonly K[]
 ];
+type Changes = TypeOf<typeof changesSchema>;
 type Check = E.Either<Violation, void>;
 interface CheckCost {
   readonly operations: number;
@@ -521,9 +664,17 @@ interface Claims {
   readonly safeUnder: readonly NetworkSemantics[];
   readonly liveUnder: readonly NetworkSemantics[];
 }
+type ClientChoices = {
+  readonly sessions?: number;
+  readonly machines?: number;
+  readonly users?: number;
+  readonly impatientShare?: number;
+  readonly wellBehaved?: boolean;
+  readonly alwaysMisused?: boolean;
+};
 declare class ClientCore extends RequestCore<KvMessage, Command$ironkv, Settlement> {
   #private;
-  protected readonly failed: typeof failed;
+  protected readonly failed: typeof failed$ironkv;
   constructor(options: ClientCoreOptions, effects: ClientEffects$ironkv);
   request(nowMs: number, command: Command$ironkv, timeoutMs: number): number;
   onPacket(source: EndPoint, message: KvMessage, nowMs: number): void;
@@ -536,12 +687,16 @@ declare class ClientCore extends RequestCore<KvMessage, Command$ironkv, Settleme
   protected advance(nowMs: number): void;
   protected takeOverdue(nowMs: number): readonly Ended<Settlement>[];
 }
-declare class ClientCore$ironrsm extends RequestCore<RsmMessage, Asked, Outcome$ironrsm> {
-  #private;
-  protected readonly failed: typeof failed$ironrsm;
+declare class ClientCore$ironrsm extends ClientCore$replication {
+  protected readonly effects: ClientEffects$ironrsm;
   constructor(options: ClientCoreOptions$ironrsm, effects: ClientEffects$ironrsm);
+}
+declare class ClientCore$replication extends RequestCore<ServiceMessage, Asked, Outcome$ironrsm> {
+  #private;
+  protected readonly failed: typeof failed;
+  constructor(options: ClientCoreOptions$ironrsm, effects: ClientEffects$replication);
   get session(): ClientSession | undefined;
-  onPacket(source: EndPoint, message: RsmMessage, nowMs: number): void;
+  onPacket(source: EndPoint, received: unknown, nowMs: number): void;
   look(): void;
   protected isServer(source: EndPoint): boolean;
   protected onAnotherBirth(nowMs: number): void;
@@ -583,16 +738,8 @@ interface ClientEffects<M, O> {
 }
 type ClientEffects$ironkv = ClientEffects<KvMessage, Settlement>;
 type ClientEffects$ironrsm = ClientEffects<RsmMessage, Outcome$ironrsm>;
-type ClientError = SessionFailure | KeyTooLong | ValueTooLarge | {
-  readonly tag: "OutOfWindow";
-  readonly message: string;
-  readonly known: "unknown";
-} | {
-  readonly tag: "OrderLost";
-  readonly message: string;
-  readonly known: "unknown";
-};
-type ClientError$ironrsm = SessionFailure | BadArgument | {
+type ClientEffects$replication = ClientEffects<ServiceMessage, Outcome$ironrsm>;
+type ClientError = SessionFailure | BadArgument | {
   readonly tag: "TooLarge";
   readonly message: string;
   readonly known: "not executed";
@@ -612,6 +759,15 @@ type ClientError$ironrsm = SessionFailure | BadArgument | {
   readonly tag: "ReplyGone";
   readonly message: string;
   readonly known: "executed";
+};
+type ClientError$ironkv = SessionFailure | KeyTooLong | ValueTooLarge | {
+  readonly tag: "OutOfWindow";
+  readonly message: string;
+  readonly known: "unknown";
+} | {
+  readonly tag: "OrderLost";
+  readonly message: string;
+  readonly known: "unknown";
 };
 interface ClientHistory<M, S = unknown> {
   strangerSent(packet: Packet<M>): void;
@@ -642,7 +798,8 @@ interface ClientMachine<M, A> {
   look?(): void;
   close(): unknown;
 }
-type ClientMessage<In, Out> = {
+type ClientMessage = TypeOf<typeof clientSchema>;
+type ClientMessage$transformers<In, Out> = {
   readonly tag: "input";
   readonly seqno: number;
   readonly input: In;
@@ -682,16 +839,25 @@ declare class ClientPort extends SessionPort<KvMessage, Command$ironkv, Settleme
   static open(options: ClientOptions): Promise<E.Either<string, ClientPort>>;
   another(choices?: SessionChoices): ClientPort;
 }
-declare class ClientPort$ironrsm extends SessionPort<RsmMessage, Asked, Outcome$ironrsm, ClientCore$ironrsm> {
+declare class ClientPort$ironrsm extends ClientPort$replication {
   #private;
+  protected readonly socket: SharedSocket<RsmMessage> & SharedSocket<ServiceMessage>;
+  protected readonly core: ClientCore$ironrsm;
   constructor(on: Transport<RsmMessage> | SharedSocket<RsmMessage>, options: ClientOptions$ironrsm);
-  static open(options: ClientOptions$ironrsm): Promise<E.Either<string, ClientPort$ironrsm>>;
   another(choices?: SessionChoices): ClientPort$ironrsm;
+  static open(options: ClientOptions$ironrsm): Promise<E.Either<string, ClientPort$ironrsm>>;
+}
+declare class ClientPort$replication extends SessionPort<ServiceMessage, Asked, Outcome$ironrsm, ClientCore$replication> {
+  #private;
+  constructor(on: Transport<ServiceMessage> | SharedSocket<ServiceMessage>, options: ClientOptions$ironrsm);
+  static open(options: ClientOptions$ironrsm): Promise<E.Either<string, ClientPort$replication>>;
+  another(choices?: SessionChoices): ClientPort$replication;
   get session(): ClientSession | undefined;
 }
 interface ClientProgram<M> {
   readonly bind?: EndPoint;
   readonly beside?: EndPoint | undefined;
+  readonly source?: EndPoint | undefined;
   start(io: ClientIo<M>): void;
   receive(packet: Packet<M>): void;
 }
@@ -706,6 +872,7 @@ interface ClientSocketOptions {
   readonly address?: string;
   readonly names?: NameOptions | undefined;
   readonly datagramBytesMax?: number;
+  readonly inboxMessagesMax?: number;
   readonly keys?: ClientKeys | undefined;
   readonly dgram?: typeof dgram;
 }
@@ -735,21 +902,23 @@ interface Cluster<S, M extends Tagged, G> {
   readonly sent: SentPackets<M>;
   readonly history: G;
 }
-declare class Cluster$ironrsm {
+declare class Cluster$host<P extends ServiceParameters = ServiceParameters> {
   readonly me: EndPoint;
-  readonly parameters: Parameters$ironrsm;
-  readonly sizes: Sizes$ironrsm;
+  readonly parameters: P;
+  readonly sizes: Sizes;
   myIndex: number;
   replicas: readonly EndPoint[];
   others: readonly EndPoint[];
   indexOf: ReadonlyMap<EndPoint, number>;
   quorum: number;
-  constructor({ replicas, parameters, sizes }: Configuration$ironrsm, me: EndPoint);
+  constructor({ replicas, parameters, sizes }: Configuration<P>, me: EndPoint);
   consistOf(replicas: readonly EndPoint[]): void;
 }
+type Cluster$ironrsm = Service$ironrsm["cluster"];
 interface ClusterConfig extends ClusterDescription {
   readonly cluster: string;
   readonly system: string;
+  readonly wireName?: string;
   readonly network: NetworkLimits;
   readonly keys?: ClientKeys & KeyRing;
   readonly users?: ReadonlyMap<string, string>;
@@ -796,6 +965,7 @@ interface ClusterNode<A = EndPoint> {
   readonly id: string;
   readonly address: A;
   readonly joined?: boolean;
+  readonly roles?: readonly string[];
 }
 interface ClusterStatus {
   readonly nodes: readonly (StatusFields | undefined)[];
@@ -810,6 +980,11 @@ interface Codec<M> {
 }
 type Command = Read | Write;
 type Command$ironkv = Read$ironkv | Write$ironkv;
+interface Command$raft {
+  readonly client: EndPoint;
+  readonly seqno: number;
+  readonly body: Uint8Array;
+}
 interface CommandContext<F extends CommandFlags = CommandFlags> extends ToolContext {
   readonly args: readonly string[];
   readonly flags: FlagValues<F>;
@@ -817,7 +992,7 @@ interface CommandContext<F extends CommandFlags = CommandFlags> extends ToolCont
   warn(line: string): void;
 }
 type CommandError = "NOT_AN_INTEGER" | "OUT_OF_RANGE" | "VALUE_TOO_LARGE" | "NOT_A_NUMBER" | "KEYS_APART";
-type CommandError$ironrsm = ClientError$ironrsm | KeyTooLong | ValueTooLarge | ApplicationError;
+type CommandError$replication = ClientError | KeyTooLong | ValueTooLarge | ApplicationError;
 interface CommandFailure {
   readonly tag: "Failed";
   readonly error: CommandError;
@@ -839,6 +1014,10 @@ type CommandFlag = {
   readonly placeholder?: string;
 });
 type CommandFlags = Readonly<Record<string, CommandFlag>>;
+interface Committed {
+  readonly entry: Entry$raft;
+  readonly inTerm: number;
+}
 interface ComparedState {
   readonly opsComplete: number;
   readonly time: number;
@@ -851,7 +1030,7 @@ interface ComparedState {
 declare class Comparison {
   #private;
   readonly untold: StateDigest[];
-  constructor(cluster: Cluster$ironrsm);
+  constructor(cluster: Cluster$host);
   replied(reply: Uint8Array): void;
   executed(state: ComparedState): void;
   heartbeat(): void;
@@ -859,34 +1038,69 @@ declare class Comparison {
   told(replica: EndPoint, { opn, digest }: StateDigest): void;
 }
 type Component<H, S> = WholeComponent<H, S> | TableComponent<H, S> | PersistentComponent<H, S>;
+type Components = readonly Component<ServiceRoles, ServiceReplica>[];
 interface Condition extends Expected {
   readonly version?: number;
 }
 type Conduct<T extends HostTypes> = () => (step: PassedStep<T>) => Check;
-interface Configuration {
-  readonly hosts: readonly EndPoint[];
-  readonly joined?: readonly EndPoint[];
-  readonly administrators: readonly EndPoint[];
-  readonly parameters: Parameters$ironkv;
-  readonly sizes?: Partial<Sizes>;
+interface Config {
+  readonly index: number;
+  readonly members: Members$raft;
 }
-interface Configuration$ironrsm {
+interface Configuration<P extends ServiceParameters = ServiceParameters> {
   readonly replicas: readonly EndPoint[];
   readonly joined?: readonly EndPoint[];
   readonly administrators?: readonly EndPoint[];
   readonly app: AnyApplication;
+  readonly parameters: P;
+  readonly sizes?: Partial<Sizes>;
+}
+interface Configuration$ironkv {
+  readonly hosts: readonly EndPoint[];
+  readonly joined?: readonly EndPoint[];
+  readonly administrators: readonly EndPoint[];
+  readonly parameters: Parameters$ironkv;
+  readonly sizes?: Partial<Sizes$ironkv>;
+}
+interface Configuration$ironrsm extends Configuration<Parameters$ironrsm> {
   readonly parameters: Parameters$ironrsm;
-  readonly sizes?: Partial<Sizes$ironrsm>;
 }
 type Configuration$primary_backup = Members<typeof parameterTable$primary_backup>;
+type Configuration$wormlog = RoleMembers<typeof parameterTable$wormlog, typeof roleTable>;
+type Configuration$wormlog2 = RoleMembers<typeof parameterTable$wormlog2, typeof roleTable$wormlog>;
+type Configuration$wormpaxos = Configuration<Parameters$wormpaxos>;
+type Configuration$wormtx = RoleMembers<typeof parameterTable$wormtx, typeof roleTable$wormtx>;
 interface Conflict {
   readonly what: string;
   readonly opn: number;
   readonly one: unknown;
   readonly other: unknown;
 }
-interface Constants {
-  readonly configuration: Configuration;
+declare class Consensus {
+  #private;
+  readonly server: Server;
+  readonly replication: Replication;
+  readonly membership: Membership$raft;
+  constructor(options: ServerOptions, front: HostFront);
+  begin(io: PeerIo, nowMs: number): void;
+  receive({ source, message }: Packet<{
+    readonly tag: string;
+  }>, index: number): boolean;
+  decide(): void;
+  get nextCommitted(): Entry$raft | undefined;
+  applied(): void;
+  get isSettled(): boolean;
+  roundForRead(): number;
+  handOver(): boolean;
+  flush(): void;
+  wakeAtMs(): number;
+}
+interface Constants<P extends ServiceParameters = ServiceParameters> {
+  readonly configuration: Configuration<P>;
+  readonly me: EndPoint;
+}
+interface Constants$ironkv {
+  readonly configuration: Configuration$ironkv;
   readonly me: EndPoint;
 }
 interface Constants$ironrsm {
@@ -900,6 +1114,40 @@ type Consuming<M extends Tagged$ironkeel, T> = {
 interface ContestedRange extends KeyRange {
   readonly hosts: readonly number[];
 }
+declare class Context {
+  readonly me: EndPoint;
+  readonly parameters: Configuration$wormlog2["parameters"];
+  readonly servers: readonly EndPoint[];
+  readonly otherServers: readonly EndPoint[];
+  readonly index: number;
+  readonly quorum: number;
+  readonly usesChain: boolean;
+  readonly local: WormMessage[];
+  io: Io$wormlog2;
+  nowMs: number;
+  constructor(configuration: Configuration$wormlog2, me: EndPoint);
+  send(target: EndPoint, message: WormMessage): void;
+  sendToServer(index: number, message: WormMessage): void;
+  sendToServers(message: WormMessage): void;
+}
+interface Control {
+  readonly epoch: number;
+  readonly peers: readonly Peer$wormpaxos[];
+  readonly next: number;
+  readonly clock: LogClock;
+  readonly nextCall: number;
+  readonly prepared: number;
+  readonly trimmed: number;
+  readonly tokens: readonly {
+    readonly segment: number;
+    readonly token: Token;
+  }[];
+  readonly heartbeatAtMs: number;
+  readonly tickAtMs: number;
+  readonly ageAtMs: number;
+  readonly executedAtHeartbeat: number;
+}
+type CoreParameters = ParametersIn<typeof coreParameterTable>;
 type CounterCall = {
   readonly op: "increment" | "read";
   readonly args: readonly [
@@ -913,7 +1161,7 @@ type CounterCall = {
 declare class CounterClient {
   #private;
   constructor(client: Requester);
-  increment(options?: RequestOptions$ironrsm): Result$ironrsm<number>;
+  increment(options?: RequestOptions): Result$replication<number>;
 }
 interface CounterHistory {
   readonly proposed: Request$primary_backup[];
@@ -961,6 +1209,11 @@ interface Coverage {
   readonly unserved: readonly KeyRange[];
   readonly contested: readonly ContestedRange[];
 }
+interface Coverage$ironkeel {
+  readonly outcomes: Features;
+  readonly states: Features;
+  readonly faultySteps: number;
+}
 interface CrashModelParts<S, M> {
   readonly name: string;
   readonly first: readonly S[];
@@ -979,6 +1232,17 @@ interface CrashingNode<S, M> {
 }
 type Cursor = {
   readonly tag: "sessions";
+  readonly offset: number;
+} | {
+  readonly tag: "app";
+  readonly after: Uint8Array | null;
+};
+interface Cursor$ironkeel {
+  readonly run: number;
+  readonly after: number;
+}
+type Cursor$raft = {
+  readonly tag: "head";
   readonly offset: number;
 } | {
   readonly tag: "app";
@@ -1009,9 +1273,13 @@ interface Decided {
   readonly ballot: Ballot | null;
   readonly batch: Uint8Array;
 }
-interface Decided$ironrsm {
+interface Decided$protocol {
   readonly ballot: Ballot | null;
   readonly batch: Uint8Array;
+}
+interface Decision {
+  readonly tx: number;
+  readonly changes: Changes | null;
 }
 interface DefinitionMembers<T extends HostTypes> {
   readonly refinement: SystemDefinition<T>["refinement"];
@@ -1110,6 +1378,7 @@ interface EarlierVersion<C = unknown> {
   readonly migrate?: (state: never, constants: C) => unknown;
   readonly revert?: (state: never, constants: C) => unknown;
 }
+type Effect<S> = Successor<S, ServiceMessage>;
 declare class EffectGuesses {
   #private;
   asked(id: CallId, operation: SeenOperation): void;
@@ -1128,8 +1397,8 @@ interface Election {
   readonly suspectors: readonly number[];
   readonly epochEndMs: number;
   readonly epochLengthMs: number;
-  readonly fresh: PersistentMap<RequestKey, Request$ironrsm>;
-  readonly waiting: PersistentMap<RequestKey, Request$ironrsm>;
+  readonly fresh: PersistentMap<RequestKey, Request$shared>;
+  readonly waiting: PersistentMap<RequestKey, Request$shared>;
 }
 declare class Election$ironrsm {
   #private;
@@ -1139,11 +1408,11 @@ declare class Election$ironrsm {
   readonly fresh: HeldRequests;
   readonly waiting: HeldRequests;
   suspectors: number[];
-  constructor(cluster: Cluster$ironrsm, scope: StepScope, timers: Timers$ironrsm, executor: Executor$ironrsm);
-  hold(request: Request$ironrsm): boolean;
-  forget(request: Request$ironrsm): void;
+  constructor(cluster: Cluster$ironrsm, scope: StepScope$ironrsm, timers: Timers$ironrsm, executor: Executor);
+  hold(request: Request$shared): boolean;
+  forget(request: Request$shared): void;
   keepOwed(): void;
-  held(): Request$ironrsm[];
+  held(): Request$shared[];
   enter(first: Ballot, proposer: number): void;
   onHeartbeat(sender: number, message: Message$ironrsm<"heartbeat">): void;
   endEpoch(): void;
@@ -1151,6 +1420,11 @@ declare class Election$ironrsm {
   handOver(to: number): void;
 }
 type EnabledSteps<S, M, Step> = (state: S, surroundings: Surroundings<M>) => readonly Step[];
+interface Encoded {
+  readonly time: number;
+  readonly sessions: Sessions$protocol;
+  readonly membership: Membership;
+}
 interface EndKey {
   readonly ended: string;
 }
@@ -1175,9 +1449,56 @@ type Ending$tools = {
     readonly known: Known;
   };
 };
-type Entry = Extract<PairMessage, {
+type EngineMessage<P> = ServiceMessage | P | Unused;
+interface EngineNodes<T extends EngineTypes> {
+  readonly parameters: ParameterTable;
+  readonly mistakes?: (parameters: T["constants"]["parameters"]) => readonly string[];
+  readonly hasLeft: (state: T["state"]) => boolean;
+}
+interface EngineParts<H> {
+  readonly loading?: (host: H) => string | undefined;
+}
+interface EngineSnapshots<S> {
+  readonly recovered: (members: readonly NodeThen<S>[], c: Configuration, ahead: S) => E.Either<string, Machine>;
+  readonly needed?: (members: number) => number;
+  readonly clockOf: (state: S) => LogClock;
+  readonly withClock: (state: S, clock: LogClock) => S;
+}
+interface EngineTools extends Pick<BenchTool, "judge"> {
+  readonly label: string;
+  readonly parameters?: Readonly<Record<string, number>>;
+}
+interface EngineTransition {
+  readonly before: ServiceReplica;
+  readonly step: Tagged & {
+    readonly packet?: Packet<Tagged>;
+  };
+  readonly after: ServiceReplica;
+  readonly sends: readonly Packet<Tagged>[];
+}
+interface EngineTypes extends SystemTypes {
+  readonly constants: Configuration;
+  readonly state: ServiceReplica;
+  readonly action: ActionRecord;
+}
+interface Entry {
+  readonly change: MemberChange;
+  readonly order: Message<"change">;
+  end: Fate | Objection;
+  seenIn: number;
+}
+interface Entry$raft {
+  readonly term: number;
+  readonly stamp: number;
+  readonly data: Uint8Array;
+  readonly members: Members$raft | null;
+}
+type Entry$transformers = Extract<PairMessage, {
   tag: "replicate";
 }>["entry"];
+type Entry$wormtx = {
+  -readonly [Field in keyof Tx]: Tx[Field];
+};
 type Evidence = Readonly<Record<string, unknown>> | undefined;
 interface ExecuteRequest {
   readonly tag: "execute";
@@ -1189,7 +1510,7 @@ interface ExecuteRequest {
   readonly value: Uint8Array;
 }
 interface ExecuteRequest$ironkv {
-  readonly packet: Packet<Message<"request">>;
+  readonly packet: Packet<Message$ironkv<"request">>;
   readonly left?: ReadonlyMap<string, number>;
   readonly apart?: boolean;
   readonly next?: string | null;
@@ -1219,44 +1540,60 @@ interface ExecutedStep<T extends SystemTypes> {
   readonly transitions: readonly Transition<T>[];
   readonly watched: WatchedStep<unknown> | undefined;
   readonly refused: boolean;
+  readonly sides?: {
+    readonly before: Sides;
+    readonly after: Sides;
+  };
 }
 interface Execution {
+  readonly executor: Executor$protocol;
+  readonly transfer: Transfer$protocol;
+  readonly requests: readonly Request$shared[];
+  readonly answers: readonly Answer[];
+}
+interface Execution$ironkv {
   readonly session: string;
   readonly number: number;
   readonly seqno: number;
   readonly key: string;
   readonly outcome: WriteOutcome;
 }
-interface Executor {
-  readonly opsComplete: number;
-  readonly machine: Machine;
-  readonly decided: Decided | null;
-  readonly log: PersistentMap<number, Uint8Array>;
-  readonly logStart: number;
-  readonly logBytes: number;
+interface Execution$raft extends Command$raft {
+  readonly index: number;
+  readonly timeMs: number;
 }
-declare class Executor$ironrsm {
+declare class Executor {
   #private;
   opsComplete: number;
   time: number;
   app: unknown;
-  decided: Decided$ironrsm | undefined;
+  decided: Decided | undefined;
   readonly log: Map<number, Uint8Array<ArrayBufferLike>>;
   logStart: number;
   logBytes: number;
   endedAsked: number;
-  readonly sessions: Sessions$ironrsm;
-  readonly members: Members$ironrsm;
+  readsAnswered: number;
+  readonly sessions: Sessions;
+  readonly members: Members$host;
   readonly comparison: Comparison;
-  constructor(application: AnyApplication, cluster: Cluster$ironrsm, scope: StepScope, members: Members$ironrsm);
+  get application(): AnyApplication;
+  constructor(application: AnyApplication, cluster: Cluster$host, scope: ServiceScope, members: Members$host);
   get applicationTime(): number;
-  owes(request: Request$ironrsm): boolean;
+  owes(request: Request$shared): boolean;
   awaits(opn: number): boolean;
   tellSession(client: EndPoint, token: number, session: number): void;
-  onRequest(client: EndPoint, { session: id, token, seqno, floor, until, value }: Message$ironrsm<"request">): boolean;
+  onRequest(client: EndPoint, { session: id, token, seqno, floor, until, value }: Message<"request">): boolean;
   decide(ballot: Ballot | null, batch: Uint8Array): void;
-  execute(executedByAll: number): readonly Request$ironrsm[] | undefined;
+  execute(executedByAll: number, isSettled?: boolean): readonly Request$shared[] | undefined;
   install({ opn, app, sessions }: ExecutedState): void;
+}
+interface Executor$protocol {
+  readonly opsComplete: number;
+  readonly machine: Machine;
+  readonly decided: Decided$protocol | null;
+  readonly log: PersistentMap<number, Uint8Array>;
+  readonly logStart: number;
+  readonly logBytes: number;
 }
 type ExitCode = (typeof exitCodes)[keyof typeof exitCodes];
 interface Expected {
@@ -1267,6 +1604,7 @@ interface ExpectedVersion {
   readonly key: Uint8Array;
   readonly version: number;
 }
+type ExpensiveCheck = (typeof expensiveChecks)[number];
 interface Expiring {
   readonly deadlineMs: number;
 }
@@ -1358,7 +1696,7 @@ interface ExploredCluster<S, M, G> extends SystemState<S, M> {
   };
 }
 type ExploredHosts<T extends SystemTypes> = Omit<HostModelParts<T>, "definition">;
-type ExploredProtocol<T extends SystemTypes> = Omit<ProtocolModelParts<T["constants"], T["state"], T["message"], T["step"], T["history"], T["spec"], T["specStep"]>, "protocol" | "enabledSteps" | "encode" | "cluster">;
+type ExploredProtocol<T extends SystemTypes> = Omit<ProtocolModelParts<T["constants"], T["state"], T["message"], T["step"], T["history"], T["spec"], T["specStep"]>, "protocol" | "enabledSteps" | "encode" | "cluster"> & ObjectModelParts<T["state"]>;
 type FailureExitCodes = Readonly<Record<string, ExitCode>>;
 type Fairness = boolean | "weak" | "strong";
 interface FairnessCondition<S> {
@@ -1366,6 +1704,7 @@ interface FairnessCondition<S> {
   readonly enabled: StateAtom<S>;
   readonly taken: StepAtom<S>;
 }
+type Fate = "open" | "awaited" | "done" | "lost" | "overtaken";
 type FaultKind = "threw" | "endless" | "not-serializable" | "not-deterministic" | "no-initial-state";
 type FaultName = (typeof faultNames)[number];
 interface FaultSteering {
@@ -1375,6 +1714,10 @@ interface FaultSteering {
 }
 type FaultStrengths = Readonly<Record<FaultName, number>>;
 type FaultsFired = Record<FaultName, number>;
+type Features = readonly (readonly [
+  hash: number,
+  at: number
+])[];
 type Figure = readonly [
   value: number,
   meaning: string
@@ -1382,7 +1725,7 @@ type Figure = readonly [
 declare class FirstQuorum {
   #private;
   checkpoint: number | undefined;
-  constructor(cluster: Cluster$ironrsm);
+  constructor(cluster: Cluster$host);
   heard(sender: number, highestCheckpoint: number): void;
 }
 type FlagValue<F extends CommandFlag> = F extends {
@@ -1432,6 +1775,18 @@ interface FoldedSession {
   readonly opener: string;
   readonly use: number;
   readonly usedAt: number;
+}
+declare class Follower {
+  readonly address: EndPoint;
+  life: number;
+  mode: "probe" | "stream" | "snapshot";
+  next: number;
+  match: number;
+  round: number;
+  sentRound: number;
+  sentCommit: number;
+  active: boolean;
+  constructor(address: EndPoint, next: number);
 }
 interface Fork<T extends HostTypes> {
   readonly state: T["state"];
@@ -1525,6 +1880,7 @@ interface Ghosts<M, N, P> {
     readonly history: GhostHistory<unknown, N, P>;
   }, packet: Packet<M>): P | undefined;
 }
+type Goal = (typeof serviceGoals)[number];
 interface Grant {
   readonly holder: EndPoint;
 }
@@ -1533,7 +1889,13 @@ type Guess = {
 } | {
   readonly core: readonly number[];
 };
-type HandledMessage<M, In, Out> = M | ClientMessage<In, Out> | Boot;
+interface GuidanceResult {
+  readonly outcomes: number;
+  readonly states: number;
+  readonly keptRuns: number;
+  readonly mutatedRuns: number;
+}
+type HandledMessage<M, In, Out> = M | ClientMessage$transformers<In, Out> | Boot;
 interface HandlerClients<In, Out> {
   readonly input: Schema<In>;
   readonly output: Schema<Out>;
@@ -1588,6 +1950,11 @@ interface Handlers<S, M, In, Out, P extends ParameterTable> {
   readonly onMessage?: (state: S, message: M, source: EndPoint, context: HandlerContext<M, Out, P>) => S | undefined;
   readonly onTimeout?: (state: S, context: HandlerContext<M, Out, P>) => S;
 }
+interface Handover {
+  readonly to: EndPoint;
+  readonly untilMs: number;
+  readonly urged: boolean;
+}
 interface HeaderFault {
   readonly kind: "foreign" | "altered" | "cut";
   readonly why: string;
@@ -1597,6 +1964,29 @@ interface Healed<S> {
   readonly running: readonly EndPoint[];
   readonly stateOf: (host: EndPoint) => S;
 }
+interface HealthParts {
+  readonly membership: Membership;
+  readonly view: Ballot;
+  readonly owed: number;
+  readonly opsComplete: number;
+  readonly logStart: number;
+  readonly highestCheckpoint: number;
+  readonly truncationPoint: number;
+  readonly isAsking: boolean;
+  readonly uses: number;
+  readonly sessions: number;
+  readonly sessionsMissed?: number;
+  readonly readsAnswered?: number;
+  readonly application?: Pick<Application<unknown>, "sizeOf">;
+  readonly app?: unknown;
+}
+interface Heartbeat {
+  readonly tag: "heartbeat";
+  readonly epoch: number;
+  readonly executed: number;
+  readonly next: number;
+  readonly time: number;
+}
 interface Held {
   readonly value: Uint8Array | undefined;
   readonly endsAtMs: number;
@@ -1605,14 +1995,24 @@ interface Held$ironkeel {
   readonly value: TableValue;
   readonly ttlMs: number | null;
 }
-declare class HeldRequests extends TurnoverMap<number | string, Request$ironrsm> {
+declare class HeldRequests extends TurnoverMap<number | string, Request$shared> {
   #private;
   get bytes(): number;
-  set(key: number | string, request: Request$ironrsm): void;
+  set(key: number | string, request: Request$shared): void;
   delete(key: number | string): boolean;
   clear(): void;
 }
-type History = HistoryRecorder<Call, Result>;
+interface History {
+  log: Log$wormlog;
+  broken: {
+    readonly rule: string;
+    readonly step: string;
+  } | null;
+}
+type History$tools = HistoryRecorder<Call, Result>;
+interface History$wormtx {
+  bank: Bank;
+}
 declare class HistoryRecorder<Op, Out> {
   #private;
   constructor(nowNs: () => number);
@@ -1647,6 +2047,12 @@ interface HostAnswer {
   readonly sessions: number;
   readonly counters: KvCounters;
 }
+interface HostCell {
+  promised: number;
+  voted: number;
+  value: Uint8Array | null;
+  watchers: readonly Asker[];
+}
 declare class HostDirectory {
   #private;
   constructor(hosts: readonly EndPoint[]);
@@ -1660,6 +2066,12 @@ interface HostEntry {
   readonly address: EndPoint;
   readonly key: string;
   readonly standing: Standing$ironkv;
+}
+interface HostFront {
+  readonly pieces: Pieces;
+  life(): number;
+  capture(): Image;
+  install(index: number, image: Image): boolean;
 }
 type HostGuard = <A extends readonly unknown[], R>(question: (...args: A) => R, otherwise: R) => (...args: A) => R;
 declare class HostJudge<T extends HostTypes> {
@@ -1688,6 +2100,19 @@ interface HostModelParts<T extends HostTypes> {
   readonly properties: readonly StateProperty<Reading<T>>[];
 }
 type HostOf<T extends HostTypes> = T["host"] & Host<T["message"], T["action"]>;
+interface HostOperation {
+  readonly caller: EndPoint | null;
+  readonly id: number;
+  readonly call: Call$wormspace;
+  lookup: boolean;
+  phase: "query" | "prepare" | "accept" | "backoff" | "drop" | "chain";
+  ballot: number;
+  value: Uint8Array | null;
+  offered: boolean;
+  readonly replies: (Reply$wormlog | null)[];
+  attempts: number;
+  dueMs: number;
+}
 interface HostParts<M, W> {
   readonly host: Host<M, W>;
   readonly me: EndPoint;
@@ -1714,7 +2139,7 @@ interface HostRefinement<T extends HostTypes> {
   };
 }
 interface HostState {
-  readonly constants: Constants;
+  readonly constants: Constants$ironkv;
   readonly index: number;
   readonly roster: Roster;
   readonly table: OrderedMap<Uint8Array>;
@@ -1731,7 +2156,7 @@ interface HostState {
   readonly shards: PersistentMap<EndPoint, ShardEntry>;
   readonly protocolVersion?: number;
   readonly seenMs?: number;
-  readonly watched?: Watched;
+  readonly watched?: Watched$ironkv;
 }
 interface HostStatus {
   readonly address: EndPoint;
@@ -1791,6 +2216,10 @@ interface Hunt<P = Record<string, number>, O = SystemOptions> extends Steering<P
   readonly changes?: boolean;
   readonly handOvers?: boolean;
 }
+interface Image {
+  readonly head: Uint8Array;
+  readonly app: unknown;
+}
 type InFlight = readonly string[];
 interface Inbound {
   readonly supplier: EndPoint;
@@ -1800,6 +2229,11 @@ interface Inbound {
   readonly app: unknown;
   readonly fresh: boolean;
   readonly tries: number;
+}
+interface Inbound$raft extends SnapshotPosition {
+  readonly at: Cursor$raft | null;
+  readonly head: readonly Uint8Array[];
+  readonly app: unknown;
 }
 declare class InboundState {
   at: Cursor;
@@ -1856,7 +2290,12 @@ type Io<M> = StepIo<M, ActionRecord>;
 type Io$lock = StepIo<LockMessage, LockAction>;
 type Io$lockserv = StepIo<LockServMessage, ActionRecord>;
 type Io$primary_backup = StepIo<CounterMessage, ActionRecord>;
+type Io$raft = StepIo<RaftMessage, ActionRecord>;
 type Io$transformers<M> = StepIo<Streamed<M>, ActionRecord>;
+type Io$wormlog = StepIo<Message$wormlog, ActionRecord>;
+type Io$wormlog2 = StepIo<WormMessage, ActionRecord>;
+type Io$wormpaxos = StepIo<PaxosMessage$wormpaxos, ActionRecord>;
+type Io$wormtx = StepIo<Message$wormtx, ActionRecord>;
 type IoEvent<M> = {
   readonly tag: "receive";
   readonly packet: Packet<M>;
@@ -1921,6 +2360,7 @@ interface JournalIdentity {
     readonly id: string;
     readonly address: string;
     readonly joined?: boolean;
+    readonly roles?: readonly string[];
   }[];
   readonly administrators?: readonly string[];
   readonly parameters: Readonly<Record<string, number>>;
@@ -2023,6 +2463,18 @@ interface KeyTooLong {
   readonly message: string;
   readonly known: "not executed";
 }
+declare class KeyVersions {
+  #private;
+  readonly counts: {
+    "key version issued": number;
+    "unchanged version accepted": number;
+    "changed version refused": number;
+  };
+  defect: VersionDefect | undefined;
+  mixedInto(next: (random: Random) => Uint8Array, keys: readonly Uint8Array[]): (random: Random) => Uint8Array;
+  answered(operation: Uint8Array, reply: Uint8Array): void;
+  executed(operation: Uint8Array, reply: Uint8Array, timeMs: number, isSwitched: boolean): void;
+}
 type KeyWrite = Write;
 interface Keyed {
   readonly key: string;
@@ -2083,27 +2535,28 @@ type KvCall = Keyed & ({
     string
   ];
 });
-declare class KvClient extends KvClient$ironrsm {
-  all(commands: readonly Command[], options?: RequestOptions$ironrsm): Promise<E.Either<CommandError$ironrsm, readonly Outcome[]>>;
-  all(commands: readonly LegacyKvKeyCommand[], options?: RequestOptions$ironrsm): Promise<E.Either<CommandError$ironrsm, readonly LegacyKvKeyReply[]>>;
-}
-declare class KvClient$ironrsm {
+declare class KvClient {
   #private;
   constructor(client: Requester);
-  get(key: Uint8Array, options?: RequestOptions$ironrsm): Result$ironrsm<Uint8Array | null>;
-  set(key: Uint8Array, value: Uint8Array, options?: RequestOptions$ironrsm & {
+  get(key: Uint8Array, options?: RequestOptions): Result$replication<Uint8Array | null>;
+  set(key: Uint8Array, value: Uint8Array, options?: RequestOptions & {
     readonly ttlMs?: number;
-  }): Result$ironrsm<void>;
-  del(key: Uint8Array, options?: RequestOptions$ironrsm): Result$ironrsm<boolean>;
-  cas(key: Uint8Array, old: Uint8Array | null, value: Uint8Array, options?: RequestOptions$ironrsm): Result$ironrsm<boolean>;
-  incr(key: Uint8Array, options?: RequestOptions$ironrsm): Result$ironrsm<number>;
-  add(key: Uint8Array, by: number, options?: RequestOptions$ironrsm): Result$ironrsm<number>;
-  length(key: Uint8Array, options?: RequestOptions$ironrsm): Result$ironrsm<number | null>;
-  setIf(key: Uint8Array, value: Uint8Array, when: "absent" | "present", options?: RequestOptions$ironrsm): Result$ironrsm<boolean>;
-  swap(key: Uint8Array, value: Uint8Array, options?: RequestOptions$ironrsm): Result$ironrsm<Uint8Array | null>;
-  append(key: Uint8Array, value: Uint8Array, options?: RequestOptions$ironrsm): Result$ironrsm<number>;
-  all(commands: readonly Command[], options?: RequestOptions$ironrsm): Result$ironrsm<readonly Outcome[]>;
-  size(options?: RequestOptions$ironrsm): Result$ironrsm<number>;
+  }): Result$replication<void>;
+  del(key: Uint8Array, options?: RequestOptions): Result$replication<boolean>;
+  cas(key: Uint8Array, old: Uint8Array | null, value: Uint8Array, options?: RequestOptions): Result$replication<boolean>;
+  incr(key: Uint8Array, options?: RequestOptions): Result$replication<number>;
+  add(key: Uint8Array, by: number, options?: RequestOptions): Result$replication<number>;
+  length(key: Uint8Array, options?: RequestOptions): Result$replication<number | null>;
+  setIf(key: Uint8Array, value: Uint8Array, when: "absent" | "present", options?: RequestOptions): Result$replication<boolean>;
+  swap(key: Uint8Array, value: Uint8Array, options?: RequestOptions): Result$replication<Uint8Array | null>;
+  append(key: Uint8Array, value: Uint8Array, options?: RequestOptions): Result$replication<number>;
+  all(commands: readonly Command[], options?: RequestOptions): Result$replication<readonly Outcome[]>;
+  size(options?: RequestOptions): Result$replication<number>;
+  keys(prefix: Uint8Array, options?: RequestOptions): Result$replication<readonly Uint8Array[]>;
+}
+declare class KvClient$ironrsm extends KvClient {
+  all(commands: readonly Command[], options?: RequestOptions): Promise<E.Either<CommandError$replication, readonly Outcome[]>>;
+  all(commands: readonly LegacyKvKeyCommand[], options?: RequestOptions): Promise<E.Either<CommandError$replication, readonly LegacyKvKeyReply[]>>;
 }
 type KvCommand = Command | {
   readonly tag: "all";
@@ -2132,8 +2585,8 @@ interface KvHistory {
   places: PersistentMap<EndPoint, number>;
   rosterConflict: Evidence | null;
   rosters: PersistentMap<number, Roster>;
-  executions: PersistentMap<string, PersistentMap<number, readonly Execution[]>>;
-  executionsOf: PersistentMap<string, PersistentMap<string, Execution>>;
+  executions: PersistentMap<string, PersistentMap<number, readonly Execution$ironkv[]>>;
+  executionsOf: PersistentMap<string, PersistentMap<string, Execution$ironkv>>;
   orders: PersistentMap<string, Order>;
   orderConflict: Evidence | null;
   bodies: PersistentMap<string, Body>;
@@ -2144,7 +2597,7 @@ interface KvHistory {
   floors: PersistentMap<string, number>;
   opened: PersistentMap<string, true>;
   openedConflict: Evidence | null;
-  shards: PersistentMap<string, readonly (Message<"shard"> | Message<"takeBack">)[]>;
+  shards: PersistentMap<string, readonly (Message$ironkv<"shard"> | Message$ironkv<"takeBack">)[]>;
 }
 declare class KvHost implements Host<KvMessage, KvAction> {
   #private;
@@ -2163,7 +2616,7 @@ declare class KvHost implements Host<KvMessage, KvAction> {
   readonly moves: readonly Readonly<Move$ironkv>[];
   readonly shards: ReadonlyMap<EndPoint, ShardOrder$ironkv>;
   readonly counters: KvCounters;
-  constructor(configuration: Configuration, me: EndPoint);
+  constructor(configuration: Configuration$ironkv, me: EndPoint);
   resume(held: PastState): void;
   get protocolVersion(): number;
   get seenMs(): number | undefined;
@@ -2200,7 +2653,7 @@ type KvMessage = {
   readonly session: Session;
   readonly seqno: number;
   readonly time: number;
-  readonly reason: Refusal;
+  readonly reason: Refusal$ironkv;
 } | {
   readonly tag: "redirect";
   readonly session: Session;
@@ -2293,7 +2746,7 @@ interface KvState {
   readonly values: PersistentMap<string, Uint8Array>;
   readonly ends: PersistentMap<string, number>;
   readonly swept: number;
-  readonly watched?: Watched$ironrsm;
+  readonly watched?: Watched;
 }
 type KvStep = StepOf<typeof ironkvProtocol>;
 declare class KvStoreClient {
@@ -2301,25 +2754,26 @@ declare class KvStoreClient {
   constructor(port: ClientPort, limits?: Pick<ClientOptions, "keyBytesMax" | "valueBytesMax">);
   static open(options: ClientOptions): Promise<E.Either<string, KvStoreClient>>;
   another(choices?: SessionChoices): KvStoreClient;
-  get(key: Uint8Array, options?: RequestOptions): Answer<Uint8Array | null>;
-  length(key: Uint8Array, options?: RequestOptions): Answer<number | null>;
-  set(key: Uint8Array, value: Uint8Array, options?: RequestOptions & {
+  get(key: Uint8Array, options?: RequestOptions$ironkv): Answer$ironkv<Uint8Array | null>;
+  length(key: Uint8Array, options?: RequestOptions$ironkv): Answer$ironkv<number | null>;
+  set(key: Uint8Array, value: Uint8Array, options?: RequestOptions$ironkv & {
     readonly when?: When;
-  }): Answer<boolean>;
-  delete(key: Uint8Array, options?: RequestOptions): Answer<boolean>;
-  compareAndSet(key: Uint8Array, old: Uint8Array | null, value: Uint8Array, options?: RequestOptions): Answer<boolean>;
-  increment(key: Uint8Array, by?: number, options?: RequestOptions): Answer<number>;
-  append(key: Uint8Array, value: Uint8Array, options?: RequestOptions): Answer<number>;
+  }): Answer$ironkv<boolean>;
+  delete(key: Uint8Array, options?: RequestOptions$ironkv): Answer$ironkv<boolean>;
+  compareAndSet(key: Uint8Array, old: Uint8Array | null, value: Uint8Array, options?: RequestOptions$ironkv): Answer$ironkv<boolean>;
+  increment(key: Uint8Array, by?: number, options?: RequestOptions$ironkv): Answer$ironkv<number>;
+  append(key: Uint8Array, value: Uint8Array, options?: RequestOptions$ironkv): Answer$ironkv<number>;
   all(writes: readonly [
     KeyWrite,
     ...KeyWrite[]
-  ], options?: RequestOptions & {
+  ], options?: RequestOptions$ironkv & {
     readonly expected?: readonly Expected[];
-  }): Answer<boolean>;
+  }): Answer$ironkv<boolean>;
+  keys(prefix: Uint8Array, options?: RequestOptions$ironkv): Answer$ironkv<readonly Uint8Array[]>;
   close(): Promise<void>;
 }
 interface KvTypes extends SystemTypes {
-  readonly constants: Configuration;
+  readonly constants: Configuration$ironkv;
   readonly host: KvHost;
   readonly state: HostState;
   readonly message: KvMessage;
@@ -2338,6 +2792,11 @@ type KvVersionCommand = {
   readonly versions: readonly ExpectedVersion[];
   readonly expected: readonly Expected[];
   readonly commands: readonly Command[];
+};
+type KvWorkload = {
+  readonly workload?: "mostly reads" | "readers and writers";
+  readonly oneKey?: boolean;
+  readonly valueBytes?: number;
 };
 declare class Lane {
   #private;
@@ -2365,6 +2824,37 @@ interface LaneParts {
   readonly emit: (sent: Sent) => void;
   readonly onEnd: (flight: Flight, end: FlightEnd) => void;
 }
+type LayerStep<U, L> = {
+  readonly side: "upper";
+  readonly step: U;
+} | {
+  readonly side: "lower";
+  readonly step: L;
+};
+interface Layers<U, L = U> {
+  readonly upper: U;
+  readonly lower: L;
+}
+interface Lead {
+  readonly start: number;
+  readonly firstRound: number;
+  readonly peers: readonly Progress$raft[];
+  readonly handover: Handover | null;
+}
+interface Leadership {
+  leading(): boolean;
+  readonly ahead: number;
+}
+interface Leadership$raft {
+  readonly start: number;
+  readonly firstRound: number;
+  peers: Follower[];
+  handover: {
+    readonly to: EndPoint;
+    readonly untilMs: number;
+    urged: boolean;
+  } | null;
+}
 interface Learner {
   readonly maxBal: Ballot;
   readonly slots: PersistentMap<number, Slot>;
@@ -2373,7 +2863,7 @@ declare class Learner$ironrsm {
   #private;
   maxBal: Ballot;
   readonly slots: TurnoverMap<number, Slot$ironrsm>;
-  constructor(cluster: Cluster$ironrsm, scope: StepScope, votes: ReadonlyMap<number, Vote$ironrsm>);
+  constructor(cluster: Cluster$ironrsm, scope: StepScope$ironrsm, votes: ReadonlyMap<number, Vote$ironrsm>);
   on2b(sender: number, { ballot, opn, digest }: Message$ironrsm<"2b">): void;
   enter(first: Ballot): void;
   onBatchSupply({ ballot, opn, batch }: Message$ironrsm<"batchSupply">): void;
@@ -2419,6 +2909,35 @@ type LegacyKvKeyReply = Extract<Outcome, {
   readonly tag: "error";
   readonly error: KvError;
 };
+interface Library<M> {
+  readonly me: EndPoint;
+  readonly caller: EndPoint;
+  readonly stepsChecked: number;
+  send(message: M): boolean;
+  close(): Promise<void>;
+}
+interface Library$wormlog {
+  readonly incarnation: number;
+  readonly nonce: number;
+  readonly operations: PersistentMap<number, Operation$wormlog>;
+  readonly spent: PersistentMap<number, {
+    readonly address: number;
+    readonly ballot: number;
+  }>;
+  readonly allocated: readonly number[];
+  readonly trimmed: readonly number[];
+  readonly head: number;
+  readonly retryAtMs: number | null;
+}
+interface LibraryOptions<M> {
+  readonly onMessage: (message: M) => void;
+  readonly onViolation?: (violation: Violation) => void;
+}
+interface LibraryViolation {
+  readonly tag: "Violation";
+  readonly message: string;
+  readonly known: "unknown";
+}
 type Lifted<T extends HostTypes, OS, OM extends Tagged, OH> = Omit<T, "host" | "state" | "message" | "step" | "action"> & {
   readonly constants: T["constants"];
   readonly host: OH;
@@ -2428,7 +2947,7 @@ type Lifted<T extends HostTypes, OS, OM extends Tagged, OH> = Omit<T, "host" | "
   readonly action: ActionRecord;
 };
 type Limit = "steps" | "memory" | "time";
-type Limits = Pick<Parameters$ironrsm, (typeof limitNames)[number]>;
+type Limits = Pick<ServiceParameters, (typeof limitNames)[number]>;
 type Linearizability = CheckCost & ({
   readonly answer: "linearizable";
   readonly linearizations: readonly Linearization[];
@@ -2444,12 +2963,32 @@ interface Linearization {
   readonly part: string | undefined;
   readonly order: readonly number[];
 }
-interface Link<M> {
+interface Link {
+  readonly chain: Chain;
+  readonly synced: number;
+  readonly cursor: number;
+  readonly sealedMs: number | null;
+  readonly seals: readonly (number | null)[] | null;
+  readonly joining: boolean;
+  readonly heardMs: readonly number[];
+  readonly heartbeatAtMs: number;
+}
+interface Link$transformers<M> {
   received: number;
   confirmed: number;
   acknowledged: number;
   unacknowledged: M[];
   resendAtMs: number;
+}
+interface LinkState {
+  chain: Chain;
+  synced: number;
+  cursor: number;
+  sealedMs: number | null;
+  seals: (number | null)[] | null;
+  joining: boolean;
+  heardMs: number[];
+  heartbeatAtMs: number;
 }
 interface Load {
   readonly requests: number;
@@ -2571,10 +3110,91 @@ interface LockSpec {
 type LockState = {
   readonly owner: Value;
 } | true | null;
+interface Log {
+  readonly base: number;
+  readonly baseTerm: number;
+  readonly last: number;
+  readonly bytes: number;
+  readonly entries: MapValue<number, Entry$raft>;
+}
+declare class Log$raft {
+  #private;
+  base: number;
+  baseTerm: number;
+  last: number;
+  bytes: number;
+  configs: Config[];
+  constructor(founders: readonly EndPoint[], touch: (index: number) => void);
+  get config(): Config;
+  get lastTerm(): number;
+  at(index: number): Entry$raft | undefined;
+  termAt(index: number): number | undefined;
+  matches(index: number, term: number): boolean;
+  slice(from: number, count: number): Entry$raft[];
+  push(entry: Entry$raft): void;
+  truncateFrom(index: number): void;
+  compactTo(index: number): void;
+  resetTo(index: number, term: number, config: Config): void;
+}
+interface Log$wormlog {
+  readonly open: PersistentMap<string, Begun>;
+  readonly contents: PersistentMap<number, string>;
+  readonly unplaced: PersistentMap<string, number>;
+  readonly end: number;
+  readonly trimmable: number;
+}
+declare class LogClient {
+  #private;
+  private constructor();
+  static open(config: ClusterConfig, { timeoutMs, batchEntriesMax }?: LogClientOptions): Promise<E.Either<string, LogClient>>;
+  append(entry: Uint8Array): LogReply<LogPlace>;
+  read(position: number): LogReply<readonly Uint8Array[] | null>;
+  fill(position: number): LogReply<readonly Uint8Array[]>;
+  tail(): LogReply<number>;
+  trim(position: number): LogReply<number>;
+  close(): Promise<void>;
+}
+interface LogClientOptions {
+  readonly timeoutMs?: number | undefined;
+  readonly batchEntriesMax?: number;
+}
 interface LogClock {
   readonly stamp: number;
   readonly atMs: number;
 }
+interface LogClock$raft {
+  readonly stamp: number;
+  readonly atMs: number;
+}
+interface LogFailure {
+  readonly tag: "BadArgument" | "ValueTooLarge" | "BeyondTail" | "Trimmed" | "Timeout" | "Overloaded" | "Closed" | "Violation";
+  readonly known: Known;
+  readonly message: string;
+}
+declare class LogHost implements Host<Message$wormlog, ActionRecord> {
+  #private;
+  nonce: number;
+  nextRequest: number;
+  nextCall: number;
+  readonly tasks: Map<number, Task>;
+  readonly calls: Map<number, number>;
+  sequencer: SequencerState | null;
+  constructor(configuration: Configuration$wormlog, me: EndPoint);
+  next(io: Io$wormlog): void;
+  wakeAtMs(): number;
+}
+interface LogPlace {
+  readonly position: number;
+  readonly index: number;
+}
+type LogReply<A> = Promise<E.Either<LogFailure, A>>;
+type LogStep = {
+  readonly key: string;
+  readonly request: Request$wormlog;
+} | {
+  readonly key: string;
+  readonly outcome: Outcome$wormlog;
+};
 interface LoopIo<M, W> {
   begin(step: number): Parameters<Host<M, W>["next"]>[0];
   finish(): StepRecord<W>;
@@ -2614,12 +3234,33 @@ interface Losses<S> {
   canSpare(host: EndPoint, stateOf: (host: EndPoint) => S): boolean;
   lose(host: EndPoint): void;
 }
+interface LowerMessage<M> {
+  readonly tag: "lower";
+  readonly message: M;
+}
 interface Machine {
   readonly time: number;
   readonly app: unknown;
-  readonly sessions: Sessions;
+  readonly sessions: Sessions$protocol;
   readonly membership: Membership;
 }
+type MachineConstants = Members<typeof machineParameterTable>;
+type MachineMessage = ClientMessage | PeerMessage | Boot;
+interface MachineServer<A> {
+  readonly me: EndPoint;
+  readonly constants: MachineConstants;
+  readonly life: number;
+  readonly raft: Raft;
+  readonly machine: Applied$raft<A>;
+}
+interface MachineSpec<A> {
+  readonly app: A;
+  readonly time: number;
+  readonly index: number;
+  readonly highest: PersistentMap<EndPoint, number>;
+  readonly replies: PersistentMap<number, Command$raft>;
+}
+type MachineTypes<A> = Bundle<MachineConstants, unknown, MachineServer<A>, MachineMessage, ActionStep<MachineMessage>, WithHistory, MachineSpec<A>, Execution$raft>;
 interface Made {
   readonly counterexample: Counterexample;
   readonly recorded: {
@@ -2701,7 +3342,7 @@ interface MeasuredTime {
   readonly seconds: number;
   readonly warmUpSeconds: number;
 }
-interface Member extends Awaited$ironrsm {
+interface Member extends Awaited$shared {
   readonly life: number;
 }
 interface MemberChange {
@@ -2713,6 +3354,11 @@ interface MemberChange {
   readonly parameters?: Readonly<Record<string, number>>;
 }
 type MemberChange$ironkv = "join" | "leave";
+interface MemberChange$raft {
+  readonly data: (stamp: number) => Uint8Array;
+  readonly peers: readonly Peer$raft[];
+  readonly former: readonly EndPoint[];
+}
 interface MemberOffice {
   readonly ask: (config: ClusterConfig, timeoutMs: number) => Promise<E.Either<string, MembersTold>>;
   readonly order: (config: ClusterConfig, told: MembersTold, change: MemberChange, timeoutMs: number) => Promise<E.Either<string, ChangeEnd>>;
@@ -2723,21 +3369,27 @@ interface Members<T extends ParameterTable> {
   readonly nodes: readonly EndPoint[];
   readonly parameters: ParametersIn<T>;
 }
-declare class Members$ironrsm {
+declare class Members$host {
   #private;
   life: number;
   outsiders: ReadonlySet<EndPoint>;
   expectNewcomer: boolean;
-  constructor(cluster: Cluster$ironrsm, { replicas, joined, administrators, parameters }: Configuration$ironrsm);
+  constructor(cluster: Cluster$host, { replicas, joined, administrators, parameters }: Configuration);
   get current(): Membership;
   set current(membership: Membership);
   get version(): number;
   get excludeMe(): boolean;
   get includeMe(): boolean;
   hold(ballot: Ballot): boolean;
-  requestOf(source: EndPoint, { configuration, life }: Message$ironrsm<"join">): MembersRequest | undefined;
-  orderOf(source: EndPoint, { configuration, add, remove, limits }: Message$ironrsm<"change">): MembersRequest | undefined;
+  requestOf(source: EndPoint, { configuration, life }: Message<"join">): MembersRequest | undefined;
+  orderOf(source: EndPoint, { configuration, add, remove, limits }: Message<"change">): MembersRequest | undefined;
   execute(request: MembersRequest, opn: number): void;
+  preview(request: MembersRequest): Pick<Membership, "members" | "awaited" | "former"> | undefined;
+}
+interface Members$raft {
+  readonly voters: readonly Voter[];
+  readonly learners: readonly Peer$raft[];
+  readonly former: readonly EndPoint[];
 }
 type MembersRequest = ReplaceRequest | ChangeRequest;
 interface MembersTold {
@@ -2751,18 +3403,41 @@ interface Membership {
   readonly configuration: number;
   readonly since: number;
   readonly members: readonly Member[];
-  readonly awaited: Awaited$ironrsm | null;
+  readonly awaited: Awaited$shared | null;
   readonly former: readonly Former[];
   readonly limits: Limits;
   readonly version?: number;
   readonly pausedMs?: number;
 }
-type Message<T extends KvMessage["tag"]> = Extract<KvMessage, {
+declare class Membership$raft {
+  #private;
+  constructor(server: Server, replication: Replication);
+  get mayPropose(): boolean;
+  get mayChange(): boolean;
+  change(change: MemberChange$raft, removed: EndPoint | null): void;
+  isPromotable(peer: Follower): boolean;
+  promote({ address, life }: Follower, change: MemberChange$raft): void;
+  greet(source: EndPoint, configIndex: number): void;
+  onIntroduce(peers: readonly Peer$raft[]): void;
+  bestSuccessor(): EndPoint | undefined;
+  beginHandover(to: EndPoint): boolean;
+  urge({ handover }: Leadership$raft): void;
+  abdicate(): void;
+}
+type Message<T extends ServiceMessage["tag"]> = Extract<ServiceMessage, {
+  tag: T;
+}>;
+type Message$ironkv<T extends KvMessage["tag"]> = Extract<KvMessage, {
   tag: T;
 }>;
 type Message$ironrsm<T extends RsmMessage["tag"]> = Extract<RsmMessage, {
   tag: T;
 }>;
+type Message$wormlog = TypeOf<typeof logSchema>;
+type Message$wormlog2<T extends WormMessage["tag"]> = Extract<WormMessage, {
+  readonly tag: T;
+}>;
+type Message$wormtx = TypeOf<typeof txSchema>;
 type MessageDecoder = (bytes: Uint8Array) => E.Either<string, unknown>;
 type MessageIn<S, T extends Table<S>> = NonNullable<T[keyof T]["types"]>["message"];
 interface Model<S, Op, Out> {
@@ -2823,6 +3498,20 @@ interface Models<T extends SystemTypes> {
   protocolModel(parts: ExploredProtocol<T>): Promise<ProtocolModel<T>>;
   hostModel(parts: ExploredHosts<T>): Promise<SuccessorModel<HostedState<T>, HostedStep<T>>>;
 }
+declare class ModuleFault extends Error {
+  readonly name = "ModuleFault";
+}
+interface Monitor<S, C, R> {
+  readonly init: MonitorState<S, C>;
+  called(state: MonitorState<S, C>, key: string, call: C): MonitorState<S, C>;
+  returned(state: MonitorState<S, C>, key: string, result: R): MonitorState<S, C>;
+}
+interface MonitorState<S = unknown, C = unknown> {
+  readonly open: PersistentMap<string, C>;
+  readonly parts: PersistentMap<number | string, Part<S, C>>;
+  readonly ranges: readonly CallEvent<C>[];
+  readonly broken: Readonly<Record<string, string>> | null;
+}
 interface Move {
   readonly administrator: EndPoint;
   readonly seqno: number;
@@ -2850,8 +3539,18 @@ interface MoveUnderWay extends Pick<MoveStatus, "next" | "hi" | "recipient"> {
   readonly from: number;
   readonly recipientAnswers: boolean;
 }
+interface MoveView {
+  readonly from: string;
+  readonly to: string;
+  readonly next: string | null;
+  readonly hi: string | null;
+}
 interface Multiset<T> {
   readonly multiset: readonly T[];
+}
+interface Mutation {
+  readonly at: number;
+  readonly seed: number;
 }
 interface NameEvent {
   readonly what: "resolved" | "unusable" | "conflict";
@@ -2881,6 +3580,11 @@ interface Naming<M> {
   readonly nameOf: (message: M) => number | undefined;
   readonly newsOf?: (message: M) => string | undefined;
 }
+interface Native {
+  readonly size: number;
+  get(key: string | number): unknown;
+  keys(): Iterable<string | number>;
+}
 interface NetworkAction<M> {
   readonly tag: "deliver" | "lose" | "repeat";
   readonly message: M;
@@ -2904,11 +3608,12 @@ interface NewNode {
   readonly directory: string;
   readonly snapshots: readonly SnapshotFile[];
   readonly lost: readonly string[];
+  readonly source?: SnapshotSource | undefined;
 }
 type Next<S, M> = Successor<S, M> | undefined;
 interface Node {
   readonly place: Place$lock;
-  readonly role: Role;
+  readonly role: Role$lock;
   readonly epoch: number;
 }
 interface Node$lockserv {
@@ -2931,13 +3636,47 @@ interface Node$primary_backup {
     readonly resendAtMs: number;
   } | undefined;
 }
+interface Node$wormlog {
+  readonly me: EndPoint;
+  readonly constants: Configuration$wormlog;
+  readonly nonce: number;
+  readonly nextRequest: number;
+  readonly nextCall: number;
+  readonly tasks: PersistentMap<number, Task>;
+  readonly calls: PersistentMap<number, number>;
+  readonly sequencer: Sequencer | null;
+}
+interface Node$wormlog2 {
+  readonly me: EndPoint;
+  readonly constants: Configuration$wormlog2;
+  readonly library: Library$wormlog;
+  readonly store: Store;
+  readonly link: Link;
+}
+interface Node$wormtx {
+  readonly me: EndPoint;
+  readonly constants: Configuration$wormtx;
+  readonly txs: PersistentMap<number, Tx>;
+  readonly balances: PersistentMap<string, number>;
+  readonly locks: PersistentMap<string, number>;
+  readonly calls: PersistentMap<number, Purpose>;
+  readonly nextCall: number;
+  readonly lows: readonly number[];
+  readonly top: number;
+  readonly floor: number;
+  readonly allocated: number;
+  readonly trimmed: number;
+  readonly tickAtMs: number;
+}
 interface NodeDefinition<T extends HostTypes> {
   readonly protocol: ActionProtocol<T["constants"], T["state"], T["message"], T["step"]>;
   readonly codec: Codec<T["message"]>;
+  readonly wireName?: string;
   readonly constants: (cluster: ClusterDescription) => E.Either<readonly string[], T["constants"]>;
   readonly constantsFor?: ConstantsFor<T["constants"]>;
   readonly agreed?: (constants: T["constants"]) => Readonly<Record<string, string>>;
   readonly fixed: readonly (keyof T["state"])[];
+  readonly stored?: HostRefinement<T>["trace"];
   readonly stepInvariants?: readonly StepInvariant<T["state"]>[];
   readonly openerOf?: ((message: T["message"]) => string | undefined) | undefined;
   readonly returning?: Returning<T["state"]>;
@@ -2951,11 +3690,24 @@ interface NodeDefinition<T extends HostTypes> {
 }
 interface NodeHealth {
   readonly members?: readonly EndPoint[];
+  readonly joining?: readonly EndPoint[];
+  readonly removed?: readonly EndPoint[];
+  readonly configuration?: number;
   readonly quorum?: number;
   readonly leader?: {
     readonly view: string;
     readonly address: EndPoint | undefined;
   };
+  readonly role?: string;
+  readonly applied?: {
+    readonly value: number;
+    readonly unit: string;
+  };
+  readonly size?: {
+    readonly value: number;
+    readonly unit: string;
+  };
+  readonly requests?: number;
   readonly behind?: number;
   readonly owed: number;
   readonly sessionsMissed?: number;
@@ -3018,6 +3770,36 @@ interface NumberedState<S> {
   readonly seen: PersistentMap<EndPoint, Seen>;
 }
 type NumberedStep<M> = ActionStep<Numbered$ironkeel<M>>;
+interface ObjectBatch<C, R> {
+  calls(call: C): readonly C[] | undefined;
+  results(call: C, result: R): readonly R[];
+  result(call: C, results: readonly R[]): R;
+}
+type ObjectMessage<O extends {
+  readonly schema: unknown;
+}> = TypeOf<O["schema"]>;
+interface ObjectModelParts<S> {
+  readonly renumberCalls?: (state: S) => readonly [
+    S,
+    (id: number) => number | undefined
+  ];
+  readonly promptReturns?: boolean;
+}
+interface ObjectParts<N extends string, S, C, R> {
+  readonly name: N;
+  readonly call: Schema<C>;
+  readonly result: Schema<R>;
+  partOf(call: C): number | string | PartRange;
+  readonly init: S;
+  outcomes(state: S, call: C): readonly (readonly [
+    S,
+    R
+  ])[];
+  happens?(state: S): readonly S[];
+  readonly batch?: ObjectBatch<C, R>;
+  comparable?(result: R): R;
+}
+type Objection = "unknown" | "known" | "last" | "under way" | "standstill" | "no change";
 interface Observed {
   readonly loads: readonly Load[];
   readonly counters: KvCounters;
@@ -3026,9 +3808,11 @@ interface ObservedNode {
   readonly health: NodeHealth | undefined;
   readonly peers: readonly Peer[];
   readonly isUnderstudy: boolean;
+  readonly understudy?: Understudy$ironkeel | undefined;
   readonly versions?: VersionStatus;
 }
 type OnReplaced<V> = (aBefore: V, a: V, bBefore: V, b: V) => boolean;
+type OnReplayedStep = (taken: readonly unknown[], before: unknown, after: unknown) => void;
 type Open<W> = [
   W
 ] extends [
@@ -3036,6 +3820,10 @@ type Open<W> = [
 ] ? unknown : {
   readonly witness: W;
 };
+interface OpenCall {
+  readonly op: "write" | "alloc" | "captureSegment" | "trim";
+  readonly at: number;
+}
 type OpenDoor<M> = (client: EndPoint, listener: (messages: readonly Uint8Array[]) => void) => LocalDoor<M>;
 interface OpenProperty<S = unknown, A = unknown> {
   readonly rule: string;
@@ -3075,6 +3863,19 @@ interface Operation$tools<R, O> {
   readonly accept: (outcome: O) => boolean;
   readonly next?: Operation$tools<R, O>;
 }
+interface Operation$wormlog {
+  readonly caller: EndPoint | null;
+  readonly id: number;
+  readonly call: Call$wormspace;
+  readonly lookup: boolean;
+  readonly phase: "query" | "prepare" | "accept" | "backoff" | "drop" | "chain";
+  readonly ballot: number;
+  readonly value: Uint8Array | null;
+  readonly offered: boolean;
+  readonly replies: readonly (Vote$wormlog | null)[];
+  readonly attempts: number;
+  readonly dueMs: number;
+}
 interface OperationContext extends ToolContext {
   readonly args: readonly string[];
   bytes(index: number): Uint8Array;
@@ -3082,12 +3883,38 @@ interface OperationContext extends ToolContext {
   readonly hex: boolean;
   readonly absent: boolean;
 }
+declare class Operations {
+  #private;
+  readonly open: Map<number, HostOperation>;
+  readonly trimmed: Watermarks;
+  allocated: number[];
+  incarnation: number;
+  nonce: number;
+  head: number;
+  constructor(context: Context);
+  launch(operation: HostOperation): void;
+  enter(nonce: number, operation: HostOperation, phase: HostOperation["phase"], value?: Uint8Array | null): void;
+  resend(nonce: number, operation: HostOperation): void;
+  prepare(nonce: number, operation: HostOperation): void;
+  finishCapture(nonce: number, operation: HostOperation, ballot: number, free: number): void;
+  finish(nonce: number, operation: HostOperation, found: Result$wormspace): void;
+}
 type OptionalCheck = "conduct" | "detours" | "early replies" | "recovered state" | "torn writes";
 interface Order {
   readonly seqnos: PersistentMap<number, true>;
   readonly highest: number;
   readonly floor: number;
   readonly places: PersistentMap<string, number>;
+}
+declare class OrderBook {
+  #private;
+  sent(change: MemberChange, order: Message<"change">, objection: Objection | undefined): void;
+  withheld(objection: Objection): void;
+  told(now: MembersTold): void;
+  get underWay(): readonly Entry[];
+  observe(membership: Membership, isPartitioned: boolean): void;
+  get counts(): Readonly<Record<string, number>>;
+  check(): Check;
 }
 interface OrderedDraft<V> {
   set(key: string, value: V): void;
@@ -3126,7 +3953,7 @@ declare class OrderedMap<V> extends MapValue<string, V> {
 }
 declare class OrderedTable implements ReadonlyMap<string, Uint8Array> {
   #private;
-  constructor(sizes?: Sizes);
+  constructor(sizes?: Sizes$ironkv);
   get size(): number;
   get longest(): number;
   get(key: string): Uint8Array | undefined;
@@ -3167,11 +3994,13 @@ interface Outbound {
   readonly sessions: Uint8Array;
   readonly fresh: boolean;
 }
-interface Outbound$ironrsm {
+interface Outbound$host {
   readonly opn: number;
   readonly app: unknown;
   readonly sessions: Uint8Array;
   fresh: boolean;
+}
+interface Outbound$raft extends SnapshotPosition, Image {
 }
 type Outcome = WriteOutcome | ReadOutcome;
 type Outcome$ironkv = WriteOutcome | ReadOutcome$ironkv;
@@ -3180,8 +4009,9 @@ type Outcome$ironrsm = {
   readonly value: Uint8Array;
 } | {
   readonly tag: "failed";
-  readonly error: ClientError$ironrsm;
+  readonly error: ClientError;
 };
+type Outcome$wormlog = TypeOf<typeof outcomeSchema$wormlog>;
 interface Overtaken {
   readonly by: number;
   readonly sentByMs: number;
@@ -3224,7 +4054,7 @@ interface Pair$ironkv {
 type PairConstants = Members<typeof parameterTable$transformers>;
 interface PairHistory<A> {
   readonly log: {
-    readonly entry: Entry;
+    readonly entry: Entry$transformers;
     readonly machine: A;
   }[];
 }
@@ -3235,14 +4065,14 @@ interface PairNode<A> {
   readonly machine: A;
   readonly count: number;
   readonly timeMs: number;
-  readonly last: PersistentMap<EndPoint, Reply>;
-  readonly queue: readonly Entry[];
+  readonly last: PersistentMap<EndPoint, Reply$transformers>;
+  readonly queue: readonly Entry$transformers[];
   readonly resendAtMs: number;
 }
 interface PairSpec<A> {
   readonly machine: A;
   readonly highest: PersistentMap<EndPoint, number>;
-  readonly replies: PersistentMap<number, Omit<Entry, "timeMs">>;
+  readonly replies: PersistentMap<number, Omit<Entry$transformers, "timeMs">>;
 }
 type Parameter = readonly [
   value: number,
@@ -3262,10 +4092,18 @@ type ParameterTable = Readonly<Record<string, Parameter>>;
 type Parameters$ironkv = ParametersIn<typeof parameterTable>;
 type Parameters$ironrsm = ParametersIn<typeof parameterTable$ironrsm>;
 type Parameters$lock = ParametersIn<typeof parameterTable$lock>;
+type Parameters$raft = ServiceParameters & CoreParameters & {
+  readonly pipelineMax: number;
+};
+type Parameters$wormpaxos = ParametersIn<typeof parameterTable$wormpaxos>;
 type ParametersIn<T extends ParameterTable> = {
   readonly [N in keyof T]: number;
 };
-interface Part<T> {
+interface Part<S, C> {
+  readonly open: Readonly<Record<string, C>>;
+  readonly possible: readonly Possibility<S>[];
+}
+interface Part$ironkeel<T> {
   readonly value: T;
   readonly hi: number;
   readonly lo: number;
@@ -3273,8 +4111,12 @@ interface Part<T> {
 declare class PartPool<T extends object> {
   #private;
   get size(): number;
-  of(value: T): Part<T>;
-  isIntact({ value, hi, lo }: Part<T>): boolean;
+  of(value: T): Part$ironkeel<T>;
+  isIntact({ value, hi, lo }: Part$ironkeel<T>): boolean;
+}
+interface PartRange {
+  readonly from: number;
+  readonly to: number;
 }
 interface PartialLinearization {
   readonly order: readonly number[];
@@ -3334,6 +4176,106 @@ interface Patience {
   readonly stepMsMax?: number | undefined;
   readonly untilMs?: number | undefined;
 }
+declare class PaxosHistory extends ServiceHistory {
+  #private;
+  readonly writes: Map<string, number>;
+  readonly written: Map<number, Uint8Array<ArrayBufferLike>>;
+  conflict: {
+    readonly opn: number;
+  } | undefined;
+  remember(change: Change<Replica$wormpaxos, PaxosMessage$wormpaxos>, segmentBatches: number): void;
+}
+declare class PaxosHost implements Host<PaxosMessage$wormpaxos, ActionRecord> {
+  #private;
+  readonly members: Members$host;
+  readonly executor: Executor;
+  readonly transfer: Transfer;
+  readonly control: {
+    epoch: number;
+    peers: Peer$wormpaxos[];
+    next: number;
+    clock: {
+      stamp: number;
+      atMs: number;
+    };
+    nextCall: number;
+    prepared: number;
+    trimmed: number;
+    tokens: {
+      readonly segment: number;
+      readonly token: Token;
+    }[];
+    heartbeatAtMs: number;
+    tickAtMs: number;
+    ageAtMs: number;
+    executedAtHeartbeat: number;
+  };
+  queue: PositionQueue<Request$shared>;
+  readonly queued: Map<string | number, true>;
+  readonly slots: Map<number, Slot$wormpaxos>;
+  readonly calls: Map<number, OpenCall>;
+  constructor(configuration: Configuration$wormpaxos, me: EndPoint);
+  next(io: Io$wormpaxos): void;
+  wakeAtMs(): number;
+  handOver(): boolean;
+  get coordinator(): number;
+  get frontier(): number;
+}
+type PaxosMessage = {
+  readonly tag: "1a";
+  readonly ballot: Ballot;
+  readonly sentMs: number;
+} | {
+  readonly tag: "1b";
+  readonly ballot: Ballot;
+  readonly sentMs: number;
+  readonly time: number;
+  readonly truncationPoint: number;
+  readonly votes: readonly ReportedVote[];
+} | {
+  readonly tag: "2a";
+  readonly ballot: Ballot;
+  readonly opn: number;
+  readonly batch: Uint8Array;
+} | {
+  readonly tag: "2b";
+  readonly ballot: Ballot;
+  readonly opn: number;
+  readonly digest: Uint8Array;
+} | {
+  readonly tag: "batchRequest";
+  readonly ballot: Ballot;
+  readonly opn: number;
+} | {
+  readonly tag: "batchSupply";
+  readonly ballot: Ballot;
+  readonly opn: number;
+  readonly batch: Uint8Array;
+} | {
+  readonly tag: "heartbeat";
+  readonly view: Ballot;
+  readonly suspicious: boolean;
+  readonly opsComplete: number;
+} | {
+  readonly tag: "confirm";
+  readonly ballot: Ballot;
+  readonly round: number;
+} | {
+  readonly tag: "confirmed";
+  readonly ballot: Ballot;
+  readonly round: number;
+};
+type PaxosMessage$wormpaxos = EngineMessage<PeerMessage$wormpaxos> | RegisterMessage | TypeOf<typeof bootSchema>;
+interface PaxosTypes extends EngineTypes {
+  readonly constants: Configuration$wormpaxos;
+  readonly host: PaxosHost;
+  readonly state: Replica$wormpaxos;
+  readonly message: PaxosMessage$wormpaxos;
+  readonly step: StepOf<typeof paxosProtocol>;
+  readonly history: PaxosHistory;
+  readonly spec: RsmSpec;
+  readonly specStep: RsmStep;
+}
 interface Peer {
   readonly address: EndPoint;
   readonly answers: boolean;
@@ -3373,6 +4315,109 @@ interface Peer$ironkv2 {
   waitMs: number;
   ackedAtCheck: number;
 }
+interface Peer$raft {
+  readonly address: EndPoint;
+  readonly key: string;
+}
+interface Peer$wormpaxos {
+  readonly executed: number;
+  readonly heardAtMs: number;
+  readonly suspected: boolean;
+}
+type PeerIo = Pick<StepIo<PeerMessage, ActionRecord>, "send" | "record" | "touch">;
+type PeerMessage = {
+  readonly tag: "preVote";
+  readonly term: number;
+  readonly lastIndex: number;
+  readonly lastTerm: number;
+  readonly configIndex: number;
+} | {
+  readonly tag: "preVoted";
+  readonly term: number;
+  readonly life: number;
+} | {
+  readonly tag: "requestVote";
+  readonly term: number;
+  readonly life: number;
+  readonly lastIndex: number;
+  readonly lastTerm: number;
+  readonly forced: boolean;
+  readonly sentMs: number;
+} | {
+  readonly tag: "voted";
+  readonly term: number;
+  readonly life: number;
+  readonly candidateLife: number;
+  readonly sentMs: number;
+  readonly time: number;
+} | {
+  readonly tag: "append";
+  readonly term: number;
+  readonly prevIndex: number;
+  readonly prevTerm: number;
+  readonly entries: readonly Entry$raft[];
+  readonly commit: number;
+  readonly stable: number;
+  readonly round: number;
+} | {
+  readonly tag: "appended";
+  readonly term: number;
+  readonly life: number;
+  readonly match: number;
+  readonly round: number;
+} | {
+  readonly tag: "rejected";
+  readonly term: number;
+  readonly life: number;
+  readonly prevIndex: number;
+  readonly hintIndex: number;
+  readonly hintTerm: number;
+} | {
+  readonly tag: "outdated";
+  readonly term: number;
+} | {
+  readonly tag: "timeoutNow";
+  readonly term: number;
+} | {
+  readonly tag: "snapshot";
+  readonly term: number;
+  readonly index: number;
+  readonly lastTerm: number;
+  readonly config: Config;
+} | {
+  readonly tag: "pull";
+  readonly term: number;
+  readonly index: number;
+  readonly at: Cursor$raft;
+} | {
+  readonly tag: "piece";
+  readonly term: number;
+  readonly index: number;
+  readonly at: Cursor$raft;
+  readonly bytes: Uint8Array;
+  readonly next: Cursor$raft | null;
+} | {
+  readonly tag: "seek";
+  readonly configIndex: number;
+} | {
+  readonly tag: "introduce";
+  readonly peers: readonly Peer$raft[];
+};
+type PeerMessage$wormpaxos = Heartbeat | {
+  readonly tag: "written";
+  readonly opn: number;
+  readonly batch: Uint8Array;
+};
+type PeerMessages<P extends {
+  readonly tag: string;
+}> = <S>(S: IronSchemable<S>) => {
+  readonly [T in P["tag"]]: HKT<S, Extract<P, {
+    readonly tag: T;
+  }>>;
+};
+type Peered<T extends PeerMessage["tag"]> = Extract<PeerMessage, {
+  tag: T;
+}>;
 interface Pending extends Retry, Request$ironkeel<Command$ironkv> {
   readonly key: string;
   readonly window: Window;
@@ -3457,6 +4502,14 @@ interface Piece$ironkv {
   readonly seqno: number;
   readonly takenBack: boolean;
 }
+interface Pieces {
+  readonly initial: unknown;
+  piece(app: unknown, after: Uint8Array | null, bytesMax: number): {
+    readonly bytes: Uint8Array;
+    readonly next: Uint8Array | null;
+  } | undefined;
+  join(app: unknown, bytes: Uint8Array): E.Either<string, unknown>;
+}
 interface Place {
   readonly address: string;
   readonly port: number;
@@ -3488,10 +4541,18 @@ interface Plant<H extends Hunt = Hunt> {
   readonly hunt: H;
 }
 type PlantKind = "bug" | "control" | "check fault";
+interface Port extends Omit<ClientPort$replication, "another"> {
+  another(choices?: SessionChoices): Port;
+}
 /** @deprecated */
 interface PortEffects<M, O> extends Pick<ClientEffects<M, O>, "settled"> {
   send(...sent: Parameters<ClientEffects<M, O>["send"]>): void;
   defer(): void;
+}
+interface PortableSnapshots<S> {
+  readonly service: string;
+  readonly exported: (...parts: Parameters<SnapshotParts<S>["restored"]>) => E.Either<string, Beginning<unknown>>;
+  readonly imported: (initial: S, exported: unknown) => S;
 }
 declare class PositionQueue<A> {
   #private;
@@ -3506,7 +4567,12 @@ declare class PositionQueue<A> {
   shift(): A | undefined;
   take(count: number): A[];
 }
-type PrimaryBackupTypes<A> = Bundle<PairConstants, unknown, PairNode<A>, PairMessage, ActionStep<PairMessage>, PairHistory<A>, PairSpec<A>, Entry>;
+interface Possibility<S> {
+  readonly state: S;
+  readonly effects: Readonly<Record<string, string>>;
+  readonly observed: Readonly<Record<string, readonly string[]>>;
+}
+type PrimaryBackupTypes<A> = Bundle<PairConstants, unknown, PairNode<A>, PairMessage, ActionStep<PairMessage>, PairHistory<A>, PairSpec<A>, Entry$transformers>;
 interface Progress {
   readonly withinSteps: number;
   readonly withinMs: number;
@@ -3526,6 +4592,17 @@ interface Progress$ironkeel2 {
   readonly arrived: readonly Sent[];
   readonly lost: readonly Sent[];
   readonly anew: boolean;
+}
+interface Progress$raft {
+  readonly address: EndPoint;
+  readonly life: number;
+  readonly mode: "probe" | "stream" | "snapshot";
+  readonly next: number;
+  readonly match: number;
+  readonly round: number;
+  readonly sentRound: number;
+  readonly sentCommit: number;
+  readonly active: boolean;
 }
 interface PromiseReport {
   readonly truncationPoint: number;
@@ -3548,6 +4625,10 @@ interface PromisedVote {
 }
 type Property<S, A> = StateProperty<S> | StepProperty<S, A>;
 interface Proposal {
+  readonly opn: number;
+  readonly batch: Uint8Array;
+}
+interface Proposal$ironkv {
   readonly lo: Uint8Array;
   readonly hi: Uint8Array | null;
   readonly from: number;
@@ -3560,10 +4641,13 @@ interface Proposed {
   readonly batch: Uint8Array;
   readonly digest: Uint8Array;
 }
+type ProposedIn<M = {
+  readonly tag: string;
+}> = (message: M) => readonly Proposal[];
 interface Proposer {
   readonly phase: "idle" | "phase1" | "phase2";
   readonly ballot: Ballot;
-  readonly queue: Queue<Request$ironrsm>;
+  readonly queue: Queue<Request$shared>;
   readonly promises: PersistentMap<number, Promised>;
   readonly nextOpn: number;
   readonly ahead: number;
@@ -3575,15 +4659,15 @@ declare class Proposer$ironrsm {
   nextOpn: number;
   ahead: number;
   readonly promises: Map<number, PromiseReport>;
-  queue: PositionQueue<Request$ironrsm>;
-  constructor(cluster: Cluster$ironrsm, scope: StepScope, acceptor: Acceptor$ironrsm, election: Election$ironrsm, executor: Executor$ironrsm);
-  resume(first: number, requests: readonly Request$ironrsm[]): void;
+  queue: PositionQueue<Request$shared>;
+  constructor(cluster: Cluster$ironrsm, scope: StepScope$ironrsm, acceptor: Acceptor$ironrsm, election: Election$ironrsm, executor: Executor);
+  resume(first: number, requests: readonly Request$shared[]): void;
   isMine(): boolean;
   leading(): boolean;
   settled(): boolean;
   decidedBelow(): number;
-  hasRoomFor(request: Request$ironrsm): boolean;
-  enqueue(request: Request$ironrsm): void;
+  hasRoomFor(request: Request$shared): boolean;
+  enqueue(request: Request$shared): void;
   on1b(sender: number, message: Message$ironrsm<"1b">): boolean;
   rest(): void;
   enterNewView(): boolean;
@@ -3599,6 +4683,7 @@ interface ProtocolHost<C, S, M, Step> {
   readonly consumes: (step: Step) => Packet<M> | undefined;
   readonly reads: (step: Step) => number | undefined;
   readonly boot?: (seed: number) => M;
+  layerOf?(packet: Packet<M>, end: "sender" | "receiver"): string | undefined;
 }
 type ProtocolModel<T extends SystemTypes> = ActionModel<ExploredCluster<T["state"], T["message"], T["history"]>, HostStep<T["step"]>>;
 interface ProtocolModelParts<C, S, M extends Tagged, Step extends Tagged, G, Spec, SpecStep> {
@@ -3637,6 +4722,11 @@ interface ProtocolStep<S, M> {
   readonly sends: readonly Packet<M>[];
 }
 type PublicKey = string;
+interface Purpose {
+  readonly op: "capture" | "write" | "listen" | "alloc" | "trim";
+  readonly tx: number;
+  readonly store: number;
+}
 interface Queue<T> {
   readonly first: number;
   readonly next: number;
@@ -3653,6 +4743,57 @@ type QueueCall = {
   ];
 };
 type QueueState = readonly Value[];
+interface Raft {
+  readonly term: number;
+  readonly votedFor: ServerId | null;
+  readonly role: "follower" | "preCandidate" | "candidate" | "leader";
+  readonly leader: EndPoint | null;
+  readonly votes: readonly EndPoint[];
+  readonly forced: boolean;
+  readonly log: Log;
+  readonly configs: readonly Config[];
+  readonly commit: number;
+  readonly applied: number;
+  readonly stable: number;
+  readonly clock: LogClock$raft;
+  readonly ahead: number;
+  readonly seed: number;
+  readonly heardMs: number;
+  readonly waitMs: number;
+  readonly beatMs: number;
+  readonly round: number;
+  readonly roundSent: boolean;
+  readonly lead: Lead | null;
+  readonly outbound: Outbound$raft | null;
+  readonly inbound: Inbound$raft | null;
+  readonly introduced: readonly Peer$raft[];
+}
+interface RaftClients {
+  readonly askArguments: AskArguments;
+  readonly asks: readonly string[];
+  readonly request: (words: readonly string[]) => Uint8Array;
+  readonly result: (reply: Uint8Array) => Result;
+  readonly call: (request: Uint8Array) => Call | undefined;
+  readonly model: CallModel<unknown, Call, Result>;
+}
+type RaftConfiguration = Configuration<Parameters$raft>;
+interface RaftHistory {
+  readonly terms: Record<number, TermRecord>;
+  readonly written: Record<string, Written>;
+  readonly acknowledged: Record<string, number>;
+  readonly votes: Record<string, ServerId>;
+  readonly committed: Committed[];
+  counted: {
+    readonly index: number;
+    readonly term: number;
+  };
+}
+type RaftMessage = EngineMessage<PeerMessage | TransferRequest> | Boot;
+interface RaftOptions {
+  readonly name?: string;
+  readonly clients?: RaftClients;
+}
+type RaftTypes<A> = MachineTypes<A>;
 declare class Random {
   #private;
   constructor(seed: number);
@@ -3662,6 +4803,7 @@ declare class Random {
   chance(p: number): boolean;
   pick<T>(items: readonly T[]): T;
   fork(): Random;
+  perturb(mask: number): void;
 }
 declare class RangeCache {
   #private;
@@ -3684,6 +4826,14 @@ interface RangeStatus {
   readonly host: number;
   readonly load: Load | null;
 }
+interface RangeView {
+  readonly lo: string;
+  readonly hi: string | null;
+  readonly owner: string | null;
+  readonly requests: number;
+  readonly keys: number;
+  readonly bytes: number;
+}
 type Read = {
   readonly tag: "get";
   readonly key: Uint8Array;
@@ -3702,7 +4852,7 @@ type Read$ironkv = Read | {
   readonly tag: "version";
   readonly key: Uint8Array;
 };
-interface Read$ironrsm {
+interface Read$protocol {
   readonly client: EndPoint;
   readonly reader: number;
   readonly number: number;
@@ -3740,14 +4890,14 @@ interface Reading<T extends HostTypes> {
 interface Reads {
   readonly round: number;
   readonly confirmed: readonly number[];
-  readonly queue: Queue<Read$ironrsm>;
+  readonly queue: Queue<Read$protocol>;
 }
 declare class Reads$ironrsm {
   #private;
   round: number;
   confirmed: number[];
   queue: PositionQueue<WaitingRead>;
-  constructor(application: AnyApplication, cluster: Cluster$ironrsm, scope: StepScope, roles: Roles);
+  constructor(service: Service$ironrsm, roles: Roles);
   onRead(client: EndPoint, { reader, number, value }: Message$ironrsm<"read">): void;
   onConfirm(sender: number, { ballot, round }: Message$ironrsm<"confirm">): void;
   onConfirmed(sender: number, { ballot, round }: Message$ironrsm<"confirmed">): void;
@@ -3757,6 +4907,14 @@ declare class Reads$ironrsm {
   turnAway(): boolean;
   enter(): void;
   forget(): readonly WaitingRead[];
+}
+declare class Reads$raft {
+  #private;
+  queue: PositionQueue<WaitingRead>;
+  constructor(service: Service$raft, consensus: Consensus);
+  admit(client: EndPoint, { reader, number, value }: Message<"read">): void;
+  clear(): readonly WaitingRead[];
+  act(): boolean;
 }
 interface ReassemblyLimits {
   readonly messageBytesMax: number;
@@ -3769,6 +4927,11 @@ interface Received {
   readonly source: EndPoint;
   readonly bytes: Uint8Array;
   readonly origin?: Origin;
+}
+interface ReceivedSnapshot extends SnapshotPosition$raft {
+  readonly at: Cursor$raft | null;
+  readonly head: readonly Uint8Array[];
+  readonly app: unknown;
 }
 interface Recorded<Op, Out> {
   readonly client: string;
@@ -3791,19 +4954,19 @@ interface RecordedHistory {
 declare class RecordedKvStore {
   #private;
   constructor(client: KvStoreClient, recorder: HistoryRecorder<Call, Result>, name: string);
-  get(key: Uint8Array, options?: RequestOptions): Answer$ironkv<Uint8Array | null>;
-  length(key: Uint8Array, options?: RequestOptions): Answer$ironkv<number | null>;
-  set(key: Uint8Array, value: Uint8Array, options?: RequestOptions & {
+  get(key: Uint8Array, options?: RequestOptions$ironkv): Answer$ironkv2<Uint8Array | null>;
+  length(key: Uint8Array, options?: RequestOptions$ironkv): Answer$ironkv2<number | null>;
+  set(key: Uint8Array, value: Uint8Array, options?: RequestOptions$ironkv & {
     readonly when?: When;
-  }): Answer$ironkv<boolean>;
-  delete(key: Uint8Array, options?: RequestOptions): Answer$ironkv<boolean>;
-  compareAndSet(key: Uint8Array, old: Uint8Array | null, value: Uint8Array, options?: RequestOptions): Answer$ironkv<boolean>;
-  increment(key: Uint8Array, by?: number, options?: RequestOptions): Answer$ironkv<number>;
-  append(key: Uint8Array, value: Uint8Array, options?: RequestOptions): Answer$ironkv<number>;
+  }): Answer$ironkv2<boolean>;
+  delete(key: Uint8Array, options?: RequestOptions$ironkv): Answer$ironkv2<boolean>;
+  compareAndSet(key: Uint8Array, old: Uint8Array | null, value: Uint8Array, options?: RequestOptions$ironkv): Answer$ironkv2<boolean>;
+  increment(key: Uint8Array, by?: number, options?: RequestOptions$ironkv): Answer$ironkv2<number>;
+  append(key: Uint8Array, value: Uint8Array, options?: RequestOptions$ironkv): Answer$ironkv2<number>;
   setAll(values: readonly [
     Pair$ironkv,
     ...Pair$ironkv[]
-  ], options?: RequestOptions): Answer$ironkv<boolean>;
+  ], options?: RequestOptions$ironkv): Answer$ironkv2<boolean>;
 }
 interface RecordedOperation {
   readonly client: string;
@@ -3824,17 +4987,22 @@ interface Recovery {
 interface RefinementSuiteOptions extends Omit<SuiteOptions, "saveRegressions"> {
   readonly timeoutMs?: number;
 }
-type Refusal = (typeof refusals)[number];
+type Refusal = "REQUEST_TOO_LARGE" | "SEQNO_REUSED" | "TOO_LATE" | "REPLY_GONE";
 interface Refusal$ironkeel {
   readonly reason: "FORGOTTEN" | "DIFFERENT_TERMS" | "OTHER_WIRE";
   readonly by: number;
 }
-type Refusal$ironrsm = "REQUEST_TOO_LARGE" | "SEQNO_REUSED" | "TOO_LATE" | "REPLY_GONE";
+type Refusal$ironkv = (typeof refusals)[number];
+type Refusal$wormspace = (typeof refusals$wormspace)[number];
 interface RefusedStep {
   readonly goesOn: boolean;
   readonly violation: Violation;
   readonly step: number;
   readonly trace: () => string | undefined;
+}
+interface Register {
+  readonly content: "empty" | "trimmed" | Uint8Array;
+  readonly offered: readonly Uint8Array[];
 }
 type RegisterCall = {
   readonly op: "read";
@@ -3846,6 +5014,40 @@ type RegisterCall = {
     Value
   ];
 };
+type RegisterFailure = RegisterRefused | LibraryViolation | ValueTooLarge | BadArgument | Timeout | Closed;
+declare class RegisterLibrary {
+  #private;
+  readonly operations: Operations;
+  readonly spent: Map<number, {
+    readonly address: number;
+    readonly ballot: number;
+  }>;
+  retryAtMs: number | null;
+  constructor(context: Context);
+  boot(seed: number): void;
+  start(caller: EndPoint, { id, call }: Message$wormlog2<"registerCall">): void;
+  begin(caller: EndPoint | null, id: number, call: Call$wormspace): void;
+  chainReplied({ nonce, head, value, trimmed }: Message$wormlog2<"reply">): boolean;
+  retry(): void;
+}
+type RegisterMessage = TypeOf<typeof registerSchema>;
+interface RegisterRefused {
+  readonly tag: "Unallocated" | "Trimmed" | "TokenSpent" | "TokenStale" | "TokenMismatch";
+  readonly message: string;
+  readonly known: Known;
+}
+type RegisterReply<A> = Promise<E.Either<RegisterFailure, A>>;
+declare class RegisterStore {
+  #private;
+  readonly cells: Map<number, HostCell>;
+  readonly segments: Map<number, number>;
+  readonly watermarks: Watermarks;
+  constructor(context: Context);
+  edit(key: number): HostCell;
+  promiseSegment(segment: number, ballot: number): void;
+  watch(key: number, library: EndPoint, nonce: number): void;
+  trim(through: number): void;
+}
 interface ReleaseGate {
   readonly full: boolean;
   hold(leave: () => void, bytes?: number): void;
@@ -3855,7 +5057,7 @@ declare class ReliableHost<M, H> implements Host<Streamed<M>, ActionRecord> {
   #private;
   readonly inner: H & Host<M, ActionRecord>;
   readonly settings: StreamSettings;
-  readonly links: Map<EndPoint, Link<M>>;
+  readonly links: Map<EndPoint, Link$transformers<M>>;
   constructor(inner: H & Host<M, ActionRecord>, peers: readonly EndPoint[], settings: StreamSettings);
   get isFull(): boolean;
   next(io: Io$transformers<M>): void;
@@ -3900,21 +5102,36 @@ interface Replica {
   readonly proposer: Proposer;
   readonly acceptor: Acceptor;
   readonly learner: Learner;
-  readonly executor: Executor;
-  readonly transfer: Transfer;
+  readonly executor: Executor$protocol;
+  readonly transfer: Transfer$protocol;
   readonly election: Election;
   readonly timers: Timers;
   readonly reads: Reads;
 }
-type ReplicaAction = ActionRecord<keyof typeof actions | "process" | "nominate" | "tellDigest" | "checkProgress" | "handOver" | "tick">;
+interface Replica$raft extends ServiceReplica<Parameters$raft> {
+  readonly raft: Raft;
+  readonly requests: Waiting$raft<Request$shared>;
+  readonly reads: Waiting$raft<Read$protocol>;
+}
+interface Replica$wormpaxos extends ServiceReplica<Parameters$wormpaxos> {
+  readonly control: Control;
+  readonly queue: Queue<Request$shared>;
+  readonly queued: PersistentMap<RequestKey, true>;
+  readonly slots: PersistentMap<number, Slot$wormpaxos>;
+  readonly calls: PersistentMap<number, OpenCall>;
+}
+type ReplicaAction = ActionRecord<keyof typeof actions$ironrsm | ServiceAction["action"] | "nominate" | "checkProgress" | "handOver" | "tick">;
+declare class ReplicaHistory extends ServiceHistory {
+  readonly raft: RaftHistory;
+}
 declare class ReplicaHost implements Host<RsmMessage, ReplicaAction> {
   #private;
-  readonly members: Members$ironrsm;
+  readonly members: Members$host;
   readonly proposer: Proposer$ironrsm;
   readonly acceptor: Acceptor$ironrsm;
   readonly learner: Learner$ironrsm;
-  readonly executor: Executor$ironrsm;
-  readonly transfer: Transfer$ironrsm;
+  readonly executor: Executor;
+  readonly transfer: Transfer;
   readonly election: Election$ironrsm;
   readonly reads: Reads$ironrsm;
   readonly timers: Timers$ironrsm;
@@ -3925,14 +5142,54 @@ declare class ReplicaHost implements Host<RsmMessage, ReplicaAction> {
   handOver(): boolean;
   get hasLeft(): boolean;
 }
+declare class ReplicaHost$raft implements Host<RaftMessage, ActionRecord>, ServiceRoles {
+  #private;
+  readonly members: Members$host;
+  readonly executor: Executor;
+  readonly transfer: Transfer;
+  readonly consensus: Consensus;
+  readonly requests: Requests;
+  readonly reads: Reads$raft;
+  readyIndex: number | undefined;
+  constructor(configuration: RaftConfiguration, me: EndPoint);
+  next(io: Io$raft): void;
+  wakeAtMs(): number;
+}
 interface ReplicaStatus {
   readonly address: EndPoint;
-  readonly status: Message$ironrsm<"status"> | undefined;
+  readonly status: Message<"status"> | undefined;
 }
 type ReplicaStep = StepOf<typeof ironrsmProtocol>;
-type Reply = Extract<PairMessage, {
+type ReplicaTypes = Bundle<RaftConfiguration, ReplicaHost$raft, Replica$raft, RaftMessage, ActionStep<RaftMessage>, ReplicaHistory, RsmSpec, RsmStep>;
+declare class Replication {
+  #private;
+  noticeAtMs: number;
+  constructor(server: Server);
+  get stamp(): number;
+  get stableIndex(): number;
+  get confirmedRound(): number;
+  append(data: Uint8Array, members: Members$raft | null): void;
+  trackMembers(next: number): void;
+  track(address: EndPoint, next: number): void;
+  onAppended(peer: Follower, m: Peered<"appended">): void;
+  onRejected(peer: Follower, m: Peered<"rejected">): void;
+  commit(): void;
+  replicate(): void;
+  beat(): void;
+  checkQuorum(): void;
+  offer(target: EndPoint): void;
+}
+type Reply = Extract<ClientMessage, {
   tag: "reply";
 }>;
+type Reply$transformers = Extract<PairMessage, {
+  tag: "reply";
+}>;
+interface Reply$wormlog {
+  readonly voted: number;
+  readonly value: Uint8Array | null;
+}
+type ReportSource = (cursor: Cursor$ironkeel, withUserData: boolean) => string;
 interface ReportedVote {
   readonly opn: number;
   readonly ballot: Ballot;
@@ -3944,11 +5201,12 @@ interface Request$ironkeel<A> {
   readonly timeoutMs: number;
   readonly deadlineMs: number;
 }
-type Request$ironrsm = ClientRequest | MembersRequest | UpgradeRequest | TickRequest;
 interface Request$primary_backup {
   readonly client: EndPoint;
   readonly seqno: number;
 }
+type Request$shared = ClientRequest | MembersRequest | UpgradeRequest | TickRequest;
+type Request$wormlog = TypeOf<typeof requestSchema>;
 declare abstract class RequestCore<M, A, O> implements ClientMachine<M, A> {
   #private;
   protected readonly effects: ClientEffects<M, O>;
@@ -3974,7 +5232,7 @@ declare abstract class RequestCore<M, A, O> implements ClientMachine<M, A> {
   protected unsent(timeoutMs: number): O;
   protected end(ended: readonly Ended<O>[]): void;
 }
-type RequestError = ClientError | CommandFailure | BadArgument;
+type RequestError = ClientError$ironkv | CommandFailure | BadArgument;
 interface RequestFailure {
   readonly tag: string;
   readonly message: string;
@@ -3990,14 +5248,25 @@ interface RequestLoad<C> {
   request(client: C, request: LoadRequest): Promise<E.Either<RequestFailure, unknown>>;
 }
 interface RequestOptions {
-  readonly timeoutMs?: number;
-}
-interface RequestOptions$ironrsm {
   readonly timeoutMs?: number | undefined;
   readonly reads?: boolean;
 }
+interface RequestOptions$ironkv {
+  readonly timeoutMs?: number;
+}
 interface Requester {
-  request(value: Uint8Array, options?: RequestOptions$ironrsm): Promise<E.Either<ClientError$ironrsm, Uint8Array>>;
+  request(value: Uint8Array, options?: RequestOptions): Promise<E.Either<ClientError, Uint8Array>>;
+}
+declare class Requests {
+  #private;
+  queue: PositionQueue<Request$shared>;
+  constructor(service: Service$raft, consensus: Consensus);
+  hasRoomFor(request: Request$shared): boolean;
+  offer(request: Request$shared): boolean;
+  executed(requests: readonly Request$shared[]): void;
+  clear(): readonly Request$shared[];
+  redirect(): void;
+  propose(): boolean;
 }
 type Resolver = (host: string, signal?: AbortSignal) => Promise<readonly string[]>;
 interface RespStore {
@@ -4028,7 +5297,23 @@ interface Resting {
 type Result = Value | {
   readonly error: string;
 };
-type Result$ironrsm<A> = Promise<E.Either<CommandError$ironrsm, A>>;
+type Result$replication<A> = Promise<E.Either<CommandError$replication, A>>;
+type Result$wormspace = {
+  readonly is: "written";
+  readonly value: Uint8Array;
+} | {
+  readonly is: "empty";
+} | {
+  readonly is: "captured";
+  readonly token: Token;
+} | {
+  readonly is: "trimmed";
+} | {
+  readonly is: "unknown";
+} | {
+  readonly is: "refused";
+  readonly reason: Refusal$wormspace;
+};
 type ResultShape = "value" | "ack" | "done" | "number";
 interface Retained<T extends SystemTypes> {
   readonly history: T["history"];
@@ -4063,11 +5348,21 @@ interface RetryOptions {
   readonly random: () => number;
   readonly paced?: boolean;
 }
+interface ReturnMessage<N extends string, R> {
+  readonly tag: `${N}Return`;
+  readonly id: number;
+  readonly result: R;
+}
 interface Returning<S> extends KnownMembers<S> {
   readonly onlyNew?: true;
   readonly from: (initial: S, life: number) => S;
 }
-type Role = {
+interface Role {
+  readonly min: number;
+  readonly max: number;
+  readonly tolerates: "none" | "minority" | "allButOne" | "all";
+}
+type Role$lock = {
   readonly tag: "waiting";
 } | {
   readonly tag: "holding";
@@ -4088,10 +5383,20 @@ type Role$lockserv = {
   readonly tag: "holding";
   readonly untilMs: number;
 };
+interface RoleGroup {
+  readonly hosts: readonly EndPoint[];
+  readonly lossesMax: number;
+}
+interface RoleMembers<P extends ParameterTable, R extends RoleTable> extends Members<P> {
+  readonly roles: {
+    readonly [Name in keyof R]: readonly EndPoint[];
+  };
+}
+type RoleTable = Readonly<Record<string, Role>>;
 interface Roles {
   readonly acceptor: Acceptor$ironrsm;
   readonly proposer: Proposer$ironrsm;
-  readonly executor: Executor$ironrsm;
+  readonly executor: Executor;
   readonly election: Election$ironrsm;
 }
 interface Roster {
@@ -4100,190 +5405,42 @@ interface Roster {
 }
 declare class RsmClient implements Requester {
   #private;
-  constructor(port: ClientPort$ironrsm, requestBytesMax?: number);
+  constructor(port: Port, requestBytesMax?: number);
   static open(options: RsmClientOptions): Promise<E.Either<string, RsmClient>>;
   another(choices?: SessionChoices): RsmClient;
-  request(value: Uint8Array, options?: RequestOptions$ironrsm): Promise<E.Either<ClientError$ironrsm, Uint8Array>>;
+  request(value: Uint8Array, options?: RequestOptions): Promise<E.Either<ClientError, Uint8Array>>;
   close(): Promise<void>;
 }
+declare class RsmClientHistory implements ClientHistory<ServiceMessage, ServiceReplica> {
+  #private;
+  constructor(configuration: Configuration, versions?: KeyVersions, proposedIn?: ProposedIn, keepsDeadlines?: boolean);
+  asked(client: EndPoint, operation: Uint8Array, nowMs: number): Asked$checks;
+  mayAsk(client: EndPoint, value: Uint8Array, nowMs: number): void;
+  isCommand(operation: Uint8Array): boolean;
+  handled(change: Change<ServiceReplica, ServiceMessage>): void;
+  strangerSent(): void;
+  spoil(): void;
+  judge(evenClocks: boolean): HistoryVerdict;
+  counted(count: number): Check;
+}
 type RsmClientOptions = ClientOptions$ironrsm;
-declare class RsmHistory {
+declare class RsmHistory extends ServiceHistory {
   #private;
   readonly configuration: Configuration$ironrsm;
   readonly proposals: Map<number, Proposed[]>;
   readonly votes: Map<number, Ballotted[]>;
   readonly promises: Map<string, Promised$ironrsm[]>;
   readonly chosenDigests: Map<number, Chosen[]>;
-  readonly chosen: Map<number, Uint8Array<ArrayBufferLike>>;
-  readonly memberships: Membership[];
-  readonly reached: Map<EndPoint, number>;
-  readonly folds: Fold[];
-  readonly steps: (readonly Taken[])[];
-  readonly reads: Map<string, Asked$ironrsm>;
-  readonly executed: Map<string, Uint8Array<ArrayBufferLike>>;
   proposalConflict: Conflict | undefined;
   chosenConflict: Conflict | undefined;
-  appended: number;
-  constructor(configuration: Configuration$ironrsm);
   remember(sends: readonly Packet<RsmMessage>[]): void;
-  rememberPosition(host: EndPoint, { executor: { opsComplete } }: Replica): void;
+  rememberPosition(host: EndPoint, state: Replica): void;
   membersAt(ballot: Ballot): Membership["members"];
   indexAt(ballot: Ballot, address: EndPoint): number;
   proposed(opn: number, ballot: Ballot): Proposed | undefined;
-  sessionsAt(opn: number): Uint8Array | undefined;
 }
 type RsmIo = StepIo<RsmMessage, ReplicaAction>;
-type RsmMessage = {
-  readonly tag: "open";
-  readonly token: number;
-  readonly ordered: boolean;
-  readonly opener: string;
-} | {
-  readonly tag: "opened";
-  readonly token: number;
-  readonly session: number;
-  readonly time: number;
-} | {
-  readonly tag: "noRoom";
-  readonly token: number;
-  readonly time: number;
-} | {
-  readonly tag: "close";
-  readonly session: number;
-  readonly token: number;
-} | {
-  readonly tag: "request";
-  readonly session: number;
-  readonly token: number;
-  readonly seqno: number;
-  readonly floor: number;
-  readonly until: number;
-  readonly value: Uint8Array;
-} | {
-  readonly tag: "reply";
-  readonly session: number;
-  readonly seqno: number;
-  readonly time: number;
-  readonly value: Uint8Array;
-} | {
-  readonly tag: "refused";
-  readonly session: number;
-  readonly seqno: number;
-  readonly time: number;
-  readonly reason: Refusal$ironrsm;
-} | {
-  readonly tag: "ended";
-  readonly session: number;
-  readonly time: number;
-  readonly high: number | null;
-} | {
-  readonly tag: "redirect";
-  readonly view: Ballot;
-} | {
-  readonly tag: "1a";
-  readonly ballot: Ballot;
-  readonly sentMs: number;
-} | {
-  readonly tag: "1b";
-  readonly ballot: Ballot;
-  readonly sentMs: number;
-  readonly time: number;
-  readonly truncationPoint: number;
-  readonly votes: readonly ReportedVote[];
-} | {
-  readonly tag: "2a";
-  readonly ballot: Ballot;
-  readonly opn: number;
-  readonly batch: Uint8Array;
-} | {
-  readonly tag: "2b";
-  readonly ballot: Ballot;
-  readonly opn: number;
-  readonly digest: Uint8Array;
-} | {
-  readonly tag: "batchRequest";
-  readonly ballot: Ballot;
-  readonly opn: number;
-} | {
-  readonly tag: "batchSupply";
-  readonly ballot: Ballot;
-  readonly opn: number;
-  readonly batch: Uint8Array;
-} | {
-  readonly tag: "heartbeat";
-  readonly view: Ballot;
-  readonly suspicious: boolean;
-  readonly opsComplete: number;
-} | {
-  readonly tag: "catchUpRequest";
-  readonly opn: number;
-} | {
-  readonly tag: "catchUpSupply";
-  readonly opn: number;
-  readonly batches: readonly Uint8Array[];
-  readonly opsComplete: number;
-} | {
-  readonly tag: "stateRequest";
-  readonly opn: number;
-  readonly at: Cursor;
-} | {
-  readonly tag: "statePiece";
-  readonly opn: number;
-  readonly at: Cursor;
-  readonly bytes: Uint8Array;
-  readonly next: Cursor | null;
-  readonly digest: Uint8Array;
-} | {
-  readonly tag: "stateDigest";
-  readonly opn: number;
-  readonly digest: number;
-} | {
-  readonly tag: "join";
-  readonly configuration: number;
-  readonly life: number;
-} | {
-  readonly tag: "change";
-  readonly configuration: number;
-  readonly add: Awaited$ironrsm | null;
-  readonly remove: EndPoint | null;
-  readonly limits: Limits | null;
-} | {
-  readonly tag: "statusRequest";
-  readonly nonce: number;
-} | {
-  readonly tag: "status";
-  readonly nonce: number;
-  readonly view: Ballot;
-  readonly leading: boolean;
-  readonly opsComplete: number;
-  readonly truncationPoint: number;
-  readonly sessions: number;
-  readonly belongs: boolean;
-  readonly members: readonly Awaited$ironrsm[];
-  readonly awaited: Awaited$ironrsm | null;
-  readonly limits: Limits;
-} | {
-  readonly tag: "read";
-  readonly reader: number;
-  readonly number: number;
-  readonly value: Uint8Array;
-} | {
-  readonly tag: "answer";
-  readonly reader: number;
-  readonly number: number;
-  readonly value: Uint8Array | null;
-} | {
-  readonly tag: "confirm";
-  readonly ballot: Ballot;
-  readonly round: number;
-} | {
-  readonly tag: "confirmed";
-  readonly ballot: Ballot;
-  readonly round: number;
-} | {
-  readonly tag: "upgrade";
-  readonly version: number;
-};
+type RsmMessage = ServiceMessage | PaxosMessage;
 interface RsmSpec {
   readonly time: number;
   readonly pausedMs?: number;
@@ -4300,6 +5457,12 @@ interface RsmSpec {
   readonly version: number;
   readonly reads: PersistentMap<string, number>;
 }
+type RsmSteering = KvWorkload & ClientChoices & {
+  readonly app?: "counter" | "kv";
+  readonly changes?: boolean;
+  readonly handOvers?: boolean;
+  readonly limitsShare?: number;
+};
 type RsmStep = {
   readonly tag: "advance";
   readonly time: number;
@@ -4386,6 +5549,9 @@ interface RunOptions extends Patience, WithSystemOptions {
   readonly nodes: number | undefined;
   readonly understudies?: boolean | undefined;
   readonly everyCrashPoint?: boolean | undefined;
+  readonly drawChecks?: boolean | undefined;
+  readonly mutations?: readonly Mutation[] | undefined;
+  readonly recordCoverage?: boolean | undefined;
   readonly holdVersion?: number | undefined;
   readonly rate?: number | undefined;
   readonly clients?: number | undefined;
@@ -4401,7 +5567,10 @@ interface RunResult {
   readonly livenessMs: number;
   readonly faultsFired: FaultsFired;
   readonly crashPoints: number;
+  readonly checks?: Readonly<Partial<Record<ExpensiveCheck, boolean>>>;
   readonly reached: Readonly<Record<string, number>>;
+  readonly actions?: Readonly<Record<string, number>>;
+  readonly coverage?: Coverage$ironkeel | undefined;
   readonly traceHash: string;
   readonly found: Found | undefined;
   readonly understudies: number;
@@ -4439,6 +5608,13 @@ interface RunningService {
 interface Saved {
   readonly facts: SnapshotFacts;
   readonly bytes: number;
+}
+interface Scenario<P = ServiceParameters> extends Omit<RsmSteering, "changes" | "handOvers"> {
+  readonly counts?: boolean;
+  readonly slowness?: number;
+  readonly unknownMax?: number;
+  readonly parameters?: Partial<P>;
+  readonly application?: AnyApplication;
 }
 interface ScheduledClients<M> {
   sends(packet: Packet<M>): boolean;
@@ -4488,6 +5664,10 @@ interface SeenOperation {
   readonly call: Call;
   readonly looks: boolean;
 }
+interface SelfTestCache {
+  readonly directory: string;
+  readonly subject: unknown;
+}
 interface Sent {
   readonly flight: Flight;
   readonly index: number;
@@ -4514,6 +5694,8 @@ interface SentSet<M> {
   readonly packets: () => Iterable<Packet<M>>;
   readonly from: (source: EndPoint) => readonly Packet<M>[];
 }
+interface SentSnapshot extends SnapshotPosition$raft, Image {
+}
 declare class SeqNumHost<M, H> implements Host<Numbered$ironkeel<M>, ActionRecord> {
   readonly inner: H & InnerHost<M>;
   readonly aboveMax: number;
@@ -4531,6 +5713,41 @@ type SeqNumTypes<T extends HostTypes> = Omit<T, "host" | "state" | "message" | "
   readonly step: NumberedStep<T["message"]>;
   readonly action: ActionRecord;
 };
+declare class SequenceMap<V> extends MapValue<number, V> {
+  #private;
+  readonly first: number;
+  readonly next: number;
+  private constructor();
+  static of<V>(first: number, values?: readonly V[]): SequenceMap<V>;
+  get size(): number;
+  get(key: number): V | undefined;
+  appended(value: V): SequenceMap<V>;
+  dropped(count: number): SequenceMap<V>;
+  diff(other: MapValue<number, V>): readonly number[];
+  keys(): IterableIterator<number>;
+  [Symbol.iterator](): IterableIterator<readonly [
+    number,
+    V
+  ]>;
+}
+interface Sequencer {
+  readonly mode: "standby" | "claiming" | "sealing" | "serving";
+  readonly term: number;
+  readonly segment: number;
+  readonly next: number;
+  readonly end: number;
+  readonly tokens: readonly Token[];
+  readonly dueMs: number;
+}
+interface SequencerState {
+  mode: "standby" | "claiming" | "sealing" | "serving";
+  term: number;
+  segment: number;
+  next: number;
+  end: number;
+  tokens: readonly Token[];
+  dueMs: number;
+}
 interface ServeOptions {
   readonly me: EndPoint;
   readonly check: CheckLevel;
@@ -4569,6 +5786,8 @@ interface ServeOptions {
     readonly version: number;
     readonly agreed: number;
   }) => void;
+  readonly onRecovered?: (isRestart: boolean) => void;
+  readonly report?: ReportSource;
   readonly times?: NodeTimes | undefined;
   readonly onHostThrew?: (message: string) => void;
   readonly onStateNotWritten: (message: string) => void;
@@ -4584,6 +5803,64 @@ interface ServedNode {
   close(): Promise<void>;
   readonly openRespStore?: (timeoutMs: number) => Promise<E.Either<string, RespStore>>;
 }
+declare class Server {
+  term: number;
+  votedFor: ServerId | null;
+  role: "follower" | "preCandidate" | "candidate" | "leader";
+  leader: EndPoint | null;
+  votes: EndPoint[];
+  forced: boolean;
+  readonly log: Log$raft;
+  commit: number;
+  applied: number;
+  stable: number;
+  clockStamp: number;
+  clockAtMs: number;
+  ahead: number;
+  seed: number;
+  heardMs: number;
+  waitMs: number;
+  beatMs: number;
+  round: number;
+  roundSent: boolean;
+  lead: Leadership$raft | null;
+  outbound: SentSnapshot | null;
+  inbound: ReceivedSnapshot | null;
+  introduced: readonly Peer$raft[];
+  reportedCommit: number;
+  now: number;
+  io: PeerIo | undefined;
+  readonly me: EndPoint;
+  readonly parameters: CoreParameters;
+  readonly contacts: readonly EndPoint[];
+  readonly front: HostFront;
+  constructor({ me, founders, contacts, parameters }: ServerOptions, front: HostFront);
+  get life(): number;
+  get quorum(): number;
+  get isVoter(): boolean;
+  get mayCampaign(): boolean;
+  get logTime(): number;
+  counts(address: EndPoint, life: number): boolean;
+  known(): ReadonlySet<EndPoint>;
+  follower(address: EndPoint): Follower | undefined;
+  send(target: EndPoint, message: PeerMessage): void;
+  record(action: ActionRecord): void;
+  observeStamp(stamp: number): void;
+  restartTimer(): void;
+  stepDown(): void;
+  enterTerm(term: number): void;
+  follow(leader: EndPoint): void;
+}
+interface ServerId {
+  readonly address: EndPoint;
+  readonly life: number;
+}
+interface ServerOptions {
+  readonly me: EndPoint;
+  readonly founders: readonly EndPoint[];
+  readonly contacts: readonly EndPoint[];
+  readonly parameters: CoreParameters;
+}
 interface Service<S, Step, M> {
   readonly name: string;
   readonly init: S;
@@ -4592,12 +5869,185 @@ interface Service<S, Step, M> {
   readonly justifies: (state: S, packet: Packet<M>, sent: SentSet<M>) => Check;
   readonly asked: (step: Step, sent: SentSet<M>) => Check;
 }
+type Service$ironrsm = ServiceHost<RsmMessage, Parameters$ironrsm, ReplicaAction>;
+type Service$raft = ServiceHost<RaftMessage, Parameters$raft>;
+type ServiceAction = ActionRecord<keyof typeof actions | "process" | "tellDigest">;
 type ServiceCheck<T extends HostTypes> = (transition: Transition<T>) => Check | undefined;
+type ServiceCluster = Cluster<ServiceReplica, ServiceMessage, ServiceHistory>;
+declare class ServiceHistory {
+  #private;
+  readonly configuration: Configuration;
+  readonly chosen: Map<number, Uint8Array<ArrayBufferLike>>;
+  readonly memberships: Membership[];
+  readonly reached: Map<EndPoint, number>;
+  readonly folds: Fold[];
+  readonly steps: (readonly Taken[])[];
+  readonly reads: Map<string, Asked$refinement>;
+  readonly executed: Map<string, Uint8Array<ArrayBufferLike>>;
+  appended: number;
+  constructor(configuration: Configuration);
+  observe({ host, after, sends }: Change<ServiceReplica, Tagged>): void;
+  ask(client: EndPoint, m: Message<"read">): void;
+  append(next: Uint8Array): void;
+  rememberPosition(host: EndPoint, { executor: { opsComplete } }: ServiceReplica): void;
+  sessionsAt(opn: number): Uint8Array | undefined;
+}
+declare class ServiceHost<M, P extends ServiceParameters = ServiceParameters, A = ActionRecord> implements ServiceRoles {
+  #private;
+  readonly cluster: Cluster$host<P>;
+  readonly scope: StepScope<M | ServiceMessage, A | ServiceAction>;
+  readonly members: Members$host;
+  readonly executor: Executor;
+  readonly transfer: Transfer;
+  constructor(configuration: Configuration<P>, me: EndPoint);
+  admit(source: EndPoint, message: AdmittedMessage): Request$shared | undefined;
+  onTransfer(source: EndPoint, message: TransferMessage): boolean;
+  sendStatus(asker: EndPoint, nonce: number, { view, leading, truncationPoint }: Pick<Message<"status">, "view" | "leading" | "truncationPoint">): void;
+  answerRead({ client, reader, number, value: asked }: Omit<WaitingRead, "round" | "opn">): number;
+  askToJoin(): void;
+  tellDigest(): boolean;
+}
+type ServiceMessage = {
+  readonly tag: "open";
+  readonly token: number;
+  readonly ordered: boolean;
+  readonly opener: string;
+} | {
+  readonly tag: "opened";
+  readonly token: number;
+  readonly session: number;
+  readonly time: number;
+} | {
+  readonly tag: "noRoom";
+  readonly token: number;
+  readonly time: number;
+} | {
+  readonly tag: "close";
+  readonly session: number;
+  readonly token: number;
+} | {
+  readonly tag: "request";
+  readonly session: number;
+  readonly token: number;
+  readonly seqno: number;
+  readonly floor: number;
+  readonly until: number;
+  readonly value: Uint8Array;
+} | {
+  readonly tag: "reply";
+  readonly session: number;
+  readonly seqno: number;
+  readonly time: number;
+  readonly value: Uint8Array;
+} | {
+  readonly tag: "refused";
+  readonly session: number;
+  readonly seqno: number;
+  readonly time: number;
+  readonly reason: Refusal;
+} | {
+  readonly tag: "ended";
+  readonly session: number;
+  readonly time: number;
+  readonly high: number | null;
+} | {
+  readonly tag: "redirect";
+  readonly view: Ballot;
+} | {
+  readonly tag: "catchUpRequest";
+  readonly opn: number;
+} | {
+  readonly tag: "catchUpSupply";
+  readonly opn: number;
+  readonly batches: readonly Uint8Array[];
+  readonly opsComplete: number;
+} | {
+  readonly tag: "stateRequest";
+  readonly opn: number;
+  readonly at: Cursor;
+} | {
+  readonly tag: "statePiece";
+  readonly opn: number;
+  readonly at: Cursor;
+  readonly bytes: Uint8Array;
+  readonly next: Cursor | null;
+  readonly digest: Uint8Array;
+} | {
+  readonly tag: "stateDigest";
+  readonly opn: number;
+  readonly digest: number;
+} | {
+  readonly tag: "join";
+  readonly configuration: number;
+  readonly life: number;
+} | {
+  readonly tag: "change";
+  readonly configuration: number;
+  readonly add: Awaited$shared | null;
+  readonly remove: EndPoint | null;
+  readonly limits: Limits | null;
+} | {
+  readonly tag: "statusRequest";
+  readonly nonce: number;
+} | {
+  readonly tag: "status";
+  readonly nonce: number;
+  readonly view: Ballot;
+  readonly leading: boolean;
+  readonly opsComplete: number;
+  readonly truncationPoint: number;
+  readonly sessions: number;
+  readonly belongs: boolean;
+  readonly members: readonly Awaited$shared[];
+  readonly awaited: Awaited$shared | null;
+  readonly limits: Limits;
+} | {
+  readonly tag: "read";
+  readonly reader: number;
+  readonly number: number;
+  readonly value: Uint8Array;
+} | {
+  readonly tag: "answer";
+  readonly reader: number;
+  readonly number: number;
+  readonly value: Uint8Array | null;
+} | {
+  readonly tag: "upgrade";
+  readonly version: number;
+};
+type ServiceNodes<T extends EngineTypes> = Required<Pick<NodeDefinition<T>, SharedPart$refinement>> & Pick<NodeDefinition<T>, "openerOf">;
+type ServiceParameters = ParametersIn<typeof serviceParameterTable>;
+type ServiceParts<T extends EngineTypes> = Required<Pick<SystemParts<T>, SharedPart>>;
 interface ServiceRefinement<S, M extends Tagged, G, Spec, SpecStep> {
   readonly service: Service<Spec, SpecStep, M>;
   readonly steps: (cluster: Cluster<S, M, G>, change: Change<S, M>, spec: Spec) => readonly SpecStep[];
   readonly abstract: (cluster: Cluster<S, M, G>) => Spec;
 }
+interface ServiceReplica<P extends ServiceParameters = ServiceParameters> {
+  readonly constants: Constants<P>;
+  readonly life: number;
+  readonly executor: Executor$protocol;
+  readonly transfer: Transfer$protocol;
+  readonly reads: {
+    readonly queue: Queue<Read$protocol>;
+  };
+}
+interface ServiceRoles {
+  readonly members: Members$host;
+  readonly executor: Executor;
+  readonly transfer: Transfer;
+}
+interface ServiceScope {
+  readonly now: number;
+  send(target: EndPoint, message: ServiceMessage): void;
+  sendToOthers(message: ServiceMessage): void;
+  answer(client: EndPoint, message: ServiceMessage, settled: boolean): void;
+  record(action: ServiceAction): void;
+  touch(component: string, key?: string | number): void;
+}
+type ServiceSimulation<T extends EngineTypes> = Pick<SimulatedSystem<T>, "draw" | "claims" | "strangers" | "scheduledClients"> & {
+  readonly plain?: PlainConstants<T["constants"]>;
+};
 interface ServiceTool {
   readonly nodes: number;
   readonly application?: string;
@@ -4609,8 +6059,7 @@ interface Session {
   readonly number: number;
   readonly nonce: number;
 }
-type Session$ironrsm = Omit<SessionRecord, "id">;
-interface Session$ironrsm2 {
+interface Session$host {
   readonly token: number;
   floor: number;
   high: number;
@@ -4619,6 +6068,7 @@ interface Session$ironrsm2 {
   use: number;
   usedAt: number;
 }
+type Session$protocol = Omit<SessionRecord, "id">;
 type SessionChoices = Pick<SessionClientOptions, "ordered" | "window" | "retryMs" | "retryMsMax">;
 interface SessionClientOptions extends ClientSocketOptions {
   readonly ordered?: boolean;
@@ -4697,10 +6147,32 @@ declare class SessionWindow<S, R extends Numbered> {
   remove(request: R): void;
   all(): readonly R[];
 }
-interface Sessions {
+declare class Sessions {
+  #private;
+  uses: number;
+  nextId: number;
+  replyBytes: number;
+  readonly live: Map<number, Session$host>;
+  readonly tokens: Map<number, number>;
+  readonly openers: Map<string, number>;
+  readonly done: TurnoverMap<number, DoneRecord>;
+  ended: PositionQueue<EndedRecord>;
+  readonly highs: Map<number, number>;
+  limits: Limits;
+  constructor(cluster: Cluster$host, scope: ServiceScope, limits: Limits);
+  outcomeOf(session: number, seqno: number): DoneRecord | undefined;
+  open({ token, ordered, opener }: OpenRequest, time: number): number | "noRoom" | undefined;
+  hasRoomAt(time: number): boolean;
+  drop(id: number): void;
+  raiseFloor(id: number, session: Session$host, floor: number): void;
+  executed(request: ExecuteRequest, session: Session$host, digest: number, reply: Uint8Array, time: number): void;
+  encode(time: number, membership: Membership): Uint8Array;
+  replaceBy({ uses, nextSession, sessions, done, first, ended }: SessionsRecord): void;
+}
+interface Sessions$protocol {
   readonly uses: number;
   readonly nextSession: number;
-  readonly live: PersistentMap<number, Session$ironrsm>;
+  readonly live: PersistentMap<number, Session$protocol>;
   readonly tokens: PersistentMap<number, number>;
   readonly openers: PersistentMap<string, number>;
   readonly ended: {
@@ -4711,28 +6183,6 @@ interface Sessions {
   readonly highs: PersistentMap<number, number>;
   readonly done: PersistentMap<number, DoneRecord>;
   readonly replyBytes: number;
-}
-declare class Sessions$ironrsm {
-  #private;
-  uses: number;
-  nextId: number;
-  replyBytes: number;
-  readonly live: Map<number, Session$ironrsm2>;
-  readonly tokens: Map<number, number>;
-  readonly openers: Map<string, number>;
-  readonly done: TurnoverMap<number, DoneRecord>;
-  ended: PositionQueue<EndedRecord>;
-  readonly highs: Map<number, number>;
-  limits: Limits;
-  constructor(cluster: Cluster$ironrsm, scope: StepScope, limits: Limits);
-  outcomeOf(session: number, seqno: number): DoneRecord | undefined;
-  open({ token, ordered, opener }: OpenRequest, time: number): number | "noRoom" | undefined;
-  hasRoomAt(time: number): boolean;
-  drop(id: number): void;
-  raiseFloor(id: number, session: Session$ironrsm2, floor: number): void;
-  executed(request: ExecuteRequest, session: Session$ironrsm2, digest: number, reply: Uint8Array, time: number): void;
-  encode(time: number, membership: Membership): Uint8Array;
-  replaceBy({ uses, nextSession, sessions, done, first, ended }: SessionsRecord): void;
 }
 interface SessionsRecord {
   readonly time: number;
@@ -4754,7 +6204,7 @@ type Settlement = {
   readonly outcome: Outcome$ironkv;
 } | {
   readonly tag: "failed";
-  readonly error: ClientError;
+  readonly error: ClientError$ironkv;
 };
 interface Shard {
   readonly index: number;
@@ -4789,6 +6239,17 @@ interface ShardOrder$ironkv {
 }
 type ShardRefusal = "NOT_ADMINISTRATOR" | "BAD_RANGE" | "UNKNOWN_HOST" | "HAS_LEFT" | "TAKEN_BACK" | "SAME_HOST" | "NOT_OWNER" | "ALREADY_MOVING" | "TOO_MANY_MOVES";
 type ShardVerdict = "moving" | "done" | ShardRefusal;
+interface ShardsReader {
+  read(timeoutMs: number): Promise<ShardsView>;
+  close(): Promise<void>;
+}
+type ShardsTool = (context: ToolContext) => Promise<ShardsReader>;
+interface ShardsView {
+  readonly ranges: readonly RangeView[];
+  readonly moves: readonly MoveView[];
+}
+type SharedPart = "wireName" | "applications" | "applicationFiles" | "administrators" | "joins" | "status" | "gateway" | "members" | "simulationOptions" | "said";
+type SharedPart$refinement = "constants" | "constantsFor" | "agreed" | "returning" | "fixed" | "varying" | "toleratesClockLeap" | "versions" | "service";
 declare class SharedSocket<M> {
   #private;
   readonly transport: Transport<M>;
@@ -4810,6 +6271,7 @@ interface ShortSimulation<T extends SystemTypes> {
     number
   ];
   readonly parameters: (random: Random, options?: SystemOptions) => Readonly<Record<string, number>>;
+  readonly roles?: (random: Random, count: number) => readonly (readonly string[])[];
   readonly safeUnder?: readonly NetworkSemantics[];
   readonly liveUnder: readonly NetworkSemantics[];
   readonly progress?: (constants: T["constants"], healed: Healed<T["state"]>) => Progress;
@@ -4853,6 +6315,10 @@ interface ShownWindow {
   readonly healedAfter: number;
 }
 type Side = "host" | "judge" | "service";
+interface Sides {
+  readonly host: Readonly<Record<string, unknown>>;
+  readonly protocol: Readonly<Record<string, unknown>>;
+}
 declare class SilentCanaries extends CampaignFailure {
   readonly canaries: readonly string[];
   constructor(canaries: readonly string[]);
@@ -4860,6 +6326,8 @@ declare class SilentCanaries extends CampaignFailure {
 interface SimulatedCluster<T extends HostTypes> {
   readonly constants: T["constants"];
   readonly hosts: readonly EndPoint[];
+  readonly roles?: readonly RoleGroup[] | undefined;
+  readonly libraries?: readonly EndPoint[] | undefined;
   readonly clients: readonly ClientProgram<T["message"]>[];
   readonly progress?: (healed: Healed<T["state"]>) => Progress;
   readonly losses?: Losses<T["state"]> | undefined;
@@ -4871,6 +6339,16 @@ interface SimulatedDatagram {
   readonly source: EndPoint;
   readonly target: EndPoint;
   readonly bytes: Uint8Array;
+}
+interface SimulatedEngine<T extends EngineTypes> extends Partial<Omit<SimulatedSystem<T>, "draw" | "strangers">> {
+  readonly schema: Schema<T["message"]>;
+  readonly defaultParameters: T["constants"]["parameters"];
+  readonly drawParameters: (random: Random) => T["constants"]["parameters"];
+  readonly proposedIn: ProposedIn<T["message"]>;
+  readonly progress?: (constants: T["constants"], clients: readonly Resting[], history: RsmClientHistory, healed: Healed<T["state"]>, orders?: OrderBook) => Progress;
+  readonly changes?: boolean;
+  readonly keepsDeadlines?: boolean;
+  readonly applicationGoals?: readonly string[];
 }
 declare class SimulatedNetwork {
   #private;
@@ -4892,6 +6370,7 @@ interface SimulatedSystem<T extends SystemTypes> {
   readonly detours?: Detours<T> | undefined;
   readonly steering?: Steering | undefined;
   readonly strangers: fc.Arbitrary<T["message"]>;
+  readonly libraryMessages?: readonly string[] | undefined;
   readonly goals: readonly string[];
   readonly goalsOfFaults?: Readonly<Record<string, FaultName>>;
   readonly triggers?: readonly Trigger[] | undefined;
@@ -4933,8 +6412,8 @@ type SimulationParts<T extends SystemTypes> = Pick<SimulatedSystem<T>, "draw" | 
 type Sizes = {
   readonly [name in keyof typeof defaultSizes]: number;
 };
-type Sizes$ironrsm = {
-  readonly [name in keyof typeof defaultSizes$ironrsm]: number;
+type Sizes$ironkv = {
+  readonly [name in keyof typeof defaultSizes$ironkv]: number;
 };
 interface Slot {
   readonly digest: Uint8Array;
@@ -4945,6 +6424,10 @@ interface Slot$ironrsm {
   readonly digest: Uint8Array;
   readonly senders: number[];
   batch: Uint8Array | null;
+}
+interface Slot$wormpaxos {
+  readonly status: "writing" | "waiting" | "written" | "told";
+  readonly batch: Uint8Array;
 }
 type SnapshotFacts = t$ironkeel2.TypeOf<typeof facts>;
 interface SnapshotFile {
@@ -4957,10 +6440,26 @@ interface SnapshotParts<S> {
   readonly holds: (state: S) => string;
   readonly rebased?: (state: S, clock: ClockAtSave) => S;
   readonly restored: (initial: S, then: readonly NodeThen<S>[], was: WrittenCluster, lost: readonly string[]) => E.Either<string, Beginning<S>>;
+  readonly portable?: PortableSnapshots<S>;
+}
+interface SnapshotPosition {
+  readonly index: number;
+  readonly lastTerm: number;
+  readonly config: Config;
+}
+interface SnapshotPosition$raft {
+  readonly index: number;
+  readonly lastTerm: number;
+  readonly config: Config;
+}
+interface SnapshotSource {
+  readonly service: string;
+  exported(config: ClusterConfig, node: NewNode): Promise<E.Either<string, Beginning<unknown>>>;
 }
 interface Snapshots {
   save(directory: string, path: string): Promise<E.Either<string, Saved>>;
   restore(config: ClusterConfig, node: NewNode): Promise<E.Either<string, Pick<Beginning<unknown>, "lacks">>>;
+  readonly source?: SnapshotSource;
 }
 declare class Source {
   readonly path: string;
@@ -4986,6 +6485,17 @@ interface SpecVersions {
   readonly current: PersistentMap<string, number>;
   readonly highest: PersistentMap<number, number>;
 }
+interface Stacked<U extends SystemTypes, L extends SystemTypes> {
+  readonly constants: Layers<U["constants"], L["constants"]>;
+  readonly host: Layers<U["host"], L["host"]>;
+  readonly state: Layers<U["state"], L["state"]>;
+  readonly message: U["message"] | LowerMessage<L["message"]>;
+  readonly step: ActionStep<U["message"] | LowerMessage<L["message"]>>;
+  readonly action: ActionRecord;
+  readonly history: Layers<U["history"], L["history"]>;
+  readonly spec: Layers<U["spec"], L["spec"]>;
+  readonly specStep: LayerStep<U["specStep"], L["specStep"]>;
+}
 interface Standing {
   readonly configuration: number;
   readonly birth: number;
@@ -4996,6 +6506,11 @@ type Standing$ironkv = (typeof standings)[number];
 interface StateAtom<S> {
   readonly kind: "state";
   readonly holds: (state: S) => boolean;
+}
+declare class StateDiffers extends StopNode {
+  readonly name = "StateDiffers";
+  readonly opn: number;
+  constructor(opn: number, alike: number, different: number);
 }
 interface StateDigest {
   readonly opn: number;
@@ -5118,19 +6633,20 @@ interface StepRecord<W> {
   readonly actions: readonly W[];
   readonly touches: readonly Touch[];
 }
-declare class StepScope {
+declare class StepScope<M, A> {
   #private;
   now: number;
-  constructor(cluster: Cluster$ironrsm);
-  begin(io: RsmIo, now: number): void;
-  sendToAll(message: RsmMessage): void;
-  sendToOthers(message: RsmMessage): void;
-  answer(client: EndPoint, message: RsmMessage, settled: boolean): void;
-  send(target: EndPoint, message: RsmMessage): void;
-  record(action: ReplicaAction): void;
+  constructor(cluster: Cluster$host);
+  begin(io: StepIo<M, A>, now: number): void;
+  sendToAll(message: M): void;
+  sendToOthers(message: M): void;
+  answer(client: EndPoint, message: M, settled: boolean): void;
+  send(target: EndPoint, message: M): void;
+  record(action: A): void;
   touch(component: string, key?: string | number): void;
-  drainToSelf(consume: (message: RsmMessage, index: number) => void): void;
+  drainToSelf(consume: (message: M, index: number) => void): void;
 }
+type StepScope$ironrsm = Service$ironrsm["scope"];
 type StepSend = Extract<StepRecord<unknown>["events"][number], {
   tag: "send";
 }>;
@@ -5158,6 +6674,11 @@ type StepsIn<T, M> = {
 declare class StopNode extends Error {
 }
 type StopReason = "states" | "time" | "memory" | "interrupted" | "violation" | "fault";
+interface Store {
+  readonly cells: PersistentMap<number, Cell>;
+  readonly segments: PersistentMap<number, number>;
+  readonly watermarks: readonly number[];
+}
 interface StoreClient {
   get(key: Uint8Array): Promise<E.Either<RequestFailure, Uint8Array | null>>;
   set(key: Uint8Array, value: Uint8Array): Promise<E.Either<RequestFailure, unknown>>;
@@ -5193,6 +6714,7 @@ type StoreSettlements = {
 interface StoreTool {
   readonly application?: string;
   open(context: ToolContext, timeoutMs: number): Promise<E.Either<string, StoreClient>>;
+  listKeys?(context: ToolContext, prefix: Uint8Array, timeoutMs: number): Promise<E.Either<RequestFailure, readonly Uint8Array[]>>;
   readonly exitCodes?: FailureExitCodes;
 }
 type StoreVersions = {
@@ -5272,7 +6794,7 @@ interface Swept {
   readonly values: PersistentMap<string, Uint8Array>;
   readonly ends: PersistentMap<string, number>;
   readonly swept: number;
-  readonly watched?: Watched$ironrsm;
+  readonly watched?: Watched;
 }
 interface Switchover<S, M> {
   readonly message: (version: number) => M;
@@ -5283,7 +6805,7 @@ interface System extends SystemShape, StoredMessages {
   check(config: ClusterConfig): E.Either<readonly string[], void>;
   serve(config: ClusterConfig, options: ServeOptions, runner: Runner): Promise<E.Either<string, ServedNode>>;
   gatewayProblem(config: ClusterConfig, runner: Runner): string | undefined;
-  replay(trace: NodeTrace): Promise<E.Either<string, Replayed>>;
+  replay(trace: NodeTrace, onStep?: OnReplayedStep): Promise<E.Either<string, Replayed>>;
   readonly status?: (config: ClusterConfig, timeoutMs: number) => Promise<E.Either<string, readonly (StatusFields | undefined)[]>>;
   readonly ask?: (config: ClusterConfig, operation: string, timeoutMs: number) => Promise<E.Either<string, Told>>;
   readonly asks?: readonly string[];
@@ -5309,6 +6831,7 @@ interface SystemCommand<F extends CommandFlags = CommandFlags> {
 }
 interface SystemDefinition<T extends HostTypes> {
   readonly name: string;
+  readonly wireName?: string;
   readonly refinement: HostRefinement<T>;
   readonly createHost: (constants: T["constants"], me: EndPoint) => HostOf<T>;
   readonly constants: NodeDefinition<T>["constants"];
@@ -5342,6 +6865,11 @@ interface SystemParts<T extends ActionTypes & SystemTypes> extends Omit<NodeDefi
   readonly wire2?: StoredMessages["wire2"];
   readonly host?: () => Promise<Hosted<T>>;
   readonly cluster: (constants: T["constants"]) => ModelOf<T>;
+  readonly provides?: AtomicObject;
+  readonly uses?: AtomicObject;
+  readonly libraries?: {
+    readonly messages: readonly string[];
+  };
   readonly status?: StatusWords<T["message"]>;
   readonly gateway?: GatewayParts<T>;
   readonly snapshots?: SnapshotParts<T["state"]>;
@@ -5356,16 +6884,20 @@ interface SystemParts<T extends ActionTypes & SystemTypes> extends Omit<NodeDefi
   readonly simulation: ShortSimulation<T> | ((application?: string) => Promise<SimulationParts<T>>);
   readonly simulationOptions?: SimulationOptions;
   readonly plain?: PlainConstants<T["constants"]>;
-  readonly audit?: () => Promise<Omit<AuditedSystem<T>, "definition" | "model">>;
+  readonly audit?: () => Promise<Omit<AuditedSystem<T>, "definition" | "model"> & {
+    readonly withoutInvariants?: readonly string[];
+  }>;
   readonly explorations?: ShortExploration<T> | ((models: Models<T>) => Readonly<Record<string, ExplorationEntry>>);
 }
 interface SystemShape {
   readonly name: string;
+  readonly wireName?: string;
   readonly applications: readonly string[];
   readonly applicationFiles?: boolean;
   readonly parameters: ParameterTable;
   readonly administrators?: boolean | "own";
   readonly joins?: boolean;
+  readonly roles?: RoleTable | undefined;
 }
 interface SystemState<S, M> {
   readonly hosts: PersistentMap<EndPoint, S>;
@@ -5375,6 +6907,7 @@ interface SystemTools {
   readonly operations?: ClientOperations;
   readonly store?: StoreTool;
   readonly status?: StatusTool;
+  readonly shards?: ShardsTool;
   readonly bench?: BenchTool;
   readonly commands?: Readonly<Record<string, SystemCommand>>;
   readonly service?: ServiceTool;
@@ -5461,6 +6994,12 @@ interface Tally<T extends HostTypes> {
   readonly observe: (transition: Transition<T>, isPartitioned: boolean) => void;
   readonly counts: () => Readonly<Record<string, number>>;
 }
+interface Task {
+  readonly request: Request$wormlog | null;
+  readonly position: number;
+  readonly call: Call$wormspace | null;
+  readonly dueMs: number | null;
+}
 interface TemporalSpec<S> {
   readonly fairness: readonly FairnessCondition<S>[];
   readonly assumptions: readonly Formula<S>[];
@@ -5474,10 +7013,22 @@ interface Tenant<M> {
   flush(nowMs: number): void;
   onBirth?(source: EndPoint, birth: number, nowMs: number): boolean;
 }
+interface TermRecord {
+  readonly leader: ServerId;
+  readonly last: number;
+  readonly voters: readonly ServerId[];
+}
 type Thoroughness = "changed" | "full";
 interface TickRequest {
   readonly tag: "tick";
   readonly opn: number;
+}
+declare class Ticker {
+  #private;
+  constructor(application: AnyApplication, scope: ServiceScope, executor: Executor, leadership: Leadership);
+  get dueMs(): number;
+  poll(): boolean;
+  executed(requests: readonly Request$shared[]): void;
 }
 type Timed = {
   readonly timeMs: number;
@@ -5574,6 +7125,14 @@ interface TlaViolation {
   readonly loopFrom: number | undefined;
   readonly text: string;
 }
+interface Token {
+  readonly address: number;
+  readonly count: number;
+  readonly free: number;
+  readonly ballot: number;
+  readonly holder: EndPoint | null;
+  readonly incarnation: number | null;
+}
 type Told = E.Either<{
   readonly message: string;
 }, Result>;
@@ -5600,26 +7159,18 @@ interface TraceOf {
   readonly isViolation: boolean;
   readonly loopFrom?: number | undefined;
 }
-interface Transfer {
-  readonly supplied: PersistentMap<number, Uint8Array>;
-  readonly source: EndPoint | null;
-  readonly askedOpn: number;
-  readonly inbound: Inbound | null;
-  readonly outbound: PersistentMap<EndPoint, Outbound>;
-  readonly outboundApps: PersistentMap<EndPoint, unknown>;
-}
-declare class Transfer$ironrsm {
+declare class Transfer {
   #private;
   readonly supplied: Map<number, Uint8Array<ArrayBufferLike>>;
   source: EndPoint | null;
   askedOpn: number;
-  readonly outbound: Map<EndPoint, Outbound$ironrsm>;
+  readonly outbound: Map<EndPoint, Outbound$host>;
   inbound: InboundState | undefined;
-  constructor(application: AnyApplication, cluster: Cluster$ironrsm, scope: StepScope, executor: Executor$ironrsm);
-  onCatchUpRequest(sender: EndPoint, { opn }: Message$ironrsm<"catchUpRequest">): void;
-  onCatchUpSupply(sender: EndPoint, { opn, batches, opsComplete }: Message$ironrsm<"catchUpSupply">): void;
-  onStateRequest(sender: EndPoint, { opn, at }: Message$ironrsm<"stateRequest">): void;
-  onStatePiece(sender: EndPoint, message: Message$ironrsm<"statePiece">): ExecutedState | undefined;
+  constructor(application: AnyApplication, cluster: Cluster$host, scope: ServiceScope, executor: Executor);
+  onCatchUpRequest(sender: EndPoint, { opn }: Message<"catchUpRequest">): void;
+  onCatchUpSupply(sender: EndPoint, { opn, batches, opsComplete }: Message<"catchUpSupply">): void;
+  onStateRequest(sender: EndPoint, { opn, at }: Message<"stateRequest">): void;
+  onStatePiece(sender: EndPoint, message: Message<"statePiece">): ExecutedState | undefined;
   reported(sender: EndPoint, opsComplete: number): void;
   isAhead(replica: EndPoint): void;
   executed(opsComplete: number): void;
@@ -5627,6 +7178,21 @@ declare class Transfer$ironrsm {
   catchUp(): boolean;
   ask(target: EndPoint): void;
   retry(): boolean;
+  offer(sender: EndPoint, opn?: number): void;
+}
+interface Transfer$protocol {
+  readonly supplied: PersistentMap<number, Uint8Array>;
+  readonly source: EndPoint | null;
+  readonly askedOpn: number;
+  readonly inbound: Inbound | null;
+  readonly outbound: PersistentMap<EndPoint, Outbound>;
+  readonly outboundApps: PersistentMap<EndPoint, unknown>;
+}
+type TransferMessage = Message<"catchUpRequest" | "catchUpSupply" | "stateRequest" | "statePiece">;
+interface TransferRequest {
+  readonly tag: "transferLeadership";
+  readonly term: number;
+  readonly to: EndPoint | null;
 }
 interface Transition<T extends HostTypes> {
   readonly host: EndPoint;
@@ -5646,6 +7212,7 @@ declare class Transport<M> {
   get serverVersion(): number | undefined;
   get otherWire(): OtherWire | undefined;
   get opener(): string;
+  keyHeardFrom(source: EndPoint): string | undefined;
   get unchunkedBytesMax(): number;
   get pending(): number;
   get heldBytes(): number;
@@ -5738,6 +7305,50 @@ declare class TurnoverMap<K, V> implements Iterable<[
     V
   ]>;
 }
+interface Tx {
+  readonly changes: Changes | null;
+  readonly vote: "yes" | "no" | null;
+  readonly known: readonly (Uint8Array | null)[];
+  readonly commit: boolean | null;
+  readonly client: EndPoint | null;
+  readonly dueMs: number;
+}
+declare class TxClient {
+  #private;
+  private constructor();
+  static open(config: ClusterConfig, { timeoutMs }?: TxClientOptions): Promise<E.Either<string, TxClient>>;
+  transact(given: readonly AccountChange[]): TxReply<"committed" | "aborted">;
+  transfer(from: Account, to: Account, amount: number): TxReply<"committed" | "aborted">;
+  balance({ store, account }: Account): TxReply<number>;
+  close(): Promise<void>;
+}
+interface TxClientOptions {
+  readonly timeoutMs?: number;
+}
+interface TxFailure {
+  readonly tag: "BadArgument" | "Timeout" | "Forgotten" | "Closed";
+  readonly known: Known;
+  readonly message: string;
+}
+declare class TxHost implements Host<Message$wormtx, ActionRecord> {
+  #private;
+  readonly txs: Map<number, Entry$wormtx>;
+  readonly balances: Map<string, number>;
+  readonly locks: Map<string, number>;
+  readonly calls: Map<number, Purpose>;
+  readonly undecided: Set<number>;
+  nextCall: number;
+  lows: number[];
+  top: number;
+  floor: number;
+  allocated: number;
+  trimmed: number;
+  tickAtMs: number;
+  constructor(configuration: Configuration$wormtx, me: EndPoint);
+  next(io: Io$wormtx): void;
+  wakeAtMs(): number;
+}
+type TxReply<A> = Promise<E.Either<TxFailure, A>>;
 type TypeOf<S> = S extends Schema<infer A> ? A : never;
 interface TypedSystem<T extends ActionTypes & SystemTypes> extends System, Models<T> {
   readonly parts: SystemParts<T>;
@@ -5754,6 +7365,11 @@ type Unauditable = {
   readonly violation: Violation;
 };
 type Understudy<M, W> = (violation: Violation, record: StepRecord<W> | undefined) => Host<M, W> | undefined;
+interface Understudy$ironkeel {
+  readonly code: string;
+  readonly rule: string;
+  readonly sinceMs: number;
+}
 interface UnreadableHistory {
   readonly line: number | undefined;
   readonly why: string;
@@ -5768,6 +7384,9 @@ declare class UnsafeInteger extends RangeError {
 }
 declare class UnsupportedValue extends Error {
   readonly name = "UnsupportedValue";
+}
+interface Unused {
+  readonly tag: `unused${number}`;
 }
 interface UpgradeRequest {
   readonly tag: "upgrade";
@@ -5802,7 +7421,12 @@ interface ValueTooLarge {
   readonly message: string;
   readonly known: "not executed";
 }
+type VardState = PersistentMap<string, string>;
 type Verdict = boolean | Check;
+interface VersionDefect {
+  readonly rule: string;
+  readonly evidence: NonNullable<Evidence>;
+}
 interface VersionHistory<C = never> {
   readonly current: number;
   readonly earlier?: Readonly<Record<number, EarlierVersion<C>>>;
@@ -5817,6 +7441,7 @@ interface VersionStatus {
 interface Versions<C, S, M> extends VersionHistory<C> {
   readonly switchover?: Switchover<S, M>;
 }
+type View = Ballot;
 interface Violation {
   readonly code: string;
   readonly rule: string;
@@ -5833,9 +7458,19 @@ interface Vote$ironrsm {
   readonly batch: Uint8Array;
   readonly digest: Uint8Array;
 }
+interface Vote$wormlog {
+  readonly voted: number;
+  readonly value: Uint8Array | null;
+}
+interface Voter extends Peer$raft, ServerId {
+}
 interface Waiting {
   readonly missing: readonly number[];
   readonly different: readonly (readonly string[])[];
+}
+interface Waiting$raft<T> {
+  readonly queue: Queue<T>;
+  readonly bytes: number;
 }
 declare class WaitingQueue<R extends Expiring> {
   #private;
@@ -5877,19 +7512,24 @@ interface Walked<S = unknown, A = unknown> {
   readonly stopped?: "time";
 }
 interface Watched {
-  readonly versions: OrderedMap<number>;
-  readonly issued: number;
-}
-interface Watched$ironrsm {
   readonly versions: PersistentMap<string, number>;
   readonly issued: number;
   readonly swept: number;
+}
+interface Watched$ironkv {
+  readonly versions: OrderedMap<number>;
+  readonly issued: number;
 }
 interface WatchedStep<W> {
   readonly node: EndPoint;
   readonly events: readonly StepEvent[];
   readonly actions: readonly W[];
   readonly threw: boolean;
+}
+declare class Watermarks {
+  segments: number[];
+  covers(segment: number): boolean;
+  raise(segment: number): boolean;
 }
 interface Weight {
   readonly keys: number;
@@ -5914,12 +7554,49 @@ interface WireBounds {
   readonly keyBytes: number;
   readonly valueBytes: number;
 }
+interface WithHistory {
+  readonly raft: RaftHistory;
+}
 interface WithSystemOptions {
   readonly systemOptions?: SystemOptions | undefined;
   readonly changes?: boolean | undefined;
   readonly handOvers?: boolean | undefined;
 }
 type Workload = "a" | "b" | "c" | "d" | "e" | "f";
+declare class WormHost implements Host<WormMessage, ActionRecord> {
+  #private;
+  readonly me: EndPoint;
+  readonly configuration: Configuration$wormlog2;
+  readonly store: RegisterStore;
+  readonly library: RegisterLibrary;
+  readonly link: ChainLink;
+  constructor(configuration: Configuration$wormlog2, me: EndPoint);
+  next(io: Io$wormlog2): void;
+  wakeAtMs(): number;
+  get role(): Message$wormlog2<"status">["role"];
+}
+type WormMessage = TypeOf<typeof wormSchema>;
+declare class WormSpaceClient {
+  #private;
+  private constructor();
+  static open(cluster: ClusterConfig | string, { timeoutMs, keyFile }?: WormSpaceClientOptions): Promise<E.Either<string, WormSpaceClient>>;
+  get address(): EndPoint;
+  get stepsChecked(): number;
+  alloc(segment: number, owner: Uint8Array, options?: CallOptions): RegisterReply<Uint8Array>;
+  owner(segment: number, options?: CallOptions): RegisterReply<Uint8Array | null>;
+  trim(segment: number, options?: CallOptions): RegisterReply<void>;
+  capture(address: number, options?: CallOptions): RegisterReply<Captured>;
+  captureSegment(segment: number, options?: CallOptions): RegisterReply<Token>;
+  write(address: number, value: Uint8Array, options?: WriteOptions): RegisterReply<Uint8Array>;
+  writeUnsafe(address: number, value: Uint8Array, options?: CallOptions): RegisterReply<Uint8Array>;
+  writeBatch(address: number, values: readonly Uint8Array[], options?: WriteOptions): Promise<readonly Awaited<RegisterReply<Uint8Array>>[]>;
+  read(address: number, options?: CallOptions): RegisterReply<Uint8Array | null>;
+  listen(address: number, options?: CallOptions): RegisterReply<Uint8Array>;
+  close(): Promise<void>;
+}
+interface WormSpaceClientOptions extends CallOptions {
+  readonly keyFile?: string;
+}
 type Write = {
   readonly tag: "set";
   readonly key: Uint8Array;
@@ -5975,6 +7652,9 @@ type Write$ironkv = Write | {
   readonly expected: readonly Expected[];
   readonly commands: readonly Write[];
 };
+interface WriteOptions extends CallOptions {
+  readonly token?: Token;
+}
 type WriteOutcome = {
   readonly tag: "done";
   readonly done: boolean;
@@ -5992,6 +7672,10 @@ interface WriteRecord {
   readonly seqno: number;
   readonly outcome: WriteOutcome;
 }
+interface Written {
+  readonly entry: Entry$raft;
+  readonly prevTerm: number;
+}
 interface WrittenCluster {
   readonly nodes: readonly ClusterNode<string>[];
   readonly application: string | null;
@@ -6004,15 +7688,6 @@ declare const ackStatuses: readonly [
   "refused"
 ];
 declare const actions: {
-  readonly enterNewView: {
-    readonly action: "enterNewView";
-  };
-  readonly enterPhase2: {
-    readonly action: "enterPhase2";
-  };
-  readonly truncate: {
-    readonly action: "truncate";
-  };
   readonly decide: {
     readonly action: "decide";
   };
@@ -6021,6 +7696,17 @@ declare const actions: {
   };
   readonly catchUp: {
     readonly action: "catchUp";
+  };
+};
+declare const actions$ironrsm: {
+  readonly enterNewView: {
+    readonly action: "enterNewView";
+  };
+  readonly enterPhase2: {
+    readonly action: "enterPhase2";
+  };
+  readonly truncate: {
+    readonly action: "truncate";
   };
   readonly checkViewTimeout: {
     readonly action: "checkViewTimeout";
@@ -6048,8 +7734,18 @@ declare const actionsOf: <S, M extends Tagged$ironkeel>() => Builders<S, M, unde
   choosing<W>(witnesses: Action<S, M, W>["witnesses"]): Builders<S, M, W>;
   onBoot(act: (s: S, booted: Booted) => Successor<S, M>): BootAction<S, M>;
 };
+declare const actionsOfRole: <S>() => <N extends keyof S & string, T extends Readonly<Record<string, Action<NonNullable<S[N]>, {
+  readonly tag: string;
+}>>>>(role: N, table: T) => {
+  readonly [Name in keyof T]: T[Name] extends Action<NonNullable<S[N]>, infer M, infer W, infer F> ? Action<S, M, W, F> : never;
+};
+declare const activeVersion: (host: ServiceRoles) => number;
 declare const add: (a: number, b: number) => number;
+declare const addressMax: number;
 declare const addressOf: (e: EndPoint) => string;
+declare const addressOf$protocol: (s: ServiceReplica, index: number) => EndPoint;
+declare const addressOf$wormspace: (segment: number, offset: number) => number;
+declare const admit: (s: ServiceReplica, source: EndPoint, m: AdmittedMessage) => Admission;
 declare const afterOthers = -1;
 declare const allCommandsMax = 65536;
 declare const allValuesBytesMax: number;
@@ -6061,14 +7757,25 @@ declare const alwaysStep: <S, A>(name: string, predicate: (before: S, action: A,
 declare const answersTo: (all: readonly Resting[], also?: Pick<Progress, "reached" | "waitingFor" | "check">) => Progress;
 declare const anyKind: unique symbol;
 declare const anytime: () => number;
+declare const appended: <T>(q: Queue<T>, item: T) => Queue<T>;
+declare const applicationTime: ({ time, membership }: Pick<SessionsRecord, "time" | "membership">) => number;
 declare const applications: Readonly<Record<string, AnyApplication>>;
 declare const applied: (held: Held, command: Command, bounds: Bounds) => Applied;
 declare const applyMany: (before: KvState, requests: readonly Uint8Array[], timeMs: number) => AppliedMany<KvState>;
 declare const applyPatch: (source: string, patch: Patch) => string;
 declare const arbitraryOf: <A>(schema: Schema<A>) => fc$ironkeel.Arbitrary<A>;
-declare const askStatus: (options: ClientOptions, timeoutMs: number) => Promise<E.Either<string, readonly HostStatus[]>>;
-declare const askStatus$ironrsm: (options: ClientOptions$ironrsm, timeoutMs: number) => Promise<E.Either<string, readonly ReplicaStatus[]>>;
+declare const ascending: <V>(entries: Iterable<readonly [
+  number,
+  V
+]>) => (readonly [
+  number,
+  V
+])[];
+declare const askStatus: (options: ClientOptions$ironrsm, timeoutMs: number) => Promise<E.Either<string, readonly ReplicaStatus[]>>;
+declare const askStatus$ironkv: (options: ClientOptions, timeoutMs: number) => Promise<E.Either<string, readonly HostStatus[]>>;
 declare const askedOf: (words: readonly string[]) => string;
+declare const askedToCatchUp: <S extends ServiceReplica>(s: S, target: EndPoint) => Effect<S>;
+declare const askingToJoin: (s: ServiceReplica) => readonly Packet<ServiceMessage>[];
 declare const askingUsers: <M, Asked, Answer>(random: Random, options: DrawOptions, asking: AskingWords<M, Asked, Answer>) => AskingUsers<M>;
 declare const async: NetworkSemantics;
 declare const auditsOf: <T extends SystemTypes>(system: AuditedSystem<T>) => Audits;
@@ -6077,10 +7784,14 @@ declare const awaitedFields: <S>(S: IronSchemable<S>) => {
   address: import("fp-ts/lib/HKT").HKT<S, EndPoint>;
   key: import("fp-ts/lib/HKT").HKT<S, string>;
 };
+declare const awaitsTime: (s: ServiceReplica) => boolean;
 declare const badArgument: (what: string) => BadArgument;
 declare const ballotOrd: Ord.Ord<Ballot>;
 declare const ballotSpan: number;
 declare const batchCodec: Codec<Batch>;
+declare const batchGapMsMax = 60000;
+declare const batchIn: (bytes: Uint8Array) => Batch;
+declare const below: <V>(table: PersistentMap<number, V>, opn: number) => PersistentMap<number, V>;
 declare const body: t.TypeC<{
   format: t.LiteralC<"ironkeel-counterexample">;
   version: t.UnionC<[
@@ -6121,9 +7832,14 @@ declare const body: t.TypeC<{
     t.PartialC<{
       changes: t.BooleanC;
       handOvers: t.BooleanC;
+      settledSends: t.BooleanC;
       systemOptions: t.UnknownRecordC;
       protocolVersion: t.Type<number, number, unknown>;
       strengths: t.RecordC<t.StringC, t.NumberC>;
+      mutations: t.ArrayC<t.TypeC<{
+        at: t.Type<number, number, unknown>;
+        seed: t.Type<number, number, unknown>;
+      }>>;
       triggers: t.ArrayC<t.IntersectionC<[
         t.TypeC<{
           after: t.StringC;
@@ -6147,6 +7863,7 @@ declare const body: t.TypeC<{
         address: string;
       } & {
         joined?: boolean;
+        roles?: readonly string[];
       })[];
       application: string | null;
       parameters: {
@@ -6185,22 +7902,57 @@ declare const brokenAlong: <S, A extends ActionValue>(model: StateModel<S, A>, a
 declare const bundleMessagesDefault = 4096;
 declare const busy: NetworkSemantics;
 declare const bytesOfKey: (text: string) => Uint8Array;
+declare const bytesOfRequest: (request: Request$shared) => number;
 declare const bytesOfStep: ({ events }: StepRecord<unknown>) => number;
 declare const callKey: ({ op, key, args }: Call) => string;
 declare const callOf: (command: Command) => Call;
+declare const callSchema: Schema<Call$wormspace>;
 declare const callText: ({ op, key, args }: Call, result: Result | undefined) => string;
 declare const campaign: (simulation: Simulation, options: CampaignOptions) => Promise<CampaignResult>;
 declare const casRegisterModel: CallModel<Value, CasRegisterCall, Value>;
+declare const catchUpContinued: <S extends ServiceReplica>(s: S) => Effect<S> | undefined;
+declare const chainSchema: Schema<{
+  readonly epoch: number;
+  readonly members: readonly number[];
+  readonly base: number;
+}>;
+declare const changed: (m: Membership, r: MembersRequest, opn: number) => Membership;
 declare const changedEqual: (before: unknown, after: unknown, other: unknown) => Difference | undefined;
+declare const changesSchema: Schema<readonly {
+  readonly store: number;
+  readonly account: string;
+  readonly amount: number;
+}[]>;
 declare const checkLinearizability: <S, Op, Out>(model: Model<S, Op, Out>, history: readonly Operation<Op, Out>[], limits?: CheckLimits, witness?: readonly number[]) => Linearizability;
 declare const checkTla: (path: string, options?: TlaCheckOptions) => Promise<TlaCheckResult>;
 declare const checkedBy: <S, Op extends Call, Out extends Result>(model: CallModel<S, Op, Out>) => Pick<AskingWords<unknown, unknown, unknown>, "model" | "ownModel">;
+declare const choice: <const N extends string>(names: readonly [
+  N,
+  ...N[]
+], meaning: string, initial?: NoInfer<N>) => Parameter;
 declare const clientKinds: readonly KvMessage["tag"][];
+declare const clientSchema: Schema<{
+  readonly tag: "request";
+  readonly seqno: number;
+  readonly body: Uint8Array<ArrayBufferLike>;
+} | {
+  readonly tag: "reply";
+  readonly seqno: number;
+  readonly count: number;
+  readonly body: Uint8Array<ArrayBufferLike>;
+} | {
+  readonly tag: "redirect";
+  readonly seqno: number;
+  readonly leader: EndPoint;
+}>;
 declare const clientSocketFor: (config: ClusterConfig) => ClientSocketOptions;
+declare const clockAfter: (clock: LogClock, stamp: number, nowMs: number) => LogClock;
+declare const clockAt: ({ stamp, atMs }: LogClock, nowMs: number) => number;
 declare const closedError: (sent: boolean) => Closed;
 declare const clusterIn: ({ nodes, application, administrators, parameters }: WrittenCluster) => ClusterDescription;
 declare const codePoints: fc$ironkeel.Arbitrary<string>;
 declare const codecOf: <M>(schema: Schema<M>) => Codec<M>;
+declare const comingBack: <S extends ServiceReplica>(initial: S, life: number) => S;
 declare const commandCodec: Codec<KvCommand>;
 declare const commandSchema: Schema<Command$ironkv>;
 declare const commandSchemaOf: (bounds: WireBounds) => Schema<Command>;
@@ -6213,6 +7965,85 @@ declare const configurationDigest: (identity: Omit<JournalIdentity, "configurati
 declare const configurationOf: ({ seqno }: Ballot) => number;
 declare const configurationsMax: number;
 declare const copied: (value: unknown) => unknown;
+declare const coreParameterTable: {
+  readonly electionTimeoutMs: readonly [
+    500,
+    2,
+    600000,
+    "a follower campaigns after 1 to 2 times this long without a leader",
+    "own"
+  ];
+  readonly heartbeatPeriodMs: readonly [
+    100,
+    1,
+    60000,
+    "between a leader's heartbeats, and between a candidate's requests",
+    "own"
+  ];
+  readonly commitNoticeMs: readonly [
+    5,
+    0,
+    60000,
+    "how long a leader waits for an append to carry a new commit index",
+    "own"
+  ];
+  readonly inflightEntriesMax: readonly [
+    2048,
+    1,
+    65536,
+    "entries sent to a follower and not yet acknowledged",
+    "own"
+  ];
+  readonly inflightBytesMax: readonly [
+    number,
+    16,
+    number,
+    "bytes sent to a follower and not yet acknowledged",
+    "own"
+  ];
+  readonly catchUpOpsMax: readonly [
+    1024,
+    1,
+    4096,
+    "entries in one append message",
+    "own"
+  ];
+  readonly catchUpBytesMax: readonly [
+    number,
+    16,
+    number,
+    "bytes of one append message; a single entry may exceed it",
+    "own"
+  ];
+  readonly retainOpsMax: readonly [
+    65536,
+    1,
+    number,
+    "applied entries that are kept for lagging followers",
+    "own"
+  ];
+  readonly retainBytesMax: readonly [
+    number,
+    0,
+    number,
+    "bytes of entries that are kept for lagging followers",
+    "own"
+  ];
+  readonly pieceBytesMax: readonly [
+    number,
+    16,
+    number,
+    "bytes of one piece of a snapshot",
+    "own"
+  ];
+  readonly receiveMax: readonly [
+    256,
+    1,
+    65536,
+    "packets that a host takes in one step",
+    "own"
+  ];
+};
 declare const counter: {
   piece: (state: number, after: Uint8Array | null, bytesMax: number) => Piece | undefined;
   join: (state: number, bytes: Uint8Array) => E.Either<string, number>;
@@ -6252,16 +8083,33 @@ declare const counterexampleSuite: (system: {
   counterexamples(): Promise<Counterexamples>;
 }, folder: string) => void;
 declare const counterexamplesOf: <T extends SystemTypes>(system: SimulatedSystem<T>, plain?: PlainConstants<T["constants"]>) => Counterexamples;
+declare const counters: ({ executor }: ServiceRoles) => {
+  operationsExecuted: number;
+  operationsDropped: number;
+  sessionsLive: number;
+};
 declare const coverageOf: (looks: readonly (readonly HostStatus[])[]) => Coverage;
+declare const covers: (token: Token, address: number) => boolean;
 declare const crash: NetworkSemantics;
 declare const crashModel: <S, M>(parts: CrashModelParts<S, M>) => SuccessorModel<CrashingCluster<S, M>, string>;
+declare const decide: <S extends ServiceReplica>(s: S, view: View | null, batch: Uint8Array) => S;
 declare const decodeCount: (bytes: Uint8Array) => E.Either<string, number>;
 declare const decodeReply: (bytes: Uint8Array) => E.Either<string, KvReply>;
+declare const decodeSessions: (bytes: Uint8Array, { parameters: { sessionWindow: window } }: Pick<Configuration, "parameters">) => E.Either<string, Encoded>;
 declare const decodedBytesOf: (value: unknown) => number;
 declare const defaultParameters: Parameters$ironkv;
 declare const defaultParameters$ironrsm: Parameters$ironrsm;
 declare const defaultParameters$lock: Parameters$lock;
+declare const defaultServiceParameters: ServiceParameters;
 declare const defaultSizes: {
+  readonly wasteBytesMax: 16384;
+  readonly queueUnusedMax: 1024;
+  readonly comparisonsMax: 64;
+  readonly digestEntriesMax: 64;
+  readonly longBatchBytes: 1024;
+  readonly roundsMax: 64;
+};
+declare const defaultSizes$ironkv: {
   readonly chunkKeysMax: 256;
   readonly chunkKeysMin: 64;
   readonly logSlack: 1024;
@@ -6271,16 +8119,9 @@ declare const defaultSizes: {
   readonly slabValueBytesMax: 512;
   readonly versionsKept: 65536;
 };
-declare const defaultSizes$ironrsm: {
-  readonly wasteBytesMax: 16384;
-  readonly queueUnusedMax: 1024;
-  readonly comparisonsMax: 64;
-  readonly digestEntriesMax: 64;
-  readonly longBatchBytes: 1024;
-  readonly roundsMax: 64;
-};
 declare const defaultsIn: <T extends ParameterTable>(table: T) => ParametersIn<T>;
 declare const defineCommand: <const F extends CommandFlags>(command: SystemCommand<F>) => SystemCommand;
+declare const defineObject: <const N extends string, S, C, R>(parts: ObjectParts<N, S, C, R>) => AtomicObject<N, S, C, R>;
 declare const defineSystem: <C, H, S, M extends Tagged, Step extends Tagged, G, Spec, SpecStep>(parts: SystemParts<Bundle<C, H, S, M, Step, G, Spec, SpecStep>>) => TypedSystem<Bundle<C, H, S, M, Step, G, Spec, SpecStep>>;
 declare const deliverable: <M>(network: NetworkSemantics, inFlight: readonly Packet<M>[]) => readonly number[];
 declare const digestBytes = 16;
@@ -6288,11 +8129,17 @@ declare const digestOf: (bytes: Uint8Array) => Uint8Array;
 declare const drawInt: (seed: number, min: number, max: number) => Drawn;
 declare const drawNodes: (random: Random, options: DrawOptions, least: number, most: number) => readonly EndPoint[];
 declare const drawNumbers: (random: Random, choices?: ParameterChoices) => Readonly<Record<string, number>>;
+declare const drawServiceParameters: (random: Random) => ServiceParameters;
 declare const drawToken: () => number;
+declare const dropped: <T>(q: Queue<T>, count: number) => Queue<T>;
 declare const durableBlocks: (disk: Disk, path: string, offset: number, salt?: string) => number | undefined;
 declare function encodeCommand(command: KvCommand): Uint8Array;
 declare function encodeCommand(command: LegacyKvCommand): Uint8Array;
+declare const encodeSessions: ({ time, sessions: s, membership }: Encoded, window: number) => Uint8Array;
 declare const endPoint: (text: string) => EndPoint;
+declare const engineSchema: <P extends {
+  readonly tag: string;
+}>(peers: PeerMessages<P>, version?: number) => Schema<EngineMessage<P>>;
 declare const entry: <S, A extends ActionValue>(parts: Omit<ExplorationEntry, "make"> & {
   readonly make: (size: number, bound: number, operations: number) => Promise<StateModel<S, A>>;
 }) => ExplorationEntry;
@@ -6302,12 +8149,17 @@ declare const equalChanges: (aBefore: unknown, a: unknown, bBefore: unknown, b: 
 declare const equalValues: (a: unknown, b: unknown) => boolean;
 declare const eventually: <S>(f: Formula$ironkeel<S>) => Formula$ironkeel<S>;
 declare const eventuallyAlways: <S>(name: string, predicate: (state: S) => boolean) => StateProperty<S>;
+declare const everyAnswer: <S, M extends {
+  readonly tag: string;
+}, G>(name: string, source: string, predicate: (answer: M, change: Change<S, M>, cluster: Cluster<S, M, G>) => Evidence) => ClusterInvariant<S, M, G>;
 declare const everyEntry: <S, M extends Tagged, G, K extends string | number, V>(name: string, source: string, table: (state: S) => PersistentMap<K, V>, predicate: (value: V, key: K, state: S, host: EndPoint, cluster: Cluster<S, M, G>) => Evidence) => ClusterInvariant<S, M, G>;
 declare const everyHost: <S, M extends Tagged, G>(name: string, source: string, predicate: (state: S, host: EndPoint, cluster: Cluster<S, M, G>) => Evidence) => ClusterInvariant<S, M, G>;
 declare const everyPacket: <S, M extends Tagged, G, T extends M["tag"]>(name: string, source: string, tag: T, predicate: (packet: Packet<Extract<M, {
   tag: T;
 }>>, cluster: Cluster<S, M, G>) => Evidence) => ClusterInvariant<S, M, G>;
 declare const everyStep: <S, M extends Tagged, G>(name: string, source: string, predicate: (before: S, after: S, cluster: Cluster<S, M, G>) => Evidence) => ClusterInvariant<S, M, G>;
+declare const excessIn: (bounds: readonly Bound[]) => Evidence;
+declare const execute: (s: ServiceReplica, firstNeeded: number) => Execution | undefined;
 declare const exitCodes: {
   readonly ok: 0;
   readonly violation: 1;
@@ -6318,6 +8170,12 @@ declare const exitCodes: {
 };
 declare const expectTla: (path: string, { violates, distinct, ...options }?: TlaExpectation) => Promise<TlaCheckResult>;
 declare const expectedSchemaOf: ({ keyBytes, valueBytes }: WireBounds) => Schema<Expected>;
+declare const expectsNewcomer: (s: ServiceReplica) => boolean;
+declare const expensiveChecks: readonly [
+  "fullComparison",
+  "crashPoints",
+  "differentialTests"
+];
 declare const explanationLines: (operations: readonly ShownOperation[], e: Explanation) => readonly string[];
 declare const explore: <S, A extends ActionValue>(model: StateModel<S, A>, options?: ExploreOptions) => Promise<Exploration<S, A>>;
 declare const exploreInParallel: (source: ModelSource, workers: number, options?: ExploreOptions) => Promise<Exploration>;
@@ -6338,6 +8196,7 @@ declare const facts: t$ironkeel2.IntersectionC<[
       }>,
       t$ironkeel2.PartialC<{
         joined: t$ironkeel2.BooleanC;
+        roles: t$ironkeel2.ReadonlyArrayC<t$ironkeel2.StringC>;
       }>
     ]>>;
     parameters: t$ironkeel2.RecordC<t$ironkeel2.StringC, t$ironkeel2.NumberC>;
@@ -6354,8 +8213,8 @@ declare const facts: t$ironkeel2.IntersectionC<[
     protocolVersion: t$ironkeel2.NumberC;
   }>
 ]>;
-declare const failed: (error: ClientError) => Settlement;
-declare const failed$ironrsm: (error: ClientError$ironrsm) => Outcome$ironrsm;
+declare const failed: (error: ClientError) => Outcome$ironrsm;
+declare const failed$ironkv: (error: ClientError$ironkv) => Settlement;
 declare const faultNames: readonly [
   "loss",
   "duplicate",
@@ -6378,11 +8237,21 @@ declare const faultNames: readonly [
   "rollback",
   "truncate"
 ];
+declare const fill: <K, V>(native: {
+  set(key: K, value: V): void;
+}, entries: Iterable<readonly [
+  K,
+  V
+]>) => void;
 declare const findJournals: (paths: readonly string[]) => E.Either<Unauditable, ClusterJournals>;
 declare const firstBallotOf: (configuration: number) => Ballot;
 declare const firstDifference: (a: unknown, b: unknown) => Difference | undefined;
-declare const firstLimits: ({ sessionsMax, sessionIdleMs, sessionShare, replyBytesMax }: Parameters$ironrsm) => Limits;
+declare const firstLimits: ({ sessionsMax, sessionIdleMs, sessionShare, replyBytesMax }: Limits) => Limits;
+declare const firstLimits$ironrsm: (parameters: Parameters$ironrsm) => Limits;
+declare const firstSegmentOf: (space: number) => number;
 declare const firstViolation: (checks: Iterable<() => Check>) => Check;
+declare const fittingCount: (queue: PositionQueue<Request$shared>, { batchRequestsMax, batchBytesMax }: ServiceParameters) => number;
+declare const fittingCount$protocol: (q: Queue<Request$shared>, { batchRequestsMax, batchBytesMax }: ServiceParameters) => number;
 declare const flaky: NetworkSemantics;
 declare const follow: <S, A extends ActionValue>(model: StateModel<S, A>, actions: readonly A[], initial?: readonly S[]) => readonly S[] | undefined;
 declare const formerMax = 16;
@@ -6390,22 +8259,30 @@ declare const foundersOf: <A>(nodes: readonly ClusterNode<A>[]) => readonly Clus
 declare const fromPlain: (plain: unknown) => E.Either<string, unknown>;
 declare const ghost: <T extends ActionTypes & SystemTypes, N, P = never>(system: TypedSystem<T>, parts: GhostParts<T, N, P>) => TypedSystem<GhostTypes<T, N, P>>;
 declare const guardOf: <A>(described: Schema<A>) => Guard.Guard<unknown, A>;
+declare const handOver: (token: Token, address: number, to: EndPoint) => Token;
 declare const handOversOption: SimulationOption;
 declare const handlers: <S, M extends Tagged = never, In = never, Out = never, const P extends ParameterTable = Record<never, never>, G = null, Spec = null, SpecStep = never>(parts: HandlerParts<S, M, In, Out, P, G, Spec, SpecStep>) => TypedSystem<HandlerTypes<S, M, In, Out, P, G, Spec, SpecStep>>;
 declare const hasKeyCount: (value: object, count: number) => boolean;
+declare const hasRoom: (parameters: ServiceParameters, count: number, bytes: number, length: number) => boolean;
+declare const healthFrom: (parts: HealthParts) => NodeHealth;
 declare const holds: Check;
 declare const hostModel: <T extends HostTypes>(parts: HostModelParts<T>) => SuccessorModel<HostedState<T>, HostedStep<T>>;
-declare const hostedBy: <T extends ActionTypes>({ protocol, codec, constants, constantsFor, agreed, fixed, service, stepInvariants, openerOf, returning, versions, stateVersion, varying, toleratesClockLeap, health, answersFirst, }: NodeDefinition<T>, { createHost, components, counters, restore, members, health: hostHealth, handOver, activeVersion }: Hosted<T>) => SystemDefinition<T>;
+declare const hostedBy: <T extends ActionTypes>({ protocol, codec, wireName, constants, constantsFor, agreed, fixed, stored, service, stepInvariants, openerOf, returning, versions, stateVersion, varying, toleratesClockLeap, health, answersFirst, }: NodeDefinition<T>, { createHost, components, counters, restore, members, health: hostHealth, handOver, activeVersion }: Hosted<T>) => SystemDefinition<T>;
 declare const hosts: <S, A extends ActionValue>(parts: Omit<Hosts, "make"> & {
   readonly make: (size: number, bound: number) => Promise<StateModel<S, A>>;
 }) => Hosts;
 declare const hostsMax = 256;
 declare const ignoring = "ignore";
 declare const inMemory: <S, M>({ durable, waiting }: CrashingNode<S, M>) => S;
+declare const inboundChecked: <S extends ServiceReplica>(s: S, i: Inbound) => Effect<S>;
+declare const indexIn: (s: ServiceReplica, address: EndPoint) => number;
+declare const indexOf: (s: ServiceReplica) => number;
+declare const initService: <P extends ServiceParameters>(configuration: Configuration<P>, me: EndPoint) => ServiceReplica<P>;
+declare const insertAscending: (list: number[], index: number) => boolean;
 declare const inspectFile: (path: string, systemNamed?: SystemLookup) => Promise<E.Either<string, InspectedFile>>;
 declare const interpret: <S extends URIS>(words: IronSchemable1<S>) => <A>(described: Schema<A>) => Kind<S, A>;
 declare const ironkv: typeof ironkv$ironkv & DefinitionMembers<KvTypes>;
-declare const ironkv$ironkv: TypedSystem<Bundle<Configuration, KvHost, HostState, {
+declare const ironkv$ironkv: TypedSystem<Bundle<Configuration$ironkv, KvHost, HostState, {
   readonly tag: "request";
   readonly session: Session;
   readonly seqno: number;
@@ -6424,7 +8301,7 @@ declare const ironkv$ironkv: TypedSystem<Bundle<Configuration, KvHost, HostState
   readonly session: Session;
   readonly seqno: number;
   readonly time: number;
-  readonly reason: Refusal;
+  readonly reason: Refusal$ironkv;
 } | {
   readonly tag: "redirect";
   readonly session: Session;
@@ -6643,11 +8520,11 @@ declare const ironkv$ironkv: TypedSystem<Bundle<Configuration, KvHost, HostState
 } & {
   readonly timeMs: number;
 }), KvHistory, KvSpec, KvSpecStep>>;
-declare const ironkvCluster: (configuration: Configuration) => ClusterModel<HostState, KvMessage, KvHistory, KvSpec, KvSpecStep>;
-declare const ironkvConstants: (cluster: ClusterDescription) => E.Either<readonly string[], Configuration>;
+declare const ironkvCluster: (configuration: Configuration$ironkv) => ClusterModel<HostState, KvMessage, KvHistory, KvSpec, KvSpecStep>;
+declare const ironkvConstants: (cluster: ClusterDescription) => E.Either<readonly string[], Configuration$ironkv>;
 declare const ironkvDefinition: SystemDefinition<KvTypes>;
 declare const ironkvNodes: NodeDefinition<KvTypes>;
-declare const ironkvProtocol: ActionProtocol<Configuration, HostState, KvMessage, {
+declare const ironkvProtocol: ActionProtocol<Configuration$ironkv, HostState, KvMessage, {
   readonly tag: "expire";
 } | {
   readonly tag: "ignore";
@@ -6840,7 +8717,7 @@ declare const ironrsm$ironrsm: TypedSystem<Bundle<Configuration$ironrsm, Replica
   readonly session: number;
   readonly seqno: number;
   readonly time: number;
-  readonly reason: Refusal$ironrsm;
+  readonly reason: Refusal;
 } | {
   readonly tag: "ended";
   readonly session: number;
@@ -6849,6 +8726,67 @@ declare const ironrsm$ironrsm: TypedSystem<Bundle<Configuration$ironrsm, Replica
 } | {
   readonly tag: "redirect";
   readonly view: Ballot;
+} | {
+  readonly tag: "catchUpRequest";
+  readonly opn: number;
+} | {
+  readonly tag: "catchUpSupply";
+  readonly opn: number;
+  readonly batches: readonly Uint8Array[];
+  readonly opsComplete: number;
+} | {
+  readonly tag: "stateRequest";
+  readonly opn: number;
+  readonly at: Cursor;
+} | {
+  readonly tag: "statePiece";
+  readonly opn: number;
+  readonly at: Cursor;
+  readonly bytes: Uint8Array;
+  readonly next: Cursor | null;
+  readonly digest: Uint8Array;
+} | {
+  readonly tag: "stateDigest";
+  readonly opn: number;
+  readonly digest: number;
+} | {
+  readonly tag: "join";
+  readonly configuration: number;
+  readonly life: number;
+} | {
+  readonly tag: "change";
+  readonly configuration: number;
+  readonly add: Awaited$shared | null;
+  readonly remove: EndPoint | null;
+  readonly limits: Limits | null;
+} | {
+  readonly tag: "statusRequest";
+  readonly nonce: number;
+} | {
+  readonly tag: "status";
+  readonly nonce: number;
+  readonly view: Ballot;
+  readonly leading: boolean;
+  readonly opsComplete: number;
+  readonly truncationPoint: number;
+  readonly sessions: number;
+  readonly belongs: boolean;
+  readonly members: readonly Awaited$shared[];
+  readonly awaited: Awaited$shared | null;
+  readonly limits: Limits;
+} | {
+  readonly tag: "read";
+  readonly reader: number;
+  readonly number: number;
+  readonly value: Uint8Array;
+} | {
+  readonly tag: "answer";
+  readonly reader: number;
+  readonly number: number;
+  readonly value: Uint8Array | null;
+} | {
+  readonly tag: "upgrade";
+  readonly version: number;
 } | {
   readonly tag: "1a";
   readonly ballot: Ballot;
@@ -6885,64 +8823,6 @@ declare const ironrsm$ironrsm: TypedSystem<Bundle<Configuration$ironrsm, Replica
   readonly suspicious: boolean;
   readonly opsComplete: number;
 } | {
-  readonly tag: "catchUpRequest";
-  readonly opn: number;
-} | {
-  readonly tag: "catchUpSupply";
-  readonly opn: number;
-  readonly batches: readonly Uint8Array[];
-  readonly opsComplete: number;
-} | {
-  readonly tag: "stateRequest";
-  readonly opn: number;
-  readonly at: Cursor;
-} | {
-  readonly tag: "statePiece";
-  readonly opn: number;
-  readonly at: Cursor;
-  readonly bytes: Uint8Array;
-  readonly next: Cursor | null;
-  readonly digest: Uint8Array;
-} | {
-  readonly tag: "stateDigest";
-  readonly opn: number;
-  readonly digest: number;
-} | {
-  readonly tag: "join";
-  readonly configuration: number;
-  readonly life: number;
-} | {
-  readonly tag: "change";
-  readonly configuration: number;
-  readonly add: Awaited$ironrsm | null;
-  readonly remove: EndPoint | null;
-  readonly limits: Limits | null;
-} | {
-  readonly tag: "statusRequest";
-  readonly nonce: number;
-} | {
-  readonly tag: "status";
-  readonly nonce: number;
-  readonly view: Ballot;
-  readonly leading: boolean;
-  readonly opsComplete: number;
-  readonly truncationPoint: number;
-  readonly sessions: number;
-  readonly belongs: boolean;
-  readonly members: readonly Awaited$ironrsm[];
-  readonly awaited: Awaited$ironrsm | null;
-  readonly limits: Limits;
-} | {
-  readonly tag: "read";
-  readonly reader: number;
-  readonly number: number;
-  readonly value: Uint8Array;
-} | {
-  readonly tag: "answer";
-  readonly reader: number;
-  readonly number: number;
-  readonly value: Uint8Array | null;
-} | {
   readonly tag: "confirm";
   readonly ballot: Ballot;
   readonly round: number;
@@ -6950,9 +8830,6 @@ declare const ironrsm$ironrsm: TypedSystem<Bundle<Configuration$ironrsm, Replica
   readonly tag: "confirmed";
   readonly ballot: Ballot;
   readonly round: number;
-} | {
-  readonly tag: "upgrade";
-  readonly version: number;
 }, {
   readonly tag: "answerReads";
 } | {
@@ -7003,7 +8880,7 @@ declare const ironrsm$ironrsm: TypedSystem<Bundle<Configuration$ironrsm, Replica
 } & {
   readonly timeMs: number;
 } & {
-  readonly witness: Asked$ironrsm2;
+  readonly witness: Asked$ironrsm;
 }) | ({
   readonly tag: "handOver";
 } & {
@@ -7080,7 +8957,7 @@ declare const ironrsmProtocol: ActionProtocol<Configuration$ironrsm, Replica, Rs
 } & {
   readonly timeMs: number;
 } & {
-  readonly witness: Asked$ironrsm2;
+  readonly witness: Asked$ironrsm;
 }) | ({
   readonly tag: "handOver";
 } & {
@@ -7108,17 +8985,23 @@ declare const ironrsmProtocol: ActionProtocol<Configuration$ironrsm, Replica, Rs
 })>;
 /** @deprecated */
 declare const ironrsmRefinement: HostRefinement<RsmTypes>;
+declare const isConsistent: (record: SessionsRecord, window: number) => boolean;
 declare const isError: (result: Result) => result is {
   readonly error: string;
 };
 declare const isInt: (value: unknown, min: number, max: number) => value is number;
+declare const isMember: (s: ServiceReplica) => boolean;
+declare const isOfClient: (r: Request$shared) => r is ClientRequest;
 declare const isOfHostAlone: (plant: Plant) => boolean;
-declare const isOfMembers: (r: Request$ironrsm) => r is MembersRequest;
+declare const isOfMembers: (r: Request$shared) => r is MembersRequest;
+declare const isOutsider: (s: ServiceReplica, address: EndPoint) => boolean;
 declare const isOver: ({ endsAtMs }: Pick<Held, "endsAtMs">, timeMs: number) => boolean;
+declare const isOwed: (s: ServiceReplica, r: Request$shared) => boolean;
 declare const isRead: (command: Command) => command is Read;
 declare const isRead$ironkv: (command: Command$ironkv) => command is Read$ironkv;
 declare const isReading: (command: KvOperation) => boolean;
 declare const isText: (value: unknown, lengthMax: number) => value is string;
+declare const itemsOf: <T>({ first, next, items }: Queue<T>) => T[];
 declare const itfNone: {
   tag: string;
   value: {
@@ -7133,21 +9016,28 @@ declare const journalFileName: (node: string, incarnation: number, file: number)
 declare const jsonHistory: (recorder: HistoryRecorder<Call, Result>, model: string, limits?: Pick<RecordedHistory, "valueBytesMax">) => string;
 declare const judgeByName: (name: ModelName, history: RecordedHistory, limits: CheckLimits) => E.Either<UnreadableOperation, JudgedHistory>;
 declare const judgeHistory: <S, Op extends Call, Out extends Result>(model: CallModel<S, Op, Out>, history: RecordedHistory, limits: CheckLimits) => E.Either<UnreadableOperation, JudgedHistory>;
-declare const judgeHistory$tools: (model: ModelName, history: History) => HistoryVerdict["answer"];
+declare const judgeHistory$tools: (model: ModelName, history: History$tools) => HistoryVerdict["answer"];
 declare const judgeInduction: <S, A extends ActionValue>(parts: InductionParts<S, A>) => InductionResult;
 declare const judgeRecorded: (model: ModelName, recorder: HistoryRecorder<Call, Result>, options?: RunJudgement | CheckLimits) => HistoryVerdict;
 declare const judgeRecorded$checks: (model: ModelName, recorder: HistoryRecorder<Call, Result>, { limits, inTime }?: RunJudgement) => HistoryVerdict;
 declare const judgeRecordedBy: <S, Op extends Call, Out extends Result>(model: CallModel<S, Op, Out>, recorder: HistoryRecorder<Call, Result>, options?: RunJudgement | CheckLimits) => HistoryVerdict;
 declare const judgeRecordedBy$checks: <S, Op extends Call, Out extends Result>(model: CallModel<S, Op, Out>, recorder: HistoryRecorder<Call, Result>, { limits, inTime }?: RunJudgement) => HistoryVerdict;
 declare const keyBytesMax = 4096;
+declare const keyOf: (request: Request$shared, window: number) => number | string;
+declare const keyOf$protocol: (r: Request$shared, window: number) => RequestKey;
 declare const keyTooLong: (bytes: number) => KeyTooLong;
 declare const keysMax = 1000;
 declare const kindOf: ({ checks, breaks }: Plant) => PlantKind;
+declare const knownMembers: <H extends ServiceRoles>(hasLeft: (host: H) => boolean) => KnownMembers<H>;
 declare const kv: {
   name: string;
   version: number;
   initial: KvState;
-  apply: (state: KvState, request: Uint8Array<ArrayBufferLike>, timeMs?: number) => Applied$ironrsm<KvState>;
+  sizeOf: ({ values }: KvState) => {
+    value: number;
+    unit: string;
+  };
+  apply: (state: KvState, request: Uint8Array<ArrayBufferLike>, timeMs?: number) => Applied$replication<KvState>;
   applyMany: typeof applyMany;
   piece: typeof piece;
   join: typeof join;
@@ -7156,12 +9046,13 @@ declare const kv: {
 };
 declare const kvCodec: Codec<KvMessage>;
 declare const kvCommand: Schema<KvCommand>;
-declare const kvConfiguration: (hosts: readonly EndPoint[], administrators?: readonly EndPoint[], parameters?: Readonly<Record<string, number>>) => E.Either<readonly string[], Configuration>;
+declare const kvConfiguration: (hosts: readonly EndPoint[], administrators?: readonly EndPoint[], parameters?: Readonly<Record<string, number>>) => E.Either<readonly string[], Configuration$ironkv>;
 declare const kvModel: CallModel<KvValue, KvCall, Result>;
 declare const kvModelOf: (absent: KvValue) => CallModel<KvValue, KvCall, Result>;
 declare const kvReply: Schema<KvReply>;
 declare const kvSchema: Schema<KvMessage>;
-declare const kvService: ({ hosts, administrators, parameters, }: Configuration) => Service<KvSpec, KvSpecStep, KvMessage>;
+declare const kvService: ({ hosts, administrators, parameters, }: Configuration$ironkv) => Service<KvSpec, KvSpecStep, KvMessage>;
+declare const latestMembership: (hosts: readonly EndPoint[], stateOf: (host: EndPoint) => ServiceReplica) => Membership;
 declare const leadsTo: <S>(name: string, premise: (state: S) => boolean, goal: (state: S) => boolean) => StateProperty<S>;
 declare const leadsTo$ironkeel: <S>(premise: Formula$ironkeel<S>, goal: Formula$ironkeel<S>) => Formula$ironkeel<S>;
 declare const letsForgottenIn: ({ returning, }: {
@@ -7169,6 +9060,7 @@ declare const letsForgottenIn: ({ returning, }: {
     readonly onlyNew?: true;
   } | undefined;
 }) => boolean;
+declare const libraryCaller: EndPoint;
 declare const limitNames: readonly [
   "sessionsMax",
   "sessionIdleMs",
@@ -7586,9 +9478,445 @@ declare const lockSimulation: {
 declare const lockSteps: EnabledSteps<Node, LockMessage, NodeStep>;
 /** @deprecated */
 declare const lockSystem: SystemDefinition<TypesOf<typeof lock>>;
+declare const logLayer: TypedSystem<Bundle<RoleMembers<{
+  readonly segmentLength: readonly [
+    256,
+    1,
+    1024,
+    "the positions in a segment, which is the unit of allocation and trimming"
+  ];
+  readonly retryMs: readonly [
+    100,
+    1,
+    60000,
+    "how long a node waits before it repeats a request or a failed call",
+    "own"
+  ];
+  readonly heartbeatMs: readonly [
+    100,
+    1,
+    60000,
+    "the time between the heartbeats of the active sequencer",
+    "own"
+  ];
+  readonly takeoverMs: readonly [
+    500,
+    1,
+    600000,
+    "how long the first standby sequencer waits for a heartbeat",
+    "own"
+  ];
+  readonly sealWindow: readonly [
+    64,
+    1,
+    1024,
+    "the positions that a new sequencer fills at the same time",
+    "own"
+  ];
+}, {
+  readonly sequencer: {
+    readonly min: 1;
+    readonly max: 9;
+    readonly tolerates: "allButOne";
+  };
+}>, LogHost, Node$wormlog, Boot | CallMessage<"register", Call$wormspace> | ReturnMessage<"register", Result$wormspace> | {
+  readonly tag: "request";
+  readonly id: number;
+  readonly request: {
+    readonly op: "append";
+    readonly value: Uint8Array<ArrayBufferLike>;
+  } | {
+    readonly op: "read";
+    readonly position: number;
+  } | {
+    readonly op: "fill";
+    readonly position: number;
+  } | {
+    readonly op: "tail";
+  } | {
+    readonly op: "trim";
+    readonly position: number;
+  };
+} | {
+  readonly tag: "reply";
+  readonly id: number;
+  readonly outcome: {
+    readonly is: "at";
+    readonly position: number;
+  } | {
+    readonly is: "entry";
+    readonly value: Uint8Array<ArrayBufferLike>;
+  } | {
+    readonly is: "hole";
+  } | {
+    readonly is: "empty";
+  } | {
+    readonly is: "trimmed";
+  } | {
+    readonly is: "beyondTail";
+  } | {
+    readonly is: "tooLarge";
+  };
+} | {
+  readonly tag: "ask";
+  readonly nonce: number;
+  readonly id: number;
+  readonly writer: EndPoint | null;
+  readonly skip: number | null;
+} | {
+  readonly tag: "grant";
+  readonly nonce: number;
+  readonly id: number;
+  readonly position: number;
+  readonly token: {
+    readonly address: number;
+    readonly count: number;
+    readonly free: number;
+    readonly ballot: number;
+    readonly holder: EndPoint | null;
+    readonly incarnation: number | null;
+  } | null;
+} | {
+  readonly tag: "heartbeat";
+  readonly segment: number;
+} | {
+  readonly tag: "statusRequest";
+  readonly nonce: number;
+} | {
+  readonly tag: "status";
+  readonly nonce: number;
+  readonly sequencer: "claiming" | "none" | "sealing" | "serving" | "standby";
+  readonly next: number;
+}, {
+  readonly tag: "extend";
+} | {
+  readonly tag: "seal";
+} | {
+  readonly tag: "serve";
+} | {
+  readonly tag: "ignore";
+  readonly packet: Packet<Boot | CallMessage<"register", Call$wormspace> | ReturnMessage<"register", Result$wormspace> | {
+    readonly tag: "request";
+    readonly id: number;
+    readonly request: {
+      readonly op: "append";
+      readonly value: Uint8Array<ArrayBufferLike>;
+    } | {
+      readonly op: "read";
+      readonly position: number;
+    } | {
+      readonly op: "fill";
+      readonly position: number;
+    } | {
+      readonly op: "tail";
+    } | {
+      readonly op: "trim";
+      readonly position: number;
+    };
+  } | {
+    readonly tag: "reply";
+    readonly id: number;
+    readonly outcome: {
+      readonly is: "at";
+      readonly position: number;
+    } | {
+      readonly is: "entry";
+      readonly value: Uint8Array<ArrayBufferLike>;
+    } | {
+      readonly is: "hole";
+    } | {
+      readonly is: "empty";
+    } | {
+      readonly is: "trimmed";
+    } | {
+      readonly is: "beyondTail";
+    } | {
+      readonly is: "tooLarge";
+    };
+  } | {
+    readonly tag: "ask";
+    readonly nonce: number;
+    readonly id: number;
+    readonly writer: EndPoint | null;
+    readonly skip: number | null;
+  } | {
+    readonly tag: "grant";
+    readonly nonce: number;
+    readonly id: number;
+    readonly position: number;
+    readonly token: {
+      readonly address: number;
+      readonly count: number;
+      readonly free: number;
+      readonly ballot: number;
+      readonly holder: EndPoint | null;
+      readonly incarnation: number | null;
+    } | null;
+  } | {
+    readonly tag: "heartbeat";
+    readonly segment: number;
+  } | {
+    readonly tag: "statusRequest";
+    readonly nonce: number;
+  } | {
+    readonly tag: "status";
+    readonly nonce: number;
+    readonly sequencer: "claiming" | "none" | "sealing" | "serving" | "standby";
+    readonly next: number;
+  }>;
+  readonly timeMs?: number;
+} | ({
+  readonly tag: "beat";
+} & {
+  readonly timeMs: number;
+}) | ({
+  readonly tag: "grant";
+} & {
+  readonly packet: Packet<{
+    readonly tag: "ask";
+    readonly nonce: number;
+    readonly id: number;
+    readonly writer: EndPoint | null;
+    readonly skip: number | null;
+  }>;
+}) | ({
+  readonly tag: "granted";
+} & {
+  readonly packet: Packet<{
+    readonly tag: "grant";
+    readonly nonce: number;
+    readonly id: number;
+    readonly position: number;
+    readonly token: {
+      readonly address: number;
+      readonly count: number;
+      readonly free: number;
+      readonly ballot: number;
+      readonly holder: EndPoint | null;
+      readonly incarnation: number | null;
+    } | null;
+  }>;
+}) | ({
+  readonly tag: "status";
+} & {
+  readonly packet: Packet<{
+    readonly tag: "statusRequest";
+    readonly nonce: number;
+  }>;
+}) | ({
+  readonly tag: "takeOver";
+} & {
+  readonly timeMs: number;
+}) | ({
+  readonly tag: "boot";
+} & {
+  readonly packet: Packet<Boot>;
+} & {
+  readonly timeMs: number;
+}) | ({
+  readonly tag: "follow";
+} & {
+  readonly packet: Packet<{
+    readonly tag: "heartbeat";
+    readonly segment: number;
+  }>;
+} & {
+  readonly timeMs: number;
+}) | ({
+  readonly tag: "request";
+} & {
+  readonly packet: Packet<{
+    readonly tag: "request";
+    readonly id: number;
+    readonly request: {
+      readonly op: "append";
+      readonly value: Uint8Array<ArrayBufferLike>;
+    } | {
+      readonly op: "read";
+      readonly position: number;
+    } | {
+      readonly op: "fill";
+      readonly position: number;
+    } | {
+      readonly op: "tail";
+    } | {
+      readonly op: "trim";
+      readonly position: number;
+    };
+  }>;
+} & {
+  readonly timeMs: number;
+}) | ({
+  readonly tag: "retry";
+} & {
+  readonly timeMs: number;
+} & {
+  readonly witness: number;
+}) | ({
+  readonly tag: "returned";
+} & {
+  readonly packet: Packet<ReturnMessage<"register", Result$wormspace>>;
+} & {
+  readonly timeMs: number;
+}), History, Log$wormlog, LogStep>>;
+declare const logSchema: Schema<Boot | CallMessage<"register", Call$wormspace> | ReturnMessage<"register", Result$wormspace> | {
+  readonly tag: "request";
+  readonly id: number;
+  readonly request: {
+    readonly op: "append";
+    readonly value: Uint8Array<ArrayBufferLike>;
+  } | {
+    readonly op: "read";
+    readonly position: number;
+  } | {
+    readonly op: "fill";
+    readonly position: number;
+  } | {
+    readonly op: "tail";
+  } | {
+    readonly op: "trim";
+    readonly position: number;
+  };
+} | {
+  readonly tag: "reply";
+  readonly id: number;
+  readonly outcome: {
+    readonly is: "at";
+    readonly position: number;
+  } | {
+    readonly is: "entry";
+    readonly value: Uint8Array<ArrayBufferLike>;
+  } | {
+    readonly is: "hole";
+  } | {
+    readonly is: "empty";
+  } | {
+    readonly is: "trimmed";
+  } | {
+    readonly is: "beyondTail";
+  } | {
+    readonly is: "tooLarge";
+  };
+} | {
+  readonly tag: "ask";
+  readonly nonce: number;
+  readonly id: number;
+  readonly writer: EndPoint | null;
+  readonly skip: number | null;
+} | {
+  readonly tag: "grant";
+  readonly nonce: number;
+  readonly id: number;
+  readonly position: number;
+  readonly token: {
+    readonly address: number;
+    readonly count: number;
+    readonly free: number;
+    readonly ballot: number;
+    readonly holder: EndPoint | null;
+    readonly incarnation: number | null;
+  } | null;
+} | {
+  readonly tag: "heartbeat";
+  readonly segment: number;
+} | {
+  readonly tag: "statusRequest";
+  readonly nonce: number;
+} | {
+  readonly tag: "status";
+  readonly nonce: number;
+  readonly sequencer: "claiming" | "none" | "sealing" | "serving" | "standby";
+  readonly next: number;
+}>;
 declare const longestIn: (command: Command$ironkv) => {
   readonly keyBytes: number;
   readonly valueBytes: number;
+};
+declare const machineParameterTable: {
+  readonly electionTimeoutMs: readonly [
+    500,
+    2,
+    600000,
+    "a follower campaigns after 1 to 2 times this long without a leader",
+    "own"
+  ];
+  readonly heartbeatPeriodMs: readonly [
+    100,
+    1,
+    60000,
+    "between a leader's heartbeats, and between a candidate's requests",
+    "own"
+  ];
+  readonly commitNoticeMs: readonly [
+    5,
+    0,
+    60000,
+    "how long a leader waits for an append to carry a new commit index",
+    "own"
+  ];
+  readonly inflightEntriesMax: readonly [
+    2048,
+    1,
+    65536,
+    "entries sent to a follower and not yet acknowledged",
+    "own"
+  ];
+  readonly inflightBytesMax: readonly [
+    number,
+    16,
+    number,
+    "bytes sent to a follower and not yet acknowledged",
+    "own"
+  ];
+  readonly catchUpOpsMax: readonly [
+    1024,
+    1,
+    4096,
+    "entries in one append message",
+    "own"
+  ];
+  readonly catchUpBytesMax: readonly [
+    number,
+    16,
+    number,
+    "bytes of one append message; a single entry may exceed it",
+    "own"
+  ];
+  readonly retainOpsMax: readonly [
+    65536,
+    1,
+    number,
+    "applied entries that are kept for lagging followers",
+    "own"
+  ];
+  readonly retainBytesMax: readonly [
+    number,
+    0,
+    number,
+    "bytes of entries that are kept for lagging followers",
+    "own"
+  ];
+  readonly pieceBytesMax: readonly [
+    number,
+    16,
+    number,
+    "bytes of one piece of a snapshot",
+    "own"
+  ];
+  readonly receiveMax: readonly [
+    256,
+    1,
+    65536,
+    "packets that a host takes in one step",
+    "own"
+  ];
+  readonly requestsHeldMax: readonly [
+    256,
+    1,
+    65536,
+    "entries that a leader has not applied, above which it ignores requests",
+    "own"
+  ];
 };
 declare const main: (argv: readonly string[], systems?: Readonly<Record<string, URL>>) => Promise<void>;
 declare const memberMistakes: (members: readonly EndPoint[], member: string) => readonly string[];
@@ -7610,6 +9938,7 @@ declare const membersOf: <T extends ParameterTable>(parameters: T, [least, most]
   constants: (cluster: ClusterDescription) => E.Either<readonly string[], Members<T>>;
   plain: PlainConstants<Members<T>>;
 };
+declare const membershipOf: (s: ServiceReplica) => Membership;
 declare const memoryBytesMaxDefault: number;
 declare const middleCut: (requests: number, cuts: readonly Cut$ironkv[]) => Cut$ironkv | undefined;
 declare const modelNames: readonly [
@@ -7621,9 +9950,11 @@ declare const modelNames: readonly [
   "lock",
   "counter"
 ];
+declare const monitorOf: <S, C, R>(object: AtomicObject<string, S, C, R>) => Monitor<S, C, R>;
 declare const monotonicNowMs: () => number;
 declare const movesUnderWay: (statuses: readonly HostStatus[]) => readonly MoveUnderWay[];
 declare const multisetOf: <T>(items?: Iterable<T>) => Multiset<T>;
+declare const namedServiceInvariants: <S extends ServiceReplica, M extends Tagged, G extends ServiceHistory>() => Readonly<Record<keyof typeof weakestFirst, ClusterInvariant<S, M, G>>>;
 declare const namelessProblem: (text: string, member: string) => string | undefined;
 declare const natMax: number;
 declare namespace network {
@@ -7653,22 +9984,54 @@ declare const networkNames: readonly [
 ];
 declare const networks: readonly NetworkSemantics[];
 declare const newCounters: () => NetworkCounters;
-declare const newHistory: () => History;
+declare const newHistory: () => History$tools;
+declare const newcomersIn: (membership: Membership) => readonly Awaited$shared[];
+declare const newsHeard: <S extends ServiceReplica>(s: S, source: EndPoint) => S;
 declare const noDeadlock: <S>(mayEnd?: (state: S) => boolean) => StateProperty<S>;
 declare const nodesOfAll: (files: readonly Pick<WrittenCluster, "nodes">[]) => readonly ClusterNode<string>[];
+declare const nodesWithRole: (cluster: {
+  readonly nodes: readonly Assigned[];
+}, role: string) => readonly EndPoint[];
+declare const nothing: <S>(state: S) => Successor<S, never>;
 declare const now: <S>(predicate: (state: S) => boolean) => Formula$ironkeel<S>;
+declare const objectSchema: <const N extends string, C, R>(name: N, call: Schema<C>, result: Schema<R>) => Schema<CallMessage<N, C> | ReturnMessage<N, R>>;
 declare const ofHistory: <S, M extends Tagged, G>(name: string, source: string, predicate: (cluster: Cluster<S, M, G>) => Evidence) => ClusterInvariant<S, M, G>;
 declare const ofKind: (kind: CheckKind, { left }: E.Left<Violation>) => E.Either<Violation, never>;
-declare const openClientSocket: <M>(system: string, codec: Codec<M>, { cluster, address, datagramBytesMax, keys, names, dgram }: ClientSocketOptions, me?: EndPoint) => Promise<E.Either<string, Transport<M>>>;
+declare const onSpec: <U extends ActionTypes & SystemTypes>(upper: TypedSystem<U>) => TypedSystem<Stacked<U, AnyLayer>>;
+declare const onceEach: (hosts: readonly EndPoint[], does: (host: EndPoint) => boolean, what: string, within?: Pick<Progress, "withinSteps" | "withinMs">) => Progress;
+declare const openAdministrator: (config: ClusterConfig) => Promise<E.Either<string, Transport<ServiceMessage>>>;
+declare const openClientSocket: <M>(system: string, codec: Codec<M>, { cluster, address, datagramBytesMax, keys, names, dgram, inboxMessagesMax }: ClientSocketOptions, me?: EndPoint) => Promise<E.Either<string, Transport<M>>>;
+declare const openLibrary: <T extends ActionTypes & SystemTypes>(system: TypedSystem<T>, config: ClusterConfig, { onMessage, onViolation }: LibraryOptions<T["message"]>) => Promise<E.Either<string, Library<T["message"]>>>;
 declare const openTransport: <M>(options: TransportOptions<M>) => Promise<E.Either<string, Transport<M>>>;
 declare const openerMax = 64;
 declare const operationIn: (asked: Asked) => Uint8Array;
 declare const ordered: NetworkSemantics;
+declare const outboundAged: (before: Transfer$protocol) => Transfer$protocol;
 declare const outcomeSchema: Schema<Outcome$ironkv>;
+declare const outcomeSchema$wormlog: Schema<{
+  readonly is: "at";
+  readonly position: number;
+} | {
+  readonly is: "entry";
+  readonly value: Uint8Array<ArrayBufferLike>;
+} | {
+  readonly is: "hole";
+} | {
+  readonly is: "empty";
+} | {
+  readonly is: "trimmed";
+} | {
+  readonly is: "beyondTail";
+} | {
+  readonly is: "tooLarge";
+}>;
 declare const outcomeSchemaOf: (bounds: Pick<WireBounds, "valueBytes">) => Schema<Outcome>;
+declare const outsiders: (s: ServiceReplica) => readonly EndPoint[];
 declare const overloaded: (timeoutMs: number) => Timeout;
+declare const ownBytes: (bytes: Uint8Array, { wasteBytesMax }: Sizes) => Uint8Array;
 declare const ownedRanges: (statuses: readonly HostStatus[]) => readonly RangeLoad[];
 declare const pacingDefaults: PacingLimits;
+declare const packetTo: <const M>(s: ServiceReplica, target: EndPoint, message: M) => Packet<M>;
 declare const pairSchema: Schema<{
   readonly tag: "request";
   readonly seqno: number;
@@ -8093,17 +10456,337 @@ declare const parameterTable$transformers: {
     "requests that may wait at the primary"
   ];
 };
+declare const parameterTable$wormlog: {
+  readonly segmentLength: readonly [
+    256,
+    1,
+    1024,
+    "the positions in a segment, which is the unit of allocation and trimming"
+  ];
+  readonly retryMs: readonly [
+    100,
+    1,
+    60000,
+    "how long a node waits before it repeats a request or a failed call",
+    "own"
+  ];
+  readonly heartbeatMs: readonly [
+    100,
+    1,
+    60000,
+    "the time between the heartbeats of the active sequencer",
+    "own"
+  ];
+  readonly takeoverMs: readonly [
+    500,
+    1,
+    600000,
+    "how long the first standby sequencer waits for a heartbeat",
+    "own"
+  ];
+  readonly sealWindow: readonly [
+    64,
+    1,
+    1024,
+    "the positions that a new sequencer fills at the same time",
+    "own"
+  ];
+};
+declare const parameterTable$wormlog2: {
+  readonly registers: Parameter;
+  readonly registerBytesMax: readonly [
+    number,
+    1,
+    number,
+    "the largest value of a register"
+  ];
+  readonly registerCallsMax: readonly [
+    4096,
+    1,
+    1000000,
+    "the most open calls of one library",
+    "own"
+  ];
+  readonly registerResendMs: readonly [
+    50,
+    1,
+    60000,
+    "how long a library waits before it first retries a call",
+    "own"
+  ];
+  readonly registerAttemptsMax: readonly [
+    8,
+    1,
+    1000,
+    "how many attempts a library makes before a call ends as unknown",
+    "own"
+  ];
+  readonly registerHeartbeatMs: readonly [
+    100,
+    1,
+    60000,
+    "the time between the heartbeats of chain servers"
+  ];
+  readonly registerSuspectMs: readonly [
+    600,
+    1,
+    600000,
+    "how long a chain server may be silent before the others remove it"
+  ];
+  readonly registerPageMax: readonly [
+    512,
+    1,
+    1024,
+    "the most registers in one page of a state transfer",
+    "own"
+  ];
+};
+declare const parameterTable$wormpaxos: {
+  readonly logLengthMax: readonly [
+    4096,
+    2,
+    65536,
+    "operations that the log may hold above the truncation point"
+  ];
+  readonly batchRequestsMax: readonly [
+    256,
+    1,
+    4096,
+    "requests in one batch",
+    "own"
+  ];
+  readonly batchBytesMax: readonly [
+    number,
+    1024,
+    number,
+    "bytes of one batch; a single request may exceed it",
+    "own"
+  ];
+  readonly requestBytesMax: readonly [
+    1114112,
+    16,
+    number,
+    "bytes of one request's value"
+  ];
+  readonly requestsHeldMax: readonly [
+    65536,
+    1,
+    number,
+    "requests held for execution; more are ignored, and asked again",
+    "own"
+  ];
+  readonly heldBytesMax: readonly [
+    number,
+    1024,
+    number,
+    "bytes of requests held, above which long ones are ignored",
+    "own"
+  ];
+  readonly sessionsMax: readonly [
+    10000,
+    1,
+    number,
+    "sessions that live at once; a further one replaces an idle one, or waits",
+    "changes"
+  ];
+  readonly sessionIdleMs: readonly [
+    60000,
+    0,
+    604800000,
+    "unused for longer, by the log's clock, a session may be replaced",
+    "changes"
+  ];
+  readonly sessionShare: readonly [
+    2500,
+    1,
+    number,
+    "sessions that one key may have; a further one ends its least recently used",
+    "changes"
+  ];
+  readonly sessionWindow: readonly [
+    1024,
+    1,
+    4096,
+    "seqnos above its floor that a session may use"
+  ];
+  readonly replyBytesMax: readonly [
+    number,
+    1024,
+    number,
+    "bytes of replies kept for retries; beyond, those of idle sessions go",
+    "changes"
+  ];
+  readonly retainOpsMax: readonly [
+    65536,
+    1,
+    number,
+    "executed batches kept for replicas that lag",
+    "own"
+  ];
+  readonly retainBytesMax: readonly [
+    number,
+    0,
+    number,
+    "bytes of executed batches that are kept for replicas that lag",
+    "own"
+  ];
+  readonly catchUpOpsMax: readonly [
+    1024,
+    1,
+    65536,
+    "batches in one supply to a replica that lags",
+    "own"
+  ];
+  readonly catchUpBytesMax: readonly [
+    number,
+    1024,
+    number,
+    "bytes of batches in one supply to a replica that lags",
+    "own"
+  ];
+  readonly pieceBytesMax: readonly [
+    number,
+    1024,
+    number,
+    "bytes of one piece of a state that is transferred",
+    "own"
+  ];
+  readonly transferTriesMax: readonly [
+    8,
+    1,
+    1000,
+    "how often a piece is asked for again before the transfer is begun anew",
+    "own"
+  ];
+  readonly leadership: Parameter;
+  readonly segmentBatches: readonly [
+    1024,
+    1,
+    1024,
+    "log positions in each segment of registers"
+  ];
+  readonly pipelineMax: readonly [
+    2,
+    1,
+    1024,
+    "writes that a replica has in flight; further requests wait, and form larger batches",
+    "own"
+  ];
+  readonly heartbeatPeriodMs: readonly [
+    50,
+    5,
+    60000,
+    "the time between two heartbeats",
+    "own"
+  ];
+  readonly suspectMs: readonly [
+    500,
+    20,
+    600000,
+    "how long a replica may be silent before another takes over its positions",
+    "own"
+  ];
+};
+declare const parameterTable$wormtx: {
+  readonly variant: Parameter;
+  readonly segmentLength: readonly [
+    128,
+    1,
+    number,
+    "the transactions in a segment, which is the unit of trimming"
+  ];
+  readonly openMax: readonly [
+    1024,
+    1,
+    100000,
+    "how far transactions may run ahead of the slowest manager"
+  ];
+  readonly retained: readonly [
+    4096,
+    0,
+    1000000,
+    "how many decided transactions a manager remembers for retries of clients"
+  ];
+  readonly voteTimeoutMs: readonly [
+    500,
+    1,
+    600000,
+    "how long a manager waits before it votes no for the others",
+    "own"
+  ];
+  readonly tickMs: readonly [
+    100,
+    1,
+    60000,
+    "the time between the progress reports of a manager",
+    "own"
+  ];
+};
 declare const parseEndPoint: (text: string) => E.Either<string, EndPoint>;
 declare const partHeaderBytes = 4;
 declare const parted: (bytes: Uint8Array) => readonly Uint8Array[];
 declare const partition: NetworkSemantics;
 declare const partsOf: (command: Command$ironkv) => readonly KeyCommand[];
+declare const paxosProtocol: ActionProtocol<Configuration$wormpaxos, Replica$wormpaxos, PaxosMessage$wormpaxos, {
+  readonly tag: "catchUp";
+} | {
+  readonly tag: "decide";
+} | {
+  readonly tag: "execute";
+} | {
+  readonly tag: "prepare";
+} | {
+  readonly tag: "trim";
+} | {
+  readonly tag: "ignore";
+  readonly packet: Packet<PaxosMessage$wormpaxos>;
+  readonly timeMs?: number;
+} | ({
+  readonly tag: "handOver";
+} & {
+  readonly witness: number;
+}) | ({
+  readonly tag: "heartbeat";
+} & {
+  readonly timeMs: number;
+}) | ({
+  readonly tag: "tellDigest";
+} & {
+  readonly witness: {
+    opn: number;
+    digest: number;
+  };
+}) | ({
+  readonly tag: "boot";
+} & {
+  readonly packet: Packet<Boot>;
+} & {
+  readonly timeMs: number;
+}) | ({
+  readonly tag: "process";
+} & {
+  readonly packet: Packet<PaxosMessage$wormpaxos>;
+} & {
+  readonly timeMs: number;
+}) | ({
+  readonly tag: "write";
+} & {
+  readonly timeMs: number;
+} & {
+  readonly witness: number;
+})>;
 declare const piece: (state: KvState, after: Uint8Array | null, bytesMax: number) => Piece | undefined;
 declare const plainConstants: <P extends Readonly<Record<string, number>>, C extends Numbered$ironkeel2<P>>(defaults: P, namedIn: (constants: C) => Named, constantsOf: (named: Named, parameters: P) => C | string, sizes?: Readonly<Record<string, number>>) => PlainConstants<C>;
 declare const planDefaults: PlanOptions;
-declare const planMoves: (ranges: readonly RangeLoad[], hosts: readonly number[], options?: PlanOptions) => readonly Proposal[];
+declare const planMoves: (ranges: readonly RangeLoad[], hosts: readonly number[], options?: PlanOptions) => readonly Proposal$ironkv[];
 declare const portOf: (e: EndPoint) => number;
+declare const positionReported: (t: Transfer$protocol, target: EndPoint, opsComplete: number) => Transfer$protocol;
 declare const positions: number;
+declare const positions$abstraction: <H, S>(name: string, native: (host: H) => {
+  readonly first: number;
+  readonly next: number;
+  at(position: number): unknown;
+}, protocol: (state: S) => unknown) => TableComponent<H, S>;
 declare const primaryBackup: TypedSystem<Bundle<Members<{
   readonly resendMs: readonly [
     50,
@@ -8221,14 +10904,35 @@ declare const primaryBackup: TypedSystem<Bundle<Members<{
   readonly timeMs: number;
 }), CounterHistory, CounterSpec, Request$primary_backup>>;
 declare const primaryBackup$transformers: <A>(machine: StateMachine<A>) => TypedSystem<PrimaryBackupTypes<A>>;
+declare const processActions: (toSelf: boolean) => ((index: number) => ServiceAction);
+declare const processTransfer: <S extends ServiceReplica>(s: S, source: EndPoint, message: {
+  readonly tag: string;
+}) => Effect<S>;
 declare const protocolModel: <C, S, M extends Tagged, Step extends Tagged, G, Spec, SpecStep>(parts: ProtocolModelParts<C, S, M, Step, G, Spec, SpecStep>) => ActionModel<ExploredCluster<S, M, G>, HostStep<Step>>;
 declare const protocolOf: <C, S, T extends Table<S>, M extends Tagged$ironkeel = MessageIn<S, T>>(name: string, init: (constants: C, me: EndPoint) => S, table: T) => ActionProtocol<C, S, M, StepsIn<T, M>>;
+declare const protocolVersion = 2;
 declare const putOffMax = 8;
 declare const queueModel: CallModel<QueueState, QueueCall, Value>;
+declare const queueOf: <T>(first: number, items?: readonly T[]) => Queue<T>;
+declare const quorumOf: (s: ServiceReplica) => number;
+declare const quorumSize: (replicas: number) => number;
+declare const raft: <A>(machine: StateMachine<A>, options?: RaftOptions) => TypedSystem<RaftTypes<A>>;
+declare const raftSystem: TypedSystem<ReplicaTypes>;
+declare const ran: (c: Configuration, before: Machine, opn: number, { stamp, requests }: Batch) => {
+  readonly machine: Machine;
+  readonly answers: readonly Answer[];
+};
 declare const randomWalks: <S, A extends ActionValue>(model: StateModel<S, A>, options?: WalkOptions) => Promise<Walked<S, A>>;
+declare const reachedBy: (host: EndPoint, c: Pick<ServiceCluster, "history" | "hosts">) => number;
+declare const readAnswer: (s: ServiceReplica, { reader, number, value }: Pick<Read$protocol, "reader" | "number" | "value">) => Message<"answer">;
+declare const readClusterConfig: (path: string, system: SystemShape, keyFile?: string) => E.Either<string, ClusterConfig>;
 declare const readHistory: (bytes: Uint8Array, options?: ReadOptions) => E.Either<UnreadableHistory, RecordedHistory>;
 declare const readJournalHeader: (path: string, disk?: Disk) => E.Either<HeaderFault, JournalHeader>;
 declare const readKeyFile: (path: string) => E.Either<string, KeyPair>;
+declare const readName: (client: EndPoint, { reader, number }: {
+  reader: number;
+  number: number;
+}) => string;
 declare const readerOf: <Op extends Call, Out extends Result>(model: string, shapes: Readonly<Record<Op["op"], CallShape>>) => (call: Call, result: Result | undefined) => E.Either<string, ReadCall<Op, Out>>;
 declare const realTime: LoopTime;
 declare const realTimeFrom: (fromMs: number) => LoopTime;
@@ -8247,8 +10951,33 @@ declare const refusals: readonly [
   "OUT_OF_ORDER",
   "SESSION_EXPIRED"
 ];
-declare const refusedAsTooLarge: ({ length }: Uint8Array, requestBytesMax: number) => ClientError$ironrsm | undefined;
+declare const refusals$wormspace: readonly [
+  "unallocated",
+  "tooLarge",
+  "tokenSpent",
+  "tokenStale",
+  "tokenMismatch",
+  "busy"
+];
+declare const refusedAsTooLarge: ({ length }: Uint8Array, requestBytesMax: number) => ClientError | undefined;
 declare const registerModel: CallModel<Value, RegisterCall, Value>;
+declare const registerSchema: Schema<CallMessage<"register", Call$wormspace> | ReturnMessage<"register", Result$wormspace>>;
+declare const registers: AtomicObject<"register", Register, Call$wormspace, {
+  readonly is: "written";
+  readonly value: Uint8Array;
+} | {
+  readonly is: "empty";
+} | {
+  readonly is: "captured";
+  readonly token: Token;
+} | {
+  readonly is: "trimmed";
+} | {
+  readonly is: "unknown";
+} | {
+  readonly is: "refused";
+  readonly reason: Refusal$wormspace;
+}>;
 declare const reliable: <T extends ActionTypes & SystemTypes>(system: TypedSystem<T>, { resendMs, windowMax, nodes }?: ReliableOptions<T["constants"]>) => TypedSystem<ReliableTypes<T>>;
 declare const renewMsDefault = 60000;
 declare const repeating: NetworkSemantics;
@@ -8258,13 +10987,68 @@ declare const replyFields: <S>(S: IronSchemable<S>) => {
   value: import("fp-ts/lib/HKT").HKT<S, Uint8Array<ArrayBufferLike>>;
 };
 declare const requestDigest: (value: Uint8Array) => number;
+declare const requestSchema: Schema<{
+  readonly op: "append";
+  readonly value: Uint8Array<ArrayBufferLike>;
+} | {
+  readonly op: "read";
+  readonly position: number;
+} | {
+  readonly op: "fill";
+  readonly position: number;
+} | {
+  readonly op: "tail";
+} | {
+  readonly op: "trim";
+  readonly position: number;
+}>;
 declare const requestTimeoutMsDefault = 5000;
 declare const requestTimeoutMsDefault$ironrsm = 5000;
-declare const requestsSchema: Schema<readonly Request$ironrsm[]>;
+declare const requestsSchema: Schema<readonly Request$shared[]>;
+declare const restoreService: (host: ServiceRoles, s: ServiceReplica) => void;
 declare const resultOf: (outcome: Outcome) => Result;
+declare const resultSchema: Schema<Result$wormspace>;
+declare const roleGroups: (table: RoleTable, nodes: readonly Assigned[]) => readonly RoleGroup[];
+declare const roleTable: {
+  readonly sequencer: {
+    readonly min: 1;
+    readonly max: 9;
+    readonly tolerates: "allButOne";
+  };
+};
+declare const roleTable$wormlog: {
+  readonly server: {
+    readonly min: 1;
+    readonly max: 9;
+    readonly tolerates: "minority";
+  };
+};
+declare const roleTable$wormtx: {
+  readonly manager: {
+    readonly min: 1;
+    readonly max: 8;
+    readonly tolerates: "allButOne";
+  };
+  readonly coordinator: {
+    readonly min: 0;
+    readonly max: 9;
+    readonly tolerates: "all";
+  };
+};
+declare const rolesOf: <T extends ParameterTable, const R extends RoleTable>(parameters: T, roles: R) => {
+  parameters: T;
+  roles: R;
+  constants: (cluster: ClusterDescription) => E.Either<readonly string[], RoleMembers<T, R>>;
+  plain: PlainConstants<RoleMembers<T, R>>;
+};
 declare const rsmCodec: Codec<RsmMessage>;
+declare const rsmLoading: ({ firstQuorum, executor, }: {
+  readonly firstQuorum: FirstQuorum;
+  readonly executor: Executor;
+}) => string | undefined;
 declare const rsmSchema: Schema<RsmMessage>;
-declare const rsmService: (c: Configuration$ironrsm) => Service<RsmSpec, RsmStep, RsmMessage>;
+declare const rsmService: (c: Configuration) => Service<RsmSpec, RsmStep, ServiceMessage>;
+declare const rsmService$ironrsm: (c: Configuration$ironrsm) => Service<RsmSpec, RsmStep, RsmMessage>;
 declare const rulesOf: <C, S, M extends Tagged, Step extends Tagged>(parts: RuleParts<C, S, M, Step>) => Rules;
 declare const runCommand: (argv: readonly string[], planted?: typeof runPlanted) => Promise<number>;
 declare const runPlanted: (name: string, args: readonly string[]) => Promise<number>;
@@ -8275,10 +11059,173 @@ declare const scenarioSuite: (system: {
 declare const schema: <A>(make: Schema<A>) => Schema<A>;
 declare const seedsOf: (options: Seeds | CampaignOptions) => readonly number[];
 declare const seedsOf$checks: ({ seed, runs, shard }: Seeds) => readonly number[];
+declare const segmentMax: number;
+declare const segmentOf: (address: number) => number;
+declare const segmentSize = 1024;
 /** @deprecated */
 declare const seqNum: <T extends ActionTypes & SystemTypes>(system: TypedSystem<T>, aboveMax?: number) => TypedSystem<SeqNumTypes<T>>;
 declare const seqNum$transformers: <T extends ActionTypes & SystemTypes>(system: TypedSystem<T>, aboveMax?: number) => TypedSystem<SeqNumTypes<T>>;
 declare const seqnoAfter: (seqno: number) => number;
+declare const serviceAudit: <T extends EngineTypes & {
+  readonly specStep: RsmStep;
+}>() => Pick<AuditedSystem<T>, "clientMessages" | "requestsIn">;
+declare const serviceCodec: Codec<ServiceMessage>;
+declare const serviceComponents: Components;
+declare const serviceGoals: readonly [
+  "executed request",
+  "state transfer",
+  "session gave room to another",
+  "session of a key that had its share ended",
+  "no room for a session",
+  "session closed",
+  "client told that its session ended",
+  "reply gone",
+  "retry answered from what is kept",
+  "repeated open answered with its session",
+  "SEQNO_REUSED refused",
+  "REQUEST_TOO_LARGE refused",
+  "redirect",
+  "read answered without the log"
+];
+declare const serviceHosted: {
+  counters: typeof counters;
+  activeVersion: typeof activeVersion;
+};
+declare const serviceInvariants: <S extends ServiceReplica, M extends Tagged, G extends ServiceHistory>() => readonly ClusterInvariant<S, M, G>[];
+declare const serviceNodes: <T extends EngineTypes>(engineNodes: EngineNodes<T>) => ServiceNodes<T>;
+declare const serviceParameterTable: {
+  readonly logLengthMax: readonly [
+    4096,
+    2,
+    65536,
+    "operations that the log may hold above the truncation point"
+  ];
+  readonly batchRequestsMax: readonly [
+    256,
+    1,
+    4096,
+    "requests in one batch",
+    "own"
+  ];
+  readonly batchBytesMax: readonly [
+    number,
+    1024,
+    number,
+    "bytes of one batch; a single request may exceed it",
+    "own"
+  ];
+  readonly requestBytesMax: readonly [
+    1114112,
+    16,
+    number,
+    "bytes of one request's value"
+  ];
+  readonly requestsHeldMax: readonly [
+    65536,
+    1,
+    number,
+    "requests held for execution; more are ignored, and asked again",
+    "own"
+  ];
+  readonly heldBytesMax: readonly [
+    number,
+    1024,
+    number,
+    "bytes of requests held, above which long ones are ignored",
+    "own"
+  ];
+  readonly sessionsMax: readonly [
+    10000,
+    1,
+    number,
+    "sessions that live at once; a further one replaces an idle one, or waits",
+    "changes"
+  ];
+  readonly sessionIdleMs: readonly [
+    60000,
+    0,
+    604800000,
+    "unused for longer, by the log's clock, a session may be replaced",
+    "changes"
+  ];
+  readonly sessionShare: readonly [
+    2500,
+    1,
+    number,
+    "sessions that one key may have; a further one ends its least recently used",
+    "changes"
+  ];
+  readonly sessionWindow: readonly [
+    1024,
+    1,
+    4096,
+    "seqnos above its floor that a session may use"
+  ];
+  readonly replyBytesMax: readonly [
+    number,
+    1024,
+    number,
+    "bytes of replies kept for retries; beyond, those of idle sessions go",
+    "changes"
+  ];
+  readonly retainOpsMax: readonly [
+    65536,
+    1,
+    number,
+    "executed batches kept for replicas that lag",
+    "own"
+  ];
+  readonly retainBytesMax: readonly [
+    number,
+    0,
+    number,
+    "bytes of executed batches that are kept for replicas that lag",
+    "own"
+  ];
+  readonly catchUpOpsMax: readonly [
+    1024,
+    1,
+    65536,
+    "batches in one supply to a replica that lags",
+    "own"
+  ];
+  readonly catchUpBytesMax: readonly [
+    number,
+    1024,
+    number,
+    "bytes of batches in one supply to a replica that lags",
+    "own"
+  ];
+  readonly pieceBytesMax: readonly [
+    number,
+    1024,
+    number,
+    "bytes of one piece of a state that is transferred",
+    "own"
+  ];
+  readonly transferTriesMax: readonly [
+    8,
+    1,
+    1000,
+    "how often a piece is asked for again before the transfer is begun anew",
+    "own"
+  ];
+};
+declare const serviceParts: <T extends EngineTypes & {
+  readonly host: ServiceRoles;
+}>({ loading, }?: EngineParts<T["host"]>) => ServiceParts<T>;
+declare const servicePlain: <P extends ServiceParameters & Readonly<Record<string, number>>>(defaults: P, module?: {
+  readonly place: string;
+  readonly application: AnyApplication;
+}) => PlainConstants<Configuration<P>>;
+declare const serviceProgress: ({ replicas, joined, app }: Configuration, clients: readonly Resting[], history: RsmClientHistory, { running, stateOf }: Healed<ServiceReplica>, orders?: OrderBook, alsoHolds?: () => Check) => Progress;
+declare const serviceReached: (t: EngineTransition) => Goal | undefined;
+declare const serviceRefinement: <S, M extends Tagged, G extends ServiceHistory>(configuration: Configuration, fromScratch?: (cluster: Cluster<S, M, G>) => ServiceHistory) => ClusterModel<S, M, G, RsmSpec, RsmStep>["refinement"];
+declare const serviceSimulation: <T extends EngineTypes>(engine: SimulatedEngine<T>) => (place?: string) => Promise<ServiceSimulation<T>>;
+declare const serviceSimulationOf: <T extends EngineTypes>(engine: SimulatedEngine<T>, fixed: Scenario<T["constants"]["parameters"]>) => ServiceSimulation<T>;
+declare const serviceSnapshots: <S extends ServiceReplica>(engine: EngineSnapshots<S>) => SnapshotParts<S>;
+declare const serviceTools: ({ label, parameters, judge, }: EngineTools) => Required<Pick<SystemTools, "operations" | "store" | "bench" | "service">>;
+declare const serviceWireName = "ironrsm";
 declare const sessionExpired: SessionExpired;
 declare const sessionIdsMax: number;
 declare const sessionsCodec: Codec<SessionsRecord>;
@@ -8293,7 +11240,10 @@ declare const simulationOf: <T extends SystemTypes>(system: SimulatedSystem<T>) 
 };
 declare const simulationOf$checks: <T extends SystemTypes>(system: SimulatedSystem<T>) => Simulation;
 declare const sometimes: <S>(name: string, predicate: (state: S) => boolean) => StateProperty<S>;
+declare const spaceCount = 64;
+declare const spaceOf: (segment: number) => number;
 declare const spoil: (recorder: HistoryRecorder<Call, Result>, model: ModelName) => void;
+declare const stack: <U extends ActionTypes & SystemTypes, L extends ActionTypes & SystemTypes>(upper: TypedSystem<U>, lower: TypedSystem<L>) => TypedSystem<Stacked<U, L>>;
 declare const stampOf: (batch: Uint8Array) => number;
 declare const standings: readonly [
   "member",
@@ -8308,12 +11258,20 @@ declare const startRequests: <C extends {
   close(): Promise<void>;
 }>(settings: LoadSettings, { open, request }: RequestLoad<C>) => Promise<MeasuredLoad>;
 declare const stateKey: typeof textOfKey;
+declare const stateOffered: <S extends ServiceReplica>(s: S, source: EndPoint, opn?: number) => Effect<S>;
+declare const statusOf: (s: ServiceReplica, nonce: number, { view, leading, truncationPoint }: Pick<Message<"status">, "view" | "leading" | "truncationPoint">) => Message<"status">;
+declare const storageGoals: {
+  readonly rollback: "rollback detected by a peer";
+  readonly truncate: "damaged end of a WAL detected";
+  readonly rejoin: "new incarnation after lost storage";
+};
 declare const successor: (n: number) => number;
 declare const suiteOf: <T extends SystemTypes>(system: SimulatedSystem<T>, options?: SuiteOptions) => Suite;
 declare const symmetrySets: (...sets: readonly Names[]) => (<S>(state: S) => S);
 declare const systemOf: <T extends ActionTypes & SystemTypes>(parts: SystemParts<T>) => TypedSystem<T>;
 declare const systemOptionsOf: ({ systemOptions, changes, handOvers }: WithSystemOptions) => SystemOptions;
 declare const table: <H, S, K extends string | number, V>(name: string, host: (host: H) => ReadonlyMap<K, V>, protocol: (state: S) => MapValue<K, unknown>, value?: (of: V) => unknown) => TableComponent<H, S>;
+declare const table$abstraction: <H, S>(name: string, native: (host: H) => Native, protocol: (state: S) => unknown) => TableComponent<H, S>;
 declare const table$tools: (head: readonly string[], rows: readonly (readonly string[])[]) => string;
 declare const tableModelOf: (lengthMax: number) => CallModel<TableState, TableCall, Result>;
 declare const tagsOf: (...schemas: readonly Schema<unknown>[]) => readonly string[];
@@ -8336,12 +11294,22 @@ declare namespace temporal {
 }
 declare const textOfKey: (key: Uint8Array) => string;
 declare const textOfSession: ({ number, nonce }: Session) => string;
+declare const tickPeriodMs = 1000;
+declare const tickSilenceMsMax: number;
 declare const timedOut: (timeoutMs: number, sent: boolean) => Timeout;
 declare const timeoutProblem: (timeoutMs: number) => string | undefined;
 declare const tlaRefinement: <S, M extends Tagged, G, V extends object>(path: string, options: TlaRefinementOptions<S, M, G, V>) => ServiceRefinement<S, M, G, V, TlaStep<V>>;
 declare const tlaService: <V extends object, M>(path: string, options: TlaServiceOptions<V>) => Service<V, TlaStep<V>, M>;
 declare const toItf: (value: unknown) => unknown;
 declare const toPlain: (value: unknown) => unknown;
+declare const tokenSchema: <S>(S: IronSchemable<S>) => import("fp-ts/lib/HKT").HKT<S, {
+  readonly address: number;
+  readonly count: number;
+  readonly free: number;
+  readonly ballot: number;
+  readonly holder: EndPoint | null;
+  readonly incarnation: number | null;
+}>;
 declare const toolResultOf: <A>(reply: E.Either<RequestFailure, A>, show: (value: A) => ToolResult, exitCodesByTag?: FailureExitCodes) => ToolResult;
 declare const traceBytesMax: number;
 declare const traceFile: t$ironkeel.TypeC<{
@@ -8362,6 +11330,7 @@ declare const traceFile: t$ironkeel.TypeC<{
         }>,
         t$ironkeel.PartialC<{
           joined: t$ironkeel.BooleanC;
+          roles: t$ironkeel.ReadonlyArrayC<t$ironkeel.StringC>;
         }>
       ]>>;
       application: t$ironkeel.UnionC<[
@@ -8402,21 +11371,1653 @@ declare const triggeredFaults: {
   readonly crash: "crash";
 };
 declare const ttlMsMax: number;
+declare const txLayer: TypedSystem<Bundle<Configuration$wormtx, TxHost, Node$wormtx, Boot | CallMessage<"register", Call$wormspace> | ReturnMessage<"register", Result$wormspace> | {
+  readonly tag: "begin";
+  readonly nonce: number;
+} | {
+  readonly tag: "begun";
+  readonly nonce: number;
+  readonly tx: number;
+} | {
+  readonly tag: "commit";
+  readonly tx: number;
+  readonly changes: readonly {
+    readonly store: number;
+    readonly account: string;
+    readonly amount: number;
+  }[];
+} | {
+  readonly tag: "outcome";
+  readonly tx: number;
+  readonly changes: readonly {
+    readonly store: number;
+    readonly account: string;
+    readonly amount: number;
+  }[];
+  readonly is: "aborted" | "committed" | "forgotten";
+} | {
+  readonly tag: "query";
+  readonly nonce: number;
+  readonly account: string;
+} | {
+  readonly tag: "balance";
+  readonly nonce: number;
+  readonly amount: number;
+} | {
+  readonly tag: "start";
+  readonly tx: number;
+  readonly changes: readonly {
+    readonly store: number;
+    readonly account: string;
+    readonly amount: number;
+  }[];
+} | {
+  readonly tag: "prepare";
+  readonly tx: number;
+  readonly changes: readonly {
+    readonly store: number;
+    readonly account: string;
+    readonly amount: number;
+  }[];
+} | {
+  readonly tag: "vote";
+  readonly tx: number;
+  readonly value: Uint8Array<ArrayBufferLike>;
+} | {
+  readonly tag: "decision";
+  readonly tx: number;
+  readonly commit: boolean;
+} | {
+  readonly tag: "progress";
+  readonly low: number;
+  readonly top: number;
+} | {
+  readonly tag: "statusRequest";
+  readonly nonce: number;
+} | {
+  readonly tag: "status";
+  readonly nonce: number;
+  readonly store: number | null;
+  readonly decided: number;
+  readonly remembered: number;
+}, {
+  readonly tag: "ignore";
+  readonly packet: Packet<Boot | CallMessage<"register", Call$wormspace> | ReturnMessage<"register", Result$wormspace> | {
+    readonly tag: "begin";
+    readonly nonce: number;
+  } | {
+    readonly tag: "begun";
+    readonly nonce: number;
+    readonly tx: number;
+  } | {
+    readonly tag: "commit";
+    readonly tx: number;
+    readonly changes: readonly {
+      readonly store: number;
+      readonly account: string;
+      readonly amount: number;
+    }[];
+  } | {
+    readonly tag: "outcome";
+    readonly tx: number;
+    readonly changes: readonly {
+      readonly store: number;
+      readonly account: string;
+      readonly amount: number;
+    }[];
+    readonly is: "aborted" | "committed" | "forgotten";
+  } | {
+    readonly tag: "query";
+    readonly nonce: number;
+    readonly account: string;
+  } | {
+    readonly tag: "balance";
+    readonly nonce: number;
+    readonly amount: number;
+  } | {
+    readonly tag: "start";
+    readonly tx: number;
+    readonly changes: readonly {
+      readonly store: number;
+      readonly account: string;
+      readonly amount: number;
+    }[];
+  } | {
+    readonly tag: "prepare";
+    readonly tx: number;
+    readonly changes: readonly {
+      readonly store: number;
+      readonly account: string;
+      readonly amount: number;
+    }[];
+  } | {
+    readonly tag: "vote";
+    readonly tx: number;
+    readonly value: Uint8Array<ArrayBufferLike>;
+  } | {
+    readonly tag: "decision";
+    readonly tx: number;
+    readonly commit: boolean;
+  } | {
+    readonly tag: "progress";
+    readonly low: number;
+    readonly top: number;
+  } | {
+    readonly tag: "statusRequest";
+    readonly nonce: number;
+  } | {
+    readonly tag: "status";
+    readonly nonce: number;
+    readonly store: number | null;
+    readonly decided: number;
+    readonly remembered: number;
+  }>;
+  readonly timeMs?: number;
+} | ({
+  readonly tag: "begin";
+} & {
+  readonly packet: Packet<{
+    readonly tag: "begin";
+    readonly nonce: number;
+  }>;
+}) | ({
+  readonly tag: "progress";
+} & {
+  readonly packet: Packet<{
+    readonly tag: "progress";
+    readonly low: number;
+    readonly top: number;
+  }>;
+}) | ({
+  readonly tag: "query";
+} & {
+  readonly packet: Packet<{
+    readonly tag: "query";
+    readonly nonce: number;
+    readonly account: string;
+  }>;
+}) | ({
+  readonly tag: "status";
+} & {
+  readonly packet: Packet<{
+    readonly tag: "statusRequest";
+    readonly nonce: number;
+  }>;
+}) | ({
+  readonly tag: "tick";
+} & {
+  readonly timeMs: number;
+}) | ({
+  readonly tag: "boot";
+} & {
+  readonly packet: Packet<Boot>;
+} & {
+  readonly timeMs: number;
+}) | ({
+  readonly tag: "collect";
+} & {
+  readonly packet: Packet<{
+    readonly tag: "vote";
+    readonly tx: number;
+    readonly value: Uint8Array<ArrayBufferLike>;
+  }>;
+} & {
+  readonly timeMs: number;
+}) | ({
+  readonly tag: "commit";
+} & {
+  readonly packet: Packet<{
+    readonly tag: "commit";
+    readonly tx: number;
+    readonly changes: readonly {
+      readonly store: number;
+      readonly account: string;
+      readonly amount: number;
+    }[];
+  }>;
+} & {
+  readonly timeMs: number;
+}) | ({
+  readonly tag: "obey";
+} & {
+  readonly packet: Packet<{
+    readonly tag: "decision";
+    readonly tx: number;
+    readonly commit: boolean;
+  }>;
+} & {
+  readonly timeMs: number;
+}) | ({
+  readonly tag: "prepare";
+} & {
+  readonly packet: Packet<{
+    readonly tag: "prepare";
+    readonly tx: number;
+    readonly changes: readonly {
+      readonly store: number;
+      readonly account: string;
+      readonly amount: number;
+    }[];
+  }>;
+} & {
+  readonly timeMs: number;
+}) | ({
+  readonly tag: "recover";
+} & {
+  readonly timeMs: number;
+} & {
+  readonly witness: number;
+}) | ({
+  readonly tag: "returned";
+} & {
+  readonly packet: Packet<ReturnMessage<"register", Result$wormspace>>;
+} & {
+  readonly timeMs: number;
+}) | ({
+  readonly tag: "start";
+} & {
+  readonly packet: Packet<{
+    readonly tag: "start";
+    readonly tx: number;
+    readonly changes: readonly {
+      readonly store: number;
+      readonly account: string;
+      readonly amount: number;
+    }[];
+  }>;
+} & {
+  readonly timeMs: number;
+}), History$wormtx, Bank, Decision>>;
+declare const txSchema: Schema<Boot | CallMessage<"register", Call$wormspace> | ReturnMessage<"register", Result$wormspace> | {
+  readonly tag: "begin";
+  readonly nonce: number;
+} | {
+  readonly tag: "begun";
+  readonly nonce: number;
+  readonly tx: number;
+} | {
+  readonly tag: "commit";
+  readonly tx: number;
+  readonly changes: readonly {
+    readonly store: number;
+    readonly account: string;
+    readonly amount: number;
+  }[];
+} | {
+  readonly tag: "outcome";
+  readonly tx: number;
+  readonly changes: readonly {
+    readonly store: number;
+    readonly account: string;
+    readonly amount: number;
+  }[];
+  readonly is: "aborted" | "committed" | "forgotten";
+} | {
+  readonly tag: "query";
+  readonly nonce: number;
+  readonly account: string;
+} | {
+  readonly tag: "balance";
+  readonly nonce: number;
+  readonly amount: number;
+} | {
+  readonly tag: "start";
+  readonly tx: number;
+  readonly changes: readonly {
+    readonly store: number;
+    readonly account: string;
+    readonly amount: number;
+  }[];
+} | {
+  readonly tag: "prepare";
+  readonly tx: number;
+  readonly changes: readonly {
+    readonly store: number;
+    readonly account: string;
+    readonly amount: number;
+  }[];
+} | {
+  readonly tag: "vote";
+  readonly tx: number;
+  readonly value: Uint8Array<ArrayBufferLike>;
+} | {
+  readonly tag: "decision";
+  readonly tx: number;
+  readonly commit: boolean;
+} | {
+  readonly tag: "progress";
+  readonly low: number;
+  readonly top: number;
+} | {
+  readonly tag: "statusRequest";
+  readonly nonce: number;
+} | {
+  readonly tag: "status";
+  readonly nonce: number;
+  readonly store: number | null;
+  readonly decided: number;
+  readonly remembered: number;
+}>;
 declare const unreachable: (x: never) => never;
+declare const unsafeToken: Token;
 declare const valueBytesIn: (command: KeyCommand | Read$ironkv) => number;
+declare const valueBytesLimit: number;
 declare const valueBytesMax = 1048576;
 declare const valueTooLarge: (bytes: number) => ValueTooLarge;
+declare const vard: TypedSystem<RaftTypes<VardState>>;
+declare const vardMachine: StateMachine<VardState>;
+declare const versionOf: ({ version }: Pick<Membership, "version">) => number;
 declare const versionSource: EndPoint;
+declare const viewFields: <S>(S: IronSchemable<S>) => import("fp-ts/lib/HKT").HKT<S, {
+  readonly seqno: number;
+  readonly proposer: number;
+}>;
+declare const viewOf: (configuration: number, epoch: number, leader: number) => View;
 declare const violated: (code: string, rule: string, evidence?: Readonly<Record<string, unknown>>) => E.Either<Violation, never>;
+declare const wasRemoved: (s: ServiceReplica) => boolean;
+declare const weakestFirst: {
+  decidedWasChosen: ClusterInvariant<ServiceReplica<ParametersIn<{
+    readonly logLengthMax: readonly [
+      4096,
+      2,
+      65536,
+      "operations that the log may hold above the truncation point"
+    ];
+    readonly batchRequestsMax: readonly [
+      256,
+      1,
+      4096,
+      "requests in one batch",
+      "own"
+    ];
+    readonly batchBytesMax: readonly [
+      number,
+      1024,
+      number,
+      "bytes of one batch; a single request may exceed it",
+      "own"
+    ];
+    readonly requestBytesMax: readonly [
+      1114112,
+      16,
+      number,
+      "bytes of one request's value"
+    ];
+    readonly requestsHeldMax: readonly [
+      65536,
+      1,
+      number,
+      "requests held for execution; more are ignored, and asked again",
+      "own"
+    ];
+    readonly heldBytesMax: readonly [
+      number,
+      1024,
+      number,
+      "bytes of requests held, above which long ones are ignored",
+      "own"
+    ];
+    readonly sessionsMax: readonly [
+      10000,
+      1,
+      number,
+      "sessions that live at once; a further one replaces an idle one, or waits",
+      "changes"
+    ];
+    readonly sessionIdleMs: readonly [
+      60000,
+      0,
+      604800000,
+      "unused for longer, by the log's clock, a session may be replaced",
+      "changes"
+    ];
+    readonly sessionShare: readonly [
+      2500,
+      1,
+      number,
+      "sessions that one key may have; a further one ends its least recently used",
+      "changes"
+    ];
+    readonly sessionWindow: readonly [
+      1024,
+      1,
+      4096,
+      "seqnos above its floor that a session may use"
+    ];
+    readonly replyBytesMax: readonly [
+      number,
+      1024,
+      number,
+      "bytes of replies kept for retries; beyond, those of idle sessions go",
+      "changes"
+    ];
+    readonly retainOpsMax: readonly [
+      65536,
+      1,
+      number,
+      "executed batches kept for replicas that lag",
+      "own"
+    ];
+    readonly retainBytesMax: readonly [
+      number,
+      0,
+      number,
+      "bytes of executed batches that are kept for replicas that lag",
+      "own"
+    ];
+    readonly catchUpOpsMax: readonly [
+      1024,
+      1,
+      65536,
+      "batches in one supply to a replica that lags",
+      "own"
+    ];
+    readonly catchUpBytesMax: readonly [
+      number,
+      1024,
+      number,
+      "bytes of batches in one supply to a replica that lags",
+      "own"
+    ];
+    readonly pieceBytesMax: readonly [
+      number,
+      1024,
+      number,
+      "bytes of one piece of a state that is transferred",
+      "own"
+    ];
+    readonly transferTriesMax: readonly [
+      8,
+      1,
+      1000,
+      "how often a piece is asked for again before the transfer is begun anew",
+      "own"
+    ];
+  }>>, ServiceMessage, ServiceHistory>;
+  suppliedWereChosen: ClusterInvariant<ServiceReplica<ParametersIn<{
+    readonly logLengthMax: readonly [
+      4096,
+      2,
+      65536,
+      "operations that the log may hold above the truncation point"
+    ];
+    readonly batchRequestsMax: readonly [
+      256,
+      1,
+      4096,
+      "requests in one batch",
+      "own"
+    ];
+    readonly batchBytesMax: readonly [
+      number,
+      1024,
+      number,
+      "bytes of one batch; a single request may exceed it",
+      "own"
+    ];
+    readonly requestBytesMax: readonly [
+      1114112,
+      16,
+      number,
+      "bytes of one request's value"
+    ];
+    readonly requestsHeldMax: readonly [
+      65536,
+      1,
+      number,
+      "requests held for execution; more are ignored, and asked again",
+      "own"
+    ];
+    readonly heldBytesMax: readonly [
+      number,
+      1024,
+      number,
+      "bytes of requests held, above which long ones are ignored",
+      "own"
+    ];
+    readonly sessionsMax: readonly [
+      10000,
+      1,
+      number,
+      "sessions that live at once; a further one replaces an idle one, or waits",
+      "changes"
+    ];
+    readonly sessionIdleMs: readonly [
+      60000,
+      0,
+      604800000,
+      "unused for longer, by the log's clock, a session may be replaced",
+      "changes"
+    ];
+    readonly sessionShare: readonly [
+      2500,
+      1,
+      number,
+      "sessions that one key may have; a further one ends its least recently used",
+      "changes"
+    ];
+    readonly sessionWindow: readonly [
+      1024,
+      1,
+      4096,
+      "seqnos above its floor that a session may use"
+    ];
+    readonly replyBytesMax: readonly [
+      number,
+      1024,
+      number,
+      "bytes of replies kept for retries; beyond, those of idle sessions go",
+      "changes"
+    ];
+    readonly retainOpsMax: readonly [
+      65536,
+      1,
+      number,
+      "executed batches kept for replicas that lag",
+      "own"
+    ];
+    readonly retainBytesMax: readonly [
+      number,
+      0,
+      number,
+      "bytes of executed batches that are kept for replicas that lag",
+      "own"
+    ];
+    readonly catchUpOpsMax: readonly [
+      1024,
+      1,
+      65536,
+      "batches in one supply to a replica that lags",
+      "own"
+    ];
+    readonly catchUpBytesMax: readonly [
+      number,
+      1024,
+      number,
+      "bytes of batches in one supply to a replica that lags",
+      "own"
+    ];
+    readonly pieceBytesMax: readonly [
+      number,
+      1024,
+      number,
+      "bytes of one piece of a state that is transferred",
+      "own"
+    ];
+    readonly transferTriesMax: readonly [
+      8,
+      1,
+      1000,
+      "how often a piece is asked for again before the transfer is begun anew",
+      "own"
+    ];
+  }>>, ServiceMessage, ServiceHistory>;
+  logEntriesWereChosen: ClusterInvariant<ServiceReplica<ParametersIn<{
+    readonly logLengthMax: readonly [
+      4096,
+      2,
+      65536,
+      "operations that the log may hold above the truncation point"
+    ];
+    readonly batchRequestsMax: readonly [
+      256,
+      1,
+      4096,
+      "requests in one batch",
+      "own"
+    ];
+    readonly batchBytesMax: readonly [
+      number,
+      1024,
+      number,
+      "bytes of one batch; a single request may exceed it",
+      "own"
+    ];
+    readonly requestBytesMax: readonly [
+      1114112,
+      16,
+      number,
+      "bytes of one request's value"
+    ];
+    readonly requestsHeldMax: readonly [
+      65536,
+      1,
+      number,
+      "requests held for execution; more are ignored, and asked again",
+      "own"
+    ];
+    readonly heldBytesMax: readonly [
+      number,
+      1024,
+      number,
+      "bytes of requests held, above which long ones are ignored",
+      "own"
+    ];
+    readonly sessionsMax: readonly [
+      10000,
+      1,
+      number,
+      "sessions that live at once; a further one replaces an idle one, or waits",
+      "changes"
+    ];
+    readonly sessionIdleMs: readonly [
+      60000,
+      0,
+      604800000,
+      "unused for longer, by the log's clock, a session may be replaced",
+      "changes"
+    ];
+    readonly sessionShare: readonly [
+      2500,
+      1,
+      number,
+      "sessions that one key may have; a further one ends its least recently used",
+      "changes"
+    ];
+    readonly sessionWindow: readonly [
+      1024,
+      1,
+      4096,
+      "seqnos above its floor that a session may use"
+    ];
+    readonly replyBytesMax: readonly [
+      number,
+      1024,
+      number,
+      "bytes of replies kept for retries; beyond, those of idle sessions go",
+      "changes"
+    ];
+    readonly retainOpsMax: readonly [
+      65536,
+      1,
+      number,
+      "executed batches kept for replicas that lag",
+      "own"
+    ];
+    readonly retainBytesMax: readonly [
+      number,
+      0,
+      number,
+      "bytes of executed batches that are kept for replicas that lag",
+      "own"
+    ];
+    readonly catchUpOpsMax: readonly [
+      1024,
+      1,
+      65536,
+      "batches in one supply to a replica that lags",
+      "own"
+    ];
+    readonly catchUpBytesMax: readonly [
+      number,
+      1024,
+      number,
+      "bytes of batches in one supply to a replica that lags",
+      "own"
+    ];
+    readonly pieceBytesMax: readonly [
+      number,
+      1024,
+      number,
+      "bytes of one piece of a state that is transferred",
+      "own"
+    ];
+    readonly transferTriesMax: readonly [
+      8,
+      1,
+      1000,
+      "how often a piece is asked for again before the transfer is begun anew",
+      "own"
+    ];
+  }>>, ServiceMessage, ServiceHistory>;
+  logIsWhole: ClusterInvariant<ServiceReplica<ParametersIn<{
+    readonly logLengthMax: readonly [
+      4096,
+      2,
+      65536,
+      "operations that the log may hold above the truncation point"
+    ];
+    readonly batchRequestsMax: readonly [
+      256,
+      1,
+      4096,
+      "requests in one batch",
+      "own"
+    ];
+    readonly batchBytesMax: readonly [
+      number,
+      1024,
+      number,
+      "bytes of one batch; a single request may exceed it",
+      "own"
+    ];
+    readonly requestBytesMax: readonly [
+      1114112,
+      16,
+      number,
+      "bytes of one request's value"
+    ];
+    readonly requestsHeldMax: readonly [
+      65536,
+      1,
+      number,
+      "requests held for execution; more are ignored, and asked again",
+      "own"
+    ];
+    readonly heldBytesMax: readonly [
+      number,
+      1024,
+      number,
+      "bytes of requests held, above which long ones are ignored",
+      "own"
+    ];
+    readonly sessionsMax: readonly [
+      10000,
+      1,
+      number,
+      "sessions that live at once; a further one replaces an idle one, or waits",
+      "changes"
+    ];
+    readonly sessionIdleMs: readonly [
+      60000,
+      0,
+      604800000,
+      "unused for longer, by the log's clock, a session may be replaced",
+      "changes"
+    ];
+    readonly sessionShare: readonly [
+      2500,
+      1,
+      number,
+      "sessions that one key may have; a further one ends its least recently used",
+      "changes"
+    ];
+    readonly sessionWindow: readonly [
+      1024,
+      1,
+      4096,
+      "seqnos above its floor that a session may use"
+    ];
+    readonly replyBytesMax: readonly [
+      number,
+      1024,
+      number,
+      "bytes of replies kept for retries; beyond, those of idle sessions go",
+      "changes"
+    ];
+    readonly retainOpsMax: readonly [
+      65536,
+      1,
+      number,
+      "executed batches kept for replicas that lag",
+      "own"
+    ];
+    readonly retainBytesMax: readonly [
+      number,
+      0,
+      number,
+      "bytes of executed batches that are kept for replicas that lag",
+      "own"
+    ];
+    readonly catchUpOpsMax: readonly [
+      1024,
+      1,
+      65536,
+      "batches in one supply to a replica that lags",
+      "own"
+    ];
+    readonly catchUpBytesMax: readonly [
+      number,
+      1024,
+      number,
+      "bytes of batches in one supply to a replica that lags",
+      "own"
+    ];
+    readonly pieceBytesMax: readonly [
+      number,
+      1024,
+      number,
+      "bytes of one piece of a state that is transferred",
+      "own"
+    ];
+    readonly transferTriesMax: readonly [
+      8,
+      1,
+      1000,
+      "how often a piece is asked for again before the transfer is begun anew",
+      "own"
+    ];
+  }>>, ServiceMessage, ServiceHistory>;
+  statesAreFolds: ClusterInvariant<ServiceReplica<ParametersIn<{
+    readonly logLengthMax: readonly [
+      4096,
+      2,
+      65536,
+      "operations that the log may hold above the truncation point"
+    ];
+    readonly batchRequestsMax: readonly [
+      256,
+      1,
+      4096,
+      "requests in one batch",
+      "own"
+    ];
+    readonly batchBytesMax: readonly [
+      number,
+      1024,
+      number,
+      "bytes of one batch; a single request may exceed it",
+      "own"
+    ];
+    readonly requestBytesMax: readonly [
+      1114112,
+      16,
+      number,
+      "bytes of one request's value"
+    ];
+    readonly requestsHeldMax: readonly [
+      65536,
+      1,
+      number,
+      "requests held for execution; more are ignored, and asked again",
+      "own"
+    ];
+    readonly heldBytesMax: readonly [
+      number,
+      1024,
+      number,
+      "bytes of requests held, above which long ones are ignored",
+      "own"
+    ];
+    readonly sessionsMax: readonly [
+      10000,
+      1,
+      number,
+      "sessions that live at once; a further one replaces an idle one, or waits",
+      "changes"
+    ];
+    readonly sessionIdleMs: readonly [
+      60000,
+      0,
+      604800000,
+      "unused for longer, by the log's clock, a session may be replaced",
+      "changes"
+    ];
+    readonly sessionShare: readonly [
+      2500,
+      1,
+      number,
+      "sessions that one key may have; a further one ends its least recently used",
+      "changes"
+    ];
+    readonly sessionWindow: readonly [
+      1024,
+      1,
+      4096,
+      "seqnos above its floor that a session may use"
+    ];
+    readonly replyBytesMax: readonly [
+      number,
+      1024,
+      number,
+      "bytes of replies kept for retries; beyond, those of idle sessions go",
+      "changes"
+    ];
+    readonly retainOpsMax: readonly [
+      65536,
+      1,
+      number,
+      "executed batches kept for replicas that lag",
+      "own"
+    ];
+    readonly retainBytesMax: readonly [
+      number,
+      0,
+      number,
+      "bytes of executed batches that are kept for replicas that lag",
+      "own"
+    ];
+    readonly catchUpOpsMax: readonly [
+      1024,
+      1,
+      65536,
+      "batches in one supply to a replica that lags",
+      "own"
+    ];
+    readonly catchUpBytesMax: readonly [
+      number,
+      1024,
+      number,
+      "bytes of batches in one supply to a replica that lags",
+      "own"
+    ];
+    readonly pieceBytesMax: readonly [
+      number,
+      1024,
+      number,
+      "bytes of one piece of a state that is transferred",
+      "own"
+    ];
+    readonly transferTriesMax: readonly [
+      8,
+      1,
+      1000,
+      "how often a piece is asked for again before the transfer is begun anew",
+      "own"
+    ];
+  }>>, ServiceMessage, ServiceHistory>;
+  executionIsBounded: ClusterInvariant<ServiceReplica<ParametersIn<{
+    readonly logLengthMax: readonly [
+      4096,
+      2,
+      65536,
+      "operations that the log may hold above the truncation point"
+    ];
+    readonly batchRequestsMax: readonly [
+      256,
+      1,
+      4096,
+      "requests in one batch",
+      "own"
+    ];
+    readonly batchBytesMax: readonly [
+      number,
+      1024,
+      number,
+      "bytes of one batch; a single request may exceed it",
+      "own"
+    ];
+    readonly requestBytesMax: readonly [
+      1114112,
+      16,
+      number,
+      "bytes of one request's value"
+    ];
+    readonly requestsHeldMax: readonly [
+      65536,
+      1,
+      number,
+      "requests held for execution; more are ignored, and asked again",
+      "own"
+    ];
+    readonly heldBytesMax: readonly [
+      number,
+      1024,
+      number,
+      "bytes of requests held, above which long ones are ignored",
+      "own"
+    ];
+    readonly sessionsMax: readonly [
+      10000,
+      1,
+      number,
+      "sessions that live at once; a further one replaces an idle one, or waits",
+      "changes"
+    ];
+    readonly sessionIdleMs: readonly [
+      60000,
+      0,
+      604800000,
+      "unused for longer, by the log's clock, a session may be replaced",
+      "changes"
+    ];
+    readonly sessionShare: readonly [
+      2500,
+      1,
+      number,
+      "sessions that one key may have; a further one ends its least recently used",
+      "changes"
+    ];
+    readonly sessionWindow: readonly [
+      1024,
+      1,
+      4096,
+      "seqnos above its floor that a session may use"
+    ];
+    readonly replyBytesMax: readonly [
+      number,
+      1024,
+      number,
+      "bytes of replies kept for retries; beyond, those of idle sessions go",
+      "changes"
+    ];
+    readonly retainOpsMax: readonly [
+      65536,
+      1,
+      number,
+      "executed batches kept for replicas that lag",
+      "own"
+    ];
+    readonly retainBytesMax: readonly [
+      number,
+      0,
+      number,
+      "bytes of executed batches that are kept for replicas that lag",
+      "own"
+    ];
+    readonly catchUpOpsMax: readonly [
+      1024,
+      1,
+      65536,
+      "batches in one supply to a replica that lags",
+      "own"
+    ];
+    readonly catchUpBytesMax: readonly [
+      number,
+      1024,
+      number,
+      "bytes of batches in one supply to a replica that lags",
+      "own"
+    ];
+    readonly pieceBytesMax: readonly [
+      number,
+      1024,
+      number,
+      "bytes of one piece of a state that is transferred",
+      "own"
+    ];
+    readonly transferTriesMax: readonly [
+      8,
+      1,
+      1000,
+      "how often a piece is asked for again before the transfer is begun anew",
+      "own"
+    ];
+  }>>, ServiceMessage, ServiceHistory>;
+  suppliedOperationsWereChosen: ClusterInvariant<ServiceReplica<ParametersIn<{
+    readonly logLengthMax: readonly [
+      4096,
+      2,
+      65536,
+      "operations that the log may hold above the truncation point"
+    ];
+    readonly batchRequestsMax: readonly [
+      256,
+      1,
+      4096,
+      "requests in one batch",
+      "own"
+    ];
+    readonly batchBytesMax: readonly [
+      number,
+      1024,
+      number,
+      "bytes of one batch; a single request may exceed it",
+      "own"
+    ];
+    readonly requestBytesMax: readonly [
+      1114112,
+      16,
+      number,
+      "bytes of one request's value"
+    ];
+    readonly requestsHeldMax: readonly [
+      65536,
+      1,
+      number,
+      "requests held for execution; more are ignored, and asked again",
+      "own"
+    ];
+    readonly heldBytesMax: readonly [
+      number,
+      1024,
+      number,
+      "bytes of requests held, above which long ones are ignored",
+      "own"
+    ];
+    readonly sessionsMax: readonly [
+      10000,
+      1,
+      number,
+      "sessions that live at once; a further one replaces an idle one, or waits",
+      "changes"
+    ];
+    readonly sessionIdleMs: readonly [
+      60000,
+      0,
+      604800000,
+      "unused for longer, by the log's clock, a session may be replaced",
+      "changes"
+    ];
+    readonly sessionShare: readonly [
+      2500,
+      1,
+      number,
+      "sessions that one key may have; a further one ends its least recently used",
+      "changes"
+    ];
+    readonly sessionWindow: readonly [
+      1024,
+      1,
+      4096,
+      "seqnos above its floor that a session may use"
+    ];
+    readonly replyBytesMax: readonly [
+      number,
+      1024,
+      number,
+      "bytes of replies kept for retries; beyond, those of idle sessions go",
+      "changes"
+    ];
+    readonly retainOpsMax: readonly [
+      65536,
+      1,
+      number,
+      "executed batches kept for replicas that lag",
+      "own"
+    ];
+    readonly retainBytesMax: readonly [
+      number,
+      0,
+      number,
+      "bytes of executed batches that are kept for replicas that lag",
+      "own"
+    ];
+    readonly catchUpOpsMax: readonly [
+      1024,
+      1,
+      65536,
+      "batches in one supply to a replica that lags",
+      "own"
+    ];
+    readonly catchUpBytesMax: readonly [
+      number,
+      1024,
+      number,
+      "bytes of batches in one supply to a replica that lags",
+      "own"
+    ];
+    readonly pieceBytesMax: readonly [
+      number,
+      1024,
+      number,
+      "bytes of one piece of a state that is transferred",
+      "own"
+    ];
+    readonly transferTriesMax: readonly [
+      8,
+      1,
+      1000,
+      "how often a piece is asked for again before the transfer is begun anew",
+      "own"
+    ];
+  }>>, ServiceMessage, ServiceHistory>;
+  piecesAreOfTheFold: ClusterInvariant<ServiceReplica<ParametersIn<{
+    readonly logLengthMax: readonly [
+      4096,
+      2,
+      65536,
+      "operations that the log may hold above the truncation point"
+    ];
+    readonly batchRequestsMax: readonly [
+      256,
+      1,
+      4096,
+      "requests in one batch",
+      "own"
+    ];
+    readonly batchBytesMax: readonly [
+      number,
+      1024,
+      number,
+      "bytes of one batch; a single request may exceed it",
+      "own"
+    ];
+    readonly requestBytesMax: readonly [
+      1114112,
+      16,
+      number,
+      "bytes of one request's value"
+    ];
+    readonly requestsHeldMax: readonly [
+      65536,
+      1,
+      number,
+      "requests held for execution; more are ignored, and asked again",
+      "own"
+    ];
+    readonly heldBytesMax: readonly [
+      number,
+      1024,
+      number,
+      "bytes of requests held, above which long ones are ignored",
+      "own"
+    ];
+    readonly sessionsMax: readonly [
+      10000,
+      1,
+      number,
+      "sessions that live at once; a further one replaces an idle one, or waits",
+      "changes"
+    ];
+    readonly sessionIdleMs: readonly [
+      60000,
+      0,
+      604800000,
+      "unused for longer, by the log's clock, a session may be replaced",
+      "changes"
+    ];
+    readonly sessionShare: readonly [
+      2500,
+      1,
+      number,
+      "sessions that one key may have; a further one ends its least recently used",
+      "changes"
+    ];
+    readonly sessionWindow: readonly [
+      1024,
+      1,
+      4096,
+      "seqnos above its floor that a session may use"
+    ];
+    readonly replyBytesMax: readonly [
+      number,
+      1024,
+      number,
+      "bytes of replies kept for retries; beyond, those of idle sessions go",
+      "changes"
+    ];
+    readonly retainOpsMax: readonly [
+      65536,
+      1,
+      number,
+      "executed batches kept for replicas that lag",
+      "own"
+    ];
+    readonly retainBytesMax: readonly [
+      number,
+      0,
+      number,
+      "bytes of executed batches that are kept for replicas that lag",
+      "own"
+    ];
+    readonly catchUpOpsMax: readonly [
+      1024,
+      1,
+      65536,
+      "batches in one supply to a replica that lags",
+      "own"
+    ];
+    readonly catchUpBytesMax: readonly [
+      number,
+      1024,
+      number,
+      "bytes of batches in one supply to a replica that lags",
+      "own"
+    ];
+    readonly pieceBytesMax: readonly [
+      number,
+      1024,
+      number,
+      "bytes of one piece of a state that is transferred",
+      "own"
+    ];
+    readonly transferTriesMax: readonly [
+      8,
+      1,
+      1000,
+      "how often a piece is asked for again before the transfer is begun anew",
+      "own"
+    ];
+  }>>, ServiceMessage, ServiceHistory>;
+  answersHoldWhatWasChosen: ClusterInvariant<ServiceReplica<ParametersIn<{
+    readonly logLengthMax: readonly [
+      4096,
+      2,
+      65536,
+      "operations that the log may hold above the truncation point"
+    ];
+    readonly batchRequestsMax: readonly [
+      256,
+      1,
+      4096,
+      "requests in one batch",
+      "own"
+    ];
+    readonly batchBytesMax: readonly [
+      number,
+      1024,
+      number,
+      "bytes of one batch; a single request may exceed it",
+      "own"
+    ];
+    readonly requestBytesMax: readonly [
+      1114112,
+      16,
+      number,
+      "bytes of one request's value"
+    ];
+    readonly requestsHeldMax: readonly [
+      65536,
+      1,
+      number,
+      "requests held for execution; more are ignored, and asked again",
+      "own"
+    ];
+    readonly heldBytesMax: readonly [
+      number,
+      1024,
+      number,
+      "bytes of requests held, above which long ones are ignored",
+      "own"
+    ];
+    readonly sessionsMax: readonly [
+      10000,
+      1,
+      number,
+      "sessions that live at once; a further one replaces an idle one, or waits",
+      "changes"
+    ];
+    readonly sessionIdleMs: readonly [
+      60000,
+      0,
+      604800000,
+      "unused for longer, by the log's clock, a session may be replaced",
+      "changes"
+    ];
+    readonly sessionShare: readonly [
+      2500,
+      1,
+      number,
+      "sessions that one key may have; a further one ends its least recently used",
+      "changes"
+    ];
+    readonly sessionWindow: readonly [
+      1024,
+      1,
+      4096,
+      "seqnos above its floor that a session may use"
+    ];
+    readonly replyBytesMax: readonly [
+      number,
+      1024,
+      number,
+      "bytes of replies kept for retries; beyond, those of idle sessions go",
+      "changes"
+    ];
+    readonly retainOpsMax: readonly [
+      65536,
+      1,
+      number,
+      "executed batches kept for replicas that lag",
+      "own"
+    ];
+    readonly retainBytesMax: readonly [
+      number,
+      0,
+      number,
+      "bytes of executed batches that are kept for replicas that lag",
+      "own"
+    ];
+    readonly catchUpOpsMax: readonly [
+      1024,
+      1,
+      65536,
+      "batches in one supply to a replica that lags",
+      "own"
+    ];
+    readonly catchUpBytesMax: readonly [
+      number,
+      1024,
+      number,
+      "bytes of batches in one supply to a replica that lags",
+      "own"
+    ];
+    readonly pieceBytesMax: readonly [
+      number,
+      1024,
+      number,
+      "bytes of one piece of a state that is transferred",
+      "own"
+    ];
+    readonly transferTriesMax: readonly [
+      8,
+      1,
+      1000,
+      "how often a piece is asked for again before the transfer is begun anew",
+      "own"
+    ];
+  }>>, ServiceMessage, ServiceHistory>;
+  repliesAreToTheirRequests: ClusterInvariant<ServiceReplica<ParametersIn<{
+    readonly logLengthMax: readonly [
+      4096,
+      2,
+      65536,
+      "operations that the log may hold above the truncation point"
+    ];
+    readonly batchRequestsMax: readonly [
+      256,
+      1,
+      4096,
+      "requests in one batch",
+      "own"
+    ];
+    readonly batchBytesMax: readonly [
+      number,
+      1024,
+      number,
+      "bytes of one batch; a single request may exceed it",
+      "own"
+    ];
+    readonly requestBytesMax: readonly [
+      1114112,
+      16,
+      number,
+      "bytes of one request's value"
+    ];
+    readonly requestsHeldMax: readonly [
+      65536,
+      1,
+      number,
+      "requests held for execution; more are ignored, and asked again",
+      "own"
+    ];
+    readonly heldBytesMax: readonly [
+      number,
+      1024,
+      number,
+      "bytes of requests held, above which long ones are ignored",
+      "own"
+    ];
+    readonly sessionsMax: readonly [
+      10000,
+      1,
+      number,
+      "sessions that live at once; a further one replaces an idle one, or waits",
+      "changes"
+    ];
+    readonly sessionIdleMs: readonly [
+      60000,
+      0,
+      604800000,
+      "unused for longer, by the log's clock, a session may be replaced",
+      "changes"
+    ];
+    readonly sessionShare: readonly [
+      2500,
+      1,
+      number,
+      "sessions that one key may have; a further one ends its least recently used",
+      "changes"
+    ];
+    readonly sessionWindow: readonly [
+      1024,
+      1,
+      4096,
+      "seqnos above its floor that a session may use"
+    ];
+    readonly replyBytesMax: readonly [
+      number,
+      1024,
+      number,
+      "bytes of replies kept for retries; beyond, those of idle sessions go",
+      "changes"
+    ];
+    readonly retainOpsMax: readonly [
+      65536,
+      1,
+      number,
+      "executed batches kept for replicas that lag",
+      "own"
+    ];
+    readonly retainBytesMax: readonly [
+      number,
+      0,
+      number,
+      "bytes of executed batches that are kept for replicas that lag",
+      "own"
+    ];
+    readonly catchUpOpsMax: readonly [
+      1024,
+      1,
+      65536,
+      "batches in one supply to a replica that lags",
+      "own"
+    ];
+    readonly catchUpBytesMax: readonly [
+      number,
+      1024,
+      number,
+      "bytes of batches in one supply to a replica that lags",
+      "own"
+    ];
+    readonly pieceBytesMax: readonly [
+      number,
+      1024,
+      number,
+      "bytes of one piece of a state that is transferred",
+      "own"
+    ];
+    readonly transferTriesMax: readonly [
+      8,
+      1,
+      1000,
+      "how often a piece is asked for again before the transfer is begun anew",
+      "own"
+    ];
+  }>>, ServiceMessage, ServiceHistory>;
+  suppliesAreBounded: ClusterInvariant<ServiceReplica<ParametersIn<{
+    readonly logLengthMax: readonly [
+      4096,
+      2,
+      65536,
+      "operations that the log may hold above the truncation point"
+    ];
+    readonly batchRequestsMax: readonly [
+      256,
+      1,
+      4096,
+      "requests in one batch",
+      "own"
+    ];
+    readonly batchBytesMax: readonly [
+      number,
+      1024,
+      number,
+      "bytes of one batch; a single request may exceed it",
+      "own"
+    ];
+    readonly requestBytesMax: readonly [
+      1114112,
+      16,
+      number,
+      "bytes of one request's value"
+    ];
+    readonly requestsHeldMax: readonly [
+      65536,
+      1,
+      number,
+      "requests held for execution; more are ignored, and asked again",
+      "own"
+    ];
+    readonly heldBytesMax: readonly [
+      number,
+      1024,
+      number,
+      "bytes of requests held, above which long ones are ignored",
+      "own"
+    ];
+    readonly sessionsMax: readonly [
+      10000,
+      1,
+      number,
+      "sessions that live at once; a further one replaces an idle one, or waits",
+      "changes"
+    ];
+    readonly sessionIdleMs: readonly [
+      60000,
+      0,
+      604800000,
+      "unused for longer, by the log's clock, a session may be replaced",
+      "changes"
+    ];
+    readonly sessionShare: readonly [
+      2500,
+      1,
+      number,
+      "sessions that one key may have; a further one ends its least recently used",
+      "changes"
+    ];
+    readonly sessionWindow: readonly [
+      1024,
+      1,
+      4096,
+      "seqnos above its floor that a session may use"
+    ];
+    readonly replyBytesMax: readonly [
+      number,
+      1024,
+      number,
+      "bytes of replies kept for retries; beyond, those of idle sessions go",
+      "changes"
+    ];
+    readonly retainOpsMax: readonly [
+      65536,
+      1,
+      number,
+      "executed batches kept for replicas that lag",
+      "own"
+    ];
+    readonly retainBytesMax: readonly [
+      number,
+      0,
+      number,
+      "bytes of executed batches that are kept for replicas that lag",
+      "own"
+    ];
+    readonly catchUpOpsMax: readonly [
+      1024,
+      1,
+      65536,
+      "batches in one supply to a replica that lags",
+      "own"
+    ];
+    readonly catchUpBytesMax: readonly [
+      number,
+      1024,
+      number,
+      "bytes of batches in one supply to a replica that lags",
+      "own"
+    ];
+    readonly pieceBytesMax: readonly [
+      number,
+      1024,
+      number,
+      "bytes of one piece of a state that is transferred",
+      "own"
+    ];
+    readonly transferTriesMax: readonly [
+      8,
+      1,
+      1000,
+      "how often a piece is asked for again before the transfer is begun anew",
+      "own"
+    ];
+  }>>, ServiceMessage, ServiceHistory>;
+};
 declare const wholeState: <A>(snapshot: (state: A) => Uint8Array, restore: (bytes: Uint8Array) => E.Either<string, A>) => Pick<Application<A>, "piece" | "join">;
 declare const widen: <Wide extends Tagged, M extends Wide>(part: Schema<M>, whole: Schema<Wide>) => Widening<M, Wide>;
 declare const wireMax: {
-  readonly keyBytes: 65536;
-  readonly valueBytes: number;
-  readonly together: 1024;
-  readonly keys: 1024;
-};
-declare const wireMax$ironrsm: {
   readonly valueBytes: number;
   readonly batchRequests: 4096;
   readonly batchBytes: number;
@@ -8427,15 +13028,2743 @@ declare const wireMax$ironrsm: {
   readonly sessionsBytes: number;
   readonly done: number;
 };
+declare const wireMax$ironkv: {
+  readonly keyBytes: 65536;
+  readonly valueBytes: number;
+  readonly together: 1024;
+  readonly keys: 1024;
+};
 declare const wireName: (cluster: string, system: string) => string;
 declare const withClient: <C extends {
   close(): Promise<void>;
 }, A>(opening: Promise<E.Either<string, C>>, use: (client: C) => Promise<A>) => Promise<A>;
+declare const withDecided: ({ opsComplete, machine, log, logStart, logBytes }: Executor$protocol, decided: Decided$protocol) => Executor$protocol;
 declare const withItems: <T>({ multiset }: Multiset<T>, ...items: readonly T[]) => Multiset<T>;
 declare const withoutItem: <T>(items: Multiset<T>, item: T) => Multiset<T>;
 declare const wordsOf: (asked: string) => readonly string[];
+declare const wormSchema: Schema<Boot | CallMessage<"register", Call$wormspace> | ReturnMessage<"register", Result$wormspace> | {
+  readonly nonce: number;
+  readonly key: number;
+  readonly servers: number;
+  readonly tag: "query";
+  readonly watch: boolean;
+} | {
+  readonly voted: number;
+  readonly value: Uint8Array<ArrayBufferLike> | null;
+  readonly tag: "report";
+  readonly nonce: number;
+} | {
+  readonly nonce: number;
+  readonly key: number;
+  readonly servers: number;
+  readonly tag: "prepare";
+  readonly ballot: number;
+} | {
+  readonly voted: number;
+  readonly value: Uint8Array<ArrayBufferLike> | null;
+  readonly tag: "promise";
+  readonly nonce: number;
+  readonly ballot: number;
+} | {
+  readonly nonce: number;
+  readonly key: number;
+  readonly servers: number;
+  readonly tag: "prepareSegment";
+  readonly ballot: number;
+} | {
+  readonly tag: "promiseSegment";
+  readonly nonce: number;
+  readonly ballot: number;
+  readonly free: number;
+} | {
+  readonly nonce: number;
+  readonly key: number;
+  readonly servers: number;
+  readonly tag: "accept";
+  readonly ballot: number;
+  readonly value: Uint8Array<ArrayBufferLike>;
+} | {
+  readonly tag: "accepted";
+  readonly nonce: number;
+  readonly ballot: number;
+} | {
+  readonly tag: "nack";
+  readonly nonce: number;
+  readonly ballot: number;
+  readonly promised: number;
+} | {
+  readonly nonce: number;
+  readonly key: number;
+  readonly servers: number;
+  readonly tag: "drop";
+} | {
+  readonly tag: "gone";
+  readonly nonce: number;
+} | {
+  readonly value: Uint8Array<ArrayBufferLike> | null;
+  readonly trimmed: boolean;
+  readonly tag: "request";
+  readonly nonce: number;
+  readonly key: number;
+  readonly watch: boolean;
+} | {
+  readonly value: Uint8Array<ArrayBufferLike> | null;
+  readonly trimmed: boolean;
+  readonly tag: "pass";
+  readonly epoch: number;
+  readonly key: number;
+  readonly askers: readonly {
+    readonly library: EndPoint;
+    readonly nonce: number;
+  }[];
+} | {
+  readonly value: Uint8Array<ArrayBufferLike> | null;
+  readonly trimmed: boolean;
+  readonly tag: "reply";
+  readonly nonce: number;
+  readonly head: number;
+} | {
+  readonly tag: "heartbeat";
+  readonly chain: {
+    readonly epoch: number;
+    readonly members: readonly number[];
+    readonly base: number;
+  };
+  readonly joins: boolean;
+} | {
+  readonly tag: "seal";
+  readonly chain: {
+    readonly epoch: number;
+    readonly members: readonly number[];
+    readonly base: number;
+  };
+} | {
+  readonly tag: "sealed";
+  readonly epoch: number;
+  readonly synced: number;
+} | {
+  readonly tag: "fetch";
+  readonly epoch: number;
+  readonly from: number;
+} | {
+  readonly tag: "page";
+  readonly epoch: number;
+  readonly from: number;
+  readonly next: number | null;
+  readonly entries: readonly {
+    readonly key: number;
+    readonly value: Uint8Array<ArrayBufferLike>;
+  }[];
+  readonly watermarks: readonly number[];
+} | {
+  readonly tag: "statusRequest";
+  readonly nonce: number;
+} | {
+  readonly tag: "status";
+  readonly nonce: number;
+  readonly role: "acceptor" | "copying" | "head" | "library" | "middle" | "removed" | "sealed" | "tail";
+  readonly epoch: number;
+  readonly segments: number;
+  readonly registers: number;
+}>;
+declare const wormlog: TypedSystem<Stacked<Bundle<RoleMembers<{
+  readonly segmentLength: readonly [
+    256,
+    1,
+    1024,
+    "the positions in a segment, which is the unit of allocation and trimming"
+  ];
+  readonly retryMs: readonly [
+    100,
+    1,
+    60000,
+    "how long a node waits before it repeats a request or a failed call",
+    "own"
+  ];
+  readonly heartbeatMs: readonly [
+    100,
+    1,
+    60000,
+    "the time between the heartbeats of the active sequencer",
+    "own"
+  ];
+  readonly takeoverMs: readonly [
+    500,
+    1,
+    600000,
+    "how long the first standby sequencer waits for a heartbeat",
+    "own"
+  ];
+  readonly sealWindow: readonly [
+    64,
+    1,
+    1024,
+    "the positions that a new sequencer fills at the same time",
+    "own"
+  ];
+}, {
+  readonly sequencer: {
+    readonly min: 1;
+    readonly max: 9;
+    readonly tolerates: "allButOne";
+  };
+}>, LogHost, Node$wormlog, Boot | CallMessage<"register", Call$wormspace> | ReturnMessage<"register", Result$wormspace> | {
+  readonly tag: "request";
+  readonly id: number;
+  readonly request: {
+    readonly op: "append";
+    readonly value: Uint8Array<ArrayBufferLike>;
+  } | {
+    readonly op: "read";
+    readonly position: number;
+  } | {
+    readonly op: "fill";
+    readonly position: number;
+  } | {
+    readonly op: "tail";
+  } | {
+    readonly op: "trim";
+    readonly position: number;
+  };
+} | {
+  readonly tag: "reply";
+  readonly id: number;
+  readonly outcome: {
+    readonly is: "at";
+    readonly position: number;
+  } | {
+    readonly is: "entry";
+    readonly value: Uint8Array<ArrayBufferLike>;
+  } | {
+    readonly is: "hole";
+  } | {
+    readonly is: "empty";
+  } | {
+    readonly is: "trimmed";
+  } | {
+    readonly is: "beyondTail";
+  } | {
+    readonly is: "tooLarge";
+  };
+} | {
+  readonly tag: "ask";
+  readonly nonce: number;
+  readonly id: number;
+  readonly writer: EndPoint | null;
+  readonly skip: number | null;
+} | {
+  readonly tag: "grant";
+  readonly nonce: number;
+  readonly id: number;
+  readonly position: number;
+  readonly token: {
+    readonly address: number;
+    readonly count: number;
+    readonly free: number;
+    readonly ballot: number;
+    readonly holder: EndPoint | null;
+    readonly incarnation: number | null;
+  } | null;
+} | {
+  readonly tag: "heartbeat";
+  readonly segment: number;
+} | {
+  readonly tag: "statusRequest";
+  readonly nonce: number;
+} | {
+  readonly tag: "status";
+  readonly nonce: number;
+  readonly sequencer: "claiming" | "none" | "sealing" | "serving" | "standby";
+  readonly next: number;
+}, {
+  readonly tag: "extend";
+} | {
+  readonly tag: "seal";
+} | {
+  readonly tag: "serve";
+} | {
+  readonly tag: "ignore";
+  readonly packet: Packet<Boot | CallMessage<"register", Call$wormspace> | ReturnMessage<"register", Result$wormspace> | {
+    readonly tag: "request";
+    readonly id: number;
+    readonly request: {
+      readonly op: "append";
+      readonly value: Uint8Array<ArrayBufferLike>;
+    } | {
+      readonly op: "read";
+      readonly position: number;
+    } | {
+      readonly op: "fill";
+      readonly position: number;
+    } | {
+      readonly op: "tail";
+    } | {
+      readonly op: "trim";
+      readonly position: number;
+    };
+  } | {
+    readonly tag: "reply";
+    readonly id: number;
+    readonly outcome: {
+      readonly is: "at";
+      readonly position: number;
+    } | {
+      readonly is: "entry";
+      readonly value: Uint8Array<ArrayBufferLike>;
+    } | {
+      readonly is: "hole";
+    } | {
+      readonly is: "empty";
+    } | {
+      readonly is: "trimmed";
+    } | {
+      readonly is: "beyondTail";
+    } | {
+      readonly is: "tooLarge";
+    };
+  } | {
+    readonly tag: "ask";
+    readonly nonce: number;
+    readonly id: number;
+    readonly writer: EndPoint | null;
+    readonly skip: number | null;
+  } | {
+    readonly tag: "grant";
+    readonly nonce: number;
+    readonly id: number;
+    readonly position: number;
+    readonly token: {
+      readonly address: number;
+      readonly count: number;
+      readonly free: number;
+      readonly ballot: number;
+      readonly holder: EndPoint | null;
+      readonly incarnation: number | null;
+    } | null;
+  } | {
+    readonly tag: "heartbeat";
+    readonly segment: number;
+  } | {
+    readonly tag: "statusRequest";
+    readonly nonce: number;
+  } | {
+    readonly tag: "status";
+    readonly nonce: number;
+    readonly sequencer: "claiming" | "none" | "sealing" | "serving" | "standby";
+    readonly next: number;
+  }>;
+  readonly timeMs?: number;
+} | ({
+  readonly tag: "beat";
+} & {
+  readonly timeMs: number;
+}) | ({
+  readonly tag: "grant";
+} & {
+  readonly packet: Packet<{
+    readonly tag: "ask";
+    readonly nonce: number;
+    readonly id: number;
+    readonly writer: EndPoint | null;
+    readonly skip: number | null;
+  }>;
+}) | ({
+  readonly tag: "granted";
+} & {
+  readonly packet: Packet<{
+    readonly tag: "grant";
+    readonly nonce: number;
+    readonly id: number;
+    readonly position: number;
+    readonly token: {
+      readonly address: number;
+      readonly count: number;
+      readonly free: number;
+      readonly ballot: number;
+      readonly holder: EndPoint | null;
+      readonly incarnation: number | null;
+    } | null;
+  }>;
+}) | ({
+  readonly tag: "status";
+} & {
+  readonly packet: Packet<{
+    readonly tag: "statusRequest";
+    readonly nonce: number;
+  }>;
+}) | ({
+  readonly tag: "takeOver";
+} & {
+  readonly timeMs: number;
+}) | ({
+  readonly tag: "boot";
+} & {
+  readonly packet: Packet<Boot>;
+} & {
+  readonly timeMs: number;
+}) | ({
+  readonly tag: "follow";
+} & {
+  readonly packet: Packet<{
+    readonly tag: "heartbeat";
+    readonly segment: number;
+  }>;
+} & {
+  readonly timeMs: number;
+}) | ({
+  readonly tag: "request";
+} & {
+  readonly packet: Packet<{
+    readonly tag: "request";
+    readonly id: number;
+    readonly request: {
+      readonly op: "append";
+      readonly value: Uint8Array<ArrayBufferLike>;
+    } | {
+      readonly op: "read";
+      readonly position: number;
+    } | {
+      readonly op: "fill";
+      readonly position: number;
+    } | {
+      readonly op: "tail";
+    } | {
+      readonly op: "trim";
+      readonly position: number;
+    };
+  }>;
+} & {
+  readonly timeMs: number;
+}) | ({
+  readonly tag: "retry";
+} & {
+  readonly timeMs: number;
+} & {
+  readonly witness: number;
+}) | ({
+  readonly tag: "returned";
+} & {
+  readonly packet: Packet<ReturnMessage<"register", Result$wormspace>>;
+} & {
+  readonly timeMs: number;
+}), History, Log$wormlog, LogStep>, Bundle<RoleMembers<{
+  readonly registers: Parameter;
+  readonly registerBytesMax: readonly [
+    number,
+    1,
+    number,
+    "the largest value of a register"
+  ];
+  readonly registerCallsMax: readonly [
+    4096,
+    1,
+    1000000,
+    "the most open calls of one library",
+    "own"
+  ];
+  readonly registerResendMs: readonly [
+    50,
+    1,
+    60000,
+    "how long a library waits before it first retries a call",
+    "own"
+  ];
+  readonly registerAttemptsMax: readonly [
+    8,
+    1,
+    1000,
+    "how many attempts a library makes before a call ends as unknown",
+    "own"
+  ];
+  readonly registerHeartbeatMs: readonly [
+    100,
+    1,
+    60000,
+    "the time between the heartbeats of chain servers"
+  ];
+  readonly registerSuspectMs: readonly [
+    600,
+    1,
+    600000,
+    "how long a chain server may be silent before the others remove it"
+  ];
+  readonly registerPageMax: readonly [
+    512,
+    1,
+    1024,
+    "the most registers in one page of a state transfer",
+    "own"
+  ];
+}, {
+  readonly server: {
+    readonly min: 1;
+    readonly max: 9;
+    readonly tolerates: "minority";
+  };
+}>, WormHost, Node$wormlog2, Boot | CallMessage<"register", Call$wormspace> | ReturnMessage<"register", Result$wormspace> | {
+  readonly nonce: number;
+  readonly key: number;
+  readonly servers: number;
+  readonly tag: "query";
+  readonly watch: boolean;
+} | {
+  readonly voted: number;
+  readonly value: Uint8Array<ArrayBufferLike> | null;
+  readonly tag: "report";
+  readonly nonce: number;
+} | {
+  readonly nonce: number;
+  readonly key: number;
+  readonly servers: number;
+  readonly tag: "prepare";
+  readonly ballot: number;
+} | {
+  readonly voted: number;
+  readonly value: Uint8Array<ArrayBufferLike> | null;
+  readonly tag: "promise";
+  readonly nonce: number;
+  readonly ballot: number;
+} | {
+  readonly nonce: number;
+  readonly key: number;
+  readonly servers: number;
+  readonly tag: "prepareSegment";
+  readonly ballot: number;
+} | {
+  readonly tag: "promiseSegment";
+  readonly nonce: number;
+  readonly ballot: number;
+  readonly free: number;
+} | {
+  readonly nonce: number;
+  readonly key: number;
+  readonly servers: number;
+  readonly tag: "accept";
+  readonly ballot: number;
+  readonly value: Uint8Array<ArrayBufferLike>;
+} | {
+  readonly tag: "accepted";
+  readonly nonce: number;
+  readonly ballot: number;
+} | {
+  readonly tag: "nack";
+  readonly nonce: number;
+  readonly ballot: number;
+  readonly promised: number;
+} | {
+  readonly nonce: number;
+  readonly key: number;
+  readonly servers: number;
+  readonly tag: "drop";
+} | {
+  readonly tag: "gone";
+  readonly nonce: number;
+} | {
+  readonly value: Uint8Array<ArrayBufferLike> | null;
+  readonly trimmed: boolean;
+  readonly tag: "request";
+  readonly nonce: number;
+  readonly key: number;
+  readonly watch: boolean;
+} | {
+  readonly value: Uint8Array<ArrayBufferLike> | null;
+  readonly trimmed: boolean;
+  readonly tag: "pass";
+  readonly epoch: number;
+  readonly key: number;
+  readonly askers: readonly {
+    readonly library: EndPoint;
+    readonly nonce: number;
+  }[];
+} | {
+  readonly value: Uint8Array<ArrayBufferLike> | null;
+  readonly trimmed: boolean;
+  readonly tag: "reply";
+  readonly nonce: number;
+  readonly head: number;
+} | {
+  readonly tag: "heartbeat";
+  readonly chain: {
+    readonly epoch: number;
+    readonly members: readonly number[];
+    readonly base: number;
+  };
+  readonly joins: boolean;
+} | {
+  readonly tag: "seal";
+  readonly chain: {
+    readonly epoch: number;
+    readonly members: readonly number[];
+    readonly base: number;
+  };
+} | {
+  readonly tag: "sealed";
+  readonly epoch: number;
+  readonly synced: number;
+} | {
+  readonly tag: "fetch";
+  readonly epoch: number;
+  readonly from: number;
+} | {
+  readonly tag: "page";
+  readonly epoch: number;
+  readonly from: number;
+  readonly next: number | null;
+  readonly entries: readonly {
+    readonly key: number;
+    readonly value: Uint8Array<ArrayBufferLike>;
+  }[];
+  readonly watermarks: readonly number[];
+} | {
+  readonly tag: "statusRequest";
+  readonly nonce: number;
+} | {
+  readonly tag: "status";
+  readonly nonce: number;
+  readonly role: "acceptor" | "copying" | "head" | "library" | "middle" | "removed" | "sealed" | "tail";
+  readonly epoch: number;
+  readonly segments: number;
+  readonly registers: number;
+}, {
+  readonly tag: "ignore";
+  readonly packet: Packet<Boot | CallMessage<"register", Call$wormspace> | ReturnMessage<"register", Result$wormspace> | {
+    readonly nonce: number;
+    readonly key: number;
+    readonly servers: number;
+    readonly tag: "query";
+    readonly watch: boolean;
+  } | {
+    readonly voted: number;
+    readonly value: Uint8Array<ArrayBufferLike> | null;
+    readonly tag: "report";
+    readonly nonce: number;
+  } | {
+    readonly nonce: number;
+    readonly key: number;
+    readonly servers: number;
+    readonly tag: "prepare";
+    readonly ballot: number;
+  } | {
+    readonly voted: number;
+    readonly value: Uint8Array<ArrayBufferLike> | null;
+    readonly tag: "promise";
+    readonly nonce: number;
+    readonly ballot: number;
+  } | {
+    readonly nonce: number;
+    readonly key: number;
+    readonly servers: number;
+    readonly tag: "prepareSegment";
+    readonly ballot: number;
+  } | {
+    readonly tag: "promiseSegment";
+    readonly nonce: number;
+    readonly ballot: number;
+    readonly free: number;
+  } | {
+    readonly nonce: number;
+    readonly key: number;
+    readonly servers: number;
+    readonly tag: "accept";
+    readonly ballot: number;
+    readonly value: Uint8Array<ArrayBufferLike>;
+  } | {
+    readonly tag: "accepted";
+    readonly nonce: number;
+    readonly ballot: number;
+  } | {
+    readonly tag: "nack";
+    readonly nonce: number;
+    readonly ballot: number;
+    readonly promised: number;
+  } | {
+    readonly nonce: number;
+    readonly key: number;
+    readonly servers: number;
+    readonly tag: "drop";
+  } | {
+    readonly tag: "gone";
+    readonly nonce: number;
+  } | {
+    readonly value: Uint8Array<ArrayBufferLike> | null;
+    readonly trimmed: boolean;
+    readonly tag: "request";
+    readonly nonce: number;
+    readonly key: number;
+    readonly watch: boolean;
+  } | {
+    readonly value: Uint8Array<ArrayBufferLike> | null;
+    readonly trimmed: boolean;
+    readonly tag: "pass";
+    readonly epoch: number;
+    readonly key: number;
+    readonly askers: readonly {
+      readonly library: EndPoint;
+      readonly nonce: number;
+    }[];
+  } | {
+    readonly value: Uint8Array<ArrayBufferLike> | null;
+    readonly trimmed: boolean;
+    readonly tag: "reply";
+    readonly nonce: number;
+    readonly head: number;
+  } | {
+    readonly tag: "heartbeat";
+    readonly chain: {
+      readonly epoch: number;
+      readonly members: readonly number[];
+      readonly base: number;
+    };
+    readonly joins: boolean;
+  } | {
+    readonly tag: "seal";
+    readonly chain: {
+      readonly epoch: number;
+      readonly members: readonly number[];
+      readonly base: number;
+    };
+  } | {
+    readonly tag: "sealed";
+    readonly epoch: number;
+    readonly synced: number;
+  } | {
+    readonly tag: "fetch";
+    readonly epoch: number;
+    readonly from: number;
+  } | {
+    readonly tag: "page";
+    readonly epoch: number;
+    readonly from: number;
+    readonly next: number | null;
+    readonly entries: readonly {
+      readonly key: number;
+      readonly value: Uint8Array<ArrayBufferLike>;
+    }[];
+    readonly watermarks: readonly number[];
+  } | {
+    readonly tag: "statusRequest";
+    readonly nonce: number;
+  } | {
+    readonly tag: "status";
+    readonly nonce: number;
+    readonly role: "acceptor" | "copying" | "head" | "library" | "middle" | "removed" | "sealed" | "tail";
+    readonly epoch: number;
+    readonly segments: number;
+    readonly registers: number;
+  }>;
+  readonly timeMs?: number;
+} | ({
+  readonly tag: "acceptor";
+} & {
+  readonly packet: Packet<{
+    readonly nonce: number;
+    readonly key: number;
+    readonly servers: number;
+    readonly tag: "query";
+    readonly watch: boolean;
+  } | {
+    readonly nonce: number;
+    readonly key: number;
+    readonly servers: number;
+    readonly tag: "prepare";
+    readonly ballot: number;
+  } | {
+    readonly nonce: number;
+    readonly key: number;
+    readonly servers: number;
+    readonly tag: "prepareSegment";
+    readonly ballot: number;
+  } | {
+    readonly nonce: number;
+    readonly key: number;
+    readonly servers: number;
+    readonly tag: "accept";
+    readonly ballot: number;
+    readonly value: Uint8Array<ArrayBufferLike>;
+  } | {
+    readonly nonce: number;
+    readonly key: number;
+    readonly servers: number;
+    readonly tag: "drop";
+  }>;
+}) | ({
+  readonly tag: "chainReplied";
+} & {
+  readonly packet: Packet<{
+    readonly value: Uint8Array<ArrayBufferLike> | null;
+    readonly trimmed: boolean;
+    readonly tag: "reply";
+    readonly nonce: number;
+    readonly head: number;
+  }>;
+}) | ({
+  readonly tag: "copy";
+} & {
+  readonly packet: Packet<{
+    readonly tag: "page";
+    readonly epoch: number;
+    readonly from: number;
+    readonly next: number | null;
+    readonly entries: readonly {
+      readonly key: number;
+      readonly value: Uint8Array<ArrayBufferLike>;
+    }[];
+    readonly watermarks: readonly number[];
+  }>;
+}) | ({
+  readonly tag: "count";
+} & {
+  readonly packet: Packet<{
+    readonly voted: number;
+    readonly value: Uint8Array<ArrayBufferLike> | null;
+    readonly tag: "report";
+    readonly nonce: number;
+  } | {
+    readonly voted: number;
+    readonly value: Uint8Array<ArrayBufferLike> | null;
+    readonly tag: "promise";
+    readonly nonce: number;
+    readonly ballot: number;
+  } | {
+    readonly tag: "promiseSegment";
+    readonly nonce: number;
+    readonly ballot: number;
+    readonly free: number;
+  } | {
+    readonly tag: "accepted";
+    readonly nonce: number;
+    readonly ballot: number;
+  } | {
+    readonly tag: "gone";
+    readonly nonce: number;
+  }>;
+}) | ({
+  readonly tag: "countSeal";
+} & {
+  readonly packet: Packet<{
+    readonly tag: "sealed";
+    readonly epoch: number;
+    readonly synced: number;
+  }>;
+}) | ({
+  readonly tag: "forward";
+} & {
+  readonly packet: Packet<{
+    readonly value: Uint8Array<ArrayBufferLike> | null;
+    readonly trimmed: boolean;
+    readonly tag: "pass";
+    readonly epoch: number;
+    readonly key: number;
+    readonly askers: readonly {
+      readonly library: EndPoint;
+      readonly nonce: number;
+    }[];
+  }>;
+}) | ({
+  readonly tag: "heartbeat";
+} & {
+  readonly timeMs: number;
+}) | ({
+  readonly tag: "order";
+} & {
+  readonly packet: Packet<{
+    readonly value: Uint8Array<ArrayBufferLike> | null;
+    readonly trimmed: boolean;
+    readonly tag: "request";
+    readonly nonce: number;
+    readonly key: number;
+    readonly watch: boolean;
+  }>;
+}) | ({
+  readonly tag: "preempted";
+} & {
+  readonly packet: Packet<{
+    readonly tag: "nack";
+    readonly nonce: number;
+    readonly ballot: number;
+    readonly promised: number;
+  }>;
+}) | ({
+  readonly tag: "retry";
+} & {
+  readonly timeMs: number;
+}) | ({
+  readonly tag: "spreadTrim";
+} & {
+  readonly packet: Packet<{
+    readonly tag: "gone";
+    readonly nonce: number;
+  }>;
+}) | ({
+  readonly tag: "status";
+} & {
+  readonly packet: Packet<{
+    readonly tag: "statusRequest";
+    readonly nonce: number;
+  }>;
+}) | ({
+  readonly tag: "supply";
+} & {
+  readonly packet: Packet<{
+    readonly tag: "fetch";
+    readonly epoch: number;
+    readonly from: number;
+  }>;
+}) | ({
+  readonly tag: "boot";
+} & {
+  readonly packet: Packet<Boot>;
+} & {
+  readonly timeMs: number;
+}) | ({
+  readonly tag: "observe";
+} & {
+  readonly packet: Packet<{
+    readonly tag: "heartbeat";
+    readonly chain: {
+      readonly epoch: number;
+      readonly members: readonly number[];
+      readonly base: number;
+    };
+    readonly joins: boolean;
+  }>;
+} & {
+  readonly timeMs: number;
+}) | ({
+  readonly tag: "propose";
+} & {
+  readonly timeMs: number;
+} & {
+  readonly witness: readonly number[];
+}) | ({
+  readonly tag: "reconfigure";
+} & {
+  readonly timeMs: number;
+} & {
+  readonly witness: true;
+}) | ({
+  readonly tag: "seal";
+} & {
+  readonly packet: Packet<{
+    readonly tag: "seal";
+    readonly chain: {
+      readonly epoch: number;
+      readonly members: readonly number[];
+      readonly base: number;
+    };
+  }>;
+} & {
+  readonly timeMs: number;
+}) | ({
+  readonly tag: "start";
+} & {
+  readonly packet: Packet<CallMessage<"register", Call$wormspace>>;
+} & {
+  readonly timeMs: number;
+}), object, null, never>>>;
+declare const wormpaxos: TypedSystem<Stacked<PaxosTypes, Bundle<RoleMembers<{
+  readonly registers: Parameter;
+  readonly registerBytesMax: readonly [
+    number,
+    1,
+    number,
+    "the largest value of a register"
+  ];
+  readonly registerCallsMax: readonly [
+    4096,
+    1,
+    1000000,
+    "the most open calls of one library",
+    "own"
+  ];
+  readonly registerResendMs: readonly [
+    50,
+    1,
+    60000,
+    "how long a library waits before it first retries a call",
+    "own"
+  ];
+  readonly registerAttemptsMax: readonly [
+    8,
+    1,
+    1000,
+    "how many attempts a library makes before a call ends as unknown",
+    "own"
+  ];
+  readonly registerHeartbeatMs: readonly [
+    100,
+    1,
+    60000,
+    "the time between the heartbeats of chain servers"
+  ];
+  readonly registerSuspectMs: readonly [
+    600,
+    1,
+    600000,
+    "how long a chain server may be silent before the others remove it"
+  ];
+  readonly registerPageMax: readonly [
+    512,
+    1,
+    1024,
+    "the most registers in one page of a state transfer",
+    "own"
+  ];
+}, {
+  readonly server: {
+    readonly min: 1;
+    readonly max: 9;
+    readonly tolerates: "minority";
+  };
+}>, WormHost, Node$wormlog2, Boot | CallMessage<"register", Call$wormspace> | ReturnMessage<"register", Result$wormspace> | {
+  readonly nonce: number;
+  readonly key: number;
+  readonly servers: number;
+  readonly tag: "query";
+  readonly watch: boolean;
+} | {
+  readonly voted: number;
+  readonly value: Uint8Array<ArrayBufferLike> | null;
+  readonly tag: "report";
+  readonly nonce: number;
+} | {
+  readonly nonce: number;
+  readonly key: number;
+  readonly servers: number;
+  readonly tag: "prepare";
+  readonly ballot: number;
+} | {
+  readonly voted: number;
+  readonly value: Uint8Array<ArrayBufferLike> | null;
+  readonly tag: "promise";
+  readonly nonce: number;
+  readonly ballot: number;
+} | {
+  readonly nonce: number;
+  readonly key: number;
+  readonly servers: number;
+  readonly tag: "prepareSegment";
+  readonly ballot: number;
+} | {
+  readonly tag: "promiseSegment";
+  readonly nonce: number;
+  readonly ballot: number;
+  readonly free: number;
+} | {
+  readonly nonce: number;
+  readonly key: number;
+  readonly servers: number;
+  readonly tag: "accept";
+  readonly ballot: number;
+  readonly value: Uint8Array<ArrayBufferLike>;
+} | {
+  readonly tag: "accepted";
+  readonly nonce: number;
+  readonly ballot: number;
+} | {
+  readonly tag: "nack";
+  readonly nonce: number;
+  readonly ballot: number;
+  readonly promised: number;
+} | {
+  readonly nonce: number;
+  readonly key: number;
+  readonly servers: number;
+  readonly tag: "drop";
+} | {
+  readonly tag: "gone";
+  readonly nonce: number;
+} | {
+  readonly value: Uint8Array<ArrayBufferLike> | null;
+  readonly trimmed: boolean;
+  readonly tag: "request";
+  readonly nonce: number;
+  readonly key: number;
+  readonly watch: boolean;
+} | {
+  readonly value: Uint8Array<ArrayBufferLike> | null;
+  readonly trimmed: boolean;
+  readonly tag: "pass";
+  readonly epoch: number;
+  readonly key: number;
+  readonly askers: readonly {
+    readonly library: EndPoint;
+    readonly nonce: number;
+  }[];
+} | {
+  readonly value: Uint8Array<ArrayBufferLike> | null;
+  readonly trimmed: boolean;
+  readonly tag: "reply";
+  readonly nonce: number;
+  readonly head: number;
+} | {
+  readonly tag: "heartbeat";
+  readonly chain: {
+    readonly epoch: number;
+    readonly members: readonly number[];
+    readonly base: number;
+  };
+  readonly joins: boolean;
+} | {
+  readonly tag: "seal";
+  readonly chain: {
+    readonly epoch: number;
+    readonly members: readonly number[];
+    readonly base: number;
+  };
+} | {
+  readonly tag: "sealed";
+  readonly epoch: number;
+  readonly synced: number;
+} | {
+  readonly tag: "fetch";
+  readonly epoch: number;
+  readonly from: number;
+} | {
+  readonly tag: "page";
+  readonly epoch: number;
+  readonly from: number;
+  readonly next: number | null;
+  readonly entries: readonly {
+    readonly key: number;
+    readonly value: Uint8Array<ArrayBufferLike>;
+  }[];
+  readonly watermarks: readonly number[];
+} | {
+  readonly tag: "statusRequest";
+  readonly nonce: number;
+} | {
+  readonly tag: "status";
+  readonly nonce: number;
+  readonly role: "acceptor" | "copying" | "head" | "library" | "middle" | "removed" | "sealed" | "tail";
+  readonly epoch: number;
+  readonly segments: number;
+  readonly registers: number;
+}, {
+  readonly tag: "ignore";
+  readonly packet: Packet<Boot | CallMessage<"register", Call$wormspace> | ReturnMessage<"register", Result$wormspace> | {
+    readonly nonce: number;
+    readonly key: number;
+    readonly servers: number;
+    readonly tag: "query";
+    readonly watch: boolean;
+  } | {
+    readonly voted: number;
+    readonly value: Uint8Array<ArrayBufferLike> | null;
+    readonly tag: "report";
+    readonly nonce: number;
+  } | {
+    readonly nonce: number;
+    readonly key: number;
+    readonly servers: number;
+    readonly tag: "prepare";
+    readonly ballot: number;
+  } | {
+    readonly voted: number;
+    readonly value: Uint8Array<ArrayBufferLike> | null;
+    readonly tag: "promise";
+    readonly nonce: number;
+    readonly ballot: number;
+  } | {
+    readonly nonce: number;
+    readonly key: number;
+    readonly servers: number;
+    readonly tag: "prepareSegment";
+    readonly ballot: number;
+  } | {
+    readonly tag: "promiseSegment";
+    readonly nonce: number;
+    readonly ballot: number;
+    readonly free: number;
+  } | {
+    readonly nonce: number;
+    readonly key: number;
+    readonly servers: number;
+    readonly tag: "accept";
+    readonly ballot: number;
+    readonly value: Uint8Array<ArrayBufferLike>;
+  } | {
+    readonly tag: "accepted";
+    readonly nonce: number;
+    readonly ballot: number;
+  } | {
+    readonly tag: "nack";
+    readonly nonce: number;
+    readonly ballot: number;
+    readonly promised: number;
+  } | {
+    readonly nonce: number;
+    readonly key: number;
+    readonly servers: number;
+    readonly tag: "drop";
+  } | {
+    readonly tag: "gone";
+    readonly nonce: number;
+  } | {
+    readonly value: Uint8Array<ArrayBufferLike> | null;
+    readonly trimmed: boolean;
+    readonly tag: "request";
+    readonly nonce: number;
+    readonly key: number;
+    readonly watch: boolean;
+  } | {
+    readonly value: Uint8Array<ArrayBufferLike> | null;
+    readonly trimmed: boolean;
+    readonly tag: "pass";
+    readonly epoch: number;
+    readonly key: number;
+    readonly askers: readonly {
+      readonly library: EndPoint;
+      readonly nonce: number;
+    }[];
+  } | {
+    readonly value: Uint8Array<ArrayBufferLike> | null;
+    readonly trimmed: boolean;
+    readonly tag: "reply";
+    readonly nonce: number;
+    readonly head: number;
+  } | {
+    readonly tag: "heartbeat";
+    readonly chain: {
+      readonly epoch: number;
+      readonly members: readonly number[];
+      readonly base: number;
+    };
+    readonly joins: boolean;
+  } | {
+    readonly tag: "seal";
+    readonly chain: {
+      readonly epoch: number;
+      readonly members: readonly number[];
+      readonly base: number;
+    };
+  } | {
+    readonly tag: "sealed";
+    readonly epoch: number;
+    readonly synced: number;
+  } | {
+    readonly tag: "fetch";
+    readonly epoch: number;
+    readonly from: number;
+  } | {
+    readonly tag: "page";
+    readonly epoch: number;
+    readonly from: number;
+    readonly next: number | null;
+    readonly entries: readonly {
+      readonly key: number;
+      readonly value: Uint8Array<ArrayBufferLike>;
+    }[];
+    readonly watermarks: readonly number[];
+  } | {
+    readonly tag: "statusRequest";
+    readonly nonce: number;
+  } | {
+    readonly tag: "status";
+    readonly nonce: number;
+    readonly role: "acceptor" | "copying" | "head" | "library" | "middle" | "removed" | "sealed" | "tail";
+    readonly epoch: number;
+    readonly segments: number;
+    readonly registers: number;
+  }>;
+  readonly timeMs?: number;
+} | ({
+  readonly tag: "acceptor";
+} & {
+  readonly packet: Packet<{
+    readonly nonce: number;
+    readonly key: number;
+    readonly servers: number;
+    readonly tag: "query";
+    readonly watch: boolean;
+  } | {
+    readonly nonce: number;
+    readonly key: number;
+    readonly servers: number;
+    readonly tag: "prepare";
+    readonly ballot: number;
+  } | {
+    readonly nonce: number;
+    readonly key: number;
+    readonly servers: number;
+    readonly tag: "prepareSegment";
+    readonly ballot: number;
+  } | {
+    readonly nonce: number;
+    readonly key: number;
+    readonly servers: number;
+    readonly tag: "accept";
+    readonly ballot: number;
+    readonly value: Uint8Array<ArrayBufferLike>;
+  } | {
+    readonly nonce: number;
+    readonly key: number;
+    readonly servers: number;
+    readonly tag: "drop";
+  }>;
+}) | ({
+  readonly tag: "chainReplied";
+} & {
+  readonly packet: Packet<{
+    readonly value: Uint8Array<ArrayBufferLike> | null;
+    readonly trimmed: boolean;
+    readonly tag: "reply";
+    readonly nonce: number;
+    readonly head: number;
+  }>;
+}) | ({
+  readonly tag: "copy";
+} & {
+  readonly packet: Packet<{
+    readonly tag: "page";
+    readonly epoch: number;
+    readonly from: number;
+    readonly next: number | null;
+    readonly entries: readonly {
+      readonly key: number;
+      readonly value: Uint8Array<ArrayBufferLike>;
+    }[];
+    readonly watermarks: readonly number[];
+  }>;
+}) | ({
+  readonly tag: "count";
+} & {
+  readonly packet: Packet<{
+    readonly voted: number;
+    readonly value: Uint8Array<ArrayBufferLike> | null;
+    readonly tag: "report";
+    readonly nonce: number;
+  } | {
+    readonly voted: number;
+    readonly value: Uint8Array<ArrayBufferLike> | null;
+    readonly tag: "promise";
+    readonly nonce: number;
+    readonly ballot: number;
+  } | {
+    readonly tag: "promiseSegment";
+    readonly nonce: number;
+    readonly ballot: number;
+    readonly free: number;
+  } | {
+    readonly tag: "accepted";
+    readonly nonce: number;
+    readonly ballot: number;
+  } | {
+    readonly tag: "gone";
+    readonly nonce: number;
+  }>;
+}) | ({
+  readonly tag: "countSeal";
+} & {
+  readonly packet: Packet<{
+    readonly tag: "sealed";
+    readonly epoch: number;
+    readonly synced: number;
+  }>;
+}) | ({
+  readonly tag: "forward";
+} & {
+  readonly packet: Packet<{
+    readonly value: Uint8Array<ArrayBufferLike> | null;
+    readonly trimmed: boolean;
+    readonly tag: "pass";
+    readonly epoch: number;
+    readonly key: number;
+    readonly askers: readonly {
+      readonly library: EndPoint;
+      readonly nonce: number;
+    }[];
+  }>;
+}) | ({
+  readonly tag: "heartbeat";
+} & {
+  readonly timeMs: number;
+}) | ({
+  readonly tag: "order";
+} & {
+  readonly packet: Packet<{
+    readonly value: Uint8Array<ArrayBufferLike> | null;
+    readonly trimmed: boolean;
+    readonly tag: "request";
+    readonly nonce: number;
+    readonly key: number;
+    readonly watch: boolean;
+  }>;
+}) | ({
+  readonly tag: "preempted";
+} & {
+  readonly packet: Packet<{
+    readonly tag: "nack";
+    readonly nonce: number;
+    readonly ballot: number;
+    readonly promised: number;
+  }>;
+}) | ({
+  readonly tag: "retry";
+} & {
+  readonly timeMs: number;
+}) | ({
+  readonly tag: "spreadTrim";
+} & {
+  readonly packet: Packet<{
+    readonly tag: "gone";
+    readonly nonce: number;
+  }>;
+}) | ({
+  readonly tag: "status";
+} & {
+  readonly packet: Packet<{
+    readonly tag: "statusRequest";
+    readonly nonce: number;
+  }>;
+}) | ({
+  readonly tag: "supply";
+} & {
+  readonly packet: Packet<{
+    readonly tag: "fetch";
+    readonly epoch: number;
+    readonly from: number;
+  }>;
+}) | ({
+  readonly tag: "boot";
+} & {
+  readonly packet: Packet<Boot>;
+} & {
+  readonly timeMs: number;
+}) | ({
+  readonly tag: "observe";
+} & {
+  readonly packet: Packet<{
+    readonly tag: "heartbeat";
+    readonly chain: {
+      readonly epoch: number;
+      readonly members: readonly number[];
+      readonly base: number;
+    };
+    readonly joins: boolean;
+  }>;
+} & {
+  readonly timeMs: number;
+}) | ({
+  readonly tag: "propose";
+} & {
+  readonly timeMs: number;
+} & {
+  readonly witness: readonly number[];
+}) | ({
+  readonly tag: "reconfigure";
+} & {
+  readonly timeMs: number;
+} & {
+  readonly witness: true;
+}) | ({
+  readonly tag: "seal";
+} & {
+  readonly packet: Packet<{
+    readonly tag: "seal";
+    readonly chain: {
+      readonly epoch: number;
+      readonly members: readonly number[];
+      readonly base: number;
+    };
+  }>;
+} & {
+  readonly timeMs: number;
+}) | ({
+  readonly tag: "start";
+} & {
+  readonly packet: Packet<CallMessage<"register", Call$wormspace>>;
+} & {
+  readonly timeMs: number;
+}), object, null, never>>>;
+declare const wormspace: TypedSystem<Bundle<RoleMembers<{
+  readonly registers: Parameter;
+  readonly registerBytesMax: readonly [
+    number,
+    1,
+    number,
+    "the largest value of a register"
+  ];
+  readonly registerCallsMax: readonly [
+    4096,
+    1,
+    1000000,
+    "the most open calls of one library",
+    "own"
+  ];
+  readonly registerResendMs: readonly [
+    50,
+    1,
+    60000,
+    "how long a library waits before it first retries a call",
+    "own"
+  ];
+  readonly registerAttemptsMax: readonly [
+    8,
+    1,
+    1000,
+    "how many attempts a library makes before a call ends as unknown",
+    "own"
+  ];
+  readonly registerHeartbeatMs: readonly [
+    100,
+    1,
+    60000,
+    "the time between the heartbeats of chain servers"
+  ];
+  readonly registerSuspectMs: readonly [
+    600,
+    1,
+    600000,
+    "how long a chain server may be silent before the others remove it"
+  ];
+  readonly registerPageMax: readonly [
+    512,
+    1,
+    1024,
+    "the most registers in one page of a state transfer",
+    "own"
+  ];
+}, {
+  readonly server: {
+    readonly min: 1;
+    readonly max: 9;
+    readonly tolerates: "minority";
+  };
+}>, WormHost, Node$wormlog2, Boot | CallMessage<"register", Call$wormspace> | ReturnMessage<"register", Result$wormspace> | {
+  readonly nonce: number;
+  readonly key: number;
+  readonly servers: number;
+  readonly tag: "query";
+  readonly watch: boolean;
+} | {
+  readonly voted: number;
+  readonly value: Uint8Array<ArrayBufferLike> | null;
+  readonly tag: "report";
+  readonly nonce: number;
+} | {
+  readonly nonce: number;
+  readonly key: number;
+  readonly servers: number;
+  readonly tag: "prepare";
+  readonly ballot: number;
+} | {
+  readonly voted: number;
+  readonly value: Uint8Array<ArrayBufferLike> | null;
+  readonly tag: "promise";
+  readonly nonce: number;
+  readonly ballot: number;
+} | {
+  readonly nonce: number;
+  readonly key: number;
+  readonly servers: number;
+  readonly tag: "prepareSegment";
+  readonly ballot: number;
+} | {
+  readonly tag: "promiseSegment";
+  readonly nonce: number;
+  readonly ballot: number;
+  readonly free: number;
+} | {
+  readonly nonce: number;
+  readonly key: number;
+  readonly servers: number;
+  readonly tag: "accept";
+  readonly ballot: number;
+  readonly value: Uint8Array<ArrayBufferLike>;
+} | {
+  readonly tag: "accepted";
+  readonly nonce: number;
+  readonly ballot: number;
+} | {
+  readonly tag: "nack";
+  readonly nonce: number;
+  readonly ballot: number;
+  readonly promised: number;
+} | {
+  readonly nonce: number;
+  readonly key: number;
+  readonly servers: number;
+  readonly tag: "drop";
+} | {
+  readonly tag: "gone";
+  readonly nonce: number;
+} | {
+  readonly value: Uint8Array<ArrayBufferLike> | null;
+  readonly trimmed: boolean;
+  readonly tag: "request";
+  readonly nonce: number;
+  readonly key: number;
+  readonly watch: boolean;
+} | {
+  readonly value: Uint8Array<ArrayBufferLike> | null;
+  readonly trimmed: boolean;
+  readonly tag: "pass";
+  readonly epoch: number;
+  readonly key: number;
+  readonly askers: readonly {
+    readonly library: EndPoint;
+    readonly nonce: number;
+  }[];
+} | {
+  readonly value: Uint8Array<ArrayBufferLike> | null;
+  readonly trimmed: boolean;
+  readonly tag: "reply";
+  readonly nonce: number;
+  readonly head: number;
+} | {
+  readonly tag: "heartbeat";
+  readonly chain: {
+    readonly epoch: number;
+    readonly members: readonly number[];
+    readonly base: number;
+  };
+  readonly joins: boolean;
+} | {
+  readonly tag: "seal";
+  readonly chain: {
+    readonly epoch: number;
+    readonly members: readonly number[];
+    readonly base: number;
+  };
+} | {
+  readonly tag: "sealed";
+  readonly epoch: number;
+  readonly synced: number;
+} | {
+  readonly tag: "fetch";
+  readonly epoch: number;
+  readonly from: number;
+} | {
+  readonly tag: "page";
+  readonly epoch: number;
+  readonly from: number;
+  readonly next: number | null;
+  readonly entries: readonly {
+    readonly key: number;
+    readonly value: Uint8Array<ArrayBufferLike>;
+  }[];
+  readonly watermarks: readonly number[];
+} | {
+  readonly tag: "statusRequest";
+  readonly nonce: number;
+} | {
+  readonly tag: "status";
+  readonly nonce: number;
+  readonly role: "acceptor" | "copying" | "head" | "library" | "middle" | "removed" | "sealed" | "tail";
+  readonly epoch: number;
+  readonly segments: number;
+  readonly registers: number;
+}, {
+  readonly tag: "ignore";
+  readonly packet: Packet<Boot | CallMessage<"register", Call$wormspace> | ReturnMessage<"register", Result$wormspace> | {
+    readonly nonce: number;
+    readonly key: number;
+    readonly servers: number;
+    readonly tag: "query";
+    readonly watch: boolean;
+  } | {
+    readonly voted: number;
+    readonly value: Uint8Array<ArrayBufferLike> | null;
+    readonly tag: "report";
+    readonly nonce: number;
+  } | {
+    readonly nonce: number;
+    readonly key: number;
+    readonly servers: number;
+    readonly tag: "prepare";
+    readonly ballot: number;
+  } | {
+    readonly voted: number;
+    readonly value: Uint8Array<ArrayBufferLike> | null;
+    readonly tag: "promise";
+    readonly nonce: number;
+    readonly ballot: number;
+  } | {
+    readonly nonce: number;
+    readonly key: number;
+    readonly servers: number;
+    readonly tag: "prepareSegment";
+    readonly ballot: number;
+  } | {
+    readonly tag: "promiseSegment";
+    readonly nonce: number;
+    readonly ballot: number;
+    readonly free: number;
+  } | {
+    readonly nonce: number;
+    readonly key: number;
+    readonly servers: number;
+    readonly tag: "accept";
+    readonly ballot: number;
+    readonly value: Uint8Array<ArrayBufferLike>;
+  } | {
+    readonly tag: "accepted";
+    readonly nonce: number;
+    readonly ballot: number;
+  } | {
+    readonly tag: "nack";
+    readonly nonce: number;
+    readonly ballot: number;
+    readonly promised: number;
+  } | {
+    readonly nonce: number;
+    readonly key: number;
+    readonly servers: number;
+    readonly tag: "drop";
+  } | {
+    readonly tag: "gone";
+    readonly nonce: number;
+  } | {
+    readonly value: Uint8Array<ArrayBufferLike> | null;
+    readonly trimmed: boolean;
+    readonly tag: "request";
+    readonly nonce: number;
+    readonly key: number;
+    readonly watch: boolean;
+  } | {
+    readonly value: Uint8Array<ArrayBufferLike> | null;
+    readonly trimmed: boolean;
+    readonly tag: "pass";
+    readonly epoch: number;
+    readonly key: number;
+    readonly askers: readonly {
+      readonly library: EndPoint;
+      readonly nonce: number;
+    }[];
+  } | {
+    readonly value: Uint8Array<ArrayBufferLike> | null;
+    readonly trimmed: boolean;
+    readonly tag: "reply";
+    readonly nonce: number;
+    readonly head: number;
+  } | {
+    readonly tag: "heartbeat";
+    readonly chain: {
+      readonly epoch: number;
+      readonly members: readonly number[];
+      readonly base: number;
+    };
+    readonly joins: boolean;
+  } | {
+    readonly tag: "seal";
+    readonly chain: {
+      readonly epoch: number;
+      readonly members: readonly number[];
+      readonly base: number;
+    };
+  } | {
+    readonly tag: "sealed";
+    readonly epoch: number;
+    readonly synced: number;
+  } | {
+    readonly tag: "fetch";
+    readonly epoch: number;
+    readonly from: number;
+  } | {
+    readonly tag: "page";
+    readonly epoch: number;
+    readonly from: number;
+    readonly next: number | null;
+    readonly entries: readonly {
+      readonly key: number;
+      readonly value: Uint8Array<ArrayBufferLike>;
+    }[];
+    readonly watermarks: readonly number[];
+  } | {
+    readonly tag: "statusRequest";
+    readonly nonce: number;
+  } | {
+    readonly tag: "status";
+    readonly nonce: number;
+    readonly role: "acceptor" | "copying" | "head" | "library" | "middle" | "removed" | "sealed" | "tail";
+    readonly epoch: number;
+    readonly segments: number;
+    readonly registers: number;
+  }>;
+  readonly timeMs?: number;
+} | ({
+  readonly tag: "acceptor";
+} & {
+  readonly packet: Packet<{
+    readonly nonce: number;
+    readonly key: number;
+    readonly servers: number;
+    readonly tag: "query";
+    readonly watch: boolean;
+  } | {
+    readonly nonce: number;
+    readonly key: number;
+    readonly servers: number;
+    readonly tag: "prepare";
+    readonly ballot: number;
+  } | {
+    readonly nonce: number;
+    readonly key: number;
+    readonly servers: number;
+    readonly tag: "prepareSegment";
+    readonly ballot: number;
+  } | {
+    readonly nonce: number;
+    readonly key: number;
+    readonly servers: number;
+    readonly tag: "accept";
+    readonly ballot: number;
+    readonly value: Uint8Array<ArrayBufferLike>;
+  } | {
+    readonly nonce: number;
+    readonly key: number;
+    readonly servers: number;
+    readonly tag: "drop";
+  }>;
+}) | ({
+  readonly tag: "chainReplied";
+} & {
+  readonly packet: Packet<{
+    readonly value: Uint8Array<ArrayBufferLike> | null;
+    readonly trimmed: boolean;
+    readonly tag: "reply";
+    readonly nonce: number;
+    readonly head: number;
+  }>;
+}) | ({
+  readonly tag: "copy";
+} & {
+  readonly packet: Packet<{
+    readonly tag: "page";
+    readonly epoch: number;
+    readonly from: number;
+    readonly next: number | null;
+    readonly entries: readonly {
+      readonly key: number;
+      readonly value: Uint8Array<ArrayBufferLike>;
+    }[];
+    readonly watermarks: readonly number[];
+  }>;
+}) | ({
+  readonly tag: "count";
+} & {
+  readonly packet: Packet<{
+    readonly voted: number;
+    readonly value: Uint8Array<ArrayBufferLike> | null;
+    readonly tag: "report";
+    readonly nonce: number;
+  } | {
+    readonly voted: number;
+    readonly value: Uint8Array<ArrayBufferLike> | null;
+    readonly tag: "promise";
+    readonly nonce: number;
+    readonly ballot: number;
+  } | {
+    readonly tag: "promiseSegment";
+    readonly nonce: number;
+    readonly ballot: number;
+    readonly free: number;
+  } | {
+    readonly tag: "accepted";
+    readonly nonce: number;
+    readonly ballot: number;
+  } | {
+    readonly tag: "gone";
+    readonly nonce: number;
+  }>;
+}) | ({
+  readonly tag: "countSeal";
+} & {
+  readonly packet: Packet<{
+    readonly tag: "sealed";
+    readonly epoch: number;
+    readonly synced: number;
+  }>;
+}) | ({
+  readonly tag: "forward";
+} & {
+  readonly packet: Packet<{
+    readonly value: Uint8Array<ArrayBufferLike> | null;
+    readonly trimmed: boolean;
+    readonly tag: "pass";
+    readonly epoch: number;
+    readonly key: number;
+    readonly askers: readonly {
+      readonly library: EndPoint;
+      readonly nonce: number;
+    }[];
+  }>;
+}) | ({
+  readonly tag: "heartbeat";
+} & {
+  readonly timeMs: number;
+}) | ({
+  readonly tag: "order";
+} & {
+  readonly packet: Packet<{
+    readonly value: Uint8Array<ArrayBufferLike> | null;
+    readonly trimmed: boolean;
+    readonly tag: "request";
+    readonly nonce: number;
+    readonly key: number;
+    readonly watch: boolean;
+  }>;
+}) | ({
+  readonly tag: "preempted";
+} & {
+  readonly packet: Packet<{
+    readonly tag: "nack";
+    readonly nonce: number;
+    readonly ballot: number;
+    readonly promised: number;
+  }>;
+}) | ({
+  readonly tag: "retry";
+} & {
+  readonly timeMs: number;
+}) | ({
+  readonly tag: "spreadTrim";
+} & {
+  readonly packet: Packet<{
+    readonly tag: "gone";
+    readonly nonce: number;
+  }>;
+}) | ({
+  readonly tag: "status";
+} & {
+  readonly packet: Packet<{
+    readonly tag: "statusRequest";
+    readonly nonce: number;
+  }>;
+}) | ({
+  readonly tag: "supply";
+} & {
+  readonly packet: Packet<{
+    readonly tag: "fetch";
+    readonly epoch: number;
+    readonly from: number;
+  }>;
+}) | ({
+  readonly tag: "boot";
+} & {
+  readonly packet: Packet<Boot>;
+} & {
+  readonly timeMs: number;
+}) | ({
+  readonly tag: "observe";
+} & {
+  readonly packet: Packet<{
+    readonly tag: "heartbeat";
+    readonly chain: {
+      readonly epoch: number;
+      readonly members: readonly number[];
+      readonly base: number;
+    };
+    readonly joins: boolean;
+  }>;
+} & {
+  readonly timeMs: number;
+}) | ({
+  readonly tag: "propose";
+} & {
+  readonly timeMs: number;
+} & {
+  readonly witness: readonly number[];
+}) | ({
+  readonly tag: "reconfigure";
+} & {
+  readonly timeMs: number;
+} & {
+  readonly witness: true;
+}) | ({
+  readonly tag: "seal";
+} & {
+  readonly packet: Packet<{
+    readonly tag: "seal";
+    readonly chain: {
+      readonly epoch: number;
+      readonly members: readonly number[];
+      readonly base: number;
+    };
+  }>;
+} & {
+  readonly timeMs: number;
+}) | ({
+  readonly tag: "start";
+} & {
+  readonly packet: Packet<CallMessage<"register", Call$wormspace>>;
+} & {
+  readonly timeMs: number;
+}), object, null, never>>;
+declare const wormtx: TypedSystem<Stacked<Bundle<Configuration$wormtx, TxHost, Node$wormtx, Boot | CallMessage<"register", Call$wormspace> | ReturnMessage<"register", Result$wormspace> | {
+  readonly tag: "begin";
+  readonly nonce: number;
+} | {
+  readonly tag: "begun";
+  readonly nonce: number;
+  readonly tx: number;
+} | {
+  readonly tag: "commit";
+  readonly tx: number;
+  readonly changes: readonly {
+    readonly store: number;
+    readonly account: string;
+    readonly amount: number;
+  }[];
+} | {
+  readonly tag: "outcome";
+  readonly tx: number;
+  readonly changes: readonly {
+    readonly store: number;
+    readonly account: string;
+    readonly amount: number;
+  }[];
+  readonly is: "aborted" | "committed" | "forgotten";
+} | {
+  readonly tag: "query";
+  readonly nonce: number;
+  readonly account: string;
+} | {
+  readonly tag: "balance";
+  readonly nonce: number;
+  readonly amount: number;
+} | {
+  readonly tag: "start";
+  readonly tx: number;
+  readonly changes: readonly {
+    readonly store: number;
+    readonly account: string;
+    readonly amount: number;
+  }[];
+} | {
+  readonly tag: "prepare";
+  readonly tx: number;
+  readonly changes: readonly {
+    readonly store: number;
+    readonly account: string;
+    readonly amount: number;
+  }[];
+} | {
+  readonly tag: "vote";
+  readonly tx: number;
+  readonly value: Uint8Array<ArrayBufferLike>;
+} | {
+  readonly tag: "decision";
+  readonly tx: number;
+  readonly commit: boolean;
+} | {
+  readonly tag: "progress";
+  readonly low: number;
+  readonly top: number;
+} | {
+  readonly tag: "statusRequest";
+  readonly nonce: number;
+} | {
+  readonly tag: "status";
+  readonly nonce: number;
+  readonly store: number | null;
+  readonly decided: number;
+  readonly remembered: number;
+}, {
+  readonly tag: "ignore";
+  readonly packet: Packet<Boot | CallMessage<"register", Call$wormspace> | ReturnMessage<"register", Result$wormspace> | {
+    readonly tag: "begin";
+    readonly nonce: number;
+  } | {
+    readonly tag: "begun";
+    readonly nonce: number;
+    readonly tx: number;
+  } | {
+    readonly tag: "commit";
+    readonly tx: number;
+    readonly changes: readonly {
+      readonly store: number;
+      readonly account: string;
+      readonly amount: number;
+    }[];
+  } | {
+    readonly tag: "outcome";
+    readonly tx: number;
+    readonly changes: readonly {
+      readonly store: number;
+      readonly account: string;
+      readonly amount: number;
+    }[];
+    readonly is: "aborted" | "committed" | "forgotten";
+  } | {
+    readonly tag: "query";
+    readonly nonce: number;
+    readonly account: string;
+  } | {
+    readonly tag: "balance";
+    readonly nonce: number;
+    readonly amount: number;
+  } | {
+    readonly tag: "start";
+    readonly tx: number;
+    readonly changes: readonly {
+      readonly store: number;
+      readonly account: string;
+      readonly amount: number;
+    }[];
+  } | {
+    readonly tag: "prepare";
+    readonly tx: number;
+    readonly changes: readonly {
+      readonly store: number;
+      readonly account: string;
+      readonly amount: number;
+    }[];
+  } | {
+    readonly tag: "vote";
+    readonly tx: number;
+    readonly value: Uint8Array<ArrayBufferLike>;
+  } | {
+    readonly tag: "decision";
+    readonly tx: number;
+    readonly commit: boolean;
+  } | {
+    readonly tag: "progress";
+    readonly low: number;
+    readonly top: number;
+  } | {
+    readonly tag: "statusRequest";
+    readonly nonce: number;
+  } | {
+    readonly tag: "status";
+    readonly nonce: number;
+    readonly store: number | null;
+    readonly decided: number;
+    readonly remembered: number;
+  }>;
+  readonly timeMs?: number;
+} | ({
+  readonly tag: "begin";
+} & {
+  readonly packet: Packet<{
+    readonly tag: "begin";
+    readonly nonce: number;
+  }>;
+}) | ({
+  readonly tag: "progress";
+} & {
+  readonly packet: Packet<{
+    readonly tag: "progress";
+    readonly low: number;
+    readonly top: number;
+  }>;
+}) | ({
+  readonly tag: "query";
+} & {
+  readonly packet: Packet<{
+    readonly tag: "query";
+    readonly nonce: number;
+    readonly account: string;
+  }>;
+}) | ({
+  readonly tag: "status";
+} & {
+  readonly packet: Packet<{
+    readonly tag: "statusRequest";
+    readonly nonce: number;
+  }>;
+}) | ({
+  readonly tag: "tick";
+} & {
+  readonly timeMs: number;
+}) | ({
+  readonly tag: "boot";
+} & {
+  readonly packet: Packet<Boot>;
+} & {
+  readonly timeMs: number;
+}) | ({
+  readonly tag: "collect";
+} & {
+  readonly packet: Packet<{
+    readonly tag: "vote";
+    readonly tx: number;
+    readonly value: Uint8Array<ArrayBufferLike>;
+  }>;
+} & {
+  readonly timeMs: number;
+}) | ({
+  readonly tag: "commit";
+} & {
+  readonly packet: Packet<{
+    readonly tag: "commit";
+    readonly tx: number;
+    readonly changes: readonly {
+      readonly store: number;
+      readonly account: string;
+      readonly amount: number;
+    }[];
+  }>;
+} & {
+  readonly timeMs: number;
+}) | ({
+  readonly tag: "obey";
+} & {
+  readonly packet: Packet<{
+    readonly tag: "decision";
+    readonly tx: number;
+    readonly commit: boolean;
+  }>;
+} & {
+  readonly timeMs: number;
+}) | ({
+  readonly tag: "prepare";
+} & {
+  readonly packet: Packet<{
+    readonly tag: "prepare";
+    readonly tx: number;
+    readonly changes: readonly {
+      readonly store: number;
+      readonly account: string;
+      readonly amount: number;
+    }[];
+  }>;
+} & {
+  readonly timeMs: number;
+}) | ({
+  readonly tag: "recover";
+} & {
+  readonly timeMs: number;
+} & {
+  readonly witness: number;
+}) | ({
+  readonly tag: "returned";
+} & {
+  readonly packet: Packet<ReturnMessage<"register", Result$wormspace>>;
+} & {
+  readonly timeMs: number;
+}) | ({
+  readonly tag: "start";
+} & {
+  readonly packet: Packet<{
+    readonly tag: "start";
+    readonly tx: number;
+    readonly changes: readonly {
+      readonly store: number;
+      readonly account: string;
+      readonly amount: number;
+    }[];
+  }>;
+} & {
+  readonly timeMs: number;
+}), History$wormtx, Bank, Decision>, Bundle<RoleMembers<{
+  readonly registers: Parameter;
+  readonly registerBytesMax: readonly [
+    number,
+    1,
+    number,
+    "the largest value of a register"
+  ];
+  readonly registerCallsMax: readonly [
+    4096,
+    1,
+    1000000,
+    "the most open calls of one library",
+    "own"
+  ];
+  readonly registerResendMs: readonly [
+    50,
+    1,
+    60000,
+    "how long a library waits before it first retries a call",
+    "own"
+  ];
+  readonly registerAttemptsMax: readonly [
+    8,
+    1,
+    1000,
+    "how many attempts a library makes before a call ends as unknown",
+    "own"
+  ];
+  readonly registerHeartbeatMs: readonly [
+    100,
+    1,
+    60000,
+    "the time between the heartbeats of chain servers"
+  ];
+  readonly registerSuspectMs: readonly [
+    600,
+    1,
+    600000,
+    "how long a chain server may be silent before the others remove it"
+  ];
+  readonly registerPageMax: readonly [
+    512,
+    1,
+    1024,
+    "the most registers in one page of a state transfer",
+    "own"
+  ];
+}, {
+  readonly server: {
+    readonly min: 1;
+    readonly max: 9;
+    readonly tolerates: "minority";
+  };
+}>, WormHost, Node$wormlog2, Boot | CallMessage<"register", Call$wormspace> | ReturnMessage<"register", Result$wormspace> | {
+  readonly nonce: number;
+  readonly key: number;
+  readonly servers: number;
+  readonly tag: "query";
+  readonly watch: boolean;
+} | {
+  readonly voted: number;
+  readonly value: Uint8Array<ArrayBufferLike> | null;
+  readonly tag: "report";
+  readonly nonce: number;
+} | {
+  readonly nonce: number;
+  readonly key: number;
+  readonly servers: number;
+  readonly tag: "prepare";
+  readonly ballot: number;
+} | {
+  readonly voted: number;
+  readonly value: Uint8Array<ArrayBufferLike> | null;
+  readonly tag: "promise";
+  readonly nonce: number;
+  readonly ballot: number;
+} | {
+  readonly nonce: number;
+  readonly key: number;
+  readonly servers: number;
+  readonly tag: "prepareSegment";
+  readonly ballot: number;
+} | {
+  readonly tag: "promiseSegment";
+  readonly nonce: number;
+  readonly ballot: number;
+  readonly free: number;
+} | {
+  readonly nonce: number;
+  readonly key: number;
+  readonly servers: number;
+  readonly tag: "accept";
+  readonly ballot: number;
+  readonly value: Uint8Array<ArrayBufferLike>;
+} | {
+  readonly tag: "accepted";
+  readonly nonce: number;
+  readonly ballot: number;
+} | {
+  readonly tag: "nack";
+  readonly nonce: number;
+  readonly ballot: number;
+  readonly promised: number;
+} | {
+  readonly nonce: number;
+  readonly key: number;
+  readonly servers: number;
+  readonly tag: "drop";
+} | {
+  readonly tag: "gone";
+  readonly nonce: number;
+} | {
+  readonly value: Uint8Array<ArrayBufferLike> | null;
+  readonly trimmed: boolean;
+  readonly tag: "request";
+  readonly nonce: number;
+  readonly key: number;
+  readonly watch: boolean;
+} | {
+  readonly value: Uint8Array<ArrayBufferLike> | null;
+  readonly trimmed: boolean;
+  readonly tag: "pass";
+  readonly epoch: number;
+  readonly key: number;
+  readonly askers: readonly {
+    readonly library: EndPoint;
+    readonly nonce: number;
+  }[];
+} | {
+  readonly value: Uint8Array<ArrayBufferLike> | null;
+  readonly trimmed: boolean;
+  readonly tag: "reply";
+  readonly nonce: number;
+  readonly head: number;
+} | {
+  readonly tag: "heartbeat";
+  readonly chain: {
+    readonly epoch: number;
+    readonly members: readonly number[];
+    readonly base: number;
+  };
+  readonly joins: boolean;
+} | {
+  readonly tag: "seal";
+  readonly chain: {
+    readonly epoch: number;
+    readonly members: readonly number[];
+    readonly base: number;
+  };
+} | {
+  readonly tag: "sealed";
+  readonly epoch: number;
+  readonly synced: number;
+} | {
+  readonly tag: "fetch";
+  readonly epoch: number;
+  readonly from: number;
+} | {
+  readonly tag: "page";
+  readonly epoch: number;
+  readonly from: number;
+  readonly next: number | null;
+  readonly entries: readonly {
+    readonly key: number;
+    readonly value: Uint8Array<ArrayBufferLike>;
+  }[];
+  readonly watermarks: readonly number[];
+} | {
+  readonly tag: "statusRequest";
+  readonly nonce: number;
+} | {
+  readonly tag: "status";
+  readonly nonce: number;
+  readonly role: "acceptor" | "copying" | "head" | "library" | "middle" | "removed" | "sealed" | "tail";
+  readonly epoch: number;
+  readonly segments: number;
+  readonly registers: number;
+}, {
+  readonly tag: "ignore";
+  readonly packet: Packet<Boot | CallMessage<"register", Call$wormspace> | ReturnMessage<"register", Result$wormspace> | {
+    readonly nonce: number;
+    readonly key: number;
+    readonly servers: number;
+    readonly tag: "query";
+    readonly watch: boolean;
+  } | {
+    readonly voted: number;
+    readonly value: Uint8Array<ArrayBufferLike> | null;
+    readonly tag: "report";
+    readonly nonce: number;
+  } | {
+    readonly nonce: number;
+    readonly key: number;
+    readonly servers: number;
+    readonly tag: "prepare";
+    readonly ballot: number;
+  } | {
+    readonly voted: number;
+    readonly value: Uint8Array<ArrayBufferLike> | null;
+    readonly tag: "promise";
+    readonly nonce: number;
+    readonly ballot: number;
+  } | {
+    readonly nonce: number;
+    readonly key: number;
+    readonly servers: number;
+    readonly tag: "prepareSegment";
+    readonly ballot: number;
+  } | {
+    readonly tag: "promiseSegment";
+    readonly nonce: number;
+    readonly ballot: number;
+    readonly free: number;
+  } | {
+    readonly nonce: number;
+    readonly key: number;
+    readonly servers: number;
+    readonly tag: "accept";
+    readonly ballot: number;
+    readonly value: Uint8Array<ArrayBufferLike>;
+  } | {
+    readonly tag: "accepted";
+    readonly nonce: number;
+    readonly ballot: number;
+  } | {
+    readonly tag: "nack";
+    readonly nonce: number;
+    readonly ballot: number;
+    readonly promised: number;
+  } | {
+    readonly nonce: number;
+    readonly key: number;
+    readonly servers: number;
+    readonly tag: "drop";
+  } | {
+    readonly tag: "gone";
+    readonly nonce: number;
+  } | {
+    readonly value: Uint8Array<ArrayBufferLike> | null;
+    readonly trimmed: boolean;
+    readonly tag: "request";
+    readonly nonce: number;
+    readonly key: number;
+    readonly watch: boolean;
+  } | {
+    readonly value: Uint8Array<ArrayBufferLike> | null;
+    readonly trimmed: boolean;
+    readonly tag: "pass";
+    readonly epoch: number;
+    readonly key: number;
+    readonly askers: readonly {
+      readonly library: EndPoint;
+      readonly nonce: number;
+    }[];
+  } | {
+    readonly value: Uint8Array<ArrayBufferLike> | null;
+    readonly trimmed: boolean;
+    readonly tag: "reply";
+    readonly nonce: number;
+    readonly head: number;
+  } | {
+    readonly tag: "heartbeat";
+    readonly chain: {
+      readonly epoch: number;
+      readonly members: readonly number[];
+      readonly base: number;
+    };
+    readonly joins: boolean;
+  } | {
+    readonly tag: "seal";
+    readonly chain: {
+      readonly epoch: number;
+      readonly members: readonly number[];
+      readonly base: number;
+    };
+  } | {
+    readonly tag: "sealed";
+    readonly epoch: number;
+    readonly synced: number;
+  } | {
+    readonly tag: "fetch";
+    readonly epoch: number;
+    readonly from: number;
+  } | {
+    readonly tag: "page";
+    readonly epoch: number;
+    readonly from: number;
+    readonly next: number | null;
+    readonly entries: readonly {
+      readonly key: number;
+      readonly value: Uint8Array<ArrayBufferLike>;
+    }[];
+    readonly watermarks: readonly number[];
+  } | {
+    readonly tag: "statusRequest";
+    readonly nonce: number;
+  } | {
+    readonly tag: "status";
+    readonly nonce: number;
+    readonly role: "acceptor" | "copying" | "head" | "library" | "middle" | "removed" | "sealed" | "tail";
+    readonly epoch: number;
+    readonly segments: number;
+    readonly registers: number;
+  }>;
+  readonly timeMs?: number;
+} | ({
+  readonly tag: "acceptor";
+} & {
+  readonly packet: Packet<{
+    readonly nonce: number;
+    readonly key: number;
+    readonly servers: number;
+    readonly tag: "query";
+    readonly watch: boolean;
+  } | {
+    readonly nonce: number;
+    readonly key: number;
+    readonly servers: number;
+    readonly tag: "prepare";
+    readonly ballot: number;
+  } | {
+    readonly nonce: number;
+    readonly key: number;
+    readonly servers: number;
+    readonly tag: "prepareSegment";
+    readonly ballot: number;
+  } | {
+    readonly nonce: number;
+    readonly key: number;
+    readonly servers: number;
+    readonly tag: "accept";
+    readonly ballot: number;
+    readonly value: Uint8Array<ArrayBufferLike>;
+  } | {
+    readonly nonce: number;
+    readonly key: number;
+    readonly servers: number;
+    readonly tag: "drop";
+  }>;
+}) | ({
+  readonly tag: "chainReplied";
+} & {
+  readonly packet: Packet<{
+    readonly value: Uint8Array<ArrayBufferLike> | null;
+    readonly trimmed: boolean;
+    readonly tag: "reply";
+    readonly nonce: number;
+    readonly head: number;
+  }>;
+}) | ({
+  readonly tag: "copy";
+} & {
+  readonly packet: Packet<{
+    readonly tag: "page";
+    readonly epoch: number;
+    readonly from: number;
+    readonly next: number | null;
+    readonly entries: readonly {
+      readonly key: number;
+      readonly value: Uint8Array<ArrayBufferLike>;
+    }[];
+    readonly watermarks: readonly number[];
+  }>;
+}) | ({
+  readonly tag: "count";
+} & {
+  readonly packet: Packet<{
+    readonly voted: number;
+    readonly value: Uint8Array<ArrayBufferLike> | null;
+    readonly tag: "report";
+    readonly nonce: number;
+  } | {
+    readonly voted: number;
+    readonly value: Uint8Array<ArrayBufferLike> | null;
+    readonly tag: "promise";
+    readonly nonce: number;
+    readonly ballot: number;
+  } | {
+    readonly tag: "promiseSegment";
+    readonly nonce: number;
+    readonly ballot: number;
+    readonly free: number;
+  } | {
+    readonly tag: "accepted";
+    readonly nonce: number;
+    readonly ballot: number;
+  } | {
+    readonly tag: "gone";
+    readonly nonce: number;
+  }>;
+}) | ({
+  readonly tag: "countSeal";
+} & {
+  readonly packet: Packet<{
+    readonly tag: "sealed";
+    readonly epoch: number;
+    readonly synced: number;
+  }>;
+}) | ({
+  readonly tag: "forward";
+} & {
+  readonly packet: Packet<{
+    readonly value: Uint8Array<ArrayBufferLike> | null;
+    readonly trimmed: boolean;
+    readonly tag: "pass";
+    readonly epoch: number;
+    readonly key: number;
+    readonly askers: readonly {
+      readonly library: EndPoint;
+      readonly nonce: number;
+    }[];
+  }>;
+}) | ({
+  readonly tag: "heartbeat";
+} & {
+  readonly timeMs: number;
+}) | ({
+  readonly tag: "order";
+} & {
+  readonly packet: Packet<{
+    readonly value: Uint8Array<ArrayBufferLike> | null;
+    readonly trimmed: boolean;
+    readonly tag: "request";
+    readonly nonce: number;
+    readonly key: number;
+    readonly watch: boolean;
+  }>;
+}) | ({
+  readonly tag: "preempted";
+} & {
+  readonly packet: Packet<{
+    readonly tag: "nack";
+    readonly nonce: number;
+    readonly ballot: number;
+    readonly promised: number;
+  }>;
+}) | ({
+  readonly tag: "retry";
+} & {
+  readonly timeMs: number;
+}) | ({
+  readonly tag: "spreadTrim";
+} & {
+  readonly packet: Packet<{
+    readonly tag: "gone";
+    readonly nonce: number;
+  }>;
+}) | ({
+  readonly tag: "status";
+} & {
+  readonly packet: Packet<{
+    readonly tag: "statusRequest";
+    readonly nonce: number;
+  }>;
+}) | ({
+  readonly tag: "supply";
+} & {
+  readonly packet: Packet<{
+    readonly tag: "fetch";
+    readonly epoch: number;
+    readonly from: number;
+  }>;
+}) | ({
+  readonly tag: "boot";
+} & {
+  readonly packet: Packet<Boot>;
+} & {
+  readonly timeMs: number;
+}) | ({
+  readonly tag: "observe";
+} & {
+  readonly packet: Packet<{
+    readonly tag: "heartbeat";
+    readonly chain: {
+      readonly epoch: number;
+      readonly members: readonly number[];
+      readonly base: number;
+    };
+    readonly joins: boolean;
+  }>;
+} & {
+  readonly timeMs: number;
+}) | ({
+  readonly tag: "propose";
+} & {
+  readonly timeMs: number;
+} & {
+  readonly witness: readonly number[];
+}) | ({
+  readonly tag: "reconfigure";
+} & {
+  readonly timeMs: number;
+} & {
+  readonly witness: true;
+}) | ({
+  readonly tag: "seal";
+} & {
+  readonly packet: Packet<{
+    readonly tag: "seal";
+    readonly chain: {
+      readonly epoch: number;
+      readonly members: readonly number[];
+      readonly base: number;
+    };
+  }>;
+} & {
+  readonly timeMs: number;
+}) | ({
+  readonly tag: "start";
+} & {
+  readonly packet: Packet<CallMessage<"register", Call$wormspace>>;
+} & {
+  readonly timeMs: number;
+}), object, null, never>>>;
 declare const writeOutcomeSchema: Schema<WriteOutcome>;
-declare const writtenNode: ({ id, address, joined }: ClusterNode<string>) => ClusterNode<string>;
+declare const writtenNode: ({ id, address, joined, roles }: ClusterNode<string>) => ClusterNode<string>;
 declare namespace entry_ironkeel {
   export type { AckDrop };
   export type { Action };
@@ -8456,6 +15785,7 @@ declare namespace entry_ironkeel {
   export type { AskingOutcome };
   export type { AskingUsers };
   export type { AskingWords };
+  export type { AtomicObject };
   export type { AuditFound };
   export type { AuditOptions };
   export type { AuditReport };
@@ -8469,6 +15799,7 @@ declare namespace entry_ironkeel {
   export { BytePool };
   export type { Call };
   export type { CallId };
+  export type { CallMessage };
   export type { CallModel };
   export type { CallShape };
   export { CampaignFailure };
@@ -8614,7 +15945,10 @@ declare namespace entry_ironkeel {
   export type { KnownMembers };
   export type { KvCall };
   export type { KvValue };
+  export type { Layers };
   export type { Leg };
+  export type { Library };
+  export type { LibraryOptions };
   export type { Limit };
   export type { Linearizability };
   export type { Linearization };
@@ -8626,6 +15960,7 @@ declare namespace entry_ironkeel {
   export type { LoopTime };
   export type { LoopTransport };
   export type { Losses };
+  export type { LowerMessage };
   export { MainLoop };
   export type { MapDraft };
   export type { MapKey };
@@ -8645,6 +15980,9 @@ declare namespace entry_ironkeel {
   export type { ModelOf };
   export type { ModelSource };
   export type { Models };
+  export { ModuleFault };
+  export type { Monitor };
+  export type { MonitorState };
   export type { Multiset };
   export type { NameEvent };
   export type { NameOptions };
@@ -8663,6 +16001,9 @@ declare namespace entry_ironkeel {
   export type { NumberChoice };
   export type { Numbered };
   export { O };
+  export type { ObjectBatch };
+  export type { ObjectMessage };
+  export type { ObjectParts };
   export type { OnReplaced };
   export type { OpenDoor };
   export type { OpenProperty };
@@ -8679,6 +16020,7 @@ declare namespace entry_ironkeel {
   export type { ParameterTable };
   export type { ParametersIn };
   export { PartPool };
+  export type { PartRange };
   export type { PartialLinearization };
   export type { PassedStep };
   export type { Patch };
@@ -8726,7 +16068,12 @@ declare namespace entry_ironkeel {
   export type { Retry };
   export { RetryClock };
   export type { RetryOptions };
+  export type { ReturnMessage };
   export type { Returning };
+  export type { Role };
+  export type { RoleGroup };
+  export type { RoleMembers };
+  export type { RoleTable };
   export type { RuleParts };
   export type { Rules };
   export type { RunJudgement };
@@ -8744,6 +16091,7 @@ declare namespace entry_ironkeel {
   export type { SentPackets };
   export type { SentSet };
   export type { SeqNumTypes };
+  export { SequenceMap };
   export type { Service };
   export type { ServiceCheck };
   export type { ServiceRefinement };
@@ -8774,6 +16122,7 @@ declare namespace entry_ironkeel {
   export type { SimulationParts };
   export type { NodeThen as SnapshotNode };
   export type { SnapshotParts };
+  export type { Stacked };
   export type { StateAtom };
   export type { StateModel };
   export type { StateProperty };
@@ -8853,6 +16202,7 @@ declare namespace entry_ironkeel {
   export type { WithSystemOptions };
   export type { WrittenCluster };
   export { actionsOf };
+  export { actionsOfRole };
   export { add };
   export { addressOf };
   export { afterOthers };
@@ -8882,6 +16232,7 @@ declare namespace entry_ironkeel {
   export { changedEqual };
   export { checkLinearizability };
   export { checkedBy };
+  export { choice };
   export { clientSocketFor };
   export { closedError };
   export { clusterIn };
@@ -8896,6 +16247,7 @@ declare namespace entry_ironkeel {
   export { crashModel };
   export { decodedBytesOf };
   export { defaultsIn };
+  export { defineObject };
   export { defineSystem };
   export { drawInt };
   export type { drawNodes };
@@ -8961,11 +16313,13 @@ declare namespace entry_ironkeel {
   export { kvModelOf };
   export { leadsTo };
   export { letsForgottenIn };
+  export { libraryCaller };
   export { lockModel };
   export { memberMistakes };
   export { membersOf };
   export { memoryBytesMaxDefault };
   export { modelNames };
+  export { monitorOf };
   export { monotonicNowMs };
   export { multisetOf };
   export { namelessProblem };
@@ -8977,9 +16331,14 @@ declare namespace entry_ironkeel {
   export { newCounters };
   export { noDeadlock };
   export { nodesOfAll };
+  export { nodesWithRole };
+  export { objectSchema };
   export { ofHistory };
   export { ofKind };
+  export { onSpec };
+  export { onceEach };
   export { openClientSocket };
+  export { openLibrary };
   export { openTransport };
   export { overloaded };
   export { pacingDefaults };
@@ -8993,6 +16352,7 @@ declare namespace entry_ironkeel {
   export { putOffMax };
   export { queueModel };
   export { randomWalks };
+  export { readClusterConfig };
   export { readHistory };
   export { readJournalHeader };
   export { readKeyFile };
@@ -9004,6 +16364,8 @@ declare namespace entry_ironkeel {
   export { recordedHistory };
   export { reductionObligation };
   export { registerModel };
+  export { roleGroups };
+  export { rolesOf };
   export { rulesOf };
   export { schema };
   export { seedsOf };
@@ -9014,7 +16376,9 @@ declare namespace entry_ironkeel {
   export { simulationOf };
   export { sometimes };
   export { spoil };
+  export { stack };
   export { startNode };
+  export { storageGoals };
   export { successor };
   export { symmetrySets };
   export { systemOf };
@@ -9175,6 +16539,10 @@ declare namespace entry_ironkeel_checks {
   export type { Result };
   export type { ResultShape };
   export type { Retained };
+  export type { Role };
+  export type { RoleGroup };
+  export type { RoleMembers };
+  export type { RoleTable };
   export type { RunJudgement };
   export type { RunOptions };
   export type { RunResult };
@@ -9243,6 +16611,7 @@ declare namespace entry_ironkeel_checks {
   export { casRegisterModel };
   export { checkLinearizability };
   export { checkedBy };
+  export { choice };
   export { codePoints };
   export { compact };
   export { counterModel };
@@ -9277,6 +16646,7 @@ declare namespace entry_ironkeel_checks {
   export { kvModel };
   export { kvModelOf };
   export { leadsTo };
+  export { libraryCaller };
   export { lockModel };
   export { memberMistakes };
   export { memoryBytesMaxDefault };
@@ -9287,7 +16657,9 @@ declare namespace entry_ironkeel_checks {
   export { networkActions };
   export { networkAfter };
   export { noDeadlock };
+  export { nodesWithRole };
   export { ofKind };
+  export { onceEach };
   export { parameterMistakes };
   export { parseEndPoint };
   export { plainConstants };
@@ -9299,11 +16671,13 @@ declare namespace entry_ironkeel_checks {
   export { readerOf };
   export { recordedHistory };
   export { registerModel };
+  export { roleGroups };
   export { seedsOf$checks as seedsOf };
   export { simulate };
   export { simulationOf$checks as simulationOf };
   export { sometimes };
   export { spoil };
+  export { storageGoals };
   export { successor };
   export { symmetrySets };
   export { systemOptionsOf };
@@ -9367,6 +16741,10 @@ declare namespace entry_ironkeel_client {
   export type { Retry };
   export { RetryClock };
   export type { RetryOptions };
+  export type { Role };
+  export type { RoleGroup };
+  export type { RoleMembers };
+  export type { RoleTable };
   export type { Seat };
   export type { SentSet };
   export type { Service };
@@ -9390,6 +16768,7 @@ declare namespace entry_ironkeel_client {
   export { addressOf };
   export { badArgument };
   export { bootSource };
+  export { choice };
   export { closedError };
   export { compact };
   export { defaultsIn };
@@ -9400,15 +16779,18 @@ declare namespace entry_ironkeel_client {
   export { firstViolation };
   export { holds };
   export { keyTooLong };
+  export { libraryCaller };
   export { memberMistakes };
   export { namelessProblem };
   export { natMax };
+  export { nodesWithRole };
   export { ofKind };
   export { openClientSocket };
   export { overloaded };
   export { parameterMistakes };
   export { parseEndPoint };
   export { portOf };
+  export { roleGroups };
   export { sessionExpired };
   export { successor };
   export { temporal };
@@ -9424,6 +16806,7 @@ declare namespace entry_ironkeel_host {
   export type { ActionRecord };
   export type { Boot };
   export { BytePool };
+  export type { CallMessage };
   export type { Check };
   export type { CheckKind };
   export type { Codec };
@@ -9443,6 +16826,11 @@ declare namespace entry_ironkeel_host {
   export type { ParameterTable };
   export type { ParametersIn };
   export { PhaseError };
+  export type { ReturnMessage };
+  export type { Role };
+  export type { RoleGroup };
+  export type { RoleMembers };
+  export type { RoleTable };
   export { Scheduler };
   export type { Schema };
   export type { SentSet };
@@ -9460,6 +16848,7 @@ declare namespace entry_ironkeel_host {
   export { afterOthers };
   export { bootSchema };
   export { bootSource };
+  export { choice };
   export { codecOf };
   export { compact };
   export { defaultsIn };
@@ -9475,13 +16864,17 @@ declare namespace entry_ironkeel_host {
   export { isInt };
   export { isText };
   export { joinSchemas };
+  export { libraryCaller };
   export { memberMistakes };
   export { namelessProblem };
   export { natMax };
+  export { nodesWithRole };
+  export { objectSchema };
   export { ofKind };
   export { parameterMistakes };
   export { parseEndPoint };
   export { portOf };
+  export { roleGroups };
   export { schema };
   export { successor };
   export { tagsOf };
@@ -9554,8 +16947,13 @@ declare namespace entry_ironkeel_protocol {
   export type { ParametersIn };
   export { PersistentMap };
   export type { ProtocolHost };
+  export type { Role };
+  export type { RoleGroup };
+  export type { RoleMembers };
+  export type { RoleTable };
   export type { SentPackets };
   export type { SentSet };
+  export { SequenceMap };
   export type { Service };
   export type { StepOf };
   export type { Successor };
@@ -9564,11 +16962,13 @@ declare namespace entry_ironkeel_protocol {
   export { UnsafeInteger };
   export type { Violation };
   export { actionsOf };
+  export { actionsOfRole };
   export { add };
   export { addressOf };
   export { anyKind };
   export { anytime };
   export { bootSource };
+  export { choice };
   export { compact };
   export { defaultsIn };
   export { drawInt };
@@ -9577,17 +16977,20 @@ declare namespace entry_ironkeel_protocol {
   export { firstViolation };
   export { holds };
   export { ignoring };
+  export { libraryCaller };
   export { memberMistakes };
   export { namelessProblem };
   export { natMax };
   export { network };
   export { networks };
+  export { nodesWithRole };
   export { ofKind };
   export { parameterMistakes };
   export { parseEndPoint };
   export { portOf };
   export { positions };
   export { protocolOf };
+  export { roleGroups };
   export { successor };
   export { temporal };
   export { unreachable };
@@ -9599,6 +17002,7 @@ declare namespace entry_ironkeel_refinement {
   export type { ActionTypes };
   export type { Alone };
   export type { AnswersFirst };
+  export type { AtomicObject };
   export type { Boot };
   export type { Change };
   export type { Check };
@@ -9629,17 +17033,27 @@ declare namespace entry_ironkeel_refinement {
   export type { KnownMembers };
   export type { Members };
   export type { ModelOf };
+  export type { Monitor };
+  export type { MonitorState };
   export type { NodeDefinition };
   export type { NodeHealth };
   export { O };
+  export type { ObjectBatch };
+  export type { ObjectMessage };
+  export type { ObjectParts };
   export type { Packet };
   export type { Parameter };
   export type { ParameterTable };
   export type { ParametersIn };
+  export type { PartRange };
   export type { PersistentComponent };
   export { ProtocolRunner };
   export type { ProtocolStep };
   export type { Returning };
+  export type { Role };
+  export type { RoleGroup };
+  export type { RoleMembers };
+  export type { RoleTable };
   export type { RuleParts };
   export type { Rules };
   export type { SentSet };
@@ -9668,10 +17082,12 @@ declare namespace entry_ironkeel_refinement {
   export { alone };
   export { bootSource };
   export { changedEqual };
+  export { choice };
   export { clusterIn };
   export { compact };
   export { copied };
   export { defaultsIn };
+  export { defineObject };
   export { drawInt };
   export { endPoint };
   export { equalBytes };
@@ -9690,10 +17106,13 @@ declare namespace entry_ironkeel_refinement {
   export { itfNone };
   export { itfSome };
   export { letsForgottenIn };
+  export { libraryCaller };
   export { memberMistakes };
+  export { monitorOf };
   export { namelessProblem };
   export { natMax };
   export { nodesOfAll };
+  export { nodesWithRole };
   export { ofHistory };
   export { ofKind };
   export { parameterMistakes };
@@ -9702,6 +17121,7 @@ declare namespace entry_ironkeel_refinement {
   export { putOffMax };
   export { receiveMax };
   export { reductionObligation };
+  export { roleGroups };
   export { rulesOf };
   export { showValue };
   export { successor };
@@ -9717,6 +17137,278 @@ declare namespace entry_ironkeel_refinement {
   export { writtenNode };
 }
 export { entry_ironkeel_refinement as "ironkeel/refinement" };
+declare namespace entry_ironkeel_replication {
+  export type { AnyApplication };
+  export type { Application };
+  export type { ApplicationError };
+  export type { Applied$replication as Applied };
+  export type { AppliedMany };
+  export type { ClientError };
+  export type { CommandError$replication as CommandError };
+  export { CounterClient };
+  export type { EngineParts };
+  export { KvClient };
+  export type { KvCommand };
+  export type { Command as KvKeyCommand };
+  export type { Outcome as KvKeyReply };
+  export type { KvReply };
+  export type { KvState };
+  export type { Piece };
+  export type { ReplicaStatus };
+  export type { RequestOptions };
+  export type { Requester };
+  export { RsmClient };
+  export type { RsmClientOptions };
+  export type { ServiceParts };
+  export { applications };
+  export { askStatus };
+  export { counter };
+  export { kv };
+  export { openAdministrator };
+  export { serviceAudit };
+  export { serviceParts };
+  export { servicePlain };
+  export { wholeState };
+}
+export { entry_ironkeel_replication as "ironkeel/replication" };
+declare namespace entry_ironkeel_replication_abstraction {
+  export { activeVersion };
+  export { ascending };
+  export { counters };
+  export { fill };
+  export { knownMembers };
+  export { positions$abstraction as positions };
+  export { restoreService };
+  export { serviceComponents };
+  export { serviceHosted };
+  export { table$abstraction as table };
+}
+export { entry_ironkeel_replication_abstraction as "ironkeel/replication/abstraction" };
+declare namespace entry_ironkeel_replication_checks {
+  export type { EngineTransition };
+  export { OrderBook };
+  export type { Proposal };
+  export type { ProposedIn };
+  export { RsmClientHistory };
+  export type { RsmSteering };
+  export type { Scenario };
+  export type { ServiceSimulation };
+  export type { SimulatedEngine };
+  export { drawServiceParameters };
+  export { latestMembership };
+  export { serviceAudit };
+  export { serviceGoals };
+  export { servicePlain };
+  export { serviceProgress };
+  export { serviceReached };
+  export { serviceSimulation };
+  export { serviceSimulationOf };
+}
+export { entry_ironkeel_replication_checks as "ironkeel/replication/checks" };
+declare namespace entry_ironkeel_replication_host {
+  export { ApplicationFailure };
+  export { Cluster$host as Cluster };
+  export type { Decided };
+  export type { ExecutedState };
+  export { Executor };
+  export { FirstQuorum };
+  export { HeldRequests };
+  export type { Leadership };
+  export { Members$host as Members };
+  export { PositionQueue };
+  export type { ServiceAction };
+  export { ServiceHost };
+  export type { ServiceRoles };
+  export type { ServiceScope };
+  export { StateDiffers };
+  export { StepScope };
+  export { Ticker };
+  export { Transfer };
+  export type { WaitingRead };
+  export { bytesOfRequest };
+  export { fittingCount };
+  export { hasRoom };
+  export { insertAscending };
+  export { isConsistent };
+  export { keyOf };
+  export { ownBytes };
+  export { processActions };
+  export { rsmLoading };
+}
+export { entry_ironkeel_replication_host as "ironkeel/replication/host" };
+declare namespace entry_ironkeel_replication_protocol {
+  export type { Admission };
+  export type { Answer };
+  export type { Constants };
+  export type { Decided$protocol as Decided };
+  export type { Effect };
+  export type { Execution };
+  export type { Executor$protocol as Executor };
+  export type { Inbound };
+  export type { LogClock };
+  export type { Machine };
+  export type { Outbound };
+  export type { Queue };
+  export type { Read$protocol as Read };
+  export type { RequestKey };
+  export type { ServiceReplica };
+  export type { Transfer$protocol as Transfer };
+  export { addressOf$protocol as addressOf };
+  export { admit };
+  export { appended };
+  export { askedToCatchUp };
+  export { askingToJoin };
+  export { awaitsTime };
+  export { batchIn };
+  export { below };
+  export { catchUpContinued };
+  export { changed };
+  export { clockAfter };
+  export { clockAt };
+  export { comingBack };
+  export { decide };
+  export { decodeSessions };
+  export { dropped };
+  export { encodeSessions };
+  export { execute };
+  export { expectsNewcomer };
+  export { fittingCount$protocol as fittingCount };
+  export { inboundChecked };
+  export { indexIn };
+  export { indexOf };
+  export { initService };
+  export { isMember };
+  export { isOutsider };
+  export { isOwed };
+  export { itemsOf };
+  export { keyOf$protocol as keyOf };
+  export { membershipOf };
+  export { newsHeard };
+  export { nothing };
+  export { outboundAged };
+  export { outsiders };
+  export { packetTo };
+  export { positionReported };
+  export { processTransfer };
+  export { queueOf };
+  export { quorumOf };
+  export { quorumSize };
+  export { ran };
+  export { readAnswer };
+  export { stateOffered };
+  export { statusOf };
+  export { wasRemoved };
+  export { withDecided };
+}
+export { entry_ironkeel_replication_protocol as "ironkeel/replication/protocol" };
+declare namespace entry_ironkeel_replication_refinement {
+  export type { Bound };
+  export type { EngineNodes };
+  export type { EngineSnapshots };
+  export type { EngineTypes };
+  export type { Fold };
+  export type { HealthParts };
+  export type { RsmSpec };
+  export type { RsmStep };
+  export { ServiceHistory };
+  export type { ServiceNodes };
+  export { everyAnswer };
+  export { excessIn };
+  export { healthFrom };
+  export { namedServiceInvariants };
+  export { newcomersIn };
+  export { reachedBy };
+  export { readName };
+  export { rsmService };
+  export { serviceInvariants };
+  export { serviceNodes };
+  export { serviceRefinement };
+  export { serviceSnapshots };
+}
+export { entry_ironkeel_replication_refinement as "ironkeel/replication/refinement" };
+declare namespace entry_ironkeel_replication_shared {
+  export type { AdmittedMessage };
+  export type { AnyApplication };
+  export type { Application };
+  export type { Awaited$shared as Awaited };
+  export type { Ballot };
+  export type { Batch };
+  export type { ChangeRequest };
+  export type { ClientRequest };
+  export type { CloseRequest };
+  export type { Configuration };
+  export type { Cursor };
+  export type { DoneRecord };
+  export type { EndedRecord };
+  export type { EngineMessage };
+  export type { ExecuteRequest };
+  export type { Former };
+  export type { Limits };
+  export type { Member };
+  export type { MembersRequest };
+  export type { Membership };
+  export type { Message };
+  export type { OpenRequest };
+  export type { PeerMessages };
+  export type { Refusal };
+  export type { ReplaceRequest };
+  export type { Request$shared as Request };
+  export type { ServiceMessage };
+  export type { ServiceParameters };
+  export type { SessionRecord };
+  export type { SessionsRecord };
+  export type { Sizes };
+  export type { TickRequest };
+  export type { TransferMessage };
+  export type { Unused };
+  export type { UpgradeRequest };
+  export type { View };
+  export { applicationTime };
+  export { ballotOrd };
+  export { ballotSpan };
+  export { batchCodec };
+  export { batchGapMsMax };
+  export { configurationOf };
+  export { configurationsMax };
+  export { defaultServiceParameters };
+  export { defaultSizes };
+  export { digestBytes };
+  export { digestOf };
+  export { engineSchema };
+  export { firstBallotOf };
+  export { firstLimits };
+  export { formerMax };
+  export { isOfClient };
+  export { isOfMembers };
+  export { joined };
+  export { limitNames };
+  export { openerMax };
+  export { partHeaderBytes };
+  export { parted };
+  export { protocolVersion };
+  export { replicasMax };
+  export { requestDigest };
+  export { requestsSchema };
+  export { serviceCodec };
+  export { serviceParameterTable };
+  export { serviceWireName };
+  export { sessionIdsMax };
+  export { sessionsCodec };
+  export { sessionsSchema };
+  export { stampOf };
+  export { tickPeriodMs };
+  export { tickSilenceMsMax };
+  export { versionOf };
+  export { viewFields };
+  export { viewOf };
+  export { wireMax };
+}
+export { entry_ironkeel_replication_shared as "ironkeel/replication/shared" };
+declare namespace entry_ironkeel_replication_tools {
+  export type { EngineTools };
+  export { serviceTools };
+}
+export { entry_ironkeel_replication_tools as "ironkeel/replication/tools" };
 declare namespace entry_ironkeel_systems_ironkv {
   export { Administrator };
   export type { AdministratorOptions };
@@ -9725,13 +17417,13 @@ declare namespace entry_ironkeel_systems_ironkv {
   export { ClientCore };
   export type { ClientCoreOptions };
   export type { ClientEffects$ironkv as ClientEffects };
-  export type { ClientError };
+  export type { ClientError$ironkv as ClientError };
   export type { ClientOptions };
   export { ClientPort };
   export type { Command$ironkv as Command };
   export type { CommandError };
   export type { CommandFailure };
-  export type { Configuration };
+  export type { Configuration$ironkv as Configuration };
   export type { ContestedRange };
   export type { Coverage };
   export type { Expected };
@@ -9750,14 +17442,14 @@ declare namespace entry_ironkeel_systems_ironkv {
   export { KvStoreClient };
   export type { KvTypes };
   export type { Load };
-  export type { Message };
+  export type { Message$ironkv as Message };
   export type { MoveStatus };
   export type { MoveUnderWay };
   export type { OpenSession$ironkv as OpenSession };
   export type { Outcome$ironkv as Outcome };
   export type { Parameters$ironkv as Parameters };
   export type { PlanOptions };
-  export type { Proposal };
+  export type { Proposal$ironkv as Proposal };
   export { RangeCache };
   export type { RangeLoad };
   export type { ShardOrder as RangeOrder };
@@ -9765,9 +17457,9 @@ declare namespace entry_ironkeel_systems_ironkv {
   export type { Read$ironkv as Read };
   export type { ReadOutcome$ironkv as ReadOutcome };
   export { RecordedKvStore };
-  export type { Refusal };
+  export type { Refusal$ironkv as Refusal };
   export type { RequestError };
-  export type { RequestOptions };
+  export type { RequestOptions$ironkv as RequestOptions };
   export type { Session };
   export type { Settlement };
   export type { ShardDone };
@@ -9778,7 +17470,7 @@ declare namespace entry_ironkeel_systems_ironkv {
   export type { When };
   export type { Write$ironkv as Write };
   export type { WriteOutcome };
-  export { askStatus };
+  export { askStatus$ironkv as askStatus };
   export { averagedRanges };
   export { bytesOfKey };
   export { callOf };
@@ -9817,7 +17509,7 @@ declare namespace entry_ironkeel_systems_ironkv {
   export { textOfSession };
   export { ttlMsMax };
   export { valueBytesIn };
-  export { wireMax };
+  export { wireMax$ironkv as wireMax };
   export { writeOutcomeSchema };
 }
 export { entry_ironkeel_systems_ironkv as "ironkeel/systems/ironkv" };
@@ -9826,10 +17518,10 @@ declare namespace entry_ironkeel_systems_ironrsm {
   export type { Application };
   export type { ApplicationError };
   export { ApplicationFailure };
-  export type { Applied$ironrsm as Applied };
+  export type { Applied$replication as Applied };
   export type { AppliedMany };
   export type { Asked };
-  export type { Awaited$ironrsm as Awaited };
+  export type { Awaited$shared as Awaited };
   export type { BadArgument };
   export type { Ballot };
   export type { Batch };
@@ -9837,13 +17529,13 @@ declare namespace entry_ironkeel_systems_ironrsm {
   export { ClientCore$ironrsm as ClientCore };
   export type { ClientCoreOptions$ironrsm as ClientCoreOptions };
   export type { ClientEffects$ironrsm as ClientEffects };
-  export type { ClientError$ironrsm as ClientError };
+  export type { ClientError };
   export type { ClientOptions$ironrsm as ClientOptions };
   export { ClientPort$ironrsm as ClientPort };
   export type { ClientRequest };
   export type { ClientSession };
   export type { CloseRequest };
-  export type { CommandError$ironrsm as CommandError };
+  export type { CommandError$replication as CommandError };
   export type { Configuration$ironrsm as Configuration };
   export { CounterClient };
   export type { Cursor };
@@ -9852,7 +17544,7 @@ declare namespace entry_ironkeel_systems_ironrsm {
   export type { ExecuteRequest };
   export type { Former };
   export type { Known };
-  export { KvClient };
+  export { KvClient$ironrsm as KvClient };
   export type { KvCommand };
   export type { KvError };
   export type { Command as KvKeyCommand };
@@ -9870,7 +17562,7 @@ declare namespace entry_ironkeel_systems_ironrsm {
   export type { Outcome$ironrsm as Outcome };
   export type { Parameters$ironrsm as Parameters };
   export type { Piece };
-  export type { Refusal$ironrsm as Refusal };
+  export type { Refusal };
   export type { ReplaceRequest };
   export type { Replica };
   export type { ReplicaAction };
@@ -9878,8 +17570,8 @@ declare namespace entry_ironkeel_systems_ironrsm {
   export type { ReplicaStatus };
   export type { ReplicaStep };
   export type { ReportedVote };
-  export type { Request$ironrsm as Request };
-  export type { RequestOptions$ironrsm as RequestOptions };
+  export type { Request$shared as Request };
+  export type { RequestOptions };
   export type { Requester };
   export { RsmClient };
   export type { RsmClientOptions };
@@ -9892,7 +17584,7 @@ declare namespace entry_ironkeel_systems_ironrsm {
   export { allCommandsMax };
   export { allValuesBytesMax };
   export { applications };
-  export { askStatus$ironrsm as askStatus };
+  export { askStatus };
   export { awaitedFields };
   export { ballotOrd };
   export { ballotSpan };
@@ -9908,7 +17600,7 @@ declare namespace entry_ironkeel_systems_ironrsm {
   export { digestOf };
   export { encodeCommand };
   export { firstBallotOf };
-  export { firstLimits };
+  export { firstLimits$ironrsm as firstLimits };
   export { formerMax };
   export { ironrsm };
   export { ironrsmCluster };
@@ -9942,7 +17634,7 @@ declare namespace entry_ironkeel_systems_ironrsm {
   export { requestsSchema };
   export { rsmCodec };
   export { rsmSchema };
-  export { rsmService };
+  export { rsmService$ironrsm as rsmService };
   export { seqnoAfter };
   export { sessionIdsMax };
   export { sessionsCodec };
@@ -9951,7 +17643,7 @@ declare namespace entry_ironkeel_systems_ironrsm {
   export { stateKey };
   export { valueBytesMax };
   export { wholeState };
-  export { wireMax$ironrsm as wireMax };
+  export { wireMax };
 }
 export { entry_ironkeel_systems_ironrsm as "ironkeel/systems/ironrsm" };
 declare namespace entry_ironkeel_systems_lock {
@@ -9992,6 +17684,121 @@ declare namespace entry_ironkeel_systems_primary_backup {
   export { primaryBackup };
 }
 export { entry_ironkeel_systems_primary_backup as "ironkeel/systems/primary-backup" };
+declare namespace entry_ironkeel_systems_raft {
+  export type { RaftClients };
+  export type { RaftOptions };
+  export type { RaftTypes };
+  export { raft };
+  export { raftSystem };
+}
+export { entry_ironkeel_systems_raft as "ironkeel/systems/raft" };
+declare namespace entry_ironkeel_systems_raft_transformer {
+  export type { RaftClients };
+  export type { RaftOptions };
+  export type { RaftTypes };
+  export { raft };
+}
+export { entry_ironkeel_systems_raft_transformer as "ironkeel/systems/raft/transformer" };
+declare namespace entry_ironkeel_systems_vard {
+  export type { VardState };
+  export { vard };
+  export { vardMachine };
+}
+export { entry_ironkeel_systems_vard as "ironkeel/systems/vard" };
+declare namespace entry_ironkeel_systems_wormlog {
+  export { LogClient };
+  export type { LogClientOptions };
+  export type { LogFailure };
+  export type { LogPlace };
+  export type { LogReply };
+  export { logLayer };
+  export { wormlog };
+}
+export { entry_ironkeel_systems_wormlog as "ironkeel/systems/wormlog" };
+declare namespace entry_ironkeel_systems_wormpaxos {
+  export { wormpaxos };
+}
+export { entry_ironkeel_systems_wormpaxos as "ironkeel/systems/wormpaxos" };
+declare namespace entry_ironkeel_systems_wormspace {
+  export type { Call$wormspace as Call };
+  export type { CallOptions };
+  export type { Captured };
+  export type { LibraryViolation };
+  export type { Refusal$wormspace as Refusal };
+  export type { Register };
+  export type { RegisterFailure };
+  export type { RegisterMessage };
+  export type { RegisterRefused };
+  export type { RegisterReply };
+  export type { Result$wormspace as Result };
+  export type { Token };
+  export { WormSpaceClient };
+  export type { WormSpaceClientOptions };
+  export type { WriteOptions };
+  export { addressMax };
+  export { addressOf$wormspace as addressOf };
+  export { callSchema };
+  export { covers };
+  export { firstSegmentOf };
+  export { handOver };
+  export { registerSchema };
+  export { registers };
+  export { resultSchema };
+  export { segmentMax };
+  export { segmentOf };
+  export { segmentSize };
+  export { spaceCount };
+  export { spaceOf };
+  export { tokenSchema };
+  export { unsafeToken };
+  export { valueBytesLimit };
+  export { wormspace };
+}
+export { entry_ironkeel_systems_wormspace as "ironkeel/systems/wormspace" };
+declare namespace entry_ironkeel_systems_wormspace_shared {
+  export type { Call$wormspace as Call };
+  export type { Refusal$wormspace as Refusal };
+  export type { RegisterMessage };
+  export type { Result$wormspace as Result };
+  export type { Token };
+  export { addressMax };
+  export { addressOf$wormspace as addressOf };
+  export { callSchema };
+  export { covers };
+  export { firstSegmentOf };
+  export { handOver };
+  export { registerSchema };
+  export { resultSchema };
+  export { segmentMax };
+  export { segmentOf };
+  export { segmentSize };
+  export { spaceCount };
+  export { spaceOf };
+  export { tokenSchema };
+  export { unsafeToken };
+  export { valueBytesLimit };
+}
+export { entry_ironkeel_systems_wormspace_shared as "ironkeel/systems/wormspace/shared" };
+declare namespace entry_ironkeel_systems_wormspace_spec {
+  export type { Register };
+  export { registers };
+}
+export { entry_ironkeel_systems_wormspace_spec as "ironkeel/systems/wormspace/spec" };
+declare namespace entry_ironkeel_systems_wormspace_system {
+  export { wormspace };
+}
+export { entry_ironkeel_systems_wormspace_system as "ironkeel/systems/wormspace/system" };
+declare namespace entry_ironkeel_systems_wormtx {
+  export type { Account };
+  export type { AccountChange };
+  export { TxClient };
+  export type { TxClientOptions };
+  export type { TxFailure };
+  export type { TxReply };
+  export { txLayer };
+  export { wormtx };
+}
+export { entry_ironkeel_systems_wormtx as "ironkeel/systems/wormtx" };
 declare namespace entry_ironkeel_tla {
   export type { TlaAction };
   export type { TlaCheckOptions };
@@ -10027,12 +17834,17 @@ declare namespace entry_ironkeel_tools {
   export type { LoadSettings };
   export type { MeasuredLoad };
   export type { MeasuredTime };
+  export type { MoveView };
   export type { OperationContext };
+  export type { RangeView };
   export type { Ending$tools as RequestEnding };
   export type { RequestFailure };
   export type { RequestLoad };
   export type { RunningService };
   export type { ServiceTool };
+  export type { ShardsReader };
+  export type { ShardsTool };
+  export type { ShardsView };
   export type { StatusTool };
   export type { StoreClient };
   export type { StoreTool };

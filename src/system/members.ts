@@ -30,7 +30,9 @@ export const membersOf = <T extends ParameterTable>(parameters: T, [least, most]
   return { parameters, constants, plain };
 };
 
-/** Like `membersOf`, for a system with roles. It adds the `roles` part, and the constants list the nodes of each role. */
+/**
+ * Like `membersOf`, for a system with roles. It adds the `roles` part, and the constants list the nodes of each role.
+ */
 export const rolesOf = <T extends ParameterTable, const R extends RoleTable>(parameters: T, roles: R) => {
   // The roles limit the size of the cluster.
   const members = membersOf(parameters, [1, Infinity]);

@@ -92,8 +92,10 @@ describe('a cluster of IronKV', () => {
     expect((status.ranges as { lo: string }[]).map(({ lo }) => lo)).toHaveLength(7);
     const redirected = (status.rows as { requestsRedirected: number }[]).map((row) => row.requestsRedirected);
     expect(redirected.reduce((sum, count) => sum + count, 0)).toBeGreaterThan(0);
-    const shown = await client('status');
-    expect(shown).toMatch(/requestsRedirected/);
+    expect(await client('status')).toMatch(/\bsize\b/);
+    expect((await bench.run('status', '--config', config, ...patient, '--verbose')).stdout).toMatch(
+      /requestsRedirected/,
+    );
     expect(await client('status', 'x')).toMatch(/^2 ironkeel: Wrong arguments for "status"\. Usage: status$/);
   });
 

@@ -4,7 +4,7 @@ import { keyCommands } from '../../src/gateway/commands.js';
 import { connectionLimits } from '../../src/gateway/connection.js';
 import { RespPort } from '../../src/gateway/server.js';
 import type { RespStore } from '../../src/gateway/store.js';
-import { rsmLoading } from '../../src/replication/client/resp-store.js';
+import { rsmLoading } from '../../src/replication/host/first-quorum.js';
 import { E } from '../../src/spec/prelude.js';
 import { ballot, execute, heartbeat, LoneReplica, open } from '../ironrsm/lone-replica.js';
 import { command, RawClient } from './raw-client.js';

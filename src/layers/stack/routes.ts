@@ -85,7 +85,9 @@ export class Routes {
     return wrapped;
   }
 
-  /** If `packet` boots the lower layer and the upper layer boots too: the message that the node then sends to itself. */
+  /**
+   * If `packet` boots the lower layer and the upper layer boots too: the message that the node then sends to itself.
+   */
   upperBoot({ source, message }: Packet<Tagged>): Boot | undefined {
     if (!this.#bothBoot || source !== bootSource || message.tag !== 'lower') return undefined;
     let inner = message;

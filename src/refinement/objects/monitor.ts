@@ -108,7 +108,9 @@ const opened = <S, C>({ open, possible }: Part<S, C>, key: string, call: C): Par
   possible,
 });
 
-/** `part` after the call `key` returned `result`, a canonical text. It has no possibility left if none explains that. */
+/**
+ * `part` after the call `key` returned `result`, a canonical text. It has no possibility left if none explains that.
+ */
 const closed = <S, C, R>(object: AtomicObject<string, S, C, R>, part: Part<S, C>, key: string, result: string) => {
   const possible = closure(object, part)
     .filter(({ effects, observed }) => effects[key] === result || observed[key]?.includes(result))

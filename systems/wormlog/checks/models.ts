@@ -25,7 +25,9 @@ const renumberCalls = (s: Node): readonly [Node, (id: number) => number | undefi
 
 const append = (byte: number): Request => ({ op: 'append', value: Uint8Array.of(byte) });
 
-/** What each model has: its sequencers, the positions in a segment, the highest segment, and each library's requests. */
+/**
+ * What each model has: its sequencers, the positions in a segment, the highest segment, and each library's requests.
+ */
 export const scripts = {
   failover: { sequencers: 2, segmentLength: 1, segmentMax: 1, libraries: [[append(1), append(2)]] },
   tail: { sequencers: 2, segmentLength: 1, segmentMax: 1, libraries: [[append(1), { op: 'tail' }]] },

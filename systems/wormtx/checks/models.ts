@@ -1,4 +1,6 @@
-/** One transaction of WormTX on the spec of the registers, for the model checker. Calls may fail any number of times. */
+/**
+ * One transaction of WormTX on the spec of the registers, for the model checker. Calls may fail any number of times.
+ */
 import { endPoint, type Models, PersistentMap, type SystemTypes, sometimes } from '../../../src/index.js';
 import type { History } from '../invariants.js';
 import type { Node } from '../protocol.js';
