@@ -58,12 +58,17 @@ const otherThings = [
   'actionOf',
   'activeVersion',
   'answerAgain',
+  'chainReplied',
   'collisionProbability',
   'configText',
+  'countSeal',
   'createHost',
+  'deliveriesMax',
   'noRoom',
   'protocolVersion',
   'replyBytes',
+  'requestsRedirected',
+  'spreadTrim',
 ];
 
 describe('the documents of the package', () => {
