@@ -31,6 +31,7 @@ export type Result =
   | { readonly is: 'unknown' }
   | { readonly is: 'refused'; readonly reason: Refusal };
 
+/** The schema of a call on the registers, for systems that carry calls in their own messages. */
 export const callSchema: Schema<Call> = schema((S) => {
   const segment = S.int(0, segmentMax);
   const address = S.int(0, addressMax);
@@ -47,6 +48,7 @@ export const callSchema: Schema<Call> = schema((S) => {
   });
 });
 
+/** The schema of a call's result. */
 export const resultSchema: Schema<Result> = schema((S) =>
   S.sum('is')({
     written: S.struct({ is: S.literal('written'), value: S.bytes(valueBytesLimit) }),
