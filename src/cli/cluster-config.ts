@@ -32,7 +32,7 @@ export const loadCluster = async (path: string): Promise<LoadedCluster> => clust
 export const clusterFrom = async (text: string, path: string): Promise<LoadedCluster> => {
   // A file that names none is told of its other mistakes as one of the first system.
   const names = systemNames();
-  const name = systemIn(text) ?? (names[0] as string);
+  const name = systemIn(text, names) ?? (names[0] as string);
   const system = await loadSystem(name, dirname(path));
   const known = moduleOf(name, dirname(path)) === undefined ? names : [...names, name];
   const read = parseConfig(text, path, system === undefined ? [] : [system], known);

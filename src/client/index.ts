@@ -28,6 +28,8 @@ export {
   type GatewayWords,
   type OpenDoor,
 } from './gateway-sessions.js';
+export { type GroupMembers, GroupRouter, type GroupRouterEffects } from './group-router.js';
+export { openGroupSocket } from './group-transport.js';
 export { type Ended, type Request, RequestCore } from './request-core.js';
 export { type Retry, RetryClock, type RetryOptions } from './retry-clock.js';
 export { type Opening, SessionOpener } from './session-opener.js';

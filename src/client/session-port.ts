@@ -6,7 +6,7 @@ import { wireVersion } from '../network/frame.js';
 import type { NameOptions } from '../network/names/options.js';
 import { type ClientKeys, keysOfClient } from '../network/sealed/key-ring.js';
 import { loadNoise } from '../network/sealed/noise.js';
-import { bundleMessagesDefault, openTransport, type Transport } from '../network/transport.js';
+import { bundleMessagesDefault, openTransport, type Transport, type TransportOptions } from '../network/transport.js';
 import { wireName } from '../network/wire-name.js';
 import type { EndPoint } from '../spec/endpoint.js';
 import { E } from '../spec/prelude.js';
@@ -61,18 +61,16 @@ const warnOfOtherBuild = (): ((source: EndPoint, version: number) => void) => {
   };
 };
 
-/**
- * Opens a socket to a cluster of `system`, at any free port or at the end point `me`. `Left`: why not, in one sentence.
- */
-export const openClientSocket = async <M>(
+/** The transport options of a client of `system`. `Left`: why it can have none, in one sentence. */
+export const clientTransportOptions = <M>(
   system: string,
   codec: Codec<M>,
   { cluster, address, datagramBytesMax = 1200, keys, names, dgram, inboxMessagesMax }: ClientSocketOptions,
   me?: EndPoint,
-): Promise<E.Either<string, Transport<M>>> => {
+): E.Either<string, TransportOptions<M>> => {
   const noise = keys === undefined ? E.right(undefined) : loadNoise();
   if (E.isLeft(noise)) return noise;
-  return openTransport({
+  return E.right({
     bind: me ?? { address: address ?? '127.0.0.1' },
     opensMoreSockets: me === undefined && dgram === undefined && [undefined, '0.0.0.0', '::'].includes(address),
     names,
@@ -90,6 +88,19 @@ export const openClientSocket = async <M>(
     probesWire2: keys === undefined,
     ...(dgram && { dgram }),
   });
+};
+
+/**
+ * Opens a socket to a cluster of `system`, at any free port or at the end point `me`. `Left`: why not, in one sentence.
+ */
+export const openClientSocket = async <M>(
+  system: string,
+  codec: Codec<M>,
+  options: ClientSocketOptions,
+  me?: EndPoint,
+): Promise<E.Either<string, Transport<M>>> => {
+  const made = clientTransportOptions(system, codec, options, me);
+  return E.isLeft(made) ? made : openTransport(made.right);
 };
 
 /** A client as a deterministic state machine. `M` its messages, `A` what is asked of it. */

@@ -5,6 +5,13 @@
 export { bootSchema } from '../network/codec/boot-schema.js';
 export { BytePool } from '../network/codec/byte-pool.js';
 export type { Codec } from '../network/codec/codec.js';
+export {
+  type GroupMember,
+  type GroupMessage,
+  type GroupRoster,
+  type GroupStatus,
+  groupSchema,
+} from '../network/codec/group-schema.js';
 export { joinSchemas, tagsOf } from '../network/codec/join.js';
 export { codecOf } from '../network/codec/message-codec.js';
 export { type CallMessage, objectSchema, type ReturnMessage } from '../network/codec/object-schema.js';

@@ -503,16 +503,19 @@ const bindAll = async <M>(options: TransportOptions<M>): Promise<E.Either<string
 
 /**
  * Binds a socket; `Left` says in one sentence why that is not possible. A member with a host name waits until the name
- * leads to this machine. Throws on limits that make no sense.
+ * leads to this machine. Throws on limits that make no sense. `create` makes a subclass.
  */
-export const openTransport = async <M>(options: TransportOptions<M>): Promise<E.Either<string, Transport<M>>> => {
+export const openTransport = async <M>(
+  options: TransportOptions<M>,
+  create = (...parts: ConstructorParameters<typeof Transport<M>>): Transport<M> => new Transport(...parts),
+): Promise<E.Either<string, Transport<M>>> => {
   const bound = await bindAll(options);
   if (E.isLeft(bound)) return bound;
   const { bind } = options;
   const first = bound.right[0] as BoundSocket;
   try {
     const me = typeof bind === 'string' ? bind : endPoint(joinAddress(first.address, first.port));
-    return E.right(new Transport(first.socket, me, options, bound.right));
+    return E.right(create(first.socket, me, options, bound.right));
   } catch (error) {
     await Promise.all(bound.right.map(({ socket }) => socket.close()));
     throw error;

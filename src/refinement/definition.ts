@@ -21,14 +21,17 @@ export interface ClusterNode<A = EndPoint> {
   readonly joined?: boolean;
   /** Absent: the node has every role of its system. */
   readonly roles?: readonly string[];
+  /** The nodes of one group replicate one host. Absent in a system without groups. */
+  readonly group?: string;
 }
 
 /** As it stands in what a node writes down. */
-export const writtenNode = ({ id, address, joined, roles }: ClusterNode<string>): ClusterNode<string> => ({
+export const writtenNode = ({ id, address, joined, roles, group }: ClusterNode<string>): ClusterNode<string> => ({
   id,
   address,
   ...(joined === true && { joined }),
   ...(roles && { roles }),
+  ...(group !== undefined && { group }),
 });
 
 /** Those with which a cluster began. */

@@ -4,5 +4,5 @@ import * as t from 'io-ts';
 /** `ClusterNode`, its address not looked at. */
 export const writtenNodeType = t.intersection([
   t.type({ id: t.string, address: t.string }),
-  t.partial({ joined: t.boolean, roles: t.readonlyArray(t.string) }),
+  t.partial({ joined: t.boolean, roles: t.readonlyArray(t.string), group: t.string }),
 ]);

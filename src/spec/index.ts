@@ -22,6 +22,7 @@ export {
   parameterMistakes,
 } from './constants.js';
 export { addressOf, type EndPoint, endPoint, namelessProblem, parseEndPoint, portOf } from './endpoint.js';
+export { groupAddress, groupNameOf, groupsOf, isGroupName, type NodeGroup } from './groups.js';
 export { libraryCaller } from './library.js';
 export { add, natMax, successor, UnsafeInteger } from './nat.js';
 export type { IoEvent, Packet } from './packet.js';

@@ -273,6 +273,7 @@ class DefinedSystem<T extends ActionTypes & SystemTypes> implements TypedSystem<
   readonly administrators: NonNullable<SystemShape['administrators']>;
   readonly joins: boolean;
   readonly roles: SystemShape['roles'];
+  readonly groups: boolean;
   readonly hosted: boolean;
   readonly decode: MessageDecoder;
   readonly wire2?: NonNullable<System['wire2']>;
@@ -307,6 +308,7 @@ class DefinedSystem<T extends ActionTypes & SystemTypes> implements TypedSystem<
     this.administrators = parts.administrators ?? false;
     this.joins = parts.joins ?? false;
     this.roles = parts.roles;
+    this.groups = parts.groups ?? false;
     this.letsForgottenIn = letsForgottenIn(parts);
     this.protocolVersion = currentVersion({ name: this.name, versions: parts.versions });
     this.hosted = parts.host !== undefined;

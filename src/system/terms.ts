@@ -29,9 +29,12 @@ export const termsOf = (
   const terms: Term[] = [
     { name: 'system', value: system },
     // Who joined later the cluster itself knows.
-    ...foundersOf(nodes).map(({ id, address, roles }, i) => ({
+    ...foundersOf(nodes).map(({ id, address, roles, group }, i) => ({
       name: `nodes[${i}]`,
-      value: bounded(`${id} at ${address}${roles ? ` as ${roles.join(' and ')}` : ''}`, [address]),
+      value: bounded(
+        `${id} at ${address}${roles ? ` as ${roles.join(' and ')}` : ''}${group === undefined ? '' : ` in ${group}`}`,
+        [address],
+      ),
     })),
   ];
   for (const [name, value] of Object.entries(agreed)) terms.push({ name, value });

@@ -3,6 +3,7 @@
  */
 
 import type { Command } from 'commander';
+import { groupWarnings } from '../../system/cluster-file/groups.js';
 import { pastedSecrets } from '../../system/cluster-file/pasted-secrets.js';
 import { nodeKeyFile, readersOf } from '../../system/key-file.js';
 import { conclude, exitCodes, UsageError } from '../../system/tools/outcome.js';
@@ -26,7 +27,8 @@ export const registerConfig = (program: Command): void => {
       const pasted = keys === undefined ? [] : pastedSecrets(text, file);
       if (pasted.length > 0) throw new UsageError(...pasted);
       const readable = nodes.flatMap(({ id }) => (keys && readersOf(nodeKeyFile(file, id))) ?? []);
-      for (const sentence of readable) process.stderr.write(`ironkeel: ${sentence}.\n`);
+      const warnings = [...readable, ...groupWarnings(nodes)];
+      for (const sentence of warnings) process.stderr.write(`ironkeel: ${sentence}.\n`);
       const json = flags.json === true;
       const what = application === undefined ? system : `${system} with ${application}`;
       if (!json) process.stdout.write(`${file} is valid: cluster ${cluster}, ${what}, ${nodes.length} nodes.\n`);
@@ -36,7 +38,7 @@ export const registerConfig = (program: Command): void => {
         application,
         nodes: nodes.length,
         keys: keys !== undefined,
-        warnings: readable,
+        warnings,
       };
       conclude({ command: 'config check', exitCode: exitCodes.ok, json, fields });
     });

@@ -17,7 +17,7 @@ export const magic = 'IKJRNL';
 /** The version of the form. */
 export const version = 6;
 
-/** Version 5 lacks `protocolVersion`, roles and text endpoints. It is written if possible, for older builds to read. */
+/** Version 5 lacks `protocolVersion`, roles, groups and text endpoints. It is written if possible, for older builds. */
 const versionWithoutProtocol = 5;
 
 /** The oldest that can be read: 4 is the same without a `life`, and 3 without a `salt` too. */
@@ -123,6 +123,7 @@ export interface JournalIdentity {
     readonly address: string;
     readonly joined?: boolean;
     readonly roles?: readonly string[];
+    readonly group?: string;
   }[];
   /** Who may give the nodes orders; absent where the system knows no such role. */
   readonly administrators?: readonly string[];
@@ -163,7 +164,13 @@ export const commonDigest = (identity: JournalIdentity): string => {
     cluster,
     configuration,
     application,
-    nodes.map((n) => [n.id, n.address, ...(n.joined === true ? ['joined'] : []), ...(n.roles ? [n.roles] : [])]),
+    nodes.map((n) => [
+      n.id,
+      n.address,
+      ...(n.joined === true ? ['joined'] : []),
+      ...(n.roles ? [n.roles] : []),
+      ...(n.group === undefined ? [] : [{ group: n.group }]),
+    ]),
     administrators,
     sorted.map((k) => [k, parameters[k]]),
   ];
@@ -189,7 +196,7 @@ export const recordChecksum = (bytes: Buffer, from: number, to: number, step: nu
 
 const fitsVersion5 = ({ protocolVersion, nodes, administrators = [] }: JournalHeader): boolean =>
   protocolVersion === undefined &&
-  nodes.every(({ roles }) => roles === undefined) &&
+  nodes.every(({ roles, group }) => roles === undefined && group === undefined) &&
   [...nodes.map(({ address }) => address), ...administrators].every(isIpv4EndPoint);
 
 /** A header's bytes: preamble, JSON, the digest before the file, and the digest of all that. */

@@ -66,6 +66,7 @@ const source = {
   varying: 'derived',
   versions: 'derived',
   claims: 'dropped',
+  groups: 'dropped',
   uses: 'dropped',
   wire2: 'dropped',
 } as const satisfies Record<keyof Parts, 'upper' | 'derived' | 'dropped'>;

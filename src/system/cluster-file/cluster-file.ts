@@ -15,6 +15,7 @@ import { readTextFile } from '../../text/file.js';
 import { fileKinds } from '../../text/limits.js';
 import { placeIn, TextError } from '../../text/text-error.js';
 import { type Path, parseYaml, type YamlDocument } from '../../text/yaml.js';
+import { groupMistakes, replicatedName } from './groups.js';
 import { keyRingOf } from './keys.js';
 import { clusterFileOf, isPath, oneOf, type SystemShape } from './schema.js';
 
@@ -64,7 +65,9 @@ const inboxMessagesMaxDefault = 65_536;
 
 /** Names and password hashes are text even if YAML would read them as numbers. */
 const isText = ([section, field]: readonly string[]): boolean =>
-  section === 'cluster' || (section === 'nodes' && field === 'id') || (section === 'users' && field !== undefined);
+  section === 'cluster' ||
+  (section === 'nodes' && (field === 'id' || field === 'group')) ||
+  (section === 'users' && field !== undefined);
 
 /** The result of `read`, or the error in the file `name` as one sentence. */
 const attempt = <A>(name: string, read: () => A): E.Either<readonly string[], A> => {
@@ -145,12 +148,19 @@ const familyMistakes = (nodes: readonly ClusterNode[], where: (path: Path) => st
 const placeOf = (application: string, file: string): string =>
   isPath(application) ? resolve(dirname(file), application) : application;
 
-/** The system that a file's text names; `undefined` where it is no text, or names none. */
-export const systemIn = (text: string): string | undefined => {
+/** The system that a document names, or its replicated form if that is among `names` and a node has a group. */
+const systemOf = (value: unknown, names: readonly string[]): string | undefined => {
+  const { system, nodes } = (value ?? {}) as { readonly system?: unknown; readonly nodes?: unknown };
+  if (typeof system !== 'string') return undefined;
+  const hasGroup = (node: unknown): boolean => typeof node === 'object' && node !== null && 'group' in node;
+  const isReplicated = Array.isArray(nodes) && nodes.some(hasGroup) && names.includes(replicatedName(system));
+  return isReplicated ? replicatedName(system) : system;
+};
+
+/** The system that a file's text selects among `names`; `undefined` where it is no text, or names none. */
+export const systemIn = (text: string, names: readonly string[] = []): string | undefined => {
   const document = documentIn(text, '');
-  const value = E.isRight(document) ? document.right.value : undefined;
-  const system = (value as { readonly system?: unknown } | null | undefined)?.system;
-  return typeof system === 'string' ? system : undefined;
+  return E.isRight(document) ? systemOf(document.right.value, names) : undefined;
 };
 
 /**
@@ -167,26 +177,28 @@ export const parseConfig = (
   if (E.isLeft(document)) return document;
   const { value, lineOf } = document.right;
   const where = (path: Path): string => `${name}:${lineOf(path)}: `;
-  const system = (value as { readonly system?: unknown } | null | undefined)?.system;
+  const system = systemOf(value, names);
   // Of a system that is not known nothing else can be judged.
   const systemName =
     typeof system === 'string' ? oneOf(names).validate(system, [{ key: 'system', type: t.unknown }]) : undefined;
   if (systemName !== undefined && E.isLeft(systemName)) return E.left(sentencesOf(systemName.left, where));
   const shape = systems.find((s) => s.name === system) ?? systems[0];
   if (shape === undefined) throw new Error(`the shape of ${String(system)} was not given`);
-  const decoded = clusterFileOf(shape, names).decode(value);
+  const decoded = clusterFileOf(shape, names).decode(system === undefined ? value : { ...(value as object), system });
   if (E.isLeft(decoded)) return E.left(sentencesOf(decoded.left, where));
   const file = decoded.right;
   const nodes = file.nodes.map(
-    ({ id, address, joined, role }): ClusterNode => ({
+    ({ id, address, joined, role, group }): ClusterNode => ({
       id,
       address,
       ...(joined === true && { joined }),
       ...(role && { roles: [...new Set(role)].sort() }),
+      ...(group !== undefined && { group }),
     }),
   );
   const mistakes = [
     ...nodeMistakes(nodes, where),
+    ...(shape.groups === true ? groupMistakes(shape.name, nodes, where) : []),
     ...roleMistakes(shape.roles ?? {}, nodes).map((mistake) => `${where(['nodes'])}${mistake}`),
   ];
   if (mistakes.length > 0) return E.left(mistakes);

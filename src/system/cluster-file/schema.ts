@@ -4,6 +4,7 @@
 import * as t from 'io-ts';
 import { choicesOf, type Parameter, type ParameterTable } from '../../spec/constants.js';
 import { type EndPoint, namelessProblem, parseEndPoint } from '../../spec/endpoint.js';
+import { groupNameOf, isGroupName } from '../../spec/groups.js';
 import { E } from '../../spec/prelude.js';
 import type { RoleTable } from '../../spec/roles.js';
 import { excerpt } from '../../text/text-error.js';
@@ -160,6 +161,8 @@ const addressOf = (member: string): t.Type<EndPoint, string, unknown> =>
       }
       const problem = namelessProblem(u, member);
       if (problem !== undefined) return fail(u, c, problem);
+      if (groupNameOf(u) !== undefined)
+        return fail(u, c, `"${u}" is reserved for a group: use the ${member}'s own address`);
       const parsed = parseEndPoint(u);
       return E.isLeft(parsed) ? fail(u, c, parsed.left) : t.success(parsed.right);
     },
@@ -213,7 +216,18 @@ interface WrittenNode {
   /** Whether it came after the cluster had begun. */
   readonly joined?: boolean;
   readonly role?: readonly string[];
+  readonly group?: string;
 }
+
+const groupName = new t.Type<string, string, unknown>(
+  'group',
+  (u): u is string => typeof u === 'string' && isGroupName(u),
+  (u, c) =>
+    typeof u === 'string' && isGroupName(u)
+      ? t.success(u)
+      : fail(u, c, `must be a name of 1 to 63 lowercase letters, digits, "_" or inner "-", but is ${kindOf(u)}`),
+  t.identity,
+);
 
 /** One of the roles `names`, or a list of them. */
 const roleList = (names: readonly string[]): t.Type<readonly string[], unknown, unknown> => {
@@ -230,13 +244,14 @@ const roleList = (names: readonly string[]): t.Type<readonly string[], unknown, 
   );
 };
 
-const nodesOf = ({ joins, roles }: SystemShape): t.Type<readonly WrittenNode[], unknown, unknown> => {
+const nodesOf = ({ joins, roles, groups }: SystemShape): t.Type<readonly WrittenNode[], unknown, unknown> => {
   const node = exactly(
     'node',
     { id: nameText, address: addressOf('node') },
     {
       key: publicKey,
       ...(joins === true ? { joined: trueOrFalse } : {}),
+      ...(groups === true && { group: groupName }),
       ...(roles && { role: roleList(Object.keys(roles)) }),
     },
     { id: 'give the node a name', address: 'give a host name or an IP address with a port, such as 127.0.0.1:7001' },
@@ -293,6 +308,8 @@ export interface SystemShape {
   readonly joins?: boolean;
   /** The roles that the configuration can give a node; absent if all nodes are alike. */
   readonly roles?: RoleTable | undefined;
+  /** Whether every node has a `group`, whose nodes replicate one host. The schema must then include `groupSchema`. */
+  readonly groups?: boolean;
 }
 
 const parameterOf = (key: string, parameter: Parameter): t.Mixed => {

@@ -57,6 +57,7 @@ const treatment = {
   tools: 'dropped',
   said: 'dropped',
   members: 'dropped',
+  groups: 'dropped',
   returning: 'dropped',
   snapshots: 'dropped',
   wire2: 'dropped',
