@@ -6,10 +6,10 @@ import type { Operation } from './model.js';
 import type { CallModel } from './models/call-model.js';
 import { counterModel } from './models/counter.js';
 import { kvModelOf } from './models/kv.js';
-import { lockModel } from './models/lock.js';
 import { queueModel } from './models/queue.js';
 import { casRegisterModel, registerModel } from './models/register.js';
 import { tableModelOf } from './models/table.js';
+import { tryLockModel } from './models/try-lock.js';
 import type { Call, Result } from './value.js';
 
 /** One operation as it was recorded. */
@@ -129,7 +129,7 @@ export const judgeByName = (
     case 'queue':
       return judgeHistory(queueModel, history, limits);
     case 'lock':
-      return judgeHistory(lockModel, history, limits);
+      return judgeHistory(tryLockModel, history, limits);
     case 'counter':
       return judgeHistory(counterModel, history, limits);
     default: {
