@@ -1,0 +1,34 @@
+/** The examples' model configurations as they are shipped, and bugs that only these larger models show. */
+import { describe, expect, it } from 'vitest';
+import { checkModel, exampleNames, type Model, violatedIn } from './models.js';
+
+describe('the Modular PlusCal examples', () => {
+  it.each<Model>([
+    ...exampleNames.map((name) => ({ name, config: name })),
+    { name: 'raftkvs', config: 'elections' },
+    { name: 'raftkvs', config: 'failover' },
+  ])('$name keeps its properties in $config.cfg', async (model) => {
+    expect(await checkModel(model)).toMatchObject({ complete: true, violations: [] });
+  });
+
+  it.each<[string, Model]>([
+    [
+      'a snapshot without its sessions',
+      { name: 'raftkvs', property: 'StoresAgree', bug: ['sessions := m.sessions; ', ''] },
+    ],
+    [
+      'an arbiter that promotes a replica before it has the data',
+      {
+        name: 'pbkvs',
+        property: 'NoWriteIsLost',
+        bug: ['!.members = @ \\cup {replica}]', '!.members = @ \\cup {replica}]; current := latest.members'],
+      },
+    ],
+    [
+      'a queue that executes a retry again',
+      { name: 'dqueue', property: 'FirstInFirstOut', bug: ['.seqno >= r.seqno THEN d', '.seqno > r.seqno THEN d'] },
+    ],
+  ])('the model checker finds %s', async (_, model) => {
+    expect(await violatedIn(model)).toEqual([model.property]);
+  });
+});
