@@ -6,6 +6,7 @@ import { ModuleFiles, readSource } from '../modules/files.js';
 import { LinkedModules } from '../modules/link.js';
 import { counted } from '../modules/references.js';
 import { callOf, type Term } from '../modules/terms.js';
+import type { Weakenings } from '../pluscal/program/weaken.js';
 import { isStackOverflow, Source, TlaError } from '../syntax/source.js';
 import type { Name } from '../syntax/tree.js';
 import { Atoms } from '../values/atoms.js';
@@ -21,6 +22,8 @@ export interface SpecOptions {
   readonly libraries?: readonly string[] | undefined;
   /** Translates each PlusCal algorithm, even if its file holds a translation. */
   readonly translate?: boolean | undefined;
+  /** Replaces mapping macros by weaker ones. */
+  readonly weakenings?: Weakenings | undefined;
   /** Receives the output of `Print` and `PrintT`, which is dropped by default. */
   readonly print?: ((line: string) => void) | undefined;
 }
@@ -53,10 +56,15 @@ const configSourceOf = (path: string, { config, configText }: SpecOptions): Sour
 type GivenConstants = (atoms: Atoms) => readonly Override[];
 
 const link = (source: Source, options: SpecOptions, given: GivenConstants): Spec => {
-  const files = new ModuleFiles(source, options.libraries ?? [], options.translate);
+  const files = new ModuleFiles(source, options.libraries ?? [], options.translate, options.weakenings);
   const atoms = new Atoms();
   const config = parseConfig(configSourceOf(source.path, options), atoms);
   const modules = new LinkedModules(files, atoms);
+  if (options.weakenings !== undefined && !files.isWeakened)
+    throw new TlaError(
+      files.root.name.span,
+      `the deployment is for the algorithm in the module ${options.weakenings.module}, which this spec does not use; explore that module`,
+    );
   const warnings = applyOverrides(modules, [...config.overrides, ...given(atoms)]);
   const analysis = new Analysis();
   for (const { scope } of modules.scopes)

@@ -1,6 +1,7 @@
 /** The step between parsing and name resolution at which an algorithm in a comment becomes part of its module. */
 import { checkAlgorithm } from '../pluscal/checks/check.js';
 import { instantiate } from '../pluscal/program/instantiate.js';
+import type { Weakenings } from '../pluscal/program/weaken.js';
 import { findAlgorithm, optionsOf } from '../pluscal/syntax/find.js';
 import { parseAlgorithm } from '../pluscal/syntax/parse.js';
 import { translate } from '../pluscal/translation/translate.js';
@@ -20,7 +21,7 @@ const declaredBy = (unit: Unit): readonly Name[] => {
  * The module as name resolution sees it. If the file holds a translation of plain PlusCal, that one is used, as in TLC,
  * unless `retranslates`. Modular PlusCal is always translated. Throws a `TlaError`.
  */
-export const withAlgorithm = (module: Module, retranslates = false): Module => {
+export const withAlgorithm = (module: Module, retranslates = false, weakenings?: Weakenings): Module => {
   const found = findAlgorithm(module);
   if (found === undefined) return module;
   const { start, end } = found.translation;
@@ -31,6 +32,6 @@ export const withAlgorithm = (module: Module, retranslates = false): Module => {
   const algorithm = parseAlgorithm(found.span);
   const declared = [...[...before, ...after].flatMap(declaredBy), ...algorithm.definitions.flatMap(definedBy)];
   const outerNames = new Set(declared.map(({ text }) => text));
-  const program = instantiate(checkAlgorithm(algorithm, optionsOf(found), outerNames));
+  const program = instantiate(checkAlgorithm(algorithm, optionsOf(found), outerNames), weakenings);
   return { ...module, units: [...before, ...translate(program, outerNames), ...after] };
 };

@@ -6,6 +6,7 @@ import { fileKinds } from '../../text/limits.js';
 import { TextError } from '../../text/text-error.js';
 import { optionalModules, standardModules } from '../library/modules.js';
 import type { BuiltInModule } from '../library/native.js';
+import type { Weakenings } from '../pluscal/program/weaken.js';
 import { findAlgorithm } from '../pluscal/syntax/find.js';
 import { parseModule, parseModuleNamed } from '../syntax/module.js';
 import { Source, TlaError } from '../syntax/source.js';
@@ -27,12 +28,16 @@ export class ModuleFiles {
   readonly root: Module;
   /** The modules whose stored translation is used instead of their PlusCal algorithm. */
   readonly storedTranslations: string[] = [];
+  /** Whether the module that the weakenings name has been read. */
+  isWeakened = false;
+  readonly #weakenings: Weakenings | undefined;
   readonly #source: Source;
   readonly #libraries: readonly string[];
   readonly #retranslates: boolean;
   readonly #found = new Map<string, Module | BuiltInModule>();
 
-  constructor(source: Source, libraries: readonly string[], retranslates = false) {
+  constructor(source: Source, libraries: readonly string[], retranslates = false, weakenings?: Weakenings) {
+    this.#weakenings = weakenings;
     this.#retranslates = retranslates;
     this.#source = source;
     this.#libraries = libraries;
@@ -61,7 +66,9 @@ export class ModuleFiles {
   }
 
   #withAlgorithm(module: Module): Module {
-    const translated = withAlgorithm(module, this.#retranslates);
+    const weakenings = this.#weakenings?.module === module.name.text ? this.#weakenings : undefined;
+    const translated = withAlgorithm(module, this.#retranslates, weakenings);
+    this.isWeakened ||= weakenings !== undefined && translated !== module;
     if (translated === module && findAlgorithm(module) !== undefined) this.storedTranslations.push(module.name.text);
     return translated;
   }

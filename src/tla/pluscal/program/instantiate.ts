@@ -12,11 +12,13 @@ import {
   labelsIn,
   type ProcessHead,
   type Routine,
+  type RoutineParameter,
   type StatementOf,
 } from '../syntax/tree.js';
 import { UniqueNames } from './names.js';
 import type { Binding, Code, Mapping, Process, Program, Scope, Step, Variable } from './program.js';
 import { StepBuilder } from './steps.js';
+import { Weakener, type Weakenings } from './weaken.js';
 
 /** The names that the translation declares. */
 export const translationNames = [
@@ -60,8 +62,9 @@ class Instantiator {
   readonly #sharedLocals = new Map<string, Binding>();
   readonly #procedures: Draft[] = [];
   readonly #hasIds: boolean;
+  readonly #weakener: Weakener | undefined;
 
-  constructor(algorithm: CheckedAlgorithm) {
+  constructor(algorithm: CheckedAlgorithm, weakenings: Weakenings | undefined) {
     const { variables, procedures, archetypes, processes, outerNames } = algorithm;
     const declared = [...procedures, ...archetypes, ...processes].flatMap((routine) => [
       routine,
@@ -85,6 +88,7 @@ class Instantiator {
     this.#hasIds = processes.every(({ ids }) => ids !== undefined);
     for (const { name, initial } of variables)
       this.#globals.set(name.text, unmapped({ name, initial, scope: this.#globals, isPerProcess: false }));
+    this.#weakener = weakenings && new Weakener(weakenings, this.#globals, (name) => this.#names.claim(name));
   }
 
   program(): Program {
@@ -112,6 +116,7 @@ class Instantiator {
       scope: this.#globals,
       procedures: this.#procedures,
       processes: started,
+      environment: this.#weakener?.actions(name) ?? [],
     };
   }
 
@@ -158,7 +163,8 @@ class Instantiator {
         new Set(['self']),
       );
     for (const [i, arg] of instance.args.entries()) {
-      const { name } = archetype.parameters[i] as Declaration;
+      const parameter = archetype.parameters[i] as RoutineParameter;
+      const { name } = parameter;
       const variable: Variable =
         arg.kind === 'ref'
           ? (this.#globals.get(arg.name.text) as Binding).variable
@@ -170,7 +176,8 @@ class Instantiator {
             };
       if (arg.kind === 'value') code.parameters.push(variable);
       const clause = instance.mappings.find((candidate) => mappedPosition(instance, candidate) === i);
-      code.scope.set(name.text, { variable, mapping: clause && this.#mapping(clause.macro, clause.indexCount) });
+      const binding = { variable, mapping: clause && this.#mapping(clause.macro, clause.indexCount) };
+      code.scope.set(name.text, this.#weakener?.bindingFor(instance.name, parameter, binding) ?? binding);
     }
     return this.#process(instance, archetype, code);
   }
@@ -232,4 +239,5 @@ class Instantiator {
 }
 
 /** Throws a `TlaError` for the mistakes that depend on which parameters an instance maps. */
-export const instantiate = (algorithm: CheckedAlgorithm): Program => new Instantiator(algorithm).program();
+export const instantiate = (algorithm: CheckedAlgorithm, weakenings?: Weakenings): Program =>
+  new Instantiator(algorithm, weakenings).program();

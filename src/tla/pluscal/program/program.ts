@@ -29,6 +29,8 @@ export interface Mapping {
 export interface Binding {
   readonly variable: Variable;
   readonly mapping: Mapping | undefined;
+  /** Runs in place of the write macro. `$link` is the tuple of the process and the indices. */
+  readonly send?: readonly Instruction[];
 }
 
 /** Any other name in an expression is `self`, is bound by an instruction, or belongs to TLA+. */
@@ -99,6 +101,17 @@ export interface Process extends Omit<ProcessHead, 'name'> {
   readonly isLoop: boolean;
 }
 
+/** A step that belongs to no process, such as the delivery of a message. It falls through at its end. */
+export interface EnvironmentAction {
+  readonly name: Name;
+  /** The set of values for `$group`. Each one is a separate action. */
+  readonly groups: Expression;
+  /** Whether each of those actions is strongly fair. */
+  readonly isFair: boolean;
+  readonly scope: Scope;
+  readonly instructions: readonly Instruction[];
+}
+
 export interface Program {
   readonly name: Name;
   readonly isModular: boolean;
@@ -110,4 +123,5 @@ export interface Program {
   readonly scope: Scope;
   readonly procedures: readonly Code[];
   readonly processes: readonly Process[];
+  readonly environment: readonly EnvironmentAction[];
 }

@@ -1,6 +1,16 @@
 /** Translates one step into a TLA+ action, in which `self` is free. */
 import type { Expression } from '../../syntax/tree.js';
-import type { Binding, Code, Instruction, InstructionOf, Mapping, Scope, Step, Variable } from '../program/program.js';
+import type {
+  Binding,
+  Code,
+  EnvironmentAction,
+  Instruction,
+  InstructionOf,
+  Mapping,
+  Scope,
+  Step,
+  Variable,
+} from '../program/program.js';
 import { usesIn } from '../syntax/rewrite.js';
 import { Nodes } from './nodes.js';
 import { Path, yielded } from './path.js';
@@ -19,22 +29,34 @@ const textOf = ({ span: { source, start, end } }: Expression): string =>
 
 class ActionWriter {
   readonly #layout: StateLayout;
-  readonly #code: Code;
+  /** The code whose step is translated. An action of the environment has none, and neither calls nor returns. */
+  readonly #code: Code | undefined;
   /** The paths that have reached the end of the step. */
   readonly #ends: Path[] = [];
 
-  constructor(layout: StateLayout, code: Code) {
+  constructor(layout: StateLayout, code: Code | undefined) {
     this.#layout = layout;
     this.#code = code;
   }
 
-  action({ label, location, instructions }: Step): Expression {
+  action({ label, location, instructions }: Step, scope: Scope): Expression {
     const layout = this.#layout;
     const nodes = new Nodes(label.name.span);
     const conjuncts =
       layout.pc === undefined ? [] : [nodes.apply('=', layout.read(nodes, whole(layout.pc)), nodes.string(location))];
-    this.#run(instructions, new Path(conjuncts), { scope: this.#code.scope });
-    const names = layout.variables.map(({ name }) => name.text);
+    this.#run(instructions, new Path(conjuncts), { scope });
+    return this.#closed(nodes, conjuncts);
+  }
+
+  environmentAction({ name, scope, instructions }: EnvironmentAction): Expression {
+    const conjuncts: Expression[] = [];
+    this.#ends.push(this.#run(instructions, new Path(conjuncts), { scope }) as Path);
+    return this.#closed(new Nodes(name.span), conjuncts);
+  }
+
+  /** Gives every variable its next value. */
+  #closed(nodes: Nodes, conjuncts: readonly Expression[]): Expression {
+    const names = this.#layout.variables.map(({ name }) => name.text);
     const changed = names.filter((name) => this.#ends.some(({ values }) => values.has(name)));
     for (const end of this.#ends) this.#prime(nodes, changed, end);
     const others = names.filter((name) => !changed.includes(name)).map((name) => nodes.apply(name));
@@ -110,7 +132,7 @@ class ActionWriter {
       case 'call':
         return this.#call(instruction, instruction.args.map(resolve), path);
       case 'return':
-        return this.#jump(nodes, this.#pop(nodes, variablesOf(this.#code), path), path);
+        return this.#jump(nodes, this.#pop(nodes, variablesOf(this.#code as Code), path), path);
     }
   }
 
@@ -122,7 +144,9 @@ class ActionWriter {
       const binding = frame.scope.get(name);
       if (binding?.mapping !== undefined) {
         path.define(nodes, value, '$value');
-        return this.#runMapping(nodes, binding, indices, false, path);
+        if (binding.send === undefined) return this.#runMapping(nodes, binding, indices, false, path);
+        path.define(nodes, nodes.list('tuple', [nodes.apply('self'), ...indices]), '$link');
+        return this.#run(binding.send, path, { scope: this.#layout.program.scope }) as Path;
       }
       const cell = binding === undefined ? (frame.mapped?.cell as Cell) : whole(binding.variable);
       this.#layout.write(nodes, { variable: cell.variable, path: [...cell.path, ...indices] }, value, path);
@@ -193,7 +217,8 @@ class ActionWriter {
     const layout = this.#layout;
     const nodes = new Nodes(span);
     if (returnTo !== undefined) this.#push(nodes, callee, nodes.string(returnTo), path);
-    else if (callee !== this.#code) this.#push(nodes, callee, this.#pop(nodes, this.#code.locals, path), path);
+    else if (callee !== this.#code)
+      this.#push(nodes, callee, this.#pop(nodes, (this.#code as Code).locals, path), path);
     for (const [i, parameter] of callee.parameters.entries())
       layout.write(nodes, whole(parameter), args[i] as Expression, path);
     for (const local of callee.locals) layout.write(nodes, whole(local), layout.initialOf(local, path), path);
@@ -202,4 +227,8 @@ class ActionWriter {
 }
 
 export const actionOf = (layout: StateLayout, code: Code, step: Step): Expression =>
-  new ActionWriter(layout, code).action(step);
+  new ActionWriter(layout, code).action(step, code.scope);
+
+/** In the result, `$group` is free. */
+export const environmentActionOf = (layout: StateLayout, action: EnvironmentAction): Expression =>
+  new ActionWriter(layout, undefined).environmentAction(action);

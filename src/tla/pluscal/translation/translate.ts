@@ -7,9 +7,9 @@ import type { Definition, Expression, Unit } from '../../syntax/tree.js';
 import { reservedLabels } from '../checks/labels.js';
 import { translationNames } from '../program/instantiate.js';
 import { UniqueNames } from '../program/names.js';
-import type { Code, Process, Program, Step } from '../program/program.js';
+import type { Code, EnvironmentAction, Process, Program, Step } from '../program/program.js';
 import type { Selection } from '../syntax/tree.js';
-import { actionOf } from './action.js';
+import { actionOf, environmentActionOf } from './action.js';
 import { idSetOf, initOf, withSelf } from './init.js';
 import { Nodes } from './nodes.js';
 import { StateLayout } from './state.js';
@@ -62,6 +62,10 @@ class Translator {
     this.#define('Init', initOf(layout));
     for (const { code, ids } of processes) this.#addActions(code, ids);
     for (const code of procedures) this.#addActions(code, this.#everyone);
+    for (const action of this.#program.environment) {
+      const body = environmentActionOf(layout, action);
+      this.#definitions.push(new Nodes(action.name.span).definition(action.name.text, ['$group'], body));
+    }
     this.#addSpec();
     this.#addArgumentAliases();
     const needsDefault = layout.variables.some(
@@ -157,10 +161,12 @@ class Translator {
 
   #addSpec(): void {
     const nodes = this.#nodes;
-    const { procedures, processes, isFair, isModular, allowsTermination } = this.#program;
+    const { procedures, processes, environment, isFair, isModular, allowsTermination } = this.#program;
+    const inGroup = ({ name }: EnvironmentAction): Expression => nodes.apply(name.text, nodes.apply('$group'));
     const steps = [
       ...processes.map(({ code, ids }) => this.#quantified('\\E', ids, this.#action(code))),
       ...procedures.map((code) => this.#quantified('\\E', this.#everyone, this.#action(code))),
+      ...environment.map((action) => nodes.binder('\\E', '$group', action.groups, inGroup(action))),
     ];
     const canEnd = this.#layout.pc !== undefined;
     const isDone = this.#quantified(
@@ -179,6 +185,9 @@ class Translator {
     const fairness = [
       ...(isFair ? [nodes.onVars('WF', next)] : []),
       ...processes.flatMap((process) => this.#fairnessOf(process)),
+      ...environment
+        .filter((action) => action.isFair)
+        .map((action) => nodes.binder('\\A', '$group', action.groups, nodes.onVars('SF', inGroup(action)))),
     ];
     this.#define(
       'Spec',
