@@ -24,6 +24,7 @@ const commands: Readonly<
   status: async () => (await import('./commands/status.js')).registerStatus,
   dashboard: async () => (await import('./commands/dashboard.js')).registerDashboard,
   member: async () => (await import('./commands/member.js')).registerMember,
+  group: async () => (await import('./commands/group.js')).registerGroup,
   parameter: async () => (await import('./commands/parameter.js')).registerParameter,
   snapshot: async () => (await import('./commands/snapshot.js')).registerSnapshot,
   simulate: async () => (await import('./commands/simulate.js')).registerSimulate,

@@ -55,20 +55,27 @@ interface Lane<M, A, O> {
 /** All sessions of one gateway. */
 export class GatewaySessions<M, A, O> {
   readonly #socket: SharedSocket<M>;
-  readonly #place: GatewayPlace<M>;
+  readonly #timeoutMs: number;
   readonly #words: GatewayWords<M, A, O>;
-  readonly #door: LocalDoor<M>;
+  readonly #local: { readonly me: EndPoint; readonly door: LocalDoor<M> } | undefined;
   readonly #ticker: NodeJS.Timeout;
   readonly #lanes = new Set<Lane<M, A, O>>();
   readonly #spare: Lane<M, A, O>[] = [];
   #closed = false;
 
-  /** Takes over `transport`. */
-  constructor(transport: Transport<M>, place: GatewayPlace<M>, words: GatewayWords<M, A, O>) {
+  /** Takes over `transport`. If `place` has only a timeout, every node is reached through that socket. */
+  constructor(
+    transport: Transport<M>,
+    place: GatewayPlace<M> | Pick<GatewayPlace<M>, 'timeoutMs'>,
+    words: GatewayWords<M, A, O>,
+  ) {
     this.#socket = new SharedSocket(transport, words);
-    this.#place = place;
+    this.#timeoutMs = place.timeoutMs;
     this.#words = words;
-    this.#door = place.openDoor(transport.me, this.#fromNode);
+    if ('openDoor' in place) {
+      const { me } = place;
+      this.#local = { me, door: place.openDoor(transport.me, (messages) => this.#fromNode(me, messages)) };
+    }
     this.#ticker = setInterval(this.#tick, tickMs);
   }
 
@@ -77,7 +84,7 @@ export class GatewaySessions<M, A, O> {
     const lane = this.#spare.pop() ?? this.#newLane();
     const { core, waiting } = lane;
     return {
-      request: (asked, settled) => waiting.put(core.request(monotonicNowMs(), asked, this.#place.timeoutMs), settled),
+      request: (asked, settled) => waiting.put(core.request(monotonicNowMs(), asked, this.#timeoutMs), settled),
       close: () => this.#release(lane),
     };
   }
@@ -91,7 +98,7 @@ export class GatewaySessions<M, A, O> {
     }
     this.#closed = true;
     clearInterval(this.#ticker);
-    this.#door.close();
+    this.#local?.door.close();
     await this.#socket.close();
   }
 
@@ -131,7 +138,7 @@ export class GatewaySessions<M, A, O> {
     const bytes = this.#words.codec.encode(message);
     let taken = true;
     for (const target of targets) {
-      if (target === this.#place.me) taken = this.#door.put(message, bytes);
+      if (target === this.#local?.me) taken = this.#local.door.put(message, bytes);
       else {
         this.#socket.transport.send(target, bytes);
         seat.defer();
@@ -140,14 +147,14 @@ export class GatewaySessions<M, A, O> {
     return taken;
   }
 
-  readonly #fromNode = (messages: readonly Uint8Array[]): void => {
+  #fromNode(me: EndPoint, messages: readonly Uint8Array[]): void {
     if (this.#closed) return;
     const nowMs = monotonicNowMs();
     for (const bytes of messages) {
       const message = this.#words.codec.decode(bytes);
-      if (E.isRight(message)) this.#socket.receive(this.#place.me, message.right, nowMs);
+      if (E.isRight(message)) this.#socket.receive(me, message.right, nowMs);
     }
-  };
+  }
 
   readonly #tick = (): void => {
     const nowMs = monotonicNowMs();

@@ -9,14 +9,9 @@ import { E } from '../spec/prelude.js';
 import { type GroupMembers, GroupRouter } from './group-router.js';
 import { type ClientSocketOptions, clientTransportOptions } from './session-port.js';
 
-/** The nonce of the router's own requests. Statuses with a higher one stay in the inbox, with their real source. */
-export const routerNonce = 1;
+const isStatus = (message: unknown): message is GroupStatus => (message as GroupMessage).tag === 'groupStatus';
 
-type Tagged = { readonly tag: string };
-
-const isStatus = (message: Tagged): message is GroupStatus => message.tag === 'groupStatus';
-
-class GroupTransport<M extends Tagged> extends Transport<M> {
+class GroupTransport<M> extends Transport<M> {
   readonly #router: GroupRouter<Uint8Array>;
   readonly #nowMs: () => number;
   #deliver: () => void = () => undefined;
@@ -72,7 +67,6 @@ class GroupTransport<M extends Tagged> extends Transport<M> {
       if (isStatus(message)) {
         sawStatus = true;
         this.#router.onStatus(source, message, this.#nowMs());
-        if (message.nonce > routerNonce) kept.push(datum);
       } else kept.push({ packet: { source: this.#router.sourceOf(source), target, message }, bytes: datum.bytes });
     }
     if (sawStatus) this.flush();
@@ -108,7 +102,7 @@ const groupsProblem = (groups: GroupMembers): string | undefined => {
  * Like `openClientSocket`, for a cluster of replicated groups. A message to a group's address goes to its leader, and
  * replies come from that address. `codec` must include `groupSchema`. `Left`: one sentence.
  */
-export const openGroupSocket = async <M extends Tagged>(
+export const openGroupSocket = async <M>(
   system: string,
   codec: Codec<M | GroupMessage>,
   options: ClientSocketOptions & { readonly groups: GroupMembers },
@@ -116,8 +110,8 @@ export const openGroupSocket = async <M extends Tagged>(
 ): Promise<E.Either<string, Transport<M>>> => {
   const problem = groupsProblem(options.groups);
   if (problem !== undefined) return E.left(problem);
-  const request = codec.encode({ tag: 'groupRequest', nonce: routerNonce });
-  // Nodes send clients no other group message than a status, and only a caller that asks for one receives it.
+  const request = codec.encode({ tag: 'groupRequest', nonce: 1 });
+  // Nodes send clients no other group message than a status, and the transport keeps those from its caller.
   const made = clientTransportOptions(system, codec as Codec<M>, options, me);
   if (E.isLeft(made)) return made;
   return openTransport(made.right, (...parts) => new GroupTransport(options.groups, request, ...parts));

@@ -14,6 +14,8 @@ export interface NodeHealth {
   readonly removed?: readonly EndPoint[];
   /** Grows with each membership change; absent if the members never change. Tools believe the highest number. */
   readonly configuration?: number;
+  /** For a member of a group, whose other fields describe that group: the cluster's groups, by their addresses. */
+  readonly groups?: Pick<NodeHealth, 'members' | 'removed' | 'configuration'>;
   /** How many of the members must run so that anybody is served; absent where each serves by itself. */
   readonly quorum?: number;
   /** The view that the node believes in, and who leads it. */

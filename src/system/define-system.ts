@@ -10,6 +10,8 @@ import type { Claims, SimulatedSystem } from '../checks/simulator/simulated-syst
 import type { Steering } from '../checks/simulator/steering.js';
 import type { SimulationOptions } from '../checks/simulator/system-options.js';
 import type { ActionRecord } from '../host/action-record.js';
+import type { Codec } from '../network/codec/codec.js';
+import type { GroupMessage } from '../network/codec/group-schema.js';
 import { tagsOf } from '../network/codec/join.js';
 import { codecOf } from '../network/codec/message-codec.js';
 import { guardOf, type Schema } from '../network/codec/schema.js';
@@ -190,7 +192,9 @@ export interface System extends SystemShape, StoredMessages {
   readonly letsForgottenIn: boolean;
   /** The newest version of its protocol; absent: 1. */
   readonly protocolVersion?: number;
-  /** Absent where its members never change. */
+  /** For a system with groups: its codec, as far as administrators of groups use it. */
+  readonly groupCodec?: Codec<GroupMessage>;
+  /** Absent where its members never change. In a system with groups, these members are the groups. */
   readonly members?: () => Promise<MemberOffice>;
   /**
    * `application`: the absolute path of a module that the cluster replicates, for systems that take one. Throws a
@@ -274,6 +278,7 @@ class DefinedSystem<T extends ActionTypes & SystemTypes> implements TypedSystem<
   readonly joins: boolean;
   readonly roles: SystemShape['roles'];
   readonly groups: boolean;
+  readonly groupCodec?: Codec<GroupMessage>;
   readonly hosted: boolean;
   readonly decode: MessageDecoder;
   readonly wire2?: NonNullable<System['wire2']>;
@@ -309,6 +314,7 @@ class DefinedSystem<T extends ActionTypes & SystemTypes> implements TypedSystem<
     this.joins = parts.joins ?? false;
     this.roles = parts.roles;
     this.groups = parts.groups ?? false;
+    if (this.groups) this.groupCodec = this.#nodes.codec as Codec<unknown> as Codec<GroupMessage>;
     this.letsForgottenIn = letsForgottenIn(parts);
     this.protocolVersion = currentVersion({ name: this.name, versions: parts.versions });
     this.hosted = parts.host !== undefined;

@@ -85,7 +85,9 @@ export const canReturn = <T extends HostTypes>(
   { me, dataDir, join = false }: ServeOptions,
 ): boolean => {
   // Where members come and go the others may be a majority without it, however many the file names.
-  const hasOthers = nodes.length > 2 || nodes.some(({ joined }) => joined === true);
+  const own = nodes.find(({ address }) => address === me)?.group;
+  const peers = nodes.filter(({ group }) => group === own);
+  const hasOthers = peers.length > 2 || peers.some(({ joined }) => joined === true);
   const isLetIn = isNewAmong(nodes, me) ? definition.returning !== undefined : letsForgottenIn(definition) && hasOthers;
   return isLetIn && (dataDir === undefined || join);
 };

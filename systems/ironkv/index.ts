@@ -1,6 +1,7 @@
 /** IronKV's public doors. */
 
 export { callOf, resultOf } from '../../src/key-value/recorded.js';
+export { groupAddress } from '../../src/spec/groups.js';
 export {
   Administrator,
   type AdministratorOptions,
@@ -42,6 +43,7 @@ export {
   type ShardDone,
   type ShardError,
   silentHosts,
+  type WithGroups,
 } from './client/client.js';
 export { RecordedKvStore } from './client/recorded.js';
 export { ironkv, ironkvRefinement, type OpenSession, parameterRanges } from './deprecated.js';

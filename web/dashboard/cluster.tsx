@@ -6,6 +6,7 @@ import { capitalized } from '../shared/page.js';
 import { Chart } from './chart.js';
 import { Events, Refusal } from './events.js';
 import { bytes, count, milliseconds } from './format.js';
+import { Group } from './group.js';
 import { type Act, Buttons, NodeCard } from './nodes.js';
 import { Shards } from './shards.js';
 
@@ -112,6 +113,14 @@ export const Cluster = ({ panel, result, act }: ClusterProps): VNode => {
   const { view, controls } = panel;
   const [tone, health] = healths[view.health];
   const controlsOf = (node: string | undefined) => controls?.filter((control) => control.node === node) ?? [];
+  const cards = (nodes: ClusterView['nodes'], leader: string | undefined): VNode => (
+    <div class="nodes">
+      {nodes.map((node) => (
+        <NodeCard key={node.id} node={node} isLeader={node.id === leader} controls={controlsOf(node.id)} act={act} />
+      ))}
+    </div>
+  );
+  const owners = view.groups?.map(({ name }) => name) ?? view.nodes.map(({ id }) => id);
   return (
     <>
       <section class={`banner health ${tone}`} aria-label="Health">
@@ -130,19 +139,16 @@ export const Cluster = ({ panel, result, act }: ClusterProps): VNode => {
               {result?.text}
             </p>
           </div>
-          <div class="nodes">
-            {view.nodes.map((node) => (
-              <NodeCard
-                key={node.id}
-                node={node}
-                isLeader={node.id === view.leader}
-                controls={controlsOf(node.id)}
-                act={act}
-              />
-            ))}
-          </div>
+          {view.groups?.map((group) => (
+            <Group key={group.name} group={group}>
+              {cards(
+                view.nodes.filter((node) => node.group === group.name),
+                group.leader,
+              )}
+            </Group>
+          )) ?? cards(view.nodes, view.leader)}
           <Refusal panel={panel} />
-          {view.shards && <Shards shards={view.shards} nodes={view.nodes} />}
+          {view.shards && <Shards shards={view.shards} owners={owners} />}
         </div>
         <Events panel={panel} />
       </div>

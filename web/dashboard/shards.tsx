@@ -1,27 +1,21 @@
 /** The key ranges of a sharded system, with their owners, their load and the moves in progress. */
 import type { VNode } from 'preact';
-import type { NodeView, ShardsView } from '../../src/system/monitoring/cluster-view.js';
+import type { ShardsView } from '../../src/system/monitoring/cluster-view.js';
 import { bytes, count } from './format.js';
 
 const colors = 6;
 
 export const Shards = ({
   shards: { ranges, moves },
-  nodes,
+  owners,
 }: {
   readonly shards: ShardsView;
-  readonly nodes: readonly NodeView[];
+  /** All nodes or groups, in a fixed order, so that each keeps its color. */
+  readonly owners: readonly string[];
 }): VNode => {
   const requests = ranges.reduce((sum, range) => sum + range.requests, 0);
   const colorOf = (owner: string | null): string =>
-    owner === null
-      ? 'unowned'
-      : `owner-${
-          Math.max(
-            0,
-            nodes.findIndex(({ id }) => id === owner),
-          ) % colors
-        }`;
+    owner === null ? 'unowned' : `owner-${Math.max(0, owners.indexOf(owner)) % colors}`;
   return (
     <section class="card shards" aria-label="Key ranges">
       <h2>Key ranges</h2>

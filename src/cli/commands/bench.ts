@@ -16,6 +16,7 @@ import { checkLevelOf } from './serve.js';
 interface BenchFlags {
   readonly system?: string;
   readonly nodes: number;
+  readonly groups?: number;
   readonly clients: number;
   readonly check: string;
   readonly run: string;
@@ -49,7 +50,7 @@ const refuseFlags = (flags: readonly string[], given: (flag: string) => boolean,
 
 const loadFlags: readonly string[] = [
   ...'--nodes --clients --check --run --seconds --warm-up --value-bytes --app --op --workload --records'.split(' '),
-  ...'--bundle --sockets --datagram-bytes --rate --timeout --profile --journal --durable --keys'.split(' '),
+  ...'--bundle --sockets --datagram-bytes --rate --timeout --profile --journal --durable --keys --groups'.split(' '),
 ];
 
 /** The largest `--bundle` of any system; a system may have a lower limit. */
@@ -128,12 +129,14 @@ const runLoad = async (subject: string, name: string, flags: BenchFlags, given: 
     refuseFlags(keyValueFlags, given, `requires --app ${store.application}, but the application is ${application}`);
   const unsupported = optionalFlags.filter((flag) => !benched.flags.includes(flag));
   refuseFlags(unsupported, given, `is not supported by the benchmark of ${system.name}`);
-  const { profile: profileDir, journal, durable, keys } = flags;
+  if (system.groups !== true) refuseFlags(['--groups'], given, `does not apply to ${system.name}, which has no groups`);
+  const { profile: profileDir, journal, durable, keys, groups } = flags;
   const nodes = given('--nodes') ? flags.nodes : (bench.nodes ?? flags.nodes);
   const settings = {
     ...loadSettings(flags, given, benched),
     ...actors(flags),
     nodes,
+    groups,
     application,
     profileDir,
     journal,
@@ -195,6 +198,7 @@ export const registerBench = (program: Command): void => {
       wholeFlag('--nodes', 1, 9),
       3,
     )
+    .option('--groups <n>', 'number of replicated groups, each of --nodes nodes', wholeFlag('--groups', 1, 32))
     .option('--clients <n>', 'number of clients, each with its own session', wholeFlag('--clients', 1, 4096), 64)
     .option('--check <level>', 'refinement check of each step before its packets are sent: inline or off', 'inline')
     .option('--run <who>', runHelp, 'host')

@@ -5,6 +5,8 @@ import { type EndPoint, isIpv4EndPoint } from '../../spec/endpoint.js';
 import { E } from '../../spec/prelude.js';
 import { surveyNodes } from '../../system/ask-conditions.js';
 import { addressConflict } from '../../system/cluster-file/conflicts.js';
+import { groupOfTwoWarning } from '../../system/cluster-file/groups.js';
+import { groupOffice } from '../../system/groups/group-office.js';
 import {
   type MemberChange,
   type MemberOffice,
@@ -17,6 +19,7 @@ import { table } from '../../system/tools/table.js';
 import type { LoadedCluster } from '../cluster-config.js';
 import { keyFlag, loadAsClient } from '../own-key.js';
 import { assertAdministratorKey, assertClientKey } from '../refused-key.js';
+import { askGroups, groupToChange } from './member/groups.js';
 import { awaitServing } from './member/readiness.js';
 
 interface MemberFlags {
@@ -33,15 +36,17 @@ const answerTimeoutMs = 1000;
 interface Office extends LoadedCluster {
   readonly office: MemberOffice;
   readonly told: MembersTold;
+  readonly group: string | undefined;
 }
 
-const openOffice = async (flags: MemberFlags): Promise<Office> => {
-  const loaded = await loadAsClient(flags);
+/** `group`: whose members are meant, in a cluster with groups. */
+const openOffice = async (loaded: LoadedCluster, flags: MemberFlags, group?: string): Promise<Office> => {
   const { config, system } = loaded;
-  const office = await system.members?.();
+  const { groupCodec } = system;
+  const office = groupCodec && group !== undefined ? groupOffice(groupCodec, group) : await system.members?.();
   if (office === undefined) throw new UsageError(`The system ${system.name} does not support membership changes.`);
   const told = await office.ask(config, answerTimeoutMs);
-  if (E.isRight(told)) return { ...loaded, office, told: told.right };
+  if (E.isRight(told)) return { ...loaded, office, told: told.right, group };
   await assertClientKey(config, flags);
   throw new UsageError(`Cannot read the member list: ${told.left}.`);
 };
@@ -70,13 +75,14 @@ const objectionWords = (
   comes?: string,
 ): string => {
   const { members, awaited, answered } = office.told;
+  const whole = office.group === undefined ? 'the cluster' : `group ${office.group}`;
   const silent = members.filter((member) => member !== remove && !answered.includes(member));
   return {
-    unknown: `${goes} is not a member of the cluster. The members are ${listed(office, members)}.`,
-    known: `${comes} is already a member of the cluster${goes === undefined ? '' : `. To remove ${goes} without a replacement, use ironkeel member remove`}.`,
-    last: `${goes} is the last member of the cluster. Add another member before you remove it.`,
+    unknown: `${goes} is not a member of ${whole}. The members are ${listed(office, members)}.`,
+    known: `${comes} is already a member of ${whole}${goes === undefined ? '' : `. To remove ${goes} without a replacement, use ironkeel member remove`}.`,
+    last: `${goes} is the last member of ${whole}. Add another member before you remove it.`,
     'under way': `Another membership change is in progress: ${listed(office, awaited)} was added and has not caught up yet. Wait for it, or remove it.`,
-    standstill: `Removing ${goes} would leave the cluster without a quorum, because ${listed(office, silent)} did not answer. Restart the stopped members first.`,
+    standstill: `Removing ${goes} would leave ${whole} without a quorum, because ${listed(office, silent)} did not answer. Restart the stopped members first.`,
     'no change': 'The change neither adds nor removes a member.',
   }[why];
 };
@@ -132,18 +138,36 @@ const memberRows = (office: Office): readonly (readonly string[])[] => {
   ];
 };
 
+const shownRows = (rows: readonly (readonly string[])[]): readonly (readonly string[])[] =>
+  rows.map((row) => row.map((cell) => (cell === catchingUp ? 'catching up, not voting yet' : cell)));
+
 const show = (office: Office, flags: MemberFlags, exitCode: 0 | 4 = exitCodes.ok): void => {
   const rows = memberRows(office);
   const json = flags.json === true;
-  const lines = rows.map((row) => row.map((cell) => (cell === catchingUp ? 'catching up, not voting yet' : cell)));
-  if (!json) process.stdout.write(table(['id', 'address', 'status'], lines));
+  if (!json) process.stdout.write(table(['id', 'address', 'status'], shownRows(rows)));
   const { configuration } = office.told;
   const members = rows.map(([id, address, is]) => ({ id, address, is }));
   conclude({ command: 'member', exitCode, json, fields: { configuration, members } });
 };
 
+const list = async (flags: MemberFlags): Promise<void> => {
+  const loaded = await loadAsClient(flags);
+  if (loaded.system.groupCodec === undefined) return show(await openOffice(loaded, flags), flags);
+  const groups = await askGroups(loaded);
+  if (groups.length === 0) {
+    await assertClientKey(loaded.config, flags);
+    throw new UsageError('Cannot read the member list: no node answers.');
+  }
+  const rows = groups.flatMap((group) => memberRows({ ...loaded, ...group }).map((row) => [group.group, ...row]));
+  const json = flags.json === true;
+  if (!json) process.stdout.write(table(['group', 'id', 'address', 'status'], shownRows(rows)));
+  const members = rows.map(([group, id, address, is]) => ({ group, id, address, is }));
+  conclude({ command: 'member', exitCode: exitCodes.ok, json, fields: { members } });
+};
+
 const change = async (flags: MemberFlags, goes?: string, comes?: string): Promise<void> => {
-  const office = await openOffice(flags);
+  const loaded = await loadAsClient(flags);
+  const office = await openOffice(loaded, flags, await groupToChange(loaded, flags.config, goes, comes));
   await assertAdministratorKey(office.config, flags);
   const wanted = await wantedOf(office, flags.config, goes, comes);
   const deadlineMs = performance.now() + flags.timeout;
@@ -154,6 +178,8 @@ const change = async (flags: MemberFlags, goes?: string, comes?: string): Promis
   const unready = late || wanted.add === null ? undefined : await awaitServing(office, wanted.add.address, deadlineMs);
   if (unready !== undefined)
     process.stderr.write(`ironkeel: ${comes} is a member, but did not serve within ${flags.timeout} ms: ${unready}.\n`);
+  if (office.group !== undefined && told.members.length === 2)
+    process.stderr.write(`ironkeel: ${groupOfTwoWarning(office.group)}.\n`);
   show({ ...office, told }, flags, late || unready !== undefined ? exitCodes.inconclusive : exitCodes.ok);
 };
 
@@ -169,9 +195,7 @@ export const registerMember = (program: Command): void => {
   const member = program
     .command('member')
     .description('List, add, remove and replace the members of a running cluster.');
-  withFlags(member.command('list').description('List the current members.')).action(async (flags: MemberFlags) =>
-    show(await openOffice(flags), flags),
-  );
+  withFlags(member.command('list').description('List the current members.')).action(list);
   withFlags(
     member
       .command('add')

@@ -10,6 +10,7 @@ import { folderProblem, privateFileMode, reportsResourceFault } from '../../host
 import type { Violation } from '../../spec/check.js';
 import { E } from '../../spec/prelude.js';
 import { hasIdentity } from '../../storage/identity.js';
+import { groupWarnings } from '../../system/cluster-file/groups.js';
 import type { Runner } from '../../system/define-system.js';
 import { type LogLevel, logLevels } from '../../system/monitoring/events.js';
 import { NodeObserver } from '../../system/monitoring/node-observer.js';
@@ -77,6 +78,16 @@ const logLevelOf = (text: string): LogLevel => {
   return level;
 };
 
+const groupOf = ({ group }: ClusterNode): { readonly group?: string } => (group === undefined ? {} : { group });
+
+const aboutOf = ({ config, system }: LoadedCluster, node: ClusterNode) => ({
+  version: packageVersion(),
+  cluster: config.cluster,
+  system: system.name,
+  node: node.id,
+  ...groupOf(node),
+});
+
 /** A node's life, from its socket's opening to its exit code. */
 class NodeLife {
   readonly #log = nodeEvents.log;
@@ -119,7 +130,7 @@ class NodeLife {
     const takingPart = new TakingPart({ config, file, id: node.id, inMemory }, this.#log, hasData);
     this.#takingPart = takingPart;
     const observer = this.#observe(loaded, node, dataDir, takingPart);
-    if (trusted !== undefined) this.#log('warn', 'trustNetwork', { message: trusted });
+    this.#warn(loaded, node, trusted);
     const { times } = observer;
     const descriptors = processDescriptors();
     // Ports first: an in-memory node that has joined its cluster cannot start again after it fails to get one.
@@ -135,8 +146,7 @@ class NodeLife {
     port?.loading(takingPart.waitingWords);
     try {
       if (metrics !== undefined) {
-        const about = { version: packageVersion(), cluster: config.cluster, system: system.name, node: node.id };
-        const measured = { about, me: node.address, observer, gateway: port?.counts, dataDir };
+        const measured = { about: aboutOf(loaded, node), me: node.address, observer, gateway: port?.counts, dataDir };
         this.#metrics = await openMetricsPort(metrics, measured, connectionBudget(descriptors).metrics, this.#log);
       }
       await assertDistinctAddresses(config, node, dataDir, join === true);
@@ -179,6 +189,12 @@ class NodeLife {
     }
     this.#listen();
     return ended;
+  }
+
+  #warn({ config }: LoadedCluster, node: ClusterNode, trusted: string | undefined): void {
+    if (trusted !== undefined) this.#log('warn', 'trustNetwork', { message: trusted });
+    for (const message of groupWarnings(config.nodes.filter(({ group }) => group === node.group)))
+      this.#log('warn', 'groupOfTwo', { message });
   }
 
   #observe(
@@ -258,6 +274,7 @@ class NodeLife {
       ...(port !== undefined && { resp: port.port }),
       cluster,
       system: system.name,
+      ...groupOf(node),
       application,
       ...taken,
       run: this.#runner,

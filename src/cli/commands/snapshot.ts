@@ -131,12 +131,15 @@ export const registerSnapshot = (program: Command): void => {
     .description(
       'Create a data directory from snapshots. Run this for each node of the new cluster, and then start the nodes with serve.',
     )
-    .argument('<snapshot...>', 'snapshot files, the same for every node; IronKV needs one from each old host')
+    .argument(
+      '<snapshot...>',
+      'snapshot files, the same for every node; IronKV needs one from each old host, or from a majority of each group',
+    )
     .requiredOption('--config <file>', 'configuration file of the new cluster (YAML)')
     .requiredOption('--node <id>', 'ID of this node in the configuration')
     .option(
       '--lose <ids>',
-      'comma-separated old nodes that have no snapshot; the keys that only they held are lost',
+      'comma-separated old nodes, or groups, that have no snapshot; the keys that only they held are lost',
       (text: string) => text.split(','),
       [],
     )

@@ -4,12 +4,13 @@ import type { Command } from 'commander';
 import { E } from '../../spec/prelude.js';
 import { askConditions } from '../../system/ask-conditions.js';
 import type { ClusterMonitor } from '../../system/monitoring/cluster-monitor.js';
-import type { NodeView } from '../../system/monitoring/cluster-view.js';
+import type { ClusterView, NodeView } from '../../system/monitoring/cluster-view.js';
 import type { ClusterStatus } from '../../system/tools/cluster-status.js';
 import { conclude, exitCodes, wholeFlag } from '../../system/tools/outcome.js';
 import type { LoadedCluster } from '../cluster-config.js';
 import { keyFlag, loadAsClient } from '../own-key.js';
 import { contextOf, openMonitor, toolsOf } from '../tool-context.js';
+import { groupTable } from './status/group-table.js';
 import { type NodeRow, nodeTable } from './status/node-table.js';
 
 /** How long answers are waited for where nobody says. */
@@ -70,23 +71,33 @@ const askCluster = async (loaded: LoadedCluster, timeoutMs: number): Promise<Clu
   const context = contextOf(loaded);
   const found: ClusterStatus =
     status === undefined ? { nodes: await context.askNodes(timeoutMs) } : await status(context, timeoutMs);
-  if (found.exitCode !== undefined) return found;
+  if (found.exitCode !== undefined || loaded.system.groups === true) return found;
   const { exitCode, problems } = statusByMajority(found.nodes);
   return { ...found, exitCode, problems: [...problems, ...(found.problems ?? [])] };
 };
 
+/** In a cluster with groups, the system's rows describe groups, and each group needs its own quorum. */
+const withGroups = (loaded: LoadedCluster, status: ClusterStatus, cluster: ClusterView): ClusterStatus => {
+  const { groups } = cluster;
+  if (groups === undefined) return status;
+  const down = groups.filter(({ state }) => state === 'unavailable');
+  const { exitCode = exitCodes.ok, problems = [], fields, text = '' } = status;
+  const isAnswering = (address: string): boolean =>
+    cluster.nodes.some((node) => node.address === address && node.release !== undefined);
+  return {
+    nodes: loaded.config.nodes.map(({ address }) => (isAnswering(address) ? {} : undefined)),
+    exitCode: exitCode === exitCodes.ok && down.length > 0 ? exitCodes.inconclusive : exitCode,
+    problems: [...down.map(({ name, problems: [outage] }) => `group ${name}: ${outage}`), ...problems],
+    fields: { ...fields, groups: groups.map((group, i) => ({ ...status.nodes[i], ...group })) },
+    text: `\n${groupTable(cluster)}${text}`,
+  };
+};
+
 /** The fields that every system's row has in the JSON output. A system's own field of the same name replaces one. */
-const commonFields = ({ id, address, state, role, release, protocolVersion, lag, size, storageBytes }: NodeView) => ({
-  id,
-  address,
-  state,
-  role,
-  release,
-  protocolVersion,
-  lag,
-  size,
-  storageBytes,
-});
+const commonFields = (view: NodeView) => {
+  const { id, group, address, state, role, release, protocolVersion, lag, size, storageBytes } = view;
+  return { id, group, address, state, role, release, protocolVersion, lag, size, storageBytes };
+};
 
 const showStatus = async (loaded: LoadedCluster, monitor: ClusterMonitor, flags: StatusFlags): Promise<void> => {
   const { config } = loaded;
@@ -95,8 +106,10 @@ const showStatus = async (loaded: LoadedCluster, monitor: ClusterMonitor, flags:
     askConditions(config, flags.timeout),
     monitor.poll(flags.timeout),
   ]);
-  const { nodes, exitCode = exitCodes.ok, problems = [], fields, text = '' } = status;
-  const rows = cluster.nodes.map((seen, i): Row => {
+  const { nodes, exitCode = exitCodes.ok, problems = [], fields, text = '' } = withGroups(loaded, status, cluster);
+  const placeOf = ({ address }: NodeView): number => config.nodes.findIndex((node) => node.address === address);
+  const rows = cluster.nodes.map((seen): Row => {
+    const i = placeOf(seen);
     const condition = E.isLeft(conditions) ? undefined : conditions.right[i];
     const waitsFor = condition?.birth === 0 ? condition.missing.map((of) => config.nodes[of]?.id ?? '') : undefined;
     // A slow node may answer one request in time and miss another.
@@ -112,7 +125,7 @@ const showStatus = async (loaded: LoadedCluster, monitor: ClusterMonitor, flags:
     process.stdout.write((flags.watch === true ? heading : '') + nodeTable(rows, flags.verbose === true) + below);
   }
   for (const problem of problems) process.stderr.write(`ironkeel: ${problem}.\n`);
-  const listed = rows.slice(0, config.nodes.length);
+  const listed = rows.filter(({ view }) => placeOf(view) >= 0);
   const plain = listed.map((row) => ({
     ...commonFields(row.view),
     answered: row.fields !== undefined,
@@ -121,7 +134,7 @@ const showStatus = async (loaded: LoadedCluster, monitor: ClusterMonitor, flags:
     ...row.fields,
   }));
   const answered = listed.filter((row) => row.fields !== undefined).length;
-  const unlisted = rows.slice(listed.length).map(({ view }) => commonFields(view));
+  const unlisted = rows.filter(({ view }) => placeOf(view) < 0).map(({ view }) => commonFields(view));
   conclude({
     command: 'status',
     exitCode,
@@ -155,7 +168,7 @@ export const registerStatus = (program: Command): void => {
   program
     .command('status')
     .description(
-      "Show each node's status. Exits with 4 if there is no quorum. For IronKV, exits with 4 if a range is unavailable, and with 1 if two hosts claim the same range.",
+      "Show each node's status. Exits with 4 if the cluster or one of its groups has no quorum. For IronKV, exits with 4 if a range is unavailable, and with 1 if two hosts claim the same range.",
     )
     .requiredOption('--config <file>', 'cluster configuration file (YAML)')
     .option(...keyFlag)

@@ -6,6 +6,8 @@ const saveCounterexample = 'ironkeel simulate lockserv --faults duplicate --seed
 const saveSnapshot = 'ironkeel snapshot save backup.snapshot --data-dir ironkeel-data/example-a';
 const onNats = '# With "nats-server -js" running, and its address in NATS_URL';
 const submitSeeds = 'ironkeel campaign submit simulate lock --runs 10000 --name nightly';
+const groups = '--config examples/replicated-store.yaml';
+const withGroups = '# With the cluster from "ironkeel group add --help" running';
 const withNodeD = [
   '# With the cluster from "ironkeel serve --help" running; four-replicas.yaml also lists node d',
   'ironkeel serve --config examples/four-replicas.yaml --node d --join &',
@@ -44,6 +46,17 @@ export const builtInExamples: Readonly<Record<string, readonly string[]>> = {
   ],
   'ironkeel status': [running, `ironkeel status ${replicas}`],
   'ironkeel dashboard': [running, `ironkeel dashboard ${replicas} --listen 8080`],
+  'ironkeel group': [withGroups, `ironkeel group list ${groups}`],
+  'ironkeel group list': [withGroups, `ironkeel group list ${groups}`],
+  'ironkeel group add': [
+    '# Start b and c like a, and e and f like d',
+    `ironkeel serve ${groups} --node a &`,
+    `ironkeel serve ${groups} --node d --join &`,
+    '# Once all have started',
+    `ironkeel group add g2 ${groups}`,
+  ],
+  'ironkeel group remove': [withGroups, `ironkeel group remove g2 --move-keys ${groups}`],
+  'ironkeel group transfer-leadership': [withGroups, `ironkeel group transfer-leadership b ${groups}`],
   'ironkeel member list': [running, `ironkeel member list ${replicas}`],
   'ironkeel member add': [...withNodeD, 'ironkeel member add d --config examples/four-replicas.yaml'],
   'ironkeel member remove': [running, `ironkeel member remove c ${replicas}`],

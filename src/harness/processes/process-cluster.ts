@@ -23,6 +23,8 @@ export interface ProcessClusterOptions {
   readonly application?: string | undefined;
   /** Further nodes that the file names, and that are not started: they may join (`join`). */
   readonly joined?: number;
+  /** For a system with groups: the group of each node, those that may join included. */
+  readonly groups?: readonly string[] | undefined;
   /** End points, on free ports, from which orders may come. */
   readonly administrators?: number;
   readonly check: CheckLevel;
@@ -146,7 +148,11 @@ export class ProcessCluster {
     const { name, system, application, parameters, check, run, journal, traceDir, plant, durable, resp } = options;
     const file = {
       ...{ cluster: name, system },
-      nodes: described.map((node) => ({ ...node, ...(members && { key: members.get(node.address) }) })),
+      nodes: described.map((node, i) => ({
+        ...node,
+        ...(options.groups && { group: options.groups[i] }),
+        ...(members && { key: members.get(node.address) }),
+      })),
       ...(application && { application }),
       ...(administrators.length > 0 && { administrators }),
       ...(members &&

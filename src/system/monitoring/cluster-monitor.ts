@@ -7,21 +7,12 @@ import type { EndPoint } from '../../spec/endpoint.js';
 import { E } from '../../spec/prelude.js';
 import { type ClusterConfig, clientSocketFor } from '../cluster-file/cluster-file.js';
 import type { ShardsReader } from '../tools/shards.js';
-import { healthOf, requestRateOf } from './cluster-health.js';
 import type { ClusterView, ShardsView } from './cluster-view.js';
 import { EventHistory } from './event-history.js';
-import {
-  type Answers,
-  leaderIn,
-  nodesOf,
-  nodeViews,
-  outsideState,
-  type Roster,
-  rosterIn,
-  statesIn,
-} from './node-views.js';
+import { type Answers, statesIn } from './node-views.js';
 import type { ReportedState } from './report.js';
 import { ReportClient } from './report-client.js';
+import { addressesIn, isRemoved, type Layout, layoutAfter, layoutOf, summaryOf } from './sections.js';
 
 /** What a monitor shows. */
 export interface MonitorOptions {
@@ -45,12 +36,13 @@ export class ClusterMonitor {
   readonly #socket: Transport<unknown>;
   readonly #client: ReportClient;
   readonly #history = new EventHistory();
-  #roster: Roster = {};
+  #layout: Layout;
   #before: ReadonlyMap<EndPoint, ReportedState> = new Map();
   #isKeyRefused = false;
 
   private constructor(config: ClusterConfig, options: MonitorOptions, socket: Transport<unknown>) {
     this.#config = config;
+    this.#layout = layoutOf(config.nodes);
     this.#options = options;
     this.#socket = socket;
     this.#client = new ReportClient(socket, options.userData);
@@ -81,28 +73,27 @@ export class ClusterMonitor {
     const { cluster, system } = this.#config;
     const [answers, shards] = await Promise.all([this.#ask(timeoutMs), this.#options.shards?.read(timeoutMs)]);
     const timeMs = Date.now();
-    const roster = this.#roster;
-    const poll = { nodes: nodesOf(this.#config.nodes, roster), answers, roster, before: this.#before };
-    const nodes = nodeViews(poll, (address) => this.#canAsk(address));
-    const leaderAddress = leaderIn(poll);
-    const leader = nodes.find(({ address }) => address === leaderAddress)?.id;
-    const requestsPerSecond = requestRateOf(nodes, roster, leader);
-    const reported = poll.nodes.map(({ id, address }) => {
-      const answer = answers.get(address);
+    if (answers.size > 0) this.#isKeyRefused = false;
+    const refusal = 'the nodes reject this key; pass --key with a key that their configuration lists';
+    const summary = summaryOf(this.#layout, {
+      answers,
+      before: this.#before,
+      shards,
+      obstacle: this.#isKeyRefused ? refusal : this.#socket.obstacle,
+      canAsk: (address) => this.#canAsk(address),
+    });
+    const { nodes } = summary;
+    const reported = nodes.map(({ id, address }) => {
+      const answer = answers.get(address as EndPoint);
       return [id, answer?.tag === 'report' ? answer.report.events : []] as const;
     });
     this.#history.add(timeMs, new Map(reported), nodes, shards);
     this.#before = statesIn(answers);
-    if (answers.size > 0) this.#isKeyRefused = false;
-    const refusal = 'the nodes reject this key; pass --key with a key that their configuration lists';
     return {
       cluster,
       system,
       timeMs,
-      ...healthOf(nodes, roster, shards, this.#isKeyRefused ? refusal : this.#socket.obstacle),
-      ...(leader !== undefined && { leader }),
-      ...(requestsPerSecond !== undefined && { requestsPerSecond }),
-      nodes,
+      ...summary,
       ...(shards && { shards: this.#options.userData ? shards : withoutKeys(shards) }),
       events: this.#history.events,
     };
@@ -119,24 +110,23 @@ export class ClusterMonitor {
   /** Asks the known nodes, and then the members that their answers reveal. */
   async #ask(timeoutMs: number): Promise<Answers> {
     // The cluster may have been bootstrapped again, with a lower configuration number, while no node answered.
-    const known = this.#before.size === 0 ? {} : this.#roster;
-    const asked = nodesOf(this.#config.nodes, this.#roster);
+    const known = this.#before.size === 0 ? layoutOf(this.#config.nodes) : this.#layout;
+    const asked = addressesIn(this.#layout);
     const answers = new Map(await this.#askNodes(asked, known, timeoutMs));
-    const revealed = nodesOf(asked, rosterIn(answers, known)).slice(asked.length);
+    const first = layoutAfter(known, answers);
+    const revealed = addressesIn(first).filter((address) => !asked.includes(address));
     if (revealed.length > 0)
       for (const [address, answer] of await this.#askNodes(revealed, known, timeoutMs)) answers.set(address, answer);
-    if (statesIn(answers).size > 0) this.#roster = rosterIn(answers, known);
+    if (statesIn(answers).size > 0) this.#layout = layoutAfter(first, answers);
     return answers;
   }
 
-  #askNodes(nodes: ClusterConfig['nodes'], known: Roster, timeoutMs: number): Promise<Answers> {
+  #askNodes(addresses: readonly EndPoint[], known: Layout, timeoutMs: number): Promise<Answers> {
     return this.#client.ask({
-      targets: nodes.map(({ address }) => address).filter((address) => this.#canAsk(address)),
+      targets: addresses.filter((address) => this.#canAsk(address)),
       timeoutMs,
       // A removed node that answered last time may be on its way back in.
-      isGone: (target, answers) =>
-        !this.#before.has(target) &&
-        nodes.some((node) => node.address === target && outsideState(node, rosterIn(answers, known)) === 'removed'),
+      isGone: (target, answers) => !this.#before.has(target) && isRemoved(layoutAfter(known, answers), target),
     });
   }
 }

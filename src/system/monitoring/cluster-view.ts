@@ -33,6 +33,8 @@ export interface NodeView {
   /** The address, for a member that the configuration does not list. */
   readonly id: string;
   readonly address: string;
+  /** In a cluster with groups. */
+  readonly group?: string;
   readonly state: NodeState;
   /** `leader`, `follower`, `member`, or the system's own word, such as `tail`. */
   readonly role?: string;
@@ -74,6 +76,22 @@ export interface NodeView {
   readonly figures?: Readonly<Record<string, number>>;
 }
 
+/** A group of nodes that replicate one host. */
+export interface GroupView {
+  readonly name: string;
+  /** The group's health, or why it is no part of the cluster. */
+  readonly state: 'healthy' | 'degraded' | 'unavailable' | 'removed' | 'not a member';
+  /** What is wrong. Each entry is one sentence without a full stop. */
+  readonly problems: readonly string[];
+  /** The IDs of its current nodes. */
+  readonly members: readonly string[];
+  /** The ID of its leader. */
+  readonly leader?: string;
+  readonly requestsPerSecond?: number;
+  /** How much its leader holds. */
+  readonly size?: Amount;
+}
+
 /** A step that the judge refused. */
 export interface RefusalView {
   readonly step: number;
@@ -106,7 +124,7 @@ export interface RangeView {
   readonly lo: string;
   /** Null for the last range. */
   readonly hi: string | null;
-  /** The ID of the node; null if no reachable node owns the range. */
+  /** The ID of the node, or the name of the group; null if no reachable node owns the range. */
   readonly owner: string | null;
   /** Requests in the owner's last sampling period. */
   readonly requests: number;
@@ -139,12 +157,14 @@ export interface ClusterView {
   readonly health: 'healthy' | 'degraded' | 'unavailable';
   /** What is wrong. Each entry is one sentence without a full stop. */
   readonly problems: readonly string[];
-  /** The ID of the leader. */
+  /** The ID of the leader. A cluster with groups has one in each group instead. */
   readonly leader?: string;
   /** Of the whole cluster: a replicated request counts once. */
   readonly requestsPerSecond?: number;
   /** In the order of the configuration, followed by members that it does not list. */
   readonly nodes: readonly NodeView[];
+  /** Absent in a cluster without groups. With groups, `nodes` is ordered by group. */
+  readonly groups?: readonly GroupView[];
   readonly shards?: ShardsView;
   /** The last 200, oldest first. */
   readonly events: readonly EventView[];

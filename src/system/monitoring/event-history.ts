@@ -65,7 +65,8 @@ export class EventHistory {
     for (const { lo } of [...this.#owned, ...shards.ranges]) {
       const [from, to] = [ownerIn(this.#owned, lo), ownerIn(shards.ranges, lo)];
       if (from === undefined || to === undefined || from === to) continue;
-      const text = `A range of keys moved from node ${from} to node ${to}.`;
+      const kind = this.#nodes.some(({ group }) => group !== undefined) ? 'group' : 'node';
+      const text = `A range of keys moved from ${kind} ${from} to ${kind} ${to}.`;
       moves.set(text, { timeMs, node: to, level: 'info', event: 'rangeMoved', text });
     }
     this.#owned = shards.ranges;

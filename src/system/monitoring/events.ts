@@ -19,6 +19,7 @@ export interface EventFields {
   connectionLimit: Described & { connectionsMax: number };
   differs: Described & { other: string | undefined; terms: readonly string[] };
   excluded: Described;
+  groupOfTwo: Described;
   hostName: Described & { what: string; host: string };
   hostThrew: Described;
   http: Described & { address: string };
@@ -40,6 +41,7 @@ export interface EventFields {
     resp?: number;
     cluster: string;
     system: string;
+    group?: string;
     application: string | undefined;
     birth: number;
     life: number;

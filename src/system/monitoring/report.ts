@@ -17,6 +17,7 @@ const health = t.partial({
   removed: optional(addresses),
   configuration: optional(t.number),
   quorum: optional(t.number),
+  groups: t.partial({ members: optional(addresses), removed: optional(addresses), configuration: optional(t.number) }),
   leader: t.type({ view: t.string, address: optional(t.string) }),
   role: t.string,
   behind: t.number,

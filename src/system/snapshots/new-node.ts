@@ -21,6 +21,7 @@ import {
   writtenVersion,
 } from '../../refinement/versions.js';
 import type { EndPoint } from '../../spec/endpoint.js';
+import { groupsOf } from '../../spec/groups.js';
 import { E } from '../../spec/prelude.js';
 import { makeNodeFolder } from '../../storage/new-folder.js';
 import type { ClusterConfig, SystemShape } from '../cluster-file/cluster-file.js';
@@ -56,9 +57,25 @@ const clusterOf = (snapshots: readonly SnapshotFile[]): SnapshotFile['facts'] =>
   return { ...facts, nodes: nodesOfAll(snapshots.map((snapshot) => snapshot.facts)) };
 };
 
+/** In a cluster with groups, data is lost only with a whole group. */
+const groupsNotLost = (lost: readonly string[], snapshots: readonly SnapshotFile[]): string | undefined => {
+  const groups = groupsOf(clusterOf(snapshots).nodes);
+  const ofNode = groups.find(({ name, nodes }) => !lost.includes(name) && nodes.some(({ id }) => lost.includes(id)));
+  if (ofNode !== undefined)
+    return `--lose takes the names of groups, not of nodes. Pass the snapshots of the other nodes of ${ofNode.name}, or list ${ofNode.name} if there are none`;
+  const saved = groups.find(
+    ({ name, nodes }) =>
+      lost.includes(name) && nodes.some(({ id }) => snapshots.some(({ facts }) => facts.node === id)),
+  );
+  return (
+    saved && `${saved.name} is listed in --lose, but one of the snapshots is from that group. Remove one or the other`
+  );
+};
+
 /** Why these nodes cannot be lost; `undefined` where they can. */
 const notLost = (lost: readonly string[], snapshots: readonly SnapshotFile[]): string | undefined => {
   const facts = clusterOf(snapshots);
+  if (groupsOf(facts.nodes).length > 0) return groupsNotLost(lost, snapshots);
   // One that joined may stand in no file of the others, who know it by its address.
   const stranger = lost.find((id) => !id.includes(':') && facts.nodes.every((node) => node.id !== id));
   if (stranger !== undefined)
@@ -160,6 +177,18 @@ export const sourceOf = <T extends HostTypes>(
   },
 });
 
+const importedBy = <S>(
+  { imported, objection }: PortableSnapshots<S>,
+  initial: S,
+  exported: E.Either<string, Beginning<unknown>>,
+): E.Either<string, Beginning<S>> => {
+  if (E.isLeft(exported)) return exported;
+  const wrong = objection?.(initial, exported.right.state);
+  return wrong === undefined
+    ? E.right({ ...exported.right, state: imported(initial, exported.right.state) })
+    : E.left(wrong);
+};
+
 /**
  * Makes the folder of a node of the cluster, which must be empty or absent; what the node may lack. `Left`: one
  * sentence.
@@ -188,9 +217,7 @@ export const makeNode = async <T extends HostTypes>(
   const beginning =
     portable === undefined || source === undefined
       ? readWith(definition, constants.right, initial, node, restored)
-      : E.map((from: Beginning<unknown>) => ({ ...from, state: portable.imported(initial, from.state) }))(
-          await source.exported(config, node),
-        );
+      : importedBy(portable, initial, await source.exported(config, node));
   if (E.isLeft(beginning)) return beginning;
   const { system, cluster } = config;
   const identity = {

@@ -57,4 +57,6 @@ export interface PortableSnapshots<S> {
   /** As `restored`, but returns what the new cluster takes over, in a form that all these systems share. */
   readonly exported: (...parts: Parameters<SnapshotParts<S>['restored']>) => E.Either<string, Beginning<unknown>>;
   readonly imported: (initial: S, exported: unknown) => S;
+  /** Why the new cluster cannot take `exported` over, in one sentence; `undefined` if it can. */
+  readonly objection?: (initial: S, exported: unknown) => string | undefined;
 }

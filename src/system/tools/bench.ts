@@ -61,6 +61,8 @@ export type LoadFlag = '--op' | '--workload' | '--records' | '--value-bytes' | '
 export interface BenchTool {
   /** The cluster size if `--nodes` is not given; by default 3. */
   readonly nodes?: number;
+  /** The number of administrator addresses that the load needs; by default none. */
+  readonly administrators?: number;
   /** Parameters of the cluster that differ from the system's defaults. */
   readonly parameters?: Readonly<Record<string, number>>;
   /**

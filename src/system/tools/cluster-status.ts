@@ -5,7 +5,10 @@ import type { ExitCode } from './outcome.js';
 
 /** The state of the nodes, and whether the cluster is healthy. */
 export interface ClusterStatus {
-  /** One row for each node, in configuration order; `undefined` for no reply. Each field is a column. */
+  /**
+   * One row for each node, or for each group if the cluster has groups, in configuration order; `undefined` for no
+   * reply. Each field is a column.
+   */
   readonly nodes: readonly (StatusFields | undefined)[];
   /** By default 0 if a majority replied, otherwise 4. */
   readonly exitCode?: ExitCode;

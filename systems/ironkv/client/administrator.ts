@@ -7,6 +7,7 @@ import { askAll } from '../../../src/client/ask-all.js';
 import { monotonicNowMs } from '../../../src/host/real-time.js';
 import type { Transport } from '../../../src/network/transport.js';
 import type { EndPoint } from '../../../src/spec/endpoint.js';
+import { groupNameOf } from '../../../src/spec/groups.js';
 import { E } from '../../../src/spec/prelude.js';
 import { bytesOfKey, textOfKey } from '../shared/commands.js';
 import {
@@ -18,6 +19,7 @@ import {
   type ShardVerdict,
 } from '../shared/messages.js';
 import { covers, type OwnedPart, ownedParts, silentHosts } from './coverage.js';
+import { addressingIn, type WithGroups } from './groups.js';
 import { type ClientOptions, openClientTransport } from './port.js';
 import { doesAnswer, type HostStatus, statusOver } from './status.js';
 
@@ -25,7 +27,7 @@ import { doesAnswer, type HostStatus, statusOver } from './status.js';
 export interface AdministratorOptions extends ClientOptions {
   /** The end points from which orders may come, as in the configuration. */
   readonly administrators: readonly EndPoint[];
-  /** What messages call a host. Default its end point. */
+  /** What messages call a host. By default its end point, or its group's name. */
   readonly nameOf?: (host: EndPoint) => string;
 }
 
@@ -49,6 +51,8 @@ export interface ShardOrder {
 }
 
 const answerTimeoutMs = 1000;
+/** Several elections fit into this time, so a group that is silent for longer has no quorum. */
+const quorumTimeoutMs = 5000;
 const pollMsMin = 10;
 const pollMsMax = 250;
 
@@ -92,6 +96,8 @@ interface Progress {
   last: string;
 }
 
+const defaultName = (host: EndPoint): string => groupNameOf(host) ?? host;
+
 /** One administrator and its socket. It gives one order at a time. */
 export class Administrator {
   readonly #transport: Transport<KvMessage>;
@@ -100,7 +106,7 @@ export class Administrator {
   readonly nameOf: (host: EndPoint) => string;
   #lastSeqno = 0;
 
-  private constructor(transport: Transport<KvMessage>, { hosts, nameOf = String }: AdministratorOptions) {
+  private constructor(transport: Transport<KvMessage>, { hosts, nameOf = defaultName }: AdministratorOptions) {
     this.#transport = transport;
     this.#hosts = hosts;
     this.nameOf = nameOf;
@@ -110,7 +116,10 @@ export class Administrator {
    * Listens at the first of the configured end points that is free on this machine. `Left`: why there is none, in one
    * sentence.
    */
-  static async open(options: AdministratorOptions): Promise<E.Either<string, Administrator>> {
+  static async open(
+    given: AdministratorOptions | WithGroups<AdministratorOptions>,
+  ): Promise<E.Either<string, Administrator>> {
+    const options = { ...given, ...addressingIn(given) };
     const { administrators } = options;
     if (administrators.length === 0) {
       return E.left(
@@ -160,7 +169,9 @@ export class Administrator {
       else if (statuses.some(({ answer }) => answer !== undefined)) progress.last = this.#withNobody(statuses);
       for (const part of foreign) {
         // Asked just before: since the last answer it may have ended.
-        if (!(await this.#answers(recipient, deadlineMs))) {
+        const isFirstToGroup = progress.given === 0 && groupNameOf(recipient) !== undefined;
+        const untilMs = isFirstToGroup ? Math.min(deadlineMs, monotonicNowMs() + quorumTimeoutMs) : deadlineMs;
+        if (!(await this.#answers(recipient, untilMs))) {
           return E.left({ tag: 'RecipientSilent', message: this.#silentRecipient(recipient, timeoutMs, progress) });
         }
         const reason = await this.#orderPart(statuses[part.owner]?.address, part, recipient, { deadlineMs, progress });
@@ -227,6 +238,9 @@ export class Administrator {
 
   #silentRecipient(recipient: EndPoint, timeoutMs: number, { given }: Progress): string {
     const what = given === 0 ? 'nothing was moved' : 'no further moves were started';
+    const group = groupNameOf(recipient);
+    if (group !== undefined)
+      return `RECIPIENT_SILENT: group ${group} has no quorum, so ${what}; start a majority of its nodes and retry`;
     return `RECIPIENT_SILENT: ${this.nameOf(recipient)} did not answer within ${timeoutMs} ms, so ${what}. Retry once it answers, or choose another host if it is permanently down`;
   }
 

@@ -23,6 +23,7 @@ import {
   wireMax,
 } from '../shared/commands.js';
 import { defaultParameters } from '../shared/configuration.js';
+import type { WithGroups } from './groups.js';
 import { type ClientError, type CommandFailure, commandFailure, type Settlement } from './outcome.js';
 import { type ClientOptions, ClientPort } from './port.js';
 import { fitsMessages, problemOf } from './requests.js';
@@ -45,6 +46,7 @@ export {
   movesUnderWay,
   silentHosts,
 } from './coverage.js';
+export type { WithGroups } from './groups.js';
 export { HostTimes } from './host-times.js';
 export type { ClientCoreOptions, ClientEffects } from './options.js';
 export type { ClientError, CommandFailure, Settlement } from './outcome.js';
@@ -96,7 +98,7 @@ export class KvStoreClient {
   }
 
   /** Opens a client on a socket of its own. `Left` says in one sentence why that is not possible. */
-  static async open(options: ClientOptions): Promise<E.Either<string, KvStoreClient>> {
+  static async open(options: ClientOptions | WithGroups<ClientOptions>): Promise<E.Either<string, KvStoreClient>> {
     const port = await ClientPort.open(options);
     return E.isLeft(port) ? port : E.right(new KvStoreClient(port.right, options));
   }

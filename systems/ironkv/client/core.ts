@@ -6,7 +6,7 @@
 import { closedError, keyTooLong, overloaded, sessionExpired, valueTooLarge } from '../../../src/client/failure.js';
 import { type Ended, RequestCore } from '../../../src/client/request-core.js';
 import type { EndPoint } from '../../../src/spec/endpoint.js';
-import { type Command, longestIn, type Outcome, textOfKey } from '../shared/commands.js';
+import { type Command, isRead, longestIn, type Outcome, textOfKey } from '../shared/commands.js';
 import type { KvMessage, Message } from '../shared/messages.js';
 import { Backlogs, charge } from './backlogs.js';
 import { HostDirectory } from './directory.js';
@@ -53,7 +53,8 @@ export class ClientCore extends RequestCore<KvMessage, Command, Settlement> {
     this.#ranges = options.ranges ?? new RangeCache();
     this.#times = options.times ?? new HostTimes();
     this.#repeats = options.repeats ?? new Repeats();
-    const anyHost = reliableHost ?? Math.min(Math.floor(random() * hosts.length), hosts.length - 1);
+    const anyHost =
+      options.firstHost ?? reliableHost ?? Math.min(Math.floor(random() * hosts.length), hosts.length - 1);
     this.#sessions = new Sessions(options, this.clock, { anyHost, directory: this.#directory }, effects);
     this.#lane = new Lane({
       targetOf: (pending) => this.#targetOf(pending),
@@ -285,9 +286,10 @@ export class ClientCore extends RequestCore<KvMessage, Command, Settlement> {
   }
 
   #send(window: Window, pending: Pending, host: number, nowMs: number): boolean {
-    const { ordered, reliableHost } = this.#options;
+    const { reliableHost, unorderedReads = false } = this.#options;
     const { session, floor } = window;
     const { seqno, asked: command } = pending;
+    const ordered = this.#options.ordered && !(unorderedReads && seqno === floor && isRead(command));
     const until = this.#untilAt(window, host, pending);
     const target = [this.#directory.at(host)];
     if (!this.effects.send(target, { tag: 'request', session, seqno, floor, until, ordered, command })) {

@@ -12,6 +12,7 @@ import { type KvMessage, kvCodec } from '../shared/messages.js';
 import { ClientCore } from './core.js';
 import { HostDirectory } from './directory.js';
 import { HostTimes } from './host-times.js';
+import type { ClientCoreOptions } from './options.js';
 import type { Settlement } from './outcome.js';
 import { type ClientOptions, naming, openClientTransport, renewMsDefault } from './port.js';
 import { RangeCache } from './range-cache.js';
@@ -34,29 +35,44 @@ export const isOwnedBy = ({ map, index }: Pick<KvHost, 'map' | 'index'>, key: Ui
 export const valueBytesAt = (host: Pick<KvHost, 'table' | 'map' | 'index'>, key: Uint8Array): number | undefined =>
   host.table.get(textOfKey(key))?.length ?? (isOwnedBy(host, key) ? 0 : undefined);
 
-/** The sessions of a gateway, which share what they know of ranges and clocks. `Left`: one sentence. */
-export const openKvGateway = async (
-  parts: GatewayParts,
-): Promise<E.Either<string, GatewaySessions<KvMessage, Command, Settlement>>> => {
-  const transport = await openClientTransport(parts.cluster);
+type Opened = Promise<E.Either<string, GatewaySessions<KvMessage, Command, Settlement>>>;
+
+/** The sessions of a gateway share what they know of ranges and clocks. */
+const openSessions = async (
+  cluster: ClientOptions,
+  place: ConstructorParameters<typeof GatewaySessions<KvMessage, Command, Settlement>>[1],
+  chosen: Pick<ClientCoreOptions, 'hosts' | 'window' | 'directory' | 'reliableHost' | 'firstHost' | 'unorderedReads'>,
+): Opened => {
+  const transport = await openClientTransport(cluster);
   if (E.isLeft(transport)) return transport;
-  const { hosts, parameters } = parts.configuration;
-  const directory = new HostDirectory(hosts);
   const shared = {
     ranges: new RangeCache(),
-    directory,
     times: new HostTimes(),
     repeats: new Repeats(),
   };
-  const session = { ordered: true, window: parameters.sessionWindowMax, nonce: drawToken };
-  const options = { hosts, ...session, ...retries, paced: true, ...shared, reliableHost: directory.learn(parts.me) };
+  const options = { ordered: true, nonce: drawToken, ...retries, paced: true, ...shared, ...chosen };
   return E.right(
-    new GatewaySessions(transport.right, parts, {
+    new GatewaySessions(transport.right, place, {
       codec: kvCodec,
       core: (effects) => new ClientCore(options, effects),
       ...naming,
     }),
   );
+};
+
+/** The sessions of a gateway in the process of an unreplicated host. `Left`: one sentence. */
+export const openKvGateway = (parts: GatewayParts): Opened => {
+  const { hosts, parameters } = parts.configuration;
+  const directory = new HostDirectory(hosts);
+  const reliableHost = directory.learn(parts.me);
+  return openSessions(parts.cluster, parts, { hosts, window: parameters.sessionWindowMax, directory, reliableHost });
+};
+
+/** The sessions of a gateway to replicated groups, of which its own is the first host. `Left`: one sentence. */
+export const openGroupGateway = (cluster: ClientOptions, window: number, timeoutMs: number): Opened => {
+  const { hosts } = cluster;
+  const directory = new HostDirectory(hosts);
+  return openSessions(cluster, { timeoutMs }, { hosts, window, directory, firstHost: 0, unorderedReads: true });
 };
 
 /** The keys of all hosts together; `undefined` where one does not answer. */

@@ -2,6 +2,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { monotonicNowMs } from '../../../src/host/real-time.js';
 import type { EndPoint } from '../../../src/spec/endpoint.js';
+import { groupNameOf } from '../../../src/spec/groups.js';
 import { E } from '../../../src/spec/prelude.js';
 import { type ClusterConfig, clientSocketFor } from '../../../src/system/cluster-file/cluster-file.js';
 import type { ChangeEnd, MemberChange, MemberOffice, MembersTold } from '../../../src/system/member-office.js';
@@ -9,6 +10,7 @@ import { bytesOfKey } from '../shared/commands.js';
 import type { MemberRefusal, MemberVerdict } from '../shared/messages.js';
 import { Administrator, type AdministratorOptions } from './administrator.js';
 import { ownedParts, silentHosts } from './coverage.js';
+import { addressingOf } from './groups.js';
 import { askStatus, type HostStatus } from './status.js';
 
 const pollMs = 50;
@@ -25,11 +27,18 @@ const words: Readonly<Record<MemberRefusal, string>> = {
   LAST_HOST: 'it is the last host, so no other host could take its keys',
 };
 
+/** The refusals that need other words if the hosts are groups. */
+const groupWords: Readonly<Partial<Record<MemberRefusal, string>>> = {
+  UNDER_WAY: 'another group is joining or leaving; wait for that to finish, or repeat its command',
+  HAS_LEFT: 'a group of that name has left the cluster, so give the new group another name',
+  LAST_HOST: 'it is the last group, so no other group could take its keys',
+};
+
 const optionsFor = (config: ClusterConfig): AdministratorOptions => ({
   ...clientSocketFor(config),
-  hosts: config.nodes.map(({ address }) => address),
+  ...addressingOf(config),
   administrators: config.administrators ?? [],
-  nameOf: (host) => config.nodes.find(({ address }) => address === host)?.id ?? host,
+  nameOf: (host) => config.nodes.find(({ address }) => address === host)?.id ?? groupNameOf(host) ?? host,
 });
 
 /** Who belongs to the cluster, by what its hosts answered; `undefined` where none did. */
@@ -96,9 +105,10 @@ const isRefusal = (verdict: MemberVerdict): verdict is MemberRefusal => verdict 
 type End = E.Either<string, string | undefined>;
 
 /** How a change ends that is not known to be begun; `undefined` where it is under way or done. */
-const unbegun = (verdict: MemberVerdict | undefined): End | undefined => {
+const unbegun = (host: EndPoint, verdict: MemberVerdict | undefined): End | undefined => {
   if (verdict === undefined) return E.right(`${words.NOT_KEEPER}; the owner may have accepted the change`);
-  return isRefusal(verdict) ? E.left(words[verdict]) : undefined;
+  if (!isRefusal(verdict)) return undefined;
+  return E.left((groupNameOf(host) === undefined ? undefined : groupWords[verdict]) ?? words[verdict]);
 };
 
 /** Who does not answer, though a host leaves only once it has heard from all; `undefined` where all do. */
@@ -111,7 +121,7 @@ const silence = (statuses: readonly HostStatus[], by: Administrator): string | u
 };
 
 const removed = async (by: Administrator, host: EndPoint, deadlineMs: number): Promise<End> => {
-  const early = unbegun(await ordered(by, host, '', 'leave', { until: ['changing', 'done'], deadlineMs }));
+  const early = unbegun(host, await ordered(by, host, '', 'leave', { until: ['changing', 'done'], deadlineMs }));
   if (early !== undefined) return early;
   const unmoved = await emptied(by, host, deadlineMs);
   const again = 'the host leaves once its ranges have moved, so repeat the removal';
@@ -127,7 +137,7 @@ const changed = async (by: Administrator, { add, remove }: MemberChange, timeout
   if (silent !== undefined) return E.left(silent);
   if (add === null) return remove === null ? E.right(undefined) : removed(by, remove, deadlineMs);
   const joined = await ordered(by, add.address, add.key, 'join', { until: ['done'], deadlineMs });
-  const early = unbegun(joined);
+  const early = unbegun(add.address, joined);
   if (early !== undefined) return early;
   const stays = remove === null ? '' : `; ${by.nameOf(remove)} is still a member, so remove it afterwards`;
   if (joined !== 'done') return E.right(`some hosts have yet to learn of the new host${stays}`);

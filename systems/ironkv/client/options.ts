@@ -26,6 +26,13 @@ export interface ClientCoreOptions extends RetryOptions {
   readonly nonce: () => number;
   /** The index of the host, if there is one, to and from which nothing is lost or changes its order. */
   readonly reliableHost?: number;
+  /** The index of the host to ask first; by default `reliableHost`, or a random one. */
+  readonly firstHost?: number;
+  /**
+   * Whether an ordered session sends a read as unordered once all earlier requests are settled. The order stays,
+   * because nothing follows a read until it is answered. A replicated group answers such a read without its log.
+   */
+  readonly unorderedReads?: boolean;
   /** What is known of who owns what; may be shared, together with `directory`. */
   readonly ranges?: RangeCache;
   /** What is known of where hosts are. */

@@ -2,6 +2,7 @@
  * A client of IronKV on a socket. The light way in: settlements come by callback, and the caller tells the time.
  */
 import { drawToken } from '../../../src/client/draw-token.js';
+import type { GroupMembers } from '../../../src/client/group-router.js';
 import {
   openClientSocket,
   type SessionChoices,
@@ -16,12 +17,15 @@ import type { Command } from '../shared/commands.js';
 import { defaultParameters } from '../shared/configuration.js';
 import { type KvMessage, kvCodec } from '../shared/messages.js';
 import { ClientCore } from './core.js';
+import { addressingIn, openGroupTransport, type WithGroups } from './groups.js';
 import type { Settlement } from './outcome.js';
 
 /** How a client reaches a cluster. */
 export interface ClientOptions extends SessionClientOptions {
   /** Every host, in the configuration's order. */
   readonly hosts: readonly EndPoint[];
+  /** For a replicated cluster: the nodes of each group. Then omit `hosts`, or give the groups' addresses. */
+  readonly groups?: GroupMembers | undefined;
   /**
    * The cluster's `keyBytesMax` and `valueBytesMax`; what is larger fails at once. Defaults those parameters' defaults.
    */
@@ -36,7 +40,12 @@ export const renewMsDefault = 60_000;
 export const openClientTransport = (
   options: ClientOptions,
   me?: EndPoint,
-): Promise<E.Either<string, Transport<KvMessage>>> => openClientSocket('ironkv', kvCodec, options, me);
+): Promise<E.Either<string, Transport<KvMessage>>> => {
+  const { groups } = options;
+  return groups === undefined
+    ? openClientSocket('ironkv', kvCodec, options, me)
+    : openGroupTransport({ ...options, groups }, me);
+};
 
 /** How clients on one socket are told apart. */
 export const naming: Naming<KvMessage> = {
@@ -57,6 +66,7 @@ export class ClientPort extends SessionPort<KvMessage, Command, Settlement, Clie
       retryMs,
       retryMsMax,
       paced: true,
+      unorderedReads: options.groups !== undefined,
       renewMs: renewMsDefault,
       random: Math.random,
       nonce: drawToken,
@@ -71,7 +81,8 @@ export class ClientPort extends SessionPort<KvMessage, Command, Settlement, Clie
   }
 
   /** Opens a client on a socket of its own. `Left` says in one sentence why that is not possible. */
-  static async open(options: ClientOptions): Promise<E.Either<string, ClientPort>> {
+  static async open(given: ClientOptions | WithGroups<ClientOptions>): Promise<E.Either<string, ClientPort>> {
+    const options = { ...given, ...addressingIn(given) };
     const transport = await openClientTransport(options);
     return E.isLeft(transport) ? transport : E.right(new ClientPort(transport.right, options));
   }

@@ -15,6 +15,7 @@ import {
   type Standing,
   standings,
 } from '../shared/messages.js';
+import { addressingIn, type WithGroups } from './groups.js';
 import { type ClientOptions, openClientTransport } from './port.js';
 
 /** What one host says of itself. */
@@ -149,9 +150,10 @@ export const statusOver = async (
  * The status of each host as `statusOver` tells them, as far as they answer within `timeoutMs`. `Left`: no socket.
  */
 export const askStatus = async (
-  options: ClientOptions,
+  given: ClientOptions | WithGroups<ClientOptions>,
   timeoutMs: number,
 ): Promise<E.Either<string, readonly HostStatus[]>> => {
+  const options = { ...given, ...addressingIn(given) };
   const opened = await openClientTransport(options);
   if (E.isLeft(opened)) return opened;
   const statuses = await statusOver(opened.right, options.hosts, timeoutMs);

@@ -4,19 +4,30 @@
  * with all that was written before: the snapshots add up where each key is claimed once.
  */
 import type { WrittenCluster } from '../../../src/refinement/definition.js';
+import { groupNameOf } from '../../../src/spec/groups.js';
 import { E } from '../../../src/spec/prelude.js';
-import type { ClockAtSave, SnapshotParts } from '../../../src/system/snapshots/snapshot-parts.js';
+import type {
+  Beginning,
+  ClockAtSave,
+  PortableSnapshots,
+  SnapshotParts,
+} from '../../../src/system/snapshots/snapshot-parts.js';
 import { withoutKeys } from '../protocol/contents.js';
 import { type HostState, type KeyRange, ownerOf, rangeAt } from '../protocol/protocol.js';
 
 /** Hosts go by their own indices: these follow the order in which they joined, and not that of any file. */
 type Then = readonly HostState[];
 
+/** What a new cluster takes over from each old host. */
+type Carried = readonly Pick<HostState, 'table' | 'ends'>[];
+
 /** Those that had not left, by the newest list; under their ids where a file names them. */
 const hostsOf = (then: Then, { nodes }: WrittenCluster) => {
   const { roster } = then.reduce((a, b) => (b.roster.version > a.roster.version ? b : a));
   return roster.hosts.flatMap(({ address, standing }, index) =>
-    standing === 'left' ? [] : [{ index, address, id: nodes.find((node) => node.address === address)?.id ?? address }],
+    standing === 'left'
+      ? []
+      : [{ index, address, id: nodes.find((node) => node.address === address)?.id ?? groupNameOf(address) ?? address }],
   );
 };
 
@@ -68,7 +79,7 @@ const shownRange = ({ lo, hi }: KeyRange): string =>
   hi === null ? `from ${JSON.stringify(lo)} on` : `from ${JSON.stringify(lo)} up to ${JSON.stringify(hi)}`;
 
 /** What the new cluster's limits do not allow, so that it could never be moved; `undefined` where all is allowed. */
-const oversize = (then: Then, { constants }: HostState): string | undefined => {
+const oversize = (then: Carried, { constants }: HostState): string | undefined => {
   const { keyBytesMax, valueBytesMax } = constants.configuration.parameters;
   for (const state of then)
     for (const [key, { length }] of state.table) {
@@ -82,7 +93,7 @@ const oversize = (then: Then, { constants }: HostState): string | undefined => {
 };
 
 /** Drops the expired keys, and replaces the expiry time of each other key with its remaining TTL. */
-const rebased = (s: HostState, { lastMs, elapsedMs }: ClockAtSave): HostState => {
+export const rebased = (s: HostState, { lastMs, elapsedMs }: ClockAtSave): HostState => {
   const nowMs = lastMs + elapsedMs;
   const expired: string[] = [];
   const ends = s.ends.withMutations((draft) => {
@@ -94,38 +105,73 @@ const rebased = (s: HostState, { lastMs, elapsedMs }: ClockAtSave): HostState =>
   return { ...s, ...withoutKeys({ ...s, ends }, expired) };
 };
 
+/** The keys that the snapshots hold, if each key is claimed once. `ends` are on a clock that reads 0 at the save. */
+const exported = (
+  saved: readonly HostState[],
+  was: WrittenCluster,
+  lost: readonly string[],
+): E.Either<string, Beginning<Carried>> => {
+  const then = saved.filter(({ index }) => index >= 0);
+  if (then.length === 0)
+    return E.left('none of these nodes had joined its cluster. Pass the snapshots of its member hosts');
+  const unsaved = hostsOf(then, was).filter(({ index }) => then.every((host) => host.index !== index));
+  const gone = new Set(unsaved.flatMap((h) => (lost.includes(h.id) || lost.includes(h.address) ? [h.index] : [])));
+  const missing = unsaved.flatMap(({ id, index }) => (gone.has(index) ? [] : [id]));
+  if (missing.length > 0)
+    return E.left(
+      `each host has its own keys, so the snapshots of ${missing.join(', ')} are needed too. List hosts that are permanently lost in --lose`,
+    );
+  const gaps = unclaimed(then);
+  if (E.isLeft(gaps)) return gaps;
+  const moved = gaps.right.flatMap((gap) => partsOf(then, gap)).find((key) => !wentToLost(then, gone, key));
+  if (moved !== undefined) return E.left(`no snapshot contains the key ${JSON.stringify(moved)}, because ${saveAgain}`);
+  const lacks = `every key ${gaps.right.map(shownRange).join(', and ')}, which only ${lost.join(', ')} had`;
+  return E.right({ state: then, ...(gaps.right.length > 0 && { lacks }) });
+};
+
 /** Sessions, streams and moves were the old cluster's; the keys go to whoever owns them at any beginning. */
+const imported = (initial: HostState, then: Carried): HostState => {
+  const { map, index } = initial;
+  const table = initial.table.withMutations((draft) => {
+    for (const state of then)
+      for (const [key, value] of state.table) if (ownerOf(map, key) === index) draft.set(key, value);
+  });
+  // A snapshot of release 0.1.0 was not rebased, so its TTLs are extended by the time that its host had run.
+  const ends = initial.ends.withMutations((draft) => {
+    for (const state of then) for (const [key, endsAtMs] of state.ends) if (table.has(key)) draft.set(key, endsAtMs);
+  });
+  return { ...initial, table, ends };
+};
+
+/** Snapshots of replicated and unreplicated IronKV restore into each other. */
+export const portableHosts: Required<PortableSnapshots<HostState>> = {
+  service: 'ironkv',
+  exported: (_initial, saved, was, lost) =>
+    exported(
+      saved.map(({ state }) => state),
+      was,
+      lost,
+    ),
+  objection: (initial, carried) => oversize(carried as Carried, initial),
+  imported: (initial, carried) => imported(initial, carried as Carried),
+};
+
+/** `SnapshotParts.restored` from its two halves. */
+export const restoredBy =
+  <S>(portable: Required<PortableSnapshots<S>>): SnapshotParts<S>['restored'] =>
+  (initial, saved, was, lost) => {
+    const carried = portable.exported(initial, saved, was, lost);
+    if (E.isLeft(carried)) return carried;
+    const wrong = portable.objection(initial, carried.right.state);
+    return wrong === undefined
+      ? E.right({ ...carried.right, state: portable.imported(initial, carried.right.state) })
+      : E.left(wrong);
+  };
+
+/** The snapshots of an unreplicated host. */
 export const ironkvSnapshots: SnapshotParts<HostState> = {
   holds: ({ table: { size } }) => `${size} ${size === 1 ? 'key' : 'keys'}`,
   rebased,
-  restored: (initial, saved, was, lost) => {
-    const then = saved.flatMap(({ state }) => (state.index < 0 ? [] : [state]));
-    if (then.length === 0)
-      return E.left('none of these nodes had joined its cluster. Pass the snapshots of its member hosts');
-    const unsaved = hostsOf(then, was).filter(({ index }) => then.every((host) => host.index !== index));
-    const gone = new Set(unsaved.flatMap((h) => (lost.includes(h.id) || lost.includes(h.address) ? [h.index] : [])));
-    const missing = unsaved.flatMap(({ id, index }) => (gone.has(index) ? [] : [id]));
-    if (missing.length > 0)
-      return E.left(
-        `each host has its own keys, so the snapshots of ${missing.join(', ')} are needed too. List hosts that are permanently lost in --lose`,
-      );
-    const gaps = unclaimed(then);
-    if (E.isLeft(gaps)) return gaps;
-    const moved = gaps.right.flatMap((gap) => partsOf(then, gap)).find((key) => !wentToLost(then, gone, key));
-    if (moved !== undefined)
-      return E.left(`no snapshot contains the key ${JSON.stringify(moved)}, because ${saveAgain}`);
-    const wrong = oversize(then, initial);
-    if (wrong !== undefined) return E.left(wrong);
-    const { map, index } = initial;
-    const table = initial.table.withMutations((draft) => {
-      for (const state of then)
-        for (const [key, value] of state.table) if (ownerOf(map, key) === index) draft.set(key, value);
-    });
-    // A snapshot of release 0.1.0 was not rebased, so its TTLs are extended by the time that its host had run.
-    const ends = initial.ends.withMutations((draft) => {
-      for (const state of then) for (const [key, endsAtMs] of state.ends) if (table.has(key)) draft.set(key, endsAtMs);
-    });
-    const lacks = `every key ${gaps.right.map(shownRange).join(', and ')}, which only ${lost.join(', ')} had`;
-    return E.right({ state: { ...initial, table, ends }, ...(gaps.right.length > 0 && { lacks }) });
-  },
+  restored: restoredBy(portableHosts),
+  portable: portableHosts,
 };

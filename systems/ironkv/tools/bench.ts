@@ -4,11 +4,14 @@ import type { Operation } from '../../../src/harness/bench/load-clients.js';
 import { preloadRecords } from '../../../src/harness/bench/preload.js';
 import { inTurns, startLoad } from '../../../src/harness/bench/store-load.js';
 import { operationsOf, type StoreRequests } from '../../../src/harness/bench/workload.js';
+import type { EndPoint } from '../../../src/spec/endpoint.js';
 import { E } from '../../../src/spec/prelude.js';
 import type { LoadSettings, MeasuredLoad } from '../../../src/system/tools/bench.js';
 import type { ToolContext } from '../../../src/system/tools/context.js';
 import * as kv from '../client/client.js';
+import { addressingOf } from '../client/groups.js';
 import type { Command } from '../shared/commands.js';
+import { openAdministrator } from './client.js';
 
 /** In the order of their numbers. */
 const keyOf = (n: number): Uint8Array => Buffer.from(`key-${String(n).padStart(9, '0')}`);
@@ -18,6 +21,22 @@ const preload = async (options: kv.ClientOptions, value: Uint8Array, records: nu
   if (E.isLeft(client)) throw new Error(client.left);
   await preloadRecords(records, (record) => client.right.set(keyOf(record), value));
   await client.right.close();
+};
+
+const moveTimeoutMs = 60_000;
+
+/** Gives each host an equal share of the records' keys. */
+const spread = async (config: ToolContext['config'], hosts: readonly EndPoint[], records: number): Promise<void> => {
+  const administrator = await openAdministrator(config);
+  try {
+    for (const [i, recipient] of hosts.entries()) {
+      const lo = keyOf(Math.floor((i * records) / hosts.length));
+      const moved = await administrator.shard({ lo, hi: null, recipient }, moveTimeoutMs);
+      if (E.isLeft(moved)) throw new Error(moved.left.message);
+    }
+  } finally {
+    await administrator.close();
+  }
 };
 
 const requestsOf = (value: Uint8Array): StoreRequests<Command, kv.Settlement> => {
@@ -41,7 +60,8 @@ const requestsOf = (value: Uint8Array): StoreRequests<Command, kv.Settlement> =>
 /** Writes the records, and starts the load. */
 export const startBench = async ({ config, socket }: ToolContext, settings: LoadSettings): Promise<MeasuredLoad> => {
   const { op, valueBytes, records, workload } = settings;
-  const options = { ...socket, hosts: config.nodes.map(({ address }) => address) };
+  const options = { ...socket, ...addressingOf(config) };
+  if (options.groups !== undefined) await spread(config, options.hosts, records);
   const value = new Uint8Array(valueBytes).fill(0x78);
   await preload(options, value, records);
   const requests = requestsOf(value);

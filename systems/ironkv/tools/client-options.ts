@@ -1,15 +1,17 @@
 /** Client options from a cluster configuration. */
 
+import { groupNameOf } from '../../../src/spec/groups.js';
 import { type ClusterConfig, clientSocketFor } from '../../../src/system/cluster-file/cluster-file.js';
 import type { AdministratorOptions } from '../client/administrator.js';
+import { addressingOf } from '../client/groups.js';
 import { defaultParameters } from '../shared/configuration.js';
 
 /** How a client or administrator of the cluster of IronKV in `config` reaches it. */
 export const clientOptionsFor = (config: ClusterConfig): AdministratorOptions => ({
   ...clientSocketFor(config),
-  hosts: config.nodes.map((n) => n.address),
+  ...addressingOf(config),
   administrators: config.administrators ?? [],
-  nameOf: (host) => `${config.nodes.find(({ address }) => address === host)?.id} (${host})`,
+  nameOf: (host) => groupNameOf(host) ?? `${config.nodes.find(({ address }) => address === host)?.id} (${host})`,
   window: config.parameters.sessionWindowMax ?? defaultParameters.sessionWindowMax,
   keyBytesMax: config.parameters.keyBytesMax ?? defaultParameters.keyBytesMax,
   valueBytesMax: config.parameters.valueBytesMax ?? defaultParameters.valueBytesMax,

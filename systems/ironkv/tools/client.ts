@@ -1,5 +1,6 @@
 /** IronKV's store and its administrative operations of `ironkeel client`. */
 import { type EndPoint, parseEndPoint } from '../../../src/spec/endpoint.js';
+import { groupsOf, type NodeGroup } from '../../../src/spec/groups.js';
 import { E } from '../../../src/spec/prelude.js';
 import type { ClusterConfig } from '../../../src/system/cluster-file/cluster-file.js';
 import { type ToolResult, withClient } from '../../../src/system/tools/answer.js';
@@ -38,8 +39,21 @@ export const openAdministrator = async (config: ClusterConfig): Promise<kv.Admin
   return administrator.right;
 };
 
+const groupNamed = (groups: readonly NodeGroup<ClusterConfig['nodes'][number]>[], word: string): EndPoint => {
+  const group = groups.find(({ name }) => name === word);
+  if (group !== undefined) return group.address;
+  const ofNode = groups.find(({ nodes }) => nodes.some(({ id, address }) => id === word || address === word));
+  throw new UsageError(
+    ofNode === undefined
+      ? `There is no group "${word}": use one of ${groups.map(({ name }) => name).join(', ')}.`
+      : `"${word}" is a node, but ranges belong to groups: use its group, ${ofNode.name}.`,
+  );
+};
+
 /** The host that a word names: by its id in the file, or by its address, which the file need not have. */
 const hostNamed = ({ nodes }: ClusterConfig, word: string): EndPoint => {
+  const groups = groupsOf(nodes);
+  if (groups.length > 0) return groupNamed(groups, word);
   const node = nodes.find(({ id, address }) => id === word || address === word);
   if (node !== undefined) return node.address;
   const address = parseEndPoint(word);

@@ -1,5 +1,6 @@
 /** The ranges of a cluster of IronKV and their load, for people and programs. */
 
+import { groupNameOf } from '../../../src/spec/groups.js';
 import type { ClusterConfig } from '../../../src/system/cluster-file/cluster-file.js';
 import { keyText } from '../../../src/system/tools/answer.js';
 import { table } from '../../../src/system/tools/table.js';
@@ -48,7 +49,8 @@ export const hostId = ({ nodes }: ClusterConfig, host: number): string => nodes[
 export const withHosts = (config: ClusterConfig, statuses: readonly kv.HostStatus[]): ClusterConfig => ({
   ...config,
   nodes: statuses.map(
-    ({ address }) => config.nodes.find((node) => node.address === address) ?? { id: address, address },
+    ({ address }) =>
+      config.nodes.find((node) => node.address === address) ?? { id: groupNameOf(address) ?? address, address },
   ),
 });
 

@@ -3,6 +3,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { E } from '../../../src/spec/prelude.js';
 import type { ClusterConfig } from '../../../src/system/cluster-file/cluster-file.js';
+import { hostsOf } from '../../../src/system/cluster-file/groups.js';
 import type { ToolResult } from '../../../src/system/tools/answer.js';
 import { keyText } from '../../../src/system/tools/answer.js';
 import { type CommandContext, defineCommand } from '../../../src/system/tools/commands.js';
@@ -47,7 +48,7 @@ interface Watched {
 
 /** Watches for some periods. `Left`: why nothing can be said. */
 const watch = async (file: ClusterConfig, periods: number): Promise<E.Either<string, Watched>> => {
-  let config = file;
+  let config = { ...file, nodes: hostsOf(file.nodes) };
   let members: readonly number[] = [];
   const periodMs = config.parameters.loadPeriodMs ?? defaultParameters.loadPeriodMs;
   const observations: (readonly kv.RangeLoad[])[] = [];
@@ -56,7 +57,8 @@ const watch = async (file: ClusterConfig, periods: number): Promise<E.Either<str
   for (let period = 0; period < periods; period++) {
     // The load that a host tells is that of the last full period.
     await sleep(periodMs);
-    const statuses = await kv.askStatus(clientOptionsFor(config), answerTimeoutMs);
+    const hosts = config.nodes.map(({ address }) => address);
+    const statuses = await kv.askStatus({ ...clientOptionsFor(file), hosts }, answerTimeoutMs);
     if (E.isLeft(statuses)) throw new UsageError(`Cannot open a client socket: ${statuses.left}.`);
     config = withHosts(file, statuses.right);
     members = statuses.right.flatMap(({ standing }, host) => (standing === 'member' ? [host] : []));

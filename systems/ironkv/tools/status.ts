@@ -4,8 +4,10 @@
  */
 
 import { setTimeout as sleep } from 'node:timers/promises';
+import { groupsOf } from '../../../src/spec/groups.js';
 import { E } from '../../../src/spec/prelude.js';
 import type { ClusterConfig } from '../../../src/system/cluster-file/cluster-file.js';
+import { hostsOf } from '../../../src/system/cluster-file/groups.js';
 import type { StatusFields } from '../../../src/system/status.js';
 import type { ClusterStatus } from '../../../src/system/tools/cluster-status.js';
 import { exitCodes, UsageError } from '../../../src/system/tools/outcome.js';
@@ -39,8 +41,10 @@ const listed = (ranges: readonly ShownKeys[]): string => {
   return `the keys ${named.join(', ')}${more === 0 ? '' : `, and ${more} more ranges`}`;
 };
 
-const unservedProblem = (ranges: readonly ShownKeys[], silent: readonly string[]): string => {
+const unservedProblem = (ranges: readonly ShownKeys[], silent: readonly string[], hasGroups: boolean): string => {
   const who = `no reachable host owns ${listed(ranges)}`;
+  if (hasGroups && silent.length > 0)
+    return `${listed(ranges)} are unavailable until a majority of each of these groups runs: ${silent.join(', ')}`;
   return silent.length === 0
     ? `${who}, although every host answered. This indicates a bug: keep the logs of all hosts, and report it`
     : `${who}. They may belong to the hosts that did not answer: ${silent.join(', ')}. Check that those are running. A host can recover its keys only from its own data directory`;
@@ -50,6 +54,7 @@ const problemsOf = (
   unserved: readonly ShownKeys[],
   contested: readonly (ShownKeys & { readonly hosts: readonly string[] })[],
   silent: readonly string[],
+  hasGroups: boolean,
 ): readonly string[] => {
   const claimants = [...new Set(contested.flatMap(({ hosts }) => hosts))].sort();
   return [
@@ -58,7 +63,7 @@ const problemsOf = (
       : [
           `${listed(contested)} are each claimed by two hosts (among ${claimants.join(', ')}). Either the hosts were bootstrapped separately, or this is a bug: stop them, keep their logs, and report it`,
         ]),
-    ...(unserved.length === 0 ? [] : [unservedProblem(unserved, silent)]),
+    ...(unserved.length === 0 ? [] : [unservedProblem(unserved, silent, hasGroups)]),
   ];
 };
 
@@ -115,9 +120,9 @@ export const kvStatus = async (file: ClusterConfig, timeoutMs: number): Promise<
   const refusals = refusalProblems(config, statuses);
   const inOrder = unserved.length + refusals.length === 0 ? exitCodes.ok : exitCodes.inconclusive;
   return {
-    nodes: statuses.slice(0, file.nodes.length).map(({ answer }) => answer && fieldsOf(answer)),
+    nodes: statuses.slice(0, hostsOf(file.nodes).length).map(({ answer }) => answer && fieldsOf(answer)),
     exitCode: contested.length === 0 ? inOrder : exitCodes.violation,
-    problems: [...problemsOf(unserved, contested, silent), ...refusals],
+    problems: [...problemsOf(unserved, contested, silent, groupsOf(file.nodes).length > 0), ...refusals],
     fields: { ...shown, unserved, contested, silent },
     text: tables.map((one) => `\n${one}`).join(''),
   };

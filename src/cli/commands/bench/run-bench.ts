@@ -28,7 +28,10 @@ export interface BenchedSystem {
 
 /** The load and the cluster of one benchmark. */
 export interface BenchRun extends LoadSettings {
+  /** For a system with groups, the size of each group. */
   readonly nodes: number;
+  /** Only for a system with groups; by default 1. */
+  readonly groups?: number | undefined;
   readonly check: CheckLevel;
   readonly run: Runner;
   readonly application?: string | undefined;
@@ -63,9 +66,22 @@ const loadFields = (settings: LoadSettings, flags: readonly LoadFlag[]) => {
   };
 };
 
+/** The group of each node; `undefined` for a system without groups. */
+const groupsFor = ({ system }: BenchedSystem, { nodes, groups = 1 }: BenchRun): readonly string[] | undefined =>
+  system.groups === true
+    ? Array.from({ length: nodes * groups }, (_, i) => `g${Math.floor(i / nodes) + 1}`)
+    : undefined;
+
 /** Refuses a cluster size that the system does not allow, before any process is started. */
-const checkSize = ({ system, bench }: BenchedSystem, { nodes: count, application }: BenchRun): void => {
-  const nodes = Array.from({ length: count }, (_, i) => ({ id: `r${i + 1}`, address: `127.0.0.1:${7000 + i}` }));
+const checkSize = (benched: BenchedSystem, settings: BenchRun): void => {
+  const { system, bench } = benched;
+  const { nodes: count, application } = settings;
+  const groups = groupsFor(benched, settings);
+  const nodes = Array.from({ length: groups?.length ?? count }, (_, i) => ({
+    id: `r${i + 1}`,
+    address: `127.0.0.1:${7000 + i}`,
+    group: groups?.[i],
+  }));
   const file = { cluster: 'bench', system: system.name, application, nodes, parameters: bench.parameters };
   const config = parseConfig(JSON.stringify(file), 'the benchmark cluster', [system]);
   const checked = E.isLeft(config) ? config : system.check(config.right);
@@ -78,10 +94,13 @@ export const runBenchmark = async (benched: BenchedSystem, settings: BenchRun) =
   const { nodes, check, run, application, profileDir, journal, durable, keys, rate, datagramBytesMax } = settings;
   checkSize(benched, settings);
   const disk = diskOf(durable === true);
+  const groups = groupsFor(benched, settings);
   const cluster = await ProcessCluster.start({
     name: 'bench',
     system: configuredName(name),
-    nodes,
+    nodes: groups?.length ?? nodes,
+    groups,
+    administrators: bench.administrators ?? 0,
     application,
     check,
     run,
@@ -104,6 +123,7 @@ export const runBenchmark = async (benched: BenchedSystem, settings: BenchRun) =
     ...disk.fields,
     ...(keys && { keys }),
     nodes,
+    ...(groups && { groups: new Set(groups).size }),
     check,
     run,
     ...(application !== undefined && { app: application }),

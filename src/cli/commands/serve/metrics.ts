@@ -12,7 +12,7 @@ import { droppedOutputLines } from './node-process.js';
 
 /** What is measured. */
 export interface Measured {
-  readonly about: Readonly<Record<'version' | 'cluster' | 'system' | 'node', string>>;
+  readonly about: Readonly<Record<'version' | 'cluster' | 'system' | 'node', string>> & { readonly group?: string };
   readonly me: EndPoint;
   readonly observer: NodeObserver;
   readonly gateway: GatewayCounts | undefined;
@@ -144,7 +144,7 @@ export const metricsOf = async (measured: Measured) => {
   const observed = node?.observed();
   const isReady = observer.unready() === undefined;
   const figures = new Figures();
-  figures.add('info', 'Version, cluster, system and ID of this node', 1, about);
+  figures.add('info', 'Version, cluster, system, ID and group of this node', 1, about);
   figures.add('ready', 'Whether the node has joined its cluster and can serve requests', Number(isReady));
   addProcess(figures, node?.stats());
   addObserved(figures, measured, observed);

@@ -6,6 +6,7 @@ import { dirname, join } from 'node:path';
 import { monotonicNowMs } from '../../../host/real-time.js';
 import { wireVersion } from '../../../network/frame.js';
 import type { EndPoint } from '../../../spec/endpoint.js';
+import { groupsOf } from '../../../spec/groups.js';
 import { snapshotTerm } from '../../../storage/identity.js';
 import type { ClusterConfig } from '../../../system/cluster-file/cluster-file.js';
 import { type LifeRecord, leaveLife, readLife, removeLife } from '../../../system/life-file.js';
@@ -193,6 +194,9 @@ export class TakingPart {
     if (this.#restart === 'reading') return 'this node is reading its data directory';
     if (this.#restart === 'yes' && !this.#returning)
       return 'this node has restarted from its data directory, and is contacting the other members';
+    const group = groupsOf(this.#name.config.nodes).find(({ nodes }) => nodes.some(({ id }) => id === this.#name.id));
+    if (group?.joined === true)
+      return `this node is not a voting member yet: run ironkeel group add ${group.name} if its group is new, or ironkeel member add ${this.#name.id} if only the node is; a member that lost its state rejoins by itself`;
     if (this.#isNew)
       return this.#returning
         ? `this node is new: it becomes a voting member after you run ironkeel member add ${this.#name.id} (or member replace) and it has caught up`

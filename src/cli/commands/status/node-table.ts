@@ -45,6 +45,7 @@ const roleOf = ({ view, fields }: NodeRow): string | undefined => {
 
 const commonColumns: readonly Column[] = [
   ['id', ({ view }) => view.id],
+  ['group', ({ view }) => view.group],
   ['address', ({ view }) => view.address],
   ['state', stateOf],
   ['role', roleOf],

@@ -1,0 +1,180 @@
+/** `ironkeel group`: adds and removes the groups of a replicated system, and moves their leadership. */
+import type { Command } from 'commander';
+import { monotonicNowMs } from '../../host/real-time.js';
+import { groupNameOf } from '../../spec/groups.js';
+import { E } from '../../spec/prelude.js';
+import { askConditions } from '../../system/ask-conditions.js';
+import { groupOfTwoWarning } from '../../system/cluster-file/groups.js';
+import { GroupAdmin, hasMember } from '../../system/groups/group-admin.js';
+import { formGroup } from '../../system/groups/new-group.js';
+import type { MemberChange, MemberOffice, MembersTold } from '../../system/member-office.js';
+import { conclude, exitCodes, UsageError, wholeFlag } from '../../system/tools/outcome.js';
+import { nodeIn } from '../cluster-config.js';
+import { keyFlag } from '../own-key.js';
+import { assertAdministratorKey, assertClientKey } from '../refused-key.js';
+import { contextOf, openMonitor, toolsOf } from '../tool-context.js';
+import { type GroupedCluster, type GroupFlags, groupIn, loadGrouped } from './group/grouped-cluster.js';
+import { awaitServing } from './member/readiness.js';
+import { groupTable } from './status/group-table.js';
+
+const answerTimeoutMs = 1000;
+
+/** A group answers only through its leader, so this leaves time for an election. */
+const leaderTimeoutMs = 3000;
+
+const refused = (why: string): UsageError => new UsageError(`Nothing was changed: ${why}.`);
+
+/** Prints the groups. `rest` is what a change has left undone. */
+const show = async (cluster: GroupedCluster, flags: GroupFlags, rest?: string): Promise<void> => {
+  if (rest !== undefined)
+    process.stderr.write(`ironkeel: the change was not confirmed within ${flags.timeout} ms: ${rest}.\n`);
+  const monitor = await openMonitor(cluster, { userData: false, withShards: false });
+  const view = await monitor.poll(answerTimeoutMs).finally(() => monitor.close());
+  const json = flags.json === true;
+  if (!json) process.stdout.write(groupTable(view));
+  const exitCode = rest === undefined ? exitCodes.ok : exitCodes.inconclusive;
+  conclude({ command: 'group', exitCode, json, fields: { groups: view.groups } });
+};
+
+/** The replicated system's own membership, whose members are groups. */
+interface Hosts {
+  readonly office: MemberOffice;
+  readonly told: MembersTold;
+}
+
+const askHosts = async ({ config, system }: GroupedCluster, flags: GroupFlags): Promise<Hosts> => {
+  const office = await system.members?.();
+  if (office === undefined) throw new UsageError(`The system ${system.name} cannot add or remove groups.`);
+  const told = await office.ask(config, leaderTimeoutMs);
+  if (E.isLeft(told)) {
+    await assertClientKey(config, flags);
+    throw refused('no group has a quorum, so start its nodes first');
+  }
+  await assertAdministratorKey(config, flags);
+  const silent = told.right.members.filter((host) => !told.right.answered.includes(host)).map(groupNameOf);
+  if (silent.length > 0)
+    throw refused(
+      `every group must take part in this change, but ${silent.join(', ')} has no quorum; start its nodes first`,
+    );
+  return { office, told: told.right };
+};
+
+/** Orders a change of the hosts; what is left to do at the deadline. */
+const ordered = async (
+  { config }: GroupedCluster,
+  { office, told }: Hosts,
+  change: MemberChange,
+  deadlineMs: number,
+): Promise<string | undefined> => {
+  const ended = await office.order(config, told, change, Math.max(1, deadlineMs - monotonicNowMs()));
+  if (E.isLeft(ended)) throw refused(ended.left);
+  return ended.right.late ? (ended.right.rest ?? 'run the command again') : undefined;
+};
+
+const add = async (name: string, flags: GroupFlags): Promise<void> => {
+  const cluster = await loadGrouped(flags);
+  const { config, codec } = cluster;
+  const { address, nodes, joined } = groupIn(cluster, flags, name);
+  const hosts = await askHosts(cluster, flags);
+  if (hosts.told.members.includes(address))
+    throw refused(`group ${name} is already in the cluster; to add a node to it, use ironkeel member add`);
+  if (!joined) throw refused(`group ${name} has left the cluster, so give the new group another name`);
+  const conditions = await askConditions({ ...config, nodes }, leaderTimeoutMs);
+  const silent = nodes.filter((_, i) => E.isLeft(conditions) || conditions.right[i] === undefined).map(({ id }) => id);
+  if (silent.length > 0)
+    throw refused(`${silent.join(', ')} did not answer; start every node of group ${name} with ironkeel serve --join`);
+  if (nodes.length === 2) process.stderr.write(`ironkeel: ${groupOfTwoWarning(name)}.\n`);
+  const deadlineMs = monotonicNowMs() + flags.timeout;
+  const members = nodes.map((node) => ({ address: node.address, key: config.keys?.members.get(node.address) ?? '' }));
+  const others = hosts.told.members.flatMap((host) => groupNameOf(host) ?? []);
+  const formed = await GroupAdmin.with({ config, codec, commands: true }, (admin) =>
+    formGroup(admin, { name, members, others }, deadlineMs),
+  );
+  if (E.isLeft(formed)) throw refused(formed.left);
+  if (formed.right !== undefined) return show(cluster, flags, `${formed.right}, so run the command again`);
+  let rest = await ordered(cluster, hosts, { add: { address, key: '' }, remove: null }, deadlineMs);
+  const servingByMs = performance.now() + deadlineMs - monotonicNowMs();
+  for (const node of nodes) {
+    const why = rest === undefined ? await awaitServing(cluster, node.address, servingByMs) : undefined;
+    if (why !== undefined) rest = `node ${node.id} does not serve yet: ${why}`;
+  }
+  return show(cluster, flags, rest);
+};
+
+/** The keys that `group` owns; 0 for a system that reports no ranges. */
+const keysOwnedBy = async (cluster: GroupedCluster, group: string): Promise<number> => {
+  const reader = await (await toolsOf(cluster.system)).shards?.(contextOf(cluster));
+  const shards = await reader?.read(leaderTimeoutMs).finally(() => reader.close());
+  return (shards?.ranges ?? []).reduce((sum, { owner, keys }) => sum + (owner === group ? keys : 0), 0);
+};
+
+const remove = async (name: string, flags: GroupFlags & { readonly moveKeys?: boolean }): Promise<void> => {
+  const cluster = await loadGrouped(flags);
+  const { address } = groupIn(cluster, flags, name);
+  const hosts = await askHosts(cluster, flags);
+  const { members } = hosts.told;
+  if (!members.includes(address))
+    throw refused(`group ${name} is not in the cluster, whose groups are ${members.map(groupNameOf).join(', ')}`);
+  if (members.length === 1) throw refused(`${name} is the last group of the cluster`);
+  const keys = flags.moveKeys === true ? 0 : await keysOwnedBy(cluster, name);
+  if (keys > 0)
+    throw refused(
+      `group ${name} still owns ${keys} ${keys === 1 ? 'key' : 'keys'}; pass --move-keys to move its keys to the other groups first`,
+    );
+  const rest = await ordered(cluster, hosts, { add: null, remove: address }, monotonicNowMs() + flags.timeout);
+  return show(cluster, flags, rest);
+};
+
+const transferLeadership = async (id: string, flags: GroupFlags): Promise<void> => {
+  const cluster = await loadGrouped(flags);
+  const { config, codec } = cluster;
+  const { address, group = '' } = nodeIn(config, flags.config, id);
+  await assertAdministratorKey(config, flags);
+  const leads = await GroupAdmin.with({ config, codec, commands: true }, async (admin) => {
+    const { newest, answers } = await admin.survey(group);
+    if (newest !== undefined && !hasMember(newest.members, address))
+      return E.left(`${id} is not a voting member of group ${group}`);
+    if (!answers.has(address)) return E.left(`${id} does not answer`);
+    return E.right(await admin.transferLeadership(group, address, monotonicNowMs() + flags.timeout));
+  });
+  if (E.isLeft(leads)) throw refused(leads.left);
+  return show(cluster, flags, leads.right ? undefined : `${id} may be behind, or group ${group} has no quorum`);
+};
+
+const withFlags = (command: Command): Command =>
+  command
+    .requiredOption('--config <file>', 'cluster configuration file (YAML)')
+    .option(...keyFlag)
+    .option('--timeout <ms>', 'how long to wait for a change to complete', wholeFlag('--timeout', 1), 60_000)
+    .option('--json', 'print one JSON object as the last line');
+
+/** Adds `group` to the command line. */
+export const registerGroup = (program: Command): void => {
+  const group = program
+    .command('group')
+    .description('List, add and remove the replicated groups of a running cluster.');
+  withFlags(group.command('list').description('List the groups with their members and leaders.')).action(
+    async (flags: GroupFlags) => show(await loadGrouped(flags), flags),
+  );
+  withFlags(
+    group
+      .command('add')
+      .description(
+        'Add a group to the cluster. Its nodes must be running, and listed in the configuration with "joined: true". The new group owns no keys.',
+      )
+      .argument('<name>', 'name of the new group'),
+  ).action(add);
+  withFlags(
+    group
+      .command('remove')
+      .description('Remove a group from the cluster. Its nodes exit when it has left.')
+      .argument('<name>', 'name of the group')
+      .option('--move-keys', "first move the group's keys to the other groups, instead of refusing"),
+  ).action(remove);
+  withFlags(
+    group
+      .command('transfer-leadership')
+      .description('Make a node the leader of its group, without waiting for an election timeout.')
+      .argument('<id>', 'ID of the new leader'),
+  ).action(transferLeadership);
+};

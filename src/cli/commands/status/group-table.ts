@@ -1,0 +1,15 @@
+/** The table of groups that `ironkeel status` and `ironkeel group` print. */
+import type { ClusterView } from '../../../system/monitoring/cluster-view.js';
+import { table } from '../../../system/tools/table.js';
+import { printable } from '../../../text/printable.js';
+
+/** The table; empty for a cluster without groups. */
+export const groupTable = ({ groups, nodes }: Pick<ClusterView, 'groups' | 'nodes'>): string => {
+  if (groups === undefined) return '';
+  const isUp = (member: string): boolean => nodes.some(({ id, state }) => id === member && state === 'up');
+  const rows = groups.map(({ name, state, leader = '', members }) => {
+    const up = members.length === 0 ? '' : `${members.filter(isUp).length} of ${members.length}`;
+    return [name, state, members.join(', '), up, leader].map(printable);
+  });
+  return table(['group', 'state', 'members', 'up', 'leader'], rows);
+};

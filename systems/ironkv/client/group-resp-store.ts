@@ -1,0 +1,51 @@
+/**
+ * The Redis gateway of a member of a replicated group. It is an ordinary client of all groups, its own included,
+ * because the node in its process may be a follower whose state lags.
+ */
+import type { RespStore } from '../../../src/gateway/store.js';
+import type { HostTypes } from '../../../src/refinement/system-types.js';
+import { groupsOf } from '../../../src/spec/groups.js';
+import { E } from '../../../src/spec/prelude.js';
+import { clientSocketFor } from '../../../src/system/cluster-file/cluster-file.js';
+import { groupMembersOf } from '../../../src/system/cluster-file/groups.js';
+import type { RespStoreParts } from '../../../src/system/serve.js';
+import { defaultParameters } from '../shared/configuration.js';
+import { countKeys, openGroupGateway } from './gateway.js';
+import { Cursors, KvRespSession } from './resp-session.js';
+import { type Nearby, Runs } from './runs.js';
+
+/** Long enough for a group to elect a leader. */
+const countKeysTimeoutMs = 3000;
+
+const nothingNearby: Nearby = { owns: () => false, valueAt: () => undefined };
+
+/** Sends each command to the leader of the group that owns its key. */
+export const groupRespStore = async ({
+  config,
+  me,
+  timeoutMs,
+}: Pick<RespStoreParts<HostTypes>, 'config' | 'me' | 'timeoutMs'>): Promise<E.Either<string, RespStore>> => {
+  const groups = groupsOf(config.nodes);
+  const own = groups.filter(({ nodes }) => nodes.some(({ address }) => address === me));
+  // A joined group may never have been added. Those that were are in the others' replies.
+  const hosts = [...new Set([...own, ...groups.filter(({ joined }) => !joined)])].map(({ address }) => address);
+  const cluster = { ...clientSocketFor(config), hosts, groups: groupMembersOf(config.nodes) };
+  const { keyBytesMax, valueBytesMax, sessionWindowMax } = { ...defaultParameters, ...config.parameters };
+  const opened = await openGroupGateway(cluster, sessionWindowMax, timeoutMs);
+  if (E.isLeft(opened)) return opened;
+  const gateway = opened.right;
+  const parts = {
+    cursors: new Cursors(),
+    valueBytesMax,
+    countKeys: () => countKeys(cluster, countKeysTimeoutMs),
+    hasVersions: () => true,
+  };
+  return E.right({
+    keyBytesMax,
+    valueBytesMax,
+    apart: true,
+    session: (onHeldBytes) => new KvRespSession(new Runs(gateway.session(), nothingNearby), parts, onHeldBytes),
+    sizeOf: () => undefined,
+    close: () => gateway.close(),
+  });
+};

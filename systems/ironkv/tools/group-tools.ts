@@ -1,0 +1,13 @@
+/** What replicated IronKV adds to the command line: IronKV's own tools, which take each group for a host. */
+import type { BenchTool } from '../../../src/system/tools/bench.js';
+
+export { commands, operations, shards, status, store } from './tools.js';
+
+/** The records are spread evenly over the groups. */
+export const bench: BenchTool = {
+  administrators: 1,
+  flags: ['--op', '--workload', '--records', '--value-bytes', '--sockets', '--nodes'],
+  op: 'get',
+  start: async (context, settings) => (await import('./bench.js')).startBench(context, settings),
+  fields: () => ({ app: 'kv' }),
+};

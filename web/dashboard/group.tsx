@@ -1,0 +1,35 @@
+/** A replicated group: its health, its leader and its load, above the cards of its nodes. */
+import type { ComponentChildren, VNode } from 'preact';
+import type { GroupView } from '../../src/system/monitoring/cluster-view.js';
+import { amount, count } from './format.js';
+
+const tones: Readonly<Record<GroupView['state'], string>> = {
+  healthy: 'good',
+  degraded: 'warn',
+  unavailable: 'bad',
+  removed: 'plain',
+  'not a member': 'plain',
+};
+
+interface GroupProps {
+  readonly group: GroupView;
+  readonly children: ComponentChildren;
+}
+
+export const Group = ({ group: { name, state, leader, size, requestsPerSecond }, children }: GroupProps): VNode => {
+  const facts = [
+    leader !== undefined && `led by ${leader}`,
+    size && amount(size),
+    requestsPerSecond !== undefined && `${count(requestsPerSecond)} requests per second`,
+  ];
+  return (
+    <section class="column" aria-label={`Group ${name}`}>
+      <div class="row">
+        <h3>Group {name}</h3>
+        <span class={`badge ${tones[state]}`}>{state}</span>
+        <span class="muted">{facts.filter(Boolean).join(' · ')}</span>
+      </div>
+      {children}
+    </section>
+  );
+};
