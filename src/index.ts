@@ -128,6 +128,7 @@ export type {
   NodeThen as SnapshotNode,
   SnapshotParts,
 } from './system/snapshots/snapshot-parts.js';
+export { restoredBy } from './system/snapshots/snapshot-parts.js';
 export type { StatusFields, StatusWords as StatusMessages } from './system/status.js';
 export type { SystemTools } from './system/tools/tools.js';
 export type { SeqNumTypes } from './transformers/seq-num.js';

@@ -1,11 +1,8 @@
 /** A client of a system without sessions for programs: on a socket of its own, with promises. */
 import type { Codec } from '../network/codec/codec.js';
-import type { GroupMessage } from '../network/codec/group-schema.js';
 import { E } from '../spec/prelude.js';
 import { AskingCore, type AskingOutcome, type ClientWords } from './asking.js';
 import { type BadArgument, badArgument, type Closed, closedError, type Timeout, timeoutProblem } from './failure.js';
-import type { GroupMembers } from './group-router.js';
-import { openGroupSocket } from './group-transport.js';
 import type { RetryOptions } from './retry-clock.js';
 import { type ClientSocketOptions, openClientSocket, SessionPort } from './session-port.js';
 import { TimedClient } from './timed-client.js';
@@ -14,8 +11,6 @@ import { TimedClient } from './timed-client.js';
 export interface AskingClientOptions extends ClientSocketOptions, Partial<RetryOptions> {
   /** How long a request may take where the caller does not say. Default 5000. */
   readonly timeoutMs?: number;
-  /** For a replicated system, whose requests are addressed to groups. */
-  readonly groups?: GroupMembers | undefined;
 }
 
 /** One client. What it is asked while it waits for an answer is asked afterwards, in order. */
@@ -33,18 +28,9 @@ export class AskingClient<Asked, Answer> {
     system: string,
     codec: Codec<M>,
     words: ClientWords<M, Asked, Answer>,
-    {
-      timeoutMs = 5000,
-      retryMs = 100,
-      retryMsMax = 1000,
-      random = Math.random,
-      groups,
-      ...socket
-    }: AskingClientOptions,
+    { timeoutMs = 5000, retryMs = 100, retryMsMax = 1000, random = Math.random, ...socket }: AskingClientOptions,
   ): Promise<E.Either<string, AskingClient<Asked, Answer>>> {
-    const transport = await (groups === undefined
-      ? openClientSocket(system, codec, socket)
-      : openGroupSocket<M>(system, codec as Codec<M | GroupMessage>, { ...socket, groups }));
+    const transport = await openClientSocket(system, codec, socket);
     if (E.isLeft(transport)) return transport;
     // The clock in microseconds: a later client that is given the same port begins above.
     const seqno = Date.now() * 1000;

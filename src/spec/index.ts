@@ -11,6 +11,7 @@ export {
   type Violation,
   violated,
 } from './check.js';
+export { clockLeapMsMin } from './clock-leap.js';
 export {
   choice,
   defaultsIn,

@@ -7,7 +7,6 @@ import type { Codec } from '../network/codec/codec.js';
 import { E } from '../spec/prelude.js';
 import { askForms, isAsk, type KnownAsks } from './ask-words.js';
 import { type ClusterConfig, clientSocketFor } from './cluster-file/cluster-file.js';
-import { groupMembersOf } from './cluster-file/groups.js';
 
 /** How named requests map to messages, and to the operations of a linearizability model. */
 export interface ClientParts<M>
@@ -44,10 +43,7 @@ export const askOnceOf =
       return E.left(`The arguments are not valid for ${system}: ${error instanceof Error ? error.message : error}`);
     }
     const { AskingClient } = await import('../client/asking-client.js');
-    const opened = await AskingClient.open(config.wireName ?? system, codec, parts, {
-      ...clientSocketFor(config),
-      groups: groupMembersOf(config.nodes),
-    });
+    const opened = await AskingClient.open(config.wireName ?? system, codec, parts, clientSocketFor(config));
     if (E.isLeft(opened)) return opened;
     const told = await opened.right.ask(operation, timeoutMs);
     await opened.right.close();

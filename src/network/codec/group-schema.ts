@@ -39,8 +39,8 @@ export type GroupMessage =
       readonly add: GroupMember | null;
       readonly remove: EndPoint | null;
     }
-  /** Makes this incarnation the first voter of a new group. */
-  | { readonly tag: 'groupFound'; readonly life: number }
+  /** Makes this incarnation the first voter of a new group. `key` is the node's public key, or empty. */
+  | { readonly tag: 'groupFound'; readonly life: number; readonly key: string }
   /** Tells a group where the members of another group are. */
   | ({ readonly tag: 'groupIntroduce' } & GroupRoster)
   /** Asks the leader of `term` to hand over to the voter `to`, or to the best one. */
@@ -71,7 +71,7 @@ export const groupSchema: Schema<GroupMessage> = schema((S) => {
       add: S.nullable<GroupMember>(member),
       remove: S.nullable(S.endPoint),
     }),
-    groupFound: S.struct({ tag: S.literal('groupFound'), life: S.nat }),
+    groupFound: S.struct({ tag: S.literal('groupFound'), life: S.nat, key: S.text(keyLengthMax) }),
     groupIntroduce: S.struct({ tag: S.literal('groupIntroduce'), ...roster }),
     transferLeadership: S.struct({ tag: S.literal('transferLeadership'), term: S.nat, to: S.nullable(S.endPoint) }),
   });

@@ -117,13 +117,13 @@ export class GroupAdmin {
     return answers.get(node);
   }
 
-  /** Makes `node` the first voter of its new group. Resolves to whether the group has a voter by `deadlineMs`. */
-  async found(node: EndPoint, deadlineMs: number): Promise<boolean> {
+  /** Makes a node the first voter of its new group. Resolves to whether the group has a voter by `deadlineMs`. */
+  async found({ address: node, key }: GroupMember, deadlineMs: number): Promise<boolean> {
     for (; monotonicNowMs() < deadlineMs; await sleep(pollMs)) {
       const status = await this.awaitStatus(node, deadlineMs);
       if (status === undefined) break;
       if (status.members.length > 0) return true;
-      this.#send(node, { tag: 'groupFound', life: status.life });
+      this.#send(node, { tag: 'groupFound', life: status.life, key });
     }
     return false;
   }

@@ -43,7 +43,7 @@ const formed = async (admin: GroupAdmin, group: NewGroup, deadlineMs: number): P
     if (status.group !== name) return `the node at ${address} runs in group ${status.group}`;
     isFounded ||= status.members.length > 0;
   }
-  if (!isFounded && !(await admin.found((members[0] as GroupMember).address, deadlineMs)))
+  if (!isFounded && !(await admin.found(members[0] as GroupMember, deadlineMs)))
     return 'its first node has not become a voter';
   for (const member of members)
     if (!(await admin.add(name, member, deadlineMs))) return `the node at ${member.address} does not vote yet`;

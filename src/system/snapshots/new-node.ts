@@ -27,7 +27,13 @@ import { makeNodeFolder } from '../../storage/new-folder.js';
 import type { ClusterConfig, SystemShape } from '../cluster-file/cluster-file.js';
 import { termsOf } from '../terms.js';
 import type { SnapshotFile } from './snapshot-file.js';
-import type { Beginning, NodeThen, PortableSnapshots, SnapshotParts } from './snapshot-parts.js';
+import {
+  type Beginning,
+  importedBy,
+  type NodeThen,
+  type PortableSnapshots,
+  type SnapshotParts,
+} from './snapshot-parts.js';
 
 /** A node that is to begin from snapshots. */
 export interface NewNode {
@@ -85,7 +91,11 @@ const notLost = (lost: readonly string[], snapshots: readonly SnapshotFile[]): s
 };
 
 /** Why no cluster can begin from these snapshots, or not this one; `undefined` where nothing is wrong. */
-const misfit = ({ cluster }: ClusterConfig, agreed: Agreed, snapshots: readonly SnapshotFile[]): string | undefined => {
+const misfit = (
+  { cluster, system }: ClusterConfig,
+  agreed: Agreed,
+  snapshots: readonly SnapshotFile[],
+): string | undefined => {
   const [first] = snapshots as readonly [SnapshotFile];
   const { facts: was } = first;
   const stranger = snapshots.find(({ facts }) => facts.cluster !== was.cluster || facts.birth !== was.birth);
@@ -96,9 +106,11 @@ const misfit = ({ cluster }: ClusterConfig, agreed: Agreed, snapshots: readonly 
   // Else clients of the old cluster could ask the new one again for what is in the snapshot, and it would not know.
   if (was.cluster === cluster)
     return `the new cluster has the same name as the old one, "${cluster}", so old clients and nodes could mistake it for theirs. Give it another name`;
-  const differs = Object.keys(agreed).find(
-    (name) => was.terms.find((term) => term.name === name)?.value !== agreed[name],
-  );
+  const differs = Object.keys(agreed).find((name) => {
+    const before = was.terms.find((term) => term.name === name)?.value;
+    // Another system of the same service need not have every setting of this one.
+    return before !== agreed[name] && (before !== undefined || was.system === system);
+  });
   if (differs === undefined) return undefined;
   const then = was.terms.find((term) => term.name === differs)?.value ?? 'none';
   return `${first.path} was saved with the ${differs} ${then}, but "${cluster}" runs ${agreed[differs]}`;
@@ -176,18 +188,6 @@ export const sourceOf = <T extends HostTypes>(
     return readWith(definition, constants.right, initial, node, exported);
   },
 });
-
-const importedBy = <S>(
-  { imported, objection }: PortableSnapshots<S>,
-  initial: S,
-  exported: E.Either<string, Beginning<unknown>>,
-): E.Either<string, Beginning<S>> => {
-  if (E.isLeft(exported)) return exported;
-  const wrong = objection?.(initial, exported.right.state);
-  return wrong === undefined
-    ? E.right({ ...exported.right, state: imported(initial, exported.right.state) })
-    : E.left(wrong);
-};
 
 /**
  * Makes the folder of a node of the cluster, which must be empty or absent; what the node may lack. `Left`: one

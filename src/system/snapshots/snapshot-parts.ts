@@ -1,6 +1,6 @@
 /** What a system says of snapshots of its nodes. */
 import type { WrittenCluster } from '../../refinement/definition.js';
-import type { E } from '../../spec/prelude.js';
+import { E } from '../../spec/prelude.js';
 
 /** A node of a cluster that was. */
 export interface NodeThen<S> {
@@ -60,3 +60,22 @@ export interface PortableSnapshots<S> {
   /** Why the new cluster cannot take `exported` over, in one sentence; `undefined` if it can. */
   readonly objection?: (initial: S, exported: unknown) => string | undefined;
 }
+
+/** How a node begins from what some system has exported. `Left`: one sentence. */
+export const importedBy = <S>(
+  { imported, objection }: PortableSnapshots<S>,
+  initial: S,
+  exported: E.Either<string, Beginning<unknown>>,
+): E.Either<string, Beginning<S>> => {
+  if (E.isLeft(exported)) return exported;
+  const wrong = objection?.(initial, exported.right.state);
+  return wrong === undefined
+    ? E.right({ ...exported.right, state: imported(initial, exported.right.state) })
+    : E.left(wrong);
+};
+
+/** `SnapshotParts.restored`, made of its two halves. */
+export const restoredBy =
+  <S>(portable: PortableSnapshots<S>): SnapshotParts<S>['restored'] =>
+  (initial, then, was, lost) =>
+    importedBy(portable, initial, portable.exported(initial, then, was, lost));

@@ -6,11 +6,12 @@
 import type { WrittenCluster } from '../../../src/refinement/definition.js';
 import { groupNameOf } from '../../../src/spec/groups.js';
 import { E } from '../../../src/spec/prelude.js';
-import type {
-  Beginning,
-  ClockAtSave,
-  PortableSnapshots,
-  SnapshotParts,
+import {
+  type Beginning,
+  type ClockAtSave,
+  type PortableSnapshots,
+  restoredBy,
+  type SnapshotParts,
 } from '../../../src/system/snapshots/snapshot-parts.js';
 import { withoutKeys } from '../protocol/contents.js';
 import { type HostState, type KeyRange, ownerOf, rangeAt } from '../protocol/protocol.js';
@@ -93,7 +94,7 @@ const oversize = (then: Carried, { constants }: HostState): string | undefined =
 };
 
 /** Drops the expired keys, and replaces the expiry time of each other key with its remaining TTL. */
-export const rebased = (s: HostState, { lastMs, elapsedMs }: ClockAtSave): HostState => {
+const rebased = (s: HostState, { lastMs, elapsedMs }: ClockAtSave): HostState => {
   const nowMs = lastMs + elapsedMs;
   const expired: string[] = [];
   const ends = s.ends.withMutations((draft) => {
@@ -144,7 +145,7 @@ const imported = (initial: HostState, then: Carried): HostState => {
 };
 
 /** Snapshots of replicated and unreplicated IronKV restore into each other. */
-export const portableHosts: Required<PortableSnapshots<HostState>> = {
+const portable: PortableSnapshots<HostState> = {
   service: 'ironkv',
   exported: (_initial, saved, was, lost) =>
     exported(
@@ -156,22 +157,10 @@ export const portableHosts: Required<PortableSnapshots<HostState>> = {
   imported: (initial, carried) => imported(initial, carried as Carried),
 };
 
-/** `SnapshotParts.restored` from its two halves. */
-export const restoredBy =
-  <S>(portable: Required<PortableSnapshots<S>>): SnapshotParts<S>['restored'] =>
-  (initial, saved, was, lost) => {
-    const carried = portable.exported(initial, saved, was, lost);
-    if (E.isLeft(carried)) return carried;
-    const wrong = portable.objection(initial, carried.right.state);
-    return wrong === undefined
-      ? E.right({ ...carried.right, state: portable.imported(initial, carried.right.state) })
-      : E.left(wrong);
-  };
-
 /** The snapshots of an unreplicated host. */
 export const ironkvSnapshots: SnapshotParts<HostState> = {
   holds: ({ table: { size } }) => `${size} ${size === 1 ? 'key' : 'keys'}`,
   rebased,
-  restored: restoredBy(portableHosts),
-  portable: portableHosts,
+  restored: restoredBy(portable),
+  portable,
 };

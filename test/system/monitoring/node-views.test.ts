@@ -1,12 +1,15 @@
 /** What a monitor concludes from the reports of one poll. */
 import { expect, it } from 'vitest';
+import { groupTable } from '../../../src/cli/commands/status/group-table.js';
 import { nodeTable } from '../../../src/cli/commands/status/node-table.js';
 import { type EndPoint, endPoint } from '../../../src/spec/endpoint.js';
+import { groupAddress } from '../../../src/spec/groups.js';
 import { healthOf, requestRateOf } from '../../../src/system/monitoring/cluster-health.js';
 import { nodesOf, nodeViews, type Poll, rosterIn } from '../../../src/system/monitoring/node-views.js';
 import { ratesOf } from '../../../src/system/monitoring/rates.js';
 import type { ReportedState } from '../../../src/system/monitoring/report.js';
 import type { NodeAnswer } from '../../../src/system/monitoring/report-client.js';
+import { layoutAfter, layoutOf, summaryOf } from '../../../src/system/monitoring/sections.js';
 
 const [a, b, c, d] = [1, 2, 3, 4].map((port) => endPoint(`127.0.0.1:${port}`)) as [
   EndPoint,
@@ -134,4 +137,53 @@ it('derives rates and percentiles from two reports of one process, and none acro
 it('counts a replicated request once, and adds up the requests of shards', () => {
   const nodes = founders.map((node, i) => ({ ...node, state: 'up' as const, requestsPerSecond: 10 + i }));
   expect([requestRateOf(nodes, { quorum: 2 }, 'b'), requestRateOf(nodes, {})]).toEqual([11, 33]);
+});
+
+const [g1, g2] = [groupAddress('g1'), groupAddress('g2')];
+
+/** The view of a cluster whose group g1 is a, b and c, and whose added group g2 is d. */
+const groupsViewOf = (states: readonly (readonly [EndPoint, ReportedState])[]) => {
+  const answers = new Map<EndPoint, NodeAnswer>(
+    states.map(([address, one]) => [address, { tag: 'report', report: { state: one, events: [] }, roundTripMs: 1 }]),
+  );
+  const layout = layoutAfter(
+    layoutOf(listed.map((node) => ({ ...node, group: node.id === 'd' ? 'g2' : 'g1' }))),
+    answers,
+  );
+  return summaryOf(layout, { answers, before: new Map(), shards: undefined, obstacle: undefined, canAsk: () => true });
+};
+
+it('gives each group its own leader, lag and quorum', () => {
+  const groups = { members: [g1, g2], configuration: 2 };
+  const alone = replica(d, 900, { members: [d], quorum: 1, configuration: 7, groups });
+  const view = groupsViewOf([
+    [a, replica(b, 4)],
+    [b, replica(b, 5)],
+    [d, alone],
+  ]);
+  expect(view.nodes.map(({ lag }) => lag?.value)).toEqual([1, 0, undefined, 0]);
+  expect([view.health, view.problems]).toEqual(['degraded', ['group g1: node c does not answer']]);
+  expect(groupTable(view)).toBe(
+    `group  state     members  up      leader
+g1     degraded  a, b, c  2 of 3  b
+g2     healthy   d        1 of 1  d
+`,
+  );
+  const outage = groupsViewOf([
+    [a, replica(b, 4)],
+    [d, alone],
+  ]);
+  expect([outage.health, outage.problems[0]]).toEqual([
+    'unavailable',
+    'group g1: no quorum: 1 of 3 members are serving, and 2 are needed',
+  ]);
+});
+
+it.each([
+  [{ members: [g1] }, 'not a member', []],
+  [{ members: [g1], removed: [g2] }, 'removed', []],
+  [{ members: [g1, groupAddress('g3')] }, 'not a member', ['the configuration does not list group g3: add its nodes']],
+])('does not miss a silent group if the cluster has the groups %j', (groups, expected, problems) => {
+  const view = groupsViewOf([a, b, c].map((node) => [node, replica(a, 1, { groups })]));
+  expect([view.groups?.[1]?.state, view.nodes[3]?.state, view.problems]).toEqual([expected, expected, problems]);
 });
