@@ -33,9 +33,11 @@ const expected = (table: ParameterTable): readonly string[] =>
     [name, ...[0, 1, 2].map((at) => choicesOf(parameter)?.[parameter[at]] ?? parameter[at])].join(' '),
   );
 
-/** A stack on the registers inherits their parameters, which the document lists once. */
+/** A stack and a replicated system inherit parameters, which the document lists once. */
 const ownParameters = (name: string | undefined): ParameterTable => {
   const tableOf = (of: string | undefined) => systems.find((system) => system.name === of)?.parameters ?? {};
+  if (name === 'ironkv-replicated')
+    return Object.fromEntries(Object.entries(tableOf(name)).filter(([own]) => !Object.hasOwn(tableOf('ironkv'), own)));
   const inherited = name === 'wormspace' ? [] : Object.values(wormspace.parameters);
   return Object.fromEntries(Object.entries(tableOf(name)).filter(([, parameter]) => !inherited.includes(parameter)));
 };

@@ -9,6 +9,7 @@ export type {
   RequestId,
 } from './handlers/protocol.js';
 export { type HandlerClients, type HandlerParts, type HandlerTypes, handlers } from './handlers.js';
+export { projectedComponent } from './lift/refinement.js';
 export { type PrimaryBackupTypes, primaryBackup } from './primary-backup.js';
 export { type ReliableOptions, type ReliableTypes, reliable } from './reliable.js';
 export { type SeqNumTypes, seqNum } from './seq-num.js';

@@ -2,6 +2,7 @@
  * The contract that every registered system meets on real processes: it serves, answers, survives a crash of all its
  * nodes, and its journals pass an audit. Framework features are tested elsewhere, with one system only.
  */
+import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, it } from 'vitest';
 import { systemNames } from '../../src/cli/systems/systems.js';
@@ -11,6 +12,8 @@ import { Bench, lastJson, logLines, type Running } from './command-line.js';
 interface Row {
   /** Extra lines for the cluster configuration. */
   readonly settings?: string;
+  /** The `group` of all nodes. */
+  readonly group?: string;
   /** For a store without a counter: a key for `ironkeel client get` and `put`. */
   readonly register?: string;
   /** Arguments of `ironkeel client` that add one to a counter and print its new value. */
@@ -27,6 +30,7 @@ const rows: Readonly<Record<string, Row>> = {
   ironrsm: { settings: 'application: kv\n', increment: ['incr', 'n'] },
   wormpaxos: { settings: 'application: kv\n', increment: ['incr', 'n'] },
   ironkv: { increment: ['incr', 'n'] },
+  'ironkv-replicated': { group: 'g1', increment: ['incr', 'n'] },
   raft: { settings: 'application: kv\n', increment: ['incr', 'n'] },
   vard: { register: 'n' },
   lock: { settings: 'parameters: { holdMs: 20 }\n', growingField: 'epoch' },
@@ -56,10 +60,12 @@ interface Cluster {
 }
 
 /** A configuration with three nodes, or with the nearest number that the system accepts. */
-const configure = async (system: string, { settings = '' }: Row): Promise<Cluster> => {
+const configure = async (system: string, { settings = '', group }: Row): Promise<Cluster> => {
   const refusals: string[] = [];
   for (const count of [3, 2, 4, 5, 1]) {
     const config = await bench.cluster(count, `system: ${system}\n${settings}`);
+    if (group !== undefined)
+      writeFileSync(config, readFileSync(config, 'utf8').replaceAll('{ id:', `{ group: ${group}, id:`));
     const { code, stderr } = await bench.run('config', 'check', config);
     if (code === 0) return { config, ids: [...'abcde'].slice(0, count) };
     refusals.push(stderr);

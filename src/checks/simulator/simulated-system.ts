@@ -99,6 +99,8 @@ export interface SimulatedCluster<T extends HostTypes> {
   readonly hosts: readonly EndPoint[];
   /** Limits the permanent losses in each role, in addition to the limit for all hosts. */
   readonly roles?: readonly RoleGroup[] | undefined;
+  /** Hosts that form quorums among themselves. Disks then lose data only while a majority of the group is intact. */
+  readonly groups?: readonly (readonly EndPoint[])[] | undefined;
   /**
    * The addresses of judged client libraries. They run the system's host code but are not members and have no disk.
    * The `crash` fault may stop any number of them. A client drives one by being `beside` it.

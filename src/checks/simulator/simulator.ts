@@ -261,6 +261,7 @@ class Run<T extends SystemTypes> {
     return new StorageLosses({
       definition: this.#system.definition,
       nodes: this.#nodes,
+      groups: this.#cluster.groups,
       random: this.#random.fork(),
       stateOf: (host) => this.#judge.cluster.hosts.get(host) as T['state'],
       canEnd: (host) => this.#endable(host) !== undefined,

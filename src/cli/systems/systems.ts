@@ -14,6 +14,7 @@ import { UsageError } from '../../system/tools/outcome.js';
 const own: Readonly<Record<string, () => Promise<System>>> = {
   ironrsm: async () => (await import('../../../systems/ironrsm/system.js')).ironrsm,
   ironkv: async () => (await import('../../../systems/ironkv/system.js')).ironkv,
+  'ironkv-replicated': async () => (await import('../../../systems/ironkv/replicated/system.js')).ironkvReplicated,
   lock: async () => (await import('../../../systems/lock/system.js')).lock,
   lockserv: async () => (await import('../../../systems/lockserv/system.js')).lockServ,
   'lockserv-seqnum': async () => (await import('../../../systems/lockserv/system.js')).lockServSeqNum,

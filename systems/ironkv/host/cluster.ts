@@ -1,5 +1,6 @@
 /** What a host knows of the cluster: its constants for good, and which hosts there are as far as it has heard. */
 import type { EndPoint } from '../../../src/spec/endpoint.js';
+import { groupNameOf } from '../../../src/spec/groups.js';
 import type { Configuration, Parameters } from '../shared/configuration.js';
 import type { Roster, Standing } from '../shared/messages.js';
 import { defaultSizes, type Sizes } from '../shared/sizes.js';
@@ -18,11 +19,13 @@ export class Cluster {
   /** -1 until this host has joined. */
   myIndex = -1;
   #roster: Roster = { version: 0, hosts: [] };
+  readonly #isGrouped: boolean;
 
   /** The cluster as it was founded, seen from `me`; throws where the configuration names one end point twice. */
-  constructor({ hosts, joined, administrators, parameters, sizes }: Configuration, me: EndPoint) {
+  constructor({ hosts, joined, grouped, administrators, parameters, sizes }: Configuration, me: EndPoint) {
     this.me = me;
     this.joined = new Set(joined);
+    this.#isGrouped = grouped === true;
     this.administrators = new Set(administrators);
     this.parameters = parameters;
     this.sizes = { ...defaultSizes, ...sizes };
@@ -44,6 +47,11 @@ export class Cluster {
       this.indexOf.set(address, index);
     }
     this.myIndex = this.indexOf.get(this.me) ?? -1;
+  }
+
+  /** Whether `source` may be a host that joined later. */
+  mayHaveJoined(source: EndPoint): boolean {
+    return this.joined.has(source) || (this.#isGrouped && groupNameOf(source) !== undefined);
   }
 
   /** What the host at `index` is to the cluster. */

@@ -234,6 +234,26 @@ export class KvHost implements Host<KvMessage, KvAction> {
     if (this.#protocolVersion >= 2) this.#ttls.tick();
   }
 
+  /** For a replicated host, whose log decides which actions it takes: the parts that take them, in place of `next`. */
+  parts() {
+    return {
+      cluster: this.#cluster,
+      scope: this.#scope,
+      table: this.#table,
+      loads: this.#loads,
+      ttls: this.#ttls,
+      versions: this.#versions,
+      sessions: this.#sessions,
+      members: this.#members,
+      announcer: this.#announcer,
+      custody: this.#custody,
+      mover: this.#mover,
+      deliveries: this.#deliveries,
+      consume: (from: EndPoint, consumed: KvMessage): void =>
+        consumed.tag === 'statusRequest' ? this.#onStatusRequest(from, consumed, 0) : this.#process(from, consumed),
+    };
+  }
+
   /** The earliest time to hand over the next piece, to send something again, or to look after TTLs. */
   wakeAtMs(): number {
     return Math.min(this.#mover.wakeAtMs(), this.#deliveries.wakeAtMs(), this.#ttls.wakeAtMs());

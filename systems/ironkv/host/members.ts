@@ -158,8 +158,8 @@ export class Members {
 
   /** This host has no place yet: one that is no founder may be the first to tell it of the others. */
   meet(source: EndPoint, { seqno, body }: Message<'deliver'>): void {
-    const { joined, me } = this.#cluster;
-    if (seqno !== 1 || body.tag !== 'introduce' || source === me || !joined.has(source)) return;
+    const { me } = this.#cluster;
+    if (seqno !== 1 || body.tag !== 'introduce' || source === me || !this.#cluster.mayHaveJoined(source)) return;
     const { hosts, version } = body.roster;
     const sender = hosts.findIndex(({ address }) => address === source);
     const isIn = sender >= 0 && hosts[sender]?.standing !== 'left';

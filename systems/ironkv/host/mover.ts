@@ -117,6 +117,23 @@ export class Mover {
     this.#handOverPiece(position, move);
   }
 
+  /** For a replicated host: the position of the move whose turn it is at `nowMs`, if any. */
+  dueMove(nowMs: number): number | undefined {
+    return nowMs < this.#restsUntilMs ? undefined : this.#nextPosition();
+  }
+
+  /** For a replicated host: takes this action for the move at `position`, if it is enabled. */
+  perform(action: 'inform' | 'delegate', position: number): void {
+    const move = this.moves[position];
+    if (move === undefined || !isOpen(move) || !this.#isReady(move.recipient)) return;
+    const { sessionsPerMessageMax: newsMax, delegateRestMs: restMs } = this.#cluster.parameters;
+    const { sessions, deliveries } = this.#holdings;
+    const hasMoreNews = sessions.changedAfter(deliveries.peer(move.recipient).told, newsMax + 1).length > newsMax;
+    if (hasMoreNews !== (action === 'inform')) return;
+    [this.#lastServed, this.#restsUntilMs] = [move.recipient, add(this.#scope.now, restMs)];
+    this.#handOverPiece(position, move);
+  }
+
   /** When `handOver` next has something to do; `Infinity` where it waits for acks, or nothing is to be moved. */
   wakeAtMs(): number {
     return this.moves.length > 0 && this.#nextPosition() !== undefined ? this.#restsUntilMs : Number.POSITIVE_INFINITY;

@@ -7,6 +7,9 @@ import type { KvAction } from './action.js';
 /** The IO of one step of a host. */
 export type KvIo = StepIo<KvMessage, KvAction>;
 
+/** What the parts of a host do with it. */
+export type ScopeIo = Pick<KvIo, 'send' | 'record' | 'touch'>;
+
 /** The components that are compared as a whole. */
 export type WholeComponent =
   | 'roster'
@@ -26,11 +29,11 @@ export type TableComponent = 'table' | 'ends' | 'sessions' | 'peers' | 'peers.un
 export class StepScope {
   /** The one clock reading of the step, in milliseconds. */
   now = 0;
-  #io: KvIo | undefined;
+  #io: ScopeIo | undefined;
   readonly #touched: WholeComponent[] = [];
 
   /** Starts a step. */
-  begin(io: KvIo, now: number): void {
+  begin(io: ScopeIo, now: number): void {
     this.#io = io;
     this.now = now;
     this.#touched.length = 0;
@@ -58,7 +61,7 @@ export class StepScope {
     this.#current().touch(component, key);
   }
 
-  #current(): KvIo {
+  #current(): ScopeIo {
     if (this.#io === undefined) throw new Error('a host acted outside a step');
     return this.#io;
   }

@@ -1,5 +1,6 @@
 /** Which hosts there are: how one joins, and how one leaves (README.md, "member", "introduce", "farewell"). */
 import type { EndPoint } from '../../../src/spec/endpoint.js';
+import { groupNameOf } from '../../../src/spec/groups.js';
 import { successor } from '../../../src/spec/nat.js';
 import type { Packet } from '../../../src/spec/packet.js';
 import { bytesOfKey, textOfKey } from '../shared/commands.js';
@@ -128,7 +129,9 @@ export const isWrongIntroduction = (
  */
 export const broughtIn = (s: HostState, source: EndPoint, { seqno, body }: Message<'deliver'>): HostState => {
   const { configuration, me } = s.constants;
-  if (s.index >= 0 || source === me || configuration.joined?.includes(source) !== true) return s;
+  if (s.index >= 0 || source === me) return s;
+  const isGroup = configuration.grouped === true && groupNameOf(source) !== undefined;
+  if (!isGroup && configuration.joined?.includes(source) !== true) return s;
   if (seqno !== 1 || body.tag !== 'introduce' || isWrongIntroduction(s, body)) return s;
   const from = body.roster.hosts.findIndex(({ address, standing }) => address === source && standing !== 'left');
   return from < 0 ? s : goingBy(s, from, body.roster);

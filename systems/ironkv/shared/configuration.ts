@@ -65,6 +65,8 @@ export interface Configuration {
   readonly hosts: readonly EndPoint[];
   /** Others in the cluster's file. A host that waits to join believes them too: all of `hosts` may have left. */
   readonly joined?: readonly EndPoint[];
+  /** Whether hosts are replicated groups. A host that waits to join then believes every group. */
+  readonly grouped?: true;
   /** Who may move ranges, apart from hosts. */
   readonly administrators: readonly EndPoint[];
   readonly parameters: Parameters;

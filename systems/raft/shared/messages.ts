@@ -147,8 +147,11 @@ const electionFields = <S>(S: IronSchemable<S>) => {
   };
 };
 
-/** The schemas of all peer messages, by tag. A tag is encoded by its position, so none may move. */
-export const peerFields = <S>(S: IronSchemable<S>) => {
+/**
+ * The schemas of all peer messages, by tag. A tag is encoded by its position, so none may move. A front may give each
+ * `append` the further fields `ofAppend`.
+ */
+export const peerFields = <S>(S: IronSchemable<S>, ofAppend: object = {}) => {
   const { nat } = S;
   const key = S.text(peerWireMax.key);
   const peers = S.list<Peer>(S.struct<Peer>({ address: S.endPoint, key }), peerWireMax.peers);
@@ -175,6 +178,7 @@ export const peerFields = <S>(S: IronSchemable<S>) => {
       commit: nat,
       stable: nat,
       round: nat,
+      ...ofAppend,
     }),
     appended: S.struct({ tag: S.literal('appended'), term: nat, life: nat, match: nat, round: nat }),
     rejected: S.struct({

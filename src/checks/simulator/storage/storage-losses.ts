@@ -29,6 +29,8 @@ export const withoutCompetingLosses = (strengths: FaultStrengths, hasMembershipC
 export interface StorageLossParts<T extends HostTypes> {
   readonly definition: SystemDefinition<T>;
   readonly nodes: ReadonlyMap<EndPoint, SimulatedNode<T>>;
+  /** The hosts that form quorums among themselves; by default all together. */
+  readonly groups?: readonly (readonly EndPoint[])[] | undefined;
   readonly random: Random;
   /** A host's state after its last durable step. */
   readonly stateOf: (host: EndPoint) => T['state'];
@@ -68,10 +70,11 @@ export class StorageLosses<T extends HostTypes> implements Pick<HostControl, 'co
 
   /** Whether the hosts other than `host` can still readmit a node. True in a system that readmits none. */
   hasIntactMajorityWithout(host: EndPoint): boolean {
-    const { definition, nodes, stateOf } = this.#parts;
+    const { definition, nodes, groups, stateOf } = this.#parts;
     if (!letsForgottenIn(definition)) return true;
+    const group = groups?.find((hosts) => hosts.includes(host));
     // Libraries have no store, and are no members.
-    const members = [...nodes].filter(([, { store }]) => store !== undefined);
+    const members = [...nodes].filter(([other, { store }]) => store !== undefined && group?.includes(other) !== false);
     const intact = members.filter(
       ([other, { isGone, store }]) =>
         other !== host && !isGone && store?.isIntact === true && definition.returning?.isIn(stateOf(other)) === true,

@@ -1,0 +1,57 @@
+/** How a replicated host's state is sent to a member that is far behind (../ironkv-replicated/README.md, "State transfer"). */
+import type { Image } from '../../raft/public/shared.js';
+import { textOfKey } from '../shared/commands.js';
+import { headOf, keysIn, pieceOf, type StoredKey, sorted, stateIn } from '../shared/image.js';
+import type { KvHost, PastState } from './host.js';
+import { lowerBound } from './ordered-table.js';
+
+/** The keys of a host at one moment. It shares the values, which the host replaces and never modifies. */
+interface FrozenKeys {
+  readonly keys: readonly string[];
+  readonly values: readonly Uint8Array[];
+  readonly ends: ReadonlyMap<string, number>;
+}
+
+/** The state of `host` as it is now. */
+export const imageOf = (host: KvHost): Image => {
+  const { roster, horizons, bounds, moves, stamp, opened, seenMs, protocolVersion, versions } = host;
+  const head = headOf({
+    roster,
+    map: host.map.entries(),
+    horizons,
+    bounds,
+    moves,
+    stamp,
+    opened,
+    seenMs,
+    protocolVersion,
+    sessions: sorted(host.sessions),
+    peers: sorted(host.peers),
+    held: sorted(host.held),
+    shards: sorted(host.shards),
+    watched: { versions: sorted(versions.entries), issued: versions.issued },
+  });
+  const app: FrozenKeys = { keys: [...host.table.keys()], values: [...host.table.values()], ends: new Map(host.ends) };
+  return { head, app };
+};
+
+function* keysFrom({ keys, values, ends }: FrozenKeys, lo: string): Iterable<StoredKey> {
+  for (let at = lowerBound(keys, lo); at < keys.length; at++)
+    yield [keys[at] as string, values[at] as Uint8Array, ends.get(keys[at] as string)];
+}
+
+/** The piece of an image's `app` that starts at the key `from`. */
+export const pieceOfImage = (app: unknown, from: Uint8Array | null, bytesMax: number) =>
+  pieceOf(keysFrom(app as FrozenKeys, from === null ? '' : textOfKey(from)), bytesMax);
+
+/** The state in an image; `undefined` if it is malformed. */
+export const pastStateIn = (head: Uint8Array, pieces: readonly Uint8Array[]): PastState | undefined => {
+  const state = stateIn(head) as Omit<PastState, 'table' | 'ends'> | undefined;
+  const keys = keysIn(pieces);
+  if (state === undefined || keys === undefined) return undefined;
+  return {
+    ...state,
+    table: keys.map(([key, value]) => [key, value] as const),
+    ends: keys.flatMap(([key, , endsAtMs]) => (endsAtMs === undefined ? [] : [[key, endsAtMs] as const])),
+  };
+};

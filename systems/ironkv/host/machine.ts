@@ -1,0 +1,259 @@
+/** IronKV's host code as the state machine of a replicated group (../ironkv-replicated/README.md, "The machine"). */
+import { clockLeapMsMin } from '../../../src/spec/clock-leap.js';
+import type { EndPoint } from '../../../src/spec/endpoint.js';
+import {
+  actionRepeatsMax,
+  type HostMachine,
+  type Image,
+  type LoggedAction,
+  type MachineIo,
+  type Plan,
+} from '../../raft/public/shared.js';
+import { textOfKey } from '../shared/commands.js';
+import { type Configuration, tickPeriodMs } from '../shared/configuration.js';
+import type { KvMessage } from '../shared/messages.js';
+import { ExpirySweep } from './expiry-sweep.js';
+import { KvHost } from './host.js';
+import { imageOf, pastStateIn, pieceOfImage } from './image.js';
+import type { ScopeIo, TableComponent, WholeComponent } from './step-scope.js';
+
+const repeated = (...names: readonly string[]): readonly LoggedAction[] =>
+  names.map((name) => ({ name, witness: null }));
+
+const chosen = (name: string, witness: unknown): LoggedAction => ({ name, witness: JSON.stringify(witness) });
+
+const ticking = repeated('tick');
+const expiring = repeated('expire');
+const informingPeers = repeated('introduce', 'announce', 'settle');
+const finishing = repeated('farewell', 'resend');
+
+/** The plan of most entries. It has no action that looks at the peers, so its cost does not depend on their number. */
+const ofRequests: Plan = { before: ticking, after: [...expiring, ...ticking] };
+
+/** Values up to this length do not count towards the size of a batch. */
+const shortValueBytesMax = 4096;
+
+const droppedVersionsMax = 256;
+
+const everything: readonly (WholeComponent | TableComponent)[] = [
+  'roster',
+  'map',
+  'horizons',
+  'bounds',
+  'counts',
+  'moves',
+  'protocolVersion',
+  'seenMs',
+  'versionsIssued',
+  'table',
+  'ends',
+  'sessions',
+  'peers',
+  'peers.unacked',
+  'held',
+  'shards',
+  'versions',
+];
+
+/** One member's copy of a host. */
+export class KvMachine implements HostMachine<KvMessage> {
+  /** A state transfer replaces it. Others may look at its state, and must not change it. */
+  host: KvHost;
+  readonly piece = pieceOfImage;
+  readonly #configuration: Configuration;
+  readonly #io: ScopeIo;
+  #parts: ReturnType<KvHost['parts']>;
+  #sweep: ExpirySweep;
+  /** The witness of the last action that the host recorded. */
+  #witness: unknown;
+  /** Reads and entries alternate, and their times need not ascend. Load is counted by the latest. */
+  #latestMs = 0;
+  /** Whether the applied state may have an action for a peer enabled, and whether a queued packet may enable one. */
+  #mayOwePeers = true;
+  #expectsPeerWork = false;
+
+  constructor(configuration: Configuration, me: EndPoint, { send, touch }: MachineIo<KvMessage>) {
+    this.#configuration = configuration;
+    this.#io = {
+      send,
+      touch,
+      record: ({ witness }) => {
+        this.#witness = witness;
+      },
+    };
+    this.host = new KvHost(configuration, me);
+    this.#parts = this.host.parts();
+    this.#sweep = new ExpirySweep(this.host.ends, this.#parts.cluster.sizes.lookedAtMax);
+  }
+
+  get hasLeft(): boolean {
+    return this.host.hasLeft;
+  }
+
+  begin(timeMs: number): void {
+    this.#parts.scope.begin(this.#io, timeMs);
+    if (timeMs > this.#latestMs) this.#latestMs = timeMs;
+    this.#parts.loads.begin(this.#latestMs);
+  }
+
+  take(source: EndPoint, message: KvMessage): void {
+    const { tag } = message;
+    if (tag !== 'request') this.#mayOwePeers = true;
+    const usesTtls = tag === 'request' || tag === 'takeBack' || tag === 'deliver';
+    if (!usesTtls || !this.#hasLeaped) this.#parts.consume(source, message);
+  }
+
+  perform({ name, witness }: LoggedAction): void {
+    if (witness === null) this.#repeat(name);
+    else this.#performWith(name, JSON.parse(witness));
+  }
+
+  answer(source: EndPoint, message: KvMessage): unknown {
+    if (message.tag === 'request') {
+      const { command } = message;
+      const { ttls } = this.#parts;
+      if (command.tag === 'version' || this.#hasLeaped) return undefined;
+      // A read removes the expired keys that it meets, and only an entry may do that.
+      const key = ttls.ends.size === 0 ? undefined : textOfKey(command.key);
+      if (key !== undefined && (command.tag === 'keys' ? this.#passesExpired(key, command.count) : ttls.isOver(key)))
+        return undefined;
+    }
+    this.#witness = null;
+    this.#parts.consume(source, message);
+    return this.#witness ?? null;
+  }
+
+  expect(message: KvMessage): number {
+    if (message.tag !== 'request') {
+      this.#expectsPeerWork ||= message.tag !== 'statusRequest';
+      return 0;
+    }
+    const { table } = this.host;
+    if (table.longest <= shortValueBytesMax || message.command.tag !== 'get') return 0;
+    return table.get(textOfKey(message.command.key))?.length ?? 0;
+  }
+
+  plan(timeMs: number, hasInputs: boolean, isCurrent: boolean): Plan | undefined {
+    const choices = isCurrent ? this.#choices(timeMs) : [];
+    const isForPeers =
+      this.#expectsPeerWork || (isCurrent && (this.#mayOwePeers || timeMs >= this.#parts.deliveries.wakeAtMs()));
+    if (!isForPeers && choices.length === 0) return hasInputs || timeMs >= this.#tickDueMs ? ofRequests : undefined;
+    this.#expectsPeerWork = false;
+    return { before: ticking, after: [...expiring, ...informingPeers, ...choices, ...finishing, ...ticking] };
+  }
+
+  dueMs(): number {
+    const { mover, deliveries } = this.#parts;
+    if (this.#mayOwePeers || this.#excessVersions > 0) return 0;
+    return Math.min(mover.wakeAtMs(), deliveries.wakeAtMs(), this.#sweep.dueMs, this.#tickDueMs);
+  }
+
+  capture(): Image {
+    return imageOf(this.host);
+  }
+
+  install(head: Uint8Array, pieces: readonly Uint8Array[]): boolean {
+    const past = pastStateIn(head, pieces);
+    if (past === undefined) return false;
+    this.host = new KvHost(this.#configuration, this.#parts.cluster.me);
+    this.host.resume(past);
+    this.#parts = this.host.parts();
+    this.#sweep = new ExpirySweep(this.host.ends, this.#parts.cluster.sizes.lookedAtMax);
+    this.#mayOwePeers = true;
+    for (const component of everything) this.#io.touch(component);
+    return true;
+  }
+
+  get #hasLeaped(): boolean {
+    return this.#parts.scope.now - (this.host.seenMs ?? Infinity) >= clockLeapMsMin;
+  }
+
+  get #tickDueMs(): number {
+    return (this.host.seenMs ?? Infinity) + tickPeriodMs;
+  }
+
+  get #excessVersions(): number {
+    const { versionsKept } = this.#parts.cluster.sizes;
+    const excess = this.host.versions.entries.size - versionsKept;
+    return excess > versionsKept >> 10 ? Math.min(excess, droppedVersionsMax) : 0;
+  }
+
+  /** Whether a `keys` command would meet an expired key. */
+  #passesExpired(from: string, count: number): boolean {
+    const { table, ttls } = this.#parts;
+    let left = count;
+    for (const [key] of table.from(from)) {
+      if (ttls.isOver(key)) return true;
+      if (left-- === 0) break;
+    }
+    return false;
+  }
+
+  /** The actions whose witnesses the leader takes from its applied state. */
+  #choices(timeMs: number): LoggedAction[] {
+    const choices = this.#sweep.expired(timeMs).map((key) => chosen('bury', key));
+    const excess = this.#excessVersions;
+    if (excess > 0) {
+      const oldest: string[] = [];
+      for (const key of this.host.versions.entries.keys()) if (oldest.push(key) === excess) break;
+      choices.push(chosen('dropVersions', oldest));
+    }
+    const move = this.#parts.mover.dueMove(timeMs);
+    // Which of the two is enabled depends on the requests that the log orders before them.
+    if (move !== undefined) choices.push(chosen('inform', move), chosen('delegate', move));
+    return choices;
+  }
+
+  #repeat(name: string): void {
+    const { ttls, sessions, members, announcer, custody, deliveries, scope } = this.#parts;
+    switch (name) {
+      case 'tick':
+      case 'wake':
+        if (this.host.protocolVersion < 2 || (name === 'wake' && scope.now < this.#tickDueMs)) return;
+        ttls.skipLeap();
+        ttls.tick();
+        return;
+      case 'expire':
+        for (let n = 0; n < actionRepeatsMax && sessions.expire(); n++) this.#mayOwePeers = true;
+        return;
+      case 'introduce':
+        this.#mayOwePeers = false;
+        members.introduce();
+        return;
+      case 'announce':
+        announcer.announce();
+        return;
+      case 'settle':
+        custody.tellWhose();
+        return;
+      case 'farewell':
+        members.takeLeave();
+        return;
+      case 'resend':
+        deliveries.resend();
+        return;
+      default:
+        throw new Error(`an entry has the action ${name} without a witness, which no leader proposes`);
+    }
+  }
+
+  #performWith(name: string, witness: unknown): void {
+    const { ttls, versions, mover } = this.#parts;
+    switch (name) {
+      case 'bury':
+        if (!this.#hasLeaped) ttls.settle(witness as string);
+        return;
+      case 'dropVersions': {
+        const keys = witness as readonly string[];
+        if (keys.every((key) => versions.entries.has(key))) for (const key of keys) versions.changed(key);
+        return;
+      }
+      case 'inform':
+      case 'delegate':
+        if (name === 'inform' || !this.#hasLeaped) mover.perform(name, witness as number);
+        return;
+      default:
+        throw new Error(`an entry has the action ${name} with a witness, which no leader proposes`);
+    }
+  }
+}

@@ -1,0 +1,223 @@
+/** The simulation of `replicated(system)`, from that of its inner system. */
+import {
+  type ClientHistory,
+  type DrawOptions,
+  drawNumbers,
+  type Random,
+  type SimulatedCluster,
+  type SimulatedSystem,
+  storageGoals,
+  systemOptionsOf,
+} from '../../../../src/checks/index.js';
+import type { SimulationParts } from '../../../../src/index.js';
+import { type EndPoint, endPoint } from '../../../../src/protocol/index.js';
+import type { ActionTypes, Change, SystemTypes, Transition } from '../../../../src/refinement/index.js';
+import { entryApplied, type Inner, InnerRun, type InnerStep } from '../../protocol/groups/entries.js';
+import type { GroupMemberState as Member } from '../../protocol/groups/member.js';
+import type { ReplicatedTypes } from '../../refinement/groups/types.js';
+import { votersIn } from '../../refinement/history.js';
+import type { Group, GroupParameters } from '../../shared/groups/constants.js';
+import type { InnerMessage, ReplicatedMessage } from '../../shared/groups/messages.js';
+import type { Entry } from '../../shared/messages.js';
+import { drawCoreParameters } from '../draw.js';
+import { reachedBy } from '../goals.js';
+import { RoutedClient } from './clients.js';
+import { GroupOperator, type Wish } from './operator.js';
+import { groupsRecovered, innerHealed, replicatedProgress } from './progress.js';
+
+/** How an inner system steers the simulation of its groups. */
+export interface GroupSimulationOptions<C = unknown> {
+  /** Changes the options of the inner system's `draw`, such as its number of hosts. */
+  readonly draw?: (random: Random, options: DrawOptions) => DrawOptions;
+  /** The inner hosts that join later. Their groups start without voters in some runs. */
+  readonly joined?: (constants: C) => readonly EndPoint[];
+  /** The goals of the inner system that a campaign must reach; by default all. */
+  readonly goals?: readonly string[];
+}
+
+type InnerSimulation = Pick<SimulatedSystem<ActionTypes & SystemTypes>, 'draw' | 'goals' | 'goalsOfFaults' | 'reached'>;
+type Cluster = SimulatedCluster<ReplicatedTypes>;
+
+const operatorAddress = endPoint('10.9.9.6:9001');
+const groupSize = 3;
+const changingShare = 0.3;
+const everyGroupLost = 'a member of every group lost for good';
+
+const drawParameters = (random: Random, { parameters: steered = {} }: DrawOptions): GroupParameters => {
+  const core = drawCoreParameters(random);
+  // Clients and other groups share the leader's steps with its followers, so the shortest timeouts would starve it.
+  const electionTimeoutMs = Math.max(core.electionTimeoutMs, 45);
+  const drawn = {
+    ...core,
+    electionTimeoutMs,
+    heartbeatPeriodMs: Math.floor(electionTimeoutMs / 2),
+    commitNoticeMs: random.pick([0, 5, 1000, 1000]),
+    inflightEntriesMax: random.pick([4, 2048]),
+    inflightBytesMax: random.pick([1000, 1 << 22]),
+    catchUpOpsMax: random.pick([2, 64]),
+    catchUpBytesMax: random.pick([1000, 1 << 18]),
+    pieceBytesMax: random.pick([1000, 1 << 17]),
+    receiveMax: random.pick([16, 64]),
+    batchRequestsMax: random.pick([4, 64, 64]),
+    batchBytesMax: random.pick([300, 1 << 18]),
+    pipelineMax: random.pick([1, 2, 4]),
+    requestsHeldMax: random.pick([16, 256]),
+    heldBytesMax: random.pick([2000, 1 << 26]),
+  };
+  const own = Object.entries(steered).filter(([name]) => Object.hasOwn(drawn, name));
+  return { ...drawn, ...drawNumbers(random, Object.fromEntries(own)) };
+};
+
+/** A group for each inner host, and what the operator wants of them. */
+const drawGroups = (random: Random, hosts: readonly EndPoint[], joined: readonly EndPoint[], changes: boolean) => {
+  const replaced = changes ? random.pick(hosts.filter((host) => !joined.includes(host))) : undefined;
+  const wishes: Wish[] = [];
+  const groups = hosts.map((address, g): Group => {
+    const length = groupSize + Number(address === replaced);
+    const nodes = Array.from({ length }, (_, i) => endPoint(`10.1.${g + 1}.${i + 1}:7000`));
+    const isFounded = !changes || !joined.includes(address);
+    const group = { name: `g${g + 1}`, address, founders: isFounded ? nodes.slice(0, groupSize) : [], nodes };
+    if (!isFounded) wishes.push({ group, voters: nodes, fromMs: 0, atOnce: false });
+    if (address === replaced) {
+      const voters = nodes.toSpliced(random.int(0, groupSize - 1), 1);
+      wishes.push({ group, voters, fromMs: random.int(0, 300), atOnce: random.chance(0.3) });
+    }
+    return group;
+  });
+  return { groups, wishes };
+};
+
+/** The inner steps of an `apply` or an `answerRead`. */
+const innerStepsOf = (inner: Inner, before: Member, after: Member, sends: number): readonly InnerStep[] => {
+  const steps: InnerStep[] = [];
+  const { group, machine, raft, reads } = before;
+  const read = reads.items.get(reads.first);
+  if (after.raft.log === raft.log && after.raft.applied > raft.applied) {
+    const entry = raft.log.entries.get(raft.applied + 1) as Entry;
+    entryApplied(inner, group.address, machine, entry, (step) => steps.push(step));
+  } else if (read !== undefined && after.reads.first > reads.first && sends > 0) {
+    const timeMs = Math.max(read.time, machine.time);
+    new InnerRun(inner, group.address, machine.inner, timeMs, (step) => steps.push(step)).take(
+      read.source,
+      read.message,
+    );
+  }
+  return steps;
+};
+
+/** The inner history, which is told of each entry when a member first applies it. */
+const replicatedHistory = (
+  inner: Inner,
+  groups: readonly Group[],
+  history: ClientHistory<InnerMessage>,
+): ClientHistory<ReplicatedMessage, Member> => {
+  const applied = new Map<string, number>();
+  return {
+    strangerSent: ({ source, target, message: outer }) => {
+      const message = inner.envelope.unwrap(outer);
+      const group = groups.find(({ nodes }) => nodes.includes(target));
+      if (message !== undefined && group !== undefined)
+        history.strangerSent({ source, target: group.address, message });
+    },
+    handled: ({ before, after, sends }: Change<Member, ReplicatedMessage>) => {
+      if (history.handled === undefined || before === undefined || after === undefined) return;
+      if (after.raft.applied > before.raft.applied) {
+        if (after.raft.applied <= (applied.get(after.group.name) ?? 0)) return;
+        applied.set(after.group.name, after.raft.applied);
+      }
+      for (const step of innerStepsOf(inner, before, after, sends.length))
+        history.handled({ ...step, consumed: step.step.packet });
+    },
+    judge: (evenClocks) => history.judge(evenClocks),
+    spoil: () => history.spoil(),
+  };
+};
+
+/** A group that is being founded, or that removes a member before its successor votes, can spare no node. */
+const lossesWith = (wishes: readonly Wish[]): Cluster['losses'] => ({
+  canSpare: (host) =>
+    wishes.every(({ group, atOnce }) => !group.nodes.includes(host) || (!atOnce && group.founders.length > 0)),
+  lose: () => undefined,
+});
+
+const drawCluster = (
+  inner: Inner,
+  simulated: InnerSimulation,
+  steering: GroupSimulationOptions,
+  [random, options]: readonly [Random, DrawOptions],
+): Cluster => {
+  const drawn = simulated.draw(random, steering.draw?.(random, options) ?? options);
+  const parameters = drawParameters(random, options);
+  const { changes: isWanted = random.chance(changingShare) } = systemOptionsOf(options);
+  // A node that loses its state while its group has fewer than three voters could be the only one with the log.
+  const changes = isWanted === true && options.forgets !== true;
+  const { groups, wishes } = drawGroups(random, drawn.hosts, steering.joined?.(drawn.constants) ?? [], changes);
+  const operator = new GroupOperator(operatorAddress, wishes);
+  const counts: Record<string, number> = {};
+  return {
+    constants: { inner: drawn.constants, groups, administrators: [operatorAddress], parameters },
+    hosts: groups.flatMap(({ nodes }) => nodes),
+    groups: groups.map(({ nodes }) => nodes),
+    roles: groups.map(({ nodes }) => ({ hosts: nodes, lossesMax: 1 })),
+    losses: changes ? lossesWith(wishes) : undefined,
+    clients: [
+      ...drawn.clients.map((client) => new RoutedClient(client, inner.envelope, groups, parameters.electionTimeoutMs)),
+      operator,
+    ],
+    ...(drawn.history && { history: replicatedHistory(inner, groups, drawn.history) }),
+    judgeTiming: drawn.judgeTiming,
+    tally: { observe: () => undefined, counts: () => counts },
+    progress: (healed) => {
+      if (groups.every(({ nodes }) => nodes.some((node) => !healed.running.includes(node)))) counts[everyGroupLost] = 1;
+      const recovered = () => groupsRecovered(groups, operator, healed);
+      const own = drawn.progress?.(innerHealed(groups, healed));
+      return own === undefined ? recovered() : replicatedProgress(own, recovered);
+    },
+  };
+};
+
+const ownEvents = ({ before, step, after, sends }: Transition<ReplicatedTypes>): readonly string[] => {
+  const added = after.raft.lead === null ? 0 : votersIn(after.raft).length - votersIn(before.raft).length;
+  return [
+    ...(added === 0 ? [] : [added > 0 ? 'voter added' : 'voter removed']),
+    ...(sends.some(({ message }) => message.tag === 'relay') ? ['packet relayed'] : []),
+    ...(step.tag === 'apply' && after.machine.directory !== before.machine.directory ? ['roster recorded'] : []),
+  ];
+};
+
+/** The `simulation` part. An inner goal is reached when a leader applies the entry in which it happens. */
+export const groupSimulation = (
+  inner: Inner,
+  simulated: InnerSimulation,
+  claims: SimulationParts<ReplicatedTypes>['claims'],
+  steering: GroupSimulationOptions = {},
+): SimulationParts<ReplicatedTypes> => {
+  const renamed = (goal: string): string => `inner ${goal}`;
+  const innerGoals = steering.goals ?? simulated.goals.filter((goal) => simulated.goalsOfFaults?.[goal] === undefined);
+  return {
+    claims,
+    draw: (random, options) => drawCluster(inner, simulated, steering, [random, options]),
+    goals: [
+      'apply',
+      'compact',
+      'leader changed',
+      'snapshot installed',
+      'voter added',
+      'voter removed',
+      storageGoals.rejoin,
+      ...innerGoals.map(renamed),
+    ],
+    goalsOfFaults: { [storageGoals.rejoin]: 'truncate' },
+    // Raft's own triggers would keep most groups in elections, where the inner system does nothing.
+    triggers: [
+      { after: 'becomeLeader', fault: 'isolate', chance: 0.1 },
+      { after: 'packet relayed', fault: 'isolate', chance: 0.03 },
+      { after: 'packet relayed', fault: 'restart', chance: 0.02 },
+    ],
+    reached: (t) => {
+      const steps = t.before.raft.lead === null ? [] : innerStepsOf(inner, t.before, t.after, t.sends.length);
+      const ofInner = steps.flatMap((step) => simulated.reached(step) ?? []);
+      return [...reachedBy(t), ...ownEvents(t), ...ofInner.map(renamed)];
+    },
+  };
+};

@@ -1,0 +1,227 @@
+/** The host code of a member of a group: the Raft core around one replicated host (groups/README.md, "Host code"). */
+import type { ActionRecord, EndPoint, Host, Packet, StepIo } from '../../../../src/host/index.js';
+import { type Group, type GroupConstants, groupOf } from '../../shared/groups/constants.js';
+import { collecting } from '../../shared/groups/entries.js';
+import type { HostMachine, InnerMessages, MachineIo } from '../../shared/groups/machine.js';
+import type { InnerMessage, Relay, ReplicatedMessage, TimedAppend } from '../../shared/groups/messages.js';
+import type { Peered, PeerMessage } from '../../shared/messages.js';
+import { consuming } from '../actions.js';
+import { Consensus } from '../consensus.js';
+import type { PeerIo } from '../server.js';
+import { Intake } from './intake.js';
+import { GroupMembership } from './membership.js';
+import { Replica } from './replica.js';
+
+type Io = StepIo<ReplicatedMessage, ActionRecord>;
+
+const records = {
+  admit: consuming('admit'),
+  drop: consuming('drop'),
+  relay: consuming('admitRelay'),
+  groupRequest: consuming('sendStatus'),
+  groupFound: consuming('foundGroup'),
+  groupChange: consuming('changeGroup'),
+  transferLeadership: consuming('transferLeadership'),
+  groupIntroduce: consuming('admitRoster'),
+  groupIntroduced: consuming('noteIntroduction'),
+  ignore: consuming('ignore'),
+};
+
+const applying: ActionRecord = { action: 'apply' };
+
+/** Entries that one step applies or appends at most, so that a member that is catching up still answers. */
+const roundsMax = 32;
+
+/** One member. `H` is the code of the inner host. Others may read its parts, and must not change them. */
+export class GroupHost<H extends HostMachine<InnerMessage> = HostMachine<InnerMessage>>
+  implements Host<ReplicatedMessage, ActionRecord>
+{
+  life = 0;
+  readonly group: Group;
+  readonly consensus: Consensus;
+  readonly replica: Replica<H>;
+  readonly intake: Intake;
+  readonly membership: GroupMembership;
+  /** What the member must apply before its gateway serves; `undefined` until it has had a leader. */
+  readyIndex: number | undefined;
+  readonly #inner: InnerMessages;
+  #io: Io | undefined;
+  #isUnfinished = false;
+  /** The clients that this step has referred to the leader. */
+  readonly #referred = new Set<EndPoint>();
+  /** The last append and its timed form. Followers at the same index get the same object, which is encoded once. */
+  #lastAppend: { readonly plain: Peered<'append'>; readonly timed: TimedAppend } | undefined;
+
+  readonly #peerIo: PeerIo = {
+    send: (target, message) => this.#io?.send(target, this.#timed(message)),
+    record: (action) => this.#io?.record(action),
+    touch: (component, key) => this.#io?.touch(component, key),
+  };
+
+  constructor(
+    constants: GroupConstants,
+    me: EndPoint,
+    inner: InnerMessages,
+    create: (io: MachineIo<InnerMessage>, group: EndPoint) => H,
+  ) {
+    const { parameters } = constants;
+    const group = groupOf(constants, me);
+    const replica = new Replica(constants, group, inner, (io) => create(io, group.address), {
+      send: (target, message, settled) => this.#io?.send(target, message, settled),
+      touch: this.#peerIo.touch,
+      loopBack: (message) => this.intake.offer({ tag: 'packet', source: group.address, message }),
+    });
+    const consensus = new Consensus(
+      { me, founders: group.founders, contacts: group.nodes, parameters },
+      {
+        pieces: collecting(replica.machine.piece),
+        life: () => this.life,
+        capture: () => replica.capture(),
+        install: (_, image) => replica.install(image),
+      },
+    );
+    this.group = group;
+    this.replica = replica;
+    this.consensus = consensus;
+    this.intake = new Intake(parameters, inner, consensus, replica);
+    this.membership = new GroupMembership({
+      constants,
+      group,
+      consensus,
+      replica,
+      send: (target, message) => this.#io?.send(target, message),
+      log: (roster) => this.intake.offer({ tag: 'roster', roster }),
+    });
+    this.#inner = inner;
+  }
+
+  /** The code of the inner host. */
+  get machine(): H {
+    return this.replica.machine;
+  }
+
+  next(io: Io): void {
+    const { consensus } = this;
+    const { server } = consensus;
+    const packets = io.receiveAll(server.parameters.receiveMax);
+    this.#io = io;
+    consensus.begin(this.#peerIo, io.clock());
+    for (let i = 0; i < packets.length; i++) this.#process(io, packets[i] as Packet<ReplicatedMessage>, i);
+    if (this.#referred.size > 0) this.#referred.clear();
+    consensus.decide();
+    this.intake.abandon();
+    this.#isUnfinished = !this.#act(io);
+    this.membership.introduce();
+    consensus.flush();
+    // The leader may have stepped down just now.
+    this.intake.abandon();
+    this.#lastAppend = undefined;
+    const { lead, leader, reportedCommit } = server;
+    if (leader !== null && (lead !== null || reportedCommit >= 0)) this.readyIndex ??= lead?.start ?? reportedCommit;
+  }
+
+  wakeAtMs(): number {
+    if (this.#isUnfinished) return 0;
+    return Math.max(0, Math.min(this.consensus.wakeAtMs(), this.intake.dueMs, this.membership.introductionDueMs));
+  }
+
+  /** Returns whether it finished. */
+  #act(io: Io): boolean {
+    const { consensus, intake } = this;
+    for (let round = 0; round < roundsMax; round++) {
+      const hasApplied = this.#apply(io);
+      if (consensus.server.lead === null) {
+        if (hasApplied) continue;
+        return true;
+      }
+      const hasAnsweredAll = intake.answerReads();
+      const hasAppended = this.membership.promote() || intake.propose();
+      if (hasAppended) consensus.replication.commit();
+      if (!hasAnsweredAll) return false;
+      if (!hasApplied && !hasAppended) return true;
+    }
+    return false;
+  }
+
+  #apply(io: Io): boolean {
+    const { consensus } = this;
+    const entry = consensus.nextCommitted;
+    if (entry === undefined) return false;
+    io.record(applying);
+    this.replica.apply(entry, consensus.server.lead !== null, consensus.isSettled);
+    consensus.applied();
+    return true;
+  }
+
+  #process(io: Io, packet: Packet<ReplicatedMessage>, index: number): void {
+    const { source, message } = packet;
+    const inner = this.#inner.envelope.unwrap(message);
+    if (inner !== undefined) io.record(this.#admit(io, source, inner) ? records.admit(index) : records.drop(index));
+    else if (!this.consensus.receive(packet, index)) this.#processOwn(io, packet, index);
+    else if (message.tag === 'append') this.#observeTime(source, message as TimedAppend);
+    else if (message.tag === 'boot') {
+      this.intake.clear();
+      this.membership.dueMs = 0;
+    }
+  }
+
+  #processOwn(io: Io, { source, message }: Packet<ReplicatedMessage>, index: number): void {
+    const { membership } = this;
+    switch (message.tag) {
+      case 'relay':
+        this.#admitRelay(source, message);
+        break;
+      case 'groupRequest':
+        io.send(source, membership.status(message.nonce, true));
+        break;
+      case 'groupFound':
+        membership.found(source, message);
+        break;
+      case 'groupChange':
+        membership.change(source, message);
+        break;
+      case 'transferLeadership':
+        membership.transferLeadership(source, message);
+        break;
+      case 'groupIntroduce':
+        membership.onIntroduce(source, message);
+        break;
+      case 'groupIntroduced':
+        membership.onIntroduced(source, message);
+        break;
+      default:
+        io.record(records.ignore(index));
+        return;
+    }
+    io.record(records[message.tag](index));
+  }
+
+  /** Returns false if it dropped the message, because this step has already referred its client to the leader. */
+  #admit(io: Io, source: EndPoint, message: InnerMessage): boolean {
+    if (this.consensus.server.lead === null) {
+      if (this.#referred.has(source)) return false;
+      this.#referred.add(source);
+      io.send(source, this.membership.status(0, false));
+    } else if (this.#inner.isRead(message)) this.intake.offerRead(source, message);
+    else this.intake.offer({ tag: 'packet', source, message });
+    return true;
+  }
+
+  #admitRelay(source: EndPoint, { from, to, message }: Relay): void {
+    if (this.consensus.server.lead === null || to !== this.group.address) return;
+    if (this.replica.routes.byAddress.get(from)?.senders.has(source) === true)
+      this.intake.offer({ tag: 'packet', source: from, message });
+  }
+
+  #observeTime(source: EndPoint, { term, time }: TimedAppend): void {
+    const { server } = this.consensus;
+    if (server.lead === null && server.leader === source && server.term === term) server.observeStamp(time);
+  }
+
+  #timed(message: PeerMessage): ReplicatedMessage {
+    if (message.tag !== 'append') return message;
+    const time = this.consensus.server.clockStamp;
+    if (this.#lastAppend?.plain !== message) this.#lastAppend = { plain: message, timed: { ...message, time } };
+    return this.#lastAppend.timed;
+  }
+}

@@ -1,0 +1,98 @@
+/** The protocol of `replicated(system)`: the Raft core, the front and the membership actions in one table. */
+import {
+  type Action,
+  type ActionProtocol,
+  type ActionStep,
+  E,
+  type EndPoint,
+  type Packet,
+  protocolOf,
+} from '../../../../src/protocol/index.js';
+import { type GroupConstants, groupOf } from '../../shared/groups/constants.js';
+import { collecting, headCodec } from '../../shared/groups/entries.js';
+import type { ReplicatedMessage, TimedAppend } from '../../shared/groups/messages.js';
+import { coreActions, type Front } from '../core.js';
+import { clockAfter, initRaft } from '../state.js';
+import type { Inner } from './entries.js';
+import { emptied, frontActions, initFront } from './front.js';
+import { contextOf, type GroupMemberState as Member, raftEngine, withRaft } from './member.js';
+import { membershipActions } from './membership.js';
+
+type MemberAction = Action<Member, ReplicatedMessage>;
+
+const frontOf = ({ image }: Inner): Front<Member> => {
+  const pieces = collecting(image.piece);
+  return {
+    contextOf,
+    withRaft,
+    piecesOf: () => pieces,
+    capture: ({ machine: { inner, time, started, directory } }) => {
+      const { head, app } = image.capture(inner);
+      return { head: new Uint8Array(headCodec.encode({ time, started, directory, inner: head })), app };
+    },
+    install: (s, _, { head, app }) => {
+      const decoded = headCodec.decode(head);
+      if (E.isLeft(decoded)) return undefined;
+      const { time, started, directory } = decoded.right;
+      const inner = image.restore(s.machine.inner, decoded.right.inner, app as readonly Uint8Array[]);
+      return inner === undefined ? undefined : { ...s, machine: { inner, time, started, directory } };
+    },
+    reboot: (s) => ({ ...emptied(s), introductions: { ...s.introductions, dueMs: 0 } }),
+  };
+};
+
+const isAppend = ({ message }: Packet<ReplicatedMessage>): boolean => message.tag === 'append';
+
+/** `action`, whose appends carry the stamp of the sender's clock. */
+const sendingTime = (action: MemberAction): MemberAction => ({
+  ...action,
+  act: (s, packet, nowMs, witness) => {
+    const next = action.act(s, packet, nowMs, witness);
+    if (next === undefined || !next.sends.some(isAppend)) return next;
+    const time = next.state.raft.clock.stamp;
+    const sends = next.sends.map((sent) => (isAppend(sent) ? { ...sent, message: { ...sent.message, time } } : sent));
+    return { state: next.state, sends };
+  },
+});
+
+/** `receive`, after which a follower's clock has reached the time in its leader's append. */
+const observingTime = (receive: MemberAction): MemberAction => ({
+  ...receive,
+  act: (s, packet, nowMs, witness) => {
+    const next = receive.act(s, packet, nowMs, witness);
+    if (next === undefined || !isAppend(packet)) return next;
+    const { term, time } = packet.message as TimedAppend;
+    const { raft } = next.state;
+    const isOfLeader = raft.lead === null && raft.leader === packet.source && raft.term === term;
+    const clock = isOfLeader ? clockAfter(raft.clock, time, nowMs) : raft.clock;
+    return clock === raft.clock ? next : { state: withRaft(next.state, { ...raft, clock }), sends: next.sends };
+  },
+});
+
+/** The protocol called `name`, whose groups replicate the hosts of `inner`. */
+export const groupProtocol = (
+  name: string,
+  inner: Inner,
+): ActionProtocol<GroupConstants, Member, ReplicatedMessage, ActionStep<ReplicatedMessage>> => {
+  const { deciding, sending } = coreActions<Member, ReplicatedMessage>(frontOf(inner));
+  const init = (constants: GroupConstants, me: EndPoint): Member => {
+    const group = groupOf(constants, me);
+    return {
+      ...initFront(inner, constants, group, me),
+      life: 0,
+      raft: initRaft(group.founders),
+      introductions: { configuration: 0, acknowledged: [], dueMs: 0 },
+    };
+  };
+  const table: Readonly<Record<string, MemberAction>> = {
+    ...deciding,
+    receive: sendingTime(observingTime(deciding.receive as MemberAction)),
+    ...frontActions(inner, raftEngine),
+    ...membershipActions(inner),
+    ...sending,
+    abdicate: sendingTime(sending.abdicate as MemberAction),
+    replicate: sendingTime(sending.replicate as MemberAction),
+    heartbeat: sendingTime(sending.heartbeat as MemberAction),
+  };
+  return protocolOf(name, init, table) as unknown as ReturnType<typeof groupProtocol>;
+};

@@ -1,0 +1,86 @@
+/** What a node asks of a member of a group, whether its host or its protocol acts: health, standing and keys. */
+import type { EndPoint } from '../../../../src/protocol/index.js';
+import type { KnownMembers, NodeHealth } from '../../../../src/refinement/index.js';
+import type { Directory } from '../../shared/groups/directory.js';
+import type { Config, Peer } from '../../shared/messages.js';
+import { coreHealth, owedBy, type ServerView } from '../health.js';
+
+/** A member, as host and protocol both describe it. */
+export interface MemberView {
+  readonly me: EndPoint;
+  readonly life: number;
+  readonly server: ServerView & {
+    readonly introduced: readonly Peer[];
+    readonly lead: { readonly peers: readonly { readonly mode: string; readonly sentCommit: number }[] } | null;
+  };
+  readonly configs: readonly Config[];
+  readonly directory: Directory;
+  /** Whether the replicated host has left its cluster. */
+  readonly innerHasLeft: () => boolean;
+}
+
+interface Keyed extends Pick<MemberView, 'directory'> {
+  readonly introduced: readonly Peer[];
+  readonly peers: readonly Peer[];
+}
+
+const known = new WeakMap<Config, Keyed>();
+
+/** A new voter's key is needed as soon as its entry is appended. The result is the same array while nothing changes. */
+const keyedPeers = ({ configs, directory, server: { introduced } }: MemberView): readonly Peer[] => {
+  const config = configs[configs.length - 1] as Config;
+  const last = known.get(config);
+  if (last?.directory === directory && last.introduced === introduced) return last.peers;
+  const { voters, learners } = config.members;
+  const all = [...introduced, ...directory.flatMap(({ members }) => members), ...learners, ...voters];
+  const peers = all.flatMap(({ address, key }) => (key === '' ? [] : [{ address, key }]));
+  known.set(config, { directory, introduced, peers });
+  return peers;
+};
+
+/** A leader stays until it has announced the last commit. Otherwise its followers could never learn that they left. */
+const hasLeft = ({ me, server: { lead, applied }, configs, innerHasLeft }: MemberView): boolean => {
+  if (lead === null) return (configs[0] as Config).members.former.includes(me) || innerHasLeft();
+  return innerHasLeft() && lead.peers.every(({ mode, sentCommit }) => mode !== 'stream' || sentCommit >= applied);
+};
+
+/** The standing of the member that `viewOf` describes. */
+export const standingBy = <S>(viewOf: (of: S) => MemberView): KnownMembers<S> => ({
+  isIn: (of) => {
+    const { me, life, configs } = viewOf(of);
+    return (configs[0] as Config).members.voters.some((voter) => voter.address === me && voter.life === life);
+  },
+  hasLeft: (of) => hasLeft(viewOf(of)),
+  newcomers: (of) => keyedPeers(viewOf(of)),
+});
+
+const groupsIn = ({ members, removed, configuration }: NodeHealth): NonNullable<NodeHealth['groups']> => ({
+  ...(members && { members }),
+  ...(removed && { removed }),
+  ...(configuration !== undefined && { configuration }),
+});
+
+/** A member's health: that of its group, with the size, requests and metrics of the inner host. */
+export const memberHealth = (
+  { server, configs }: MemberView,
+  queued: number,
+  inner: NodeHealth | undefined,
+  leaderCommit = 0,
+): NodeHealth => {
+  const applied = configs[0] as Config;
+  const health = coreHealth(server, applied);
+  const behind = server.lead === null ? leaderCommit - server.log.last : 0;
+  return {
+    ...(behind > 0 && { behind: leaderCommit - server.applied }),
+    ...health,
+    joining: applied.members.learners.map(({ address }) => address),
+    removed: applied.members.former,
+    configuration: applied.index,
+    owed: server.lead === null ? 0 : queued + owedBy(server),
+    ...(inner && { groups: groupsIn(inner) }),
+    ...(inner?.size && { size: inner.size }),
+    ...(inner?.requests !== undefined && { requests: inner.requests }),
+    ...(inner?.sessionsMissed !== undefined && { sessionsMissed: inner.sessionsMissed }),
+    figures: { ...inner?.figures, ...health.figures },
+  };
+};

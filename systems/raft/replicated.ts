@@ -1,0 +1,273 @@
+/** `replicated(system)`: runs each host of a system as the state machine of a Raft group (groups/README.md). */
+import { type ActionModel, type ActionValue, type Claims, handOversOption } from '../../src/checks/index.js';
+import {
+  type ActionTypes,
+  type ClientParts,
+  codecOf,
+  E,
+  type EndPoint,
+  type HostRefinement,
+  type HostTypes,
+  holds,
+  ModuleFault,
+  type NetworkSemantics,
+  networks,
+  type SystemParts,
+  type SystemTypes,
+  systemOf,
+  type TypedSystem,
+} from '../../src/index.js';
+import type { GroupModelParts } from './checks/groups/model.js';
+import { plainGroups } from './checks/groups/plain.js';
+import type { GroupSimulationOptions } from './checks/groups/simulation.js';
+import { entryApplied, type GroupMachine, type Inner, type StateImage } from './protocol/groups/entries.js';
+import type { GroupMemberState } from './protocol/groups/member.js';
+import { groupProtocol } from './protocol/groups/protocol.js';
+import { groupsCluster } from './refinement/groups/cluster.js';
+import type { HostedMachine } from './refinement/groups/host.js';
+import { type MemberView, memberHealth, standingBy } from './refinement/groups/reports.js';
+import type { ReplicatedTypes } from './refinement/groups/types.js';
+import { wholeImage } from './refinement/groups/whole-image.js';
+import { raftStepInvariants } from './refinement/invariants.js';
+import { groupConstants, innerCluster, parametersWith } from './shared/groups/configuration.js';
+import type { GroupConstants } from './shared/groups/constants.js';
+import { inputCodecOf } from './shared/groups/entries.js';
+import { type Envelope, envelopeOf, type InnerMessage, type ReplicatedMessage } from './shared/groups/messages.js';
+import type { Entry } from './shared/messages.js';
+
+/** The options of `replicated`. `T` are the types of the inner system, and `H` is the code of its replicated host. */
+export interface ReplicatedOptions<T extends SystemTypes, H = unknown> {
+  /** The system's name; by default `NAME-replicated`. */
+  readonly name?: string;
+  /** The messages that a leader tries to answer without the log; by default none. */
+  readonly isRead?: (message: T['message']) => boolean;
+  /** Actions that each entry also takes before its packets. They do not cause an entry by themselves. */
+  readonly first?: readonly string[];
+  /** Actions whose witnesses the leader chooses and logs. Every member takes the others with their own witnesses. */
+  readonly chosen?: readonly string[];
+  /** How a host's state is sent to a member that is far behind; by default whole, as JSON. */
+  readonly image?: StateImage<T['state']>;
+  /** Loads imperative code for the replicated host. Without it, members run the inner protocol as their machine. */
+  readonly machine?: () => Promise<HostedMachine<T['constants'], T['state'], T['message'], H>>;
+  readonly simulation?: GroupSimulationOptions<T['constants']>;
+}
+
+/** A replicated system, with the function that its log applies. */
+export type ReplicatedSystem<T extends SystemTypes> = TypedSystem<ReplicatedTypes<T>> & {
+  /** The machine of the group at `address` after one more entry. */
+  readonly applied: (address: EndPoint, machine: GroupMachine<T['state']>, entry: Entry) => GroupMachine<T['state']>;
+  /** A bounded model in which the members' own actions run on the spec of a replicated log, instead of on Raft. */
+  readonly modelOnSpec: (parts: GroupModelParts<T>) => Promise<ActionModel<unknown, ActionValue>>;
+};
+
+type InnerParts = SystemParts<ActionTypes & SystemTypes>;
+type Parts = SystemParts<ReplicatedTypes>;
+type Stored = HostRefinement<HostTypes>['trace'];
+
+const toleratesFailover = (claimed: readonly NetworkSemantics[]): boolean =>
+  claimed.some(({ reorders, drops, duplicates }) => reorders && drops && duplicates);
+
+/** A failover can lose a packet, and a client's retry can reach two leaders. */
+const claimsFrom = (name: string, { safeUnder, liveUnder }: Claims): Claims => {
+  if (!toleratesFailover(safeUnder))
+    throw new ModuleFault(
+      `replicated needs a system that is safe when packets are lost, duplicated and reordered, but ${name} does not claim that: wrap it in reliable first`,
+    );
+  return { safeUnder: networks, liveUnder: toleratesFailover(liveUnder) ? networks : [] };
+};
+
+const assertReplicable = (system: unknown, { first = [], chosen = [] }: ReplicatedOptions<SystemTypes>): void => {
+  if (typeof system !== 'object' || system === null || !('parts' in system && 'explorationsOf' in system))
+    throw new ModuleFault('replicated needs a system: pass the result of defineSystem, handlers or a transformer');
+  const { protocol, uses, groups } = system.parts as InnerParts;
+  if (uses !== undefined)
+    throw new ModuleFault(`replicated cannot run ${protocol.name}, which uses ${uses.name}: pass their stack instead`);
+  if (groups === true) throw new ModuleFault(`${protocol.name} is already replicated: use it as it is`);
+  const own = protocol.namesFor(undefined);
+  const unknown = [...first, ...chosen].find((name) => !own.includes(name));
+  if (unknown !== undefined)
+    throw new ModuleFault(
+      `${protocol.name} has no action "${unknown}" that consumes no packet: choose from ${own.join(', ')}`,
+    );
+};
+
+const without = (fields: readonly unknown[], state: unknown): object =>
+  Object.fromEntries(Object.entries(state as object).filter(([name]) => !fields.includes(name)));
+
+const storedInner = ({ stored, fixed }: InnerParts): Stored =>
+  stored ?? {
+    strip: (state) => without(fixed, state),
+    restore: (own, stripped) => ({ ...without(Object.keys(without(fixed, own)), own), ...(stripped as object) }),
+  };
+
+const storedMember = (inner: Stored): NonNullable<Parts['stored']> => ({
+  strip: (s) => ({
+    ...without(['me', 'constants', 'group'], s),
+    machine: { ...s.machine, inner: inner.strip(s.machine.inner) },
+  }),
+  restore: (initial, stripped) => {
+    const stored = stripped as GroupMemberState;
+    const machine = { ...stored.machine, inner: inner.restore(initial.machine.inner, stored.machine.inner) };
+    return { ...initial, ...stored, machine };
+  },
+});
+
+const innerOf = (parts: InnerParts, options: ReplicatedOptions<SystemTypes>): Inner => {
+  const { protocol, schema, versions, returning } = parts;
+  const upgrades = versions?.switchover === undefined ? [] : [versions.switchover.message(versions.current)];
+  return {
+    protocol: protocol as Inner['protocol'],
+    envelope: envelopeOf(schema),
+    inputs: inputCodecOf(schema),
+    isRead: options.isRead ?? (() => false),
+    firstInputs: (seed) => (protocol.boot === undefined ? upgrades : [protocol.boot(seed), ...upgrades]),
+    image: options.image ?? wholeImage(storedInner(parts)),
+    first: options.first ?? [],
+    chosen: options.chosen ?? [],
+    hasLeft: (state) => returning?.hasLeft(state) === true,
+  };
+};
+
+/** A client without a session asks the members of its targets in turn, and follows their referrals. */
+const groupClients = (
+  { targets, request, answer, recorded, redirect, stamp, call, ...same }: ClientParts<InnerMessage>,
+  { wrap, unwrap }: Envelope,
+  { groups }: GroupConstants,
+): ClientParts<ReplicatedMessage> => {
+  const nodesOf = (target: EndPoint | undefined) => groups.find(({ address }) => address === target)?.nodes ?? [];
+  const reading =
+    <A>(read: (asked: string, seqno: number, message: InnerMessage) => A | undefined) =>
+    (asked: string, seqno: number, outer: ReplicatedMessage): A | undefined => {
+      const message = unwrap(outer);
+      return message && read(asked, seqno, message);
+    };
+  const redirected = reading((...parts) => nodesOf(redirect?.(...parts))[0]);
+  return {
+    ...same,
+    targets: targets.flatMap(nodesOf),
+    request: (asked, seqno) => wrap(request(asked, seqno)),
+    answer: reading(answer),
+    ...(recorded && { recorded: reading(recorded) }),
+    ...(stamp && { stamp: (outer, transmission) => wrap(stamp(unwrap(outer) as InnerMessage, transmission)) }),
+    redirect: (asked, seqno, m) => (m.tag === 'groupStatus' ? (m.leader ?? undefined) : redirected(asked, seqno, m)),
+    call: ({ source, target, message: outer }) => {
+      const message = unwrap(outer);
+      return message && call({ source, target, message });
+    },
+  };
+};
+
+/** On a node, the inner system's own checks judge the steps of some entries. */
+const entryCheck =
+  (inner: Inner, { service, stepInvariants = [] }: InnerParts): NonNullable<Parts['service']> =>
+  (constants) => {
+    const ofService = service?.(constants.inner);
+    return ({ before: { group, machine, raft }, step }) => {
+      if (step.tag !== 'apply') return undefined;
+      let verdict = holds;
+      entryApplied(inner, group.address, machine, raft.log.entries.get(raft.applied + 1) as Entry, (taken) => {
+        const checks = [...stepInvariants.map(({ check }) => check(taken.before, taken.after)), ofService?.(taken)];
+        if (E.isRight(verdict)) verdict = checks.find((check) => check !== undefined && E.isLeft(check)) ?? holds;
+      });
+      return verdict;
+    };
+  };
+
+const configurationParts = (parts: InnerParts) => {
+  const { constants, constantsFor, agreed, versions, protocol, applications, applicationFiles } = parts;
+  const parameters = parametersWith(parts.parameters);
+  const own: Pick<Parts, 'parameters' | 'constants' | 'constantsFor' | 'agreed'> = {
+    parameters,
+    constants: (cluster) => groupConstants(cluster, parameters, constants(innerCluster(cluster, parts.parameters))),
+    ...(constantsFor && {
+      constantsFor: async (cluster, side) =>
+        groupConstants(cluster, parameters, await constantsFor(innerCluster(cluster, parts.parameters), side)),
+    }),
+    // Members that run different versions of the inner protocol would apply an entry differently.
+    agreed: ({ inner }) => ({ ...agreed?.(inner), [`version of ${protocol.name}`]: String(versions?.current ?? 1) }),
+  };
+  return { ...own, ...(applications && { applications }), ...(applicationFiles && { applicationFiles }) };
+};
+
+const nodeParts = (parts: InnerParts, inner: Inner) => {
+  const { health, toleratesClockLeap } = parts;
+  const viewOf = ({ me, life, raft, machine }: GroupMemberState): MemberView => ({
+    me,
+    life,
+    server: raft,
+    configs: raft.configs,
+    directory: machine.directory,
+    innerHasLeft: () => inner.hasLeft(machine.inner),
+  });
+  return {
+    fixed: [],
+    stored: storedMember(storedInner(parts)),
+    varying: ['inner'],
+    returning: { ...standingBy(viewOf), from: (initial, life) => ({ ...initial, life }) },
+    stepInvariants: raftStepInvariants,
+    service: entryCheck(inner, parts),
+    health: (s) => memberHealth(viewOf(s), s.queue.items.size + s.reads.items.size, health?.(s.machine.inner)),
+    ...(toleratesClockLeap && { toleratesClockLeap: ({ machine }) => toleratesClockLeap(machine.inner) }),
+  } satisfies Partial<Parts>;
+};
+
+const adminTags = ['groupRequest', 'groupChange', 'groupFound', 'groupIntroduce', 'transferLeadership'] as const;
+
+const auditOf = async ({ audit, asks = [] }: InnerParts, { tags }: Envelope) => {
+  const { clientMessages = asks.length > 0 ? tags : [], requestsIn = () => 0 } = (await audit?.()) ?? {};
+  const ofClients = tags.filter((tag) => tag === 'inner' || (clientMessages as readonly string[]).includes(tag));
+  return { clientMessages: [...ofClients, ...adminTags], requestsIn };
+};
+
+const changesOption = {
+  type: 'boolean',
+  description: 'an operator replaces a member of one group, and founds the groups that join',
+} as const;
+
+/**
+ * Runs each host of `system` as the state machine of a Raft group. Nodes with the same `group` in the cluster
+ * configuration replicate one host. The result has the spec and the invariants of `system`, and survives the loss of a
+ * minority of each group. Throws a `ModuleFault` if `system` is not safe when packets are lost and duplicated.
+ */
+export const replicated = <T extends ActionTypes & SystemTypes, H = unknown>(
+  system: TypedSystem<T>,
+  given: ReplicatedOptions<T, H> = {},
+): ReplicatedSystem<T> => {
+  const options = given as unknown as ReplicatedOptions<SystemTypes>;
+  assertReplicable(system, options);
+  const parts = system.parts as unknown as InnerParts;
+  const { asks, askArguments, clients, simulation, stepInvariants = [], cluster: model } = parts;
+  const inner = innerOf(parts, options);
+  const known = typeof simulation === 'function' ? parts.claims : { safeUnder: networks, ...simulation };
+  const checked = { inner, model, stepInvariants, encode: codecOf(parts.schema).encode };
+  const result = systemOf<ReplicatedTypes>({
+    ...configurationParts(parts),
+    ...nodeParts(parts, inner),
+    protocol: groupProtocol(options.name ?? `${system.name}-replicated`, inner),
+    schema: inner.envelope.schema,
+    groups: true,
+    joins: true,
+    administrators: true,
+    host: async () => {
+      const { hostedGroups, hostedProtocol } = await import('./refinement/groups/host.js');
+      return hostedGroups(inner, (await options.machine?.()) ?? hostedProtocol(inner, parts.health));
+    },
+    cluster: (constants) => groupsCluster(checked, constants),
+    ...(asks && { asks }),
+    ...(askArguments && { askArguments }),
+    ...(clients && { clients: (constants) => groupClients(clients(constants.inner), inner.envelope, constants) }),
+    ...(known && { claims: claimsFrom(system.name, known) }),
+    simulation: async (application) => {
+      const { groupSimulation } = await import('./checks/groups/simulation.js');
+      const simulated = await (system as unknown as TypedSystem<ActionTypes & SystemTypes>).simulated(application);
+      return groupSimulation(inner, simulated, claimsFrom(system.name, simulated.claims), options.simulation);
+    },
+    ...(parts.plain && { plain: plainGroups(parts.plain) }),
+    simulationOptions: { ...parts.simulationOptions, handOvers: handOversOption, changes: changesOption },
+    audit: () => auditOf(parts, inner.envelope),
+  });
+  const applied: ReplicatedSystem<SystemTypes>['applied'] = (...args) => entryApplied(inner, ...args).machine;
+  const modelOnSpec = async (of: GroupModelParts<SystemTypes>) =>
+    (await import('./checks/groups/model.js')).groupModel(inner, of);
+  return Object.assign(result, { applied, modelOnSpec }) as unknown as ReplicatedSystem<T>;
+};

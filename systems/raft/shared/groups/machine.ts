@@ -1,0 +1,58 @@
+/** What a member's host code needs from the system that it replicates (groups/README.md, "Host code"). */
+import type { Codec, EndPoint } from '../../../../src/host/index.js';
+import type { Image, Pieces } from '../core.js';
+import type { Input, LoggedAction, Plan } from './entries.js';
+import type { Envelope, InnerMessage } from './messages.js';
+
+/** What host and protocol both know about the inner system's messages. */
+export interface InnerMessages {
+  readonly envelope: Envelope;
+  readonly inputs: Codec<Input>;
+  /** Whether a leader tries to answer the message without the log. */
+  readonly isRead: (message: InnerMessage) => boolean;
+  /** The inputs that the inner host gets from its runtime before all others. */
+  readonly firstInputs: (seed: number) => readonly InnerMessage[];
+}
+
+/** The effects of a `HostMachine`. */
+export interface MachineIo<M> {
+  /** Only a leader's messages leave the node. */
+  send(target: EndPoint, message: M): void;
+  /** Declares a change, as in `StepIo`. */
+  touch(component: string, key?: string | number): void;
+}
+
+/**
+ * The imperative code of one replicated host. `take` and `perform` must do exactly what the inner protocol does, on
+ * every member. The other methods are policy, and may use state that differs between members.
+ */
+export interface HostMachine<M> {
+  /** Starts an entry or a read, at this time of the log. */
+  begin(timeMs: number): void;
+  /** Consumes a packet. */
+  take(source: EndPoint, message: M): void;
+  /** Takes an action, or does nothing if it is not enabled. */
+  perform(action: LoggedAction): void;
+  /**
+   * Answers a read, and returns the witness of that inner action, or null for its first one. If the read would change
+   * the state, it does nothing and returns `undefined`.
+   */
+  answer(source: EndPoint, message: M): unknown;
+  /** The leader has accepted a message. Returns about how many bytes the reply will have, or 0 for a short one. */
+  expect(message: M): number;
+  /**
+   * The actions for an entry that the leader appends now. `isCurrent` says that all earlier entries with chosen
+   * witnesses are applied. Without inputs the result may be `undefined`, and `dueMs` must then have moved on.
+   */
+  plan(timeMs: number, hasInputs: boolean, isCurrent: boolean): Plan | undefined;
+  /** The time of the log at which the machine wants an entry without inputs; `Infinity` for never. */
+  dueMs(): number;
+  /** The state for a snapshot. Its head and pieces must equal those of the protocol's `StateImage`. */
+  capture(): Image;
+  /** A piece of what `capture` returned as `app`. */
+  readonly piece: Pieces['piece'];
+  /** Replaces the state, and declares that change. Returns false, and changes nothing, if the image is malformed. */
+  install(head: Uint8Array, pieces: readonly Uint8Array[]): boolean;
+  /** Whether the replicated host has left its cluster. */
+  readonly hasLeft: boolean;
+}
