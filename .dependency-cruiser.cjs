@@ -18,7 +18,7 @@ const tables = '^src/cli/(systems/|plants/plants\\.ts$|commands/demo\\.ts$|demo/
 
 /** A layer of a system, a transformer, the bootstrap or the replication library, and its entry point if it has one. */
 const door = (names) =>
-  `^(systems/[^/]+|systems/[^/]+/public|src/transformers/[^/]+|src/birth|src/replication)/(${names})(\\.ts$|/)`;
+  `^(systems/[^/]+|systems/[^/]+/public|src/transformers/[^/]+|src/birth|src/replication|src/mpcal|src/mpcal/resources/[^/]+)/(${names})(\\.ts$|/)`;
 
 const judged = ['src/refinement', 'src/host', 'src/network', 'src/protocol', 'src/spec', 'src/text'];
 
@@ -120,10 +120,11 @@ module.exports = {
       name: 'tla-loads-on-use',
       comment: 'other commands must not pay for loading the TLA+ compiler: reach it through import(...)',
       severity: 'error',
-      from: { path: '^src/', pathNot: '^src/(tla|vitest|cli/commands/explore/tla)/' },
-      to: { path: '^src/(tla|cli/commands/explore/tla)/', dynamic: false, dependencyTypesNot: ['type-only'] },
+      from: { path: '^src/', pathNot: '^src/(tla|mpcal|vitest|cli/commands/explore/tla)/' },
+      to: { path: '^src/(tla|mpcal|cli/commands/explore/tla)/', dynamic: false, dependencyTypesNot: ['type-only'] },
     },
     layer('system-stands-below-the-command-line', 'src/system', belowTools),
+    layer('mpcal-stands-on-system', 'src/mpcal', ['src/mpcal', 'src/tla', 'src/harness', ...belowTools]),
     layer('layers-stand-on-system', 'src/layers', ['src/layers', 'src/transformers/lift', ...belowTools]),
     layer(
       'replication-stands-on-system',

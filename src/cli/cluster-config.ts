@@ -3,6 +3,7 @@ import { dirname, join } from 'node:path';
 import { E } from '../spec/prelude.js';
 import {
   type ClusterConfig,
+  isSpecPath,
   locateMistake,
   parseConfig,
   readConfig,
@@ -10,6 +11,7 @@ import {
 } from '../system/cluster-file/cluster-file.js';
 import type { System } from '../system/define-system.js';
 import { UsageError } from '../system/tools/outcome.js';
+import { deployedSystemOf } from './systems/deployed.js';
 import { loadSystem, moduleOf, systemNames } from './systems/systems.js';
 
 /** A cluster, and the system that it runs. */
@@ -33,7 +35,7 @@ export const clusterFrom = async (text: string, path: string): Promise<LoadedClu
   // A file that names none is told of its other mistakes as one of the first system.
   const names = systemNames();
   const name = systemIn(text, names) ?? (names[0] as string);
-  const system = await loadSystem(name, dirname(path));
+  const system = await (isSpecPath(name) ? deployedSystemOf(path, text) : loadSystem(name, dirname(path)));
   const known = moduleOf(name, dirname(path)) === undefined ? names : [...names, name];
   const read = parseConfig(text, path, system === undefined ? [] : [system], known);
   if (E.isLeft(read)) throw new UsageError(...read.left);

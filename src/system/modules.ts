@@ -24,7 +24,7 @@ export class ModuleFault extends Error {
 
 /** Whether `name` is the path of a module, perhaps with `#` and the name of an export, and not a name. */
 export const isModulePath = (name: string): boolean =>
-  name.startsWith('file:') || /^\.{0,2}\//.test(name) || /\.m?[jt]s(#|$)/.test(name);
+  name.startsWith('file:') || /^\.{0,2}\//.test(name) || /\.m?[jt]s(#|$)|\.(tla|ya?ml)$/.test(name);
 
 /** `name` where it is no path, and else that path made absolute, as seen from `folder`. */
 export const placeFrom = (folder: string, name: string): string => {

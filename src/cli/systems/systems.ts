@@ -10,6 +10,7 @@ import { E } from '../../spec/prelude.js';
 import type { Runner, System } from '../../system/define-system.js';
 import { type Exports, importModule, isModulePath, packageFile, placeFrom } from '../../system/modules.js';
 import { UsageError } from '../../system/tools/outcome.js';
+import { deployedSystemIn, isDeployed } from './deployed.js';
 
 const own: Readonly<Record<string, () => Promise<System>>> = {
   ironrsm: async () => (await import('../../../systems/ironrsm/system.js')).ironrsm,
@@ -106,8 +107,9 @@ const adviceFor = (exports: Exports): string => {
     : `"${name}" is a SystemDefinition, which the command line cannot run. Export the result of defineSystem, and see "Migrate type parameters" in docs/compatibility.md`;
 };
 
-/** The system in a module. */
-export const systemIn = (module: string): Promise<System> => exportOf(module, isSystem, 'system', adviceFor);
+/** The system in a module, or that of a Modular PlusCal spec. */
+export const systemIn = async (module: string): Promise<System> =>
+  isDeployed(module) ? deployedSystemIn(module) : exportOf(module, isSystem, 'system', adviceFor);
 
 /**
  * The system of that name, or in the module of that path or package, seen from `folder`; `undefined` where there is

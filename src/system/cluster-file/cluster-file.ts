@@ -157,6 +157,9 @@ const systemOf = (value: unknown, names: readonly string[]): string | undefined 
   return isReplicated ? replicatedName(system) : system;
 };
 
+/** Whether the `system` of a configuration is a Modular PlusCal spec, which needs a deployment section. */
+export const isSpecPath = (system: string): boolean => system.endsWith('.tla');
+
 /** The system that a file's text selects among `names`; `undefined` where it is no text, or names none. */
 export const systemIn = (text: string, names: readonly string[] = []): string | undefined => {
   const document = documentIn(text, '');
@@ -184,7 +187,8 @@ export const parseConfig = (
   if (systemName !== undefined && E.isLeft(systemName)) return E.left(sentencesOf(systemName.left, where));
   const shape = systems.find((s) => s.name === system) ?? systems[0];
   if (shape === undefined) throw new Error(`the shape of ${String(system)} was not given`);
-  const decoded = clusterFileOf(shape, names).decode(system === undefined ? value : { ...(value as object), system });
+  const type = clusterFileOf(shape, names, isSpecPath(system ?? ''));
+  const decoded = type.decode(system === undefined ? value : { ...(value as object), system });
   if (E.isLeft(decoded)) return E.left(sentencesOf(decoded.left, where));
   const file = decoded.right;
   const nodes = file.nodes.map(
@@ -223,9 +227,11 @@ export const parseConfig = (
 
 /**
  * Adds the location to a system's objection to a configuration that `parseConfig` accepted. If the objection is about
- * parameters, it gets the line of the first one that the file sets, and says which of the others are defaults.
+ * parameters, it gets the line of the first one that the file sets, and says which of the others are defaults. An
+ * objection that starts with a file and a line is returned as it is.
  */
 export const locateMistake = (mistake: string, text: string, name: string, { parameters }: SystemShape): string => {
+  if (/^[^\n]*?\.\w+:\d+(:\d+)?: /.test(mistake)) return mistake;
   const { value, lineOf } = parseYaml(text, isText);
   const written = (value as { readonly parameters?: object | null }).parameters ?? {};
   const named = [...new Set(mistake.match(/\w+/g))].filter((word) => Object.hasOwn(parameters, word));

@@ -331,8 +331,8 @@ const parametersOf = (shape: SystemShape) =>
     {},
   );
 
-/** The file of a cluster of the system `shape`; `systems` are the names of all. */
-export const clusterFileOf = (shape: SystemShape, systems: readonly string[]) => {
+/** The file of a cluster of the system `shape`; `systems` are the names of all. A spec checks its own deployment. */
+export const clusterFileOf = (shape: SystemShape, systems: readonly string[], hasDeployment = false) => {
   const hasApplication = shape.applications.length > 0;
   const application = { application: applicationOf(shape) };
   return exactly(
@@ -343,6 +343,7 @@ export const clusterFileOf = (shape: SystemShape, systems: readonly string[]) =>
       network: section(network),
       keys,
       users,
+      ...(hasDeployment && { deployment: t.unknown }),
       ...((shape.administrators ?? false) === false ? {} : { administrators: section(administrators, []) }),
     },
     {

@@ -6,9 +6,14 @@ import { Atom, type StringTable } from './value.js';
 const computedRank = 2 ** 30;
 
 export class Atoms implements StringTable {
-  readonly #ranks = new Map<string, number>();
+  readonly #ranks: Map<string, number>;
   readonly #strings = new Map<string, Atom>();
   readonly #modelValues = new Map<string, Atom>();
+
+  /** A table with the order of `ordered`, if given. It can be dropped, so that computed strings do not pile up. */
+  constructor(ordered?: Atoms) {
+    this.#ranks = ordered === undefined ? new Map() : ordered.#ranks;
+  }
 
   /** Gives `text` the next place in the order of atoms, unless it has one. Call it before the atom is made. */
   rank(text: string): void {

@@ -1,6 +1,7 @@
 /** The canaries: one change of a system for each check that must report it. */
 import type { StepIo } from '../../../host/step/step-io.js';
 import type { Successor } from '../../../protocol/protocol.js';
+import { isPlainObject } from '../../../protocol/values/kind.js';
 import type { ModelOf, SystemTypes } from '../../../refinement/system-types.js';
 import { holds, violated } from '../../../spec/check.js';
 import { O } from '../../../spec/prelude.js';
@@ -73,10 +74,18 @@ const hostCanaries = <T extends SystemTypes>(
     },
   });
   const { protocol } = definition.refinement;
+  // The real state goes on out of sight. Otherwise a later action of the same step would be refused as not enabled,
+  // and the comparison of states, which this canary tests, would never run.
+  const hidden = new WeakMap<object, T['state']>();
   const resting: typeof protocol = {
     ...protocol,
     step: (state, step) =>
-      O.map((next: Successor<T['state'], T['message']>) => ({ ...next, state }))(protocol.step(state, step)),
+      O.map((next: Successor<T['state'], T['message']>) => {
+        if (typeof state !== 'object' || state === null || !isPlainObject(state)) return { ...next, state };
+        const shown = { ...state };
+        hidden.set(shown, next.state);
+        return { ...next, state: shown };
+      })(protocol.step(hidden.get(state as object) ?? state, step)),
   };
   return [
     {

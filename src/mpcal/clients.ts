@@ -1,0 +1,87 @@
+/** The clients of a compiled system: their messages, and how their histories are checked. */
+import { type Call, type CallModel, type ModelName, modelNames, type Result } from '../checks/linearizability/index.js';
+import { callKey, callText } from '../checks/linearizability/value.js';
+import { checkedBy } from '../checks/simulator/asking-users.js';
+import type { ClientWords } from '../client/asking.js';
+import type { EndPoint } from '../spec/endpoint.js';
+import { E, O } from '../spec/prelude.js';
+import { wordsOf } from '../system/ask-words.js';
+import type { ClientParts } from '../system/asked-system.js';
+import { requestArgumentsIn } from './deployment/client-section.js';
+import type { ClusterLayout } from './deployment/cluster-layout.js';
+import type { Entry } from './deployment/entry.js';
+import type { NodeMessage } from './shared/messages.js';
+import { dataIn, isModelValue, show } from './values/index.js';
+
+/** A reply's result for a client: a model value is null, and a compound value is its TLA+ text. */
+export const resultIn = (text: string): Result | undefined => {
+  const value = dataIn(text);
+  if (typeof value !== 'object') return value;
+  return isModelValue(value) ? null : show(value);
+};
+
+/** The nodes that take requests. If nodes keep the sessions, a retry must reach the same one, so only the first does. */
+export const targetsOf = (layout: ClusterLayout, nodes: readonly EndPoint[]): readonly EndPoint[] => {
+  const { uses, section } = layout.deployment;
+  const readers = uses.filter(({ resource }) => resource === 'input').flatMap((use) => layout.processesOf(use));
+  const targets = nodes.filter((_, i) => readers.some(({ node }) => node === i + 1));
+  return section.at('clients').at('sessions').value === 'node' ? targets.slice(0, 1) : targets;
+};
+
+/** Requests are lines such as `put a 1`. Clients on one socket need different sessions. */
+export const clientWords = (
+  nodes: readonly EndPoint[],
+  session = 0,
+  targets = nodes,
+): ClientWords<NodeMessage, string, Result> => ({
+  targets,
+  request: (asked, seqno) => {
+    const [name = '', ...args] = wordsOf(asked);
+    return { tag: 'request', session, seqno, name, args };
+  },
+  answer: (_, seqno, message) =>
+    message.tag === 'reply' && message.session === session && message.seqno === seqno
+      ? resultIn(message.result)
+      : undefined,
+  redirect: (_, seqno, message) =>
+    message.tag === 'redirect' && message.session === session && message.seqno === seqno
+      ? nodes[message.node - 1]
+      : undefined,
+});
+
+/** For a deployment that names no model. It refuses only errors, which no node sends and the checker's self-test does. */
+const anyResult: CallModel<null, Call, Result> = {
+  name: 'any result',
+  init: null,
+  step: (_, __, output) => (typeof output === 'object' && output !== null ? O.none : O.some(null)),
+  stateKey: () => '',
+  partition: callKey,
+  operationKey: callKey,
+  describe: callText,
+  describeState: () => 'any',
+  read: (op, output) => E.right({ op, output }),
+};
+
+/** The linearizability model that the `clients` part names. Throws a `TlaError`. */
+export const modelIn = (clients: Entry): ModelName | undefined =>
+  clients.at('model').isGiven ? clients.at('model').choice(modelNames) : undefined;
+
+export const clientPartsOf = (layout: ClusterLayout, nodes: readonly EndPoint[]): ClientParts<NodeMessage> => {
+  const clients = layout.deployment.section.at('clients');
+  const requests = requestArgumentsIn(clients);
+  const model = modelIn(clients);
+  return {
+    ...clientWords(nodes, 0, targetsOf(layout, nodes)),
+    ...(model === undefined ? checkedBy(anyResult) : { model }),
+    call: ({ message }) => {
+      const names = message.tag === 'request' ? requests.get(message.name) : undefined;
+      if (message.tag !== 'request' || names?.length !== message.args.length) return undefined;
+      const key = message.args[names.indexOf('key')];
+      return {
+        op: message.name,
+        args: message.args.filter((_, i) => names[i] !== 'key'),
+        ...(key !== undefined && { key }),
+      };
+    },
+  };
+};

@@ -1,0 +1,111 @@
+/** A spec with its deployment section (docs/deployment.md), checked as far as is possible without a cluster. */
+import { dirname, resolve } from 'node:path';
+import { parseYaml } from '../../text/yaml.js';
+import { withinStack } from '../../tla/model/spec.js';
+import { variableResources } from '../program/instances.js';
+import { kindNamed } from '../resources/kinds.js';
+import type { ResourceKind, Use } from '../shared/resource.js';
+import { type Assignment, assignmentsOf, defaultAssignments, deployedInstances } from './assignments.js';
+import { Entry } from './entry.js';
+import { linkSpec } from './linked-spec.js';
+import { LoweredSpec } from './lowered-spec.js';
+
+/** The parameters that share one resource on each node. */
+export interface ResourceGroup {
+  readonly name: string;
+  readonly kind: ResourceKind;
+  readonly uses: Use[];
+  /** The first of its entries in `resources`. */
+  readonly entry: Entry;
+  readonly options: Map<string, Entry>;
+}
+
+export interface Deployment {
+  /** The name of the module. */
+  readonly name: string;
+  /** The whole cluster configuration. */
+  readonly file: Entry;
+  readonly section: Entry;
+  readonly lowered: LoweredSpec;
+  /** Every `ref` parameter of the instances that run on nodes. */
+  readonly uses: readonly Use[];
+  readonly groups: readonly ResourceGroup[];
+  /** The assumptions that the section accepts. */
+  readonly accepted: readonly string[];
+}
+
+const sectionKeys = [
+  'constants',
+  'processes',
+  'resources',
+  'clients',
+  'either',
+  'host',
+  'invariants',
+  'accept',
+  'simulation',
+];
+
+const simulationKeys = ['nodes', 'constants', 'requests', 'tolerates', 'eventually'];
+
+const addOptions = ({ options, kind, name }: ResourceGroup, entry: Entry): void => {
+  for (const [key, option] of entry.isMap ? entry.entries(['resource', ...kind.options]) : []) {
+    const other = options.get(key);
+    if (other !== undefined && JSON.stringify(other.value) !== JSON.stringify(option.value))
+      option.refuse(`${other.place} gives the same resource, ${name}, another ${key}; make them equal`);
+    if (key !== 'resource') options.set(key, option);
+  }
+};
+
+const groupsOf = async (assignments: readonly Assignment[], uses: readonly Use[]): Promise<ResourceGroup[]> => {
+  const groups: ResourceGroup[] = [];
+  for (const use of uses) {
+    const entry = assignments[use.id]?.entry as Entry;
+    if (variableResources.includes(use.resource)) {
+      if (entry.isMap) entry.entries(['resource']);
+      continue;
+    }
+    const kind = await kindNamed(use.resource, entry);
+    let group = groups.find((one) => one.kind === kind && (kind.isPerNode || one.uses[0]?.variable === use.variable));
+    if (group === undefined) {
+      const plain = kind.isPerNode ? (kind.names[0] as string) : use.variable;
+      const name = groups.some((other) => other.name === plain) ? `${plain} (${use.parameter})` : plain;
+      group = { name, kind, uses: [], entry, options: new Map() };
+      groups.push(group);
+    }
+    group.uses.push(use);
+    addOptions(group, entry);
+  }
+  return groups;
+};
+
+/** Loads the cluster configuration at `path`, whose contents are `text`. Throws a `TlaError` or a `TextError`. */
+export const loadDeployment = async (path: string, text: string): Promise<Deployment> => {
+  const file = new Entry(path, parseYaml(text));
+  const section = file.at('deployment');
+  if (!section.isGiven)
+    file
+      .at('system')
+      .refuse('a .tla file needs a "deployment" section with its processes and resources; see docs/deployment.md');
+  section.entries(sectionKeys);
+  section.at('simulation').entries(simulationKeys);
+  const specPath = resolve(dirname(path), file.at('system').text());
+  const spec = withinStack(() => linkSpec(specPath, section.at('constants'), section.at('simulation').at('constants')));
+  const deployed = deployedInstances(spec.algorithm, section.at('processes'));
+  const assignments = assignmentsOf(spec.algorithm, deployed, section.at('resources'));
+  const lowered = withinStack(() => new LoweredSpec(spec, deployed, assignments));
+  const { uses } = lowered;
+  const accepted = section
+    .at('accept')
+    .items()
+    .map((item) => item.text());
+  return { name: spec.name, file, section, lowered, uses, groups: await groupsOf(assignments, uses), accepted };
+};
+
+/** Lowers every instance of the spec at `path`, for generating code without a deployment. Throws a `TlaError`. */
+export const lowerWithoutDeployment = (path: string): LoweredSpec =>
+  withinStack(() => {
+    const nothing = new Entry(path, parseYaml(''));
+    const spec = linkSpec(path, nothing, nothing);
+    return new LoweredSpec(spec, spec.algorithm.instances, defaultAssignments(spec.algorithm));
+  });

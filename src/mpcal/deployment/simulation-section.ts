@@ -1,0 +1,57 @@
+/** Reads the `simulation` part of a deployment section. */
+import { askedOf, wordsOf } from '../../system/ask-words.js';
+import { requestArgumentsIn } from './client-section.js';
+import type { Deployment } from './deployment.js';
+import { type Entry, expectedAmong } from './entry.js';
+
+export interface SimulationSettings {
+  /** The smallest and the largest number of nodes. */
+  readonly least: number;
+  readonly most: number;
+  /** What simulated clients send. */
+  readonly asks: readonly string[];
+  /** How many nodes may be lost for good. */
+  readonly tolerates: 'none' | 'minority' | 'allButOne';
+  readonly eventually: Entry | undefined;
+}
+
+const nodesMax = 64;
+
+const sizesIn = (entry: Entry, fallback: number): readonly [number, number] => {
+  const { value = fallback } = entry;
+  const [least, most, ...rest] = Array.isArray(value) ? (value as unknown[]) : [value, value];
+  const isSize = (size: unknown): size is number =>
+    Number.isInteger(size) && (size as number) >= 1 && (size as number) <= nodesMax;
+  if (isSize(least) && isSize(most) && least <= most && rest.length === 0) return [least, most];
+  return entry.refuse(`expected a number of nodes from 1 to ${nodesMax}, or a range such as [3, 5]`);
+};
+
+const asksIn = (entry: Entry, requests: ReadonlyMap<string, readonly string[]>): string[] => {
+  if (!entry.isGiven)
+    return [
+      ...new Set(
+        [...requests].flatMap(([name, args]) => ['a', 'b'].map((word) => askedOf([name, ...args.map(() => word)]))),
+      ),
+    ];
+  return entry.items().map((item) => {
+    const [name = '', ...args] = wordsOf(item.text());
+    const expected =
+      requests.get(name) ?? item.refuse(`there is no request "${name}"; ${expectedAmong(name, [...requests.keys()])}`);
+    if (expected.length !== args.length) item.refuse(`expected "${[name, ...expected].join(' ')}"`);
+    return item.text();
+  });
+};
+
+/** Throws a `TlaError`. */
+export const simulationSettingsOf = ({ file, section }: Deployment): SimulationSettings => {
+  const simulation = section.at('simulation');
+  const [least, most] = sizesIn(simulation.at('nodes'), Math.max(1, file.at('nodes').items().length));
+  const eventually = simulation.at('eventually');
+  return {
+    least,
+    most,
+    asks: asksIn(simulation.at('requests'), requestArgumentsIn(section.at('clients'))),
+    tolerates: simulation.at('tolerates').choice(['none', 'minority', 'allButOne']),
+    eventually: eventually.isGiven ? eventually : undefined,
+  };
+};

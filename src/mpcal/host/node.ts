@@ -1,0 +1,173 @@
+/** The host of a compiled system. It delivers packets to the resources, and runs the processes in turn. */
+import type { ActionRecord } from '../../host/action-record.js';
+import type { Host } from '../../host/host.js';
+import type { StepIo } from '../../host/step/step-io.js';
+import { bootSource } from '../../spec/boot.js';
+import type { Packet } from '../../spec/packet.js';
+import { scrambled } from '../shared/choices.js';
+import { type Addresses, idleLabelsMax, type NodeLayout, type ProcessState, type Variables } from '../shared/layout.js';
+import { type NodeMessage, requestOf, statusOf } from '../shared/messages.js';
+import { dataIn } from '../values/parse.js';
+import { textOf } from '../values/text.js';
+import type { CompiledSpec } from './compiled.js';
+import { HostProcess } from './process.js';
+import { NodeResources } from './resources.js';
+
+type Io = StepIo<NodeMessage, ActionRecord>;
+
+const packetsMax = 256;
+
+/** The labels that a process may run before the next process has its turn. */
+const turnLabelsMax = 1024;
+
+/** A step ends after this many actions, even if a process never blocks. */
+const stepActionsMax = 4096;
+
+export class CompiledNode implements Host<NodeMessage, ActionRecord> {
+  variables: Variables;
+  readonly processes: readonly HostProcess[];
+  readonly resources: NodeResources;
+  /** Labels that have run since the process started. */
+  labelCount = 0;
+  readonly #layout: NodeLayout;
+  readonly #addresses: Addresses;
+  /** Grows whenever something happens that a blocked process may be waiting for. */
+  #effects = 0;
+  #actionsLeft = 0;
+  #isUnfinished = false;
+
+  constructor(layout: NodeLayout, addresses: Addresses, compiled: CompiledSpec) {
+    const labels = compiled(layout.runtime);
+    this.#layout = layout;
+    this.#addresses = addresses;
+    this.variables = layout.variables;
+    this.resources = new NodeResources(layout, addresses);
+    this.processes = layout.processes.map((_, i) => new HostProcess(layout, i, labels, this.resources));
+  }
+
+  get processStates(): ProcessState[] {
+    return this.processes.map(({ state }) => state);
+  }
+
+  next(io: Io): void {
+    const packets = io.receiveAll(packetsMax);
+    this.resources.nowMs = io.clock();
+    for (let index = 0; index < packets.length; index++)
+      this.#complete(io, { action: this.#deliver(packets[index] as Packet<NodeMessage>), index });
+    this.#effects++;
+    this.#actionsLeft = stepActionsMax;
+    do {
+      const effects = this.#effects;
+      this.#tick(io);
+      for (const process of this.processes) if (process.blockedAt !== this.#effects) this.#run(io, process);
+      this.#acquire(io);
+      this.#isUnfinished = this.#effects !== effects;
+    } while (this.#isUnfinished && this.#actionsLeft > 0);
+  }
+
+  /** Every process is blocked once a step has finished, so only a packet or a resource's timer can change that. */
+  wakeAtMs(): number {
+    return this.#isUnfinished ? 0 : this.resources.dueAtMs();
+  }
+
+  /** Returns the name of the action. */
+  #deliver({ source, message }: Packet<NodeMessage>): string {
+    const { resources } = this;
+    switch (message.tag) {
+      case 'resource': {
+        const node = this.#addresses.nodes.indexOf(source) + 1;
+        if (node === 0) return 'ignore';
+        const payload = dataIn(message.payload);
+        if (payload === undefined || resources.all[message.resource]?.receive?.(node, payload) !== true) this.#drop();
+        return 'deliver';
+      }
+      case 'request':
+        if (resources.all.find(({ request }) => request)?.request?.(requestOf(source, message)) !== true) this.#drop();
+        return 'request';
+      case 'statusRequest':
+        resources.sends.push([source, statusOf(message.nonce, this.#layout, this.processStates, resources.dropped)]);
+        return 'status';
+      case 'boot':
+        if (source !== bootSource) return 'ignore';
+        for (const resource of resources.all) resource.boot?.(message.seed);
+        return 'boot';
+      default:
+        return 'ignore';
+    }
+  }
+
+  #drop(): void {
+    this.resources.dropped++;
+    this.resources.sends.length = 0;
+  }
+
+  /** Records an action, and releases what it has sent. */
+  #complete(io: Io, record: ActionRecord): void {
+    const { sends } = this.resources;
+    io.record(record);
+    for (const [target, message] of sends) io.send(target, message);
+    sends.length = 0;
+  }
+
+  #completeEffect(io: Io, record: ActionRecord): void {
+    this.#complete(io, record);
+    this.#effects++;
+    this.#actionsLeft--;
+  }
+
+  #tick(io: Io): void {
+    const { all, nowMs } = this.resources;
+    for (let i = 0; i < all.length; i++) {
+      if ((all[i]?.dueAtMs?.() ?? Infinity) > nowMs) continue;
+      all[i]?.tick?.();
+      this.#completeEffect(io, { action: 'tick', witness: i });
+    }
+  }
+
+  #acquire(io: Io): void {
+    const { all, wants, sends } = this.resources;
+    for (const [index, wanted] of wants.splice(0)) {
+      if (all[index]?.acquire?.(wanted) === true)
+        this.#completeEffect(io, { action: 'acquire', witness: [index, textOf(wanted)] });
+      else sends.length = 0;
+    }
+  }
+
+  /**
+   * Runs a process until it blocks. Labels without effect are recorded only once it is known that they do not form a
+   * loop. If they do, the process goes back to the start of the loop and waits there.
+   */
+  #run(io: Io, process: HostProcess): void {
+    let visited = [process.state];
+    const unrecorded: ActionRecord[] = [];
+    for (let count = 0; count < turnLabelsMax; count++) {
+      const done = process.next(this.variables, scrambled(this.resources.nowMs + this.labelCount), visited);
+      if (done === undefined) {
+        const kept = Math.min(process.loopsTo, unrecorded.length);
+        process.state = visited[kept] as ProcessState;
+        process.blockedAt = this.#effects;
+        this.#record(io, unrecorded.slice(0, kept));
+        return;
+      }
+      process.state = done.state;
+      if (!done.hasEffect && visited.length <= idleLabelsMax) {
+        visited.push(done.state);
+        unrecorded.push(done.record);
+        continue;
+      }
+      this.variables = done.variables;
+      this.#record(io, unrecorded.splice(0));
+      this.#completeEffect(io, done.record);
+      this.labelCount++;
+      visited = [done.state];
+    }
+    this.#record(io, unrecorded);
+    this.#effects++;
+  }
+
+  #record(io: Io, records: readonly ActionRecord[]): void {
+    for (const record of records) io.record(record);
+    this.labelCount += records.length;
+    this.#actionsLeft -= records.length;
+  }
+}

@@ -1,0 +1,164 @@
+/** A process on a node: it attempts its next label, and aborts and retries until one way through it succeeds. */
+import type { ActionRecord } from '../../host/action-record.js';
+import { Choices } from '../shared/choices.js';
+import { failAssertion, inLabel } from '../shared/failure.js';
+import { actionOf, type NodeLayout, type PlacedProcess, type ProcessState, type Variables } from '../shared/layout.js';
+import type { HostResource, Use } from '../shared/resource.js';
+import { elementsOf } from '../values/contents.js';
+import { type Data, DataError } from '../values/data.js';
+import { same } from '../values/order.js';
+import { textOf } from '../values/text.js';
+import type { Attempt, CompiledLabel, CompiledLabels } from './compiled.js';
+import type { NodeResources } from './resources.js';
+
+interface Parameter {
+  readonly use: Use;
+  readonly resource: HostResource<unknown>;
+  readonly isObserved: boolean;
+}
+
+/** A label that has run. */
+export interface Completed {
+  readonly record: ActionRecord;
+  readonly state: ProcessState;
+  /** The node's variables afterwards. */
+  readonly variables: Variables;
+  /** Whether other processes or nodes can tell that the label has run. */
+  readonly hasEffect: boolean;
+}
+
+export class HostProcess implements Attempt<Record<string, Data>, Record<string, Data>> {
+  state: ProcessState;
+  /** The node's count of effects when this process last blocked. */
+  blockedAt = -1;
+  /** After `next` has blocked: the earliest of the visited states that an attempt led back to, or `Infinity`. */
+  loopsTo = Infinity;
+  readonly self: Data;
+  locals: Record<string, Data> = {};
+  variables: Record<string, Data> = {};
+  readonly #index: number;
+  readonly #instance: string;
+  readonly #rotatesEither: boolean;
+  readonly #labels: ReadonlyMap<string, { readonly run: CompiledLabel; readonly action: string }>;
+  readonly #parameters = new Map<string, Parameter>();
+  readonly #resources: NodeResources;
+  readonly #used: HostResource<unknown>[] = [];
+  #choices: Choices | undefined = undefined;
+  #witness: (number | string)[] = [];
+  #start = 0;
+
+  constructor(layout: NodeLayout, index: number, labels: CompiledLabels, resources: NodeResources) {
+    const { instance, self, initial } = layout.processes[index] as PlacedProcess;
+    this.state = initial;
+    this.self = self;
+    this.#index = index;
+    this.#instance = instance;
+    this.#rotatesEither = layout.rotatesEither;
+    this.#resources = resources;
+    this.#labels = new Map(
+      Object.entries(labels[instance] ?? {}).map(([location, run]) => [
+        location,
+        { run, action: actionOf(instance, location) },
+      ]),
+    );
+    for (const [i, { uses, kind }] of layout.resources.entries())
+      for (const use of uses.filter((one) => one.instance === instance)) {
+        const resource = resources.all[i] as HostResource<unknown>;
+        this.#parameters.set(use.parameter, { use, resource, isObserved: kind.isObserved === true });
+      }
+  }
+
+  /**
+   * Runs the next label; `undefined` if it blocks. `start` varies the choices. A way through the label that has no
+   * effect and leads to one of the `visited` states counts as blocked.
+   */
+  next(variables: Variables, start: number, visited: readonly ProcessState[]): Completed | undefined {
+    const label = this.#labels.get(this.state.pc);
+    this.loopsTo = Infinity;
+    if (label === undefined) return undefined;
+    this.#start = start;
+    this.#choices = undefined;
+    do {
+      const state = this.#attempt(label.run, variables);
+      if (state === undefined) continue;
+      const hasChanged = !same(this.variables, variables);
+      const hasEffect = this.#commit() || hasChanged;
+      const earlier = hasEffect
+        ? -1
+        : visited.findIndex(({ pc, locals }) => pc === state.pc && same(locals, state.locals));
+      const record = { action: label.action, witness: this.#witness };
+      if (earlier < 0) return { record, state, variables: hasChanged ? this.variables : variables, hasEffect };
+      this.loopsTo = Math.min(this.loopsTo, earlier);
+    } while (this.#hasOtherChoices());
+    return undefined;
+  }
+
+  read(parameter: string, path: readonly Data[]): Data | undefined {
+    const { use, resource, isObserved } = this.#enter(parameter);
+    const value = resource.read({ use, self: this.self, path });
+    if (isObserved && value !== undefined) this.#witness.push(textOf(value));
+    return value;
+  }
+
+  write(parameter: string, path: readonly Data[], value: Data): boolean {
+    const { use, resource } = this.#enter(parameter);
+    return resource.write({ use, self: this.self, path }, value);
+  }
+
+  either(count: number): number {
+    return this.#choose(count, this.#rotatesEither ? this.#start : 0);
+  }
+
+  pick(set: Data): Data | undefined {
+    const elements = elementsOf(set);
+    return elements.length === 0 ? undefined : elements[this.#choose(elements.length, this.#start)];
+  }
+
+  fail(assertion: string, place: string): never {
+    return failAssertion(assertion, place);
+  }
+
+  #attempt(run: CompiledLabel, variables: Variables): ProcessState | undefined {
+    this.locals = { ...this.state.locals };
+    this.variables = { ...variables };
+    this.#witness = [this.#index];
+    try {
+      const pc = run(this as unknown as Attempt<never, never>);
+      if (pc !== undefined) return { pc, locals: this.locals };
+    } catch (error) {
+      throw inLabel(error, this.#instance, this.self, this.state.pc);
+    }
+    while (this.#used.length > 0) this.#used.pop()?.abort();
+    this.#resources.sends.length = 0;
+    return undefined;
+  }
+
+  /** Returns whether a resource has changed or sent something. */
+  #commit(): boolean {
+    let hasChanged = false;
+    for (const resource of this.#used) if (resource.commit()) hasChanged = true;
+    this.#used.length = 0;
+    return hasChanged || this.#resources.sends.length > 0;
+  }
+
+  #hasOtherChoices(): boolean {
+    return this.#choices?.advance() ?? false;
+  }
+
+  #choose(count: number, start: number): number {
+    this.#choices ??= new Choices();
+    const choice = this.#choices.choose(count, start);
+    this.#witness.push(choice);
+    return choice;
+  }
+
+  #enter(name: string): Parameter {
+    const parameter = this.#parameters.get(name);
+    if (parameter === undefined)
+      throw new DataError(
+        `the compiled code expects a resource behind ${name}; run ironkeel compile with this configuration`,
+      );
+    if (!this.#used.includes(parameter.resource)) this.#used.push(parameter.resource);
+    return parameter;
+  }
+}

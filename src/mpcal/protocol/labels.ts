@@ -1,0 +1,117 @@
+/** The actions that run labels: replaying a witness, and finding one when the protocol runs without a host. */
+import { Choices, scrambled } from '../shared/choices.js';
+import { idleLabelsMax, type ProcessState } from '../shared/layout.js';
+import type { Data } from '../values/data.js';
+import { same } from '../values/order.js';
+import { dataIn } from '../values/parse.js';
+import { textOf } from '../values/text.js';
+import { type Decisions, LabelRun } from './label-run.js';
+import type { Machine, NodeState } from './state.js';
+import { type NodeSuccessor, Transaction } from './transaction.js';
+
+/** The position of the process on its node, then its choices and the JSON of its observed reads, in their order. */
+export type LabelWitness = readonly (number | string)[];
+
+class Replay implements Decisions {
+  readonly #witness: LabelWitness;
+  #next = 1;
+
+  constructor(witness: LabelWitness) {
+    this.#witness = witness;
+  }
+
+  get isUsedUp(): boolean {
+    return this.#next === this.#witness.length;
+  }
+
+  choose(count: number): number | undefined {
+    const choice = this.#witness[this.#next++];
+    return typeof choice === 'number' && Number.isInteger(choice) && choice >= 0 && choice < count ? choice : undefined;
+  }
+
+  observed(): Data | null {
+    const text = this.#witness[this.#next++];
+    return (typeof text === 'string' ? dataIn(text) : undefined) ?? null;
+  }
+
+  onObserved(): void {}
+}
+
+/** Where `witness` leads; `undefined` if the label does not allow it. */
+export const replayLabel = (
+  machine: Machine,
+  s: NodeState,
+  nowMs: number,
+  witness: LabelWitness,
+): NodeSuccessor | undefined => {
+  const replay = new Replay(witness);
+  const next = new LabelRun(new Transaction(machine, s, nowMs), witness[0] as number, replay).run();
+  return replay.isUsedUp ? next : undefined;
+};
+
+/** Each attempt of the process's next label, with its result if it does not block. */
+function* attemptsOf(
+  machine: Machine,
+  s: NodeState,
+  nowMs: number,
+  process: number,
+): Generator<readonly [LabelRun, NodeSuccessor | undefined, LabelWitness]> {
+  const choices = new Choices();
+  const start = scrambled(nowMs);
+  do {
+    const witness: (number | string)[] = [process];
+    const run = new LabelRun(new Transaction(machine, s, nowMs), process, {
+      choose: (count, kind) => {
+        const choice = choices.choose(count, kind === 'with' || machine.layout.rotatesEither ? start : 0);
+        witness.push(choice);
+        return choice;
+      },
+      observed: () => undefined,
+      onObserved: (value) => witness.push(textOf(value)),
+    });
+    yield [run, run.run(), witness];
+  } while (choices.advance());
+}
+
+/**
+ * A witness for the process's next label; `undefined` if it blocks. A label that only starts a loop without effect is
+ * not offered either, because a node that took it would never sleep.
+ */
+export const findLabel = (
+  machine: Machine,
+  from: NodeState,
+  nowMs: number,
+  process: number,
+): LabelWitness | undefined => {
+  const visited = [from.processes[process] as ProcessState];
+  let first: LabelWitness | undefined;
+  for (let s: NodeState | undefined = from; s !== undefined && visited.length <= idleLabelsMax; ) {
+    const attempts = attemptsOf(machine, s, nowMs, process);
+    let returnsToStart = false;
+    s = undefined;
+    for (const [run, next, witness] of attempts) {
+      if (next === undefined) continue;
+      if (run.hasEffect) return first ?? witness;
+      const reached = next.state.processes[process] as ProcessState;
+      const earlier = visited.findIndex(({ pc, locals }) => pc === reached.pc && same(locals, reached.locals));
+      returnsToStart ||= earlier === 0;
+      if (earlier >= 0) continue;
+      visited.push(reached);
+      first ??= witness;
+      s = next.state;
+      break;
+    }
+    if (s === undefined && returnsToStart) return undefined;
+  }
+  return first;
+};
+
+/** What the blocked attempts of all processes ask their resources to acquire: a position, and the JSON of a value. */
+export const wantsOf = (machine: Machine, s: NodeState, nowMs: number): (readonly [number, string])[] => {
+  if (machine.layout.resources.every(({ resource }) => resource.model.acquire === undefined)) return [];
+  return s.processes.flatMap((_, process) => {
+    const attempts = [...attemptsOf(machine, s, nowMs, process)];
+    const wants = attempts.flatMap(([run, next]) => (next === undefined ? (run.transaction.wants ?? []) : []));
+    return wants.map(([resource, wanted]) => [resource, textOf(wanted)] as const);
+  });
+};

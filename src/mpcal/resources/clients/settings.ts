@@ -1,0 +1,105 @@
+/** What both sides of client input and output share: how requests become values, and values replies. */
+import type { Access, ClientReply, ClientRequest, RequestForm, ResourceSetup, Use } from '../../shared/resource.js';
+import { asInteger, type Data, DataError, isRecord, mismatch, recordOf, textOf } from '../../values/index.js';
+
+/** Identifies a request. */
+export interface RequestId {
+  readonly client: string;
+  readonly seqno: number;
+}
+
+export interface QueuedRequest extends RequestId {
+  readonly value: Data;
+}
+
+/** A client's latest request, and its result once there is one. */
+export interface Session extends RequestId {
+  readonly result: Data | null;
+}
+
+export interface ClientsState {
+  /** The requests that no process has read yet, oldest first. */
+  readonly queue: readonly QueuedRequest[];
+  /** The remaining fields stay empty unless the node keeps the sessions. */
+  readonly sessions: readonly Session[];
+  /** The number of sessions that were ever opened. A new one replaces the oldest. */
+  readonly opened: number;
+  /** The request that each process has read last and not answered, by `processKeyOf`. */
+  readonly serving: Readonly<Record<string, RequestId>>;
+}
+
+export const initialState: ClientsState = { queue: [], sessions: [], opened: 0, serving: {} };
+
+export const queueLengthMax = 4096;
+
+export const sessionsMax = 1024;
+
+export const processKeyOf = ({ use, self }: Access): string => textOf([use.instance, self]);
+
+/** Throws a `DataError` unless the parameter has this resource. */
+export const expectResource = ({ resource, parameter }: Use, expected: 'input' | 'output'): void => {
+  if (resource !== expected)
+    throw new DataError(
+      `${parameter} is an ${resource}, so it cannot be ${expected === 'input' ? 'read' : 'assigned'}`,
+    );
+};
+
+export interface ClientsSettings {
+  readonly keepsSessions: boolean;
+  /** What `input` yields for a request; `undefined` if the request has the wrong shape, or nothing here reads it. */
+  inputOf(request: ClientRequest): Data | undefined;
+  resultOf(output: Data): Data;
+  /** For a spec that keeps the sessions: the reply that `output` stands for; `undefined` if it names no client. */
+  replyIn(output: Data): (RequestId & { readonly reply: ClientReply }) | undefined;
+}
+
+const builderOf = (name: string, { arguments: names, value }: RequestForm): ((request: ClientRequest) => Data) => {
+  if (value !== undefined) return ({ args, client, seqno }) => value(...args, client, seqno);
+  const template = recordOf(Object.fromEntries(['op', 'client', 'seqno', ...names].map((field) => [field, name])));
+  return ({ args, client, seqno }) => {
+    const record: Record<string, Data> = { ...(template as object), client, seqno };
+    for (let i = 0; i < names.length; i++) record[names[i] as string] = args[i] as string;
+    return record;
+  };
+};
+
+export const settingsOf = (setup: ResourceSetup): ClientsSettings => {
+  const { requests, sessions, result } = setup.clients;
+  const inputs = setup.uses.filter(({ resource }) => resource === 'input');
+  if (inputs.length > 0 && requests.size === 0)
+    setup.options.refuse(undefined, 'an input needs requests; list them under deployment.clients.requests');
+  const own = inputs.filter((use) => setup.processesOf(use).some(({ node }) => node === setup.node));
+  if (new Set(own.filter(({ isPerProcess }) => !isPerProcess).map(({ variable }) => variable)).size > 1)
+    setup.options.refuse(
+      undefined,
+      `node ${setup.node} has inputs behind several variables; a node has only one queue of requests`,
+    );
+  const tests = own.flatMap((use) => setup.yieldable(use) ?? []);
+  const builders = new Map([...requests].map(([name, form]) => [name, builderOf(name, form)]));
+  return {
+    keepsSessions: sessions === 'node',
+    inputOf: (request) => {
+      if (own.length === 0 || requests.get(request.name)?.arguments.length !== request.args.length) return undefined;
+      try {
+        const value = builders.get(request.name)?.(request) as Data;
+        return tests.every((test) => test(value) === true) ? value : undefined;
+      } catch (error) {
+        if (error instanceof DataError) return undefined;
+        throw error;
+      }
+    },
+    resultOf: (output) => result?.(output) ?? output,
+    replyIn: (output) => {
+      if (!isRecord(output) || output.client === undefined) return undefined;
+      const { client, seqno, leader } = output;
+      if (typeof client !== 'string' || seqno === undefined)
+        return mismatch(output, 'the client and seqno of a request');
+      const isRedirect = output.result === undefined && leader !== undefined;
+      const value = isRedirect
+        ? undefined
+        : (result?.(output) ?? output.result ?? mismatch(output, 'a field "result" or "leader"'));
+      const reply = value === undefined ? { node: setup.ownerOf(leader as Data) ?? 0 } : { result: value };
+      return { client, seqno: asInteger(seqno), reply };
+    },
+  };
+};

@@ -1,0 +1,55 @@
+/** The simulation of a compiled system, from the `simulation` part of its deployment section. */
+import { askingUsers } from '../checks/simulator/asking-users.js';
+import { followedBy, type Healed, type Progress } from '../checks/simulator/progress.js';
+import { drawNodes } from '../checks/simulator/simulated-system.js';
+import { networks } from '../protocol/network.js';
+import { E } from '../spec/prelude.js';
+import { roleGroups } from '../spec/roles.js';
+import type { SimulationParts } from '../system/define-system.js';
+import { clientPartsOf } from './clients.js';
+import type { Compilation } from './compilation.js';
+import { simulationSettingsOf } from './deployment/simulation-section.js';
+import { predicateIn } from './predicates.js';
+import type { NodeState } from './protocol/state.js';
+import type { NodeTypes } from './refinement.js';
+
+/** The bounds for progress after the faults heal. Retransmissions back off to a second, and a request may need several. */
+const bounds = { withinSteps: 30_000, withinMs: 30_000 };
+
+export const simulationOf = (compilation: Compilation): SimulationParts<NodeTypes> => {
+  const { deployment } = compilation;
+  const { least, most, asks, tolerates, eventually } = simulationSettingsOf(deployment);
+  return {
+    claims: { safeUnder: networks, liveUnder: networks },
+    goals: ['label', ...(asks.length > 0 ? ['request'] : [])],
+    reached: ({ step: { tag } }) => (tag.includes('.') ? ['label', tag] : tag),
+    plain: {
+      describe: ({ nodes }) => ({
+        nodes: nodes.map((address, i) => ({ id: String(i + 1), address })),
+        application: undefined,
+        parameters: {},
+      }),
+      restore: (cluster) => compilation.constantsOf(cluster, true),
+    },
+    draw: (random, options) => {
+      const hosts = drawNodes(random, options, least, most);
+      const nodes = hosts.map((address, i) => ({ id: String(i + 1), address }));
+      const drawn = compilation.constantsOf({ nodes }, true);
+      if (E.isLeft(drawn)) throw new Error(drawn.left.join('; '));
+      const layout = compilation.layoutOf(drawn.right);
+      const parts = clientPartsOf(layout, hosts);
+      const users =
+        asks.length === 0
+          ? undefined
+          : askingUsers(random, options, { ...parts, asks, words: parts, result: (answer) => answer });
+      const isReached = eventually && predicateIn(eventually, layout, hosts);
+      const progress = ({ stateOf }: Healed<NodeState>): Progress => {
+        const waitingFor = (): string[] => [`${eventually?.source()} to hold`];
+        const own = { ...bounds, reached: () => isReached?.(stateOf) ?? true, waitingFor };
+        return users === undefined ? own : followedBy({ ...users.progress(), ...bounds }, () => own);
+      };
+      const roles = roleGroups({ node: { min: 1, max: Infinity, tolerates } }, nodes);
+      return { constants: drawn.right, hosts, roles, clients: [], ...users, ...((users || isReached) && { progress }) };
+    },
+  };
+};

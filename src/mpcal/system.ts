@@ -1,0 +1,55 @@
+/** A Modular PlusCal spec with its deployment section, as a system (docs/deployment.md). */
+import { type SystemParts, systemOf, type TypedSystem } from '../system/define-system.js';
+import { clientPartsOf, modelIn } from './clients.js';
+import { Compilation } from './compilation.js';
+import { requestArgumentsIn } from './deployment/client-section.js';
+import { type Deployment, loadDeployment } from './deployment/deployment.js';
+import { simulationSettingsOf } from './deployment/simulation-section.js';
+import { nodeProtocol } from './protocol/protocol.js';
+import { clusterModelOf, healthOf, hostedBy, type NodeTypes } from './refinement.js';
+import { nodeSchema } from './shared/messages.js';
+
+const clientsOf = (compilation: Compilation): Partial<SystemParts<NodeTypes>> => {
+  const { deployment } = compilation;
+  const clients = deployment.section.at('clients');
+  const requests = [...requestArgumentsIn(clients)];
+  modelIn(clients);
+  if (requests.length === 0) return {};
+  if (!deployment.uses.some(({ resource }) => resource === 'input'))
+    clients.at('requests').refuse('no process reads requests; give a parameter the resource "input"');
+  return {
+    askArguments: Object.fromEntries(requests.map(([name, args]) => [name, args.map((arg) => arg.toUpperCase())])),
+    clients: (constants) => clientPartsOf(compilation.layoutOf(constants), constants.nodes),
+  };
+};
+
+/** The parts of the system. Throws a `TlaError`. */
+export const systemPartsOf = (deployment: Deployment): SystemParts<NodeTypes> => {
+  const compilation = new Compilation(deployment);
+  return {
+    protocol: nodeProtocol(deployment.name, deployment.lowered.instances, (place) => compilation.machineOf(place)),
+    schema: nodeSchema,
+    parameters: {},
+    constants: (cluster) => compilation.constantsOf(cluster, false),
+    fixed: ['place'],
+    varying: ['variables', 'resources'],
+    host: async () => hostedBy(await compilation.hostCode(), (constants) => compilation.layoutOf(constants)),
+    cluster: (constants) => clusterModelOf(compilation.layoutOf(constants), constants.nodes),
+    health: ({ dropped }) => healthOf(dropped),
+    status: {
+      request: (nonce) => ({ tag: 'statusRequest', nonce }),
+      fieldsIn: (message, nonce) =>
+        message.tag === 'status' && message.nonce === nonce
+          ? { dropped: message.dropped, processes: message.processes }
+          : undefined,
+    },
+    asks: simulationSettingsOf(deployment).asks,
+    ...clientsOf(compilation),
+    simulation: async () => (await import('./simulation.js')).simulationOf(compilation),
+    audit: async () => ({ clientMessages: ['request', 'statusRequest'], requestsIn: () => 0 }),
+  };
+};
+
+/** The system of the cluster configuration at `path`, whose contents are `text`. Throws a `TlaError` or a `TextError`. */
+export const deployedSystem = async (path: string, text: string): Promise<TypedSystem<NodeTypes>> =>
+  systemOf(systemPartsOf(await loadDeployment(path, text)));

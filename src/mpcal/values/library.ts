@@ -1,0 +1,93 @@
+/**
+ * Runs the less common operators with the model checker's own library, by converting their arguments. `CHOOSE` takes
+ * the model checker's order too, so that a node chooses the element that was checked.
+ */
+import { coreOperators } from '../../tla/library/core.js';
+import { optionalModules, standardModules } from '../../tla/library/modules.js';
+import { type Native, natives } from '../../tla/library/native.js';
+import { Atoms } from '../../tla/values/atoms.js';
+import { compare as compareValues } from '../../tla/values/compare.js';
+import { asFunction, elementsOf as valuesIn } from '../../tla/values/expect.js';
+import * as functions from '../../tla/values/functions.js';
+import { cartesianProduct, functionSet, recordSet } from '../../tla/values/products.js';
+import * as sets from '../../tla/values/sets.js';
+import { Atom, SetValue, type Value, ValueError } from '../../tla/values/value.js';
+import { asBoolean, brief, elementsOf, entriesOf } from './contents.js';
+import { type Data, DataError, isLargeSet, isModelValue, isSet, modelValue } from './data.js';
+import { functionOf } from './functions.js';
+import { compare } from './order.js';
+import { setOf } from './sets.js';
+
+/** A value, or an operator that is passed as an argument. */
+export type LibraryArgument = Data | ((...args: Data[]) => Data);
+
+const toValue = (data: Data, atoms: Atoms): Value => {
+  if (typeof data === 'string') return atoms.string(data);
+  if (typeof data !== 'object') return data;
+  if (isModelValue(data)) return atoms.modelValue(data.$model);
+  if (isSet(data)) return sets.setOf(elementsOf(data).map((item) => toValue(item, atoms)));
+  return functions.functionOfEntries(entriesOf(data).map(([key, item]) => [toValue(key, atoms), toValue(item, atoms)]));
+};
+
+/** The node's form of a value of the model checker. */
+export const fromValue = (value: Value): Data => {
+  if (typeof value !== 'object') return value;
+  if (value instanceof Atom) return value.isModelValue ? modelValue(value.text) : value.text;
+  if (value instanceof SetValue) return setOf(valuesIn(value).map(fromValue));
+  return functionOf(functions.entriesOf(asFunction(value)).map(([key, item]) => [fromValue(key), fromValue(item)]));
+};
+
+const table: ReadonlyMap<string, Native> = new Map(
+  [
+    coreOperators,
+    ...[...standardModules.values(), ...optionalModules.values()].map((module) => module.natives ?? {}),
+    natives({
+      product: (factors) => cartesianProduct(asFunction(factors).values),
+      recordSet: (ranges) => recordSet(asFunction(ranges).domain, asFunction(ranges).values),
+      functionSet,
+    }),
+  ].flatMap((part) => Object.entries(part)),
+);
+
+/** The operators whose results depend on the order of a spec's strings, or that are rarely used. */
+export interface Library {
+  /** `CHOOSE x \in set : holds(x)`. */
+  choose(set: Data, holds: (item: Data) => Data): Data;
+  /** Calls an operator of a built-in module. Its cost grows with the size of the arguments. */
+  call(name: string, ...args: LibraryArgument[]): Data;
+}
+
+const inModelOrder = (set: Data, ordered: Atoms): readonly Data[] => {
+  const items = elementsOf(set);
+  if (items.length < 2) return items;
+  if (items.every((item) => typeof item === 'number')) return isLargeSet(set) ? items.toSorted(compare) : items;
+  const atoms = new Atoms(ordered);
+  return items
+    .map((item) => [toValue(item, atoms), item] as const)
+    .sort(([a], [b]) => compareValues(a, b))
+    .map(([, item]) => item);
+};
+
+/** The library of the spec whose strings and model values are `ordered`. */
+export const libraryOf = (ordered: Atoms): Library => ({
+  choose: (set, holds) => {
+    for (const item of inModelOrder(set, ordered)) if (asBoolean(holds(item))) return item;
+    throw new DataError(`no element of ${brief(set)} satisfies the condition of CHOOSE`);
+  },
+  call: (name, ...args) => {
+    const native = table.get(name);
+    if (native === undefined) throw new DataError(`${name} is not an operator of a built-in module`);
+    const atoms = new Atoms(ordered);
+    const converted = args.map((arg) =>
+      typeof arg === 'function'
+        ? (...values: Value[]) => toValue(arg(...values.map(fromValue)), atoms)
+        : toValue(arg, atoms),
+    );
+    const runtime = native.needsRuntime ? [{ atoms, print: () => undefined, draws: 0 }] : [];
+    try {
+      return fromValue(native.run(...([...runtime, ...converted] as never[])));
+    } catch (error) {
+      throw error instanceof ValueError ? new DataError(error.message) : error;
+    }
+  },
+});
