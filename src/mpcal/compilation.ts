@@ -33,7 +33,12 @@ const machinesOf = ({ deployment, formulas, nodes, macros }: ClusterLayout): Mac
   const resourceOf = deployment.uses.map((use) => deployment.groups.findIndex(({ uses }) => uses.includes(use)));
   return nodes.map((layout: NodeLayout) => {
     const labels = layout.processes.map(({ instance }) => labelsOf.get(instance) as Machine['labels'][number]);
-    return { layout, labels, macros, resourceOf };
+    const followers = layout.processes.map(({ instance }) =>
+      layout.resources.flatMap(({ resource, uses }, i) =>
+        resource.model.moved && uses.some((use) => use.instance === instance) ? [i] : [],
+      ),
+    );
+    return { layout, labels, macros, resourceOf, followers };
   });
 };
 

@@ -13,6 +13,7 @@ import type { CompiledSpec } from './host/compiled.js';
 import { CompiledNode } from './host/node.js';
 import { predicateIn } from './predicates.js';
 import type { NodeConstants, NodeState } from './protocol/state.js';
+import { resourceInvariants } from './resources/invariants.js';
 import type { NodeLayout, ProcessState } from './shared/layout.js';
 import type { NodeMessage } from './shared/messages.js';
 import { DataError } from './values/data.js';
@@ -110,10 +111,13 @@ export const clusterModelOf = (
   return {
     history: () => null,
     remember: () => undefined,
-    invariants: section
-      .at('invariants')
-      .items()
-      .map((entry) => invariantIn(entry, layout, nodes)),
+    invariants: [
+      ...resourceInvariants(layout, nodes),
+      ...section
+        .at('invariants')
+        .items()
+        .map((entry) => invariantIn(entry, layout, nodes)),
+    ],
     refinement: {
       service: { name, unspecified: true, init: null, next: () => O.none, justifies: () => holds, asked: () => holds },
       steps: () => [],

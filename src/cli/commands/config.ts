@@ -3,15 +3,29 @@
  */
 
 import type { Command } from 'commander';
+import type { Assumption } from '../../mpcal/assumptions/assumptions.js';
 import { groupWarnings } from '../../system/cluster-file/groups.js';
 import { pastedSecrets } from '../../system/cluster-file/pasted-secrets.js';
 import { nodeKeyFile, readersOf } from '../../system/key-file.js';
 import { conclude, exitCodes, UsageError } from '../../system/tools/outcome.js';
 import { clusterFrom, configText } from '../cluster-config.js';
+import { reviewOf } from '../systems/deployed.js';
 
 interface ConfigFlags {
   readonly json?: boolean;
 }
+
+const assumptionLines = (assumptions: readonly Assumption[], spec: string, file: string): string[] => {
+  if (assumptions.length === 0) return [];
+  const advice = `To check the spec without them, run: ironkeel explore ${spec} --weaken ${file}`;
+  return [
+    'The spec makes assumptions that its resources cannot meet:',
+    ...assumptions.map(
+      ({ name, accepted, at, sentence }) => `  ${name}${accepted ? ' (accepted)' : ''}: ${at}: ${sentence}`,
+    ),
+    ...(assumptions.every(({ accepted }) => accepted) ? [] : [advice]),
+  ];
+};
 
 /** Adds `config` to the command line. */
 export const registerConfig = (program: Command): void => {
@@ -32,6 +46,9 @@ export const registerConfig = (program: Command): void => {
       const json = flags.json === true;
       const what = application === undefined ? system : `${system} with ${application}`;
       if (!json) process.stdout.write(`${file} is valid: cluster ${cluster}, ${what}, ${nodes.length} nodes.\n`);
+      const review = await reviewOf(file, text);
+      if (!json && review !== undefined)
+        for (const line of assumptionLines(review.assumptions, review.path, file)) process.stdout.write(`${line}\n`);
       const fields = {
         cluster,
         system,
@@ -39,6 +56,7 @@ export const registerConfig = (program: Command): void => {
         nodes: nodes.length,
         keys: keys !== undefined,
         warnings,
+        ...(review && { assumptions: review.assumptions.map(({ weakenings: _, ...assumption }) => assumption) }),
       };
       conclude({ command: 'config check', exitCode: exitCodes.ok, json, fields });
     });

@@ -186,6 +186,8 @@ const run = async (name: string, request: ModelRequest, flags: ExploreFlags): Pr
 const runExplore = async (explorations: Explorations, name: string, flags: ExploreFlags): Promise<void> => {
   if (flags.config !== undefined || flags.library !== undefined || flags.translate === true)
     throw new UsageError('--config, --library and --translate apply only to a .tla file. Remove them.');
+  if ((flags.weaken ?? flags.assumption ?? flags.inFlight) !== undefined)
+    throw new UsageError('--weaken, --assumption and --in-flight apply only to a .tla file. Remove them.');
   const entry = await entryOf(explorations, name);
   await noteNamesakes(name);
   if (flags.plant !== undefined && process.env.IRONKEEL_PLANT === undefined) {
@@ -248,6 +250,19 @@ const meanings = (explorations: Explorations, number: 'size' | 'bound'): string 
 const isTlaFile = (name: string): boolean => /\.tla$/i.test(name);
 
 const appended = (item: string, earlier: readonly string[] = []): readonly string[] => [...earlier, item];
+
+const addWeakeningOptions = (command: Command): Command =>
+  command
+    .option(
+      '--weaken <file>',
+      'for FILE.tla: replace its mapping macros by what the resources in this cluster configuration offer',
+    )
+    .option('--assumption <name>', 'with --weaken: remove only this assumption (repeatable)', appended)
+    .option(
+      '--in-flight <n>',
+      'with --weaken: the most messages in flight from one process to one mailbox (default: 3)',
+      wholeFlag('--in-flight', 1),
+    );
 
 /** Adds `explore` to the command line. */
 export const registerExplore = async (program: Command, argv: readonly string[] = []): Promise<void> => {
@@ -317,5 +332,6 @@ export const registerExplore = async (program: Command, argv: readonly string[] 
       const { runTla } = await import('./explore/tla/run.js');
       return runTla(name, flags, command.getOptionValueSource('stepLimit') !== 'default');
     });
+  addWeakeningOptions(command);
   withJunit(command);
 };

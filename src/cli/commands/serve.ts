@@ -24,10 +24,11 @@ import {
   type TakenPart,
 } from '../../system/serve.js';
 import { type ExitCode, exitCodes, UsageError, wholeFlag } from '../../system/tools/outcome.js';
-import { dataDirOf, type LoadedCluster, loadCluster, nodeIn } from '../cluster-config.js';
+import { clusterFrom, configText, dataDirOf, type LoadedCluster, nodeIn } from '../cluster-config.js';
 import { onInterrupt } from '../output/interrupt.js';
 import { violationWords } from '../output/violation-words.js';
 import { asNode } from '../own-key.js';
+import { reviewOf } from '../systems/deployed.js';
 import { runHelp, runnerOf } from './run-flag.js';
 import { connectionBudget, processDescriptors } from './serve/connection-budget.js';
 import { drained } from './serve/drain.js';
@@ -411,6 +412,16 @@ const resourceFaultAtStart = (error: unknown): ExitCode => {
   return exitCodes.internal;
 };
 
+const clusterToServe = async (path: string, isInMemory: boolean): Promise<LoadedCluster> => {
+  const text = configText(path);
+  const loaded = await clusterFrom(text, path);
+  const persistent = isInMemory ? ((await reviewOf(path, text))?.persistent ?? []) : [];
+  if (persistent.length === 0) return loaded;
+  throw new UsageError(
+    `--in-memory cannot keep the persistent variables ${persistent.join(', ')}. Remove it, or change their resource to "variable".`,
+  );
+};
+
 /** Adds `serve` to the command line. */
 export const registerServe = (program: Command): void => {
   program
@@ -461,7 +472,7 @@ export const registerServe = (program: Command): void => {
         throw new UsageError(`--on-violation takes stop or understudy, not "${flags.onViolation}".`);
       checkGatewayFlags(flags);
       if (flags.metrics !== undefined) metricsAddress(flags.metrics);
-      const loaded = await loadCluster(flags.config);
+      const loaded = await clusterToServe(flags.config, flags.inMemory === true);
       const runner = loaded.system.hosted ? runnerOf(flags.run) : 'protocol';
       // The judge would run the same protocol beside it.
       const check = runner === 'protocol' ? 'off' : level;

@@ -1,6 +1,7 @@
 /** Loads Modular PlusCal specs as systems. The compiler is loaded only when one is named. */
 import { existsSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
+import type { DeploymentReview } from '../../mpcal/assumptions/review.js';
 import { E } from '../../spec/prelude.js';
 import { isSpecPath, readConfig, systemIn } from '../../system/cluster-file/cluster-file.js';
 import type { System } from '../../system/define-system.js';
@@ -28,6 +29,14 @@ export const readDeployment = (path: string): { readonly text: string; readonly 
   if (E.isLeft(text)) throw new UsageError(...text.left);
   const name = systemIn(text.right);
   return { text: text.right, spec: name !== undefined && isSpecPath(name) ? resolve(dirname(path), name) : undefined };
+};
+
+/** The assumptions of a configuration whose contents are `text`, if it names a spec. Throws a `UsageError`. */
+export const reviewOf = async (path: string, text: string): Promise<DeploymentReview | undefined> => {
+  if (!isSpecPath(systemIn(text) ?? '')) return undefined;
+  return withSpecErrors(path, async () =>
+    (await import('../../mpcal/assumptions/review.js')).reviewDeployment(path, text),
+  );
 };
 
 /** The `cluster.yaml` beside a spec, if it names that spec. */

@@ -14,6 +14,7 @@ export interface Assignment {
   readonly resource: string;
   readonly entry: Entry | undefined;
   readonly isMapped: boolean;
+  readonly isPersistent?: boolean;
 }
 
 const parametersOf = (
@@ -77,8 +78,12 @@ export const assignmentsOf = (
     .flatMap((instance) => parametersOf(algorithm, instance))
     .map((found) => {
       const entry = keysOf(found).flatMap((key) => entries.get(key) ?? [])[0];
-      if (entry !== undefined)
-        return { ...found, entry, resource: (entry.isMap ? entry.at('resource') : entry).text() };
+      if (entry !== undefined) {
+        const name = (entry.isMap ? entry.at('resource') : entry).text();
+        // A durable node keeps all of its state, so a persistent variable needs no code of its own.
+        const isPersistent = name === 'persistent';
+        return { ...found, entry, resource: isPersistent ? 'variable' : name, isPersistent };
+      }
       const { text, span } = found.parameter.name;
       throw new TlaError(
         span,

@@ -34,8 +34,9 @@ export class ClusterLayout {
   readonly writes = new Map<string, readonly PlacedAccess[]>();
   /** By node, counted from 0. */
   readonly nodes: readonly NodeLayout[];
+  /** The reads and writes in the labels of every process. */
+  readonly accesses: readonly PlacedAccess[];
   readonly #clients: ClientSettings;
-  readonly #accesses: readonly PlacedAccess[];
   readonly #initials = new Map<string, Data>();
   readonly #capacities = new Map<string, number>();
 
@@ -50,7 +51,7 @@ export class ClusterLayout {
       const macro = lowered.macros.get(use);
       return macro && new MacroRunner(this.formulas.evaluator, macro);
     });
-    this.#accesses = lowered.instances.flatMap((instance) => this.#accessesOf(instance));
+    this.accesses = lowered.instances.flatMap((instance) => this.#accessesOf(instance));
     this.#checkOwnership();
     this.nodes = Array.from({ length: nodeCount }, (_, i) => this.#nodeLayout(i + 1));
     this.#checkConstants();
@@ -84,7 +85,7 @@ export class ClusterLayout {
       directory: resolve(dirname(this.deployment.file.file)),
       processesOf: (use) => this.processesOf(use),
       ownerOf: this.#ownersOf(group),
-      isRead: (use) => this.#accesses.some((access) => access.use === use && !access.isWrite),
+      isRead: (use) => this.accesses.some((access) => access.use === use && !access.isWrite),
       initial: (use) => this.initial(use),
       yieldable: (use) => this.#yieldable(use),
       capacityOf: (access, countMax) => this.#capacityOf(access, countMax),
@@ -135,13 +136,11 @@ export class ClusterLayout {
       if (resource !== 'variable' || isPerProcess || this.writes.has(variable)) continue;
       this.writes.set(
         variable,
-        checkLocal(this.#accesses.filter((access) => !access.use && access.variable === variable)),
+        checkLocal(this.accesses.filter((access) => !access.use && access.variable === variable)),
       );
     }
     for (const group of groups) {
-      const own = this.#accesses.filter(
-        ({ use }) => use !== undefined && !use.isPerProcess && group.uses.includes(use),
-      );
+      const own = this.accesses.filter(({ use }) => use !== undefined && !use.isPerProcess && group.uses.includes(use));
       if (group.kind.isLocal) checkLocal(own.map((access) => ({ ...access, isWrite: true })));
       if (group.kind.readsOwnCells) checkReadsOwn(own, this.#ownersOf(group));
     }

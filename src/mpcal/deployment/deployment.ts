@@ -30,8 +30,8 @@ export interface Deployment {
   /** Every `ref` parameter of the instances that run on nodes. */
   readonly uses: readonly Use[];
   readonly groups: readonly ResourceGroup[];
-  /** The assumptions that the section accepts. */
-  readonly accepted: readonly string[];
+  /** The parameters whose resource is `persistent`. A node with any needs a data directory. */
+  readonly persistent: readonly string[];
 }
 
 const sectionKeys = [
@@ -95,11 +95,8 @@ export const loadDeployment = async (path: string, text: string): Promise<Deploy
   const assignments = assignmentsOf(spec.algorithm, deployed, section.at('resources'));
   const lowered = withinStack(() => new LoweredSpec(spec, deployed, assignments));
   const { uses } = lowered;
-  const accepted = section
-    .at('accept')
-    .items()
-    .map((item) => item.text());
-  return { name: spec.name, file, section, lowered, uses, groups: await groupsOf(assignments, uses), accepted };
+  const persistent = [...new Set(assignments.filter((one) => one.isPersistent).map((one) => one.parameter.name.text))];
+  return { name: spec.name, file, section, lowered, uses, groups: await groupsOf(assignments, uses), persistent };
 };
 
 /** Lowers every instance of the spec at `path`, for generating code without a deployment. Throws a `TlaError`. */

@@ -42,6 +42,8 @@ export class HostProcess implements Attempt<Record<string, Data>, Record<string,
   readonly #labels: ReadonlyMap<string, { readonly run: CompiledLabel; readonly action: string }>;
   readonly #parameters = new Map<string, Parameter>();
   readonly #resources: NodeResources;
+  /** The resources that are told when the process moves. */
+  readonly #followers = new Set<HostResource<unknown>>();
   readonly #used: HostResource<unknown>[] = [];
   #choices: Choices | undefined = undefined;
   #witness: (number | string)[] = [];
@@ -65,6 +67,7 @@ export class HostProcess implements Attempt<Record<string, Data>, Record<string,
       for (const use of uses.filter((one) => one.instance === instance)) {
         const resource = resources.all[i] as HostResource<unknown>;
         this.#parameters.set(use.parameter, { use, resource, isObserved: kind.isObserved === true });
+        if (resource.moved !== undefined) this.#followers.add(resource);
       }
   }
 
@@ -82,7 +85,7 @@ export class HostProcess implements Attempt<Record<string, Data>, Record<string,
       const state = this.#attempt(label.run, variables);
       if (state === undefined) continue;
       const hasChanged = !same(this.variables, variables);
-      const hasEffect = this.#commit() || hasChanged;
+      const hasEffect = this.#commit(state) || hasChanged;
       const earlier = hasEffect
         ? -1
         : visited.findIndex(({ pc, locals }) => pc === state.pc && same(locals, state.locals));
@@ -134,10 +137,12 @@ export class HostProcess implements Attempt<Record<string, Data>, Record<string,
   }
 
   /** Returns whether a resource has changed or sent something. */
-  #commit(): boolean {
+  #commit({ pc, locals }: ProcessState): boolean {
     let hasChanged = false;
     for (const resource of this.#used) if (resource.commit()) hasChanged = true;
     this.#used.length = 0;
+    if (this.#followers.size > 0 && (pc !== this.state.pc || !same(locals, this.state.locals)))
+      for (const resource of this.#followers) if (resource.moved?.(this.self)) hasChanged = true;
     return hasChanged || this.#resources.sends.length > 0;
   }
 

@@ -69,6 +69,17 @@ export class MacroRunner {
     return new MacroRun(self, value).next(this.#read, cell);
   }
 
+  /** The cell after each way through a write. */
+  writes(self: Data, cell: Data, value: Data): Data[] {
+    const run = new MacroRun(self, undefined);
+    const cells: Data[] = [];
+    for (let after = run.next(this.#write, cell, value); after !== undefined; ) {
+      cells.push(after);
+      after = run.advance() ? run.next(this.#write, cell, value) : undefined;
+    }
+    return cells;
+  }
+
   /** The cell after a write, changed if any choice changes it; `undefined` if the write blocks. */
   write(self: Data, cell: Data, value: Data): Data | undefined {
     const run = new MacroRun(self, undefined);

@@ -11,6 +11,8 @@ import type { NodeSuccessor, Transaction } from './transaction.js';
 
 /** Decides what a label leaves open. */
 export interface Decisions {
+  /** False while the protocol searches for a way through the label, as it does when it runs without a host. */
+  readonly isReplay: boolean;
   choose: Run['choose'];
   /** The value that the host has read from a resource that `isObserved`. `null` blocks, and `undefined` leaves it open. */
   observed(): Data | null | undefined;
@@ -58,6 +60,7 @@ export class LabelRun implements Run {
       if (this.#committing !== undefined)
         for (const index of this.#committing)
           transaction.keep(transaction.enter(index).commit?.(transaction.state, transaction));
+      if (machine.followers[this.#process]?.length) this.#tellFollowers(pc);
       return transaction.finish(before.processes.with(this.#process, { pc, locals: this.locals }), this.variables);
     } catch (error) {
       const { instance } = machine.layout.processes[this.#process] as PlacedProcess;
@@ -101,9 +104,17 @@ export class LabelRun implements Run {
     const { transaction } = this;
     const [model, kind] = this.#enter(use);
     const access = { use, self: this.self, path };
+    if (kind.needsHost && !this.#decisions.isReplay) return false;
     if (!transaction.keep(model.write(transaction.state, access, value, transaction))) return false;
     if (!kind.runsMacros) transaction.cells.write(access, value);
     return true;
+  }
+
+  #tellFollowers(pc: string): void {
+    const { transaction } = this;
+    if (pc === this.#start.pc && same(this.locals, this.#start.locals)) return;
+    for (const index of transaction.machine.followers[this.#process] ?? [])
+      transaction.keep(transaction.enter(index).moved?.(transaction.state, this.self, transaction));
   }
 
   #enter(use: Use): readonly [ReturnType<Transaction['enter']>, ResourceKind] {

@@ -13,6 +13,7 @@ import { type NodeSuccessor, Transaction } from './transaction.js';
 export type LabelWitness = readonly (number | string)[];
 
 class Replay implements Decisions {
+  readonly isReplay = true;
   readonly #witness: LabelWitness;
   #next = 1;
 
@@ -61,6 +62,7 @@ function* attemptsOf(
   do {
     const witness: (number | string)[] = [process];
     const run = new LabelRun(new Transaction(machine, s, nowMs), process, {
+      isReplay: false,
       choose: (count, kind) => {
         const choice = choices.choose(count, kind === 'with' || machine.layout.rotatesEither ? start : 0);
         witness.push(choice);

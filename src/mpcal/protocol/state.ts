@@ -34,4 +34,6 @@ export interface Machine {
   readonly macros: readonly (MacroRunner | undefined)[];
   /** By the `id` of a use, the position of its resource in the layout. */
   readonly resourceOf: readonly number[];
+  /** For each process, the positions of the resources that are told when it moves. */
+  readonly followers: readonly (readonly number[])[];
 }

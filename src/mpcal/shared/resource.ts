@@ -139,6 +139,8 @@ export interface HostResource<S> {
   tick?(): void;
   /** Follows `want`. Returns false if there is nothing to do, such as when the lock has been requested already. */
   acquire?(wanted: Data): boolean;
+  /** Follows each label that changes the `pc` or the locals of a process with the resource. Returns like `commit`. */
+  moved?(self: Data): boolean;
   /** Called first whenever the node's process starts, with a new random seed. */
   boot?(seed: number): void;
   /** The abstraction function. The result is plain data that is never modified afterwards. */
@@ -184,6 +186,7 @@ export interface ResourceModel<S> {
   dueAtMs?(state: S): number;
   tick?(state: S, io: ModelIo): S;
   acquire?(state: S, wanted: Data, io: ModelIo): S | undefined;
+  moved?(state: S, self: Data, io: ModelIo): S;
   boot?(state: S, seed: number, io: ModelIo): S;
 }
 
@@ -191,6 +194,15 @@ export interface ResourceModel<S> {
 export interface Resource<S> {
   host(io: ResourceIo): HostResource<S>;
   readonly model: ResourceModel<S>;
+}
+
+/** A property of one resource on all nodes together, which the simulator and the audit check after every step. */
+export interface ResourceInvariant<S> {
+  readonly name: string;
+  /** If given, it is checked only if the spec makes one of these assumptions and the deployment does not accept it. */
+  readonly assumptions?: readonly string[];
+  /** `states` are the models' states on the nodes whose processes have the resource. */
+  holds(states: readonly S[]): boolean;
 }
 
 /** A kind of resource. A node has one instance for each variable that is passed to parameters of this kind. */
@@ -203,6 +215,9 @@ export interface ResourceKind<S = unknown> {
   readonly isPerNode?: boolean;
   /** Whether the host records each value that it reads, because no model can predict it. */
   readonly isObserved?: boolean;
+  /** Whether a write has an effect outside the node, so that it blocks while the protocol runs without its host. */
+  readonly needsHost?: boolean;
+  readonly invariants?: readonly ResourceInvariant<S>[];
   /** Whether the model calls `io.cells` itself. By default the judge runs the macro after each read and write. */
   readonly runsMacros?: boolean;
   /** Whether a process may read only the cells of its own node. The deployment is refused if one does not. */

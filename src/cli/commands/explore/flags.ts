@@ -29,6 +29,9 @@ export interface ExploreFlags {
   readonly config: string | undefined;
   readonly library: readonly string[] | undefined;
   readonly translate: boolean | undefined;
+  readonly weaken?: string | undefined;
+  readonly assumption?: readonly string[] | undefined;
+  readonly inFlight?: number | undefined;
   readonly json: boolean | undefined;
 }
 

@@ -4,14 +4,17 @@ import { ExploreRefusal } from '../../../../checks/explorer/exploration.js';
 import { ModelFault } from '../../../../checks/explorer/fault.js';
 import { conclude, type ExitCode, exitCodes, UsageError } from '../../../../system/tools/outcome.js';
 import { PreparedSpec } from '../../../../tla/model/check.js';
+import type { Weakenings } from '../../../../tla/pluscal/program/weaken.js';
 import { TlaError } from '../../../../tla/syntax/source.js';
 import { ProgressLine } from '../../../output/progress.js';
 import { type ExploreFlags, optionsOf, stopWords } from '../flags.js';
 import { complain, exitCodeFor, printCounts, printViolations, say, violationFields, writeItfFiles } from './output.js';
+import { weakeningsOf } from './weaken.js';
 
 interface Request {
   readonly path: string;
   readonly flags: ExploreFlags;
+  readonly weakenings: Weakenings | undefined;
   readonly stepMsMax: number | undefined;
   /** When `--time-limit` ends the command, on `performance.now()`. */
   readonly endMs: number;
@@ -40,13 +43,27 @@ const quoted = (word: string): string => (/^[\w./@:+-]+$/.test(word) ? word : `'
 
 const replayOf = (
   path: string,
-  { config, library = [], translate, property, random, seed = 1, steps = 200 }: ExploreFlags,
+  {
+    config,
+    library = [],
+    translate,
+    weaken,
+    assumption = [],
+    inFlight,
+    property,
+    random,
+    seed = 1,
+    steps = 200,
+  }: ExploreFlags,
 ): string =>
   [
     ['ironkeel', 'explore', path],
     config === undefined ? [] : ['--config', config],
     library.flatMap((directory) => ['--library', directory]),
     translate === true ? ['--translate'] : [],
+    weaken === undefined ? [] : ['--weaken', weaken],
+    assumption.flatMap((name) => ['--assumption', name]),
+    inFlight === undefined ? [] : ['--in-flight', `${inFlight}`],
     property === undefined ? [] : ['--property', property],
     random === undefined ? [] : ['--random', `${random}`, '--seed', `${seed}`, '--steps', `${steps}`],
   ]
@@ -55,9 +72,10 @@ const replayOf = (
     .join(' ');
 
 /** Assumptions and initial states are computed in one piece, so V8 itself must watch for Ctrl-C and the time limit. */
-const prepare = ({ path, flags }: Request): PreparedSpec | 'time' | 'interrupted' => {
+const prepare = ({ path, flags, weakenings }: Request): PreparedSpec | 'time' | 'interrupted' => {
   const { config, library: libraries, translate, property, timeLimit } = flags;
-  const work = (): PreparedSpec => new PreparedSpec(path, { config, libraries, translate, property, print: say });
+  const work = (): PreparedSpec =>
+    new PreparedSpec(path, { config, libraries, translate, weakenings, property, print: say });
   const limit = timeLimit === undefined ? {} : { timeout: Math.min(timeLimit * 1_000, 2 ** 31 - 1) };
   try {
     return runInNewContext('work()', { work }, { breakOnSigint: true, displayErrors: false, ...limit }) as PreparedSpec;
@@ -140,18 +158,24 @@ const run = async (request: Request): Promise<Outcome> => {
 /** Checks the spec and concludes the command. Without `--step-limit`, a step may take longer than in other models. */
 export const runTla = async (path: string, flags: ExploreFlags, hasStepLimit: boolean): Promise<void> => {
   refuseOtherFlags(flags);
+  const weakenings = await weakeningsOf(flags);
   const stepMsMax = hasStepLimit ? flags.stepLimit * 1_000 : undefined;
   const endMs = performance.now() + (flags.timeLimit ?? Number.POSITIVE_INFINITY) * 1_000;
-  const { exitCode, fields } = await run({ path, flags, stepMsMax, endMs, replay: replayOf(path, flags) }).catch(
-    (error: unknown): Outcome => {
-      if (error instanceof ExploreRefusal) throw new UsageError(error.message);
-      if (!(error instanceof TlaError || error instanceof ModelFault)) throw error;
-      complain(error.message);
-      return {
-        exitCode: error instanceof TlaError ? exitCodes.usage : exitCodes.inconclusive,
-        fields: { violations: 0, found: [], error: error.message },
-      };
-    },
-  );
+  const { exitCode, fields } = await run({
+    path,
+    flags,
+    weakenings,
+    stepMsMax,
+    endMs,
+    replay: replayOf(path, flags),
+  }).catch((error: unknown): Outcome => {
+    if (error instanceof ExploreRefusal) throw new UsageError(error.message);
+    if (!(error instanceof TlaError || error instanceof ModelFault)) throw error;
+    complain(error.message);
+    return {
+      exitCode: error instanceof TlaError ? exitCodes.usage : exitCodes.inconclusive,
+      fields: { violations: 0, found: [], error: error.message },
+    };
+  });
   conclude({ command: 'explore', exitCode, json: flags.json === true, fields: { system: path, ...fields } });
 };
