@@ -22,6 +22,8 @@ export interface FailoverOptions {
   readonly thinkMs: number;
   /** Commands to answer before the kill, and again after the restarts. */
   readonly commands: number;
+  /** Parameters that differ from the defaults. */
+  readonly parameters?: Readonly<Record<string, number>>;
 }
 
 /** Only a hung run takes this long for a step. */
@@ -120,7 +122,7 @@ export const groupFailover = async (options: FailoverOptions) => {
     durable: true,
     resp: true,
     // Small pieces and pauses make a move last long enough to be hit.
-    parameters: { delegateKeysMax: 4, delegateRestMs: 25 },
+    parameters: { delegateKeysMax: 4, delegateRestMs: 25, ...options.parameters },
   });
   const load = new RedisLoad(cluster, options.thinkMs);
   const result = await run(cluster, load, options).catch(async (error: unknown) => {

@@ -26,6 +26,7 @@ import { groupProtocol } from './protocol/groups/protocol.js';
 import { groupsCluster } from './refinement/groups/cluster.js';
 import type { HostedMachine } from './refinement/groups/host.js';
 import { type MemberView, memberHealth, standingBy } from './refinement/groups/reports.js';
+import { groupSnapshots } from './refinement/groups/snapshots.js';
 import type { ReplicatedTypes } from './refinement/groups/types.js';
 import { wholeImage } from './refinement/groups/whole-image.js';
 import { raftStepInvariants } from './refinement/invariants.js';
@@ -240,6 +241,7 @@ export const replicated = <T extends ActionTypes & SystemTypes, H = unknown>(
   const inner = innerOf(parts, options);
   const known = typeof simulation === 'function' ? parts.claims : { safeUnder: networks, ...simulation };
   const checked = { inner, model, stepInvariants, encode: codecOf(parts.schema).encode };
+  const snapshots = groupSnapshots(inner, parts.snapshots);
   const result = systemOf<ReplicatedTypes>({
     ...configurationParts(parts),
     ...nodeParts(parts, inner),
@@ -253,6 +255,7 @@ export const replicated = <T extends ActionTypes & SystemTypes, H = unknown>(
       return hostedGroups(inner, (await options.machine?.()) ?? hostedProtocol(inner, parts.health));
     },
     cluster: (constants) => groupsCluster(checked, constants),
+    ...(snapshots && { snapshots }),
     ...(asks && { asks }),
     ...(askArguments && { askArguments }),
     ...(clients && { clients: (constants) => groupClients(clients(constants.inner), inner.envelope, constants) }),

@@ -105,6 +105,14 @@ export class GroupAdmin {
     return surveyOf(answers);
   }
 
+  /** The status of the leader of `group`; `undefined` if none has answered by `deadlineMs`. */
+  async awaitLeader(group: string, deadlineMs: number): Promise<GroupSurvey['leading']> {
+    for (; ; await sleep(pollMs)) {
+      const { leading } = await this.survey(group, true);
+      if (leading !== undefined || monotonicNowMs() >= deadlineMs) return leading;
+    }
+  }
+
   /** Asks one node, whether or not it is a member, until it answers or `deadlineMs` has passed. */
   async awaitStatus(node: EndPoint, deadlineMs: number): Promise<GroupStatus | undefined> {
     const nonce = drawNumber();
@@ -168,11 +176,12 @@ export class GroupAdmin {
     next: (leading: GroupStatus) => GroupMessage | 'wait' | 'done',
   ): Promise<boolean> {
     for (; ; await sleep(pollMs)) {
-      const { leading } = await this.survey(group, true);
-      const step = leading === undefined ? 'wait' : next(leading);
+      const leading = await this.awaitLeader(group, deadlineMs);
+      if (leading === undefined) return false;
+      const step = next(leading);
       if (step === 'done') return true;
       if (monotonicNowMs() >= deadlineMs) return false;
-      if (leading !== undefined && step !== 'wait') this.#send(leading.leader, step);
+      if (step !== 'wait') this.#send(leading.leader, step);
     }
   }
 

@@ -16,9 +16,13 @@ export interface NewGroup {
 }
 
 /** Why the group cannot be formed now, in one sentence; `undefined` if it can. */
-const objection = async (admin: GroupAdmin, { name, members, others }: NewGroup): Promise<string | undefined> => {
+const objection = async (
+  admin: GroupAdmin,
+  { name, members, others }: NewGroup,
+  deadlineMs: number,
+): Promise<string | undefined> => {
   for (const other of others) {
-    const { leading } = await admin.survey(other, true);
+    const leading = await admin.awaitLeader(other, deadlineMs);
     if (leading === undefined)
       return `group ${other} has no leader, and every group must learn of a new one; start a majority of its nodes first`;
     const earlier = leading.groups.find(({ group, configuration }) => group === name && configuration > 0);
@@ -48,7 +52,7 @@ const formed = async (admin: GroupAdmin, group: NewGroup, deadlineMs: number): P
   for (const member of members)
     if (!(await admin.add(name, member, deadlineMs))) return `the node at ${member.address} does not vote yet`;
   for (const other of others) {
-    const [own, theirs] = [(await admin.survey(name, true)).newest, (await admin.survey(other, true)).newest];
+    const [own, theirs] = [await admin.awaitLeader(name, deadlineMs), await admin.awaitLeader(other, deadlineMs)];
     const isKnown =
       own !== undefined &&
       theirs !== undefined &&
@@ -65,6 +69,6 @@ export const formGroup = async (
   group: NewGroup,
   deadlineMs: number,
 ): Promise<E.Either<string, string | undefined>> => {
-  const why = await objection(admin, group);
+  const why = await objection(admin, group, deadlineMs);
   return why === undefined ? E.right(await formed(admin, group, deadlineMs)) : E.left(why);
 };

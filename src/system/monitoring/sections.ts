@@ -110,7 +110,10 @@ const sectionSummary = (section: Section, roster: Roster, findings: Findings): S
 };
 
 const groupView = (section: Section, groups: Roster, summary: Summary): GroupView => {
-  const { nodes, leader, requestsPerSecond, health, problems } = summary;
+  const { nodes, leader, requestsPerSecond } = summary;
+  const isElecting = leader === undefined && summary.health !== 'unavailable';
+  const health = isElecting ? 'degraded' : summary.health;
+  const problems = isElecting ? ['no leader is elected', ...summary.problems] : summary.problems;
   const absence = absenceOf(section, groups);
   const members = nodes.filter(({ state }) => state !== 'removed' && state !== 'not a member');
   const { size } = nodes.find(({ id }) => id === leader) ?? {};

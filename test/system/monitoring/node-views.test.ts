@@ -169,6 +169,8 @@ g1     degraded  a, b, c  2 of 3  b
 g2     healthy   d        1 of 1  d
 `,
   );
+  const electing = groupsViewOf([...[a, b, c].map((node) => [node, replica(d, 4)] as const), [d, alone]]);
+  expect([electing.health, electing.problems]).toEqual(['degraded', ['group g1: no leader is elected']]);
   const outage = groupsViewOf([
     [a, replica(b, 4)],
     [d, alone],
