@@ -5,6 +5,7 @@ import { Compilation } from './compilation.js';
 import { requestArgumentsIn } from './deployment/client-section.js';
 import { type Deployment, loadDeployment } from './deployment/deployment.js';
 import { simulationSettingsOf } from './deployment/simulation-section.js';
+import { keyValueParts } from './key-value/parts.js';
 import { nodeProtocol } from './protocol/protocol.js';
 import { clusterModelOf, healthOf, hostedBy, type NodeTypes } from './refinement.js';
 import { nodeSchema } from './shared/messages.js';
@@ -45,6 +46,7 @@ export const systemPartsOf = (deployment: Deployment): SystemParts<NodeTypes> =>
     },
     asks: simulationSettingsOf(deployment).asks,
     ...clientsOf(compilation),
+    ...keyValueParts(deployment),
     simulation: async () => (await import('./simulation.js')).simulationOf(compilation),
     audit: async () => ({ clientMessages: ['request', 'statusRequest'], requestsIn: () => 0 }),
   };
