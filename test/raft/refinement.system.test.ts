@@ -1,8 +1,9 @@
 import { describe, expect, it } from 'vitest';
-import { explore, randomWalks } from '../../src/checks/index.js';
+import { explore, randomWalks, simulate, storageGoals } from '../../src/checks/index.js';
 import { lock } from '../../systems/lock/system.js';
 import { raft, raftSystem } from '../../systems/raft/index.js';
 import { sized } from '../campaign-size.js';
+import { runOf } from '../transformers/runs.js';
 
 const modelOf = (name: string, servers: number, terms: number) => {
   const entry = raftSystem.explorations[name];
@@ -32,4 +33,14 @@ describe('raft(stateMachine)', () => {
     expect(() => raft(lock as never)).toThrow('raft needs a state machine, but lock is a system');
     expect(() => raft({ name: 'half' } as never)).toThrow('pass an object with name, initial and apply');
   });
+});
+
+it('does not demand the goals of storage losses from a run with membership changes, which injects none', async () => {
+  const goalsOf = async (changes: boolean) => {
+    const options = runOf(1, ['rollback', 'truncate'], { steps: 10, nodes: 3, systemOptions: { changes } });
+    const { reached } = await simulate(await raftSystem.simulated(), { ...options, drawChecks: true });
+    return Object.values(storageGoals).filter((goal) => goal in reached);
+  };
+  expect(await goalsOf(true)).toEqual([]);
+  expect(await goalsOf(false)).toEqual(Object.values(storageGoals));
 });

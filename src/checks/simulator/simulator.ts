@@ -46,7 +46,7 @@ import { SimulatedNode } from './simulated-node.js';
 import type { SimulatedCluster, SimulatedSystem } from './simulated-system.js';
 import type { Steering } from './steering.js';
 import type { DiskFault } from './storage/simulated-store.js';
-import { StorageLosses, withoutCompetingLosses } from './storage/storage-losses.js';
+import { faultsBeside, StorageLosses, withoutCompetingLosses } from './storage/storage-losses.js';
 import { systemOptionsOf } from './system-options.js';
 import { TraceHash } from './trace-hash.js';
 import { drawTransportSizes } from './transport-sizes.js';
@@ -205,9 +205,10 @@ class Run<T extends SystemTypes> {
     this.#guided = this.#guidedRun();
     this.#actions = new Map(actionNamesOf(system.definition).map((name) => [name, 0]));
     for (const goal of this.#versions?.goals ?? []) this.#reached[goal] = 0;
+    const possibleFaults = faultsBeside(options.faults, hasMembershipChanges);
     for (const goal of system.goals) {
       const needed = system.goalsOfFaults?.[goal];
-      if (needed === undefined || options.faults.includes(needed)) this.#reached[goal] = 0;
+      if (needed === undefined || possibleFaults.includes(needed)) this.#reached[goal] = 0;
     }
   }
 

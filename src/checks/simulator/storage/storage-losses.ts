@@ -6,7 +6,7 @@ import { letsForgottenIn, type SystemDefinition } from '../../../refinement/defi
 import type { HostTypes } from '../../../refinement/system-types.js';
 import type { EndPoint } from '../../../spec/endpoint.js';
 import type { HostControl } from '../faults/fault.js';
-import type { FaultStrengths } from '../faults/faults.js';
+import type { FaultName, FaultStrengths } from '../faults/faults.js';
 import type { Progress } from '../progress.js';
 import type { Random } from '../random.js';
 import type { SimulatedNode } from '../simulated-node.js';
@@ -24,6 +24,10 @@ const checkMsMax = 2_000;
  */
 export const withoutCompetingLosses = (strengths: FaultStrengths, hasMembershipChanges: boolean): FaultStrengths =>
   strengths.forget > 0 || hasMembershipChanges ? { ...strengths, rollback: 0, truncate: 0 } : strengths;
+
+/** The selected faults that a run can inject, given whether its members change. It owes only their goals. */
+export const faultsBeside = (faults: readonly FaultName[], hasMembershipChanges: boolean): readonly FaultName[] =>
+  hasMembershipChanges ? faults.filter((fault) => fault !== 'rollback' && fault !== 'truncate') : faults;
 
 /** What the faults need of their run. */
 export interface StorageLossParts<T extends HostTypes> {
