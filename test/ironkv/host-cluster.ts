@@ -145,8 +145,8 @@ export class HostCluster {
     const founders = indices.slice(0, size - spares).map(hostAt);
     const made = kvConfiguration(founders, [administrator], { delegateRestMs: 0, ...parameters });
     if (E.isLeft(made)) throw new Error(made.left.join('; '));
-    this.configuration = made.right;
-    this.hosts = indices.map((i) => new KvHost(made.right, hostAt(i)));
+    this.configuration = spares === 0 ? made.right : { ...made.right, joined: indices.slice(-spares).map(hostAt) };
+    this.hosts = indices.map((i) => new KvHost(this.configuration, hostAt(i)));
     this.inboxes = indices.map(() => []);
   }
 

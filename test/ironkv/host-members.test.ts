@@ -1,6 +1,8 @@
 /** Hosts that join and leave, and moves that are taken back (README.md, "member", "farewell", "takeBack"). */
 import { describe, expect, test } from 'vitest';
 import type { EndPoint } from '../../src/spec/endpoint.js';
+import { processShard } from '../../systems/ironkv/protocol/shards.js';
+import { initHost } from '../../systems/ironkv/protocol/state.js';
 import type { KvMessage, Message } from '../../systems/ironkv/shared/messages.js';
 import { administrator, bytes, clientAt, get, HostCluster, hostAt, set, short } from './host-cluster.js';
 
@@ -37,6 +39,18 @@ describe('a host that joins', () => {
     expect(short(cluster.request(get('z'), { host: 2 }))).toBe('value z');
     expect(cluster.request(get('z'))).toMatchObject({ tag: 'redirect', host: 2, address: hostAt(2) });
     expect(cluster.ask({ tag: 'open', nonce: 1 }, { host: 2 })).toMatchObject([{ session: { number: 2, nonce: 1 } }]);
+  });
+
+  test.each([
+    ['names the sender and itself', [0, 1, 2], 2],
+    ['omits the sender', [0, 2], -1],
+    ['omits the founder', [1, 2], -1],
+  ])('is told by an earlier newcomer of a list that %s', (_, indices, expectedIndex) => {
+    const cluster = new HostCluster(3, {}, 2);
+    const hosts = indices.map((i) => ({ address: hostAt(i), key: '', standing: 'member' as const }));
+    const body = { tag: 'introduce' as const, roster: { version: 3, hosts }, bounds: hosts.map(() => 0) };
+    cluster.ask({ tag: 'deliver', seqno: 1, body }, { host: 2, source: hostAt(1) });
+    expect(cluster.host(2).index).toBe(expectedIndex);
   });
 
   test('believes nobody whom it does not know', () => {
@@ -111,6 +125,15 @@ describe('a change of the hosts is refused', () => {
   ])('%s', (reason, verdict) => {
     expect(verdict()).toBe(reason);
   });
+});
+
+test.each([0, 1])('host and protocol accept an order to move a range from the member with index %i', (index) => {
+  const cluster = new HostCluster(3);
+  const message = { tag: 'shard', seqno: 1, lo: bytes('k'), hi: null, recipient: hostAt(2) } as const;
+  const packet = { source: hostAt(index), target: hostAt(0), message };
+  const { sends } = processShard(initHost(cluster.configuration, hostAt(0)), packet);
+  expect(sends).toMatchObject([{ message: { verdict: 'moving' } }]);
+  expect(cluster.shard(1, 'k', null, 2, { source: hostAt(index) })).toBe('moving');
 });
 
 describe('a move that is taken back', () => {

@@ -34,6 +34,18 @@ describe('a key that does not live for ever', () => {
     expect(ask({ tag: 'increment', key: bytes('k'), by: 1 })).toBe('number 1');
   });
 
+  test.each([
+    ['longer', 200, 200],
+    ['longer', 50, 100],
+    ['shorter', 200, 100],
+    ['shorter', 50, 50],
+  ] as const)('with 100 ms left, takes a TTL of the kind "%s" and %i ms only if it fits', (when, ttlMs, leftMs) => {
+    const ask = asker(new HostCluster());
+    ask(lend('k', 100));
+    ask({ tag: 'expire', key: bytes('k'), ttlMs, when });
+    expect(ask(ttl('k'))).toBe(`life true ${leftMs}`);
+  });
+
   test('is removed though nobody asks for it', () => {
     const cluster = new HostCluster();
     const ask = asker(cluster);
