@@ -372,7 +372,7 @@ export class PaxosHost implements Host<PaxosMessage, ActionRecord> {
     while (this.slots.has(opn) || (rotates(p) && this.#firstUnsuspected(opn) % peers.length !== this.#me)) opn++;
     const isMyTurn = rotates(p) && opn % peers.length === this.#me;
     const count = isMyTurn || (!rotates(p) && opn >= next) ? fittingCount(this.queue, p) : 0;
-    if (opn >= this.executor.opsComplete + p.logLengthMax || (count === 0 && opn >= next)) return false;
+    if (opn >= this.executor.opsComplete + p.logLengthMax || (opn >= next && this.queue.length === 0)) return false;
     this.#io.record({ action: 'write', witness: count });
     const captured = tokens.find(({ segment }) => segment === segmentAt(opn, p))?.token ?? null;
     this.#write(

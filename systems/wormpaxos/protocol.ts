@@ -255,7 +255,8 @@ const written = (s: Replica, nowMs: number, count: number): Step | undefined => 
   const opn = freePosition(s);
   if (opn === undefined || !Number.isInteger(count) || count < 0 || count > s.queued.size) return undefined;
   const { next, clock, tokens, peers } = s.control;
-  if (count === 0 && opn >= next) return undefined;
+  // An empty batch fills a gap, or passes a suspected replica's turn that stands before the queued requests.
+  if (count === 0 && opn >= next && s.queued.size === 0) return undefined;
   const p = parametersOf(s);
   const [state, requests] = dequeued(s, count);
   const batch = batchCodec.encode({ stamp: service.clockAt(clock, nowMs), requests });

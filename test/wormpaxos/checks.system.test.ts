@@ -1,9 +1,10 @@
 /** WormPaxos in the simulator and the model checker. */
 import { expect, it } from 'vitest';
 import { faultNames } from '../../src/checks/simulator/faults/faults.js';
+import { simulate } from '../../src/checks/simulator/simulator.js';
 import { onSpec } from '../../src/index.js';
 import { wormpaxos, wormpaxosLayer } from '../../systems/wormpaxos/system.js';
-import { explored, goodRuns } from '../transformers/runs.js';
+import { explored, goodRuns, runOf } from '../transformers/runs.js';
 
 it.each([
   ['paxos', 'sticky'],
@@ -18,6 +19,14 @@ it.each([
   },
   240_000,
 );
+
+it("writes a lone request that stands behind a crashed replica's turn", async () => {
+  // In this run leadership rotates, the first replica crashes, and only the coordinator's tick is left to write.
+  const run = runOf(24, faultNames, { steps: 150, drawChecks: true, systemOptions: { registers: 'paxos' } });
+  const { found, reached } = await simulate(await wormpaxos.simulated(), run);
+  expect(found).toBeUndefined();
+  expect(reached['turn taken over']).toBeGreaterThan(0);
+}, 240_000);
 
 it("serves its clients on the registers' spec alone", async () => {
   const reached = await goodRuns(await onSpec(wormpaxosLayer).simulated(), 2, ['loss', 'restart'], { nodes: 3 });
