@@ -44,7 +44,7 @@ export const memberPlants: readonly Plant[] = [
     title: 'any host can admit members, not only the one that keeps the member list',
     seenIn: 'folklore',
     planted: 'protocol and host',
-    checks: ['REF'],
+    checks: ['REF', 'INV'],
     patches: [
       { file: protocol('roster'), find: "if (!isKeeper(s)) return reply(s, 'NOT_KEEPER');", replace: '' },
       {

@@ -225,7 +225,16 @@ const contents: readonly KvPlant[] = [
         replace: '',
       },
     ],
-    hunt: { ...hunt, withoutInvariants: ['OrderIsKept', 'ToldIsTold', 'ExecutedIsKnown'] },
+    hunt: {
+      ...hunt,
+      withoutInvariants: ['OrderIsKept', 'ToldIsTold', 'ExecutedIsKnown'],
+      // A write must lose its reply, and its key must move before the retry.
+      nodes: 2,
+      faults: ['loss', 'duplicate', 'delay', 'reorder'],
+      strengths: { loss: 0.6 },
+      parameters: { sessionsMax: 64 },
+      systemOptions: { keys: ['a'], busyAdministrators: true, changingShare: 0, attackedShare: 0 },
+    },
   },
 ];
 

@@ -33,7 +33,7 @@ export const boundPlants: readonly RsmPlant[] = [
         replace: '',
       },
     ],
-    hunt: quick,
+    hunt: { ...quick, parameters: { requestsHeldMax: 2, pipelineMax: 1, batchRequestsMax: 1 } },
   },
   {
     id: 'R64',

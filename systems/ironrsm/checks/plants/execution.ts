@@ -96,9 +96,8 @@ const execution: readonly RsmPlant[] = [
       },
       {
         file: library('host/executor'),
-        find: "if (request.tag === 'open') this.#open(request, answering);",
-        replace:
-          "if (i >= Math.ceil(requests.length / 2)) {} else if (request.tag === 'open') this.#open(request, answering);",
+        find: 'const request = requests[i];',
+        replace: 'const request = requests[i]; if (i >= Math.ceil(requests.length / 2)) break;',
       },
     ],
     hunt: {

@@ -85,7 +85,8 @@ export const sessionPlants: readonly RsmPlant[] = [
     title: 'each replica uses its own clock to decide whether a session is idle and can be evicted',
     seenIn: 'no known case; a risk of sessions',
     planted: 'protocol and host; few sessions',
-    checks: ['INV', 'REF'],
+    // Recovery replays the log under another clock, so the durability check may notice first.
+    checks: ['INV', 'REF', 'DUR'],
     patches: [
       {
         file: library('protocol/executor'),
