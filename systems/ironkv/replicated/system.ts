@@ -60,7 +60,7 @@ export const ironkvReplicated = systemOf<ReplicatedKvTypes>({
   ...(ironkv.parts.members && { members: ironkv.parts.members }),
   explorations: () => ({
     'ironkv-replicated': entry({
-      size: { what: 'writes by the session', min: 1, max: 2, default: 1 },
+      size: { what: 'writes by the session', min: 0, max: 2, default: 1 },
       bound: { what: 'failovers', min: 1, max: 2, default: 1 },
       make: async (writes, failovers) =>
         replicatedKv.modelOnSpec((await import('../checks/models/groups.js')).oneMove(writes, failovers)),

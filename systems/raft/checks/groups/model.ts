@@ -3,7 +3,8 @@
  * commit is a step of the inner system's model, whose properties are checked there.
  *
  * The reductions: an entry holds one packet or one action, because a batch does what such entries do in a row. A leader
- * proposes a packet as it admits it. An entry that would change nothing and send nothing new is left out.
+ * proposes a packet as it admits it. A follower applies an entry as it is committed. An entry is left out if it would
+ * change no state and send nothing new to a group. One read waits at a time.
  */
 import {
   type ActionModel,
@@ -33,6 +34,7 @@ import { type Group, type GroupConstants, groupParameterTable } from '../../shar
 import type { LoggedAction } from '../../shared/groups/entries.js';
 import type { InnerMessage, ReplicatedMessage } from '../../shared/groups/messages.js';
 import { logSpec, type OnSpec, type SpecLog, type SpecMember } from './log-spec.js';
+import { digestOf, memoized } from './memo.js';
 
 /** What is explored. `T` are the types of the inner system. */
 export interface GroupModelParts<T extends SystemTypes> {
@@ -64,8 +66,8 @@ interface State {
   /** The packets to groups that were sent. Each may arrive at any time, and any number of times. */
   readonly network: readonly InnerPacket[];
   readonly failovers: number;
-  /** A behavior has one read. `missing` counts the entries committed before it that its leader has not applied. */
-  readonly read: 'none' | 'over' | { readonly group: number; readonly member: number; readonly missing: number };
+  /** The waiting read. `missing` counts the entries committed before it that its leader has not applied. */
+  readonly read: 'none' | { readonly group: number; readonly member: number; readonly missing: number };
   readonly violation: Check | null;
 }
 
@@ -76,13 +78,8 @@ type Move = { readonly group: number } & (
   | { readonly tag: 'commit' | 'failover' | 'failoverLosingEntry' }
 );
 
-const texts = new WeakMap<object, string>();
-
-const textOf = (value: object): string => {
-  const text = texts.get(value) ?? JSON.stringify(toPlain(value));
-  texts.set(value, text);
-  return text;
-};
+const has = (packets: readonly InnerPacket[], packet: InnerPacket): boolean =>
+  packets.some((other) => equalValues(other, packet));
 
 const checkOf = (name: string, verdict: Verdict): Check =>
   typeof verdict !== 'boolean' ? verdict : verdict ? holds : violated('INVARIANT', name);
@@ -122,9 +119,9 @@ class GroupModel {
   readonly #innerSteps = new Map<string, { readonly inner: InnerState; readonly check: Check }>();
 
   constructor(inner: Inner, parts: GroupModelParts<SystemTypes>) {
-    this.#inner = inner;
+    this.#inner = { ...inner, protocol: memoized(inner.protocol) };
     this.#parts = parts;
-    this.#front = frontActions(inner, logSpec);
+    this.#front = frontActions(this.#inner, logSpec);
     [this.#initial] = [...parts.inner.init()] as [InnerState];
     const groups = [...this.#initial.hosts.keys()].sort().map((address, g): Group => {
       const nodes = [1, 2].map((i) => endPoint(`10.1.${g + 1}.${i}:7000`));
@@ -151,8 +148,8 @@ class GroupModel {
     for (const [group, { log, members, committed }] of state.groups.entries()) {
       const { address } = this.#constants.groups[group] as Group;
       for (const { index: member, leads, reads } of members) {
-        yield { tag: 'apply', group, member };
         if (!leads) continue;
+        yield { tag: 'apply', group, member };
         for (const packet of state.network.filter(({ target }) => target === address))
           yield { tag: this.#inner.isRead(packet.message) ? 'read' : 'deliver', group, member, packet };
         if (reads.items.size > 0) yield* (['confirm', 'answerRead'] as const).map((tag) => ({ tag, group, member }));
@@ -172,6 +169,13 @@ class GroupModel {
   }
 
   next(state: State, move: Move): State | undefined {
+    const next = this.#moved(state, move);
+    const follower = next?.groups[move.group]?.members.find(({ leads }) => !leads);
+    if (next === undefined || follower === undefined) return next;
+    return this.#taken(next, { group: move.group, member: follower.index }, 'apply') ?? next;
+  }
+
+  #moved(state: State, move: Move): State | undefined {
     const group = state.groups[move.group] as GroupState;
     switch (move.tag) {
       case 'deliver': {
@@ -227,11 +231,8 @@ class GroupModel {
     if (data === undefined) return undefined;
     const { address } = this.#constants.groups[g] as Group;
     const { machine, sends } = entryApplied(this.#inner, address, committed, { data, stamp: 0 });
-    const isNew = (packet: InnerPacket): boolean =>
-      !(state.inner.hosts.has(packet.target) ? state.network : [...state.inner.sent.values()]).some((sent) =>
-        equalValues(sent, packet),
-      );
-    return sends.some(isNew) || !equalValues(machine.inner, committed.inner) ? next : undefined;
+    const isNew = (packet: InnerPacket): boolean => state.inner.hosts.has(packet.target) && !has(state.network, packet);
+    return machine.inner !== committed.inner || sends.some(isNew) ? next : undefined;
   }
 
   /** A member takes an action of the front. */
@@ -252,7 +253,7 @@ class GroupModel {
     const { read } = state;
     if (typeof read === 'object' && read.group === at.group && read.member === at.member) {
       const missing = Math.max(0, read.missing - (member.applied - before.applied));
-      next = { ...next, read: member.reads.items.size === 0 ? 'over' : { ...read, missing } };
+      next = { ...next, read: member.reads.items.size === 0 ? 'none' : { ...read, missing } };
       if (name === 'answerRead') return missing > 0 ? failing(next, 'ReadsAreFresh', { host: before.me }) : next;
     }
     return taken.sends.reduce((sent, one) => this.#sent(sent, before, one), next);
@@ -264,10 +265,9 @@ class GroupModel {
     const packet = { source, target: outer.tag === 'relay' ? outer.to : target, message };
     const evidence = { host: sender.me, packet: showValue(packet) };
     if (!sender.leads) return failing(state, 'OnlyLeadersSend', evidence);
-    if (![...state.inner.sent.values()].some((sent) => equalValues(sent, packet)))
-      return failing(state, 'OutputsAreCommitted', evidence);
-    if (outer.tag !== 'relay' || state.network.some((sent) => equalValues(sent, packet))) return state;
-    return { ...state, network: [...state.network, packet].sort((a, b) => (textOf(a) < textOf(b) ? -1 : 1)) };
+    if (!has([...state.inner.sent.values()], packet)) return failing(state, 'OutputsAreCommitted', evidence);
+    if (outer.tag !== 'relay' || has(state.network, packet)) return state;
+    return { ...state, network: [...state.network, packet].sort((a, b) => (digestOf(a) < digestOf(b) ? -1 : 1)) };
   }
 
   #committed(state: State, g: number): State {
@@ -287,7 +287,7 @@ class GroupModel {
 
   /** A step of the inner model, and what its properties say of that step and of the new state. */
   #innerStep(before: InnerState, { host, step }: InnerStep) {
-    const key = `${textOf(before)} ${host} ${textOf(step)}`;
+    const key = `${digestOf(before)} ${host} ${digestOf(step)}`;
     const known = this.#innerSteps.get(key);
     if (known !== undefined) return known;
     const model = this.#parts.inner;
@@ -311,18 +311,24 @@ class GroupModel {
     const successor = group.members[leader] as SpecMember;
     const members = group.members.with(leader, { ...emptied(successor), leads: true });
     const log = { entries: losesEntry ? entries.slice(0, commit) : entries, commit, leader };
-    const read = successor.reads.items.size > 0 ? 'over' : state.read;
+    const read = successor.reads.items.size > 0 ? 'none' : state.read;
     // A read that waited for the lost entry is never answered.
     const deposed = group.members[old] as SpecMember;
     const isCutOff = itemsOf(deposed.reads).some(({ index }) => index > log.entries.length);
     const kept = isCutOff ? members.with(old, emptied(deposed)) : members;
     const next = withGroup(state, g, { ...group, log, members: kept });
-    return { ...next, read: isCutOff ? 'over' : read, failovers: state.failovers + 1 };
+    return { ...next, read: isCutOff ? 'none' : read, failovers: state.failovers + 1 };
   }
 }
 
 const memberKey = ({ machine, reads, applied, leads, isConfirmed }: SpecMember): string =>
-  `${textOf(machine)} ${JSON.stringify(toPlain(itemsOf(reads)))} ${applied} ${leads} ${isConfirmed}`;
+  [
+    digestOf(machine.inner),
+    itemsOf(reads).map(({ message, index }) => digestOf(message) + index),
+    applied,
+    leads,
+    isConfirmed,
+  ].join();
 
 const shown = ({ groups, network, read, failovers }: State) => ({
   groups: groups.map(({ log, members }) => ({
@@ -349,9 +355,14 @@ export const groupModel = (inner: Inner, parts: GroupModelParts<SystemTypes>): A
     next: (state, move) => model.next(state, move),
     key: ({ groups, inner: cluster, network, failovers, read, violation }) =>
       [
-        ...groups.flatMap(({ log, members }) => [textOf(log), ...members.map(memberKey)]),
-        textOf(cluster),
-        ...network.map(textOf),
+        ...groups.flatMap(({ log, members }) => [
+          ...log.entries.map(digestOf),
+          log.commit,
+          log.leader,
+          ...members.map(memberKey),
+        ]),
+        digestOf(cluster),
+        ...network.map(digestOf),
         JSON.stringify([failovers, read, violation !== null]),
       ].join(),
     fair: ({ tag }) => !tag.startsWith('failover'),

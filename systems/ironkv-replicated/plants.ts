@@ -1,0 +1,154 @@
+/** Bugs in the code between Raft and IronKV. Each of the two has plants of its own. */
+import type { ExplorationPlant, Hunt, Patch, Plant } from '../../src/checks/index.js';
+
+const inProtocol = (file: string, find: string, replace: string): Patch => ({
+  file: `systems/raft/protocol/groups/${file}.js`,
+  find,
+  replace,
+});
+
+const inHost = (file: string, find: string, replace: string): Patch => ({
+  file: `systems/raft/host/groups/${file}.js`,
+  find,
+  replace,
+});
+
+/** Two fixed groups, and only clients that follow the rules. */
+const plain = { changes: false, changingShare: 0, attackedShare: 0, misuser: { requestsMax: 0 } };
+const moving = { ...plain, busyAdministrators: true, machines: 1 };
+
+const hunt: Hunt = { runs: 50, steps: 1000, nodes: 2, faults: ['delay'], systemOptions: moving };
+
+const followerSends = inProtocol(
+  'front',
+  'this.#engine.leads(s) ? this.#sent(s, state, sends) : silently(state)',
+  'this.#sent(s, state, sends)',
+);
+
+const hostFollowerSends = inHost('replica', 'this.#sends = leads;', 'this.#sends = true;');
+
+const sendsPieceEarly = inProtocol(
+  'front',
+  'return silently(this.#engine.appended(taken, batchCodec.encode({ before, inputs, after }), nowMs));',
+  `const pieces = batchCodec.encode({ before: [], inputs: [], after: after.filter(({ name }) => name === 'delegate') });
+   const early = entryApplied(this.#inner, s.group.address, s.machine, { data: pieces, stamp: nowMs + this.#engine.aheadMs(s) });
+   return this.#sent(s, this.#engine.appended(taken, batchCodec.encode({ before, inputs, after }), nowMs), early.sends);`,
+);
+
+/** Whether the IronKV host `host` has already accepted the relayed `message` of the group `from`. */
+const isRepeated = (host: string): string =>
+  `(message.tag === 'deliver' && message.seqno <= (${host}.peers.get(${host}.roster.hosts.findIndex((h) => h.address === from))?.received ?? 0))`;
+
+const dropsRepeatedDelivery = inProtocol(
+  'front',
+  '|| to !== s.group.address)',
+  `|| to !== s.group.address || ${isRepeated('s.machine.inner')})`,
+);
+
+/** The corpus for the system `ironkv-replicated`: docs/plants.md has the table. */
+export const plants: readonly Plant[] = [
+  {
+    id: 'G1',
+    title: 'a deposed leader answers a read',
+    seenIn: 'etcd and Consul before their quorum reads (Jepsen, 2014)',
+    planted: 'protocol and host',
+    checks: ['INV', 'LIN'],
+    patches: [
+      inProtocol('member', 'return round <= confirmedRound(contextOf(s), raft);', 'return true;'),
+      inHost('intake', 'read.round > confirmedRound ||', ''),
+    ],
+    hunt: {
+      ...hunt,
+      faults: ['partition', 'pause'],
+      strengths: 2,
+      parameters: { electionTimeoutMs: 60, heartbeatPeriodMs: 25 },
+      systemOptions: { ...plain, machines: 3, workload: 'gets and sets', habits: { ordered: false } },
+    },
+  },
+  {
+    id: 'G2',
+    title: 'a follower sends what the replicated host sends',
+    seenIn: 'folklore: side effects in a replicated state machine',
+    planted: 'protocol and host',
+    checks: ['INV'],
+    patches: [followerSends, hostFollowerSends],
+    hunt,
+  },
+  {
+    id: 'G3',
+    title: 'a range is handed over before its removal is committed',
+    seenIn: 'folklore: acting on a log entry when it is appended',
+    planted: 'protocol and host',
+    checks: ['INV'],
+    patches: [
+      sendsPieceEarly,
+      {
+        file: 'systems/ironkv/host/machine.js',
+        find: 'const move = this.#parts.mover.dueMove(timeMs);',
+        replace: `const move = this.#parts.mover.dueMove(timeMs);
+          if (move !== undefined) {
+            const early = new KvMachine(this.#configuration, this.#parts.cluster.me, { send: this.#io.send, touch() {} });
+            const { head, app } = this.capture();
+            early.install(head, [this.piece(app, null, Infinity).bytes]);
+            early.begin(timeMs);
+            early.perform(chosen('delegate', move));
+          }`,
+      },
+    ],
+    hunt,
+  },
+  {
+    id: 'G4',
+    title: "a move's acknowledgement is lost in a failover, and the new leader drops the repeated piece as a duplicate",
+    seenIn: 'folklore: deduplication that forgets to repeat the reply',
+    planted: 'protocol and host',
+    checks: ['LIVE'],
+    patches: [
+      dropsRepeatedDelivery,
+      inHost(
+        'group-host',
+        '|| to !== this.group.address)',
+        `|| to !== this.group.address || ${isRepeated('this.machine.host')})`,
+      ),
+    ],
+    // The network loses nothing, so only a change of leader can lose an acknowledgement.
+    hunt: {
+      ...hunt,
+      faults: [],
+      parameters: { electionTimeoutMs: 4000, heartbeatPeriodMs: 2000, commitNoticeMs: 0, resendMsMax: 4000 },
+      systemOptions: { ...moving, handOvers: true },
+    },
+  },
+  {
+    id: 'GH1',
+    title: 'the host code of a follower sends what the replicated host sends',
+    seenIn: 'folklore: side effects in a replicated state machine',
+    planted: 'host',
+    checks: ['RC'],
+    simulatedOnly: true,
+    patches: [hostFollowerSends],
+    hunt,
+  },
+];
+
+const explored = (id: string, ...patches: readonly Patch[]): ExplorationPlant => {
+  const { title, seenIn } = plants.find((plant) => plant.id === id) as Plant;
+  return { id, title, seenIn, patches, size: 0, bound: 1 };
+};
+
+/** The same bugs in the actions that the model runs on the spec of the log. */
+export const explorationPlants: Readonly<Record<string, readonly ExplorationPlant[]>> = {
+  'ironkv-replicated': [
+    explored(
+      'G1',
+      inProtocol(
+        'front',
+        'read !== undefined && this.#engine.hasPassed(s, read)',
+        'read !== undefined && this.#engine.hasPassed({ ...s, isConfirmed: true }, read)',
+      ),
+    ),
+    explored('G2', followerSends),
+    explored('G3', sendsPieceEarly),
+    explored('G4', dropsRepeatedDelivery),
+  ],
+};
