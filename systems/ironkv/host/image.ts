@@ -1,4 +1,4 @@
-/** How a replicated host's state is sent to a member that is far behind (../ironkv-replicated/README.md, "State transfer"). */
+/** A replicated host's state, for a member that is far behind (ironkv-replicated/README.md, "State transfer"). */
 import type { Image } from '../../raft/public/shared.js';
 import { textOfKey } from '../shared/commands.js';
 import { headOf, keysIn, pieceOf, type StoredKey, sorted, stateIn } from '../shared/image.js';

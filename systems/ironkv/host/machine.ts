@@ -1,4 +1,4 @@
-/** IronKV's host code as the state machine of a replicated group (../ironkv-replicated/README.md, "The machine"). */
+/** IronKV's host code as the state machine of a replicated group (ironkv-replicated/README.md, "The machine"). */
 import { clockLeapMsMin } from '../../../src/spec/clock-leap.js';
 import type { EndPoint } from '../../../src/spec/endpoint.js';
 import {

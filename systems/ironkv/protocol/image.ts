@@ -1,4 +1,4 @@
-/** How a replicated host's state is sent to a member that is far behind (../ironkv-replicated/README.md, "State transfer"). */
+/** A replicated host's state, for a member that is far behind (ironkv-replicated/README.md, "State transfer"). */
 import { OrderedMap } from '../../../src/protocol/maps/ordered-map.js';
 import { PersistentMap } from '../../../src/protocol/maps/persistent-map.js';
 import type { EndPoint } from '../../../src/spec/endpoint.js';

@@ -1,4 +1,4 @@
-/** `ironkv-replicated` as one value: IronKV, with a Raft group for each host (../../ironkv-replicated/README.md). */
+/** `ironkv-replicated` as one value: IronKV, with a Raft group for each host (ironkv-replicated/README.md). */
 import { E } from '../../../src/spec/prelude.js';
 import { type SystemParts, systemOf } from '../../../src/system/define-system.js';
 import { entry } from '../../../src/system/exploration-entry.js';

@@ -43,6 +43,7 @@ export class GroupMembership {
   /** The configuration that this node last introduced, the groups that have recorded it, and when it tries again. */
   configuration = 0;
   acknowledged: string[] = [];
+  tries = 0;
   dueMs = 0;
   readonly #parts: MembershipParts;
 
@@ -151,9 +152,9 @@ export class GroupMembership {
     if (server.now < this.introductionDueMs) return;
     server.record(introducing);
     const { index: configuration, members } = this.#applied;
-    if (configuration !== this.configuration) this.acknowledged = [];
+    if (configuration !== this.configuration) [this.acknowledged, this.tries] = [[], 0];
     this.configuration = configuration;
-    this.dueMs = server.now + introductionTimeouts * server.parameters.electionTimeoutMs;
+    this.dueMs = server.now + introductionTimeouts(this.tries++) * server.parameters.electionTimeoutMs;
     const group = this.#parts.group.name;
     const message: ReplicatedMessage = { tag: 'groupIntroduce', group, configuration, members: everyone(members) };
     for (const other of this.#others)

@@ -13,6 +13,7 @@ export interface Introductions {
   /** The configuration that `acknowledged` is about. */
   readonly configuration: number;
   readonly acknowledged: readonly string[];
+  readonly tries: number;
   readonly dueMs: number;
 }
 

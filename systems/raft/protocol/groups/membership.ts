@@ -134,13 +134,13 @@ const introductionDueMs = (s: Member): number => {
 
 const introduced = (s: Member, nowMs: number): Result => {
   const { index: configuration, members } = s.raft.configs[0] as Config;
-  const acknowledged = s.introductions.configuration === configuration ? s.introductions.acknowledged : [];
+  const { acknowledged = [], tries = 0 } = s.introductions.configuration === configuration ? s.introductions : {};
   const message = { tag: 'groupIntroduce', group: s.group.name, configuration, members: peersOf(members) } as const;
   const sends = otherRosters(routesIn(s), s.group.name)
     .filter(({ group }) => !acknowledged.includes(group))
     .flatMap((other) => other.members.map(({ address }) => ({ source: s.me, target: address, message })));
-  const dueMs = nowMs + introductionTimeouts * s.constants.parameters.electionTimeoutMs;
-  return { state: { ...s, introductions: { configuration, acknowledged, dueMs } }, sends };
+  const dueMs = nowMs + introductionTimeouts(tries) * s.constants.parameters.electionTimeoutMs;
+  return { state: { ...s, introductions: { configuration, acknowledged, tries: tries + 1, dueMs } }, sends };
 };
 
 const { on, onAt, at, choosing } = actionsOf<Member, ReplicatedMessage>();

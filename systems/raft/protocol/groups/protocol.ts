@@ -81,7 +81,7 @@ export const groupProtocol = (
       ...initFront(inner, constants, group, me),
       life: 0,
       raft: initRaft(group.founders),
-      introductions: { configuration: 0, acknowledged: [], dueMs: 0 },
+      introductions: { configuration: 0, acknowledged: [], tries: 0, dueMs: 0 },
     };
   };
   const table: Readonly<Record<string, MemberAction>> = {

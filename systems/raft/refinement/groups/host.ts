@@ -56,12 +56,12 @@ const ownComponents: readonly Component<GroupHost, Member>[] = [
     host: ({ life, replica, intake: { queue: q, reads: r }, membership: m }) => [
       [life, replica.time, replica.started],
       [q.first, q.next, q.bytes, r.first, r.next],
-      [m.configuration, m.acknowledged, m.dueMs],
+      [m.configuration, m.acknowledged, m.tries, m.dueMs],
     ],
     protocol: ({ life, machine, queue: q, queueBytes, reads: r, introductions: m }) => [
       [life, machine.time, machine.started],
       [q.first, q.next, queueBytes, r.first, r.next],
-      [m.configuration, m.acknowledged, m.dueMs],
+      [m.configuration, m.acknowledged, m.tries, m.dueMs],
     ],
   },
   {
@@ -91,6 +91,7 @@ const restoreOwn = (host: GroupHost, s: Member): void => {
   for (const read of itemsOf(s.reads)) intake.reads.push(read);
   membership.configuration = s.introductions.configuration;
   membership.acknowledged = [...s.introductions.acknowledged];
+  membership.tries = s.introductions.tries;
   membership.dueMs = s.introductions.dueMs;
 };
 

@@ -43,8 +43,11 @@ export const groupsMax = 256;
 /** Removed nodes that a group remembers, so that it can tell them of their removal. */
 export const formerMembersMax = 64;
 
-/** A voter repeats an unacknowledged introduction of its group after this many election timeouts. */
-export const introductionTimeouts = 2;
+/**
+ * The election timeouts after which a voter repeats an introduction that it has sent `tries` times before. The wait
+ * grows, because a group that was removed never answers.
+ */
+export const introductionTimeouts = (tries: number): number => Math.min(2 + tries, 120);
 
 /** The group of the node at `me`. Throws if the constants do not name that node. */
 export const groupOf = ({ groups }: GroupConstants, me: EndPoint): Group => {
