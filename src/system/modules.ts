@@ -22,9 +22,12 @@ export class ModuleFault extends Error {
   override readonly name = 'ModuleFault';
 }
 
+/** Whether `name` is a Modular PlusCal spec or its cluster configuration, which can stand for a system's module. */
+export const isDeployed = (name: string): boolean => /\.(tla|ya?ml)$/.test(name);
+
 /** Whether `name` is the path of a module, perhaps with `#` and the name of an export, and not a name. */
 export const isModulePath = (name: string): boolean =>
-  name.startsWith('file:') || /^\.{0,2}\//.test(name) || /\.m?[jt]s(#|$)|\.(tla|ya?ml)$/.test(name);
+  name.startsWith('file:') || /^\.{0,2}\//.test(name) || /\.m?[jt]s(#|$)/.test(name) || isDeployed(name);
 
 /** `name` where it is no path, and else that path made absolute, as seen from `folder`. */
 export const placeFrom = (folder: string, name: string): string => {

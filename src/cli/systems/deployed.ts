@@ -45,9 +45,6 @@ export const configBeside = (spec: string): string | undefined => {
   return existsSync(path) && readDeployment(path).spec === resolve(spec) ? path : undefined;
 };
 
-/** Whether `module` is a spec, or a cluster configuration, instead of a JavaScript module. */
-export const isDeployed = (module: string): boolean => /\.(tla|ya?ml)$/i.test(module);
-
 /** The system of a cluster configuration, or of a spec that has one beside it. Throws a `UsageError`. */
 export const deployedSystemIn = (module: string): Promise<System> => {
   if (!existsSync(module)) throw new UsageError(`${module} does not exist.`);

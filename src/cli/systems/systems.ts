@@ -8,9 +8,8 @@ import type { Steering } from '../../checks/simulator/steering.js';
 import { checkedAlone } from '../../layers/checked-alone.js';
 import { E } from '../../spec/prelude.js';
 import type { Runner, System } from '../../system/define-system.js';
-import { type Exports, importModule, isModulePath, packageFile, placeFrom } from '../../system/modules.js';
+import { type Exports, importModule, isDeployed, isModulePath, packageFile, placeFrom } from '../../system/modules.js';
 import { UsageError } from '../../system/tools/outcome.js';
-import { deployedSystemIn, isDeployed } from './deployed.js';
 
 const own: Readonly<Record<string, () => Promise<System>>> = {
   ironrsm: async () => (await import('../../../systems/ironrsm/system.js')).ironrsm,
@@ -109,7 +108,9 @@ const adviceFor = (exports: Exports): string => {
 
 /** The system in a module, or that of a Modular PlusCal spec. */
 export const systemIn = async (module: string): Promise<System> =>
-  isDeployed(module) ? deployedSystemIn(module) : exportOf(module, isSystem, 'system', adviceFor);
+  isDeployed(module)
+    ? (await import('./deployed.js')).deployedSystemIn(module)
+    : exportOf(module, isSystem, 'system', adviceFor);
 
 /**
  * The system of that name, or in the module of that path or package, seen from `folder`; `undefined` where there is
