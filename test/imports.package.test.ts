@@ -146,6 +146,13 @@ const breaches = [
   ],
   ['the TLA+ compiler imports a command', 'src/tla/a.ts', imports('../cli/b.js'), 'tla-stands-on-the-model-checker'],
   ['a command always loads the TLA+ compiler', 'src/cli/tla.ts', imports('../tla/b.js'), 'tla-loads-on-use'],
+  ['the node compiler imports a command', 'src/mpcal/a.ts', imports('../cli/b.js'), 'mpcal-stands-on-system'],
+  [
+    'a resource imports the judge',
+    'src/mpcal/resources/x/host.ts',
+    imports('../../../refinement/b.js'),
+    'host-knows-no-judge',
+  ],
   ['the web server imports a command', 'src/web/a.ts', imports('../cli/b.js'), 'web-knows-the-judges'],
   ['the gateway imports a judge', 'src/gateway/a.ts', imports('../refinement/b.js'), 'gateway-knows-its-language'],
   [

@@ -9,6 +9,8 @@ import { keyValueParts } from './key-value/parts.js';
 import { nodeProtocol } from './protocol/protocol.js';
 import { clusterModelOf, healthOf, hostedBy, type NodeTypes } from './refinement.js';
 import { nodeSchema } from './shared/messages.js';
+import { storedForm } from './stored.js';
+import { specPartsOf } from './versions.js';
 
 const clientsOf = (compilation: Compilation): Partial<SystemParts<NodeTypes>> => {
   const { deployment } = compilation;
@@ -33,7 +35,9 @@ export const systemPartsOf = (deployment: Deployment): SystemParts<NodeTypes> =>
     parameters: {},
     constants: (cluster) => compilation.constantsOf(cluster, false),
     fixed: ['place'],
-    varying: ['variables', 'resources'],
+    stored: storedForm,
+    varying: ['processes', 'variables', 'resources'],
+    agreed: () => Object.fromEntries(Array.from(specPartsOf(deployment), ([name, { digest }]) => [name, digest])),
     host: async () => hostedBy(await compilation.hostCode(), (constants) => compilation.layoutOf(constants)),
     cluster: (constants) => clusterModelOf(compilation.layoutOf(constants), constants.nodes),
     health: ({ dropped }) => healthOf(dropped),
@@ -53,5 +57,8 @@ export const systemPartsOf = (deployment: Deployment): SystemParts<NodeTypes> =>
 };
 
 /** The system of the cluster configuration at `path`, whose contents are `text`. Throws a `TlaError` or a `TextError`. */
-export const deployedSystem = async (path: string, text: string): Promise<TypedSystem<NodeTypes>> =>
-  systemOf(systemPartsOf(await loadDeployment(path, text)));
+export const deployedSystem = async (path: string, text: string): Promise<TypedSystem<NodeTypes>> => {
+  const deployment = await loadDeployment(path, text);
+  const settingPlaces = new Map(Array.from(specPartsOf(deployment), ([name, { place }]) => [name, place]));
+  return Object.assign(systemOf(systemPartsOf(deployment)), { settingPlaces });
+};

@@ -159,6 +159,8 @@ export interface SystemParts<T extends ActionTypes & SystemTypes>
 export interface System extends SystemShape, StoredMessages {
   /** Whether its host code is written. */
   readonly hosted: boolean;
+  /** For cluster-wide settings that come from a source file, such as the labels of a spec: the `file:line` of each. */
+  readonly settingPlaces?: ReadonlyMap<string, string>;
   /** What the system itself asks of a cluster; `Left`: one sentence for each mistake. */
   check(config: ClusterConfig): E.Either<readonly string[], void>;
   /**

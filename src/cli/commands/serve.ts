@@ -39,7 +39,7 @@ import { metricsAddress, openMetricsPort } from './serve/metrics-flag.js';
 import type { MetricsPort } from './serve/metrics-port.js';
 import { nodeEvents, onTerminate, startLog } from './serve/node-process.js';
 import { rememberedByOthers } from './serve/remembered.js';
-import { TakingPart } from './serve/taking-part.js';
+import { TakingPart, withPlaces } from './serve/taking-part.js';
 import { trustedNetwork } from './serve/trust.js';
 
 type ClusterNode = LoadedCluster['config']['nodes'][number];
@@ -128,7 +128,7 @@ class NodeLife {
     const inMemory = this.#flags.inMemory === true;
     const dataDir = inMemory ? undefined : dataDirOf(this.#flags, config.cluster);
     const hasData = dataDir !== undefined && hasIdentity(systemDisk, dataDir);
-    const takingPart = new TakingPart({ config, file, id: node.id, inMemory }, this.#log, hasData);
+    const takingPart = new TakingPart({ config, file, id: node.id, inMemory, system }, this.#log, hasData);
     this.#takingPart = takingPart;
     const observer = this.#observe(loaded, node, dataDir, takingPart);
     this.#warn(loaded, node, trusted);
@@ -179,7 +179,8 @@ class NodeLife {
         onStateNotWritten: (message) => this.#log('warn', 'stateNotWritten', { message }),
       };
       const started = await system.serve(config, serving, this.#runner);
-      if (E.isLeft(started)) throw new UsageError(`The node "${node.id}" cannot start: ${started.left}.`);
+      if (E.isLeft(started))
+        throw new UsageError(`The node "${node.id}" cannot start: ${withPlaces(started.left, system)}.`);
       this.#node = started.right;
     } catch (error) {
       takingPart.end();

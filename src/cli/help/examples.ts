@@ -120,6 +120,7 @@ export const builtInExamples: Readonly<Record<string, readonly string[]>> = {
     'ironkeel bench kv --workload b --durable',
   ],
   'ironkeel bench compare': ['ironkeel bench compare --connections 10 --rounds 1 --seconds 2 --warm-up 2'],
+  'ironkeel compile': ['ironkeel compile examples/mpcal/locksvc/locksvc.tla --out generated'],
   'ironkeel config check': ['ironkeel config check examples/three-replicas.yaml'],
   'ironkeel new': [
     'ironkeel new tickets',

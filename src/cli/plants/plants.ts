@@ -2,7 +2,7 @@
  * The planted bugs of every system, found by the place of their file: no host and no protocol is loaded with them,
  * since a plant must be known before these are.
  */
-import { existsSync, readdirSync } from 'node:fs';
+import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { dirname, extname, join, relative } from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
 import { birthPlants } from '../../birth/checks/plants.js';
@@ -10,7 +10,7 @@ import type { ExplorationPlant, Patch, Plant } from '../../checks/plants/plant.j
 import type { Steering } from '../../checks/simulator/steering.js';
 import { packageRoot } from '../../harness/package-root.js';
 import { E } from '../../spec/prelude.js';
-import { importModule } from '../../system/modules.js';
+import { importModule, isDeployed } from '../../system/modules.js';
 import { UsageError } from '../../system/tools/outcome.js';
 import { splitModelName, unpinned } from '../systems/model-names.js';
 import { moduleOf } from '../systems/systems.js';
@@ -40,8 +40,17 @@ const found = await Promise.all(systems.map(plantsOf));
 
 const moduleUrl = (module: string): URL => pathToFileURL(module.split('#')[0] as string);
 
+/** The compiler's plants for the resources that a spec's deployment section mentions. */
+const plantsOfDeployed = async (module: string): Promise<PlantsOfSystem> => {
+  const config = module.endsWith('.tla') ? join(dirname(module), 'cluster.yaml') : module;
+  const words = new Set(existsSync(config) ? readFileSync(config, 'utf8').match(/\w+/g) : []);
+  const { plants: all } = await import('../../mpcal/plants.js');
+  return { plants: all.filter(({ needs }) => needs.every((word) => words.has(word))) };
+};
+
 /** Those beside a module of the user's. Their patches name files as seen from there. */
 const plantsBeside = async (module: string): Promise<PlantsOfSystem> => {
+  if (isDeployed(module)) return plantsOfDeployed(module);
   const system = moduleUrl(module);
   const file = fileIn(system, extname(system.pathname));
   if (file === undefined) return {};
@@ -160,6 +169,11 @@ const placesOfBuiltIn = (system: string): Places => {
 };
 
 const placesBeside = (module: string): Places => {
+  if (isDeployed(module))
+    return {
+      seedsFile: module.replace(/\.\w+$/, `.${seedsName}`),
+      pathOf: ({ file }) => join(packageRoot, 'dist', file),
+    };
   const system = moduleUrl(module);
   return {
     seedsFile: fileURLToPath(new URL(seedsName, fileIn(system, extname(system.pathname)))),

@@ -38,6 +38,10 @@ export class LoweredSpec {
   constructor(spec: LinkedSpec, deployed: readonly ArchetypeInstance[], assignments: readonly Assignment[]) {
     this.spec = spec;
     this.program = instantiate(withIdentityMacros(spec.algorithm, assignments));
+    const codes = [...this.program.procedures, ...this.program.processes.map(({ code }) => code)];
+    for (const { name } of [...this.program.globals, ...codes.flatMap((code) => [...code.parameters, ...code.locals])])
+      if (name.text === '__proto__')
+        throw new TlaError(name.span, 'a node cannot hold a variable of this name; rename it');
     this.labelLowering = this.lowering(unreachable);
     const lowering = this.lowering((name, span) => this.initialOf(name, span));
     const globals = this.program.globals.map(

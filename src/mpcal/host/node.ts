@@ -134,40 +134,45 @@ export class CompiledNode implements Host<NodeMessage, ActionRecord> {
   }
 
   /**
-   * Runs a process until it blocks. Labels without effect are recorded only once it is known that they do not form a
-   * loop. If they do, the process goes back to the start of the loop and waits there.
+   * Runs a process until it blocks. Labels without effect are recorded only once it is known that they lead somewhere.
+   * If they form a loop, the process takes them back and tries their other choices. If all loop, it waits where it was.
    */
   #run(io: Io, process: HostProcess): void {
     let visited = [process.state];
-    const unrecorded: ActionRecord[] = [];
+    const path: (readonly [from: ProcessState, record: ActionRecord])[] = [];
     for (let count = 0; count < turnLabelsMax; count++) {
       const done = process.next(this.variables, scrambled(this.resources.nowMs + this.labelCount), visited);
       if (done === undefined) {
-        const kept = Math.min(process.loopsTo, unrecorded.length);
-        process.state = visited[kept] as ProcessState;
+        const last = process.hasLooped ? path.pop() : undefined;
+        if (last !== undefined) {
+          process.state = last[0];
+          continue;
+        }
         process.blockedAt = this.#effects;
-        this.#record(io, unrecorded.slice(0, kept));
+        this.#record(io, path);
         return;
       }
-      process.state = done.state;
       if (!done.hasEffect && visited.length <= idleLabelsMax) {
         visited.push(done.state);
-        unrecorded.push(done.record);
-        continue;
+        path.push([process.state, done.record]);
+      } else {
+        this.variables = done.variables;
+        this.#record(io, path);
+        this.#completeEffect(io, done.record);
+        this.labelCount++;
+        visited = [done.state];
       }
-      this.variables = done.variables;
-      this.#record(io, unrecorded.splice(0));
-      this.#completeEffect(io, done.record);
-      this.labelCount++;
-      visited = [done.state];
+      process.state = done.state;
     }
-    this.#record(io, unrecorded);
+    this.#record(io, path);
     this.#effects++;
   }
 
-  #record(io: Io, records: readonly ActionRecord[]): void {
-    for (const record of records) io.record(record);
-    this.labelCount += records.length;
-    this.#actionsLeft -= records.length;
+  /** Records the labels of `path`, and empties it. */
+  #record(io: Io, path: (readonly [ProcessState, ActionRecord])[]): void {
+    for (const [, record] of path) io.record(record);
+    this.labelCount += path.length;
+    this.#actionsLeft -= path.length;
+    path.length = 0;
   }
 }

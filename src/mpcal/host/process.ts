@@ -31,8 +31,8 @@ export class HostProcess implements Attempt<Record<string, Data>, Record<string,
   state: ProcessState;
   /** The node's count of effects when this process last blocked. */
   blockedAt = -1;
-  /** After `next` has blocked: the earliest of the visited states that an attempt led back to, or `Infinity`. */
-  loopsTo = Infinity;
+  /** After `next` has blocked: whether an attempt led back to a visited state. */
+  hasLooped = false;
   readonly self: Data;
   locals: Record<string, Data> = {};
   variables: Record<string, Data> = {};
@@ -77,7 +77,7 @@ export class HostProcess implements Attempt<Record<string, Data>, Record<string,
    */
   next(variables: Variables, start: number, visited: readonly ProcessState[]): Completed | undefined {
     const label = this.#labels.get(this.state.pc);
-    this.loopsTo = Infinity;
+    this.hasLooped = false;
     if (label === undefined) return undefined;
     this.#start = start;
     this.#choices = undefined;
@@ -86,12 +86,10 @@ export class HostProcess implements Attempt<Record<string, Data>, Record<string,
       if (state === undefined) continue;
       const hasChanged = !same(this.variables, variables);
       const hasEffect = this.#commit(state) || hasChanged;
-      const earlier = hasEffect
-        ? -1
-        : visited.findIndex(({ pc, locals }) => pc === state.pc && same(locals, state.locals));
+      const isLoop = !hasEffect && visited.some(({ pc, locals }) => pc === state.pc && same(locals, state.locals));
       const record = { action: label.action, witness: this.#witness };
-      if (earlier < 0) return { record, state, variables: hasChanged ? this.variables : variables, hasEffect };
-      this.loopsTo = Math.min(this.loopsTo, earlier);
+      if (!isLoop) return { record, state, variables: hasChanged ? this.variables : variables, hasEffect };
+      this.hasLooped = true;
     } while (this.#hasOtherChoices());
     return undefined;
   }

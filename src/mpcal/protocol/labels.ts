@@ -75,37 +75,44 @@ function* attemptsOf(
   } while (choices.advance());
 }
 
+/** A state of one process that labels without effect lead to, and the witness of the first of them. */
+type Reached = readonly [state: NodeState, first: LabelWitness | undefined];
+
 /**
- * A witness for the process's next label; `undefined` if it blocks. A label that only starts a loop without effect is
- * not offered either, because a node that took it would never sleep.
+ * Follows labels without effect until one has an effect or blocks, and returns the witness of the first. With
+ * `triesAll` it takes the shortest such way, and otherwise only the preferred choices. `null` if it finds only loops.
  */
-export const findLabel = (
+const follow = (
   machine: Machine,
   from: NodeState,
   nowMs: number,
   process: number,
-): LabelWitness | undefined => {
-  const visited = [from.processes[process] as ProcessState];
-  let first: LabelWitness | undefined;
-  for (let s: NodeState | undefined = from; s !== undefined && visited.length <= idleLabelsMax; ) {
-    const attempts = attemptsOf(machine, s, nowMs, process);
-    let returnsToStart = false;
-    s = undefined;
-    for (const [run, next, witness] of attempts) {
+  triesAll: boolean,
+): LabelWitness | undefined | null => {
+  const reached: Reached[] = [[from, undefined]];
+  const isKnown = ({ pc, locals }: ProcessState): boolean =>
+    reached.some(([{ processes }]) => processes[process]?.pc === pc && same(processes[process].locals, locals));
+  for (const [s, first] of reached) {
+    let isBlocked = true;
+    for (const [run, next, witness] of attemptsOf(machine, s, nowMs, process)) {
       if (next === undefined) continue;
-      if (run.hasEffect) return first ?? witness;
-      const reached = next.state.processes[process] as ProcessState;
-      const earlier = visited.findIndex(({ pc, locals }) => pc === reached.pc && same(locals, reached.locals));
-      returnsToStart ||= earlier === 0;
-      if (earlier >= 0) continue;
-      visited.push(reached);
-      first ??= witness;
-      s = next.state;
-      break;
+      if (run.hasEffect || reached.length > idleLabelsMax) return first ?? witness;
+      isBlocked = false;
+      if (!isKnown(next.state.processes[process] as ProcessState)) reached.push([next.state, first ?? witness]);
+      if (!triesAll) break;
     }
-    if (s === undefined && returnsToStart) return undefined;
+    if (isBlocked) return first;
   }
-  return first;
+  return null;
+};
+
+/**
+ * A witness for the process's next label; `undefined` if it blocks. A label that leads only into loops without effect
+ * is not offered either, because a node that took it would never sleep.
+ */
+export const findLabel = (machine: Machine, s: NodeState, nowMs: number, process: number): LabelWitness | undefined => {
+  const preferred = follow(machine, s, nowMs, process, false);
+  return preferred === null ? (follow(machine, s, nowMs, process, true) ?? undefined) : preferred;
 };
 
 /** What the blocked attempts of all processes ask their resources to acquire: a position, and the JSON of a value. */

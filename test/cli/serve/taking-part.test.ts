@@ -11,7 +11,13 @@ const waitingMessage = (id: string, hasData: boolean, isRestart?: boolean): unkn
   vi.useFakeTimers();
   const logged: unknown[] = [];
   const config = { cluster: 'test', nodes: [{ id: 'a' }, { id: 'b' }, { id: 'd', joined: true }] };
-  const name = { config: config as unknown as ClusterConfig, file: '/none/cluster.yaml', id, inMemory: false };
+  const name = {
+    config: config as unknown as ClusterConfig,
+    file: '/none/cluster.yaml',
+    id,
+    inMemory: false,
+    system: {},
+  };
   const takingPart = new TakingPart(name, (_level, _event, fields) => logged.push(fields), hasData);
   takingPart.objection(false);
   if (isRestart !== undefined) takingPart.recovered(isRestart);

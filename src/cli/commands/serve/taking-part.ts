@@ -9,6 +9,7 @@ import type { EndPoint } from '../../../spec/endpoint.js';
 import { groupsOf } from '../../../spec/groups.js';
 import { snapshotTerm } from '../../../storage/identity.js';
 import type { ClusterConfig } from '../../../system/cluster-file/cluster-file.js';
+import type { System } from '../../../system/define-system.js';
 import { type LifeRecord, leaveLife, readLife, removeLife } from '../../../system/life-file.js';
 import type { Log } from '../../../system/monitoring/events.js';
 import type { ServeOptions, TakenPart } from '../../../system/serve.js';
@@ -41,7 +42,12 @@ export interface NodeName {
   readonly id: string;
   /** Whether it forgets when its process ends. */
   readonly inMemory: boolean;
+  readonly system: Pick<System, 'settingPlaces'>;
 }
+
+/** `sentence`, with the source line after each setting that has one. */
+export const withPlaces = (sentence: string, { settingPlaces: places }: NodeName['system']): string =>
+  sentence.replace(/\w[\w:.]*\w/g, (word) => (places?.has(word) ? `${word} (${places.get(word)})` : word));
 
 /** For nodes whose folders were made from different snapshots, or some from none. */
 const otherSnapshots = (other: string | undefined): string =>
@@ -58,7 +64,7 @@ const foldersAnew =
 
 /** The sentence for a node that cannot take part. */
 export const exclusionSentence = (
-  { config, id, file, inMemory }: NodeName,
+  { config, id, file, inMemory, system }: NodeName,
   refusal: Refusal,
   different: Waiting['different'],
   mayJoin: boolean,
@@ -76,7 +82,7 @@ export const exclusionSentence = (
   if (names.includes(snapshotTerm)) return `${cannot}: ${otherSnapshots(teller)}.`;
   const differs = (what: string): string =>
     `${cannot}: ${file} differs from the configuration of node ${teller} in ${what}. Cluster-wide settings must be identical on every node. Correct the file that is wrong.`;
-  if (names.length > 0) return differs(names.join(', '));
+  if (names.length > 0) return differs(withPlaces(names.join(', '), system));
   // A new node learns only that something differs, and that may be the snapshots that the cluster was restored from.
   return `${differs('parameters, application or initial nodes')} If the files agree and the cluster was restored from snapshots, remove this node's data directory and run ironkeel snapshot restore for it with the same snapshots.`;
 };
@@ -157,7 +163,7 @@ export class TakingPart {
       const other = nodes[i]?.id;
       const differs = terms.includes(snapshotTerm)
         ? otherSnapshots(other)
-        : `the configuration of node ${other} differs from this node's in ${terms.join(', ')}; cluster-wide settings must be identical on every node`;
+        : `the configuration of node ${other} differs from this node's in ${withPlaces(terms.join(', '), this.#name.system)}; cluster-wide settings must be identical on every node`;
       const message = terms.includes('system') ? otherSystem(other, this.#name.config) : differs;
       this.#log('warn', 'differs', { other, terms, message });
     }
