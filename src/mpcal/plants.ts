@@ -28,6 +28,17 @@ const statements = 'host/generator/statements';
 const mailbox = 'resources/mailbox/host';
 const channel = 'resources/channel/host';
 const clients = 'resources/clients/host';
+const detector = 'resources/detector/host';
+const crdt = 'resources/crdt/host';
+const shared = 'resources/two-phase/host';
+
+/** A bug that host and model share, which only an invariant about all nodes can show. */
+const inBoth = (id: string, title: string, needs: readonly string[], ...patches: Patch[]): CompilerPlant => ({
+  ...inHost(id, title, needs, ...patches),
+  planted: 'protocol and host',
+  checks: ['INV'],
+  simulatedOnly: true,
+});
 
 export const plants: readonly CompilerPlant[] = [
   inHost(
@@ -130,6 +141,95 @@ export const plants: readonly CompilerPlant[] = [
     'an output answers the wrong request',
     ['output'],
     patch(clients, 'addressed.client, addressed.seqno,', 'addressed.client, addressed.seqno + 1,'),
+  ),
+  inHost(
+    'T1',
+    'a timer that has expired is not restarted',
+    ['timer'],
+    patch('resources/timer/host', 'this.#restarted.add(key); return true;', 'return true;'),
+  ),
+  inHost('T2', 'a ticker yields an item twice', ['ticker'], patch('resources/ticker/host', 'queue.slice(1)', 'queue')),
+  inHost(
+    'F1',
+    'a heartbeat does not end a suspicion or postpone one',
+    ['detector'],
+    patch(
+      detector,
+      'this.#wronglySuspected = node; this.#deadlines[node - 1] = this.#io.nowMs + this.#settings.timeoutMs;',
+      'this.#wronglySuspected = node;',
+    ),
+  ),
+  inHost(
+    'F2',
+    'the leader oracle names the last candidate instead of the first',
+    ['leader'],
+    patch(detector, 'candidates.find(', 'candidates.findLast('),
+  ),
+  {
+    ...inHost(
+      'P1',
+      'a restart resets the persistent variables',
+      ['persistent'],
+      patch('refinement', 'host.variables = state.variables;', ''),
+    ),
+    checks: ['RC', 'DUR'],
+    simulatedOnly: true,
+    hunt: { ...hunt, faults: ['restart'], strengths: { restart: 1 } },
+  },
+  inHost(
+    'R1',
+    'a counter merges by adding, so repeated gossip counts twice',
+    ['counter'],
+    patch(
+      crdt,
+      'for (const [key, counts] of rows) this.#raise(key, counts);',
+      'for (const [key, counts] of rows) this.#raise(key, this.#settings.isSet ? counts : this.#countsOf(key).map((own, i) => own + counts[i]));',
+    ),
+  ),
+  inHost(
+    'R2',
+    'a removal from a set also cancels additions that it has not seen',
+    ['set'],
+    patch(crdt, 'counts.copyWithin(writers.length, 0, writers.length);', 'counts.fill(1_000, writers.length);'),
+  ),
+  inBoth(
+    'R3',
+    'gossip leaves out a change, and is acknowledged in full',
+    ['set'],
+    patch('resources/crdt/settings', '...rows.map(([key, counts]) =>', '...rows.slice(-1).map(([key, counts]) =>'),
+  ),
+  inHost(
+    'S1',
+    'a replica of a shared variable is read after its vote, when it may be stale',
+    ['shared'],
+    patch(shared, 'if (this.#votedFor !== 0) return undefined;', ''),
+  ),
+  inHost(
+    'S2',
+    'a commit of shared variables carries only the last write',
+    ['shared'],
+    patch(shared, '[...this.#writes, write]', '[write]'),
+  ),
+  inBoth(
+    'S3',
+    'a node writes shared variables with only one vote',
+    ['shared'],
+    patch(
+      shared,
+      'this.#missing.delete(node);',
+      "this.#missing.delete(node); if (this.#phase === 'preparing') this.#missing.clear();",
+    ),
+    patch(
+      'resources/two-phase/protocol',
+      '(other) => other !== node',
+      "(other) => other !== node && state.phase !== 'preparing'",
+    ),
+  ),
+  inHost(
+    'U1',
+    "a user's resource yields a value that its macro cannot",
+    ['files'],
+    patch('resources/external/kind', 'connection.read ? connection.read(access) :', 'connection.read ? 42 :'),
   ),
   {
     id: 'M6',

@@ -14,5 +14,5 @@ deployment:
     leader: leader
     failed: { resource: detector, heartbeatMs: 50, timeoutMs: 300 }
     runs: persistent
-  accept: [perfect-leader]
+  accept: [perfect-leader]  # A job that sometimes runs on two nodes at once does no harm.
   simulation: { eventually: AllResigned }

@@ -1,5 +1,5 @@
 /**
- * What both sides of a CRDT share (Shapiro et al., SSS 2011). A replica is a table of rows of counts that only grow, and
+ * What both sides of a CRDT share (Shapiro et al., SSS 2011). A replica is a table of counts that only grow, and
  * a merge takes the maximum of each count. A counter has one row, with each writer's total. A set has a row for each
  * element: how often each writer has added it, and then how many of each writer's additions have been removed.
  */

@@ -4,7 +4,7 @@ import { type Data, DataError } from '../../values/index.js';
 
 /** A connection to the outside. Its methods must not wait. */
 export interface ExternalConnection {
-  /** `undefined` blocks the label until the next step. The judge refuses a value that the mapping macro cannot yield. */
+  /** `undefined` blocks the label. The judge refuses a value that the mapping macro cannot yield. */
   read?(access: Access): Data | undefined;
   /** Notes a write, without any effect yet. False blocks the label. */
   write?(access: Access, value: Data): boolean;
@@ -21,8 +21,8 @@ export interface ExternalResourceParts {
   /** If set, the node retries blocked reads this often. Otherwise it retries only when it has other work. */
   readonly pollMs?: number;
   /**
-   * Reads the options, and returns the function that opens the connection. `config check` calls only the outer function,
-   * so it must not open anything.
+   * Reads the options, and returns the function that opens the connection. `config check` calls only the outer
+   * function, which must not open anything.
    */
   create(setup: ResourceSetup): () => ExternalConnection;
 }

@@ -1,6 +1,6 @@
 /**
- * The model of variables that nodes share by two-phase commit (Gray, 1978). A label never waits in the middle: its first
- * write aborts the attempt, the node collects the votes in steps of their own, and then the label runs again.
+ * The model of variables that nodes share by two-phase commit (Gray, 1978). A label never waits in the middle: its
+ * first write aborts the attempt, the node collects the votes in steps of their own, and the label runs again.
  */
 import type { ModelIo, ResourceModel } from '../../shared/resource.js';
 import { type Data, putAt, same } from '../../values/index.js';
