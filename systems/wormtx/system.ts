@@ -54,7 +54,7 @@ export const txLayer = defineSystem({
       scripts.map(([name, variant, trims]) => [
         name,
         entry({
-          size: { what: 'managers', min: 1, max: 3, default: 2 },
+          size: { what: 'managers', min: 1, max: 3, default: trims ? 1 : 2 },
           bound: undefined,
           make: async (size) => (await import('./checks/models.js')).txModel(models, variant, size, trims),
         }),

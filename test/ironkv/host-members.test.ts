@@ -88,6 +88,27 @@ describe('a host that leaves', () => {
     expect(short(cluster.request(get('z'), { host: 2 }))).toBe('value z');
   });
 
+  test('ends a move to it whose last acknowledgement was lost', () => {
+    const cluster = new HostCluster(3);
+    cluster.request(set('z', 'z'));
+    const isLost = ({ source, target, message }: (typeof cluster.underWay)[number]): boolean =>
+      message.tag === 'ack' && source === hostAt(1) && target === hostAt(0) && cluster.host(1).held.size === 0;
+    const run = (): void => {
+      for (let round = 0; round < 20; round++) {
+        for (const packet of cluster.underWay.splice(0)) if (!isLost(packet)) cluster.deliver(packet);
+        for (const index of [0, 1, 2]) cluster.step(index);
+      }
+    };
+    cluster.shard(1, 'k', null, 1);
+    run();
+    order(cluster, 'leave', hostAt(1));
+    run();
+    expect(cluster.host(0).moves).toHaveLength(1);
+    cluster.shard(1, 'k', null, 2, { host: 1 });
+    run();
+    expect([standings(cluster, 0)[1], cluster.host(0).moves]).toEqual(['left', []]);
+  });
+
   test('takes no open move with it: what is left of one to it stays', () => {
     const cluster = new HostCluster(3, { delegateKeysMax: 1, deliveriesMax: 1 });
     for (const [seqno, key] of ['a', 'k', 'z'].entries()) cluster.request(set(key, key), { seqno });

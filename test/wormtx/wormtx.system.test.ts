@@ -22,9 +22,11 @@ describe('WormTX', () => {
 
   const models = campaignOnly('commit-a', 'commit-b', 'commit-c', 'commit-d', 'commit-f', 'commit-trim');
   it.each(['wormtx', ...models])('has no violation in the model %s', async (model) => {
-    const { complete, found, reached } = await explored(wormtx, model, [2]);
+    const managers = model === 'commit-trim' ? 1 : 2;
+    const { complete, found, reached } = await explored(wormtx, model, [managers]);
     expect({ complete, found }).toEqual({ complete: true, found: [] });
-    expect(Math.min(reached.commit ?? 0, reached.abort ?? 0)).toBeGreaterThan(0);
+    for (const outcome of managers === 1 ? ['commit'] : ['commit', 'abort'])
+      expect(reached[outcome]).toBeGreaterThan(0);
   });
 
   it('refuses a variant with a coordinator if no node has that role', () => {

@@ -61,7 +61,8 @@ export const txModel = <T extends Types>(
     promptReturns: true,
     copyHistory: (history) => ({ ...(history as History) }),
     renumberCalls: (state) => renumberCalls(state as Node),
-    properties: [true, false].map((commit) =>
+    // In variant F, a single manager votes when the request arrives, so nothing can abort.
+    properties: (variant === 'F' && managers === 1 ? [true] : [true, false]).map((commit) =>
       sometimes(commit ? 'commit' : 'abort', ({ history }) => isDecided(commit, history)),
     ),
   });
