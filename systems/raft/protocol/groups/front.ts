@@ -163,17 +163,6 @@ class Front<S extends GroupFront> {
     return silently(this.#engine.appended(taken, batchCodec.encode({ before, inputs, after }), nowMs));
   }
 
-  /** When a leader without host code must wake for a timer of the inner host. */
-  wakeAtMs(s: S): number {
-    if (!this.#engine.mayAppend(s) || !this.#engine.isIdle(s)) return Infinity;
-    return this.#inner.protocol.wakeAtMs(s.machine.inner, s.machine.time) - this.#engine.aheadMs(s);
-  }
-
-  woken(s: S, nowMs: number): Result<S> {
-    const plan = planFor(this.#inner, s.machine.inner, nowMs + this.#engine.aheadMs(s));
-    return this.proposed(s, nowMs, { count: 0, ...plan });
-  }
-
   applied(s: S): Result<S> {
     const entry = this.#engine.nextCommitted(s);
     if (entry === undefined) return undefined;
@@ -232,7 +221,7 @@ export const frontActions = <S extends GroupFront>(
   inner: Inner,
   engine: Engine<S>,
 ): Readonly<Record<string, Action<S, ReplicatedMessage>>> => {
-  const { on, onAt, at, when, choosing } = actionsOf<S, ReplicatedMessage>();
+  const { on, onAt, when, choosing } = actionsOf<S, ReplicatedMessage>();
   const front = new Front(inner, engine);
   return {
     admit: onAt(inner.envelope.tags, (s, packet, nowMs) => front.admitted(s, packet, nowMs)),
@@ -245,12 +234,9 @@ export const frontActions = <S extends GroupFront>(
     logRead: choosing((s) => (front.answered(s, null) === undefined ? firstWitness : [])).when((s) =>
       front.readLogged(s),
     ),
+    // A leader without host code has no timer for the inner host. It finds a due action at its next heartbeat.
     propose: choosing((s, _, nowMs) => front.proposals(s, nowMs)).at(anytime, (s, nowMs, proposal) =>
       front.proposed(s, nowMs, proposal),
-    ),
-    wake: at(
-      (s) => front.wakeAtMs(s),
-      (s, nowMs) => front.woken(s, nowMs),
     ),
   };
 };
