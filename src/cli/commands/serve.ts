@@ -66,6 +66,9 @@ interface ServeFlags extends GatewayFlags {
 /** After which a command of a client of Redis is answered with an error where the store did not answer. */
 const respTimeoutMsDefault = 30_000;
 
+/** How long a removed member of a group keeps running: many heartbeats. */
+const groupLingerMs = 3000;
+
 /** The check level of the flag `--check`. */
 export const checkLevelOf = (text: string): CheckLevel => {
   if (text === 'inline' || text === 'off') return text;
@@ -170,7 +173,7 @@ class NodeLife {
           setImmediate(() => this.#ready(loaded, node, taken, port).catch(this.#failed));
         },
         onFolderFault: (why) => this.#excluded(`The node "${node.id}" cannot start: ${why}.`),
-        onLeft: () => this.#stop('removed from the cluster, which no longer needs this node'),
+        onLeft: () => this.#leave(node),
         onParameters: (now) => this.#compareParameters(loaded, now),
         ...this.#bootstrapOptions(takingPart),
         ...this.#versionOptions(takingPart),
@@ -379,6 +382,16 @@ class NodeLife {
     this.#observer?.stop();
     const draining = drained({ node, gateway: this.#port, isOver: () => this.#ending });
     void draining.then(() => this.#stop(why));
+  }
+
+  /**
+   * A leader's last append may still wait for its disk, or be lost. If it exited at once, the followers of a removed
+   * group would never learn of the last commit, and would run on without a quorum.
+   */
+  #leave({ group }: ClusterNode): void {
+    const stop = (): void => this.#stop('removed from the cluster, which no longer needs this node');
+    if (group === undefined) stop();
+    else setTimeout(stop, groupLingerMs);
   }
 
   #stop(why: string): void {
