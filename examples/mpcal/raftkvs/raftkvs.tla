@@ -90,7 +90,7 @@ IsMessage(m) ==
   macro BecomeFollower() {
     \* A leader's election timer has long expired. Without the reset, it would campaign at once.
     if (role = "leader") { electionTimer[self] := TRUE };
-    role := "follower"; votes := {}; due := {}; reads := <<>>;
+    role := "follower"; votes := {}; due := {}; reads := <<>>; proposed := <<>>;
     nextIndex := Zeros; matchIndex := Zeros; sent := Zeros; acked := Zeros
   }
 
@@ -136,19 +136,21 @@ IsMessage(m) ==
   }
 
   macro OnAppended(m) {
-    \* Only the first reply with a number counts. Otherwise each heartbeat would put another batch in flight.
-    if (m.term = term /\ role = "leader" /\ m.number > acked[m.from]) {
-      acked[m.from] := m.number;
-      nextIndex[m.from] := m.index + 1;
+    if (m.term = term /\ role = "leader") {
+      \* A late success still counts. Otherwise a batch that heartbeats always overtake would be resent forever.
       if (m.ok) {
         matchIndex[m.from] := Max(matchIndex[m.from], m.index);
+        nextIndex[m.from] := Max(nextIndex[m.from], m.index + 1);
         with (stored = {i \in {matchIndex[s] : s \in Servers} :
                           /\ i > commit
                           /\ TermAt(log, i) = term
                           /\ IsQuorum({s \in Servers : s = self \/ matchIndex[s] >= i})}) {
           if (stored # {}) { commit := CHOOSE i \in stored : \A j \in stored : i >= j }
         }
-      }
+      } else if (m.number > acked[m.from]) {
+        nextIndex[m.from] := Max(matchIndex[m.from], m.index) + 1
+      };
+      acked[m.from] := Max(acked[m.from], m.number)
     }
   }
 
@@ -171,12 +173,18 @@ IsMessage(m) ==
       if (leader # Nil) { replies[self] := [client |-> r.client, seqno |-> r.seqno, leader |-> leader] }
     } else if (LastIndex(log) - applied + Len(reads) < PendingMax) {
       if (r.op = "get") { reads := Append(reads, [request |-> r, index |-> LastIndex(log), sent |-> sent]) }
-      else { log.entries := Append(log.entries, [term |-> term, request |-> r]) }
+      else if (r.client \in DOMAIN sessions /\ sessions[r.client].seqno = r.seqno) {
+        Reply(r, sessions[r.client].result)
+      } else if (Lookup(proposed, r.client) # r.seqno) {
+        \* A retry adds no second entry. Otherwise the retries at a slow leader would slow it down further.
+        proposed := (r.client :> r.seqno) @@ proposed;
+        log.entries := Append(log.entries, [term |-> term, request |-> r])
+      }
     }
   }
 
   macro Execute(r) {
-    \* A retry can put a request into the log twice. The session makes sure that it is executed once.
+    \* Two leaders can both append a request. The session makes sure that it is executed once.
     if (r.client \notin DOMAIN sessions \/ sessions[r.client].seqno < r.seqno) {
       with (done = Succeeds(r, Lookup(store, r.key))) {
         if (done) { store := (r.key :> Lookup(r, "value")) @@ store };
@@ -186,9 +194,9 @@ IsMessage(m) ==
     if (role = "leader" /\ sessions[r.client].seqno = r.seqno) { Reply(r, sessions[r.client].result) }
   }
 
-  mapping macro Unordered {
+  mapping macro Lossy {
     read  { with (m \in BagToSet($variable)) { $variable := $variable (-) SetToBag({m}); yield m } }
-    write { yield $variable (+) SetToBag({$value}) }
+    write { either { yield $variable (+) SetToBag({$value}) } or { yield $variable } }
   }
 
   mapping macro Queue {
@@ -214,6 +222,7 @@ IsMessage(m) ==
     nextIndex = Zeros, matchIndex = Zeros,
     sent = Zeros,     \* The number of the last batch sent to each peer. Heartbeats repeat it.
     acked = Zeros,    \* The highest number that each peer has answered.
+    proposed = <<>>,  \* The number of the last write that this leader has appended for each client.
     reads = <<>>;
   {
     \* A node takes the first enabled branch. It accepts all waiting requests before it replicates, which batches them.
@@ -283,14 +292,14 @@ IsMessage(m) ==
 
   fair process (Node \in Servers) ==
     instance Server(ref network[_], ref input[_], ref output[_], ref election[_], ref heartbeat[_], ref snapshot[_])
-      mapping network[_] via Unordered
+      mapping network[_] via Lossy
       mapping input[_] via Queue
       mapping output[_] via Queue
       mapping election[_] via Timer
       mapping heartbeat[_] via Timer
       mapping snapshot[_] via Timer;
 
-  \* The remaining processes exist only in the model. The client follows Script, and may retry at any server.
+  \* The client exists only in the model. It follows Script, and may retry at any server.
   process (Client = 0)
   variables step = 1;
   {
@@ -304,12 +313,6 @@ IsMessage(m) ==
           output[s] := Tail(output[s])
         }
       }
-    }
-  }
-
-  process (Loss = -1) {
-    lose: while (TRUE) {
-      with (s \in Servers, m \in BagToSet(network[s])) { network[s] := network[s] (-) SetToBag({m}) }
     }
   }
 } *)

@@ -13,7 +13,7 @@ export type Reply<A> = E.Either<RequestFailure, A>;
 /** Sends one request, and resolves to the `result` of its reply. */
 export type Send = (request: StoreRequest) => Promise<Reply<unknown>>;
 
-/** A full batch of the largest requests must fit into one message between nodes. */
+/** Nodes copy requests as text, in batches. Much larger values would delay heartbeats and cause elections. */
 export const limits = { keyBytesMax: 1024, valueBytesMax: 32 * 1024 } as const;
 
 const conflictsMax = 1000;

@@ -7,7 +7,7 @@ describe('the Modular PlusCal examples', () => {
     ...exampleNames.map((name) => ({ name, config: name })),
     { name: 'raftkvs', config: 'elections' },
     { name: 'raftkvs', config: 'failover' },
-  ])('$name keeps its properties in $config.cfg', async (model) => {
+  ])('$name keeps its properties in the model $config', async (model) => {
     expect(await checkModel(model)).toMatchObject({ complete: true, violations: [] });
   });
 

@@ -29,7 +29,7 @@ describe('the Modular PlusCal examples', () => {
     ['pbkvs', 'NoWriteIsLost', ['await task # "idle" /\\ unconfirmed = {};', 'await task # "idle";']],
     ['pbkvs', 'RepliesAreCorrect', ['"create" -> old = Nil', '"create" -> old # Nil']],
     ['pbkvs', 'MessagesAreWellFormed', ['"view", view |-> latest', '"view", view |-> latest, extra |-> 1']],
-    ['raftkvs', 'OneLeaderPerTerm', ['/\\ votedFor \\in {Nil, m.from}', ''], { config: 'elections' }],
+    ['raftkvs', 'OneLeaderPerTerm', ['/\\ votedFor \\in {Nil, m.from}', ''], { config: 'elections', constants: {} }],
     ['raftkvs', 'CommittedOnQuorum', ['log := Merged(log, m.prev, m.entries);', '']],
     [
       'raftkvs',
