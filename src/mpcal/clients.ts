@@ -20,7 +20,7 @@ export const resultIn = (text: string): Result | undefined => {
   return isModelValue(value) ? null : show(value);
 };
 
-/** The nodes that take requests. If nodes keep the sessions, a retry must reach the same one, so only the first does. */
+/** The nodes that take requests. If nodes keep the sessions, a retry must reach the same one: the first. */
 export const targetsOf = (layout: ClusterLayout, nodes: readonly EndPoint[]): readonly EndPoint[] => {
   const { uses, section } = layout.deployment;
   const readers = uses.filter(({ resource }) => resource === 'input').flatMap((use) => layout.processesOf(use));
@@ -49,7 +49,7 @@ export const clientWords = (
       : undefined,
 });
 
-/** For a deployment that names no model. It refuses only errors, which no node sends and the checker's self-test does. */
+/** For a deployment that names no model. It refuses only errors, which only the checker's self-test records. */
 const anyResult: CallModel<null, Call, Result> = {
   name: 'any result',
   init: null,

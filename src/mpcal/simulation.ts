@@ -13,7 +13,7 @@ import { predicateIn } from './predicates.js';
 import type { NodeState } from './protocol/state.js';
 import type { NodeTypes } from './refinement.js';
 
-/** The bounds for progress after the faults heal. Retransmissions back off to a second, and a request may need several. */
+/** For progress after the faults heal. Retransmissions back off to a second, and a request may need several. */
 const bounds = { withinSteps: 30_000, withinMs: 30_000 };
 
 export const simulationOf = (compilation: Compilation): SimulationParts<NodeTypes> => {

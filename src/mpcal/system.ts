@@ -56,7 +56,7 @@ export const systemPartsOf = (deployment: Deployment): SystemParts<NodeTypes> =>
   };
 };
 
-/** The system of the cluster configuration at `path`, whose contents are `text`. Throws a `TlaError` or a `TextError`. */
+/** The system of the configuration at `path`, whose contents are `text`. Throws a `TlaError` or a `TextError`. */
 export const deployedSystem = async (path: string, text: string): Promise<TypedSystem<NodeTypes>> => {
   const deployment = await loadDeployment(path, text);
   const settingPlaces = new Map(Array.from(specPartsOf(deployment), ([name, { place }]) => [name, place]));

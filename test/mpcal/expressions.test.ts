@@ -1,4 +1,4 @@
-/** Both back ends share their lowering and their values, so the judge cannot check those. The model checker does here. */
+/** Both back ends share their lowering and their values, so the model checker checks those instead of the judge. */
 import { describe, expect, it } from 'vitest';
 import { dataIn, same, show, textOf } from '../../src/mpcal/values/index.js';
 import { fromValue } from '../../src/mpcal/values/library.js';

@@ -98,7 +98,7 @@ export const defaultAssignments = (algorithm: CheckedAlgorithm): Assignment[] =>
     .flatMap((instance) => parametersOf(algorithm, instance))
     .map((found) => ({ ...found, entry: undefined, resource: found.isMapped ? 'resource' : 'variable' }));
 
-/** Gives each unmapped parameter with a resource the macro that changes nothing, so that its reads become statements. */
+/** Gives each unmapped parameter with a resource an identity macro, so that its reads become statements. */
 export const withIdentityMacros = (
   algorithm: CheckedAlgorithm,
   assignments: readonly Assignment[],

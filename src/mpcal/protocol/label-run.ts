@@ -14,7 +14,7 @@ export interface Decisions {
   /** False while the protocol searches for a way through the label, as it does when it runs without a host. */
   readonly isReplay: boolean;
   choose: Run['choose'];
-  /** The value that the host has read from a resource that `isObserved`. `null` blocks, and `undefined` leaves it open. */
+  /** The host's value from a resource that `isObserved`. `null` blocks, and `undefined` leaves it open. */
   observed(): Data | null | undefined;
   /** Receives the value that was read from such a resource. */
   onObserved(value: Data): void;
