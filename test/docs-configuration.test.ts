@@ -46,7 +46,15 @@ describe('docs/configuration.md', () => {
   it('shows a file that is accepted, as are those under examples', () => {
     const [, block = ''] = /```yaml\n([\s\S]*?)```/.exec(document) ?? [];
     expect(accepted(block)).toBe(true);
-    for (const name of ['three-replicas', 'four-replicas', 'restored', 'lock-ring', 'sharded-store', 'pair']) {
+    for (const name of [
+      'three-replicas',
+      'four-replicas',
+      'restored',
+      'lock-ring',
+      'sharded-store',
+      'replicated-store',
+      'pair',
+    ]) {
       expect(accepted(readFileSync(`${root}examples/${name}.yaml`, 'utf8'))).toBe(true);
     }
   });

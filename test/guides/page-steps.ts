@@ -50,7 +50,8 @@ export const matches = ({ output, varies }: Step, actual: string): boolean => {
   const plain = (text: string): string => unquoted(text).replace(/ +/g, ' ');
   const masked = (text: string): string =>
     text
-      .replace(/\d[\d,.]*( (batch(es)?|keys?|([KMG]i)?B)\b)?/g, '0')
+      .replace(/\d[\d,.]*( (batch(es)?|keys?|entr(y|ies)|([KMG]i)?B)\b)?/g, '0')
+      .replace(/(0 of 0) \w+$/gm, '$1')
       .replace(/\b(yes|no)\b/g, 'yes')
       .replace(/\b(follower|candidate|leader without quorum)\b/g, 'leader');
   if (output === undefined) return true;

@@ -120,6 +120,28 @@ export const dashboardCases = (fixture: Fixture): void => {
     ]);
   });
 
+  it('shows each group with its nodes, and says which one is unavailable', async () => {
+    const { bench, pages } = fixture;
+    const nodes = (await bench.ports(2)).map(
+      (port, i) => `  - { id: ${'ab'[i]}, address: "127.0.0.1:${port}", group: g${i + 1} }`,
+    );
+    const config = bench.file('groups.yaml', ['cluster: test', 'system: ironkv', 'nodes:', ...nodes].join('\n'));
+    const [, second] = await bench.serveAll(config, ['a', 'b']);
+    const page = await pages.open(await addressOf(bench.start('dashboard', '--config', config)));
+    await region(page, 'Group g2').getByText('led by b').waitFor();
+    await region(page, 'Key ranges').getByRole('cell', { name: 'g1' }).waitFor();
+
+    second?.child.kill('SIGKILL');
+    await healthIs(page, 'The cluster is unavailable');
+    await region(page, 'Group g2').getByText('unavailable', { exact: true }).waitFor();
+    await region(page, 'Group g1')
+      .getByRole('region', { name: 'Node a' })
+      .getByText('leader', { exact: true })
+      .waitFor();
+    await screenshot(page, 'groups', ['light', 1440, 900]);
+    expect(await axeViolations(page)).toEqual([]);
+  });
+
   it('shows any cluster read-only, and says when a node, the cluster or its own server is gone', async () => {
     const { bench, pages } = fixture;
     const config = await bench.cluster(2, 'system: lock\n');
