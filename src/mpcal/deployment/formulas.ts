@@ -43,9 +43,15 @@ export class Formulas implements SpecRuntime {
     }
     if (this.#constants.has(name)) throw new TlaError(term.span, `the value of ${name} depends on itself`);
     this.#constants.set(name, undefined);
-    const value = this.evaluate(lowered.deploymentNames.lowering.value(term, new Map()), term.span);
-    this.#constants.set(name, value);
-    return value;
+    try {
+      const value = this.evaluate(lowered.deploymentNames.lowering.value(term, new Map()), term.span);
+      this.#constants.set(name, value);
+      return value;
+    } catch (error) {
+      // Otherwise the next attempt would report a cycle instead of this error.
+      this.#constants.delete(name);
+      throw error;
+    }
   }
 
   /** Throws a `TlaError` at `span` if `expr` has no value. */

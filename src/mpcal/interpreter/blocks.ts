@@ -43,7 +43,7 @@ class BlockCompiler {
   }
 
   block(block: Block): Action {
-    const actions = block.map((statement) => this.#statement(statement));
+    const actions = block.map((statement) => this.#statement(statement, block));
     const spans = block.map(({ span }) => span);
     return (frame) => {
       for (let i = 0; i < actions.length; i++) {
@@ -55,7 +55,7 @@ class BlockCompiler {
     };
   }
 
-  #statement(statement: Statement): Action {
+  #statement(statement: Statement, block: Block): Action {
     const [layout, evaluator] = [this.#layout, this.#evaluator];
     const value = ('value' in statement && statement.value && evaluator.closure(statement.value, layout)) as Closure;
     const path = listClosure(
@@ -98,7 +98,7 @@ class BlockCompiler {
         };
       }
       case 'pick':
-        return this.#pick(statement, value);
+        return this.#pick(statement, value, block);
       case 'await':
         return (frame) => (value(frame) === true ? undefined : blocked);
       case 'yield':
@@ -110,13 +110,17 @@ class BlockCompiler {
     }
   }
 
-  #pick(statement: Statement & { readonly kind: 'pick' }, set: Closure): Action {
+  #pick(statement: Statement & { readonly kind: 'pick' }, set: Closure, block: Block): Action {
     const index = this.#layout.add(statement.slot);
     const contains = statement.contains && this.#evaluator.closure(statement.contains, this.#layout);
+    // If the pick is yielded as it is, no other element can match, and the set may be infinite.
+    const isYielded = block.some(
+      (other) => other.kind === 'yield' && other.value.kind === 'slot' && other.value.slot === statement.slot,
+    );
     return (frame) => {
       const run = frame[1];
       // A read macro usually yields the element that it picks. Trying that first avoids building a huge set.
-      if (contains !== undefined && run.target !== undefined && run.choose(2, 'either') === 0) {
+      if (contains !== undefined && run.target !== undefined && (isYielded || run.choose(2, 'either') === 0)) {
         frame[index] = run.target;
         return contains(frame) === true ? undefined : blocked;
       }

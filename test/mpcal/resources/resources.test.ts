@@ -147,6 +147,12 @@ describe.each(['host', 'protocol'] as const)('a node that runs its %s', (runner)
     expect(elementsOf(seenBy(cluster, 2)[0] ?? setOf([]))).toHaveLength(300);
   });
 
+  it('names the macro that cannot yield a value, although the macro picks from an infinite set', async () => {
+    const macro = 'read { with (n \\in Nat) { yield n } } write { skip }';
+    const run = async (): Promise<void> => (await start({ resource: 'timer', macro, body: 'a: seen := r[1]' })).run();
+    await expect(run()).rejects.toThrow('the mapping macro M, which cannot yield FALSE');
+  });
+
   it('stops at a merge that the spec would do differently', async () => {
     const resource = "{ resource: counter, merge: '[n \\in Nodes |-> a[n] * b[n]]' }";
     const run = async (): Promise<void> => (await start({ ...counter, resource, body: 'a: r[self] := 1' }, 2)).run(100);
