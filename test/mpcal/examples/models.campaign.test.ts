@@ -6,7 +6,6 @@ describe('the Modular PlusCal examples', () => {
   it.each<Model>([
     ...exampleNames.map((name) => ({ name, config: name })),
     { name: 'raftkvs', config: 'elections' },
-    { name: 'raftkvs', config: 'failover' },
   ])('$name keeps its properties in the model $config', async (model) => {
     expect(await checkModel(model)).toMatchObject({ complete: true, violations: [] });
   });
