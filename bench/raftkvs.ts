@@ -1,0 +1,172 @@
+/**
+ * The evaluation of PGo (Hackett et al., ASPLOS 2023), repeated for examples/mpcal/raftkvs. It prints each result, and
+ * writes the plots of docs/performance.md. docs/guides/benchmark.md lists the flags.
+ */
+import { mkdirSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { parseArgs } from 'node:util';
+import { svgOf } from '../src/cli/output/plot.js';
+import { recordBytes, recordsDefault } from '../src/harness/bench/workload.js';
+import { type Bar, barsSvgOf } from './raftkvs/bars.js';
+import { buildEtcdLoad, measureEtcd } from './raftkvs/etcd.js';
+import { measureFailover } from './raftkvs/failover.js';
+import { type Measurement, measure, type Run } from './raftkvs/measure.js';
+
+const { values: flags } = parseArgs({
+  options: {
+    only: { type: 'string', default: 'workloads,latency,failover,growth' },
+    etcd: { type: 'boolean', default: false },
+    durable: { type: 'boolean', default: false },
+    seconds: { type: 'string', default: '5' },
+    'warm-up': { type: 'string', default: '8' },
+    workloads: { type: 'string', default: 'a,b,c,d,f' },
+    nodes: { type: 'string', default: '5,7' },
+    clients: { type: 'string', default: '1,4,16,64,256' },
+    records: { type: 'string', default: '1000,10000,100000' },
+    out: { type: 'string', default: 'docs/figures' },
+  },
+});
+
+const refuse = (sentence: string): never => {
+  console.error(sentence);
+  process.exit(2);
+};
+
+const listOf = <A>(flag: keyof typeof flags, expected: string, read: (word: string) => A | undefined): readonly A[] =>
+  String(flags[flag])
+    .split(',')
+    .filter((word) => word !== '')
+    .map((word) => read(word) ?? refuse(`--${flag} takes ${expected}, not "${word}".`));
+
+const countsOf = (flag: keyof typeof flags): readonly number[] =>
+  listOf(flag, 'positive whole numbers', (word) => (/^[1-9]\d*$/.test(word) ? Number(word) : undefined));
+
+const choicesOf = <const A extends string>(flag: keyof typeof flags, choices: readonly A[]): readonly A[] =>
+  listOf(flag, `some of ${choices.join(', ')}`, (word) => choices.find((choice) => choice === word));
+
+const secondsOf = (flag: 'seconds' | 'warm-up', min: number): number =>
+  Number(flags[flag]) >= min ? Number(flags[flag]) : refuse(`--${flag} takes at least ${min}, not "${flags[flag]}".`);
+
+const standard: Run = {
+  workload: 'a',
+  nodes: 3,
+  clients: 64,
+  connections: 8,
+  records: recordsDefault,
+  valueBytes: recordBytes,
+  durable: flags.durable,
+  seconds: secondsOf('seconds', 0.1),
+  warmUpSeconds: secondsOf('warm-up', 0),
+};
+const wanted = choicesOf('only', ['workloads', 'latency', 'failover', 'growth']);
+const workloads = choicesOf('workloads', ['a', 'b', 'c', 'd', 'f']);
+const [nodeCounts, clientCounts, recordCounts] = [countsOf('nodes'), countsOf('clients'), countsOf('records')];
+const uneven = clientCounts.find((clients) => clients > standard.connections && clients % standard.connections !== 0);
+if (uneven !== undefined) refuse(`--clients has ${uneven}. Above 8, give multiples of 8: the clients share 8 sockets.`);
+const etcdLoad = flags.etcd ? buildEtcdLoad() : undefined;
+
+const results: object[] = [];
+
+const report = <R extends object>(name: string, result: R): R => {
+  console.log(`${name}: ${JSON.stringify(result)}`);
+  results.push({ name, ...result });
+  return result;
+};
+
+const plot = (name: string, svg: string): void => {
+  mkdirSync(flags.out, { recursive: true });
+  writeFileSync(join(flags.out, `raftkvs-${name}.svg`), svg);
+};
+
+const throughputByWorkload = async (): Promise<void> => {
+  const bars: Bar[] = [];
+  const add = (name: string, result: Measurement, isPeer = false): number => {
+    bars.push({ name, value: report(name, result).requestsPerSecond, isPeer });
+    return result.requestsPerSecond;
+  };
+  // etcd runs right before workload A, because a shared machine changes its speed within minutes.
+  const etcd =
+    etcdLoad === undefined ? undefined : add('etcd, A, 3 nodes', await measureEtcd(etcdLoad, standard), true);
+  for (const workload of workloads) {
+    const rate = add(`${workload.toUpperCase()}, 3 nodes`, await measure({ ...standard, workload }));
+    if (workload === 'a' && etcd !== undefined) report('A against etcd', { ratio: Number((rate / etcd).toFixed(2)) });
+  }
+  for (const nodes of nodeCounts) add(`A, ${nodes} nodes`, await measure({ ...standard, nodes }));
+  plot('workloads', barsSvgOf('raftkvs: YCSB operations per second, 64 clients', bars));
+};
+
+const latencyByThroughput = async (): Promise<void> => {
+  const runs: Measurement[] = [];
+  for (const clients of clientCounts)
+    runs.push(report(`A, ${clients} clients`, await measure({ ...standard, clients })));
+  plot(
+    'latency',
+    svgOf({
+      title: `raftkvs: YCSB A with ${clientCounts.join(', ')} clients`,
+      x: { label: 'operations per second' },
+      y: { label: 'latency in ms', log: true },
+      series: [
+        { name: 'median', points: runs.map((run) => [run.requestsPerSecond, run.p50Ms]) },
+        { name: '99th percentile', points: runs.map((run) => [run.requestsPerSecond, run.p99Ms]) },
+      ],
+    }),
+  );
+};
+
+const throughputDuringFailover = async (): Promise<void> => {
+  const { replyTimes, ...result } = await measureFailover({
+    ...standard,
+    phaseSeconds: standard.seconds,
+    phaseRequests: standard.clients,
+  });
+  const longestStallSeconds = replyTimes.reduce((max, time, i) => Math.max(max, time - (replyTimes[i - 1] ?? 0)), 0);
+  report('failover', { ...result, longestStallSeconds });
+  if (result.history !== 'linearizable' || result.violations > 0) process.exitCode = 1;
+  const bucketSeconds = 0.25;
+  // The last bucket is incomplete, and is left out.
+  const rates = new Array<number>(Math.floor((replyTimes.at(-1) ?? 0) / bucketSeconds)).fill(0);
+  for (const time of replyTimes) {
+    const bucket = Math.floor(time / bucketSeconds);
+    if (bucket < rates.length) rates[bucket] = (rates[bucket] as number) + 1 / bucketSeconds;
+  }
+  const top = Math.max(...rates);
+  plot(
+    'failover',
+    svgOf({
+      title: 'raftkvs: YCSB A while nodes are killed and restarted',
+      x: { label: 'seconds' },
+      y: { label: 'operations per second' },
+      series: [
+        { name: 'throughput', points: rates.map((rate, i) => [(i + 0.5) * bucketSeconds, rate]) },
+        ...result.events.map(({ name, time }) => ({ name, points: [0, top].map((y) => [time, y] as const) })),
+      ],
+    }),
+  );
+};
+
+const costBySize = async (): Promise<void> => {
+  const points: [number, number][] = [];
+  for (const records of recordCounts) {
+    // Each record is one log entry, and the log never shrinks below half of `logMax`.
+    const run = await measure({ ...standard, records, valueBytes: 128, logMax: 2 * records });
+    points.push([records, report(`A, ${records} records and log entries`, run).cpuMicros ?? 0]);
+  }
+  plot(
+    'growth',
+    svgOf({
+      title: 'raftkvs: cost of a YCSB A operation',
+      x: { label: 'keys in the store, and entries kept in the log', log: true },
+      y: { label: 'µs of CPU time of all nodes' },
+      series: [{ name: 'raftkvs', points }],
+    }),
+  );
+};
+
+const parts = {
+  workloads: throughputByWorkload,
+  latency: latencyByThroughput,
+  failover: throughputDuringFailover,
+  growth: costBySize,
+};
+for (const name of wanted) await parts[name]();
+console.log(JSON.stringify({ ok: process.exitCode !== 1, command: 'bench:raftkvs', results }));

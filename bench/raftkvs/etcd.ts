@@ -1,0 +1,82 @@
+/** YCSB A on three etcd nodes. It needs Debian's etcd-server, golang-go and golang-etcd-server-dev. */
+import { execFileSync, spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { operationsOf } from '../../src/harness/bench/workload.js';
+import { packageRoot } from '../../src/harness/package-root.js';
+import { freePorts, releasePorts } from '../../src/harness/processes/free-ports.js';
+import type { Measurement, Run } from './measure.js';
+
+/** The Go clients cycle through this many operations, which come from the generator that raftkvs gets. */
+const operationCount = 200_000;
+
+const operationLines = (records: number): string => {
+  const line = (kind: string) => (record: number) => ({ asked: `${kind} ${record}`, accept: () => true });
+  const next = operationsOf<string, unknown>('a', records, {
+    read: line('read'),
+    write: line('write'),
+    scan: line('read'),
+  });
+  return Array.from({ length: operationCount }, () => next().asked).join('\n');
+};
+
+/** Builds the load generator, and returns its path. Throws if a program that the comparison needs is missing. */
+export const buildEtcdLoad = (): string => {
+  const program = join(packageRoot, '.ironkeel', 'etcd-load');
+  try {
+    execFileSync('etcd', ['--version'], { stdio: 'ignore' });
+    execFileSync('go', ['build', '-o', program, join(packageRoot, 'bench/raftkvs/etcd-load.go')], {
+      env: { GOPATH: '/usr/share/gocode', ...process.env, GO111MODULE: 'off' },
+    });
+  } catch (cause) {
+    throw new Error('--etcd needs the packages etcd-server, golang-go and golang-etcd-server-dev', { cause });
+  }
+  return program;
+};
+
+/** Starts etcd, measures it with `program` from `buildEtcdLoad`, and stops it. */
+export const measureEtcd = async (program: string, run: Run): Promise<Measurement> => {
+  // etcd always writes a log. On tmpfs it is as close to an in-memory node as it gets.
+  const directory = mkdtempSync(
+    join(run.durable ? process.cwd() : process.platform === 'linux' ? '/dev/shm' : tmpdir(), 'etcd-'),
+  );
+  const ports = await freePorts(6);
+  releasePorts(ports);
+  const nodes = [0, 1, 2].map((i) => ({
+    name: `n${i}`,
+    peer: `http://127.0.0.1:${ports[2 * i]}`,
+    client: `http://127.0.0.1:${ports[2 * i + 1]}`,
+  }));
+  const members = nodes.map(({ name, peer }) => `${name}=${peer}`).join();
+  const servers = nodes.map(({ name, peer, client }) => {
+    const flags = [
+      `--name=${name}`,
+      `--data-dir=${join(directory, name)}`,
+      `--listen-peer-urls=${peer}`,
+      `--initial-advertise-peer-urls=${peer}`,
+      `--listen-client-urls=${client}`,
+      `--advertise-client-urls=${client}`,
+      `--initial-cluster=${members}`,
+    ];
+    const server = spawn('etcd', flags, { stdio: 'ignore' });
+    return { server, exited: once(server, 'exit') };
+  });
+  try {
+    const flags = [
+      `-endpoints=${nodes.map(({ client }) => client).join()}`,
+      `-clients=${run.clients}`,
+      `-connections=${Math.min(run.clients, run.connections)}`,
+      `-records=${run.records}`,
+      `-value-bytes=${run.valueBytes}`,
+      `-warm-up=${run.warmUpSeconds}s`,
+      `-measured=${run.seconds}s`,
+    ];
+    return JSON.parse(execFileSync(program, flags, { input: operationLines(run.records), encoding: 'utf8' }));
+  } finally {
+    for (const { server } of servers) server.kill('SIGKILL');
+    await Promise.all(servers.map(({ exited }) => exited));
+    rmSync(directory, { recursive: true, force: true });
+  }
+};
