@@ -13,6 +13,8 @@ import type { ClientEffects } from './session-port.js';
 export interface ClientWords<M, Asked, Answer> {
   /** The nodes to send to. The client tries one at a time, and moves to the next if there is no reply. */
   readonly targets: readonly EndPoint[];
+  /** Further nodes whose replies count, although they take no requests. */
+  readonly repliers?: readonly EndPoint[];
   /**
    * Builds the request message. It may arrive more than once, at several targets, or after the client has timed out. A
    * server that must execute it only once deduplicates by client and `seqno`.
@@ -71,7 +73,7 @@ export class AskingCore<M, Asked, Answer> extends RequestCore<M, Asked, AskingOu
       this.#follow(question, source, message);
       return;
     }
-    this.#target = this.#words.targets.indexOf(source);
+    if (this.#words.targets.includes(source)) this.#target = this.#words.targets.indexOf(source);
     this.clock.answeredAfter(nowMs - question.sentAtMs, nowMs);
     this.#outstanding = undefined;
     this.end([[question.id, E.right(answer)]]);
@@ -79,7 +81,7 @@ export class AskingCore<M, Asked, Answer> extends RequestCore<M, Asked, AskingOu
   }
 
   protected isServer(source: EndPoint): boolean {
-    return this.#words.targets.includes(source);
+    return this.#words.targets.includes(source) || this.#words.repliers?.includes(source) === true;
   }
 
   protected advance(nowMs: number): void {
@@ -122,7 +124,8 @@ export class AskingCore<M, Asked, Answer> extends RequestCore<M, Asked, AskingOu
   #follow(question: Question<Asked>, source: EndPoint, message: M): void {
     const { targets, redirect } = this.#words;
     const leader = redirect?.(question.asked, question.id, message);
-    if (leader === undefined || leader === source || source !== targets[this.#target] || !this.isServer(leader)) return;
+    if (leader === undefined || leader === source || source !== targets[this.#target] || !targets.includes(leader))
+      return;
     // During an election two nodes may name each other. Without a limit, the request would bounce between them at
     // network speed.
     if (this.#redirects++ >= targets.length) return;

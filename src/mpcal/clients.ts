@@ -35,6 +35,7 @@ export const clientWords = (
   targets = nodes,
 ): ClientWords<NodeMessage, string, Result> => ({
   targets,
+  repliers: nodes,
   request: (asked, seqno) => {
     const [name = '', ...args] = wordsOf(asked);
     return { tag: 'request', session, seqno, name, args };

@@ -1,0 +1,87 @@
+/** A Modular PlusCal spec through the command line: its mistakes, and a planted bug on real nodes. */
+import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { afterEach, beforeEach, expect, it } from 'vitest';
+import { packageRoot } from '../../src/harness/package-root.js';
+import { Bench, type Running } from '../cli/command-line.js';
+import { relay } from './judged-cluster.js';
+
+const plantLoader = join(packageRoot, 'dist/src/cli/plants/plant-loader.js');
+const timeoutMs = 600_000;
+
+let bench: Bench;
+beforeEach(() => {
+  bench = new Bench();
+});
+afterEach(() => bench.clean());
+
+const cluster = (extra = ''): Promise<string> => {
+  bench.file('relay.tla', relay.spec);
+  return bench.cluster(2, `system: ./relay.tla\n${relay.deployment}${extra}`);
+};
+
+const serveArguments = (config: string, id: string): string[] => {
+  const [dataDir, journal] = [join(bench.folder, id), join(bench.folder, 'journals')];
+  return [
+    'serve',
+    '--config',
+    config,
+    '--node',
+    id,
+    '--data-dir',
+    dataDir,
+    '--journal',
+    journal,
+    '--trace-dir',
+    bench.folder,
+  ];
+};
+
+const ready = (...nodes: Running[]): Promise<unknown> =>
+  Promise.all(nodes.map((node) => node.printed('"event":"ready"')));
+
+const stop = async ({ child, ended }: Running, signal: NodeJS.Signals = 'SIGTERM'): Promise<void> => {
+  child.kill(signal);
+  await ended;
+};
+
+/** The spec counts a retry as a new request, so the numbers only grow. */
+const next = async (config: string): Promise<number> => {
+  const { code, stdout, stderr } = await bench.run('client', '--config', config, '--timeout', '120000', 'next');
+  expect(code, stderr).toBe(0);
+  return Number(/\d+/.exec(stdout)?.[0]);
+};
+
+it('refuses the step of a planted host, goes on with the understudy, and saves a trace that replays', {
+  timeout: timeoutMs,
+}, async () => {
+  const config = await cluster();
+  const planted = { env: { IRONKEEL_PLANT: `${config}/A1` }, execArgv: ['--import', plantLoader] };
+  const nodes = ['a', 'b'].map((id) =>
+    bench.startWith(planted, [...serveArguments(config, id), '--on-violation', 'understudy']),
+  );
+  await ready(...nodes);
+  await nodes[0]?.printed('"event":"violation"');
+  expect(nodes[0]?.stderr).toContain('"code":"STATE_MISMATCH"');
+  const first = await next(config);
+  expect(await next(config)).toBeGreaterThan(first);
+
+  await Promise.all(nodes.map((node) => stop(node)));
+  const traces = readdirSync(bench.folder).filter((name) => name.includes('trace'));
+  const replayed = await bench.run('replay', join(bench.folder, traces[0] as string), '--system', config);
+  expect(replayed.stdout).toContain('STATE_MISMATCH');
+});
+
+it('reports mistakes with exit code 2, and overwrites no file of the user', { timeout: timeoutMs }, async () => {
+  const config = await cluster();
+  bench.file('relay.ts', 'mine');
+  const spec = join(bench.folder, 'relay.tla');
+  expect(await bench.run('compile', spec, '--out', bench.folder)).toMatchObject({
+    code: 2,
+    stderr: expect.stringContaining('did not write it'),
+  });
+  writeFileSync(config, readFileSync(config, 'utf8').replace('self - 10', '2'));
+  const { code, stderr } = await bench.run('config', 'check', config);
+  expect(code).toBe(2);
+  expect(stderr).toMatch(/^ironkeel: \S+relay\.tla:\d+:\d+: the variable queues is written from two nodes/);
+});
