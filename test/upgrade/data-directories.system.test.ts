@@ -133,17 +133,16 @@ describe('the snapshots of an earlier release', () => {
     const snapshots = (row.snapshots ?? []).map((file) => must(readSnapshotFile(pathOf(row.release, file))));
     for (const [i, { state, facts }] of snapshots.entries()) {
       const recovered = jsonIn(pathOf(row.release, row.nodes[i]?.state as string));
-      const isRebased = facts.protocolVersion !== undefined;
+      // Groups have rebased their clocks from their first version on.
+      const isRebased = facts.protocolVersion !== undefined || row.system === 'ironkv-replicated';
       expect(ironkeel.toPlain(state)).toMatchObject(isRebased ? withoutClocks(recovered) : recovered);
     }
 
     const old = pathOf(row.release, row.config);
-    const { system, application } = parse(readFileSync(old, 'utf8'));
+    const { system, application, nodes } = parse(readFileSync(old, 'utf8'));
     const file = `${old}.new.yaml`;
-    writeFileSync(
-      file,
-      stringify({ cluster: 'new', system, application, nodes: [{ id: 'n', address: '127.0.0.1:7001' }] }),
-    );
+    const only = { id: 'n', address: '127.0.0.1:7001', group: nodes[0].group };
+    writeFileSync(file, stringify({ cluster: 'new', system, application, nodes: [only] }));
     const loaded = await loadCluster(file);
     const [node] = loaded.config.nodes;
     const directory = `${file}.data`;
