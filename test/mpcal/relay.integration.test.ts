@@ -1,9 +1,10 @@
-/** A Modular PlusCal spec through the command line: its mistakes, and a planted bug on real nodes. */
-import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
+/** A Modular PlusCal spec through the command line: compiled, run on real nodes, and planted with a bug. */
+import { spawnSync } from 'node:child_process';
+import { mkdirSync, readdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, it } from 'vitest';
 import { packageRoot } from '../../src/harness/package-root.js';
-import { Bench, type Running } from '../cli/command-line.js';
+import { Bench, lastJson, type Running } from '../cli/command-line.js';
 import { relay } from './judged-cluster.js';
 
 const plantLoader = join(packageRoot, 'dist/src/cli/plants/plant-loader.js');
@@ -51,6 +52,47 @@ const next = async (config: string): Promise<number> => {
   expect(code, stderr).toBe(0);
   return Number(/\d+/.exec(stdout)?.[0]);
 };
+
+it('runs its compiled file, keeps its state through a crash, and refuses another version of the spec', {
+  timeout: timeoutMs,
+}, async () => {
+  const config = await cluster('  host: ./out/relay.ts\n');
+  mkdirSync(join(bench.folder, 'node_modules'));
+  symlinkSync(packageRoot, join(bench.folder, 'node_modules/ironkeel'));
+  bench.file('package.json', '{ "type": "module" }');
+  const compiled = await bench.run(
+    'compile',
+    join(bench.folder, 'relay.tla'),
+    '--out',
+    join(bench.folder, 'out'),
+    '--json',
+  );
+  expect(lastJson(compiled.stdout)).toMatchObject({ labels: 5, config });
+  const file = join(bench.folder, 'out/relay.ts');
+  expect(readFileSync(file, 'utf8')).toContain(
+    '// relay.tla:34: sent := sent + 1;\n    locals.sent = add(locals.sent, 1);',
+  );
+  const options = ['--ignoreConfig', '--strict', '--noEmit', '--skipLibCheck', '--module', 'nodenext'];
+  const checked = spawnSync('npx', ['tsc', ...options, file], { cwd: packageRoot, encoding: 'utf8' });
+  expect(checked.status, checked.stdout).toBe(0);
+
+  const [a, b] = ['a', 'b'].map((id) => bench.start(...serveArguments(config, id))) as [Running, Running];
+  await ready(a, b);
+  const first = await next(config);
+  await stop(b, 'SIGKILL');
+  bench.file('relay.tla', relay.spec.replace('@ + 1', '@ + 2'));
+  const refused = await bench.start(...serveArguments(config, 'b')).ended;
+  expect(refused.code).toBe(2);
+  expect(refused.stderr).toMatch(/different values of spec:Count\.count \(\S+relay\.tla:11\)/);
+  bench.file('relay.tla', relay.spec);
+  const again = bench.start(...serveArguments(config, 'b'));
+  await ready(again);
+  expect(await next(config)).toBeGreaterThan(first);
+  expect((await bench.run('status', '--config', config, '--timeout', '60000')).stdout).toContain('Main[0] at serve');
+  await Promise.all([stop(a), stop(again)]);
+  const audit = await bench.run('audit', join(bench.folder, 'journals'), '--system', config);
+  expect(audit.code, audit.stdout + audit.stderr).toBe(0);
+});
 
 it('refuses the step of a planted host, goes on with the understudy, and saves a trace that replays', {
   timeout: timeoutMs,
