@@ -50,6 +50,11 @@ declare class Acceptor$ironrsm {
   enter(first: Ballot, since: number): void;
   logEnd(): number;
 }
+interface Access {
+  readonly use: Use;
+  readonly self: Data;
+  readonly path: readonly Data[];
+}
 interface Account {
   readonly store: string;
   readonly account: string;
@@ -117,7 +122,7 @@ declare class Administrator {
   #private;
   readonly nameOf: (host: EndPoint) => string;
   private constructor();
-  static open(options: AdministratorOptions): Promise<E.Either<string, Administrator>>;
+  static open(given: AdministratorOptions | WithGroups<AdministratorOptions>): Promise<E.Either<string, Administrator>>;
   get me(): EndPoint;
   status(timeoutMs?: number): Promise<readonly HostStatus[]>;
   shard(order: ShardOrder, timeoutMs: number): Promise<E.Either<ShardError, ShardDone>>;
@@ -145,6 +150,11 @@ type Alone<T extends HostTypes> = Omit<T, "host" | "action"> & {
 type Always<S> = Extract<StateProperty<S>, {
   kind: "always";
 }>;
+declare class Announcer {
+  #private;
+  constructor(cluster: Cluster$ironkv, scope: StepScope$ironkv, sessions: SessionTable, deliveries: Deliveries);
+  announce(): void;
+}
 interface Answer {
   readonly client: EndPoint;
   readonly message: ServiceMessage;
@@ -261,6 +271,10 @@ interface AskingWords<M, Asked, Answer> {
   readonly result: (answer: Answer) => Result | undefined;
 }
 interface Assigned {
+  readonly joined?: boolean;
+  readonly group?: string;
+}
+interface Assigned$ironkeel {
   readonly address: EndPoint;
   readonly roles?: readonly string[] | undefined;
 }
@@ -269,6 +283,16 @@ interface AtomicObject<N extends string = string, S = unknown, C = unknown, R = 
   readonly callTag: `${N}Call`;
   readonly returnTag: `${N}Return`;
   readonly schema: Schema<CallMessage<N, C> | ReturnMessage<N, R>>;
+}
+interface Attempt<Locals, Variables> {
+  readonly self: Data;
+  readonly locals: Locals;
+  readonly variables: Variables;
+  read(parameter: string, path: readonly Data[]): Data | undefined;
+  write(parameter: string, path: readonly Data[], value: Data): boolean;
+  either(count: number): number;
+  pick(set: Data): Data | undefined;
+  fail(assertion: string, place: string): never;
 }
 interface AuditFound extends Violation {
   readonly node: string;
@@ -370,6 +394,7 @@ interface Begun {
 }
 interface BenchTool {
   readonly nodes?: number;
+  readonly administrators?: number;
   readonly parameters?: Readonly<Record<string, number>>;
   readonly flags?: readonly LoadFlag[];
   readonly op?: "get" | "set";
@@ -381,6 +406,11 @@ interface BenchTool {
     readonly label: string;
     node?(context: ToolContext): Promise<EndPoint>;
   };
+}
+interface Binding {
+  readonly variable: Variable;
+  readonly mapping: Mapping | undefined;
+  readonly send?: readonly Instruction[];
 }
 type Body = {
   readonly tag: "delegate";
@@ -427,6 +457,11 @@ type Bound = readonly [
   holds: number,
   most: number
 ];
+interface Bound$mpcal {
+  readonly names: readonly Name[];
+  readonly isTuple: boolean;
+  readonly domain: Expression | undefined;
+}
 interface BoundSocket extends Place {
   readonly socket: SocketAsPromised;
 }
@@ -593,9 +628,21 @@ type CasRegisterCall = RegisterCall | {
     Value
   ];
 };
+interface CaseArm {
+  readonly guard: Expression;
+  readonly value: Expression;
+}
 interface Cell extends Vote$wormlog {
   readonly promised: number;
   readonly watchers: readonly Asker[];
+}
+interface Cells {
+  get(access: Access): Data;
+  set(access: Access, value: Data): void;
+  tryRead(access: Access, value: Data): boolean;
+  read(access: Access, value: Data): void;
+  tryWrite(access: Access, value: Data): boolean;
+  write(access: Access, value: Data): void;
 }
 type Chain = TypeOf<typeof chainSchema>;
 declare class ChainLink {
@@ -649,6 +696,12 @@ interface CheckLimits {
     readonly limitMs: number;
     readonly nowMs: () => number;
   };
+}
+interface CheckedInner {
+  readonly inner: Inner;
+  readonly model: (constants: unknown) => ModelOf<SystemTypes>;
+  readonly stepInvariants: readonly StepInvariant<unknown>[];
+  readonly encode: (message: InnerMessage) => Uint8Array;
 }
 interface Chosen {
   readonly configuration: number;
@@ -715,6 +768,8 @@ interface ClientCoreOptions extends RetryOptions {
   readonly renewMs: number;
   readonly nonce: () => number;
   readonly reliableHost?: number;
+  readonly firstHost?: number;
+  readonly unorderedReads?: boolean;
   readonly ranges?: RangeCache;
   readonly directory?: HostDirectory;
   readonly times?: HostTimes;
@@ -823,6 +878,7 @@ interface ClientOperation {
 type ClientOperations = Readonly<Record<string, ClientOperation>>;
 interface ClientOptions extends SessionClientOptions {
   readonly hosts: readonly EndPoint[];
+  readonly groups?: GroupMembers | undefined;
   readonly keyBytesMax?: number;
   readonly valueBytesMax?: number;
 }
@@ -836,7 +892,7 @@ interface ClientParts<M> extends ClientWords<M, string, Result>, Pick<AskingWord
 declare class ClientPort extends SessionPort<KvMessage, Command$ironkv, Settlement, ClientCore> {
   #private;
   constructor(on: Transport<KvMessage> | SharedSocket<KvMessage>, options: ClientOptions);
-  static open(options: ClientOptions): Promise<E.Either<string, ClientPort>>;
+  static open(given: ClientOptions | WithGroups<ClientOptions>): Promise<E.Either<string, ClientPort>>;
   another(choices?: SessionChoices): ClientPort;
 }
 declare class ClientPort$ironrsm extends ClientPort$replication {
@@ -861,11 +917,27 @@ interface ClientProgram<M> {
   start(io: ClientIo<M>): void;
   receive(packet: Packet<M>): void;
 }
-type ClientRequest = OpenRequest | ExecuteRequest | CloseRequest;
+type ClientReply = {
+  readonly result: Data;
+} | {
+  readonly node: number;
+};
+interface ClientRequest {
+  readonly client: string;
+  readonly seqno: number;
+  readonly name: string;
+  readonly args: readonly string[];
+}
+type ClientRequest$shared = OpenRequest | ExecuteRequest | CloseRequest;
 interface ClientSession {
   readonly id: number;
   readonly floor: number;
   readonly next: number;
+}
+interface ClientSettings {
+  readonly requests: ReadonlyMap<string, RequestForm>;
+  readonly sessions: "spec" | "node";
+  readonly result: Formula$mpcal | undefined;
 }
 interface ClientSocketOptions {
   readonly cluster: string;
@@ -878,6 +950,7 @@ interface ClientSocketOptions {
 }
 interface ClientWords<M, Asked, Answer> {
   readonly targets: readonly EndPoint[];
+  readonly repliers?: readonly EndPoint[];
   readonly request: (asked: Asked, seqno: number) => M;
   readonly answer: (asked: Asked, seqno: number, message: M) => Answer | undefined;
   readonly redirect?: (asked: Asked, seqno: number, message: M) => EndPoint | undefined;
@@ -913,6 +986,22 @@ declare class Cluster$host<P extends ServiceParameters = ServiceParameters> {
   quorum: number;
   constructor({ replicas, parameters, sizes }: Configuration<P>, me: EndPoint);
   consistOf(replicas: readonly EndPoint[]): void;
+}
+declare class Cluster$ironkv {
+  #private;
+  readonly me: EndPoint;
+  readonly joined: ReadonlySet<EndPoint>;
+  readonly administrators: ReadonlySet<EndPoint>;
+  readonly parameters: Parameters$ironkv;
+  readonly sizes: Sizes$ironkv;
+  readonly hosts: EndPoint[];
+  readonly indexOf: Map<EndPoint, number>;
+  myIndex: number;
+  constructor({ hosts, joined, grouped, administrators, parameters, sizes }: Configuration$ironkv, me: EndPoint);
+  get roster(): Roster;
+  set roster(roster: Roster);
+  mayHaveJoined(source: EndPoint): boolean;
+  standingOf(index: number): Standing$ironkv | undefined;
 }
 type Cluster$ironrsm = Service$ironrsm["cluster"];
 interface ClusterConfig extends ClusterDescription {
@@ -966,6 +1055,7 @@ interface ClusterNode<A = EndPoint> {
   readonly address: A;
   readonly joined?: boolean;
   readonly roles?: readonly string[];
+  readonly group?: string;
 }
 interface ClusterStatus {
   readonly nodes: readonly (StatusFields | undefined)[];
@@ -973,6 +1063,14 @@ interface ClusterStatus {
   readonly problems?: readonly string[];
   readonly fields?: Readonly<Record<string, unknown>>;
   readonly text?: string;
+}
+interface Code {
+  readonly name: Name;
+  readonly scope: Scope;
+  readonly parameters: readonly Variable[];
+  readonly locals: readonly Variable[];
+  readonly steps: readonly Step[];
+  readonly callees: ReadonlySet<Code>;
 }
 interface Codec<M> {
   readonly encode: (message: M) => Uint8Array;
@@ -985,6 +1083,9 @@ interface Command$raft {
   readonly seqno: number;
   readonly body: Uint8Array;
 }
+type Command$transformer<T> = Extract<GroupMessage, {
+  tag: T;
+}>;
 interface CommandContext<F extends CommandFlags = CommandFlags> extends ToolContext {
   readonly args: readonly string[];
   readonly flags: FlagValues<F>;
@@ -1037,6 +1138,9 @@ declare class Comparison {
   installed(time: number): void;
   told(replica: EndPoint, { opn, digest }: StateDigest): void;
 }
+type CompiledLabel = (attempt: Attempt<never, never>) => string | undefined;
+type CompiledLabels = Readonly<Record<string, Readonly<Record<string, CompiledLabel>>>>;
+type CompiledSpec = (runtime: SpecRuntime) => CompiledLabels;
 type Component<H, S> = WholeComponent<H, S> | TableComponent<H, S> | PersistentComponent<H, S>;
 type Components = readonly Component<ServiceRoles, ServiceReplica>[];
 interface Condition extends Expected {
@@ -1058,6 +1162,7 @@ interface Configuration<P extends ServiceParameters = ServiceParameters> {
 interface Configuration$ironkv {
   readonly hosts: readonly EndPoint[];
   readonly joined?: readonly EndPoint[];
+  readonly grouped?: true;
   readonly administrators: readonly EndPoint[];
   readonly parameters: Parameters$ironkv;
   readonly sizes?: Partial<Sizes$ironkv>;
@@ -1248,6 +1353,25 @@ type Cursor$raft = {
   readonly tag: "app";
   readonly after: Uint8Array | null;
 };
+declare class Custody {
+  #private;
+  readonly held: Map<string, {
+    readonly tag: "delegate";
+    readonly lo: Uint8Array;
+    readonly hi: Uint8Array | null;
+    readonly pairs: readonly Pair[];
+    readonly ttls: readonly Ttl[];
+    readonly digest: number;
+    readonly horizons: readonly number[];
+    readonly sessions: readonly Knowledge[];
+  }>;
+  constructor(cluster: Cluster$ironkv, scope: StepScope$ironkv, holdings: Holdings, values: ValueStore, mover: Mover);
+  hold(sender: number, seqno: number, piece: Delegate): void;
+  isRight(sender: number, settlement: Settlement$ironkv): boolean;
+  settle(sender: number, settlement: Settlement$ironkv): void;
+  tellWhose(): void;
+  takeBack(index: number): void;
+}
 interface Cut {
   readonly message: Uint8Array;
   readonly digest: number;
@@ -1262,6 +1386,13 @@ interface Damage {
   readonly cause: "damaged" | "rolledBack";
   readonly finding: string;
   readonly birth?: number;
+}
+type Data = boolean | number | string | ModelValue | readonly Data[] | LongSequence | DataRecord | SmallFunction | LargeFunction | SmallSet | LargeSet;
+declare class DataError extends Error {
+  readonly name: string;
+}
+interface DataRecord {
+  readonly [field: string]: Data;
 }
 type DatagramDrop = "droppedSource" | "droppedTooShort" | "droppedMagic" | "droppedVersion" | "droppedCluster" | "droppedKind" | "droppedChecksum" | "droppedMalformed" | "droppedTooMany" | "droppedConfiguration" | "droppedBirth" | "droppedLife" | "droppedStopping";
 interface Datum<M> {
@@ -1281,6 +1412,25 @@ interface Decision {
   readonly tx: number;
   readonly changes: Changes | null;
 }
+type Definition = {
+  readonly kind: "operator";
+  readonly name: Name;
+  readonly parameters: readonly Parameter$mpcal[];
+  readonly body: Expression;
+} | {
+  readonly kind: "function";
+  readonly name: Name;
+  readonly bounds: readonly Bound$mpcal[];
+  readonly body: Expression;
+} | {
+  readonly kind: "namedInstance";
+  readonly name: Name;
+  readonly parameters: readonly Parameter$mpcal[];
+  readonly instance: Instance;
+} | {
+  readonly kind: "recursive";
+  readonly operators: readonly Parameter$mpcal[];
+};
 interface DefinitionMembers<T extends HostTypes> {
   readonly refinement: SystemDefinition<T>["refinement"];
   readonly createHost: SystemDefinition<T>["createHost"];
@@ -1303,6 +1453,21 @@ declare class DelegationMap$ironkv {
   ownsAny(host: number, lo: string, hi: string | null): boolean;
   assign(lo: string, hi: string | null, host: number): void;
 }
+declare class Deliveries {
+  #private;
+  readonly peers: Map<number, Peer$ironkv2>;
+  constructor(cluster: Cluster$ironkv, scope: StepScope$ironkv);
+  open(index: number): void;
+  close(index: number): void;
+  hasRoom(index: number): boolean;
+  hasRoomForBytes(index: number): boolean;
+  peer(index: number): Peer$ironkv2;
+  send(index: number, body: Body): number;
+  receive(index: number, { seqno, body }: Message$ironkv<"deliver">, isRight: (body: Body) => boolean): Body | undefined;
+  acknowledge(index: number, seqno: number): boolean;
+  resend(): void;
+  wakeAtMs(): number;
+}
 interface Detours<T extends HostTypes> {
   readonly definition: SystemDefinition<T>;
   readonly kindOf: (step: T["step"]) => string;
@@ -1313,6 +1478,7 @@ interface Difference {
   readonly left: unknown;
   readonly right: unknown;
 }
+type Directory = readonly GroupRoster[];
 interface Disk {
   exists(path: string): boolean;
   names(folder: string): readonly string[];
@@ -1481,7 +1647,11 @@ interface EngineTypes extends SystemTypes {
   readonly state: ServiceReplica;
   readonly action: ActionRecord;
 }
-interface Entry {
+type Entry = readonly [
+  key: Data,
+  value: Data
+];
+interface Entry$checks {
   readonly change: MemberChange;
   readonly order: Message<"change">;
   end: Fate | Objection;
@@ -1499,6 +1669,16 @@ type Entry$transformers = Extract<PairMessage, {
 type Entry$wormtx = {
   -readonly [Field in keyof Tx]: Tx[Field];
 };
+interface Envelope {
+  readonly schema: Schema<ReplicatedMessage>;
+  readonly tags: readonly "inner"[];
+  readonly wrap: (message: InnerMessage) => ReplicatedMessage;
+  readonly unwrap: (message: ReplicatedMessage) => InnerMessage | undefined;
+}
+interface Enveloped {
+  readonly tag: "inner";
+  readonly message: InnerMessage;
+}
 type Evidence = Readonly<Record<string, unknown>> | undefined;
 interface ExecuteRequest {
   readonly tag: "execute";
@@ -1697,6 +1877,87 @@ interface ExploredCluster<S, M, G> extends SystemState<S, M> {
 }
 type ExploredHosts<T extends SystemTypes> = Omit<HostModelParts<T>, "definition">;
 type ExploredProtocol<T extends SystemTypes> = Omit<ProtocolModelParts<T["constants"], T["state"], T["message"], T["step"], T["history"], T["spec"], T["specStep"]>, "protocol" | "enabledSteps" | "encode" | "cluster"> & ObjectModelParts<T["state"]>;
+type Expression = ExpressionBody & {
+  readonly span: Span;
+};
+type ExpressionBody = {
+  readonly kind: "number";
+  readonly value: number;
+} | {
+  readonly kind: "string";
+  readonly value: string;
+} | {
+  readonly kind: "apply";
+  readonly name: string;
+  readonly args: readonly Expression[];
+} | {
+  readonly kind: "qualified";
+  readonly parts: readonly Selector[];
+} | {
+  readonly kind: "junction";
+  readonly operator: "/\\" | "\\/";
+  readonly items: readonly Expression[];
+} | {
+  readonly kind: "if";
+  readonly condition: Expression;
+  readonly yes: Expression;
+  readonly no: Expression;
+} | {
+  readonly kind: "case";
+  readonly arms: readonly CaseArm[];
+  readonly other: Expression | undefined;
+} | {
+  readonly kind: "let";
+  readonly definitions: readonly Definition[];
+  readonly body: Expression;
+} | {
+  readonly kind: "binder";
+  readonly form: "\\A" | "\\E" | "\\AA" | "\\EE" | "CHOOSE" | "filter" | "map" | "function";
+  readonly bounds: readonly Bound$mpcal[];
+  readonly body: Expression;
+} | {
+  readonly kind: "set" | "tuple";
+  readonly items: readonly Expression[];
+} | {
+  readonly kind: "record" | "recordSet";
+  readonly fields: readonly Field[];
+} | {
+  readonly kind: "functionSet";
+  readonly domain: Expression;
+  readonly range: Expression;
+} | {
+  readonly kind: "index";
+  readonly target: Expression;
+  readonly index: Expression;
+} | {
+  readonly kind: "except";
+  readonly target: Expression;
+  readonly updates: readonly Update[];
+} | {
+  readonly kind: "subscripted";
+  readonly form: "square" | "angle" | "WF" | "SF";
+  readonly action: Expression;
+  readonly subscript: Expression;
+} | {
+  readonly kind: "lambda";
+  readonly parameters: readonly Parameter$mpcal[];
+  readonly body: Expression;
+} | {
+  readonly kind: "label";
+  readonly name: string;
+  readonly body: Expression;
+};
+interface ExternalConnection {
+  read?(access: Access): Data | undefined;
+  write?(access: Access, value: Data): boolean;
+  commit?(): void;
+  abort?(): void;
+}
+interface ExternalResourceParts {
+  readonly options?: readonly string[];
+  readonly pollMs?: number;
+  create(setup: ResourceSetup): () => ExternalConnection;
+}
 type FailureExitCodes = Readonly<Record<string, ExitCode>>;
 type Fairness = boolean | "weak" | "strong";
 interface FairnessCondition<S> {
@@ -1718,6 +1979,10 @@ type Features = readonly (readonly [
   hash: number,
   at: number
 ])[];
+interface Field {
+  readonly name: Name;
+  readonly value: Expression;
+}
 type Figure = readonly [
   value: number,
   meaning: string
@@ -1806,6 +2071,7 @@ type Formula<S> = Atom<S> | {
   readonly operands: readonly Formula<S>[];
 };
 type Formula$ironkeel<S> = (behavior: readonly S[], index: number) => boolean;
+type Formula$mpcal = (...args: Data[]) => Data;
 interface Found extends Violation {
   readonly check: CheckKind;
   readonly seed: number;
@@ -1840,7 +2106,7 @@ interface GatewaySession<A, O> {
 }
 declare class GatewaySessions<M, A, O> {
   #private;
-  constructor(transport: Transport<M>, place: GatewayPlace<M>, words: GatewayWords<M, A, O>);
+  constructor(transport: Transport<M>, place: GatewayPlace<M> | Pick<GatewayPlace<M>, "timeoutMs">, words: GatewayWords<M, A, O>);
   session(): GatewaySession<A, O>;
   close(): Promise<void>;
 }
@@ -1883,6 +2149,162 @@ interface Ghosts<M, N, P> {
 type Goal = (typeof serviceGoals)[number];
 interface Grant {
   readonly holder: EndPoint;
+}
+interface Group {
+  readonly name: string;
+  readonly address: EndPoint;
+  readonly founders: readonly EndPoint[];
+  readonly nodes: readonly EndPoint[];
+}
+type GroupChange = Change<GroupMemberState, ReplicatedMessage>;
+interface GroupConstants<C = unknown> {
+  readonly inner: C;
+  readonly groups: readonly Group[];
+  readonly administrators: readonly EndPoint[];
+  readonly parameters: GroupParameters;
+}
+interface GroupFront<C = unknown, S = unknown> {
+  readonly me: EndPoint;
+  readonly constants: GroupConstants<C>;
+  readonly group: Group;
+  readonly machine: GroupMachine<S>;
+  readonly queue: Queue<Uint8Array>;
+  readonly queueBytes: number;
+  readonly reads: Queue<WaitingRead$transformer>;
+}
+interface GroupHistory {
+  readonly group: Group;
+  readonly raft: RaftHistory;
+  readonly machines: GroupMachine[];
+}
+declare class GroupHost<H extends HostMachine<InnerMessage> = HostMachine<InnerMessage>> implements Host<ReplicatedMessage, ActionRecord> {
+  #private;
+  life: number;
+  readonly group: Group;
+  readonly consensus: Consensus;
+  readonly replica: Replica$transformer<H>;
+  readonly intake: Intake;
+  readonly membership: GroupMembership;
+  readyIndex: number | undefined;
+  constructor(constants: GroupConstants, me: EndPoint, inner: InnerMessages, create: (io: MachineIo<InnerMessage>, group: EndPoint) => H);
+  get machine(): H;
+  next(io: Io$transformer): void;
+  wakeAtMs(): number;
+}
+interface GroupIntroduced {
+  readonly tag: "groupIntroduced";
+  readonly group: string;
+  readonly configuration: number;
+}
+interface GroupMachine<S = unknown> {
+  readonly inner: S;
+  readonly time: number;
+  readonly started: boolean;
+  readonly directory: Directory;
+}
+interface GroupMember {
+  readonly address: EndPoint;
+  readonly key: string;
+}
+interface GroupMemberState<C = unknown, S = unknown> extends GroupFront<C, S>, WithRaft {
+  readonly introductions: Introductions;
+}
+type GroupMembers = Readonly<Record<string, readonly EndPoint[]>>;
+declare class GroupMembership {
+  #private;
+  configuration: number;
+  acknowledged: string[];
+  tries: number;
+  dueMs: number;
+  constructor(parts: MembershipParts);
+  get introductionDueMs(): number;
+  status(nonce: number, withOthers: boolean): GroupStatus;
+  found(source: EndPoint, { life, key }: Command$transformer<"groupFound">): void;
+  change(source: EndPoint, { configuration, add, remove }: Command$transformer<"groupChange">): void;
+  transferLeadership(source: EndPoint, { term, to }: Command$transformer<"transferLeadership">): void;
+  promote(): boolean;
+  onIntroduce(source: EndPoint, { group, configuration, members }: Command$transformer<"groupIntroduce">): void;
+  onIntroduced(source: EndPoint, { group, configuration }: GroupIntroduced): void;
+  introduce(): void;
+}
+type GroupMessage = {
+  readonly tag: "groupRequest";
+  readonly nonce: number;
+} | GroupStatus | {
+  readonly tag: "groupChange";
+  readonly configuration: number;
+  readonly add: GroupMember | null;
+  readonly remove: EndPoint | null;
+} | {
+  readonly tag: "groupFound";
+  readonly life: number;
+  readonly key: string;
+} | ({
+  readonly tag: "groupIntroduce";
+} & GroupRoster) | {
+  readonly tag: "transferLeadership";
+  readonly term: number;
+  readonly to: EndPoint | null;
+};
+interface GroupModelParts<T extends SystemTypes> {
+  readonly name: string;
+  readonly inner: ProtocolModel<T>;
+  readonly constants: T["constants"];
+  readonly actions: readonly string[];
+  readonly failoversMax: number;
+  readonly goal: {
+    readonly name: string;
+    readonly holds: (hosts: readonly T["state"][]) => boolean;
+  };
+}
+type GroupParameters = ParametersIn<typeof groupParameterTable>;
+interface GroupRoster {
+  readonly group: string;
+  readonly configuration: number;
+  readonly members: readonly GroupMember[];
+}
+declare class GroupRouter<T> {
+  #private;
+  constructor(groups: GroupMembers, effects: GroupRouterEffects<T>, probeMs?: number);
+  get wakeAtMs(): number;
+  groupOf(member: EndPoint): EndPoint | undefined;
+  send(target: EndPoint, message: T, nowMs: number): void;
+  sourceOf(source: EndPoint): EndPoint;
+  onStatus(source: EndPoint, status: GroupStatus, nowMs: number): void;
+  onTime(nowMs: number): void;
+  reset(): void;
+}
+interface GroupRouterEffects<T> {
+  send(member: EndPoint, message: T): void;
+  ask(member: EndPoint): void;
+  know?(member: EndPoint, key: string): void;
+  bytesOf?(message: T): number;
+}
+interface GroupSimulationOptions<C = unknown> {
+  readonly draw?: (random: Random, options: DrawOptions) => DrawOptions;
+  readonly joined?: (constants: C) => readonly EndPoint[];
+  readonly goals?: readonly string[];
+}
+interface GroupStatus extends GroupRoster {
+  readonly tag: "groupStatus";
+  readonly nonce: number;
+  readonly life: number;
+  readonly term: number;
+  readonly leader: EndPoint | null;
+  readonly learners: readonly GroupMember[];
+  readonly groups: readonly GroupRoster[];
+}
+declare class GroupsHistory {
+  #private;
+  readonly groups: readonly GroupHistory[];
+  readonly judge: ClusterJudge<SystemTypes>;
+  verdict: Check;
+  staleRead: Evidence;
+  constructor(checked: CheckedInner, constants: GroupConstants, hosts: ReadonlyMap<EndPoint, GroupMemberState>);
+  of(member: EndPoint): GroupHistory | undefined;
+  takeSpecSteps(): readonly unknown[];
+  outputIn({ source, target, message }: Packet<ReplicatedMessage>): Packet<InnerMessage> | undefined;
+  remember(change: GroupChange): void;
 }
 type Guess = {
   readonly order: readonly number[];
@@ -2035,6 +2457,14 @@ type HistoryVerdict = {
   readonly why: string;
 };
 type Holder = EndPoint | null;
+interface Holdings {
+  readonly table: OrderedTable;
+  readonly ttls: Ttls;
+  readonly versions: KeyVersions$ironkv;
+  readonly map: DelegationMap$ironkv;
+  readonly sessions: SessionTable;
+  readonly deliveries: Deliveries;
+}
 interface Host<M, W> {
   next(io: StepIo<M, W>): void;
   wakeAtMs(): number;
@@ -2088,6 +2518,19 @@ declare class HostJudge<T extends HostTypes> {
   judge(record: StepRecord<T["action"]>, host: T["host"] | undefined): E.Either<Violation, Judged<T>>;
   judgeOwn(record: StepRecord<T["action"]>, taken: readonly Transition<T>[]): Check;
 }
+interface HostMachine<M> {
+  begin(timeMs: number): void;
+  take(source: EndPoint, message: M): void;
+  perform(action: LoggedAction): void;
+  answer(source: EndPoint, message: M): unknown;
+  expect(message: M): number;
+  plan(timeMs: number, hasInputs: boolean, isCurrent: boolean): Plan | undefined;
+  dueMs(): number;
+  capture(): Image;
+  readonly piece: Pieces["piece"];
+  install(head: Uint8Array, pieces: readonly Uint8Array[]): boolean;
+  readonly hasLeft: boolean;
+}
 interface HostModelParts<T extends HostTypes> {
   readonly name: string;
   readonly definition: SystemDefinition<T>;
@@ -2137,6 +2580,21 @@ interface HostRefinement<T extends HostTypes> {
     readonly strip: (state: T["state"]) => unknown;
     readonly restore: (initial: T["state"], stripped: unknown) => T["state"];
   };
+}
+interface HostResource<S> {
+  read(access: Access): Data | undefined;
+  write(access: Access, value: Data): boolean;
+  commit(): boolean;
+  abort(): void;
+  receive?(node: number, payload: Data): boolean;
+  request?(request: ClientRequest): boolean;
+  dueAtMs?(): number;
+  tick?(): void;
+  acquire?(wanted: Data): boolean;
+  moved?(self: Data): boolean;
+  boot?(seed: number): void;
+  state(): S;
+  restore(state: S): void;
 }
 interface HostState {
   readonly constants: Constants$ironkv;
@@ -2191,6 +2649,13 @@ interface Hosted<T extends HostTypes> {
   readonly counters?: (host: T["host"]) => Readonly<Record<string, number>>;
   readonly health?: (host: T["host"]) => NodeHealth;
   readonly handOver?: (host: T["host"]) => boolean;
+}
+interface HostedMachine<C, S, M, H> {
+  readonly create: (constants: C, me: EndPoint, io: MachineIo<M>) => H & HostMachine<M>;
+  readonly components: readonly Component<H, S>[];
+  readonly restore: (machine: H, state: S) => void;
+  readonly health?: (machine: H) => NodeHealth | undefined;
+  readonly counters?: (machine: H) => Readonly<Record<string, number>>;
 }
 interface HostedState<T extends HostTypes> {
   readonly hosts: readonly object[];
@@ -2268,7 +2733,31 @@ interface InductionResult {
   readonly found: CounterexampleToInduction | undefined;
   readonly initiallyFalse: string | undefined;
 }
+interface Inner extends InnerMessages {
+  readonly protocol: ActionProtocol<unknown, unknown, InnerMessage, ActionStep<InnerMessage>>;
+  readonly image: StateImage<unknown>;
+  readonly first: readonly string[];
+  readonly chosen: readonly string[];
+  readonly hasLeft: (state: unknown) => boolean;
+}
 type InnerHost<M> = Host<M, ActionRecord>;
+interface InnerMessage {
+  readonly tag: string;
+}
+interface InnerMessages {
+  readonly envelope: Envelope;
+  readonly inputs: Codec<Input>;
+  readonly isRead: (message: InnerMessage) => boolean;
+  readonly firstInputs: (seed: number) => readonly InnerMessage[];
+}
+type Input = {
+  readonly tag: "packet";
+  readonly source: EndPoint;
+  readonly message: InnerMessage;
+} | {
+  readonly tag: "roster";
+  readonly roster: GroupRoster;
+};
 type Inputs<T extends HostTypes> = readonly (readonly Packet<T["message"]>[])[];
 interface InspectedFile {
   readonly kind: InspectedKind;
@@ -2281,6 +2770,70 @@ interface InspectedRecord {
   readonly type: "step" | "state" | "mark" | "returned" | "ended" | "torn" | "damaged";
   readonly [field: string]: unknown;
 }
+interface Instance {
+  readonly module: Name;
+  readonly substitutions: readonly Field[];
+}
+type Instruction = InstructionBody & {
+  readonly span: Span;
+};
+type InstructionBody = {
+  readonly kind: "assign";
+  readonly stores: readonly Store[];
+} | {
+  readonly kind: "read";
+  readonly name: string;
+  readonly indices: readonly Expression[];
+  readonly into: string;
+} | {
+  readonly kind: "if";
+  readonly condition: Expression;
+  readonly yes: readonly Instruction[];
+  readonly no: readonly Instruction[];
+} | {
+  readonly kind: "either";
+  readonly branches: readonly (readonly Instruction[])[];
+} | ({
+  readonly kind: "with";
+  readonly name: string;
+  readonly body: readonly Instruction[];
+} & Selection) | {
+  readonly kind: "await" | "assert" | "print" | "yield";
+  readonly value: Expression;
+} | {
+  readonly kind: "goto";
+  readonly location: string;
+} | {
+  readonly kind: "call";
+  readonly callee: Code;
+  readonly args: readonly Expression[];
+  readonly returnTo: string | undefined;
+} | {
+  readonly kind: "return";
+};
+declare class Intake {
+  #private;
+  queue: PositionQueue<QueuedInput>;
+  reads: PositionQueue<QueuedRead>;
+  readsAnswered: number;
+  constructor(parameters: GroupParameters, inner: InnerMessages, consensus: Consensus, replica: Replica$transformer<HostMachine<InnerMessage>>);
+  get dueMs(): number;
+  offer(input: Input): void;
+  offerRead(source: EndPoint, message: InnerMessage): void;
+  clear(): void;
+  abandon(): void;
+  answerReads(): boolean;
+  propose(): boolean;
+}
+type Introduction = Extract<Body, {
+  tag: "introduce";
+}>;
+interface Introductions {
+  readonly configuration: number;
+  readonly acknowledged: readonly string[];
+  readonly tries: number;
+  readonly dueMs: number;
+}
 interface Invariant<S> {
   readonly name: string;
   readonly source: string;
@@ -2291,6 +2844,7 @@ type Io$lock = StepIo<LockMessage, LockAction>;
 type Io$lockserv = StepIo<LockServMessage, ActionRecord>;
 type Io$primary_backup = StepIo<CounterMessage, ActionRecord>;
 type Io$raft = StepIo<RaftMessage, ActionRecord>;
+type Io$transformer = StepIo<ReplicatedMessage, ActionRecord>;
 type Io$transformers<M> = StepIo<Streamed<M>, ActionRecord>;
 type Io$wormlog = StepIo<Message$wormlog, ActionRecord>;
 type Io$wormlog2 = StepIo<WormMessage, ActionRecord>;
@@ -2361,6 +2915,7 @@ interface JournalIdentity {
     readonly address: string;
     readonly joined?: boolean;
     readonly roles?: readonly string[];
+    readonly group?: string;
   }[];
   readonly administrators?: readonly string[];
   readonly parameters: Readonly<Record<string, number>>;
@@ -2474,6 +3029,20 @@ declare class KeyVersions {
   mixedInto(next: (random: Random) => Uint8Array, keys: readonly Uint8Array[]): (random: Random) => Uint8Array;
   answered(operation: Uint8Array, reply: Uint8Array): void;
   executed(operation: Uint8Array, reply: Uint8Array, timeMs: number, isSwitched: boolean): void;
+}
+declare class KeyVersions$ironkv {
+  #private;
+  readonly entries: Map<string, number>;
+  issued: number;
+  constructor(cluster: Cluster$ironkv, scope: StepScope$ironkv);
+  resume(versions: Iterable<readonly [
+    string,
+    number
+  ]>, issued: number): void;
+  of(key: string): number;
+  changed(key: string): void;
+  leave(lo: string, hi: string | null): void;
+  dropOldest(): void;
 }
 type KeyWrite = Write;
 interface Keyed {
@@ -2631,9 +3200,40 @@ declare class KvHost implements Host<KvMessage, KvAction> {
   get stamp(): number;
   get opened(): number;
   next(io: KvIo): void;
+  parts(): {
+    cluster: Cluster$ironkv;
+    scope: StepScope$ironkv;
+    table: OrderedTable;
+    loads: LoadSample;
+    ttls: Ttls;
+    versions: KeyVersions$ironkv;
+    sessions: SessionTable;
+    members: Members$ironkv;
+    announcer: Announcer;
+    custody: Custody;
+    mover: Mover;
+    deliveries: Deliveries;
+    consume: (from: EndPoint, consumed: KvMessage) => void;
+  };
   wakeAtMs(): number;
 }
 type KvIo = StepIo<KvMessage, KvAction>;
+declare class KvMachine implements HostMachine<KvMessage> {
+  #private;
+  host: KvHost;
+  readonly piece: typeof pieceOfImage;
+  constructor(configuration: Configuration$ironkv, me: EndPoint, { send, touch }: MachineIo<KvMessage>);
+  get hasLeft(): boolean;
+  begin(timeMs: number): void;
+  take(source: EndPoint, message: KvMessage): void;
+  perform({ name, witness }: LoggedAction): void;
+  answer(source: EndPoint, message: KvMessage): unknown;
+  expect(message: KvMessage): number;
+  plan(timeMs: number, hasInputs: boolean, isCurrent: boolean): Plan | undefined;
+  dueMs(): number;
+  capture(): Image;
+  install(head: Uint8Array, pieces: readonly Uint8Array[]): boolean;
+}
 type KvMessage = {
   readonly tag: "request";
   readonly session: Session;
@@ -2752,7 +3352,7 @@ type KvStep = StepOf<typeof ironkvProtocol>;
 declare class KvStoreClient {
   #private;
   constructor(port: ClientPort, limits?: Pick<ClientOptions, "keyBytesMax" | "valueBytesMax">);
-  static open(options: ClientOptions): Promise<E.Either<string, KvStoreClient>>;
+  static open(options: ClientOptions | WithGroups<ClientOptions>): Promise<E.Either<string, KvStoreClient>>;
   another(choices?: SessionChoices): KvStoreClient;
   get(key: Uint8Array, options?: RequestOptions$ironkv): Answer$ironkv<Uint8Array | null>;
   length(key: Uint8Array, options?: RequestOptions$ironkv): Answer$ironkv<number | null>;
@@ -2798,6 +3398,10 @@ type KvWorkload = {
   readonly oneKey?: boolean;
   readonly valueBytes?: number;
 };
+interface Label {
+  readonly name: Name;
+  readonly modifier: "+" | "-" | undefined;
+}
 declare class Lane {
   #private;
   readonly target: EndPoint;
@@ -2823,6 +3427,12 @@ interface LaneParts {
   readonly counters: NetworkCounters;
   readonly emit: (sent: Sent) => void;
   readonly onEnd: (flight: Flight, end: FlightEnd) => void;
+}
+interface LargeFunction {
+  readonly $entries: PersistentMap<MapKey, Entry>;
+}
+interface LargeSet {
+  readonly $members: PersistentMap<MapKey, Data>;
 }
 type LayerStep<U, L> = {
   readonly side: "upper";
@@ -2916,6 +3526,10 @@ interface Library<M> {
   send(message: M): boolean;
   close(): Promise<void>;
 }
+interface Library$mpcal {
+  choose(set: Data, holds: (item: Data) => Data): Data;
+  call(name: string, ...args: LibraryArgument[]): Data;
+}
 interface Library$wormlog {
   readonly incarnation: number;
   readonly nonce: number;
@@ -2929,6 +3543,7 @@ interface Library$wormlog {
   readonly head: number;
   readonly retryAtMs: number | null;
 }
+type LibraryArgument = Data | ((...args: Data[]) => Data);
 interface LibraryOptions<M> {
   readonly onMessage: (message: M) => void;
   readonly onViolation?: (violation: Violation) => void;
@@ -3017,6 +3632,16 @@ interface LoadResult {
   readonly p99Ms: number;
   readonly p999Ms: number;
   readonly failures: Readonly<Record<string, number>>;
+}
+declare class LoadSample {
+  #private;
+  total: number;
+  constructor(periodMs: number, { sampleMax }?: {
+    readonly sampleMax: number;
+  });
+  begin(now: number): void;
+  count(key: string): void;
+  of(lo: string, hi: string | null): RangeLoad$ironkv;
 }
 interface LoadSettings extends MeasuredTime {
   readonly clients: number;
@@ -3195,6 +3820,14 @@ type LogStep = {
   readonly key: string;
   readonly outcome: Outcome$wormlog;
 };
+interface LoggedAction {
+  readonly name: string;
+  readonly witness: string | null;
+}
+interface LongSequence {
+  readonly $length: number;
+  readonly $pages: Page;
+}
 interface LoopIo<M, W> {
   begin(step: number): Parameters<Host<M, W>["next"]>[0];
   finish(): StepRecord<W>;
@@ -3245,6 +3878,10 @@ interface Machine {
   readonly membership: Membership;
 }
 type MachineConstants = Members<typeof machineParameterTable>;
+interface MachineIo<M> {
+  send(target: EndPoint, message: M): void;
+  touch(component: string, key?: string | number): void;
+}
 type MachineMessage = ClientMessage | PeerMessage | Boot;
 interface MachineServer<A> {
   readonly me: EndPoint;
@@ -3333,6 +3970,12 @@ declare abstract class MapValue<K extends MapKey, V> implements Iterable<readonl
   diffBeside(before: MapValue<K, V>, other: MapValue<K, V>, otherBefore: MapValue<K, V>, _onReplaced: OnReplaced<V>): ChangedKeys<K> | undefined;
   equals(other: MapValue<K, V>, equal: (a: V, b: V) => boolean): boolean;
 }
+interface Mapping {
+  readonly name: Name;
+  readonly indexCount: number;
+  readonly read: readonly Instruction[];
+  readonly write: readonly Instruction[];
+}
 interface MeasuredLoad {
   measure(): void;
   result(): LoadResult;
@@ -3386,6 +4029,25 @@ declare class Members$host {
   execute(request: MembersRequest, opn: number): void;
   preview(request: MembersRequest): Pick<Membership, "members" | "awaited" | "former"> | undefined;
 }
+declare class Members$ironkv {
+  #private;
+  constructor(cluster: Cluster$ironkv, scope: StepScope$ironkv, holdings: Holdings, mover: Mover, custody: Custody);
+  get hasLeft(): boolean;
+  get mayOpen(): boolean;
+  order(source: EndPoint, { host, key, change }: Message$ironkv<"member">): MemberVerdict;
+  introduce(): void;
+  takeLeave(): void;
+  isAsMany(sender: number, openers: number): boolean;
+  isRightList({ roster: { hosts, version }, bounds }: Introduction): boolean;
+  isRightFarewell(sender: number, { map }: Extract<Body, {
+    tag: "farewell";
+  }>): boolean;
+  hear(sender: number, { roster, bounds }: Introduction): void;
+  meet(source: EndPoint, { seqno, body }: Message$ironkv<"deliver">): void;
+  depart(sender: number, { map: claims }: Extract<Body, {
+    tag: "farewell";
+  }>): void;
+}
 interface Members$raft {
   readonly voters: readonly Voter[];
   readonly learners: readonly Peer$raft[];
@@ -3423,6 +4085,17 @@ declare class Membership$raft {
   beginHandover(to: EndPoint): boolean;
   urge({ handover }: Leadership$raft): void;
   abdicate(): void;
+}
+interface MembershipParts {
+  readonly constants: GroupConstants;
+  readonly group: Group;
+  readonly consensus: Consensus;
+  readonly replica: {
+    readonly directory: Directory;
+    readonly routes: Routes;
+  };
+  send(target: EndPoint, message: ReplicatedMessage): void;
+  log(roster: GroupRoster): void;
 }
 type Message<T extends ServiceMessage["tag"]> = Extract<ServiceMessage, {
   tag: T;
@@ -3462,6 +4135,9 @@ interface ModelImport {
   readonly from: string;
   readonly name: string;
 }
+interface ModelIo extends ResourceIo {
+  readonly cells: Cells;
+}
 type ModelName = (typeof modelNames)[number];
 interface ModelNumber {
   readonly what: string;
@@ -3493,6 +4169,9 @@ interface ModelSource {
   readonly module: string;
   readonly name: string;
   readonly args: readonly (string | number | boolean)[];
+}
+interface ModelValue {
+  readonly $model: string;
 }
 interface Models<T extends SystemTypes> {
   protocolModel(parts: ExploredProtocol<T>): Promise<ProtocolModel<T>>;
@@ -3545,12 +4224,34 @@ interface MoveView {
   readonly next: string | null;
   readonly hi: string | null;
 }
+declare class Mover {
+  #private;
+  readonly moves: Move$ironkv[];
+  readonly shards: Map<EndPoint, ShardOrder$ironkv>;
+  constructor(cluster: Cluster$ironkv, scope: StepScope$ironkv, holdings: Holdings);
+  order(source: EndPoint, shard: Message$ironkv<"shard">): ShardVerdict | undefined;
+  orderBack(source: EndPoint, { seqno, recipient }: Message$ironkv<"takeBack">, takeBack: (index: number) => void): ShardVerdict | undefined;
+  handOver(): void;
+  dueMove(nowMs: number): number | undefined;
+  perform(action: "inform" | "delegate", position: number): void;
+  wakeAtMs(): number;
+  acknowledged(index: number, seqno: number): void;
+  awaitSettlement(index: number, acked: number, seqno: number): void;
+  takenBack(index: number): void;
+  cutMovesToLeavers(): void;
+  forget(index: number): void;
+  status(): MoveStatus[];
+}
 interface Multiset<T> {
   readonly multiset: readonly T[];
 }
 interface Mutation {
   readonly at: number;
   readonly seed: number;
+}
+interface Name {
+  readonly text: string;
+  readonly span: Span;
 }
 interface NameEvent {
   readonly what: "resolved" | "unusable" | "conflict";
@@ -3650,7 +4351,7 @@ interface Node$wormlog2 {
   readonly me: EndPoint;
   readonly constants: Configuration$wormlog2;
   readonly library: Library$wormlog;
-  readonly store: Store;
+  readonly store: Store$wormlog;
   readonly link: Link;
 }
 interface Node$wormtx {
@@ -3688,11 +4389,18 @@ interface NodeDefinition<T extends HostTypes> {
   readonly answersFirst?: AnswersFirst<T["message"]>;
   readonly service?: (constants: T["constants"]) => ServiceCheck<T>;
 }
+interface NodeGroup<N> {
+  readonly name: string;
+  readonly address: EndPoint;
+  readonly nodes: readonly N[];
+  readonly joined: boolean;
+}
 interface NodeHealth {
   readonly members?: readonly EndPoint[];
   readonly joining?: readonly EndPoint[];
   readonly removed?: readonly EndPoint[];
   readonly configuration?: number;
+  readonly groups?: Pick<NodeHealth, "members" | "removed" | "configuration">;
   readonly quorum?: number;
   readonly leader?: {
     readonly view: string;
@@ -3911,7 +4619,7 @@ declare class OrderBook {
   sent(change: MemberChange, order: Message<"change">, objection: Objection | undefined): void;
   withheld(objection: Objection): void;
   told(now: MembersTold): void;
-  get underWay(): readonly Entry[];
+  get underWay(): readonly Entry$checks[];
   observe(membership: Membership, isPartitioned: boolean): void;
   get counts(): Readonly<Record<string, number>>;
   check(): Check;
@@ -4043,6 +4751,7 @@ interface Packet<M> {
 type PacketOf<M extends Tagged$ironkeel, T> = Packet<Extract<M, {
   readonly tag: T;
 }>>;
+type Page = readonly (Page | Data)[];
 interface Pair {
   readonly key: Uint8Array;
   readonly value: Uint8Array;
@@ -4081,6 +4790,10 @@ type Parameter = readonly [
   meaning: string,
   whose?: "own" | "changes"
 ];
+interface Parameter$mpcal {
+  readonly name: Name;
+  readonly arity: number;
+}
 type ParameterChoices<P = Record<string, number>> = {
   readonly [Name in keyof P]?: NumberChoice;
 };
@@ -4524,6 +5237,10 @@ interface PlainConstants<C> {
   readonly describe: (constants: C) => ClusterDescription;
   readonly restore: (cluster: ClusterDescription) => E.Either<readonly string[], C>;
 }
+interface Plan {
+  readonly before: readonly LoggedAction[];
+  readonly after: readonly LoggedAction[];
+}
 interface PlanOptions {
   readonly imbalanceMax: number;
   readonly movesMax: number;
@@ -4553,6 +5270,7 @@ interface PortableSnapshots<S> {
   readonly service: string;
   readonly exported: (...parts: Parameters<SnapshotParts<S>["restored"]>) => E.Either<string, Beginning<unknown>>;
   readonly imported: (initial: S, exported: unknown) => S;
+  readonly objection?: (initial: S, exported: unknown) => string | undefined;
 }
 declare class PositionQueue<A> {
   #private;
@@ -4743,6 +5461,17 @@ type QueueCall = {
   ];
 };
 type QueueState = readonly Value[];
+interface QueuedInput {
+  readonly bytes: Uint8Array;
+  readonly replyBytes: number;
+}
+interface QueuedRead {
+  readonly source: EndPoint;
+  readonly message: InnerMessage;
+  readonly round: number;
+  readonly index: number;
+  readonly time: number;
+}
 interface Raft {
   readonly term: number;
   readonly votedFor: ServerId | null;
@@ -4820,6 +5549,10 @@ interface RangeLoad {
   readonly keys: number;
   readonly cuts: readonly Cut$ironkv[];
 }
+interface RangeLoad$ironkv {
+  readonly requests: number;
+  readonly cuts: readonly TextCut[];
+}
 interface RangeStatus {
   readonly lo: Uint8Array;
   readonly hi: Uint8Array | null;
@@ -4859,6 +5592,11 @@ interface Read$protocol {
   readonly value: Uint8Array;
   readonly round: number;
   readonly opn: number;
+}
+interface ReadBarrier {
+  readonly round: number;
+  readonly index: number;
+  readonly time: number;
 }
 interface ReadCall<Op, Out> {
   readonly op: Op;
@@ -5048,6 +5786,12 @@ declare class RegisterStore {
   watch(key: number, library: EndPoint, nonce: number): void;
   trim(through: number): void;
 }
+interface Relay {
+  readonly tag: "relay";
+  readonly from: EndPoint;
+  readonly to: EndPoint;
+  readonly message: InnerMessage;
+}
 interface ReleaseGate {
   readonly full: boolean;
   hold(leave: () => void, bytes?: number): void;
@@ -5113,6 +5857,19 @@ interface Replica$raft extends ServiceReplica<Parameters$raft> {
   readonly requests: Waiting$raft<Request$shared>;
   readonly reads: Waiting$raft<Read$protocol>;
 }
+declare class Replica$transformer<H extends HostMachine<InnerMessage>> {
+  #private;
+  readonly machine: H;
+  time: number;
+  started: boolean;
+  directory: Directory;
+  constructor(constants: GroupConstants, group: Group, inner: InnerMessages, create: (io: MachineIo<InnerMessage>) => H, effects: ReplicaEffects);
+  get routes(): Routes;
+  apply({ data, stamp }: Entry$raft, leads: boolean, isSettled: boolean): void;
+  answer(source: EndPoint, message: InnerMessage, timeMs: number): unknown;
+  capture(): Image;
+  install({ head, app }: Image): boolean;
+}
 interface Replica$wormpaxos extends ServiceReplica<Parameters$wormpaxos> {
   readonly control: Control;
   readonly queue: Queue<Request$shared>;
@@ -5121,6 +5878,10 @@ interface Replica$wormpaxos extends ServiceReplica<Parameters$wormpaxos> {
   readonly calls: PersistentMap<number, OpenCall>;
 }
 type ReplicaAction = ActionRecord<keyof typeof actions$ironrsm | ServiceAction["action"] | "nominate" | "checkProgress" | "handOver" | "tick">;
+interface ReplicaEffects extends Pick<MachineIo<InnerMessage>, "touch"> {
+  send(target: EndPoint, message: ReplicatedMessage, settled: boolean): void;
+  loopBack(message: InnerMessage): void;
+}
 declare class ReplicaHistory extends ServiceHistory {
   readonly raft: RaftHistory;
 }
@@ -5161,6 +5922,22 @@ interface ReplicaStatus {
 }
 type ReplicaStep = StepOf<typeof ironrsmProtocol>;
 type ReplicaTypes = Bundle<RaftConfiguration, ReplicaHost$raft, Replica$raft, RaftMessage, ActionStep<RaftMessage>, ReplicaHistory, RsmSpec, RsmStep>;
+type ReplicatedKvTypes = ReplicatedTypes<KvTypes, GroupHost<KvMachine>>;
+type ReplicatedMessage = Enveloped | GroupMessage | Relay | GroupIntroduced | PeerMessage | Boot;
+interface ReplicatedOptions<T extends SystemTypes, H = unknown> {
+  readonly name?: string;
+  readonly isRead?: (message: T["message"]) => boolean;
+  readonly first?: readonly string[];
+  readonly chosen?: readonly string[];
+  readonly image?: StateImage<T["state"]>;
+  readonly machine?: () => Promise<HostedMachine<T["constants"], T["state"], T["message"], H>>;
+  readonly simulation?: GroupSimulationOptions<T["constants"]>;
+}
+type ReplicatedSystem<T extends SystemTypes> = TypedSystem<ReplicatedTypes<T>> & {
+  readonly applied: (address: EndPoint, machine: GroupMachine<T["state"]>, entry: Entry$raft) => GroupMachine<T["state"]>;
+  readonly modelOnSpec: (parts: GroupModelParts<T>) => Promise<ActionModel<unknown, ActionValue>>;
+};
+type ReplicatedTypes<T extends SystemTypes = SystemTypes, H = unknown> = Bundle<GroupConstants<T["constants"]>, H, GroupMemberState<T["constants"], T["state"]>, ReplicatedMessage, ActionStep<ReplicatedMessage>, GroupsHistory, T["spec"], T["specStep"]>;
 declare class Replication {
   #private;
   noticeAtMs: number;
@@ -5205,7 +5982,7 @@ interface Request$primary_backup {
   readonly client: EndPoint;
   readonly seqno: number;
 }
-type Request$shared = ClientRequest | MembersRequest | UpgradeRequest | TickRequest;
+type Request$shared = ClientRequest$shared | MembersRequest | UpgradeRequest | TickRequest;
 type Request$wormlog = TypeOf<typeof requestSchema>;
 declare abstract class RequestCore<M, A, O> implements ClientMachine<M, A> {
   #private;
@@ -5238,6 +6015,10 @@ interface RequestFailure {
   readonly message: string;
   readonly known?: Known;
 }
+interface RequestForm {
+  readonly arguments: readonly string[];
+  readonly value: Formula$mpcal | undefined;
+}
 interface RequestId {
   readonly client: EndPoint;
   readonly seqno: number;
@@ -5269,6 +6050,75 @@ declare class Requests {
   propose(): boolean;
 }
 type Resolver = (host: string, signal?: AbortSignal) => Promise<readonly string[]>;
+interface Resource<S> {
+  host(io: ResourceIo): HostResource<S>;
+  readonly model: ResourceModel<S>;
+}
+interface ResourceInvariant<S> {
+  readonly name: string;
+  readonly assumptions?: readonly string[];
+  holds(states: readonly S[]): boolean;
+}
+interface ResourceIo {
+  readonly nowMs: number;
+  send(node: number, payload: Data): void;
+  reply(client: string, seqno: number, reply: ClientReply): void;
+  want(wanted: Data): void;
+  countDropped(): void;
+}
+interface ResourceKind<S = unknown> {
+  readonly names: readonly string[];
+  readonly options: readonly string[];
+  readonly isPerNode?: boolean;
+  readonly isObserved?: boolean;
+  readonly needsHost?: boolean;
+  readonly invariants?: readonly ResourceInvariant<S>[];
+  readonly runsMacros?: boolean;
+  readonly readsOwnCells?: boolean;
+  readonly isLocal?: boolean;
+  create(setup: ResourceSetup): Resource<S>;
+}
+interface ResourceModel<S> {
+  readonly init: S;
+  read(state: S, access: Access, io: ModelIo, observed?: Data): {
+    readonly state: S;
+    readonly value: Data;
+  } | undefined;
+  write(state: S, access: Access, value: Data, io: ModelIo): S | undefined;
+  commit?(state: S, io: ModelIo): S;
+  receive?(state: S, node: number, payload: Data, io: ModelIo): S | undefined;
+  request?(state: S, request: ClientRequest, io: ModelIo): S | undefined;
+  dueAtMs?(state: S): number;
+  tick?(state: S, io: ModelIo): S;
+  acquire?(state: S, wanted: Data, io: ModelIo): S | undefined;
+  moved?(state: S, self: Data, io: ModelIo): S;
+  boot?(state: S, seed: number, io: ModelIo): S;
+}
+interface ResourceOptions {
+  number(name: string, fallback: number, min: number, max: number): number;
+  choice<const T extends string>(name: string, values: readonly T[]): T;
+  text(name: string): string | undefined;
+  formula(name: string, parameters: readonly string[]): Formula$mpcal | undefined;
+  refuse(name: string | undefined, sentence: string): never;
+}
+interface ResourceSetup {
+  readonly name: string;
+  readonly uses: readonly Use[];
+  readonly options: ResourceOptions;
+  readonly node: number;
+  readonly nodeCount: number;
+  readonly clients: ClientSettings;
+  readonly directory: string;
+  processesOf(use: Use): readonly {
+    readonly self: Data;
+    readonly node: number;
+  }[];
+  ownerOf(index: Data): number | undefined;
+  isRead(use: Use): boolean;
+  initial(use: Use): Data;
+  yieldable(use: Use): Formula$mpcal | undefined;
+  capacityOf(access: Access, countMax: number): number;
+}
 interface RespStore {
   readonly keyBytesMax: number;
   readonly valueBytesMax: number;
@@ -5402,6 +6252,15 @@ interface Roles {
 interface Roster {
   readonly version: number;
   readonly hosts: readonly HostEntry[];
+}
+interface Route {
+  readonly address: EndPoint;
+  readonly roster: GroupRoster;
+  readonly senders: ReadonlySet<EndPoint>;
+}
+interface Routes {
+  readonly byName: ReadonlyMap<string, Route>;
+  readonly byAddress: ReadonlyMap<EndPoint, Route>;
 }
 declare class RsmClient implements Requester {
   #private;
@@ -5634,6 +6493,8 @@ declare class Scheduler {
   run(): boolean;
 }
 type Schema<A> = <S>(S: IronSchemable<S>) => HKT<S, A>;
+type Scope = ReadonlyMap<string, Binding>;
+type ScopeIo = Pick<KvIo, "send" | "record" | "touch">;
 type SealDrop = "droppedUnsealed" | "droppedForged" | "droppedReplayed" | "droppedKey" | "droppedBusy";
 interface SearchLimits {
   readonly stepsMax: number;
@@ -5663,6 +6524,14 @@ interface SeenOperation {
   readonly source: string;
   readonly call: Call;
   readonly looks: boolean;
+}
+interface Selection {
+  readonly isChoice: boolean;
+  readonly value: Expression;
+}
+interface Selector {
+  readonly name: Name;
+  readonly args: readonly Expression[];
 }
 interface SelfTestCache {
   readonly directory: string;
@@ -6133,6 +7002,31 @@ interface SessionRecord {
   readonly use: number;
   readonly usedAt: number;
 }
+declare class SessionTable {
+  #private;
+  readonly entries: Map<string, SessionEntry$ironkv>;
+  readonly horizons: number[];
+  readonly bounds: number[];
+  stamp: number;
+  opened: number;
+  constructor(cluster: Cluster$ironkv, scope: StepScope$ironkv);
+  admit(hosts: number): void;
+  hearBounds(bounds: readonly number[]): void;
+  resume({ sessions, horizons, bounds, stamp, opened }: KnownSessions): void;
+  open(nonce: number): Session | undefined;
+  isAnnounced({ number }: Session): boolean;
+  hear(index: number, bound: number, horizon: number): void;
+  isExpired(session: Session): boolean;
+  executed(name: string, known: SessionEntry$ironkv | undefined, knowledge: {
+    readonly session: Session;
+    readonly floor: number;
+    readonly next: number | undefined;
+    readonly record: WriteRecord | undefined;
+  }): void;
+  learn(horizons: readonly number[], sessions: readonly Knowledge[]): void;
+  changedAfter(stamp: number, countMax: number): readonly SessionEntry$ironkv[];
+  expire(): boolean;
+}
 declare class SessionWindow<S, R extends Numbered> {
   #private;
   readonly session: S;
@@ -6206,6 +7100,9 @@ type Settlement = {
   readonly tag: "failed";
   readonly error: ClientError$ironkv;
 };
+type Settlement$ironkv = Extract<Body, {
+  tag: "settle";
+}>;
 interface Shard {
   readonly index: number;
   readonly count: number;
@@ -6327,6 +7224,7 @@ interface SimulatedCluster<T extends HostTypes> {
   readonly constants: T["constants"];
   readonly hosts: readonly EndPoint[];
   readonly roles?: readonly RoleGroup[] | undefined;
+  readonly groups?: readonly (readonly EndPoint[])[] | undefined;
   readonly libraries?: readonly EndPoint[] | undefined;
   readonly clients: readonly ClientProgram<T["message"]>[];
   readonly progress?: (healed: Healed<T["state"]>) => Progress;
@@ -6429,6 +7327,13 @@ interface Slot$wormpaxos {
   readonly status: "writing" | "waiting" | "written" | "told";
   readonly batch: Uint8Array;
 }
+interface SmallFunction {
+  readonly $keys: readonly Data[];
+  readonly $values: readonly Data[];
+}
+interface SmallSet {
+  readonly $set: readonly Data[];
+}
 type SnapshotFacts = t$ironkeel2.TypeOf<typeof facts>;
 interface SnapshotFile {
   readonly path: string;
@@ -6471,6 +7376,10 @@ interface Span {
   readonly source: Source;
   readonly start: number;
   readonly end: number;
+}
+interface SpecRuntime {
+  constant(name: string): Data;
+  readonly library: Library$mpcal;
 }
 interface SpecSession {
   readonly token: number;
@@ -6517,6 +7426,11 @@ interface StateDigest {
   readonly digest: number;
 }
 type StateDigest$ironrsm = Omit<Message$ironrsm<"stateDigest">, "tag">;
+interface StateImage<S> {
+  readonly capture: (state: S) => Image;
+  readonly piece: Pieces["piece"];
+  readonly restore: (own: S, head: Uint8Array, pieces: readonly Uint8Array[]) => S | undefined;
+}
 interface StateMachine<A> {
   readonly name: string;
   readonly version?: number;
@@ -6565,6 +7479,11 @@ interface Steering<P = Record<string, number>, O = SystemOptions> extends FaultS
   readonly datagramBytesMax?: number;
   readonly withoutInvariants?: readonly string[];
   readonly withoutChecks?: readonly OptionalCheck[];
+}
+interface Step {
+  readonly label: Label;
+  readonly location: string;
+  readonly instructions: readonly Instruction[];
 }
 interface StepAtom<S> {
   readonly kind: "step";
@@ -6646,6 +7565,15 @@ declare class StepScope<M, A> {
   touch(component: string, key?: string | number): void;
   drainToSelf(consume: (message: M, index: number) => void): void;
 }
+declare class StepScope$ironkv {
+  #private;
+  now: number;
+  begin(io: ScopeIo, now: number): void;
+  send(target: EndPoint, message: KvMessage): void;
+  record(action: KvAction): void;
+  touch(component: WholeComponent$ironkv): void;
+  touchAt(component: TableComponent$ironkv, key: string | number): void;
+}
 type StepScope$ironrsm = Service$ironrsm["scope"];
 type StepSend = Extract<StepRecord<unknown>["events"][number], {
   tag: "send";
@@ -6675,6 +7603,12 @@ declare class StopNode extends Error {
 }
 type StopReason = "states" | "time" | "memory" | "interrupted" | "violation" | "fault";
 interface Store {
+  readonly name: string;
+  readonly path: readonly Expression[];
+  readonly value: Expression;
+  readonly span: Span;
+}
+interface Store$wormlog {
   readonly cells: PersistentMap<number, Cell>;
   readonly segments: PersistentMap<number, number>;
   readonly watermarks: readonly number[];
@@ -6802,6 +7736,7 @@ interface Switchover<S, M> {
 }
 interface System extends SystemShape, StoredMessages {
   readonly hosted: boolean;
+  readonly settingPlaces?: ReadonlyMap<string, string>;
   check(config: ClusterConfig): E.Either<readonly string[], void>;
   serve(config: ClusterConfig, options: ServeOptions, runner: Runner): Promise<E.Either<string, ServedNode>>;
   gatewayProblem(config: ClusterConfig, runner: Runner): string | undefined;
@@ -6814,6 +7749,7 @@ interface System extends SystemShape, StoredMessages {
   readonly snapshots?: () => Promise<Snapshots>;
   readonly letsForgottenIn: boolean;
   readonly protocolVersion?: number;
+  readonly groupCodec?: Codec<GroupMessage>;
   readonly members?: () => Promise<MemberOffice>;
   simulation(runner: Runner, application?: string, steering?: Steering): Promise<Simulation>;
   readonly simulationOptions?: SimulationOptions;
@@ -6898,6 +7834,7 @@ interface SystemShape {
   readonly administrators?: boolean | "own";
   readonly joins?: boolean;
   readonly roles?: RoleTable | undefined;
+  readonly groups?: boolean;
 }
 interface SystemState<S, M> {
   readonly hosts: PersistentMap<EndPoint, S>;
@@ -6973,6 +7910,7 @@ interface TableComponent<H, S> {
   readonly protocol: (state: S) => MapValue<string | number, unknown>;
   readonly copiedFrom?: PersistentComponent<H, S>;
 }
+type TableComponent$ironkv = "table" | "ends" | "sessions" | "peers" | "peers.unacked" | "held" | "shards" | "versions";
 type TableState = TableValue | readonly Held$ironkeel[];
 type TableValue = string | null;
 interface Tagged {
@@ -7017,6 +7955,10 @@ interface TermRecord {
   readonly leader: ServerId;
   readonly last: number;
   readonly voters: readonly ServerId[];
+}
+interface TextCut {
+  readonly key: string;
+  readonly below: number;
 }
 type Thoroughness = "changed" | "full";
 interface TickRequest {
@@ -7288,6 +8230,22 @@ interface Ttl {
   readonly leftMs: number;
 }
 type TtlWhen = "always" | "endless" | "ending" | "longer" | "shorter";
+declare class Ttls {
+  #private;
+  readonly ends: Map<string, number>;
+  seenMs: number | undefined;
+  constructor(table: OrderedTable, versions: KeyVersions$ironkv, scope: StepScope$ironkv, { lookedAtMax }: Sizes$ironkv);
+  leftMs(key: string): number | null;
+  give(key: string, ttlMs: number | null): void;
+  remove(key: string): void;
+  settle(key: string): void;
+  isOver(key: string): boolean;
+  bury(): void;
+  sweep(): void;
+  skipLeap(): void;
+  tick(): void;
+  wakeAtMs(): number;
+}
 declare class TurnoverMap<K, V> implements Iterable<[
   K,
   V
@@ -7388,6 +8346,10 @@ declare class UnsupportedValue extends Error {
 interface Unused {
   readonly tag: `unused${number}`;
 }
+interface Update {
+  readonly path: readonly Expression[];
+  readonly value: Expression;
+}
 interface UpgradeRequest {
   readonly tag: "upgrade";
   readonly version: number;
@@ -7396,6 +8358,18 @@ declare class UsageError extends Error {
   readonly name = "UsageError";
   readonly sentences: readonly string[];
   constructor(...sentences: readonly string[]);
+}
+interface Use {
+  readonly id: number;
+  readonly instance: string;
+  readonly archetype: string;
+  readonly parameter: string;
+  readonly variable: string;
+  readonly isPerProcess: boolean;
+  readonly indexCount: number;
+  readonly mapping: Mapping | undefined;
+  readonly resource: string;
+  readonly span: Span;
 }
 interface UsedClient<M, A> extends DrivenClient<M> {
   request(nowMs: number, asked: A, timeoutMs: number): number;
@@ -7416,12 +8390,23 @@ interface UsersParts<M, A, O, C extends UsedClient<M, A>> {
   readonly record: (io: ClientIo<M>, user: string, asked: A, deadlineMs: number) => (outcome: O, nowMs: number) => Ending;
 }
 type Value = null | boolean | number | string;
+declare class ValueStore {
+  #private;
+  constructor(sizes: Sizes$ironkv);
+  copy(value: Uint8Array): Uint8Array;
+}
 interface ValueTooLarge {
   readonly tag: "ValueTooLarge";
   readonly message: string;
   readonly known: "not executed";
 }
 type VardState = PersistentMap<string, string>;
+interface Variable {
+  readonly name: Name;
+  readonly initial: Selection | undefined;
+  readonly scope: Scope;
+  readonly isPerProcess: boolean;
+}
 type Verdict = boolean | Check;
 interface VersionDefect {
   readonly rule: string;
@@ -7492,6 +8477,10 @@ interface WaitingRead {
   readonly round: number;
   readonly opn: number;
 }
+interface WaitingRead$transformer extends ReadBarrier {
+  readonly source: EndPoint;
+  readonly message: InnerMessage;
+}
 interface WalStep {
   readonly wal: number;
   readonly step: number;
@@ -7542,6 +8531,7 @@ interface WholeComponent<H, S> {
   readonly host: (host: H) => unknown;
   readonly protocol: (state: S) => unknown;
 }
+type WholeComponent$ironkv = "roster" | "map" | "horizons" | "bounds" | "counts" | "moves" | "protocolVersion" | "seenMs" | "versionsIssued";
 type WidenedActions<Table, Wide> = {
   readonly [Name in keyof Table]: Table[Name] extends Action<infer S, infer _M, infer W, infer Fields> ? Action<S, Wide, W, Fields> : never;
 };
@@ -7554,8 +8544,15 @@ interface WireBounds {
   readonly keyBytes: number;
   readonly valueBytes: number;
 }
+type WithGroups<O> = Omit<O, "hosts" | "groups"> & {
+  readonly groups: GroupMembers;
+};
 interface WithHistory {
   readonly raft: RaftHistory;
+}
+interface WithRaft {
+  readonly life: number;
+  readonly raft: Raft;
 }
 interface WithSystemOptions {
   readonly systemOptions?: SystemOptions | undefined;
@@ -7687,6 +8684,7 @@ declare const ackStatuses: readonly [
   "complete",
   "refused"
 ];
+declare const actionRepeatsMax = 1024;
 declare const actions: {
   readonly decide: {
     readonly action: "decide";
@@ -7741,6 +8739,7 @@ declare const actionsOfRole: <S>() => <N extends keyof S & string, T extends Rea
 };
 declare const activeVersion: (host: ServiceRoles) => number;
 declare const add: (a: number, b: number) => number;
+declare const add$mpcal: (a: Data, b: Data) => number;
 declare const addressMax: number;
 declare const addressOf: (e: EndPoint) => string;
 declare const addressOf$protocol: (s: ServiceReplica, index: number) => EndPoint;
@@ -7757,13 +8756,16 @@ declare const alwaysStep: <S, A>(name: string, predicate: (before: S, action: A,
 declare const answersTo: (all: readonly Resting[], also?: Pick<Progress, "reached" | "waitingFor" | "check">) => Progress;
 declare const anyKind: unique symbol;
 declare const anytime: () => number;
+declare const append: (s: Data, item: Data) => Data;
 declare const appended: <T>(q: Queue<T>, item: T) => Queue<T>;
 declare const applicationTime: ({ time, membership }: Pick<SessionsRecord, "time" | "membership">) => number;
 declare const applications: Readonly<Record<string, AnyApplication>>;
 declare const applied: (held: Held, command: Command, bounds: Bounds) => Applied;
+declare const apply: (f: Data, key: Data) => Data;
 declare const applyMany: (before: KvState, requests: readonly Uint8Array[], timeMs: number) => AppliedMany<KvState>;
 declare const applyPatch: (source: string, patch: Patch) => string;
 declare const arbitraryOf: <A>(schema: Schema<A>) => fc$ironkeel.Arbitrary<A>;
+declare const asBoolean: (value: Data) => boolean;
 declare const ascending: <V>(entries: Iterable<readonly [
   number,
   V
@@ -7772,12 +8774,15 @@ declare const ascending: <V>(entries: Iterable<readonly [
   V
 ])[];
 declare const askStatus: (options: ClientOptions$ironrsm, timeoutMs: number) => Promise<E.Either<string, readonly ReplicaStatus[]>>;
-declare const askStatus$ironkv: (options: ClientOptions, timeoutMs: number) => Promise<E.Either<string, readonly HostStatus[]>>;
+declare const askStatus$ironkv: (given: ClientOptions | WithGroups<ClientOptions>, timeoutMs: number) => Promise<E.Either<string, readonly HostStatus[]>>;
 declare const askedOf: (words: readonly string[]) => string;
 declare const askedToCatchUp: <S extends ServiceReplica>(s: S, target: EndPoint) => Effect<S>;
 declare const askingToJoin: (s: ServiceReplica) => readonly Packet<ServiceMessage>[];
 declare const askingUsers: <M, Asked, Answer>(random: Random, options: DrawOptions, asking: AskingWords<M, Asked, Answer>) => AskingUsers<M>;
+declare const assign: (f: Data, key: Data, value: Data) => Data;
 declare const async: NetworkSemantics;
+declare const atLeast: (a: Data, b: Data) => boolean;
+declare const atMost: (a: Data, b: Data) => boolean;
 declare const auditsOf: <T extends SystemTypes>(system: AuditedSystem<T>) => Audits;
 declare const averagedRanges: (observations: readonly (readonly RangeLoad[])[]) => readonly RangeLoad[];
 declare const awaitedFields: <S>(S: IronSchemable<S>) => {
@@ -7864,6 +8869,7 @@ declare const body: t.TypeC<{
       } & {
         joined?: boolean;
         roles?: readonly string[];
+        group?: string;
       })[];
       application: string | null;
       parameters: {
@@ -7909,6 +8915,7 @@ declare const callOf: (command: Command) => Call;
 declare const callSchema: Schema<Call$wormspace>;
 declare const callText: ({ op, key, args }: Call, result: Result | undefined) => string;
 declare const campaign: (simulation: Simulation, options: CampaignOptions) => Promise<CampaignResult>;
+declare const cardinality: (set: Data) => number;
 declare const casRegisterModel: CallModel<Value, CasRegisterCall, Value>;
 declare const catchUpContinued: <S extends ServiceReplica>(s: S) => Effect<S> | undefined;
 declare const chainSchema: Schema<{
@@ -7948,6 +8955,7 @@ declare const clientSchema: Schema<{
 declare const clientSocketFor: (config: ClusterConfig) => ClientSocketOptions;
 declare const clockAfter: (clock: LogClock, stamp: number, nowMs: number) => LogClock;
 declare const clockAt: ({ stamp, atMs }: LogClock, nowMs: number) => number;
+declare const clockLeapMsMin: number;
 declare const closedError: (sent: boolean) => Closed;
 declare const clusterIn: ({ nodes, application, administrators, parameters }: WrittenCluster) => ClusterDescription;
 declare const codePoints: fc$ironkeel.Arbitrary<string>;
@@ -7958,6 +8966,7 @@ declare const commandSchema: Schema<Command$ironkv>;
 declare const commandSchemaOf: (bounds: WireBounds) => Schema<Command>;
 declare const commonDigest: (identity: JournalIdentity) => string;
 declare const compact: (bytes: Uint8Array) => Uint8Array;
+declare const concat: (a: Data, b: Data) => Data;
 /** @deprecated */
 declare const configurationDigest: (identity: Omit<JournalIdentity, "configuration"> & {
   readonly configuration?: number | string;
@@ -8124,8 +9133,11 @@ declare const defineCommand: <const F extends CommandFlags>(command: SystemComma
 declare const defineObject: <const N extends string, S, C, R>(parts: ObjectParts<N, S, C, R>) => AtomicObject<N, S, C, R>;
 declare const defineSystem: <C, H, S, M extends Tagged, Step extends Tagged, G, Spec, SpecStep>(parts: SystemParts<Bundle<C, H, S, M, Step, G, Spec, SpecStep>>) => TypedSystem<Bundle<C, H, S, M, Step, G, Spec, SpecStep>>;
 declare const deliverable: <M>(network: NetworkSemantics, inFlight: readonly Packet<M>[]) => readonly number[];
+declare const difference: (a: Data, b: Data) => Data;
 declare const digestBytes = 16;
 declare const digestOf: (bytes: Uint8Array) => Uint8Array;
+declare const divide: (a: Data, b: Data) => number;
+declare const domainOf: (f: Data) => Data;
 declare const drawInt: (seed: number, min: number, max: number) => Drawn;
 declare const drawNodes: (random: Random, options: DrawOptions, least: number, most: number) => readonly EndPoint[];
 declare const drawNumbers: (random: Random, choices?: ParameterChoices) => Readonly<Record<string, number>>;
@@ -8133,6 +9145,7 @@ declare const drawServiceParameters: (random: Random) => ServiceParameters;
 declare const drawToken: () => number;
 declare const dropped: <T>(q: Queue<T>, count: number) => Queue<T>;
 declare const durableBlocks: (disk: Disk, path: string, offset: number, salt?: string) => number | undefined;
+declare const elementsOf: (set: Data) => readonly Data[];
 declare function encodeCommand(command: KvCommand): Uint8Array;
 declare function encodeCommand(command: LegacyKvCommand): Uint8Array;
 declare const encodeSessions: ({ time, sessions: s, membership }: Encoded, window: number) => Uint8Array;
@@ -8140,6 +9153,7 @@ declare const endPoint: (text: string) => EndPoint;
 declare const engineSchema: <P extends {
   readonly tag: string;
 }>(peers: PeerMessages<P>, version?: number) => Schema<EngineMessage<P>>;
+declare const entriesOf: (f: Data) => readonly Entry[];
 declare const entry: <S, A extends ActionValue>(parts: Omit<ExplorationEntry, "make"> & {
   readonly make: (size: number, bound: number, operations: number) => Promise<StateModel<S, A>>;
 }) => ExplorationEntry;
@@ -8160,6 +9174,7 @@ declare const everyPacket: <S, M extends Tagged, G, T extends M["tag"]>(name: st
 declare const everyStep: <S, M extends Tagged, G>(name: string, source: string, predicate: (before: S, after: S, cluster: Cluster<S, M, G>) => Evidence) => ClusterInvariant<S, M, G>;
 declare const excessIn: (bounds: readonly Bound[]) => Evidence;
 declare const execute: (s: ServiceReplica, firstNeeded: number) => Execution | undefined;
+declare const exists: (set: Data, holds: (item: Data) => Data) => boolean;
 declare const exitCodes: {
   readonly ok: 0;
   readonly violation: 1;
@@ -8180,6 +9195,7 @@ declare const explanationLines: (operations: readonly ShownOperation[], e: Expla
 declare const explore: <S, A extends ActionValue>(model: StateModel<S, A>, options?: ExploreOptions) => Promise<Exploration<S, A>>;
 declare const exploreInParallel: (source: ModelSource, workers: number, options?: ExploreOptions) => Promise<Exploration>;
 declare function exportLines(file: InspectedFile): Generator<string>;
+declare const externalResource: ({ options, pollMs, create }: ExternalResourceParts) => ResourceKind<number>;
 declare const facts: t$ironkeel2.IntersectionC<[
   t$ironkeel2.TypeC<{
     system: t$ironkeel2.StringC;
@@ -8197,6 +9213,7 @@ declare const facts: t$ironkeel2.IntersectionC<[
       t$ironkeel2.PartialC<{
         joined: t$ironkeel2.BooleanC;
         roles: t$ironkeel2.ReadonlyArrayC<t$ironkeel2.StringC>;
+        group: t$ironkeel2.StringC;
       }>
     ]>>;
     parameters: t$ironkeel2.RecordC<t$ironkeel2.StringC, t$ironkeel2.NumberC>;
@@ -8237,12 +9254,14 @@ declare const faultNames: readonly [
   "rollback",
   "truncate"
 ];
+declare const field: (record: Data, name: string) => Data;
 declare const fill: <K, V>(native: {
   set(key: K, value: V): void;
 }, entries: Iterable<readonly [
   K,
   V
 ]>) => void;
+declare const filter: (set: Data, keeps: (item: Data) => Data) => Data;
 declare const findJournals: (paths: readonly string[]) => E.Either<Unauditable, ClusterJournals>;
 declare const firstBallotOf: (configuration: number) => Ballot;
 declare const firstDifference: (a: unknown, b: unknown) => Difference | undefined;
@@ -8254,16 +9273,140 @@ declare const fittingCount: (queue: PositionQueue<Request$shared>, { batchReques
 declare const fittingCount$protocol: (q: Queue<Request$shared>, { batchRequestsMax, batchBytesMax }: ServiceParameters) => number;
 declare const flaky: NetworkSemantics;
 declare const follow: <S, A extends ActionValue>(model: StateModel<S, A>, actions: readonly A[], initial?: readonly S[]) => readonly S[] | undefined;
+declare const forAll: (set: Data, holds: (item: Data) => Data) => boolean;
 declare const formerMax = 16;
 declare const foundersOf: <A>(nodes: readonly ClusterNode<A>[]) => readonly ClusterNode<A>[];
 declare const fromPlain: (plain: unknown) => E.Either<string, unknown>;
+declare const functionOf: (entries: readonly Entry[]) => Data;
 declare const ghost: <T extends ActionTypes & SystemTypes, N, P = never>(system: TypedSystem<T>, parts: GhostParts<T, N, P>) => TypedSystem<GhostTypes<T, N, P>>;
+declare const greater: (a: Data, b: Data) => boolean;
+declare const groupAddress: (name: string) => EndPoint;
+declare const groupNameOf: (address: string) => string | undefined;
+declare const groupParameterTable: {
+  readonly electionTimeoutMs: readonly [
+    500,
+    2,
+    600000,
+    "a follower campaigns after 1 to 2 times this long without a leader",
+    "own"
+  ];
+  readonly heartbeatPeriodMs: readonly [
+    100,
+    1,
+    60000,
+    "between a leader's heartbeats, and between a candidate's requests",
+    "own"
+  ];
+  readonly commitNoticeMs: readonly [
+    5,
+    0,
+    60000,
+    "how long a leader waits for an append to carry a new commit index",
+    "own"
+  ];
+  readonly inflightEntriesMax: readonly [
+    2048,
+    1,
+    65536,
+    "entries sent to a follower and not yet acknowledged",
+    "own"
+  ];
+  readonly inflightBytesMax: readonly [
+    number,
+    16,
+    number,
+    "bytes sent to a follower and not yet acknowledged",
+    "own"
+  ];
+  readonly catchUpOpsMax: readonly [
+    1024,
+    1,
+    4096,
+    "entries in one append message",
+    "own"
+  ];
+  readonly catchUpBytesMax: readonly [
+    number,
+    16,
+    number,
+    "bytes of one append message; a single entry may exceed it",
+    "own"
+  ];
+  readonly retainOpsMax: readonly [
+    65536,
+    1,
+    number,
+    "applied entries that are kept for lagging followers",
+    "own"
+  ];
+  readonly retainBytesMax: readonly [
+    number,
+    0,
+    number,
+    "bytes of entries that are kept for lagging followers",
+    "own"
+  ];
+  readonly pieceBytesMax: readonly [
+    number,
+    16,
+    number,
+    "bytes of one piece of a snapshot",
+    "own"
+  ];
+  readonly receiveMax: readonly [
+    256,
+    1,
+    65536,
+    "packets that a host takes in one step",
+    "own"
+  ];
+  readonly batchRequestsMax: readonly [
+    256,
+    1,
+    65536,
+    "packets in one log entry",
+    "own"
+  ];
+  readonly batchBytesMax: readonly [
+    number,
+    1,
+    number,
+    "bytes of one log entry; a single packet may exceed it",
+    "own"
+  ];
+  readonly pipelineMax: readonly [
+    4,
+    1,
+    1024,
+    "entries appended and not yet committed, above which batches fill",
+    "own"
+  ];
+  readonly requestsHeldMax: readonly [
+    16384,
+    1,
+    number,
+    "packets that a leader queues, and reads that wait; it drops the rest",
+    "own"
+  ];
+  readonly heldBytesMax: readonly [
+    number,
+    1,
+    number,
+    "bytes of queued packets at which a leader drops further ones",
+    "own"
+  ];
+};
+declare const groupSchema: Schema<GroupMessage>;
+declare const groupsOf: <N extends Assigned>(nodes: readonly N[]) => readonly NodeGroup<N>[];
 declare const guardOf: <A>(described: Schema<A>) => Guard.Guard<unknown, A>;
 declare const handOver: (token: Token, address: number, to: EndPoint) => Token;
 declare const handOversOption: SimulationOption;
 declare const handlers: <S, M extends Tagged = never, In = never, Out = never, const P extends ParameterTable = Record<never, never>, G = null, Spec = null, SpecStep = never>(parts: HandlerParts<S, M, In, Out, P, G, Spec, SpecStep>) => TypedSystem<HandlerTypes<S, M, In, Out, P, G, Spec, SpecStep>>;
+declare const has: (set: Data, value: Data) => boolean;
+declare const hasKey: (f: Data, key: Data) => boolean;
 declare const hasKeyCount: (value: object, count: number) => boolean;
 declare const hasRoom: (parameters: ServiceParameters, count: number, bytes: number, length: number) => boolean;
+declare const head: (s: Data) => Data;
 declare const healthFrom: (parts: HealthParts) => NodeHealth;
 declare const holds: Check;
 declare const hostModel: <T extends HostTypes>(parts: HostModelParts<T>) => SuccessorModel<HostedState<T>, HostedStep<T>>;
@@ -8273,6 +9416,7 @@ declare const hosts: <S, A extends ActionValue>(parts: Omit<Hosts, "make"> & {
 }) => Hosts;
 declare const hostsMax = 256;
 declare const ignoring = "ignore";
+declare const imageOf: (set: Data, image: (item: Data) => Data) => Data;
 declare const inMemory: <S, M>({ durable, waiting }: CrashingNode<S, M>) => S;
 declare const inboundChecked: <S extends ServiceReplica>(s: S, i: Inbound) => Effect<S>;
 declare const indexIn: (s: ServiceReplica, address: EndPoint) => number;
@@ -8281,6 +9425,7 @@ declare const initService: <P extends ServiceParameters>(configuration: Configur
 declare const insertAscending: (list: number[], index: number) => boolean;
 declare const inspectFile: (path: string, systemNamed?: SystemLookup) => Promise<E.Either<string, InspectedFile>>;
 declare const interpret: <S extends URIS>(words: IronSchemable1<S>) => <A>(described: Schema<A>) => Kind<S, A>;
+declare const intersection: (a: Data, b: Data) => Data;
 declare const ironkv: typeof ironkv$ironkv & DefinitionMembers<KvTypes>;
 declare const ironkv$ironkv: TypedSystem<Bundle<Configuration$ironkv, KvHost, HostState, {
   readonly tag: "request";
@@ -8679,6 +9824,7 @@ declare const ironkvProtocol: ActionProtocol<Configuration$ironkv, HostState, Kv
 })>;
 /** @deprecated */
 declare const ironkvRefinement: HostRefinement<KvTypes>;
+declare const ironkvReplicated: TypedSystem<ReplicatedKvTypes>;
 declare const ironrsm: typeof ironrsm$ironrsm & DefinitionMembers<RsmTypes>;
 declare const ironrsm$ironrsm: TypedSystem<Bundle<Configuration$ironrsm, ReplicaHost, Replica, {
   readonly tag: "open";
@@ -8989,9 +10135,11 @@ declare const isConsistent: (record: SessionsRecord, window: number) => boolean;
 declare const isError: (result: Result) => result is {
   readonly error: string;
 };
+declare const isFunction: (value: Data) => boolean;
+declare const isGroupName: (text: string) => boolean;
 declare const isInt: (value: unknown, min: number, max: number) => value is number;
 declare const isMember: (s: ServiceReplica) => boolean;
-declare const isOfClient: (r: Request$shared) => r is ClientRequest;
+declare const isOfClient: (r: Request$shared) => r is ClientRequest$shared;
 declare const isOfHostAlone: (plant: Plant) => boolean;
 declare const isOfMembers: (r: Request$shared) => r is MembersRequest;
 declare const isOutsider: (s: ServiceReplica, address: EndPoint) => boolean;
@@ -9001,7 +10149,8 @@ declare const isRead: (command: Command) => command is Read;
 declare const isRead$ironkv: (command: Command$ironkv) => command is Read$ironkv;
 declare const isReading: (command: KvOperation) => boolean;
 declare const isText: (value: unknown, lengthMax: number) => value is string;
-declare const itemsOf: <T>({ first, next, items }: Queue<T>) => T[];
+declare const itemsOf: (sequence: Data) => readonly Data[];
+declare const itemsOf$protocol: <T>({ first, next, items }: Queue<T>) => T[];
 declare const itfNone: {
   tag: string;
   value: {
@@ -9055,6 +10204,8 @@ declare const kvService: ({ hosts, administrators, parameters, }: Configuration$
 declare const latestMembership: (hosts: readonly EndPoint[], stateOf: (host: EndPoint) => ServiceReplica) => Membership;
 declare const leadsTo: <S>(name: string, premise: (state: S) => boolean, goal: (state: S) => boolean) => StateProperty<S>;
 declare const leadsTo$ironkeel: <S>(premise: Formula$ironkeel<S>, goal: Formula$ironkeel<S>) => Formula$ironkeel<S>;
+declare const lengthOf: (s: Data) => number;
+declare const less: (a: Data, b: Data) => boolean;
 declare const letsForgottenIn: ({ returning, }: {
   readonly returning?: {
     readonly onlyNew?: true;
@@ -9832,6 +10983,7 @@ declare const longestIn: (command: Command$ironkv) => {
   readonly keyBytes: number;
   readonly valueBytes: number;
 };
+declare const lookUp: (f: Data, key: Data) => Data | undefined;
 declare const machineParameterTable: {
   readonly electionTimeoutMs: readonly [
     500,
@@ -9940,6 +11092,7 @@ declare const membersOf: <T extends ParameterTable>(parameters: T, [least, most]
 };
 declare const membershipOf: (s: ServiceReplica) => Membership;
 declare const memoryBytesMaxDefault: number;
+declare const merge: (f: Data, g: Data) => Data;
 declare const middleCut: (requests: number, cuts: readonly Cut$ironkv[]) => Cut$ironkv | undefined;
 declare const modelNames: readonly [
   "register",
@@ -9950,9 +11103,12 @@ declare const modelNames: readonly [
   "lock",
   "counter"
 ];
+declare const modelValue: (name: string) => ModelValue;
+declare const modulo: (a: Data, b: Data) => number;
 declare const monitorOf: <S, C, R>(object: AtomicObject<string, S, C, R>) => Monitor<S, C, R>;
 declare const monotonicNowMs: () => number;
 declare const movesUnderWay: (statuses: readonly HostStatus[]) => readonly MoveUnderWay[];
+declare const multiply: (a: Data, b: Data) => number;
 declare const multisetOf: <T>(items?: Iterable<T>) => Multiset<T>;
 declare const namedServiceInvariants: <S extends ServiceReplica, M extends Tagged, G extends ServiceHistory>() => Readonly<Record<keyof typeof weakestFirst, ClusterInvariant<S, M, G>>>;
 declare const namelessProblem: (text: string, member: string) => string | undefined;
@@ -9990,7 +11146,7 @@ declare const newsHeard: <S extends ServiceReplica>(s: S, source: EndPoint) => S
 declare const noDeadlock: <S>(mayEnd?: (state: S) => boolean) => StateProperty<S>;
 declare const nodesOfAll: (files: readonly Pick<WrittenCluster, "nodes">[]) => readonly ClusterNode<string>[];
 declare const nodesWithRole: (cluster: {
-  readonly nodes: readonly Assigned[];
+  readonly nodes: readonly Assigned$ironkeel[];
 }, role: string) => readonly EndPoint[];
 declare const nothing: <S>(state: S) => Successor<S, never>;
 declare const now: <S>(predicate: (state: S) => boolean) => Formula$ironkeel<S>;
@@ -10000,11 +11156,76 @@ declare const ofKind: (kind: CheckKind, { left }: E.Left<Violation>) => E.Either
 declare const onSpec: <U extends ActionTypes & SystemTypes>(upper: TypedSystem<U>) => TypedSystem<Stacked<U, AnyLayer>>;
 declare const onceEach: (hosts: readonly EndPoint[], does: (host: EndPoint) => boolean, what: string, within?: Pick<Progress, "withinSteps" | "withinMs">) => Progress;
 declare const openAdministrator: (config: ClusterConfig) => Promise<E.Either<string, Transport<ServiceMessage>>>;
-declare const openClientSocket: <M>(system: string, codec: Codec<M>, { cluster, address, datagramBytesMax, keys, names, dgram, inboxMessagesMax }: ClientSocketOptions, me?: EndPoint) => Promise<E.Either<string, Transport<M>>>;
+declare const openClientSocket: <M>(system: string, codec: Codec<M>, options: ClientSocketOptions, me?: EndPoint) => Promise<E.Either<string, Transport<M>>>;
+declare const openGroupSocket: <M>(system: string, codec: Codec<M | GroupMessage>, options: ClientSocketOptions & {
+  readonly groups: GroupMembers;
+}, me?: EndPoint) => Promise<E.Either<string, Transport<M>>>;
 declare const openLibrary: <T extends ActionTypes & SystemTypes>(system: TypedSystem<T>, config: ClusterConfig, { onMessage, onViolation }: LibraryOptions<T["message"]>) => Promise<E.Either<string, Library<T["message"]>>>;
-declare const openTransport: <M>(options: TransportOptions<M>) => Promise<E.Either<string, Transport<M>>>;
+declare const openTransport: <M>(options: TransportOptions<M>, create?: (...parts: ConstructorParameters<typeof Transport<M>>) => Transport<M>) => Promise<E.Either<string, Transport<M>>>;
 declare const openerMax = 64;
 declare const operationIn: (asked: Asked) => Uint8Array;
+declare const operators: {
+  add: typeof add$mpcal;
+  append: typeof append;
+  apply: typeof apply;
+  asBoolean: typeof asBoolean;
+  assign: typeof assign;
+  atLeast: typeof atLeast;
+  atMost: typeof atMost;
+  bagCardinality: (bag: Data) => number;
+  bagDifference: (a: Data, b: Data) => Data;
+  bagSum: (a: Data, b: Data) => Data;
+  cardinality: typeof cardinality;
+  concat: typeof concat;
+  difference: typeof difference;
+  divide: typeof divide;
+  domainOf: typeof domainOf;
+  exists: typeof exists;
+  fail: (sentence: string) => never;
+  field: typeof field;
+  filter: typeof filter;
+  foldLeft: (op: (result: Data, item: Data) => Data, base: Data, s: Data) => Data;
+  forAll: typeof forAll;
+  functionOf: typeof functionOf;
+  greater: typeof greater;
+  has: typeof has;
+  hasKey: typeof hasKey;
+  head: typeof head;
+  imageOf: typeof imageOf;
+  intersection: typeof intersection;
+  isBoolean: (value: Data) => boolean;
+  isFunction: typeof isFunction;
+  isInteger: (value: Data) => boolean;
+  isSequence: (value: Data) => boolean;
+  isSet: (value: Data) => boolean;
+  isString: (value: Data) => boolean;
+  lazy: (compute: () => Data) => (() => Data);
+  lengthOf: typeof lengthOf;
+  less: typeof less;
+  maximum: (set: Data) => number;
+  merge: typeof merge;
+  minimum: (set: Data) => number;
+  modelValue: typeof modelValue;
+  modulo: typeof modulo;
+  multiply: typeof multiply;
+  put: typeof put;
+  putAt: typeof putAt;
+  range: typeof range;
+  same: (a: Data, b: Data) => boolean;
+  selectSeq: typeof selectSeq;
+  sequenceOf: typeof sequenceOf;
+  setOf: typeof setOf;
+  singleton: typeof singleton;
+  sizeOf: typeof sizeOf;
+  subSeq: typeof subSeq;
+  subtract: typeof subtract;
+  tabulate: typeof tabulate;
+  tail: typeof tail;
+  union: typeof union;
+  unionOf: typeof unionOf;
+  update: typeof update;
+  without: typeof without;
+};
 declare const ordered: NetworkSemantics;
 declare const outboundAged: (before: Transfer$protocol) => Transfer$protocol;
 declare const outcomeSchema: Schema<Outcome$ironkv>;
@@ -10776,6 +11997,10 @@ declare const paxosProtocol: ActionProtocol<Configuration$wormpaxos, Replica$wor
   readonly witness: number;
 })>;
 declare const piece: (state: KvState, after: Uint8Array | null, bytesMax: number) => Piece | undefined;
+declare const pieceOfImage: (app: unknown, from: Uint8Array | null, bytesMax: number) => {
+  readonly bytes: Uint8Array;
+  readonly next: Uint8Array | null;
+};
 declare const plainConstants: <P extends Readonly<Record<string, number>>, C extends Numbered$ironkeel2<P>>(defaults: P, namedIn: (constants: C) => Named, constantsOf: (named: Named, parameters: P) => C | string, sizes?: Readonly<Record<string, number>>) => PlainConstants<C>;
 declare const planDefaults: PlanOptions;
 declare const planMoves: (ranges: readonly RangeLoad[], hosts: readonly number[], options?: PlanOptions) => readonly Proposal$ironkv[];
@@ -10908,9 +12133,12 @@ declare const processActions: (toSelf: boolean) => ((index: number) => ServiceAc
 declare const processTransfer: <S extends ServiceReplica>(s: S, source: EndPoint, message: {
   readonly tag: string;
 }) => Effect<S>;
+declare const projectedComponent: <H, S, OH, OS>(component: Component<H, S>, hostOf: (host: OH) => H, stateOf: (state: OS) => S) => Component<OH, OS>;
 declare const protocolModel: <C, S, M extends Tagged, Step extends Tagged, G, Spec, SpecStep>(parts: ProtocolModelParts<C, S, M, Step, G, Spec, SpecStep>) => ActionModel<ExploredCluster<S, M, G>, HostStep<Step>>;
 declare const protocolOf: <C, S, T extends Table<S>, M extends Tagged$ironkeel = MessageIn<S, T>>(name: string, init: (constants: C, me: EndPoint) => S, table: T) => ActionProtocol<C, S, M, StepsIn<T, M>>;
 declare const protocolVersion = 2;
+declare const put: (f: Data, key: Data, value: Data) => Data;
+declare const putAt: (f: Data, path: readonly Data[], value: Data, depth?: number) => Data;
 declare const putOffMax = 8;
 declare const queueModel: CallModel<QueueState, QueueCall, Value>;
 declare const queueOf: <T>(first: number, items?: readonly T[]) => Queue<T>;
@@ -10923,6 +12151,7 @@ declare const ran: (c: Configuration, before: Machine, opn: number, { stamp, req
   readonly answers: readonly Answer[];
 };
 declare const randomWalks: <S, A extends ActionValue>(model: StateModel<S, A>, options?: WalkOptions) => Promise<Walked<S, A>>;
+declare const range: (low: Data, high: Data) => Data;
 declare const reachedBy: (host: EndPoint, c: Pick<ServiceCluster, "history" | "hosts">) => number;
 declare const readAnswer: (s: ServiceReplica, { reader, number, value }: Pick<Read$protocol, "reader" | "number" | "value">) => Message<"answer">;
 declare const readClusterConfig: (path: string, system: SystemShape, keyFile?: string) => E.Either<string, ClusterConfig>;
@@ -10938,6 +12167,7 @@ declare const realTime: LoopTime;
 declare const realTimeFrom: (fromMs: number) => LoopTime;
 declare const reassemblyDefaults: ReassemblyLimits;
 declare const receiveMax = 64;
+declare const recordOf: (fields: Readonly<Record<string, Data>>) => Data;
 declare const recordedHistory: (recorder: HistoryRecorder<Call, Result>, inTime?: boolean) => RecordedHistory;
 declare const reductionObligation: (events: readonly StepEvent[]) => Check;
 declare const refinementSuite: <T extends SystemTypes>(system: SimulatedSystem<T> | {
@@ -10982,6 +12212,7 @@ declare const reliable: <T extends ActionTypes & SystemTypes>(system: TypedSyste
 declare const renewMsDefault = 60000;
 declare const repeating: NetworkSemantics;
 declare const replicasMax = 256;
+declare const replicated: <T extends ActionTypes & SystemTypes, H = unknown>(system: TypedSystem<T>, given?: ReplicatedOptions<T, H>) => ReplicatedSystem<T>;
 declare const replyCodec: Codec<KvReply>;
 declare const replyFields: <S>(S: IronSchemable<S>) => {
   value: import("fp-ts/lib/HKT").HKT<S, Uint8Array<ArrayBufferLike>>;
@@ -11006,9 +12237,10 @@ declare const requestTimeoutMsDefault = 5000;
 declare const requestTimeoutMsDefault$ironrsm = 5000;
 declare const requestsSchema: Schema<readonly Request$shared[]>;
 declare const restoreService: (host: ServiceRoles, s: ServiceReplica) => void;
+declare const restoredBy: <S>(portable: PortableSnapshots<S>) => SnapshotParts<S>["restored"];
 declare const resultOf: (outcome: Outcome) => Result;
 declare const resultSchema: Schema<Result$wormspace>;
-declare const roleGroups: (table: RoleTable, nodes: readonly Assigned[]) => readonly RoleGroup[];
+declare const roleGroups: (table: RoleTable, nodes: readonly Assigned$ironkeel[]) => readonly RoleGroup[];
 declare const roleTable: {
   readonly sequencer: {
     readonly min: 1;
@@ -11052,6 +12284,7 @@ declare const rsmService$ironrsm: (c: Configuration$ironrsm) => Service<RsmSpec,
 declare const rulesOf: <C, S, M extends Tagged, Step extends Tagged>(parts: RuleParts<C, S, M, Step>) => Rules;
 declare const runCommand: (argv: readonly string[], planted?: typeof runPlanted) => Promise<number>;
 declare const runPlanted: (name: string, args: readonly string[]) => Promise<number>;
+declare const same: (a: Data, b: Data) => boolean;
 declare const scenarioSuite: (system: {
   readonly name: string;
   scenario(text: string): Promise<string>;
@@ -11062,10 +12295,12 @@ declare const seedsOf$checks: ({ seed, runs, shard }: Seeds) => readonly number[
 declare const segmentMax: number;
 declare const segmentOf: (address: number) => number;
 declare const segmentSize = 1024;
+declare const selectSeq: (s: Data, keeps: (item: Data) => Data) => Data;
 /** @deprecated */
 declare const seqNum: <T extends ActionTypes & SystemTypes>(system: TypedSystem<T>, aboveMax?: number) => TypedSystem<SeqNumTypes<T>>;
 declare const seqNum$transformers: <T extends ActionTypes & SystemTypes>(system: TypedSystem<T>, aboveMax?: number) => TypedSystem<SeqNumTypes<T>>;
 declare const seqnoAfter: (seqno: number) => number;
+declare const sequenceOf: (items: readonly Data[]) => Data;
 declare const serviceAudit: <T extends EngineTypes & {
   readonly specStep: RsmStep;
 }>() => Pick<AuditedSystem<T>, "clientMessages" | "requestsIn">;
@@ -11230,6 +12465,8 @@ declare const sessionExpired: SessionExpired;
 declare const sessionIdsMax: number;
 declare const sessionsCodec: Codec<SessionsRecord>;
 declare const sessionsSchema: Schema<SessionsRecord>;
+declare const setOf: (items: readonly Data[]) => Data;
+declare const show: (value: Data) => string;
 declare const showBytes: (value: Uint8Array | null, hex?: boolean) => ToolResult;
 declare const showValue: (value: unknown, budget?: number) => string;
 declare const showValue$tools: (value: boolean | number | string) => ToolResult;
@@ -11239,6 +12476,8 @@ declare const simulationOf: <T extends SystemTypes>(system: SimulatedSystem<T>) 
   readonly silentCanaries: () => Promise<readonly string[]>;
 };
 declare const simulationOf$checks: <T extends SystemTypes>(system: SimulatedSystem<T>) => Simulation;
+declare const singleton: (key: Data, value: Data) => Data;
+declare const sizeOf: (f: Data) => number;
 declare const sometimes: <S>(name: string, predicate: (state: S) => boolean) => StateProperty<S>;
 declare const spaceCount = 64;
 declare const spaceOf: (segment: number) => number;
@@ -11265,6 +12504,8 @@ declare const storageGoals: {
   readonly truncate: "damaged end of a WAL detected";
   readonly rejoin: "new incarnation after lost storage";
 };
+declare const subSeq: (s: Data, from: Data, to: Data) => Data;
+declare const subtract: (a: Data, b: Data) => number;
 declare const successor: (n: number) => number;
 declare const suiteOf: <T extends SystemTypes>(system: SimulatedSystem<T>, options?: SuiteOptions) => Suite;
 declare const symmetrySets: (...sets: readonly Names[]) => (<S>(state: S) => S);
@@ -11274,7 +12515,9 @@ declare const table: <H, S, K extends string | number, V>(name: string, host: (h
 declare const table$abstraction: <H, S>(name: string, native: (host: H) => Native, protocol: (state: S) => unknown) => TableComponent<H, S>;
 declare const table$tools: (head: readonly string[], rows: readonly (readonly string[])[]) => string;
 declare const tableModelOf: (lengthMax: number) => CallModel<TableState, TableCall, Result>;
+declare const tabulate: (domain: Data, at: (key: Data) => Data) => Data;
 declare const tagsOf: (...schemas: readonly Schema<unknown>[]) => readonly string[];
+declare const tail: (s: Data) => Data;
 declare const takers: readonly [
   "request",
   "open",
@@ -11331,6 +12574,7 @@ declare const traceFile: t$ironkeel.TypeC<{
         t$ironkeel.PartialC<{
           joined: t$ironkeel.BooleanC;
           roles: t$ironkeel.ReadonlyArrayC<t$ironkeel.StringC>;
+          group: t$ironkeel.StringC;
         }>
       ]>>;
       application: t$ironkeel.UnionC<[
@@ -11698,8 +12942,11 @@ declare const txSchema: Schema<Boot | CallMessage<"register", Call$wormspace> | 
   readonly decided: number;
   readonly remembered: number;
 }>;
+declare const union: (a: Data, b: Data) => Data;
+declare const unionOf: (sets: Data) => Data;
 declare const unreachable: (x: never) => never;
 declare const unsafeToken: Token;
+declare const update: (f: Data, key: Data, change: (old: Data) => Data) => Data;
 declare const valueBytesIn: (command: KeyCommand | Read$ironkv) => number;
 declare const valueBytesLimit: number;
 declare const valueBytesMax = 1048576;
@@ -13040,6 +14287,7 @@ declare const withClient: <C extends {
 }, A>(opening: Promise<E.Either<string, C>>, use: (client: C) => Promise<A>) => Promise<A>;
 declare const withDecided: ({ opsComplete, machine, log, logStart, logBytes }: Executor$protocol, decided: Decided$protocol) => Executor$protocol;
 declare const withItems: <T>({ multiset }: Multiset<T>, ...items: readonly T[]) => Multiset<T>;
+declare const without: (f: Data, keys: Data) => Data;
 declare const withoutItem: <T>(items: Multiset<T>, item: T) => Multiset<T>;
 declare const wordsOf: (asked: string) => readonly string[];
 declare const wormSchema: Schema<Boot | CallMessage<"register", Call$wormspace> | ReturnMessage<"register", Result$wormspace> | {
@@ -15764,7 +17012,7 @@ declare const wormtx: TypedSystem<Stacked<Bundle<Configuration$wormtx, TxHost, N
   readonly timeMs: number;
 }), object, null, never>>>;
 declare const writeOutcomeSchema: Schema<WriteOutcome>;
-declare const writtenNode: ({ id, address, joined, roles }: ClusterNode<string>) => ClusterNode<string>;
+declare const writtenNode: ({ id, address, joined, roles, group }: ClusterNode<string>) => ClusterNode<string>;
 declare namespace entry_ironkeel {
   export type { AckDrop };
   export type { Action };
@@ -15888,6 +17136,13 @@ declare namespace entry_ironkeel {
   export type { GatewaySession };
   export { GatewaySessions };
   export type { GatewayWords };
+  export type { GroupMember };
+  export type { GroupMembers };
+  export type { GroupMessage };
+  export type { GroupRoster };
+  export { GroupRouter };
+  export type { GroupRouterEffects };
+  export type { GroupStatus };
   export type { HeaderFault };
   export type { Healed };
   export { HistoryRecorder };
@@ -15995,6 +17250,7 @@ declare namespace entry_ironkeel {
   export type { NetworkSemantics };
   export type { Next };
   export type { NodeDefinition };
+  export type { NodeGroup };
   export type { NodeHealth };
   export type { NodeJournal };
   export type { NodeParts };
@@ -16234,6 +17490,7 @@ declare namespace entry_ironkeel {
   export { checkedBy };
   export { choice };
   export { clientSocketFor };
+  export { clockLeapMsMin };
   export { closedError };
   export { clusterIn };
   export { codePoints };
@@ -16277,6 +17534,10 @@ declare namespace entry_ironkeel {
   export { follow };
   export { foundersOf };
   export { fromPlain };
+  export { groupAddress };
+  export { groupNameOf };
+  export { groupSchema };
+  export { groupsOf };
   export { guardOf };
   export { handOversOption };
   export { hasKeyCount };
@@ -16289,6 +17550,7 @@ declare namespace entry_ironkeel {
   export { interpret };
   export { isError };
   export { isOver as isExpired };
+  export { isGroupName };
   export { isInt };
   export { isRead as isKeyRead };
   export { isOfHostAlone };
@@ -16338,6 +17600,7 @@ declare namespace entry_ironkeel {
   export { onSpec };
   export { onceEach };
   export { openClientSocket };
+  export { openGroupSocket };
   export { openLibrary };
   export { openTransport };
   export { overloaded };
@@ -16364,6 +17627,7 @@ declare namespace entry_ironkeel {
   export { recordedHistory };
   export { reductionObligation };
   export { registerModel };
+  export { restoredBy };
   export { roleGroups };
   export { rolesOf };
   export { rulesOf };
@@ -16503,6 +17767,7 @@ declare namespace entry_ironkeel_checks {
   export type { Multiset };
   export type { NamedStep };
   export type { NetworkAction };
+  export type { NodeGroup };
   export type { NodeJournal };
   export type { NumberChoice };
   export { O };
@@ -16612,6 +17877,7 @@ declare namespace entry_ironkeel_checks {
   export { checkLinearizability };
   export { checkedBy };
   export { choice };
+  export { clockLeapMsMin };
   export { codePoints };
   export { compact };
   export { counterModel };
@@ -16631,10 +17897,14 @@ declare namespace entry_ironkeel_checks {
   export { findJournals };
   export { firstViolation };
   export { follow };
+  export { groupAddress };
+  export { groupNameOf };
+  export { groupsOf };
   export { handOversOption };
   export { holds };
   export { hostModel };
   export { isError };
+  export { isGroupName };
   export { isOfHostAlone };
   export { jsonHistory };
   export { judgeByName };
@@ -16721,12 +17991,16 @@ declare namespace entry_ironkeel_client {
   export type { GatewaySession };
   export { GatewaySessions };
   export type { GatewayWords };
+  export type { GroupMembers };
+  export { GroupRouter };
+  export type { GroupRouterEffects };
   export type { Invariant };
   export type { IoEvent };
   export type { KeyTooLong };
   export type { Known };
   export type { Members };
   export type { Naming };
+  export type { NodeGroup };
   export type { Numbered };
   export { O };
   export type { OpenDoor };
@@ -16769,6 +18043,7 @@ declare namespace entry_ironkeel_client {
   export { badArgument };
   export { bootSource };
   export { choice };
+  export { clockLeapMsMin };
   export { closedError };
   export { compact };
   export { defaultsIn };
@@ -16777,7 +18052,11 @@ declare namespace entry_ironkeel_client {
   export { endPoint };
   export { equalBytes };
   export { firstViolation };
+  export { groupAddress };
+  export { groupNameOf };
+  export { groupsOf };
   export { holds };
+  export { isGroupName };
   export { keyTooLong };
   export { libraryCaller };
   export { memberMistakes };
@@ -16786,6 +18065,7 @@ declare namespace entry_ironkeel_client {
   export { nodesWithRole };
   export { ofKind };
   export { openClientSocket };
+  export { openGroupSocket };
   export { overloaded };
   export { parameterMistakes };
   export { parseEndPoint };
@@ -16813,6 +18093,10 @@ declare namespace entry_ironkeel_host {
   export type { Drawn };
   export { E };
   export type { EndPoint };
+  export type { GroupMember };
+  export type { GroupMessage };
+  export type { GroupRoster };
+  export type { GroupStatus };
   export type { Host };
   export type { Invariant };
   export type { IoEvent };
@@ -16820,6 +18104,7 @@ declare namespace entry_ironkeel_host {
   export type { IronSchemable1 };
   export type { Members };
   export type { NamedAction };
+  export type { NodeGroup };
   export { O };
   export type { Packet };
   export type { Parameter };
@@ -16849,6 +18134,7 @@ declare namespace entry_ironkeel_host {
   export { bootSchema };
   export { bootSource };
   export { choice };
+  export { clockLeapMsMin };
   export { codecOf };
   export { compact };
   export { defaultsIn };
@@ -16857,10 +18143,15 @@ declare namespace entry_ironkeel_host {
   export { eqOf };
   export { equalBytes };
   export { firstViolation };
+  export { groupAddress };
+  export { groupNameOf };
+  export { groupSchema };
+  export { groupsOf };
   export { guardOf };
   export { hasKeyCount };
   export { holds };
   export { interpret };
+  export { isGroupName };
   export { isInt };
   export { isText };
   export { joinSchemas };
@@ -16911,6 +18202,50 @@ declare namespace entry_ironkeel_key_value {
   export { outcomeSchemaOf as keyReplySchema };
 }
 export { entry_ironkeel_key_value as "ironkeel/key-value" };
+declare namespace entry_ironkeel_mpcal {
+  export type { Access };
+  export type { Attempt };
+  export type { Cells };
+  export type { ClientReply };
+  export type { ClientRequest };
+  export type { ClientSettings };
+  export type { CompiledLabel };
+  export type { CompiledLabels };
+  export type { CompiledSpec };
+  export type { Data };
+  export { DataError };
+  export type { ExternalConnection };
+  export type { ExternalResourceParts };
+  export type { Formula$mpcal as Formula };
+  export type { HostResource };
+  export type { Library$mpcal as Library };
+  export type { LibraryArgument };
+  export type { ModelIo };
+  export type { RequestForm };
+  export type { Resource };
+  export type { ResourceInvariant };
+  export type { ResourceIo };
+  export type { ResourceKind };
+  export type { ResourceModel };
+  export type { ResourceOptions };
+  export type { ResourceSetup };
+  export type { SpecRuntime };
+  export type { Use };
+  export { elementsOf };
+  export { entriesOf };
+  export { externalResource };
+  export { functionOf };
+  export { itemsOf };
+  export { lookUp };
+  export { modelValue };
+  export { operators };
+  export { recordOf };
+  export { same };
+  export { sequenceOf };
+  export { setOf };
+  export { show };
+}
+export { entry_ironkeel_mpcal as "ironkeel/mpcal" };
 declare namespace entry_ironkeel_package_json {
   export {};
 }
@@ -16937,6 +18272,7 @@ declare namespace entry_ironkeel_protocol {
   export type { Members };
   export type { NetworkSemantics };
   export type { Next };
+  export type { NodeGroup };
   export { O };
   export type { OnReplaced };
   export type { OrderedDraft };
@@ -16969,14 +18305,19 @@ declare namespace entry_ironkeel_protocol {
   export { anytime };
   export { bootSource };
   export { choice };
+  export { clockLeapMsMin };
   export { compact };
   export { defaultsIn };
   export { drawInt };
   export { endPoint };
   export { equalBytes };
   export { firstViolation };
+  export { groupAddress };
+  export { groupNameOf };
+  export { groupsOf };
   export { holds };
   export { ignoring };
+  export { isGroupName };
   export { libraryCaller };
   export { memberMistakes };
   export { namelessProblem };
@@ -17036,6 +18377,7 @@ declare namespace entry_ironkeel_refinement {
   export type { Monitor };
   export type { MonitorState };
   export type { NodeDefinition };
+  export type { NodeGroup };
   export type { NodeHealth };
   export { O };
   export type { ObjectBatch };
@@ -17083,6 +18425,7 @@ declare namespace entry_ironkeel_refinement {
   export { bootSource };
   export { changedEqual };
   export { choice };
+  export { clockLeapMsMin };
   export { clusterIn };
   export { compact };
   export { copied };
@@ -17101,8 +18444,12 @@ declare namespace entry_ironkeel_refinement {
   export { firstViolation };
   export { foundersOf };
   export { fromPlain };
+  export { groupAddress };
+  export { groupNameOf };
+  export { groupsOf };
   export { holds };
   export { hostedBy };
+  export { isGroupName };
   export { itfNone };
   export { itfSome };
   export { letsForgottenIn };
@@ -17280,7 +18627,7 @@ declare namespace entry_ironkeel_replication_protocol {
   export { isMember };
   export { isOutsider };
   export { isOwed };
-  export { itemsOf };
+  export { itemsOf$protocol as itemsOf };
   export { keyOf$protocol as keyOf };
   export { membershipOf };
   export { newsHeard };
@@ -17334,7 +18681,7 @@ declare namespace entry_ironkeel_replication_shared {
   export type { Ballot };
   export type { Batch };
   export type { ChangeRequest };
-  export type { ClientRequest };
+  export type { ClientRequest$shared as ClientRequest };
   export type { CloseRequest };
   export type { Configuration };
   export type { Cursor };
@@ -17468,6 +18815,7 @@ declare namespace entry_ironkeel_systems_ironkv {
   export type { ShardVerdict };
   export type { TtlWhen };
   export type { When };
+  export type { WithGroups };
   export type { Write$ironkv as Write };
   export type { WriteOutcome };
   export { askStatus$ironkv as askStatus };
@@ -17478,6 +18826,7 @@ declare namespace entry_ironkeel_systems_ironkv {
   export { commandSchema };
   export { coverageOf };
   export { defaultParameters };
+  export { groupAddress };
   export { hostsMax };
   export { ironkv };
   export { ironkvCluster };
@@ -17513,6 +18862,11 @@ declare namespace entry_ironkeel_systems_ironkv {
   export { writeOutcomeSchema };
 }
 export { entry_ironkeel_systems_ironkv as "ironkeel/systems/ironkv" };
+declare namespace entry_ironkeel_systems_ironkv_replicated {
+  export type { ReplicatedKvTypes };
+  export { ironkvReplicated };
+}
+export { entry_ironkeel_systems_ironkv_replicated as "ironkeel/systems/ironkv/replicated" };
 declare namespace entry_ironkeel_systems_ironrsm {
   export type { AnyApplication };
   export type { Application };
@@ -17532,7 +18886,7 @@ declare namespace entry_ironkeel_systems_ironrsm {
   export type { ClientError };
   export type { ClientOptions$ironrsm as ClientOptions };
   export { ClientPort$ironrsm as ClientPort };
-  export type { ClientRequest };
+  export type { ClientRequest$shared as ClientRequest };
   export type { ClientSession };
   export type { CloseRequest };
   export type { CommandError$replication as CommandError };
@@ -17688,15 +19042,42 @@ declare namespace entry_ironkeel_systems_raft {
   export type { RaftClients };
   export type { RaftOptions };
   export type { RaftTypes };
+  export type { ReplicatedOptions };
+  export type { ReplicatedSystem };
+  export type { ReplicatedTypes };
   export { raft };
   export { raftSystem };
+  export { replicated };
 }
 export { entry_ironkeel_systems_raft as "ironkeel/systems/raft" };
+declare namespace entry_ironkeel_systems_raft_shared {
+  export type { Group };
+  export type { GroupConstants };
+  export type { GroupParameters };
+  export type { HostMachine };
+  export type { Image };
+  export type { LoggedAction };
+  export type { MachineIo };
+  export type { Plan };
+  export { actionRepeatsMax };
+}
+export { entry_ironkeel_systems_raft_shared as "ironkeel/systems/raft/shared" };
 declare namespace entry_ironkeel_systems_raft_transformer {
+  export type { GroupHost };
+  export type { GroupMachine };
+  export type { GroupMemberState };
+  export type { GroupModelParts };
+  export type { GroupSimulationOptions };
+  export type { HostedMachine };
   export type { RaftClients };
   export type { RaftOptions };
   export type { RaftTypes };
+  export type { ReplicatedOptions };
+  export type { ReplicatedSystem };
+  export type { ReplicatedTypes };
+  export type { StateImage };
   export { raft };
+  export { replicated };
 }
 export { entry_ironkeel_systems_raft_transformer as "ironkeel/systems/raft/transformer" };
 declare namespace entry_ironkeel_systems_vard {
@@ -17892,6 +19273,7 @@ declare namespace entry_ironkeel_transformers {
   export { ghost };
   export { handlers };
   export { primaryBackup$transformers as primaryBackup };
+  export { projectedComponent };
   export { reliable };
   export { seqNum$transformers as seqNum };
   export { widen };

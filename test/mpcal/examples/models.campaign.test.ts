@@ -3,12 +3,12 @@ import { describe, expect, it } from 'vitest';
 import { checkModel, exampleNames, type Model, violatedIn } from './models.js';
 
 describe('the Modular PlusCal examples', () => {
-  it.each<Model>([
-    ...exampleNames.map((name) => ({ name, config: name })),
-    { name: 'raftkvs', config: 'elections' },
-  ])('$name keeps its properties in the model $config', async (model) => {
-    expect(await checkModel(model)).toMatchObject({ complete: true, violations: [] });
-  });
+  it.each<Model>([...exampleNames.map((name) => ({ name, config: name })), { name: 'raftkvs', config: 'elections' }])(
+    '$name keeps its properties in the model $config',
+    async (model) => {
+      expect(await checkModel(model)).toMatchObject({ complete: true, violations: [] });
+    },
+  );
 
   it.each<[string, Model]>([
     [

@@ -83,7 +83,9 @@ export class GroupsHistory {
     return this.#specSteps.splice(0);
   }
 
-  /** The inner packet in a member's packet; `undefined` if there is none, or it answers a read from an earlier state. */
+  /**
+   * The inner packet in a member's packet; `undefined` if there is none, or it answers a read from an earlier state.
+   */
   outputIn({ source, target, message }: Packet<ReplicatedMessage>): Packet<InnerMessage> | undefined {
     const own = this.of(source)?.group.address;
     if (own === undefined) return undefined;
