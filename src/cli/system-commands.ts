@@ -37,7 +37,7 @@ const run = async (name: string, owners: readonly string[], parsed: Command): Pr
   const command = (await commandsOf(loaded.system)).get(name);
   if (command === undefined)
     throw new UsageError(
-      `The command "${name}" is for ${owners.join(', ')}, but this cluster runs ${loaded.config.system}.`,
+      `The command "${name}" is for ${new Intl.ListFormat('en').format(owners)}, but this cluster runs ${loaded.config.system}.`,
     );
   const values = Object.entries(command.flags ?? {}).map(([flag, { type }]) => [
     flag,

@@ -156,7 +156,7 @@ describe('a cluster of IronKV', () => {
     const refused = await bench.run('rebalance', '--config', other);
     expect([refused.code, refused.stderr]).toEqual([
       2,
-      'ironkeel: The command "rebalance" is for ironkv, but this cluster runs ironrsm.\n',
+      'ironkeel: The command "rebalance" is for ironkv and ironkv-replicated, but this cluster runs ironrsm.\n',
     ]);
   });
 });

@@ -13,7 +13,7 @@ const format = 'ironkeel-snapshot';
 /** The newest version of the form. */
 export const version = 2;
 
-/** A snapshot without a `protocolVersion` is written as version 1, which is otherwise the same. */
+/** A snapshot without a `protocolVersion`, roles or groups is written as version 1, which is otherwise the same. */
 const versionWithoutProtocol = 1;
 
 const facts = t.intersection([
@@ -39,10 +39,13 @@ const facts = t.intersection([
 /** What a snapshot says of itself. */
 export type SnapshotFacts = t.TypeOf<typeof facts>;
 
+const fitsVersion1 = ({ protocolVersion, nodes }: SnapshotFacts): boolean =>
+  protocolVersion === undefined && nodes.every(({ roles, group }) => roles === undefined && group === undefined);
+
 /** The head of a file with these facts. */
 export const headWith = (of: SnapshotFacts): unknown => ({
   format,
-  version: of.protocolVersion === undefined ? versionWithoutProtocol : version,
+  version: fitsVersion1(of) ? versionWithoutProtocol : version,
   ...of,
 });
 
