@@ -42,7 +42,7 @@ for (const [shell, driver] of Object.entries(drivers))
       ['ironkeel serve --node a --log-level ', ['error', 'info', 'warn']],
       ['ironkeel status --config clu', ['cluster.yaml']],
       ['ironkeel status --timeout ', []],
-      ['ironkeel simulate ironk', ['ironkv']],
+      ['ironkeel simulate ironk', ['ironkv', 'ironkv-replicated']],
       ['ironkeel client --config cluster.yaml ke', ['keys']],
     ])('"%s"', (line, expected) => {
       const env = { ...process.env, HOME: bench.folder };
