@@ -63,11 +63,13 @@ const otherThings = [
   'configText',
   'countSeal',
   'createHost',
+  'defaultInitValue',
   'deliveriesMax',
   'noRoom',
   'protocolVersion',
   'replyBytes',
   'requestsRedirected',
+  'sessionsMax',
   'spreadTrim',
 ];
 
