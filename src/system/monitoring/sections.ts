@@ -122,7 +122,8 @@ const groupView = (section: Section, groups: Roster, summary: Summary): GroupVie
     state: absence ?? health,
     problems: absence === undefined ? problems : [],
     members: members.map(({ id }) => id),
-    ...(leader !== undefined && { leader }),
+    // The nodes of a removed group keep their leader until they exit.
+    ...(leader !== undefined && absence !== 'removed' && { leader }),
     ...(requestsPerSecond !== undefined && { requestsPerSecond }),
     ...(size && { size }),
   };
