@@ -73,6 +73,20 @@ const report = <R extends object>(name: string, result: R): R => {
   return result;
 };
 
+/** Reports a failure instead of throwing it, so that the remaining measurements still run. */
+const attempt = async <R>(name: string, run: () => Promise<R>): Promise<R | undefined> => {
+  try {
+    return await run();
+  } catch (error) {
+    report(name, { failed: error instanceof Error ? error.message : String(error) });
+    process.exitCode = 1;
+    return undefined;
+  }
+};
+
+const measureAs = (name: string, run: Run, measureRun = measure): Promise<Measurement | undefined> =>
+  attempt(name, async () => report(name, await measureRun(run)));
+
 const plot = (name: string, svg: string): void => {
   mkdirSync(flags.out, { recursive: true });
   writeFileSync(join(flags.out, `raftkvs-${name}.svg`), svg);
@@ -80,29 +94,31 @@ const plot = (name: string, svg: string): void => {
 
 const throughputByWorkload = async (): Promise<void> => {
   const bars: Bar[] = [];
-  const add = (name: string, result: Measurement, isPeer = false): number => {
-    bars.push({ name, value: report(name, result).requestsPerSecond, isPeer });
-    return result.requestsPerSecond;
+  const add = async (name: string, run: Run, measurePeer?: typeof measure): Promise<number | undefined> => {
+    const value = (await measureAs(name, run, measurePeer))?.requestsPerSecond;
+    if (value !== undefined) bars.push({ name, value, isPeer: measurePeer !== undefined });
+    return value;
   };
   // etcd runs right before workload A, because a shared machine changes its speed within minutes.
-  const etcd =
-    etcdLoad === undefined ? undefined : add('etcd, A, 3 nodes', await measureEtcd(etcdLoad, standard), true);
+  const etcd = etcdLoad && (await add('etcd, A, 3 nodes', standard, (run) => measureEtcd(etcdLoad, run)));
   for (const workload of workloads) {
-    const rate = add(`${workload.toUpperCase()}, 3 nodes`, await measure({ ...standard, workload }));
-    if (workload === 'a' && etcd !== undefined) report('A against etcd', { ratio: Number((rate / etcd).toFixed(2)) });
+    const rate = await add(`${workload.toUpperCase()}, 3 nodes`, { ...standard, workload });
+    if (workload === 'a' && rate && etcd) report('A against etcd', { ratio: Number((rate / etcd).toFixed(2)) });
   }
-  for (const nodes of nodeCounts) add(`A, ${nodes} nodes`, await measure({ ...standard, nodes }));
-  plot('workloads', barsSvgOf('raftkvs: YCSB operations per second, 64 clients', bars));
+  for (const nodes of nodeCounts) await add(`A, ${nodes} nodes`, { ...standard, nodes });
+  if (bars.length > 0) plot('workloads', barsSvgOf('raftkvs: YCSB operations per second, 64 clients', bars));
 };
 
 const latencyByThroughput = async (): Promise<void> => {
-  const runs: Measurement[] = [];
-  for (const clients of clientCounts)
-    runs.push(report(`A, ${clients} clients`, await measure({ ...standard, clients })));
+  const runs: (Measurement & { readonly clients: number })[] = [];
+  for (const clients of clientCounts) {
+    const run = await measureAs(`A, ${clients} clients`, { ...standard, clients });
+    if (run !== undefined) runs.push({ ...run, clients });
+  }
   plot(
     'latency',
     svgOf({
-      title: `raftkvs: YCSB A with ${clientCounts.join(', ')} clients`,
+      title: `raftkvs: YCSB A with ${runs.map(({ clients }) => clients).join(', ')} clients`,
       x: { label: 'operations per second' },
       y: { label: 'latency in ms', log: true },
       series: [
@@ -148,8 +164,9 @@ const costBySize = async (): Promise<void> => {
   const points: [number, number][] = [];
   for (const records of recordCounts) {
     // Each record is one log entry, and the log never shrinks below half of `logMax`.
-    const run = await measure({ ...standard, records, valueBytes: 128, logMax: 2 * records });
-    points.push([records, report(`A, ${records} records and log entries`, run).cpuMicros ?? 0]);
+    const run = { ...standard, records, valueBytes: 128, logMax: 2 * records };
+    const cpuMicros = (await measureAs(`A, ${records} records and log entries`, run))?.cpuMicros;
+    if (cpuMicros !== undefined) points.push([records, cpuMicros]);
   }
   plot(
     'growth',
@@ -168,5 +185,5 @@ const parts = {
   failover: throughputDuringFailover,
   growth: costBySize,
 };
-for (const name of wanted) await parts[name]();
+for (const name of wanted) await attempt(name, parts[name]);
 console.log(JSON.stringify({ ok: process.exitCode !== 1, command: 'bench:raftkvs', results }));

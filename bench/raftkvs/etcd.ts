@@ -12,6 +12,9 @@ import type { Measurement, Run } from './measure.js';
 /** The Go clients cycle through this many operations, which come from the generator that raftkvs gets. */
 const operationCount = 200_000;
 
+/** The time for etcd to elect a leader and take the records. Its client would wait forever for a cluster that is gone. */
+const setUpMsMax = 90_000;
+
 const operationLines = (records: number): string => {
   const line = (kind: string) => (record: number) => ({ asked: `${kind} ${record}`, accept: () => true });
   const next = operationsOf<string, unknown>('a', records, {
@@ -73,7 +76,8 @@ export const measureEtcd = async (program: string, run: Run): Promise<Measuremen
       `-warm-up=${run.warmUpSeconds}s`,
       `-measured=${run.seconds}s`,
     ];
-    return JSON.parse(execFileSync(program, flags, { input: operationLines(run.records), encoding: 'utf8' }));
+    const timeout = setUpMsMax + 1000 * Math.ceil(run.warmUpSeconds + run.seconds);
+    return JSON.parse(execFileSync(program, flags, { input: operationLines(run.records), encoding: 'utf8', timeout }));
   } finally {
     for (const { server } of servers) server.kill('SIGKILL');
     await Promise.all(servers.map(({ exited }) => exited));

@@ -47,7 +47,7 @@ export const withDeployment = async <A>(logMax: number | undefined, use: (path: 
   }
 };
 
-/** Throws if a node reports a violation. */
+/** Throws if a node reports a violation, or if no request is answered. */
 export const measure = (run: Run): Promise<Measurement> =>
   withDeployment(run.logMax, async (path) => {
     const sockets = Math.min(run.clients, run.connections);
@@ -63,6 +63,7 @@ export const measure = (run: Run): Promise<Measurement> =>
       run: 'host',
     });
     if (result.violations > 0) throw new Error('a node reported a violation; its trace is in the working directory');
+    if (result.requests === 0) throw new Error('the cluster answered no request in the measured time');
     const { requestsPerSecond, p50Ms, p99Ms, errors, replicaCpuMicrosPerRequest } = result;
     return { requestsPerSecond, p50Ms, p99Ms, errors, cpuMicros: replicaCpuMicrosPerRequest };
   });

@@ -16,7 +16,7 @@ import {
   type LargeFunction,
   smallSizeMax,
 } from './data.js';
-import { byKey, search } from './order.js';
+import { byKey, same, search } from './order.js';
 import { itemAt, withItem } from './pages.js';
 import { append, lengthOf, sequenceOf } from './sequences.js';
 import { setOf } from './sets.js';
@@ -129,8 +129,10 @@ export const without = (f: Data, keys: Data): Data => {
   const removed = elementsOf(keys).filter((key) => hasKey(f, key));
   if (removed.length === 0) return f;
   if (isLargeFunction(f)) return fromEntries(removed.reduce((all: Entries, key) => all.delete(keyOf(key)), f.$entries));
-  const removedKeys = new Set(removed.map(keyOf));
-  return functionOf(entriesOf(f).filter(([key]) => !removedKeys.has(keyOf(key))));
+  // The keys of a bag are whole messages. Comparing one with a few others is much cheaper than serializing all.
+  const removedKeys = removed.length > smallSizeMax ? new Set(removed.map(keyOf)) : undefined;
+  const isRemoved = (key: Data): boolean => removedKeys?.has(keyOf(key)) ?? removed.some((other) => same(other, key));
+  return functionOf(entriesOf(f).filter(([key]) => !isRemoved(key)));
 };
 
 /** `key :> value`. */
