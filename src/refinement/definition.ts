@@ -193,6 +193,11 @@ export interface NodeDefinition<T extends HostTypes> {
    * not, which is the default, the node takes its downtime from the machine's date (docs/clocks.md).
    */
   readonly toleratesClockLeap?: (state: T['state']) => boolean;
+  /**
+   * Whether the byte strings of a recovered state may be views of shared buffers, which makes a large state faster to
+   * load and smaller. Code that uses `bytes.buffer` must then respect `byteOffset` and `length`. The default is no.
+   */
+  readonly acceptsByteViews?: (constants: T['constants']) => boolean;
   /** What operators are told of a node, from its protocol's state. */
   readonly health?: (state: T['state']) => NodeHealth;
   /**
@@ -255,6 +260,7 @@ export interface SystemDefinition<T extends HostTypes> {
   readonly stateVersion?: NodeDefinition<T>['stateVersion'];
   readonly varying?: NodeDefinition<T>['varying'];
   readonly toleratesClockLeap?: NodeDefinition<T>['toleratesClockLeap'];
+  readonly acceptsByteViews?: NodeDefinition<T>['acceptsByteViews'];
   /** What operators are told: of the host while it acts, else of the protocol's state. */
   readonly health?: { readonly host?: Hosted<T>['health']; readonly state?: NodeDefinition<T>['health'] };
   readonly handOver?: Hosted<T>['handOver'];
@@ -289,6 +295,7 @@ export const hostedBy = <T extends ActionTypes>(
     stateVersion,
     varying,
     toleratesClockLeap,
+    acceptsByteViews,
     health,
     answersFirst,
   }: NodeDefinition<T>,
@@ -314,6 +321,7 @@ export const hostedBy = <T extends ActionTypes>(
     ...(stateVersion !== undefined && { stateVersion }),
     ...(varying && { varying }),
     ...(toleratesClockLeap && { toleratesClockLeap }),
+    ...(acceptsByteViews && { acceptsByteViews }),
     health: { host: hostHealth, state: health },
     ...(handOver && { handOver }),
     ...(restore && { restore: (host, state) => restore(host, trace.restore(state, copied(trace.strip(state)))) }),

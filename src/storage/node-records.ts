@@ -13,6 +13,7 @@ import {
   journalFileName,
   readJournalHeader,
 } from '../host/journal/index.js';
+import { BytePool } from '../network/codec/byte-pool.js';
 import type { SystemDefinition } from '../refinement/definition.js';
 import { actionIn } from '../refinement/host/action-text.js';
 import { refineStep } from '../refinement/host/macro-step.js';
@@ -293,7 +294,8 @@ const readCheckpoint = <T extends HostTypes>(
   replay: Replay,
   path: string,
 ): E.Either<StorageProblem, Checkpoint> => {
-  const read = readSnapshot(disk, path);
+  const pool = definition.acceptsByteViews?.(constants) === true ? new BytePool() : undefined;
+  const read = readSnapshot(disk, path, pool?.take.bind(pool));
   if (E.isLeft(read)) {
     const finding = `${path}: ${read.left}`;
     return E.left(read.left === damagedSnapshot ? damaged(finding) : finding);

@@ -3,14 +3,14 @@
  * that neither writing nor reading needs it as one text; the last line has the digest of all before it.
  */
 import { createHash } from 'node:crypto';
-import { StringDecoder } from 'node:string_decoder';
 import { type Disk, isSystemError, writeAll } from '../host/disk.js';
 import { MapValue } from '../protocol/maps/map-value.js';
 import { OrderedMap } from '../protocol/maps/ordered-map.js';
 import { type MapKey, PersistentMap } from '../protocol/maps/persistent-map.js';
 import { isPlainObject } from '../protocol/values/kind.js';
-import { fromPlain, plainText, toPlain } from '../protocol/values/plain.js';
+import { toPlain } from '../protocol/values/plain.js';
 import { E } from '../spec/prelude.js';
+import { type Allocate, LineBuffer, readEntry, readValue } from './entry-line.js';
 
 /** The shape of a state: a map's entries stand in lines that name its number. */
 type Shape =
@@ -27,16 +27,22 @@ const shapeOf = (value: unknown, maps: Entries[]): Shape => {
   return { fields: Object.fromEntries(Object.entries(value).map(([name, part]) => [name, shapeOf(part, maps)])) };
 };
 
-/** Its lines, without their ends. `head` is whatever else belongs to the state. */
-function* linesOf(head: unknown, state: unknown): Generator<string> {
-  const maps: Entries[] = [];
-  yield JSON.stringify({ head, shape: shapeOf(state, maps) });
-  for (const [number, map] of maps.entries())
-    for (const [key, value] of map) yield `[${number},${JSON.stringify(key)},${plainText(value)}]`;
-}
-
 /** Small: a node that writes a snapshot between its steps is not to be held up by a piece. */
 const pieceBytes = 1 << 16;
+
+/** The lines of a state in pieces, each valid until the next. `head` is whatever else belongs to the state. */
+function* piecesOf(head: unknown, state: unknown): Generator<Buffer, Buffer> {
+  const maps: Entries[] = [];
+  const lines = new LineBuffer();
+  lines.addLine(JSON.stringify({ head, shape: shapeOf(state, maps) }));
+  for (const [number, map] of maps.entries()) {
+    for (const [key, value] of map) {
+      if (lines.length > pieceBytes) yield lines.take();
+      lines.addEntry(number, key, value);
+    }
+  }
+  return lines.take();
+}
 
 /** Writes a state into a file, piece by piece. Every call may throw the system's error; `abandon` it then. */
 export class SnapshotWriter {
@@ -44,7 +50,7 @@ export class SnapshotWriter {
   readonly #path: string;
   /** Where it is written. */
   readonly #draft: string;
-  readonly #lines: Generator<string>;
+  readonly #pieces: Generator<Buffer, Buffer>;
   readonly #digest = createHash('sha256');
   readonly #file: number;
   /** Bytes written. */
@@ -58,21 +64,14 @@ export class SnapshotWriter {
     this.#disk = disk;
     this.#path = path;
     this.#draft = isNew ? path : `${path}.draft`;
-    this.#lines = linesOf(head, state);
+    this.#pieces = piecesOf(head, state);
     this.#file = disk.open(this.#draft, isNew ? 'wx' : 'w');
   }
 
   /** Writes one more piece; whether there are further ones. */
   write(): boolean {
-    const lines: string[] = [];
-    let length = 0;
-    let next = this.#lines.next();
-    for (; next.done !== true; next = this.#lines.next()) {
-      lines.push(next.value, '\n');
-      length += next.value.length;
-      if (length > pieceBytes) break;
-    }
-    this.#append(Buffer.from(lines.join('')));
+    const next = this.#pieces.next();
+    this.#append(next.value);
     if (next.done === true) this.#append(Buffer.from(`${this.#digest.digest('hex')}\n`), false);
     return next.done !== true;
   }
@@ -147,24 +146,32 @@ export const writeSnapshot = (disk: Disk, path: string, head: unknown, state: un
   return writer.bytes;
 };
 
-/** The lines of a file, with their ends; the last may lack its own. */
-function* readLines(disk: Disk, path: string): Generator<string> {
+const newline = 0x0a;
+
+/**
+ * Passes all lines of a file but the last to `onLines`, many at a time, in a buffer that is valid during the call.
+ * Returns the last line, which may lack its end.
+ */
+const readLines = (disk: Disk, path: string, onLines: (lines: Buffer) => void): string => {
   const file = disk.open(path, 'r');
-  const bytes = Buffer.allocUnsafe(1 << 20);
-  const decoder = new StringDecoder('utf8');
-  let rest = '';
+  let bytes = Buffer.allocUnsafe(1 << 20);
+  let filled = 0;
   try {
-    for (let at = 0, read = 1; read > 0; at += read) {
-      read = disk.read(file, bytes, 0, bytes.length, at);
-      const lines = (rest + decoder.write(bytes.subarray(0, read))).split('\n');
-      rest = lines.pop() as string;
-      for (const line of lines) yield `${line}\n`;
+    for (let at = 0; ; ) {
+      if (filled === bytes.length) bytes = Buffer.concat([bytes], 2 * filled);
+      const read = disk.read(file, bytes, filled, bytes.length - filled, at);
+      if (read === 0) return bytes.toString('utf8', 0, filled);
+      at += read;
+      filled += read;
+      const lastLine = bytes.subarray(0, filled - 1).lastIndexOf(newline) + 1;
+      onLines(bytes.subarray(0, lastLine));
+      bytes.copyWithin(0, lastLine, filled);
+      filled -= lastLine;
     }
-    if (rest !== '') yield rest;
   } finally {
     disk.close(file);
   }
-}
+};
 
 /** What a file holds. */
 export interface Snapshot {
@@ -186,34 +193,34 @@ const built = (shape: Shape, maps: readonly Pairs[]): unknown => {
   return readValue(shape.plain);
 };
 
-const readValue = (plain: unknown): unknown => {
-  const value = fromPlain(plain);
-  if (E.isLeft(value)) throw new Error(value.left);
-  return value.right;
-};
-
 /** What `readSnapshot` says of a file whose content is wrong. */
 export const damagedSnapshot = 'it is damaged or truncated';
 
-/** Reads what `writeSnapshot` wrote. `Left`: why it cannot be read, in one sentence without its first words. */
-export const readSnapshot = (disk: Disk, path: string): E.Either<string, Snapshot> => {
+/**
+ * Reads what `writeSnapshot` wrote. `allocate` provides the memory of short byte strings in maps. `Left`: why it cannot
+ * be read, in one sentence without its first words.
+ */
+export const readSnapshot = (
+  disk: Disk,
+  path: string,
+  allocate: Allocate = (length) => new Uint8Array(length),
+): E.Either<string, Snapshot> => {
   const digest = createHash('sha256');
   const maps: Pairs[] = [];
   let first: { readonly head: unknown; readonly shape: Shape } | undefined;
-  let last: string | undefined;
   try {
-    for (const line of readLines(disk, path)) {
-      if (last !== undefined) {
-        digest.update(last);
-        if (first === undefined) first = JSON.parse(last) as typeof first;
+    const last = readLines(disk, path, (lines) => {
+      digest.update(lines);
+      for (let start = 0, end = 0; start < lines.length; start = end) {
+        end = lines.indexOf(newline, start) + 1;
+        if (first === undefined) first = JSON.parse(lines.toString('utf8', start, end)) as typeof first;
         else {
-          const [number, key, plain] = JSON.parse(last) as [number, MapKey, unknown];
+          const [number, key, value] = readEntry(lines, start, end, allocate);
           maps[number] ??= [];
-          (maps[number] as Pairs).push([key, readValue(plain)]);
+          (maps[number] as Pairs).push([key, value]);
         }
       }
-      last = line;
-    }
+    });
     const found = digest.digest('hex');
     if (first === undefined || last !== `${found}\n`) return E.left(damagedSnapshot);
     return E.right({ head: first.head, state: built(first.shape, maps), digest: found });

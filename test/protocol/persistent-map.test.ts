@@ -270,3 +270,19 @@ describe('a persistent map', () => {
     expect(reads()).toBeGreaterThan(entries.length);
   });
 });
+
+test('mapValues gives the map of the changed values, and leaves the original as it is', () => {
+  fc.assert(
+    fc.property(fc.array(fc.tuple(keys, fc.nat()), { size: 'large' }), (entries) => {
+      const map = PersistentMap.of(entries);
+      const mapped = map.mapValues(String);
+      const expected = PersistentMap.of(entries.map(([key, value]) => [key, String(value)] as const));
+      expect([mapped.size, [...mapped]]).toEqual([expected.size, [...expected]]);
+      mapped.withMutations((draft) => {
+        for (const [key] of entries) draft.delete(key);
+      });
+      expect([...map]).toEqual([...PersistentMap.of(entries)]);
+    }),
+  );
+  expect(() => PersistentMap.of([['a', 1]]).mapValues(() => undefined)).toThrow('the value at a is undefined');
+});

@@ -357,6 +357,14 @@ describe('a copied value', () => {
     );
   });
 
+  test('shares a buffer between byte strings only if the originals were views, and never with the originals', () => {
+    const block = Uint8Array.of(0, 1, 2, 3, 4);
+    const [own, view] = copied([Uint8Array.of(7, 8), block.subarray(1, 3)]) as Uint8Array[];
+    expect([...new Uint8Array(own.buffer)]).toEqual([7, 8]);
+    block.fill(9);
+    expect([...view]).toEqual([1, 2]);
+  });
+
   test('has two arrays where one stood in two places', () => {
     const list = [1];
     const copy = copied({ a: list, b: list }) as { readonly a: unknown; readonly b: unknown };

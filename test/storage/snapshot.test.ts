@@ -69,3 +69,14 @@ it('leaves what a file held until the new state is whole', () => {
   writer.abandon();
   expect(readdirSync(folder)).toEqual(['state']);
 });
+
+it('reads lines that are longer than its buffer, and gives each byte string a buffer of its own by default', () => {
+  const path = join(folder, 'state');
+  const sizes = [3, 3_000_000, 5, 700_000, 100];
+  const state = PersistentMap.of(sizes.map((size) => [`key ${size}`, new Uint8Array(size).fill(size)] as const));
+  writeSnapshot(systemDisk, path, null, state);
+  const read = readSnapshot(systemDisk, path);
+  if (E.isLeft(read)) throw new Error(read.left);
+  expect(equalValues(read.right.state, state)).toBe(true);
+  for (const bytes of (read.right.state as typeof state).values()) expect(bytes.buffer.byteLength).toBe(bytes.length);
+});

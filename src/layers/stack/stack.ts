@@ -65,6 +65,7 @@ const source = {
   toleratesClockLeap: 'derived',
   varying: 'derived',
   versions: 'derived',
+  acceptsByteViews: 'dropped',
   claims: 'dropped',
   groups: 'dropped',
   uses: 'dropped',

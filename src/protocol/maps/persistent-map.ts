@@ -8,7 +8,7 @@ import { hashOf, type MapKey } from './persistent-map/hash.js';
 import { bucketLevel, Edit, emptyNode, lookup, type Node } from './persistent-map/node.js';
 import { PairedDiff } from './persistent-map/paired-diff.js';
 import { insert, remove } from './persistent-map/update.js';
-import { diffTries, equalTries, partAt, Walk } from './persistent-map/walk.js';
+import { diffTries, equalTries, mapTrie, partAt, Walk } from './persistent-map/walk.js';
 
 export type { MapKey } from './persistent-map/hash.js';
 
@@ -155,6 +155,11 @@ export class PersistentMap<K extends MapKey, V> extends MapValue<K, V> {
       root = draft.finish();
     }
     return root === this.root ? this : new PersistentMap(root, draft.finalSize);
+  }
+
+  /** A map with the same keys, and `change` applied to each value. `change` must not return `undefined`. */
+  mapValues<W>(change: (value: V) => W): PersistentMap<K, W> {
+    return new PersistentMap(mapTrie(this.root, change), this.size);
   }
 
   /** As of every map; what both share costs nothing. */

@@ -1,7 +1,10 @@
 /** Copies of protocol values, for a host that writes into what it holds. */
+import { BytePool } from '../../network/codec/byte-pool.js';
 import { OrderedMap } from '../../protocol/maps/ordered-map.js';
 import { type MapKey, PersistentMap } from '../../protocol/maps/persistent-map.js';
 import { kindIfAny } from '../../protocol/values/kind.js';
+
+const pool = new BytePool();
 
 function* copiedEntries<K>(map: Iterable<readonly [K, unknown]>): Generator<readonly [K, unknown]> {
   for (const [key, value] of map) yield [key, copied(value)];
@@ -15,12 +18,14 @@ export const copied = (value: unknown): unknown => {
   const v = kindIfAny(value);
   switch (v?.kind) {
     case 'bytes':
-      return new Uint8Array(v.value);
+      // Code that copes with a view in the original copes with one in the copy.
+      return v.value.byteOffset > 0 ? pool.copy(v.value) : new Uint8Array(v.value);
     case 'array':
       return v.value.map((item) => copied(item));
     case 'object':
       return Object.fromEntries(Object.entries(v.value).map(([name, part]) => [name, copied(part)]));
     case 'map':
+      if (v.value instanceof PersistentMap) return v.value.mapValues(copied);
       return v.value instanceof OrderedMap
         ? OrderedMap.of(copiedEntries(v.value as OrderedMap<unknown>))
         : PersistentMap.of(copiedEntries<MapKey>(v.value));

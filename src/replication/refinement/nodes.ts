@@ -100,7 +100,7 @@ type SharedPart =
 
 /** What `serviceNodes` returns. */
 export type ServiceNodes<T extends EngineTypes> = Required<Pick<NodeDefinition<T>, SharedPart>> &
-  Pick<NodeDefinition<T>, 'openerOf'>;
+  Pick<NodeDefinition<T>, 'openerOf' | 'acceptsByteViews'>;
 
 /** Spread the result into an engine's `defineSystem`. */
 export const serviceNodes = <T extends EngineTypes>(engineNodes: EngineNodes<T>): ServiceNodes<T> => {
@@ -122,6 +122,7 @@ export const serviceNodes = <T extends EngineTypes>(engineNodes: EngineNodes<T>)
     },
     fixed: ['constants'],
     varying: ['app', 'version', 'pausedMs'],
+    acceptsByteViews: ({ app }) => Object.hasOwn(applications, app.name),
     toleratesClockLeap: ({ executor }) => versionOf(executor.machine.membership) >= 2,
     versions: {
       current: protocolVersion,

@@ -30,6 +30,7 @@ const treatment = {
   agreed: 'same',
   stateVersion: 'same',
   varying: 'same',
+  acceptsByteViews: 'same',
   asks: 'same',
   askArguments: 'same',
   simulationOptions: 'same',

@@ -76,6 +76,7 @@ export const ironkvNodes: NodeDefinition<KvTypes> = {
     newcomers: ({ roster, constants }) => newcomersIn(roster, constants.configuration.hosts.length),
   },
   fixed: ['constants'],
+  acceptsByteViews: () => true,
   toleratesClockLeap: (s) => versionOf(s) >= 2,
   varying: ['protocolVersion', 'seenMs', 'watched'],
   versions: {

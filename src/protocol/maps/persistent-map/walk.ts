@@ -78,6 +78,19 @@ export class Walk<K extends MapKey, V, T> implements IterableIterator<T> {
   }
 }
 
+/** A trie of the same shape, with `change` applied to each value. It shares no node with `node`. */
+export const mapTrie = <K extends MapKey, V, W>(node: Node<K, V>, change: (value: V) => W): Node<K, W> => {
+  const copy = node.slice() as Node<K, W>;
+  const end = entriesEnd(node);
+  for (let at = firstEntry; at < end; at += 2) {
+    const value = change(valueAt(node, at));
+    if (value === undefined) throw new TypeError(`the value at ${keyAt(node, at)} is undefined`);
+    copy[at + 1] = value;
+  }
+  for (let at = end; at < node.length; at++) copy[at] = mapTrie(childAt(node, at), change);
+  return copy;
+};
+
 /**
  * Whether two tries hold the same keys with values that are `equal`. Canonical tries of equal contents have one shape.
  */

@@ -1,0 +1,126 @@
+/**
+ * One entry of a map as a line of a checkpoint: the JSON array of the map's number, the key and the value's plain form.
+ * Most lines of a large state hold a short byte string under a simple key. Those are written and read without JSON.
+ */
+import type { MapKey } from '../protocol/maps/persistent-map.js';
+import { fromPlain, plainText } from '../protocol/values/plain.js';
+import { E } from '../spec/prelude.js';
+import { decodeBase64, encodeBase64, encodedLength } from '../text/base64.js';
+
+/** Above this length, the native Base64 of `Buffer` is faster. */
+const shortBytesMax = 512;
+
+const [newline, quote, comma, zero, bracket, backslash] = [0x0a, 0x22, 0x2c, 0x30, 0x5b, 0x5c];
+const beforeValue = Buffer.from('",{"#bytes":"');
+const afterValue = Buffer.from('"}]\n');
+
+/** Whether JSON writes this character as it is, in one byte. */
+const isSimple = (code: number): boolean => code >= 0x20 && code < 0x7f && code !== quote && code !== backslash;
+
+const isSimpleText = (text: string): boolean => {
+  for (let i = 0; i < text.length; i++) if (!isSimple(text.charCodeAt(i))) return false;
+  return true;
+};
+
+/** Collects lines as bytes. */
+export class LineBuffer {
+  #bytes = Buffer.allocUnsafe(4096);
+  #length = 0;
+
+  /** The bytes collected since the last `take`. */
+  get length(): number {
+    return this.#length;
+  }
+
+  /** Adds a line, which is given without its end. */
+  addLine(text: string): void {
+    this.#reserve(Buffer.byteLength(text) + 1);
+    this.#length += this.#bytes.write(text, this.#length);
+    this.#bytes[this.#length++] = newline;
+  }
+
+  /** Adds the line of an entry of the map with this number. */
+  addEntry(map: number, key: MapKey, value: unknown): void {
+    const isShort = value instanceof Uint8Array && value.length <= shortBytesMax;
+    if (!isShort || typeof key !== 'string' || !isSimpleText(key)) {
+      this.addLine(`[${map},${JSON.stringify(key)},${plainText(value)}]`);
+      return;
+    }
+    const start = `[${map},"`;
+    this.#reserve(start.length + key.length + beforeValue.length + encodedLength(value.length) + afterValue.length);
+    this.#addSimple(start);
+    this.#addSimple(key);
+    this.#addBytes(beforeValue);
+    this.#length = encodeBase64(value, this.#bytes, this.#length);
+    this.#addBytes(afterValue);
+  }
+
+  /** Empties the buffer, and returns what it held. The result is valid until the next line is added. */
+  take(): Buffer {
+    const bytes = this.#bytes.subarray(0, this.#length);
+    this.#length = 0;
+    return bytes;
+  }
+
+  #addSimple(text: string): void {
+    for (let i = 0; i < text.length; i++) this.#bytes[this.#length + i] = text.charCodeAt(i);
+    this.#length += text.length;
+  }
+
+  #addBytes(bytes: Uint8Array): void {
+    for (let i = 0; i < bytes.length; i++) this.#bytes[this.#length + i] = bytes[i] as number;
+    this.#length += bytes.length;
+  }
+
+  #reserve(length: number): void {
+    if (this.#length + length <= this.#bytes.length) return;
+    const larger = Buffer.allocUnsafe(2 * this.#length + length);
+    this.#bytes.copy(larger, 0, 0, this.#length);
+    this.#bytes = larger;
+  }
+}
+
+/** What a line holds. */
+export type Entry = readonly [map: number, key: MapKey, value: unknown];
+
+/** Provides the memory for a byte string. */
+export type Allocate = (length: number) => Uint8Array;
+
+const hasAt = (text: Buffer, at: number, part: Buffer): boolean => {
+  for (let i = 0; i < part.length; i++) if (text[at + i] !== part[i]) return false;
+  return true;
+};
+
+/** The entry of a line with a short byte string under a simple key; `undefined` for any other line. */
+const readShortEntry = (text: Buffer, start: number, end: number, allocate: Allocate): Entry | undefined => {
+  let at = start + 1;
+  let map = 0;
+  for (let digit = (text[at] as number) - zero; digit >= 0 && digit <= 9; digit = (text[++at] as number) - zero)
+    map = 10 * map + digit;
+  const isNumber = at === start + 1 + String(map).length;
+  if (text[start] !== bracket || !isNumber || text[at] !== comma || text[at + 1] !== quote) return undefined;
+  const keyStart = at + 2;
+  let keyEnd = keyStart;
+  while (isSimple(text[keyEnd] as number)) keyEnd++;
+  const valueStart = keyEnd + beforeValue.length;
+  const valueEnd = end - afterValue.length;
+  if (valueEnd - valueStart > encodedLength(shortBytesMax)) return undefined;
+  if (!hasAt(text, keyEnd, beforeValue) || !hasAt(text, valueEnd, afterValue)) return undefined;
+  const value = decodeBase64(text, valueStart, valueEnd, allocate);
+  return value && [map, text.toString('latin1', keyStart, keyEnd), value];
+};
+
+/** The value of a plain form. Throws if it is none. */
+export const readValue = (plain: unknown): unknown => {
+  const value = fromPlain(plain);
+  if (E.isLeft(value)) throw new Error(value.left);
+  return value.right;
+};
+
+/** Reads the line from `start` up to `end`, which includes the newline. Throws if it holds no entry. */
+export const readEntry = (text: Buffer, start: number, end: number, allocate: Allocate): Entry => {
+  const short = readShortEntry(text, start, end, allocate);
+  if (short !== undefined) return short;
+  const [map, key, plain] = JSON.parse(text.toString('utf8', start, end)) as Entry;
+  return [map, key, readValue(plain)];
+};
