@@ -425,25 +425,23 @@ export const digestOf = (bytes: Uint8Array): Uint8Array => {
 };
 
 /**
+ * A function of its own, with nothing after the loop. If the first value is long, V8 compiles the loop before any code
+ * after it has run, and would then deoptimize there on every call.
+ */
+const mixed = (value: Uint8Array, seed: number, multiplier: number): number => {
+  let mix = seed;
+  for (let i = 0; i < value.length; i++) mix = Math.imul(mix ^ (value[i] as number), multiplier);
+  return mix;
+};
+
+/**
  * The digest of a request's value, a safe integer: it tells a retry from a seqno that was used twice, which only a
  * client with a bug does. 53 bits mixed as in MurmurHash3; not made to withstand an adversary.
  */
 export const requestDigest = (value: Uint8Array): number => {
-  const { length } = value;
-  let a = 0x9747b28c ^ length;
-  let b = 0x41c6ce57;
-  let i = length % 2;
-  if (i === 1) {
-    a = Math.imul(a ^ (value[0] as number), 0x85ebca6b);
-    b = Math.imul(b ^ (value[0] as number), 0xc2b2ae35);
-  }
-  // Two bytes in a round, for half as many of the loop's own checks. States hold the values: they must not change.
-  for (; i < length; i += 2) {
-    const first = value[i] as number;
-    const second = value[i + 1] as number;
-    a = Math.imul(Math.imul(a ^ first, 0x85ebca6b) ^ second, 0x85ebca6b);
-    b = Math.imul(Math.imul(b ^ first, 0xc2b2ae35) ^ second, 0xc2b2ae35);
-  }
+  // States hold these digests, so the results must not change.
+  let a = mixed(value, 0x9747b28c ^ value.length, 0x85ebca6b | 0);
+  let b = mixed(value, 0x41c6ce57, 0xc2b2ae35 | 0);
   a = Math.imul(a ^ (a >>> 16), 0x85ebca6b) ^ Math.imul(b ^ (b >>> 13), 0xc2b2ae35);
   b = Math.imul(b ^ (b >>> 16), 0x85ebca6b) ^ Math.imul(a ^ (a >>> 13), 0xc2b2ae35);
   return (b & 0x1f_ffff) * 0x1_0000_0000 + (a >>> 0);

@@ -13,8 +13,8 @@ export const answerPlants: readonly RsmPlant[] = [
     patches: [
       {
         file: library('shared/requests'),
-        find: 'for (; i < length; i += 2) {',
-        replace: 'for (; i + 2 <= Math.min(4, length); i += 2) {',
+        find: 'i < value.length; i++) mix =',
+        replace: 'i < Math.min(4 - (value.length % 2), value.length); i++) mix =',
       },
     ],
     hunt: { ...quick, systemOptions: { ...counterOnly, alwaysMisused: true } },
