@@ -1,6 +1,6 @@
 #!/usr/bin/env node
 // Loads the built command line; `npm ci` (its prepare script) builds it.
-import { existsSync } from 'node:fs';
+import { existsSync, readFileSync, writeSync } from 'node:fs';
 
 // Ctrl-C while the command line is still loading; it brings its own handler.
 process.on('SIGINT', () => process.exit(130));
@@ -18,6 +18,12 @@ const built = new URL('../dist/src/cli/main.js', import.meta.url);
 if (!existsSync(built)) {
   process.stderr.write('ironkeel: the build is missing; run `npm run build` in the checkout.\n');
   process.exit(2);
+}
+// Scripts ask for the version often, and it needs none of the command line.
+if (process.argv.length === 3 && process.argv[2] === '--version') {
+  const { version } = JSON.parse(readFileSync(new URL('../package.json', import.meta.url), 'utf8'));
+  writeSync(1, `${version}\n`);
+  process.exit(0);
 }
 const { main } = await import(built.href);
 const running = main(process.argv.slice(2));

@@ -59,6 +59,7 @@ const newProgram = async (argv: readonly string[]): Promise<Command> => {
     .configureOutput({ outputError: (text, write) => write(`ironkeel: ${printable(oneLine(text).trimEnd())}\n`) })
     .exitOverride();
   const [called = ''] = argv;
+  if (called === '--version' || called === '-V') return program;
   const needsAll = called === 'completion';
   if (Object.hasOwn(commands, called) && !needsAll) {
     await (await commands[called]?.())?.(program, argv);

@@ -1,10 +1,10 @@
 /** Runs the tools of a system: what they are given, and how their results are printed. */
 
 import { E } from '../spec/prelude.js';
-import { askConditions, type Condition } from '../system/ask-conditions.js';
+import type { Condition } from '../system/ask-conditions.js';
 import { clientSocketFor } from '../system/cluster-file/cluster-file.js';
 import type { System } from '../system/define-system.js';
-import { ClusterMonitor, type MonitorOptions } from '../system/monitoring/cluster-monitor.js';
+import type { ClusterMonitor, MonitorOptions } from '../system/monitoring/cluster-monitor.js';
 import type { ToolResult } from '../system/tools/answer.js';
 import type { ToolContext } from '../system/tools/context.js';
 import { type Conclusion, exitCodes, UsageError } from '../system/tools/outcome.js';
@@ -16,10 +16,12 @@ import type { LoadedCluster } from './cluster-config.js';
 export const toolsOf = async (system: System): Promise<SystemTools> => (await system.tools?.()) ?? {};
 
 /** The status of nodes whose system has no `status` part: whether each has joined the cluster. */
-const askWhoTakesPart: NonNullable<System['status']> = async (config, timeoutMs) =>
-  E.map((conditions: readonly (Condition | undefined)[]) =>
+const askWhoTakesPart: NonNullable<System['status']> = async (config, timeoutMs) => {
+  const { askConditions } = await import('../system/ask-conditions.js');
+  return E.map((conditions: readonly (Condition | undefined)[]) =>
     conditions.map((condition) => ((condition?.birth ?? 0) === 0 ? undefined : { takesPart: true })),
   )(await askConditions(config, timeoutMs));
+};
 
 /** The context of a tool that works on this cluster. */
 export const contextOf = ({ config, system }: LoadedCluster): ToolContext => ({
@@ -43,6 +45,7 @@ export const openMonitor = async (
   loaded: LoadedCluster,
   { userData, withShards = true }: Pick<MonitorOptions, 'userData'> & { readonly withShards?: boolean },
 ): Promise<ClusterMonitor> => {
+  const { ClusterMonitor } = await import('../system/monitoring/cluster-monitor.js');
   const shards = withShards ? await (await toolsOf(loaded.system)).shards?.(contextOf(loaded)) : undefined;
   const opened = await ClusterMonitor.open(loaded.config, { userData, shards });
   if (E.isRight(opened)) return opened.right;

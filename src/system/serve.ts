@@ -14,7 +14,6 @@ import type { ClusterConfig, SystemShape } from './cluster-file/cluster-file.js'
 import { type HostGuard, hostGuard } from './host-guard.js';
 import type { VersionStatus } from './node-versions.js';
 import type { ServeOptions } from './serve-options.js';
-import { ServedHost } from './served-node.js';
 
 export type { CheckLevel } from './node-judge.js';
 export { InitViolation, type RefusedStep, type ServeOptions, type TakenPart } from './serve-options.js';
@@ -107,6 +106,8 @@ export const serveNode = async <T extends HostTypes>(
   options: ServeOptions,
   gateway: GatewayParts<T> | undefined,
 ): Promise<E.Either<string, ServedNode>> => {
+  // Loaded here, because clients and checkers import this module with their system but never run a node.
+  const { ServedHost } = await import('./served-node.js');
   const started = await ServedHost.start(definition, shape, config, options);
   if (E.isLeft(started)) return started;
   const served = started.right;

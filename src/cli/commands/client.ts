@@ -10,7 +10,6 @@ import { storeOperations } from '../../system/tools/store.js';
 import type { LoadedCluster } from '../cluster-config.js';
 import { type ClientClusterFlags, keyFlag, loadAsClient } from '../own-key.js';
 import { contextOf, printResult, toolsOf } from '../tool-context.js';
-import { runStatus, statusTimeoutMsDefault } from './status.js';
 
 interface ClientFlags extends ClientClusterFlags {
   readonly timeout?: number;
@@ -105,6 +104,7 @@ export const registerClient = (program: Command): void => {
     .action(async (name: string, words: readonly string[], flags: ClientFlags) => {
       if (name === 'status') {
         if (words.length > 0) throw new UsageError('Wrong arguments for "status". Usage: status');
+        const { runStatus, statusTimeoutMsDefault } = await import('./status.js');
         await runStatus({ ...flags, timeout: flags.timeout ?? statusTimeoutMsDefault });
         return;
       }
