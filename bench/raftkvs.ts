@@ -7,8 +7,8 @@ import { join } from 'node:path';
 import { parseArgs } from 'node:util';
 import { svgOf } from '../src/cli/output/plot.js';
 import { recordBytes, recordsDefault } from '../src/harness/bench/workload.js';
+import { buildEtcdLoad, measureEtcd } from './peers/etcd.js';
 import { type Bar, barsSvgOf } from './raftkvs/bars.js';
-import { buildEtcdLoad, measureEtcd } from './raftkvs/etcd.js';
 import { measureFailover } from './raftkvs/failover.js';
 import { type Measurement, measure, type Run } from './raftkvs/measure.js';
 
@@ -63,7 +63,7 @@ const workloads = choicesOf('workloads', ['a', 'b', 'c', 'd', 'f']);
 const [nodeCounts, clientCounts, recordCounts] = [countsOf('nodes'), countsOf('clients'), countsOf('records')];
 const uneven = clientCounts.find((clients) => clients > standard.connections && clients % standard.connections !== 0);
 if (uneven !== undefined) refuse(`--clients has ${uneven}. Above 8, give multiples of 8: the clients share 8 sockets.`);
-const etcdLoad = flags.etcd ? buildEtcdLoad() : undefined;
+if (flags.etcd) buildEtcdLoad();
 
 const results: object[] = [];
 
@@ -100,7 +100,7 @@ const throughputByWorkload = async (): Promise<void> => {
     return value;
   };
   // etcd runs right before workload A, because a shared machine changes its speed within minutes.
-  const etcd = etcdLoad && (await add('etcd, A, 3 nodes', standard, (run) => measureEtcd(etcdLoad, run)));
+  const etcd = flags.etcd && (await add('etcd, A, 3 nodes', standard, measureEtcd));
   for (const workload of workloads) {
     const rate = await add(`${workload.toUpperCase()}, 3 nodes`, { ...standard, workload });
     if (workload === 'a' && rate && etcd) report('A against etcd', { ratio: Number((rate / etcd).toFixed(2)) });

@@ -26,7 +26,7 @@ export interface Measurement {
   readonly p50Ms: number;
   readonly p99Ms: number;
   readonly errors: number;
-  /** The CPU time of all nodes per request. It is not measured for etcd. */
+  /** The CPU time of all nodes per request. */
   readonly cpuMicros?: number;
 }
 

@@ -34,17 +34,23 @@ const start = (program: string, words: readonly string[]): ChildProcess => {
   return child;
 };
 
-/** A server of Redis in memory, without files, on a free port of the loopback interface. */
+/** A Redis server on a free port of the loopback interface. */
 export interface RedisServer {
   readonly port: number;
+  readonly pid: number | undefined;
+  /** Kills it. */
   stop(): Promise<void>;
 }
 
-/** Starts one; it is ready when this resolves. Throws where it ends before. */
-export const startRedis = async (): Promise<RedisServer> => {
+/**
+ * Starts one, and resolves when it is ready. It keeps its data in memory, or in an append-only file in `directory` that
+ * it syncs before each reply. Throws if it exits before it is ready.
+ */
+export const startRedis = async (directory?: string): Promise<RedisServer> => {
   const [port = 0] = await freePorts(1);
   releasePorts([port]);
-  const words = ['--port', String(port), '--bind', '127.0.0.1', '--save', '', '--appendonly', 'no'];
+  const storage = directory === undefined ? ['no'] : ['yes', '--appendfsync', 'always', '--dir', directory];
+  const words = ['--port', String(port), '--bind', '127.0.0.1', '--save', '', '--appendonly', ...storage];
   const child = start('redis-server', words);
   let said = '';
   await new Promise<void>((resolve, reject) => {
@@ -57,6 +63,7 @@ export const startRedis = async (): Promise<RedisServer> => {
   const closed = once(child, 'close');
   return {
     port,
+    pid: child.pid,
     stop: async () => {
       child.kill('SIGKILL');
       await closed;
@@ -74,6 +81,8 @@ export interface RedisLoad {
   readonly valueBytes: number;
   /** Commands of all connections together. */
   readonly requests: number;
+  /** How many keys it draws from; by default `redisKeys`. */
+  readonly keys?: number;
 }
 
 /** What it measured. */
@@ -104,8 +113,8 @@ export const figuresIn = (csv: string): RedisFigures => {
 
 /** Runs `redis-benchmark` once. Throws where a server answered with an error. */
 export const loadRedis = async (load: RedisLoad): Promise<RedisFigures> => {
-  const { port, op, connections, pipeline, valueBytes, requests } = load;
-  const numbers = { '-p': port, '-c': connections, '-P': pipeline, '-d': valueBytes, '-n': requests, '-r': redisKeys };
+  const { port, op, connections, pipeline, valueBytes, requests, keys = redisKeys } = load;
+  const numbers = { '-p': port, '-c': connections, '-P': pipeline, '-d': valueBytes, '-n': requests, '-r': keys };
   const words = Object.entries(numbers).flatMap(([flag, n]) => [flag, String(n)]);
   const child = start('redis-benchmark', [...words, '-t', op, '--csv']);
   let said = '';

@@ -1,4 +1,4 @@
-// A closed loop of etcd clients for bench/raftkvs.ts. It uses etcd's own Go client, so that a slower client does not
+// A closed loop of etcd clients for the benchmarks. It uses etcd's own Go client, so that a slower client does not
 // lower etcd's result. The operations come from standard input, one per line: "read RECORD" or "write RECORD".
 package main
 
@@ -47,7 +47,7 @@ func connect(endpoint string) *clientv3.Client {
 	return client
 }
 
-// The clients of raftkvs talk to the leader, so etcd's do too.
+// Ironkeel's clients talk to the leader, so etcd's do too.
 func findLeader(endpoints []string) string {
 	for deadline := time.Now().Add(time.Minute); time.Now().Before(deadline); time.Sleep(100 * time.Millisecond) {
 		for _, endpoint := range endpoints {
@@ -65,7 +65,22 @@ func findLeader(endpoints []string) string {
 	return ""
 }
 
+// The user and system time of processes, from Linux's /proc; 0 on other systems.
+func cpuMicrosOf(pids []string) float64 {
+	total := 0.0
+	for _, pid := range pids {
+		stat, _ := os.ReadFile("/proc/" + pid + "/stat")
+		if fields := strings.Fields(string(stat)); len(fields) > 14 {
+			var user, system float64
+			fmt.Sscan(fields[13]+" "+fields[14], &user, &system)
+			total += (user + system) * 10000
+		}
+	}
+	return total
+}
+
 func main() {
+	pids := flag.String("pids", "", "the processes of the nodes, separated by commas")
 	endpoints := flag.String("endpoints", "", "the nodes, separated by commas")
 	clients := flag.Int("clients", 64, "clients, each with one request in flight")
 	connections := flag.Int("connections", 8, "connections that the clients share")
@@ -115,6 +130,10 @@ func main() {
 			}
 		}(i, pool[i%len(pool)])
 	}
+	time.Sleep(time.Until(start))
+	cpuBefore := cpuMicrosOf(strings.Split(*pids, ","))
+	time.Sleep(time.Until(end))
+	cpuMicros := cpuMicrosOf(strings.Split(*pids, ",")) - cpuBefore
 	group.Wait()
 
 	var all []float64
@@ -129,6 +148,7 @@ func main() {
 		"requestsPerSecond": int(float64(len(all)) / measured.Seconds()),
 		"p50Ms":             all[len(all)/2],
 		"p99Ms":             all[len(all)*99/100],
+		"cpuMicros":         cpuMicros / float64(len(all)),
 		"errors":            errors,
 	})
 }

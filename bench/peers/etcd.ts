@@ -1,4 +1,4 @@
-/** YCSB A on three etcd nodes. It needs Debian's etcd-server, golang-go and golang-etcd-server-dev. */
+/** A closed loop of clients on three etcd nodes. It needs Debian's etcd-server, golang-go and golang-etcd-server-dev. */
 import { execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdtempSync, rmSync } from 'node:fs';
@@ -7,17 +7,21 @@ import { join } from 'node:path';
 import { operationsOf } from '../../src/harness/bench/workload.js';
 import { packageRoot } from '../../src/harness/package-root.js';
 import { freePorts, releasePorts } from '../../src/harness/processes/free-ports.js';
-import type { Measurement, Run } from './measure.js';
+import type { Measurement, Run } from '../raftkvs/measure.js';
 
-/** The Go clients cycle through this many operations, which come from the generator that raftkvs gets. */
+/** Without a workload, the clients only write. */
+export type EtcdRun = Omit<Run, 'workload' | 'nodes'> & Partial<Pick<Run, 'workload'>>;
+
+/** The Go clients cycle through this many operations, which come from the generator that Ironkeel gets. */
 const operationCount = 200_000;
 
 /** The time for etcd to elect a leader and take the records. Its client would wait forever for a cluster that is gone. */
 const setUpMsMax = 90_000;
 
-const operationLines = (records: number): string => {
+const operationLines = ({ workload, records }: EtcdRun): string => {
+  if (workload === undefined) return Array.from({ length: records }, (_, i) => `write ${i}`).join('\n');
   const line = (kind: string) => (record: number) => ({ asked: `${kind} ${record}`, accept: () => true });
-  const next = operationsOf<string, unknown>('a', records, {
+  const next = operationsOf<string, unknown>(workload, records, {
     read: line('read'),
     write: line('write'),
     scan: line('read'),
@@ -25,22 +29,28 @@ const operationLines = (records: number): string => {
   return Array.from({ length: operationCount }, () => next().asked).join('\n');
 };
 
-/** Builds the load generator, and returns its path. Throws if a program that the comparison needs is missing. */
-export const buildEtcdLoad = (): string => {
-  const program = join(packageRoot, '.ironkeel', 'etcd-load');
+const program = join(packageRoot, '.ironkeel', 'etcd-load');
+let isBuilt = false;
+
+/** Builds the load generator, once. Throws if a program that the comparison needs is missing. */
+export const buildEtcdLoad = (): void => {
+  if (isBuilt) return;
   try {
     execFileSync('etcd', ['--version'], { stdio: 'ignore' });
-    execFileSync('go', ['build', '-o', program, join(packageRoot, 'bench/raftkvs/etcd-load.go')], {
+    execFileSync('go', ['build', '-o', program, join(packageRoot, 'bench/peers/etcd-load.go')], {
       env: { GOPATH: '/usr/share/gocode', ...process.env, GO111MODULE: 'off' },
     });
   } catch (cause) {
-    throw new Error('--etcd needs the packages etcd-server, golang-go and golang-etcd-server-dev', { cause });
+    throw new Error('The comparison with etcd needs the packages etcd-server, golang-go and golang-etcd-server-dev', {
+      cause,
+    });
   }
-  return program;
+  isBuilt = true;
 };
 
-/** Starts etcd, measures it with `program` from `buildEtcdLoad`, and stops it. */
-export const measureEtcd = async (program: string, run: Run): Promise<Measurement> => {
+/** Starts etcd, measures it, and stops it. */
+export const measureEtcd = async (run: EtcdRun): Promise<Measurement> => {
+  buildEtcdLoad();
   // etcd always writes a log. On tmpfs it is as close to an in-memory node as it gets.
   const directory = mkdtempSync(
     join(run.durable ? process.cwd() : process.platform === 'linux' ? '/dev/shm' : tmpdir(), 'etcd-'),
@@ -69,6 +79,7 @@ export const measureEtcd = async (program: string, run: Run): Promise<Measuremen
   try {
     const flags = [
       `-endpoints=${nodes.map(({ client }) => client).join()}`,
+      `-pids=${servers.map(({ server }) => server.pid).join()}`,
       `-clients=${run.clients}`,
       `-connections=${Math.min(run.clients, run.connections)}`,
       `-records=${run.records}`,
@@ -77,7 +88,7 @@ export const measureEtcd = async (program: string, run: Run): Promise<Measuremen
       `-measured=${run.seconds}s`,
     ];
     const timeout = setUpMsMax + 1000 * Math.ceil(run.warmUpSeconds + run.seconds);
-    return JSON.parse(execFileSync(program, flags, { input: operationLines(run.records), encoding: 'utf8', timeout }));
+    return JSON.parse(execFileSync(program, flags, { input: operationLines(run), encoding: 'utf8', timeout }));
   } finally {
     for (const { server } of servers) server.kill('SIGKILL');
     await Promise.all(servers.map(({ exited }) => exited));

@@ -1,0 +1,82 @@
+/** The rows of the report, and their Markdown. */
+import { medianOf } from '../../src/harness/bench/median.js';
+
+/** One measurement of one side. */
+export interface Figure {
+  readonly value: number;
+  /** CPU time of the servers, or of the command, for one operation. */
+  readonly cpuMicros?: number | undefined;
+}
+
+/** Ironkeel and its peer, measured one after the other. */
+export interface Pair {
+  readonly ours: Figure;
+  readonly peer: Figure;
+}
+
+/** What a row measures. A rate should be high, and everything else low. */
+export interface Row {
+  readonly title: string;
+  readonly peer: string;
+  readonly unit: '/s' | 'ms' | 's' | 'MB';
+  /** The ratio to the peer that the project aims for. */
+  readonly target?: number;
+}
+
+/** A number with three significant digits. */
+export const rounded = (n: number): string => Number(n.toPrecision(3)).toLocaleString('en-US');
+
+const cpuText = (micros: number): string => {
+  if (micros >= 1e6) return `${rounded(micros / 1e6)} s`;
+  return micros >= 1e3 ? `${rounded(micros / 1e3)} ms` : `${rounded(micros)} µs`;
+};
+
+const figureText = (figures: readonly Figure[], unit: Row['unit']): string => {
+  const value = `${rounded(medianOf(figures.map((figure) => figure.value)))}${unit === '/s' ? '' : ' '}${unit}`;
+  const cpu = figures.flatMap(({ cpuMicros }) => cpuMicros ?? []);
+  return cpu.length === 0 ? value : `${value} (${cpuText(medianOf(cpu))})`;
+};
+
+const targetText = ({ unit, target }: Row, ratio: number): string => {
+  if (target === undefined) return '';
+  const isMet = unit === '/s' ? ratio >= target : ratio <= target;
+  return `${unit === '/s' ? '≥' : '≤'} ${target}, ${isMet ? 'met' : 'missed'}`;
+};
+
+/** A Markdown table. The first of `lines` is its head. */
+export const markdownTable = ([head = [], ...body]: readonly (readonly string[])[]): string => {
+  const line = (cells: readonly string[]): string => `| ${cells.join(' | ')} |`.replaceAll('  ', ' ');
+  return [line(head), `|${'---|'.repeat(head.length)}`, ...body.map(line)].join('\n');
+};
+
+/** The medians of each row. Its ratio is the median of the rounds' ratios, which drifting machine speed affects least. */
+export const comparisonTable = (rounds: ReadonlyMap<Row, readonly Pair[]>): string =>
+  markdownTable([
+    ['Measurement', 'Ironkeel (CPU time)', 'Peer (CPU time)', 'Ratio (range)', 'Target'],
+    ...[...rounds].map(([row, pairs]) => {
+      const ratios = pairs.map(({ ours, peer }) => ours.value / peer.value);
+      const range = `${rounded(Math.min(...ratios))}–${rounded(Math.max(...ratios))}`;
+      const side = (name: keyof Pair): string =>
+        figureText(
+          pairs.map((pair) => pair[name]),
+          row.unit,
+        );
+      const ratio = medianOf(ratios);
+      return [
+        row.title,
+        side('ours'),
+        `${row.peer}: ${side('peer')}`,
+        `${rounded(ratio)} (${range})`,
+        targetText(row, ratio),
+      ];
+    }),
+  ]);
+
+/** `page` with `text` between the two comments that mark the part `name`. Throws if they are missing. */
+export const withPart = (page: string, name: string, text: string): string => {
+  const [opening, closing] = [`<!-- bench:report ${name} -->`, `<!-- end of ${name} -->`];
+  const start = page.indexOf(opening);
+  const end = page.indexOf(closing, start);
+  if (start < 0 || end < 0) throw new Error(`the page needs the lines "${opening}" and "${closing}"`);
+  return `${page.slice(0, start)}${opening}\n${text}\n${page.slice(end)}`;
+};

@@ -1,0 +1,22 @@
+/** CPU time and memory of processes, from Linux's /proc. */
+import { readFileSync } from 'node:fs';
+
+/** Linux reports CPU time in hundredths of a second. */
+const tickMs = 10;
+
+/** The sum of two adjacent fields of /proc/PID/stat, from the field `first` on, as proc(5) numbers them. */
+const timesMs = (pid: number | 'self' | undefined, first: number): number => {
+  const stat = readFileSync(`/proc/${pid}/stat`, 'utf8');
+  const fromThird = stat.slice(stat.lastIndexOf(')') + 2).split(' ');
+  return tickMs * (Number(fromThird[first - 3]) + Number(fromThird[first - 2]));
+};
+
+/** User and system time of all threads of a running process, and of its children that have exited. */
+export const cpuMsOf = (pid: number | undefined): number => timesMs(pid, 14) + timesMs(pid, 16);
+
+/** User and system time of this process's children that have exited. */
+export const childrenCpuMs = (): number => timesMs('self', 16);
+
+/** Resident memory in MB of 10^6 bytes. */
+export const residentMbOf = (pid: number | undefined): number =>
+  (1024 * Number(/VmRSS:\s+(\d+) kB/.exec(readFileSync(`/proc/${pid}/status`, 'utf8'))?.[1])) / 1e6;
