@@ -1,6 +1,6 @@
 /**
  * Measures Ironkeel beside its peers, and writes the tables and plots of docs/performance.md: `npm run bench:report`.
- * It needs Linux, Redis and etcd, and about 20 minutes. With `--only`, it prints its results and writes nothing.
+ * It needs Linux, Redis and etcd, and about 25 minutes. With `--only`, it prints its results and writes nothing.
  */
 import { readFileSync, writeFileSync } from 'node:fs';
 import { parseArgs } from 'node:util';

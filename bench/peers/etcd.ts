@@ -10,7 +10,7 @@ import { freePorts, releasePorts } from '../../src/harness/processes/free-ports.
 import type { Measurement, Run } from '../raftkvs/measure.js';
 
 /** Without a workload, the clients only write. */
-export type EtcdRun = Omit<Run, 'workload' | 'nodes'> & Partial<Pick<Run, 'workload'>>;
+export type EtcdRun = Omit<Run, 'workload' | 'nodes'> & { readonly workload?: Run['workload'] | undefined };
 
 /** The Go clients cycle through this many operations, which come from the generator that Ironkeel gets. */
 const operationCount = 200_000;

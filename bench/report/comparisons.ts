@@ -1,5 +1,5 @@
 /** What the report compares. Each comparison runs Ironkeel and then its peer. */
-import { benchedSystem, runBenchmark } from '../../src/cli/commands/bench/run-bench.js';
+import { type BenchRun, benchedSystem, runBenchmark } from '../../src/cli/commands/bench/run-bench.js';
 import type { MeasuredTime } from '../../src/system/tools/bench.js';
 import { type EtcdRun, measureEtcd } from '../peers/etcd.js';
 import { type Measurement, measure as measureRaftkvs, type Run } from '../raftkvs/measure.js';
@@ -30,12 +30,12 @@ const etcdWarmUpSecondsMax = 2;
 const etcdFigure = async (run: EtcdRun): Promise<Figure> =>
   figureOf(await measureEtcd({ ...run, warmUpSeconds: Math.min(run.warmUpSeconds, etcdWarmUpSecondsMax) }));
 
-const besideEtcd = (system: string, time: MeasuredTime, durable: boolean) => async (): Promise<Pair> => {
+/** etcd gets the same clients, times and storage. Its clients do not batch, so it keeps 64 of them if Ironkeel's do. */
+const besideEtcd = (system: string, change: Partial<BenchRun>) => async (): Promise<Pair> => {
   const benched = await benchedSystem(system);
-  const result = await runBenchmark(benched, {
+  const run: BenchRun = {
     ...writes,
-    ...time,
-    durable,
+    ...warm,
     application: benched.store?.application,
     check: 'inline',
     run: 'host',
@@ -44,11 +44,14 @@ const besideEtcd = (system: string, time: MeasuredTime, durable: boolean) => asy
     rate: undefined,
     timeoutMs: undefined,
     workload: undefined,
-  });
+    ...change,
+  };
+  const result = await runBenchmark(benched, run);
   if (result.violations > 0) throw new Error(`${system} reported a violation`);
+  const clients = run.bundle > 1 ? writes.clients : run.clients;
   return {
     ours: figureOf({ ...result, cpuMicros: result.replicaCpuMicrosPerRequest }),
-    peer: await etcdFigure({ ...writes, ...time, durable, connections: 8 }),
+    peer: await etcdFigure({ ...run, clients, durable: run.durable === true, connections: 8 }),
   };
 };
 
@@ -91,13 +94,19 @@ const raftkvsYcsb = async (): Promise<Pair> => {
 export const comparisons: Readonly<Record<string, Comparison>> = {
   version: single({ title: '`ironkeel --version`', peer: '`node -e 0`', unit: 'ms', target: 2 }, measureVersion),
   client: single({ title: '`ironkeel client get`', peer: '`node -e 0`', unit: 'ms', target: 2.5 }, measureClientGet),
-  first: single(etcdRow('IronRSM, first 5 s', 1), besideEtcd('ironrsm', firstSeconds, false)),
-  warm: single(etcdRow('IronRSM, warm', 2), besideEtcd('ironrsm', warm, false)),
-  durable: single(etcdRow('IronRSM, warm and durable', 1.5), besideEtcd('ironrsm', warm, true)),
+  first: single(etcdRow('IronRSM, first 5 s', 1), besideEtcd('ironrsm', firstSeconds)),
+  warm: single(etcdRow('IronRSM, warm', 2), besideEtcd('ironrsm', {})),
+  durable: single(etcdRow('IronRSM, warm and durable', 1.5), besideEtcd('ironrsm', { durable: true })),
+  unjudged: single(etcdRow('IronRSM, warm, `--check off`'), besideEtcd('ironrsm', { check: 'off' })),
+  batching: single(
+    etcdRow('IronRSM, warm, `--clients 8 --bundle 128`'),
+    besideEtcd('ironrsm', { clients: 8, bundle: 128 }),
+  ),
+  one: single(etcdRow('IronRSM, warm, `--clients 1`'), besideEtcd('ironrsm', { clients: 1 })),
   store: largeStore,
-  raft: single(etcdRow('Raft, warm'), besideEtcd('raft', warm, false)),
-  wormpaxos: single(etcdRow('WormPaxos, warm', 1), besideEtcd('wormpaxos', warm, false)),
-  groups: single(etcdRow('Replicated IronKV, one group, warm'), besideEtcd('ironkv-replicated', warm, false)),
+  raft: single(etcdRow('Raft, warm'), besideEtcd('raft', {})),
+  wormpaxos: single(etcdRow('WormPaxos, warm', 1), besideEtcd('wormpaxos', {})),
+  groups: single(etcdRow('Replicated IronKV, one group, warm'), besideEtcd('ironkv-replicated', {})),
   raftkvs: single(etcdRow('raftkvs, YCSB A, warm', 0.5), raftkvsYcsb),
   ironkv: single({ title: 'IronKV, one host, SET', peer: 'Redis', unit: '/s' }, ironkvSets),
 };

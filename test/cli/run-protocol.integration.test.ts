@@ -2,6 +2,7 @@
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { command, RawClient } from '../gateway/raw-client.js';
 import { Bench, lastJson, logLines } from './command-line.js';
+import { logModules } from './log-modules.js';
 
 let bench: Bench;
 beforeEach(() => {
@@ -9,25 +10,20 @@ beforeEach(() => {
 });
 afterEach(() => bench.clean());
 
-/** Tells on stderr of each module of a system that is loaded. */
-const tellModules = `data:text/javascript,${encodeURIComponent(`
-  import { register } from 'node:module';
-  register('data:text/javascript,' + encodeURIComponent(\`
-    import { writeSync } from 'node:fs';
-    export const load = (url, context, next) => {
-      if (url.includes('/dist/systems/')) writeSync(2, JSON.stringify({ event: 'loaded', url }) + '\\\\n');
-      return next(url, context);
-    };
-  \`));
-`)}`;
-
 describe('nodes that run their protocol by itself', () => {
   it('serve, and load no host code', async () => {
     const config = await bench.cluster(3, 'system: ironrsm\napplication: counter\n');
     const ids = ['a', 'b', 'c'];
     const flags = ['--in-memory', '--run', 'protocol', '--trace-dir', bench.folder];
     const nodes = ids.map((id) =>
-      bench.startWith({ execArgv: ['--import', tellModules] }, ['serve', '--config', config, '--node', id, ...flags]),
+      bench.startWith({ execArgv: ['--import', logModules('/dist/systems/')] }, [
+        'serve',
+        '--config',
+        config,
+        '--node',
+        id,
+        ...flags,
+      ]),
     );
     await Promise.all(nodes.map((node) => node.printed('"event":"ready"')));
     for (const expected of [1, 2, 3]) {

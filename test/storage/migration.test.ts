@@ -10,6 +10,7 @@ import {
   endPoint,
   type HostTypes,
   Inbox,
+  PersistentMap,
   type SystemDefinition,
 } from '../../src/index.js';
 import type { ProtocolRunner } from '../../src/refinement/run/protocol-runner.js';
@@ -184,5 +185,22 @@ describe('a wrong declaration of versions', () => {
     [{ current: 2, earlier: { 1: { revert: () => ({}) } } }, /revert without migrate/],
   ])('is refused when the system is defined: %j', (versions, message) => {
     expect(() => defineSystem({ ...v1.parts, versions })).toThrow(message);
+  });
+});
+
+describe('a recovered byte string', () => {
+  it.each([
+    [undefined, false],
+    [() => false, false],
+    [() => true, true],
+  ])('shares its buffer only if the system accepts that (%s)', async (acceptsByteViews, isShared) => {
+    const { protocol } = v1.parts;
+    const table = PersistentMap.of([['key', Uint8Array.of(1, 2)]]);
+    const init = (...args: Parameters<typeof protocol.init>) => ({ ...protocol.init(...args), table });
+    const build = defineSystem({ ...v1.parts, protocol: { ...protocol, init }, acceptsByteViews });
+    const { state } = await start(build, await killed(build, true));
+    const bytes = (state as { table: typeof table }).table.get('key') as Uint8Array;
+    expect([...bytes]).toEqual([1, 2]);
+    expect(bytes.buffer.byteLength > bytes.length).toBe(isShared);
   });
 });
