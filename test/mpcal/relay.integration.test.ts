@@ -4,9 +4,12 @@ import { mkdirSync, readdirSync, readFileSync, symlinkSync, writeFileSync } from
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, it } from 'vitest';
 import { packageRoot } from '../../src/harness/package-root.js';
-import { Bench, lastJson, type Running } from '../cli/command-line.js';
+import { plants } from '../../src/mpcal/plants.js';
+import { isCampaign, sized } from '../campaign-size.js';
+import { Bench, lastJson, logLines, type Running } from '../cli/command-line.js';
 import { relay } from './judged-cluster.js';
 
+const relayConfig = join(packageRoot, 'test/mpcal/relay/cluster.yaml');
 const plantLoader = join(packageRoot, 'dist/src/cli/plants/plant-loader.js');
 const timeoutMs = 600_000;
 
@@ -16,9 +19,9 @@ beforeEach(() => {
 });
 afterEach(() => bench.clean());
 
-const cluster = (extra = ''): Promise<string> => {
+const cluster = (extra = '', count = 2): Promise<string> => {
   bench.file('relay.tla', relay.spec);
-  return bench.cluster(2, `system: ./relay.tla\n${relay.deployment}${extra}`);
+  return bench.cluster(count, `system: ./relay.tla\n${relay.deployment}${extra}`);
 };
 
 const serveArguments = (config: string, id: string): string[] => {
@@ -114,6 +117,23 @@ it('refuses the step of a planted host, goes on with the understudy, and saves a
   expect(replayed.stdout).toContain('STATE_MISMATCH');
 });
 
+it('refuses a new node whose spec differs from the others, and names the line', { timeout: timeoutMs }, async () => {
+  const config = await cluster('', 3);
+  const otherSpec = bench.file('other.tla', relay.spec.replace('sent + 1', 'sent + 2'));
+  const other = bench.file('other.yaml', readFileSync(config, 'utf8').replace('relay.tla', 'other.tla'));
+  const [a, c] = [bench.startNode(config, 'a'), bench.startNode(other, 'c')];
+  // Neither of two nodes can tell which spec is the wrong one, so both wait.
+  await a.printed(`spec:ASender.send (${join(bench.folder, 'relay.tla')}:28)`);
+  expect(a.stderr + c.stderr).not.toContain('"event":"ready"');
+
+  bench.startNode(config, 'b');
+  const { code, stderr } = await c.ended;
+  expect(code).toBe(2);
+  expect(logLines(stderr).find(({ event }) => event === 'excluded')?.message).toContain(
+    `spec:ASender.send (${otherSpec}:28)`,
+  );
+});
+
 it('reports mistakes with exit code 2, and overwrites no file of the user', { timeout: timeoutMs }, async () => {
   const config = await cluster();
   bench.file('relay.ts', 'mine');
@@ -127,3 +147,25 @@ it('reports mistakes with exit code 2, and overwrites no file of the user', { ti
   expect(code).toBe(2);
   expect(stderr).toMatch(/^ironkeel: \S+relay\.tla:\d+:\d+: the variable queues is written from two nodes/);
 });
+
+it('catches the planted bugs of the generator and the resources', { timeout: timeoutMs }, async () => {
+  const own = plants.filter(({ needs }) => needs.every((word) => relay.deployment.includes(word)));
+  const chosen = sized(
+    own.filter(({ id }) => id === 'M1'),
+    own,
+  );
+  const only = chosen.map(({ id }) => id).join(',');
+  const { code, stdout } = await bench.run('plants', relayConfig, '--only', only, '--jobs', '1', '--json');
+  const bugs = chosen.filter(({ checks }) => checks.length > 0).length;
+  expect(lastJson(stdout)).toMatchObject({ caught: bugs, controls: chosen.length - bugs, falseAlarms: 0 });
+  expect(code).toBe(0);
+});
+
+it.runIf(isCampaign).each(['host', 'protocol'])(
+  'is simulated with all faults, running its %s',
+  { timeout: timeoutMs },
+  async (runner) => {
+    const { code, stdout } = await bench.run('simulate', relayConfig, '--seed', '1', '--runs', '10', '--run', runner);
+    expect(code, stdout).toBe(0);
+  },
+);

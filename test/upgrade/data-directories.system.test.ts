@@ -8,9 +8,11 @@ import { versionedSystem } from '../../bench/fixtures/versioned-system.js';
 import { readCounterexample } from '../../src/checks/counterexamples/counterexample.js';
 import { loadCluster } from '../../src/cli/cluster-config.js';
 import { systemNamed } from '../../src/cli/systems/systems.js';
+import { contextOf, toolsOf } from '../../src/cli/tool-context.js';
 import type { ActionRecord } from '../../src/host/action-record.js';
 import * as ironkeel from '../../src/index.js';
 import { readSnapshotFile } from '../../src/system/snapshots/snapshots.js';
+import type { StoreClient, StoreTool } from '../../src/system/tools/store.js';
 import { KvStoreClient } from '../../systems/ironkv/index.js';
 import { CounterClient, KvClient, RsmClient } from '../../systems/ironrsm/index.js';
 import { expectedOf, jsonIn, must, rowsOf, unpackedFixtures } from './fixtures.js';
@@ -19,7 +21,10 @@ import { RecoveredCluster } from './recovered-cluster.js';
 const clusters = rowsOf(({ clusters }) => clusters);
 const patient = { timeoutMs: 100_000 };
 
-const readsBack = async (store: KvClient | KvStoreClient, values: StoredCluster['values'] = {}): Promise<void> => {
+const readsBack = async (
+  store: KvClient | KvStoreClient | StoreClient,
+  values: StoredCluster['values'] = {},
+): Promise<void> => {
   const read = async (key: string) => {
     const value = must(await store.get(Buffer.from(key, 'latin1'), patient));
     return [key, value === null ? null : Buffer.from(value).toString('latin1')];
@@ -32,6 +37,11 @@ const readsBack = async (store: KvClient | KvStoreClient, values: StoredCluster[
 const servesAll = async (cluster: RecoveredCluster, { system, values, count }: StoredCluster): Promise<void> => {
   if (system === 'ironkv') {
     const store = must(await KvStoreClient.open(cluster.clientOptions));
+    await readsBack(store, values).finally(() => store.close());
+  } else if (system === 'raftkvs') {
+    const tool = (await toolsOf(cluster.loaded.system)).store as StoreTool;
+    const context = { ...contextOf(cluster.loaded), socket: cluster.clientOptions };
+    const store = must(await tool.open(context, patient.timeoutMs));
     await readsBack(store, values).finally(() => store.close());
   } else if (system === 'ironrsm') {
     const client = must(await RsmClient.open(cluster.clientOptions));
