@@ -58,6 +58,23 @@ describe('a cluster whose nodes lose their power, and whose disks fail', () => {
     const found = { code: 'NOT_BACK', check: 'LIVE' };
     expect(await simulate(lockSimulation, { ...options, seed: 2 })).toMatchObject({ found });
   });
+
+  it('has lost data if it ignores a full disk, even where a torn write is the first to show it', async () => {
+    const { write } = SimulatedDisk.prototype;
+    vi.spyOn(SimulatedDisk.prototype, 'write').mockImplementation(function (this: SimulatedDisk, ...given) {
+      try {
+        return write.apply(this, given);
+      } catch {
+        return given[3];
+      }
+    });
+    const strengths = { ...noFaults(), power: 1, disk: 10 };
+    // In seed 3 an earlier power failure is innocent. In seed 21 the torn write follows the dropped one.
+    for (const seed of [1, 2, 3, 21]) {
+      const { found } = await simulate(lockSimulation, { ...options, seed, strengths });
+      expect(found).toMatchObject({ code: 'NOT_RECOVERED', check: 'DUR' });
+    }
+  });
 });
 
 describe('a simulated disk', () => {

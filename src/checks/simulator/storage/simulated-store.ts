@@ -138,7 +138,7 @@ export class SimulatedStore<T extends HostTypes> {
   /** The last steps of the running process that were appended, and that took place. */
   #appendedStep = 0;
   #durableStep = 0;
-  /** The disk as it was when the power failed last. */
+  /** The disk as it was when the power failed, until a process has recovered from that failure. */
   #cut: SimulatedDisk | undefined;
   readonly #parts: SimulatedStoreParts<T>;
   readonly #limits: Pick<KeptParts<T>, 'recordBytesMax' | 'heldMax' | 'heldBytesMax' | 'preallocatedBytes'>;
@@ -187,7 +187,9 @@ export class SimulatedStore<T extends HostTypes> {
     const found = E.isLeft(store)
       ? store
       : KeptNode.resume(store.right, parts, currentReplay(parts.definition, parts.constants));
-    const kept = E.isLeft(found) ? found : found.right.begin();
+    if (E.isLeft(found)) return this.#notBegun(messageOf(found.left));
+    this.#cut = undefined;
+    const kept = found.right.begin();
     if (E.isRight(kept)) {
       this.#kept = kept.right;
       this.life = kept.right.store.life;
@@ -269,12 +271,12 @@ export class SimulatedStore<T extends HostTypes> {
     const { definition, constants, me, guarded } = this.#parts;
     this.#examined = undefined;
     if (E.isLeft(found)) return this.#notBegun(found.left);
+    this.#cut = undefined;
     const { store } = found.right;
     if (this.#lives.size > 0 && !this.#lives.has(store.life) && definition.returning !== undefined) {
       this.#state = definition.returning.from(definition.refinement.protocol.init(constants, me), store.life);
       this.#waiting = [];
       this.#loss = undefined;
-      this.#cut = undefined;
       this.isSpoiled = false;
       this.#lives.add(store.life);
       guarded?.onGoal(storageGoals.rejoin);
@@ -394,11 +396,17 @@ export class SimulatedStore<T extends HostTypes> {
     return E.isLeft(found) ? E.left(messageOf(found.left)) : found;
   }
 
-  /** The node does not come back, since the power failed on `cut`: would it, without the leavings of its last write? */
+  /**
+   * The node does not recover after the power failed on `cut`. A torn write is to blame only if the node would recover
+   * both without its unsynced writes and with all of them. Otherwise the WAL had a gap before, and data is lost.
+   */
   #refusal(why: string, cut: SimulatedDisk | undefined): E.Either<Violation, never> {
     // A file that is gone is lost, and nothing that was left.
-    const isLeavings = cut !== undefined && !why.includes(isMissing) && E.isRight(this.#recovered(cleared(cut)));
-    return isLeavings
+    const isTorn =
+      cut !== undefined &&
+      !why.includes(isMissing) &&
+      [cleared(cut), cut.afterWriteBack()].every((disk) => E.isRight(this.#recovered(disk)));
+    return isTorn
       ? violated('NOT_BACK', 'a node comes back whatever a power failure left of its last writes', { why })
       : notRecovered({ why });
   }
