@@ -42,6 +42,16 @@ it('hands the strengths to the simulator', async () => {
   expect(await losses(2)).toBeGreaterThan(0);
 });
 
+it('adds triggers for the allowed faults, and refuses an event that the system does not have', async () => {
+  const system = await lock.simulated();
+  const isolating = (after: string) =>
+    steered(system, { strengths: 0, triggers: [{ after, fault: 'isolate', chance: 1 }] });
+  const allowed = await simulate(isolating('accept'), { ...run, faults: ['partition'] });
+  expect(allowed.reached['isolate after accept']).toBeGreaterThan(0);
+  expect((await simulate(isolating('accept'), run)).faultsFired.partition).toBe(0);
+  expect(() => isolating('acept')).toThrow('triggers names "acept"');
+});
+
 it('sets parameters and options of IronRSM and IronKV', async () => {
   const parameters = { sessionsMax: 5 };
   const rsm = steered(await ironrsm.simulated(), { parameters, systemOptions: { app: 'counter' } });

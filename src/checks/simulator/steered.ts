@@ -1,5 +1,7 @@
 /** Applies a plant's steering to a simulated system. */
 import type { ModelOf, SystemTypes } from '../../refinement/system-types.js';
+import { eventsOf } from './events.js';
+import type { Trigger } from './faults/triggers.js';
 import type { SimulatedSystem } from './simulated-system.js';
 import type { Steering } from './steering.js';
 import { systemOptionsOf, withAliases } from './system-options.js';
@@ -14,16 +16,30 @@ const withoutInvariants = <T extends SystemTypes>(model: ModelOf<T>, names: read
   return { ...model, invariants: model.invariants.filter(({ name }) => !names.includes(name)) };
 };
 
+const withTriggers = <T extends SystemTypes>(
+  system: SimulatedSystem<T>,
+  added: readonly Trigger[],
+): readonly Trigger[] => {
+  const known = eventsOf(system);
+  const unknown = added.find(({ after }) => !known.includes(after));
+  if (unknown !== undefined)
+    throw new Error(
+      `triggers names "${unknown.after}", which is not an event of the system: choose from "${known.join('", "')}"`,
+    );
+  return [...added, ...(system.triggers ?? [])];
+};
+
 /** The system with the steering applied to all of its runs. Options given for a run take precedence. */
 export const steered = <T extends SystemTypes>(
   system: SimulatedSystem<T>,
   steering: Steering | undefined,
 ): SimulatedSystem<T> => {
   if (steering === undefined) return system;
-  const { parameters, clients, withoutInvariants: invariants = [], withoutChecks = [] } = steering;
+  const { parameters, clients, triggers, withoutInvariants: invariants = [], withoutChecks = [] } = steering;
   return {
     ...system,
     steering,
+    triggers: triggers === undefined ? system.triggers : withTriggers(system, triggers),
     draw: (random, run) =>
       system.draw(random, {
         ...run,

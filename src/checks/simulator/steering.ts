@@ -1,5 +1,6 @@
 /** Steering: options that narrow a simulation, so that the situation a planted bug needs comes up often. */
 import type { FaultSteering } from './faults/faults.js';
+import type { Trigger } from './faults/triggers.js';
 import type { OptionalCheck } from './optional-check.js';
 import type { Random } from './random.js';
 import type { SystemOptions } from './system-options.js';
@@ -23,6 +24,8 @@ export interface Steering<P = Record<string, number>, O = SystemOptions> extends
   readonly systemOptions?: O;
   /** The number of clients, for a system that reads `DrawOptions.clients`. */
   readonly clients?: number;
+  /** Triggers in addition to the system's own. A trigger whose fault the run does not allow stays off. */
+  readonly triggers?: readonly Trigger[];
   /** The size of a simulated datagram; 1400 by default. */
   readonly datagramBytesMax?: number;
   /** Names of cluster invariants that are not checked. */

@@ -17,6 +17,7 @@ const hasOlderOnQuorum = (r: Raft): boolean => {
 /** The rare steps that a campaign must reach, by name. */
 export const coreEvents: Readonly<Record<string, Event>> = {
   'leader changed': (_, after, action) => action === 'becomeLeader' && after.term > 1,
+  'election started': (before, after) => after.role === 'candidate' && after.term > before.term,
   'vote granted': (before, after) =>
     after.role === 'follower' && after.votedFor !== before.votedFor && after.votedFor !== null,
   'conflicting entries replaced': (before, after, action) =>

@@ -1,9 +1,8 @@
 /** A system's simulation with its types closed: what campaigns, tables and worker threads hold. */
 import type { SystemTypes } from '../../../refinement/system-types.js';
-import { actionNamesOf } from '../action-names.js';
 import { type CanaryReport, tryCanaries } from '../canary.js';
 import { sureOfTheEnd } from '../endless.js';
-import { syncEvent } from '../faults/triggers.js';
+import { eventsOf } from '../events.js';
 import type { RunOptions, RunResult } from '../run-result.js';
 import type { Claims, SimulatedSystem } from '../simulated-system.js';
 import { simulate } from '../simulator.js';
@@ -20,10 +19,6 @@ export interface Simulation {
   /** The system's current protocol version; 1 if absent. */
   readonly protocolVersion?: number | undefined;
 }
-
-const eventsOf = <T extends SystemTypes>({ definition, goals }: SimulatedSystem<T>): readonly string[] => [
-  ...new Set([...actionNamesOf(definition), ...goals, syncEvent]),
-];
 
 /** The simulation of `system`. */
 export const simulationOf = <T extends SystemTypes>(system: SimulatedSystem<T>): Simulation => ({
