@@ -111,12 +111,13 @@ export const plants: readonly Plant[] = [
         `|| to !== this.group.address || ${isRepeated('this.machine.host')})`,
       ),
     ],
-    // The network loses nothing, so only a change of leader can lose an acknowledgement.
+    // The only fault cuts a leader off as it relays a packet, so the acknowledgement is lost with the leader.
     hunt: {
       ...hunt,
-      faults: [],
-      parameters: { electionTimeoutMs: 4000, heartbeatPeriodMs: 2000, commitNoticeMs: 0, resendMsMax: 4000 },
-      systemOptions: { ...moving, handOvers: true },
+      faults: ['partition'],
+      strengths: 0,
+      triggers: [{ after: 'packet relayed', fault: 'isolate', chance: 0.3 }],
+      parameters: { electionTimeoutMs: 300, heartbeatPeriodMs: 150, resendMsMax: 4000 },
     },
   },
   {

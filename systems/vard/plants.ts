@@ -136,15 +136,18 @@ const ofElections: readonly Plant[] = [
       inHost('consensus', "s.send(source, { tag: 'outdated', term: s.term });", '{}'),
       inHost('elections', "s.send(source, { tag: 'outdated', term: s.term });", '{}'),
     ],
+    // A leadership transfer skips the pre-vote, so a successor that is cut off as it campaigns raises its term alone.
+    // Runs are short, because the next election would bring the others up to that term.
     hunt: {
-      runs: 300,
-      steps: 200,
+      runs: 600,
+      steps: 120,
       nodes: 3,
       clients: 1,
-      faults: ['one-way', 'loss'],
-      strengths: { 'one-way': 4, loss: 1 },
+      faults: ['partition'],
+      strengths: { partition: 0 },
+      triggers: [{ after: 'election started', fault: 'isolate', chance: 0.7 }],
       handOvers: true,
-      parameters: { electionTimeoutMs: 60, heartbeatPeriodMs: 50 },
+      parameters: { electionTimeoutMs: 40, heartbeatPeriodMs: 30 },
     },
   },
 ];

@@ -65,6 +65,11 @@ export const memberPlants: readonly Plant[] = [
       { file: protocol('roster'), find: 'const cut = s.moves.filter(isCut);', replace: 'const cut = [];' },
       { file: host('members'), find: 'this.#mover.cutMovesToLeavers();', replace: '' },
     ],
-    hunt,
+    hunt: {
+      ...hunt,
+      faults: ['loss', 'delay'],
+      strengths: 0.5,
+      systemOptions: { changingShare: 1, busyAdministrators: true },
+    },
   },
 ];

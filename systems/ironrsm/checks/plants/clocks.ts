@@ -12,7 +12,7 @@ const wrongDates: RsmHunt = {
 };
 
 /** Delayed requests arrive after their clients gave up. With one replica, every lost millisecond stays lost. */
-const impatientClients: RsmHunt = {
+export const impatientClients: RsmHunt = {
   runs: 100,
   steps: 1500,
   nodes: 1,

@@ -21,13 +21,20 @@ const someOnlyRead = {
   strengths: 1,
 } satisfies Partial<RsmHunt>;
 
-/** Clients soon read what others wrote. The invariant on reads is off, so a later check must catch the bug. */
-const cutOff: RsmHunt = {
+/** A leader is isolated while it serves reads. A timed partition rarely separates the leader from both followers. */
+const isolatedLeader: RsmHunt = {
   runs: 300,
   steps: 1500,
   nodes: 3,
   faults: ['partition'],
   ...someOnlyRead,
+  strengths: { partition: 0 },
+  triggers: [{ after: 'read answered without the log', fault: 'isolate', chance: 0.1 }],
+};
+
+/** Clients soon read what others wrote. The invariant on reads is off, so a later check must catch the bug. */
+const cutOff: RsmHunt = {
+  ...isolatedLeader,
   systemOptions: { ...someOnlyRead.systemOptions, oneKey: true },
   withoutInvariants: ['a read is answered by who has executed all that was chosen when it was asked'],
 };
@@ -80,7 +87,7 @@ export const readPlants: readonly RsmPlant[] = [
       { file: protocol('reads'), find: 'round: successor(round), opn', replace: 'round: Math.max(round, 1), opn' },
       { file: host('reads'), find: 'round: this.round + 1, opn', replace: 'round: Math.max(this.round, 1), opn' },
     ],
-    hunt: { ...deposed, systemOptions: mostlyReads },
+    hunt: isolatedLeader,
   },
   {
     id: 'RD3',

@@ -1,4 +1,5 @@
 /** Bugs of sessions: what is executed, how often, and until when. */
+import { impatientClients } from './clocks.js';
 import { counterOnly, host, hostFile, library, long, protocol, quick, type RsmPlant, withoutFolds } from './places.js';
 
 /** In the order of their numbers. */
@@ -179,7 +180,7 @@ export const sessionPlants: readonly RsmPlant[] = [
         replace: '!this.executor.sessions.live.has(session)',
       },
     ],
-    hunt: quick,
+    hunt: { ...quick, nodes: 3, faults: ['stranger'], strengths: 10 },
   },
   {
     id: 'R55',
@@ -209,7 +210,7 @@ export const sessionPlants: readonly RsmPlant[] = [
     id: 'R56',
     title: "a new leader stamps batches with its own clock instead of the log's time",
     seenIn: 'no known case; a risk of request deadlines',
-    planted: 'protocol and host; short client timeouts, clocks that jump ahead',
+    planted: 'protocol and host; short client timeouts, frequent leadership transfers',
     checks: ['LIN'],
     patches: [
       {
@@ -219,12 +220,20 @@ export const sessionPlants: readonly RsmPlant[] = [
       },
       { file: host('proposer'), find: 'this.ahead = Math.max(this.ahead, ahead);', replace: 'this.ahead = 0;' },
     ],
+    // The log's time stands still under a new leader whose clock is behind, so a delayed request outlives its deadline.
+    // Clients mostly read, because a session's next write raises its floor, which discards the delayed request.
     hunt: {
-      runs: 400,
-      steps: 1500,
+      ...impatientClients,
       nodes: 3,
-      faults: ['partition', 'delay', 'jump'],
-      systemOptions: { impatientShare: 0.9 },
+      faults: ['delay'],
+      strengths: { delay: 3 },
+      systemOptions: {
+        ...impatientClients.systemOptions,
+        app: 'kv',
+        workload: 'mostly reads',
+        oneKey: true,
+        handOvers: true,
+      },
     },
   },
   {

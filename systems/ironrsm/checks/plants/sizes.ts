@@ -51,6 +51,6 @@ export const sizePlants: readonly Plant[] = [
         replace: 'this.#end > this.#heldBytesMax) { this.flush(); this.#durableBlock = this.#block; }',
       },
     ],
-    hunt: crashes,
+    hunt: { ...crashes, nodes: 3, faults: ['power'], strengths: 10 },
   },
 ];

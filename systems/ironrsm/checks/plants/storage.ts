@@ -8,6 +8,9 @@ const notCompared: Partial<RsmHunt> = { withoutChecks: ['recovered state'] };
 /** A hole in the unsynced writes keeps the node from recovering, which could be reported first. */
 const noHoles: Partial<RsmHunt> = { withoutChecks: ['torn writes'] };
 
+/** Disks fail in every run, and a power failure soon shows what they hold. */
+const failingDisks: RsmHunt = { ...crashes, faults: ['power', 'disk'], strengths: { power: 2, disk: 10 } };
+
 /** What a node promises and does must be on its disk before others hear of it. */
 const order: readonly RsmPlant[] = [
   {
@@ -111,7 +114,7 @@ const failures: readonly RsmPlant[] = [
     planted: 'the WAL; power failures leave no holes',
     checks: ['DUR'],
     patches: [{ file: 'src/host/journal/writer.js', find: 'error !== null && !isClosed', replace: 'false' }],
-    hunt: { ...crashes, faults: ['restart', 'disk'], ...noHoles },
+    hunt: { ...failingDisks, ...noHoles },
   },
   {
     id: 'R14',
@@ -127,7 +130,7 @@ const failures: readonly RsmPlant[] = [
           'writeAll(this.#disk, this.#handle, this.#buffer, digestBytes, this.#end); } catch (error) { if (true) {} else',
       },
     ],
-    hunt: crashes,
+    hunt: failingDisks,
   },
 ];
 
