@@ -120,7 +120,7 @@ const runPhases = async (cluster: ProcessCluster, run: FailoverRun): Promise<Omi
       events.push({ name: `${role} killed`, time: secondsAt(performance.now()) });
       await node.end('SIGKILL');
       await phase(run.phaseSeconds);
-      events.push({ name: `${role} back`, time: secondsAt(performance.now()) });
+      events.push({ name: `${role} started`, time: secondsAt(performance.now()) });
       await cluster.restart(node);
       await phase(run.phaseSeconds);
     }
