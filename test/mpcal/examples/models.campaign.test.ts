@@ -3,17 +3,26 @@ import { describe, expect, it } from 'vitest';
 import { checkModel, exampleNames, type Model, violatedIn } from './models.js';
 
 describe('the Modular PlusCal examples', () => {
-  it.each<Model>([...exampleNames.map((name) => ({ name, config: name })), { name: 'raftkvs', config: 'elections' }])(
-    '$name keeps its properties in the model $config',
-    async (model) => {
-      expect(await checkModel(model)).toMatchObject({ complete: true, violations: [] });
-    },
-  );
+  it.each<Model>([
+    ...exampleNames.map((name) => ({ name, config: name })),
+    ...['elections', 'failover'].map((config) => ({ name: 'raftkvs', config }) as const),
+  ])('$name keeps its properties in the model $config', async (model) => {
+    expect(await checkModel(model)).toMatchObject({ complete: true, violations: [] });
+  });
 
   it.each<[string, Model]>([
     [
       'a snapshot without its sessions',
       { name: 'raftkvs', property: 'StoresAgree', bug: ['sessions := m.sessions; ', ''] },
+    ],
+    [
+      'a follower that keeps the conflicting entry of an earlier leader',
+      {
+        name: 'raftkvs',
+        config: 'failover',
+        property: 'CommittedOnQuorum',
+        bug: ['Holds(l, prev + Len(new), new[Len(new)].term)', 'prev + Len(new) <= LastIndex(l)'],
+      },
     ],
     [
       'an arbiter that promotes a replica before it has the data',
