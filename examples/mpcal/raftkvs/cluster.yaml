@@ -25,7 +25,7 @@ deployment:
       create: [key, value]
       cad: [key, old]
     model: kv
-  invariants: [OneLeaderPerTerm, CommittedEntriesAgree, CommittedOnQuorum, LeadersAreComplete, StoresAgree]
+  invariants: [OneLeaderPerTerm, CommittedEntriesAgree, CommittedOnQuorum, LeadersAreComplete, StoresAgree, AckedWasSent]
   simulation:
     nodes: [3, 5]
     constants: { BatchMax: 2, LogMax: 4, HeartbeatMs: 15 }

@@ -44,6 +44,7 @@ describe('the Modular PlusCal examples', () => {
       { constants: { TermMax: 2, IndexMax: 1 } },
     ],
     ['raftkvs', 'StoresAgree', ['if (done) {', 'if (done /\\ role = "leader") {']],
+    ['raftkvs', 'AckedWasSent', ['number |-> m.number,', 'number |-> m.number + 1,']],
     ['raftkvs', 'RepliesAreCorrect', ['"create" -> old = Nil', '"create" -> old # Nil']],
     ['raftkvs', 'MessagesAreWellFormed', ['"vote", from |-> self', '"vote", extra |-> 1, from |-> self']],
   ])('a bug in %s violates %s', async (name, property, bug, changes) => {
