@@ -1,4 +1,6 @@
-/** A closed loop of clients on three etcd nodes. It needs Debian's etcd-server, golang-go and golang-etcd-server-dev. */
+/**
+ * A closed loop of clients on three etcd nodes. It needs Debian's etcd-server, golang-go and golang-etcd-server-dev.
+ */
 import { execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdtempSync, rmSync } from 'node:fs';
@@ -15,7 +17,9 @@ export type EtcdRun = Omit<Run, 'workload' | 'nodes'> & { readonly workload?: Ru
 /** The Go clients cycle through this many operations, which come from the generator that Ironkeel gets. */
 const operationCount = 200_000;
 
-/** The time for etcd to elect a leader and take the records. Its client would wait forever for a cluster that is gone. */
+/**
+ * The time for etcd to elect a leader and take the records. Its client would wait forever for a cluster that is gone.
+ */
 const setUpMsMax = 90_000;
 
 const operationLines = ({ workload, records }: EtcdRun): string => {

@@ -49,7 +49,9 @@ export const markdownTable = ([head = [], ...body]: readonly (readonly string[])
   return [line(head), `|${'---|'.repeat(head.length)}`, ...body.map(line)].join('\n');
 };
 
-/** The medians of each row. Its ratio is the median of the rounds' ratios, which drifting machine speed affects least. */
+/**
+ * The medians of each row. Its ratio is the median of the rounds' ratios, which drifting machine speed affects least.
+ */
 export const comparisonTable = (rounds: ReadonlyMap<Row, readonly Pair[]>): string =>
   markdownTable([
     ['Measurement', 'Ironkeel (CPU time)', 'Peer (CPU time)', 'Ratio (range)', 'Target'],
