@@ -424,14 +424,27 @@ export const digestOf = (bytes: Uint8Array): Uint8Array => {
   return digest;
 };
 
+/** The two halves of the digest that is being computed. */
+const halves = new Int32Array(2);
+
 /**
- * A function of its own, with nothing after the loop. If the first value is long, V8 compiles the loop before any code
- * after it has run, and would then deoptimize there on every call.
+ * Bytes for one call of `mixPairs`. In a longer loop, V8 would compile the function before the code after the loop has
+ * ever run, and then deoptimize there on every call.
  */
-const mixed = (value: Uint8Array, seed: number, multiplier: number): number => {
-  let mix = seed;
-  for (let i = 0; i < value.length; i++) mix = Math.imul(mix ^ (value[i] as number), multiplier);
-  return mix;
+const mixedBytesMax = 256;
+
+/** Two bytes in a round, for half as many of the loop's own checks. States hold the results: they must not change. */
+const mixPairs = (value: Uint8Array, start: number, end: number): void => {
+  let a = halves[0] as number;
+  let b = halves[1] as number;
+  for (let i = start; i < end; i += 2) {
+    const first = value[i] as number;
+    const second = value[i + 1] as number;
+    a = Math.imul(Math.imul(a ^ first, 0x85ebca6b) ^ second, 0x85ebca6b);
+    b = Math.imul(Math.imul(b ^ first, 0xc2b2ae35) ^ second, 0xc2b2ae35);
+  }
+  halves[0] = a;
+  halves[1] = b;
 };
 
 /**
@@ -439,9 +452,18 @@ const mixed = (value: Uint8Array, seed: number, multiplier: number): number => {
  * client with a bug does. 53 bits mixed as in MurmurHash3; not made to withstand an adversary.
  */
 export const requestDigest = (value: Uint8Array): number => {
-  // States hold these digests, so the results must not change.
-  let a = mixed(value, 0x9747b28c ^ value.length, 0x85ebca6b | 0);
-  let b = mixed(value, 0x41c6ce57, 0xc2b2ae35 | 0);
+  const { length } = value;
+  let a = 0x9747b28c ^ length;
+  let b = 0x41c6ce57;
+  if (length % 2 === 1) {
+    a = Math.imul(a ^ (value[0] as number), 0x85ebca6b);
+    b = Math.imul(b ^ (value[0] as number), 0xc2b2ae35);
+  }
+  halves[0] = a;
+  halves[1] = b;
+  for (let i = length % 2; i < length; i += mixedBytesMax) mixPairs(value, i, Math.min(i + mixedBytesMax, length));
+  a = halves[0];
+  b = halves[1];
   a = Math.imul(a ^ (a >>> 16), 0x85ebca6b) ^ Math.imul(b ^ (b >>> 13), 0xc2b2ae35);
   b = Math.imul(b ^ (b >>> 16), 0x85ebca6b) ^ Math.imul(a ^ (a >>> 13), 0xc2b2ae35);
   return (b & 0x1f_ffff) * 0x1_0000_0000 + (a >>> 0);

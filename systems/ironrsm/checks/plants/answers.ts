@@ -13,8 +13,8 @@ export const answerPlants: readonly RsmPlant[] = [
     patches: [
       {
         file: library('shared/requests'),
-        find: 'i < value.length; i++) mix =',
-        replace: 'i < Math.min(4 - (value.length % 2), value.length); i++) mix =',
+        find: 'Math.min(i + mixedBytesMax, length)',
+        replace: 'Math.min(4 - (length % 2), length)',
       },
     ],
     hunt: { ...quick, systemOptions: { ...counterOnly, alwaysMisused: true } },
