@@ -4385,6 +4385,7 @@ interface NodeDefinition<T extends HostTypes> {
   readonly stateVersion?: number;
   readonly varying?: readonly string[];
   readonly toleratesClockLeap?: (state: T["state"]) => boolean;
+  readonly acceptsByteViews?: (constants: T["constants"]) => boolean;
   readonly health?: (state: T["state"]) => NodeHealth;
   readonly answersFirst?: AnswersFirst<T["message"]>;
   readonly service?: (constants: T["constants"]) => ServiceCheck<T>;
@@ -5164,6 +5165,7 @@ declare class PersistentMap<K extends MapKey, V> extends MapValue<K, V> {
   put(key: K, value: V): PersistentMap<K, V>;
   delete(key: K): PersistentMap<K, V>;
   withMutations(change: (draft: MapDraft<K, V>) => void): PersistentMap<K, V>;
+  mapValues<W>(change: (value: V) => W): PersistentMap<K, W>;
   diff(other: MapValue<K, V>): readonly K[];
   diffBeside(before: MapValue<K, V>, other: MapValue<K, V>, otherBefore: MapValue<K, V>, onReplaced: OnReplaced<V>): ChangedKeys<K> | undefined;
   equals(other: MapValue<K, V>, equal: (a: V, b: V) => boolean): boolean;
@@ -6884,7 +6886,7 @@ type ServiceMessage = {
   readonly tag: "upgrade";
   readonly version: number;
 };
-type ServiceNodes<T extends EngineTypes> = Required<Pick<NodeDefinition<T>, SharedPart$refinement>> & Pick<NodeDefinition<T>, "openerOf">;
+type ServiceNodes<T extends EngineTypes> = Required<Pick<NodeDefinition<T>, SharedPart$refinement>> & Pick<NodeDefinition<T>, "openerOf" | "acceptsByteViews">;
 type ServiceParameters = ParametersIn<typeof serviceParameterTable>;
 type ServiceParts<T extends EngineTypes> = Required<Pick<SystemParts<T>, SharedPart>>;
 interface ServiceRefinement<S, M extends Tagged, G, Spec, SpecStep> {
@@ -7476,6 +7478,7 @@ interface Steering<P = Record<string, number>, O = SystemOptions> extends FaultS
   readonly parameters?: ParameterChoices<P>;
   readonly systemOptions?: O;
   readonly clients?: number;
+  readonly triggers?: readonly Trigger[];
   readonly datagramBytesMax?: number;
   readonly withoutInvariants?: readonly string[];
   readonly withoutChecks?: readonly OptionalCheck[];
@@ -7783,6 +7786,7 @@ interface SystemDefinition<T extends HostTypes> {
   readonly stateVersion?: NodeDefinition<T>["stateVersion"];
   readonly varying?: NodeDefinition<T>["varying"];
   readonly toleratesClockLeap?: NodeDefinition<T>["toleratesClockLeap"];
+  readonly acceptsByteViews?: NodeDefinition<T>["acceptsByteViews"];
   readonly health?: {
     readonly host?: Hosted<T>["health"];
     readonly state?: NodeDefinition<T>["health"];
@@ -9410,7 +9414,7 @@ declare const head: (s: Data) => Data;
 declare const healthFrom: (parts: HealthParts) => NodeHealth;
 declare const holds: Check;
 declare const hostModel: <T extends HostTypes>(parts: HostModelParts<T>) => SuccessorModel<HostedState<T>, HostedStep<T>>;
-declare const hostedBy: <T extends ActionTypes>({ protocol, codec, wireName, constants, constantsFor, agreed, fixed, stored, service, stepInvariants, openerOf, returning, versions, stateVersion, varying, toleratesClockLeap, health, answersFirst, }: NodeDefinition<T>, { createHost, components, counters, restore, members, health: hostHealth, handOver, activeVersion }: Hosted<T>) => SystemDefinition<T>;
+declare const hostedBy: <T extends ActionTypes>({ protocol, codec, wireName, constants, constantsFor, agreed, fixed, stored, service, stepInvariants, openerOf, returning, versions, stateVersion, varying, toleratesClockLeap, acceptsByteViews, health, answersFirst, }: NodeDefinition<T>, { createHost, components, counters, restore, members, health: hostHealth, handOver, activeVersion }: Hosted<T>) => SystemDefinition<T>;
 declare const hosts: <S, A extends ActionValue>(parts: Omit<Hosts, "make"> & {
   readonly make: (size: number, bound: number) => Promise<StateModel<S, A>>;
 }) => Hosts;
