@@ -5159,13 +5159,13 @@ declare class PersistentMap<K extends MapKey, V> extends MapValue<K, V> {
     K,
     V
   ]>): PersistentMap<K, V>;
+  static mapValues<K extends MapKey, V, W>(map: PersistentMap<K, V>, change: (value: V) => W): PersistentMap<K, W>;
   get(key: K): V | undefined;
   has(key: K): boolean;
   set(key: K, value: V): PersistentMap<K, V>;
   put(key: K, value: V): PersistentMap<K, V>;
   delete(key: K): PersistentMap<K, V>;
   withMutations(change: (draft: MapDraft<K, V>) => void): PersistentMap<K, V>;
-  mapValues<W>(change: (value: V) => W): PersistentMap<K, W>;
   diff(other: MapValue<K, V>): readonly K[];
   diffBeside(before: MapValue<K, V>, other: MapValue<K, V>, otherBefore: MapValue<K, V>, onReplaced: OnReplaced<V>): ChangedKeys<K> | undefined;
   equals(other: MapValue<K, V>, equal: (a: V, b: V) => boolean): boolean;

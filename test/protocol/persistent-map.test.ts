@@ -275,7 +275,7 @@ test('mapValues gives the map of the changed values, and leaves the original as 
   fc.assert(
     fc.property(fc.array(fc.tuple(keys, fc.nat()), { size: 'large' }), (entries) => {
       const map = PersistentMap.of(entries);
-      const mapped = map.mapValues(String);
+      const mapped = PersistentMap.mapValues(map, String);
       const expected = PersistentMap.of(entries.map(([key, value]) => [key, String(value)] as const));
       expect([mapped.size, [...mapped]]).toEqual([expected.size, [...expected]]);
       mapped.withMutations((draft) => {
@@ -284,5 +284,7 @@ test('mapValues gives the map of the changed values, and leaves the original as 
       expect([...map]).toEqual([...PersistentMap.of(entries)]);
     }),
   );
-  expect(() => PersistentMap.of([['a', 1]]).mapValues(() => undefined)).toThrow('the value at a is undefined');
+  expect(() => PersistentMap.mapValues(PersistentMap.of([['a', 1]]), () => undefined)).toThrow(
+    'the value at a is undefined',
+  );
 });

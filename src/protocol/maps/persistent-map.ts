@@ -107,6 +107,11 @@ export class PersistentMap<K extends MapKey, V> extends MapValue<K, V> {
     });
   }
 
+  /** A map with the keys of `map`, and `change` applied to each value. Throws if `change` returns `undefined`. */
+  static mapValues<K extends MapKey, V, W>(map: PersistentMap<K, V>, change: (value: V) => W): PersistentMap<K, W> {
+    return new PersistentMap(mapTrie(map.root, change), map.size);
+  }
+
   /** The value at `key`, or `undefined` if there is none. */
   get(key: K): V | undefined {
     return lookup(this.root, 0, hashOf(key), key);
@@ -155,11 +160,6 @@ export class PersistentMap<K extends MapKey, V> extends MapValue<K, V> {
       root = draft.finish();
     }
     return root === this.root ? this : new PersistentMap(root, draft.finalSize);
-  }
-
-  /** A map with the same keys, and `change` applied to each value. `change` must not return `undefined`. */
-  mapValues<W>(change: (value: V) => W): PersistentMap<K, W> {
-    return new PersistentMap(mapTrie(this.root, change), this.size);
   }
 
   /** As of every map; what both share costs nothing. */

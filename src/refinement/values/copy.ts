@@ -25,7 +25,7 @@ export const copied = (value: unknown): unknown => {
     case 'object':
       return Object.fromEntries(Object.entries(v.value).map(([name, part]) => [name, copied(part)]));
     case 'map':
-      if (v.value instanceof PersistentMap) return v.value.mapValues(copied);
+      if (v.value instanceof PersistentMap) return PersistentMap.mapValues(v.value, copied);
       return v.value instanceof OrderedMap
         ? OrderedMap.of(copiedEntries(v.value as OrderedMap<unknown>))
         : PersistentMap.of(copiedEntries<MapKey>(v.value));
