@@ -3,7 +3,7 @@
  * exported name has none, or a link in one leads nowhere. With a folder: of that project. `--check` skips
  * rendering the pages, which takes most of the time.
  */
-import { resolve } from 'node:path';
+import { relative, resolve } from 'node:path';
 import { parseArgs } from 'node:util';
 import { Application, ReflectionKind } from 'typedoc';
 
@@ -20,10 +20,12 @@ const isDocumented = (name) =>
   (name.signatures ?? []).some((signature) => signature.hasComment()) ||
   name.kindOf([ReflectionKind.Reference, ReflectionKind.Namespace]);
 
+const fileOf = (name) => relative('.', project.getSymbolIdFromReflection(name).fileName);
+
 const modules = project.children?.every((child) => child.kindOf(ReflectionKind.Module)) ? project.children : [project];
 const names = modules.flatMap((module) => module.children ?? []);
 for (const name of names.filter((one) => !isDocumented(one)))
-  app.logger.error(`${name.getFriendlyFullName()} (${name.sources?.[0]?.fileName}) is exported without a docstring`);
+  app.logger.error(`${name.getFriendlyFullName()} (${fileOf(name)}) is exported without a docstring`);
 
 if (values.check !== true) await app.generateOutputs(project);
 const problems = app.logger.errorCount + app.logger.warningCount;

@@ -13,17 +13,17 @@ it('the API reference is refused where a name has no docstring, or one links wha
   try {
     symlinkSync(join(root, 'node_modules'), join(folder, 'node_modules'));
     writeFileSync(join(folder, 'tsconfig.json'), '{ "compilerOptions": { "types": [] }, "files": ["n.ts"] }');
-    writeFileSync(
-      join(folder, 'typedoc.json'),
-      '{ "entryPoints": ["n.ts"], "name": "n", "out": "api", "readme": "none" }',
-    );
+    // With its default settings, TypeDoc warns in a checkout that has no remote named origin.
+    const settings = { extends: [join(root, 'typedoc.json')], entryPoints: ['n.ts'], tsconfig: '.', out: 'api' };
+    writeFileSync(join(folder, 'typedoc.json'), JSON.stringify(settings));
     const check = (code: string) => {
       writeFileSync(join(folder, 'n.ts'), code);
       const words = [join(root, 'scripts/api.mjs'), folder];
       const { status, stdout, stderr } = spawnSync(process.execPath, words, { encoding: 'utf8' });
       return { status, said: stdout + stderr };
     };
-    expect(check('/** One. */\nexport const n = 1;\n/** Twice {@link n}. */\nexport const m = 2;\n').status).toBe(0);
+    const complete = check('/** One. */\nexport const n = 1;\n/** Twice {@link n}. */\nexport const m = 2;\n');
+    expect(complete.status, complete.said).toBe(0);
     const bare = check('/** One. */\nexport const n = 1;\nexport const m = 2;\n');
     expect(bare).toMatchObject({
       status: 1,
