@@ -1,6 +1,6 @@
 /** The check of the API reference can fail. */
 import { spawnSync } from 'node:child_process';
-import { mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import { mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -34,4 +34,14 @@ it('the API reference is refused where a name has no docstring, or one links wha
   } finally {
     rmSync(folder, { recursive: true });
   }
+});
+
+it('the API reference covers every entry point of the package', () => {
+  const read = (name: string) => JSON.parse(readFileSync(join(root, name), 'utf8'));
+  const covered = new RegExp(`^(${read('typedoc.json').entryPoints.join('|').replaceAll('*', '[^/]+')})$`);
+  const sources = Object.values<{ default?: string }>(read('package.json').exports).flatMap(
+    (entry) => entry.default?.replace(/^\.\/dist\/(.*)\.js$/, '$1.ts') ?? [],
+  );
+  expect(sources).toContain('src/index.ts');
+  expect(sources.filter((source) => !covered.test(source))).toEqual([]);
 });

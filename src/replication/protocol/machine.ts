@@ -42,6 +42,7 @@ import {
   withOrders,
 } from './sessions.js';
 
+/** The replicated state. It is equal on all replicas that have executed the same batches. */
 export interface Machine {
   /** The log's. */
   readonly time: number;

@@ -20,6 +20,7 @@ export interface Decided {
   readonly batch: Uint8Array;
 }
 
+/** The part of a replica that executes decided batches, and keeps recent ones for replicas that are behind. */
 export interface Executor {
   readonly opsComplete: number;
   readonly machine: Machine;
@@ -50,6 +51,7 @@ export interface Outbound {
   readonly fresh: boolean;
 }
 
+/** The state of catch-up: what this replica is receiving, and the snapshots that it is sending to others. */
 export interface Transfer {
   readonly supplied: PersistentMap<number, Uint8Array>;
   readonly source: EndPoint | null;
