@@ -30,6 +30,14 @@ describe('simulate', () => {
     expect(stderr).toContain('a simulation worker exited unexpectedly');
   });
 
+  it('claims liveness and recovery only if it found no violation', async () => {
+    const args = ['simulate', 'lock', '--seed', '5', '--runs', '1', '--thorough'];
+    expect((await bench.run(...args)).stdout).toMatch(/all recoverable.*liveness: met/s);
+    const { stdout } = await bench.run(...args, '--plant', 'L3');
+    expect(stdout).toMatch(/crash points: \d+\n.*VIOLATION LIVE/s);
+    expect(stdout).not.toContain('liveness: met');
+  });
+
   it('ends with exit code 4 where it runs out of time', async () => {
     const { code, stdout } = await bench.run(
       ...['simulate', 'lock', '--runs', '50000', '--jobs', '2', '--time-limit', '1', '--json'],

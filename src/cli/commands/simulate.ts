@@ -89,20 +89,21 @@ export const tell = (system: string, result: CampaignResult, seed: number, repla
     process.stdout.write(`${line}\n`);
   };
   const { runs, steps, stepsChecked, simulatedMs } = result;
+  const [found] = result.found;
   say(
     `${system}: ${runs} runs from seed ${seed}, ${steps} steps, ${stepsChecked} checked, ${Math.round(simulatedMs / 1000)} simulated seconds`,
   );
   say(`faults: ${counts(result.faultsFired)}`);
   for (const line of checksLine(result)) say(line);
-  if (result.crashPoints > 0) say(`crash points: ${result.crashPoints}, all recoverable`);
+  if (result.crashPoints > 0) say(`crash points: ${result.crashPoints}${found ? '' : ', all recoverable'}`);
   say(`reached: ${counts(result.reached)}`);
   for (const line of coverageLines(result)) say(line);
-  say(
-    `liveness: met within ${result.livenessStepsMax} steps and ${result.livenessMsMax} simulated ms after the faults healed`,
-  );
+  if (found === undefined)
+    say(
+      `liveness: met within ${result.livenessStepsMax} steps and ${result.livenessMsMax} simulated ms after the faults healed`,
+    );
   if (result.differing.length > 0)
     say(`not deterministic: a second run of seed ${result.differing.join(', ')} differs`);
-  const [found] = result.found;
   if (found === undefined) {
     for (const line of ['0 violations', ...doubts(result)]) say(line);
     return;
