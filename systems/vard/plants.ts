@@ -34,13 +34,13 @@ const diverging: Hunt = {
   },
 };
 
-/** Answers arrive several terms late. */
+/** Answers arrive several terms late. A shorter timeout ends every election before a vote is synced and returned. */
 const delayed: Hunt = {
   ...hunt,
   nodes: 3,
   faults: ['delay', 'duplicate', 'loss'],
   strengths: 1.5,
-  parameters: { electionTimeoutMs: { from: 4, to: 12 }, heartbeatPeriodMs: 3 },
+  parameters: { electionTimeoutMs: { from: 8, to: 14 }, heartbeatPeriodMs: 3 },
 };
 
 /** A short log makes followers need snapshots. */

@@ -188,11 +188,12 @@ export const plants: readonly Plant[] = [
   },
   {
     id: 'WC1',
-    title: 'a host that receives one packet per step',
+    title: 'a host that receives few packets per step',
     seenIn: '',
     planted: 'host',
     checks: [],
-    patches: [host.host('const receiveMax = 256;', 'const receiveMax = 1;')],
+    // Each step waits for a disk sync. At one packet per step, a reconfiguration's own messages overload the servers.
+    patches: [host.host('const receiveMax = 256;', 'const receiveMax = 8;')],
     hunt: { runs: 10, steps: 1000 },
   },
 ];

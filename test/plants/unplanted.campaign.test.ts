@@ -1,0 +1,26 @@
+/** A catch says nothing about a bug if its hunt makes correct code fail too, as a timeout below the round trip does. */
+import { describe, expect, it } from 'vitest';
+import { recordedSeedOf } from '../../src/cli/plants/seeds.js';
+import { tryInChild } from '../../src/cli/plants/trial.js';
+import { seeded } from './corpus.js';
+
+const runUnplanted = (system, hunt, seeds) =>
+  tryInChild({ system, hunt, steering: hunt, patches: [], selfTests: 'never', ...seeds });
+
+const bugs = seeded.filter(({ plant, bug }) => plant === bug);
+const bugsByHunt = new Map(bugs.map((located) => [JSON.stringify([located.system, located.plant.hunt]), located]));
+
+describe.concurrent('without its bug', () => {
+  for (const { system, plant } of bugsByHunt.values())
+    it(`the hunt of ${system}/${plant.id} finds nothing`, async () => {
+      const answer = await runUnplanted(system, plant.hunt, { seed: 1000, runs: 10, drawChecks: true });
+      expect(answer).toMatchObject({ runs: 10, found: undefined });
+    });
+
+  for (const located of bugs)
+    it(`the recorded seed of ${located.system}/${located.plant.id} finds nothing`, async () => {
+      const { seed, scope } = recordedSeedOf(located);
+      const answer = await runUnplanted(located.system, located.plant.hunt, { seed, scope, runs: 1 });
+      expect(answer).toMatchObject({ runs: 1, found: undefined });
+    });
+});
