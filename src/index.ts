@@ -82,6 +82,7 @@ export {
   type TransportOptions,
 } from './network/transport.js';
 export { wireName } from './network/wire-name.js';
+export type { HostGuard } from './node/host-guard.js';
 export * from './protocol/index.js';
 export * from './refinement/index.js';
 export { type AskArguments, askedOf, wordsOf } from './system/ask-words.js';
@@ -107,7 +108,6 @@ export {
 export type { MessageDecoder, StoredMessages } from './system/earlier-files.js';
 export type { ModelNumber } from './system/exploration-entry.js';
 export { type ExplorationEntry, entry, hosts } from './system/exploration-entry.js';
-export type { HostGuard } from './system/host-guard.js';
 export { exportLines, inspectFile } from './system/inspect/inspect.js';
 export type { InspectedFile, InspectedKind, InspectedRecord, SystemLookup } from './system/inspect/inspected-file.js';
 export { readKeyFile } from './system/key-file.js';

@@ -11,8 +11,8 @@
  */
 import { join } from 'node:path';
 import type { Disk } from '../host/disk.js';
+import { clockFileName } from '../node/clock-file.js';
 import type { E } from '../spec/prelude.js';
-import { clockFileName } from './clock-file.js';
 import { type Identity, identityFiles, readIdentity, writeIdentity } from './identity.js';
 import { placeOfFile } from './node-records.js';
 

@@ -4,6 +4,9 @@ import type { Understudy } from '../birth/messages.js';
 import type { Peer } from '../birth/peer-watch.js';
 import type { OpenDoor } from '../client/gateway-sessions.js';
 import type { RespStore } from '../gateway/store.js';
+import { type HostGuard, hostGuard } from '../node/host-guard.js';
+import type { VersionStatus } from '../node/node-versions.js';
+import type { ServeOptions } from '../node/serve-options.js';
 import type { SystemDefinition } from '../refinement/definition.js';
 import type { NodeHealth } from '../refinement/health.js';
 import type { HostTypes } from '../refinement/system-types.js';
@@ -11,12 +14,9 @@ import type { Check } from '../spec/check.js';
 import type { EndPoint } from '../spec/endpoint.js';
 import { E } from '../spec/prelude.js';
 import type { ClusterConfig, SystemShape } from './cluster-file/cluster-file.js';
-import { type HostGuard, hostGuard } from './host-guard.js';
-import type { VersionStatus } from './node-versions.js';
-import type { ServeOptions } from './serve-options.js';
 
-export type { CheckLevel } from './node-judge.js';
-export { InitViolation, type RefusedStep, type ServeOptions, type TakenPart } from './serve-options.js';
+export type { CheckLevel } from '../node/node-judge.js';
+export { InitViolation, type RefusedStep, type ServeOptions, type TakenPart } from '../node/serve-options.js';
 
 /** What a node counted so far. */
 export interface NodeStats {
@@ -107,7 +107,7 @@ export const serveNode = async <T extends HostTypes>(
   gateway: GatewayParts<T> | undefined,
 ): Promise<E.Either<string, ServedNode>> => {
   // Loaded here, because clients and checkers import this module with their system but never run a node.
-  const { ServedHost } = await import('./served-node.js');
+  const { ServedHost } = await import('../node/node.js');
   const started = await ServedHost.start(definition, shape, config, options);
   if (E.isLeft(started)) return started;
   const served = started.right;

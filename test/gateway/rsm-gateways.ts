@@ -5,10 +5,10 @@
 import { expect, vi } from 'vitest';
 import { type RespGateway, RespPort } from '../../src/gateway/server.js';
 import type { RespStore } from '../../src/gateway/store.js';
+import { hostGuard } from '../../src/node/host-guard.js';
 import { rsmRespStore } from '../../src/replication/client/resp-store.js';
 import { E } from '../../src/spec/prelude.js';
 import type { ClusterConfig } from '../../src/system/cluster-file/cluster-file.js';
-import { hostGuard } from '../../src/system/host-guard.js';
 import { protocolVersion } from '../../systems/ironrsm/shared/messages.js';
 import { clusterName, LoopbackReplicas, type StartedReplica } from '../ironrsm/loopback-replicas.js';
 import { RawClient } from './raw-client.js';

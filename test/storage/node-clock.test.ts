@@ -5,8 +5,8 @@ import { join } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
 import { systemDisk } from '../../src/host/disk.js';
 import { type MachineTime, machineTime } from '../../src/host/real-time.js';
+import { clockFileName, readClockAnchor, writeClockAnchor } from '../../src/node/clock-file.js';
 import { clockLeapMsMin } from '../../src/spec/clock-leap.js';
-import { clockFileName, readClockAnchor, writeClockAnchor } from '../../src/storage/clock-file.js';
 import { elapsedSinceLastStep, resumeClock, type StoredClock } from '../../src/storage/node-clock.js';
 
 const hourMs = 3_600_000;

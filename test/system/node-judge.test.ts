@@ -1,10 +1,10 @@
 /** Who acts in a node that comes back. */
 import { describe, expect, it } from 'vitest';
+import { type CheckLevel, constantsOf, NodeJudge } from '../../src/node/node-judge.js';
 import type { SystemDefinition } from '../../src/refinement/definition.js';
 import { endPoint } from '../../src/spec/endpoint.js';
 import { E } from '../../src/spec/prelude.js';
 import type { ClusterConfig } from '../../src/system/cluster-file/cluster-file.js';
-import { type CheckLevel, constantsOf, NodeJudge } from '../../src/system/node-judge.js';
 import { type LockTypes, lockSystem } from '../lock/lock.js';
 
 const nodes = [1, 2].map((i) => ({ id: `n${i}`, address: endPoint(`127.0.0.1:700${i}`) }));

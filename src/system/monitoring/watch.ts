@@ -1,8 +1,8 @@
 /** One line in a node's log for each change that its operator should know of: leader, peers, catch-up, sessions. */
 import type { Peer } from '../../birth/peer-watch.js';
+import type { VersionStatus } from '../../node/node-versions.js';
 import type { NodeHealth } from '../../refinement/health.js';
 import type { EndPoint } from '../../spec/endpoint.js';
-import type { VersionStatus } from '../node-versions.js';
 import type { ServedNode } from '../serve.js';
 import type { Log } from './events.js';
 

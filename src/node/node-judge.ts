@@ -17,7 +17,7 @@ import type { HostOf, HostTypes } from '../refinement/system-types.js';
 import { type Check, holds, type Violation } from '../spec/check.js';
 import type { EndPoint } from '../spec/endpoint.js';
 import { E } from '../spec/prelude.js';
-import type { ClusterConfig } from './cluster-file/cluster-file.js';
+import type { ClusterConfig } from '../system/cluster-file/cluster-file.js';
 
 /** How much of each step is judged before its packets leave. The reduction obligation always is. */
 export type CheckLevel = 'inline' | 'off';

@@ -4,8 +4,8 @@ import { refusalWords } from '../host/folder.js';
 import type { LoopTime, ReleaseGate } from '../host/main-loop.js';
 import { machineTime, monotonicNowMs, realTimeAt } from '../host/real-time.js';
 import { E } from '../spec/prelude.js';
-import { readClockAnchor, writeClockAnchor } from '../storage/clock-file.js';
 import { resumeClock, type StoredClock } from '../storage/node-clock.js';
+import { readClockAnchor, writeClockAnchor } from './clock-file.js';
 
 /** Between two syncs of steps that send nothing, at least. */
 const idleSyncPeriodMs = 500;

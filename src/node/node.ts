@@ -22,18 +22,18 @@ import { type Check, holds, type Violation } from '../spec/check.js';
 import type { EndPoint } from '../spec/endpoint.js';
 import { E } from '../spec/prelude.js';
 import { FolderLock } from '../storage/folder-lock.js';
+import type { ClusterConfig, SystemShape } from '../system/cluster-file/cluster-file.js';
+import { ReportServer } from '../system/monitoring/report-server.js';
+import { termsOf } from '../system/terms.js';
 import type { AuditJournal } from './audit-journal.js';
-import type { ClusterConfig, SystemShape } from './cluster-file/cluster-file.js';
 import { type Durable, nodeNameIn } from './durable-node.js';
 import { hostGuard } from './host-guard.js';
-import { ReportServer } from './monitoring/report-server.js';
 import type { NodeJudge } from './node-judge.js';
 import { canReturn, type NodeParts, objectionToJoin, partsOf } from './node-parts.js';
 import { timed, timedHost } from './node-times.js';
 import { NodeVersions, type VersionStatus } from './node-versions.js';
 import { participationOf } from './participations.js';
 import type { ServeOptions } from './serve-options.js';
-import { termsOf } from './terms.js';
 
 const askWhileWaitingMs = 200;
 

@@ -18,7 +18,7 @@ import { restoredFrom } from '../storage/origin.js';
 import { currentReplay, replayFor } from '../storage/replay.js';
 import { type SetAside, StorageGuard } from '../storage/storage-guard.js';
 import { messageOf, type StorageProblem } from '../storage/storage-problem.js';
-import type { ClusterConfig } from './cluster-file/cluster-file.js';
+import type { ClusterConfig } from '../system/cluster-file/cluster-file.js';
 import { DurableClock } from './durable-clock.js';
 import { journalIdentity } from './node-journal.js';
 import { timedDisk } from './node-times.js';

@@ -7,7 +7,7 @@ import { crc32 } from 'node:zlib';
 import * as t from 'io-ts';
 import { type Disk, writeAll } from '../host/disk.js';
 import { E } from '../spec/prelude.js';
-import type { ClockAnchor } from './node-clock.js';
+import type { ClockAnchor } from '../storage/node-clock.js';
 
 export const clockFileName = 'clock.json';
 

@@ -6,7 +6,7 @@ import type { NameOptions } from '../network/names/options.js';
 import type { Violation } from '../spec/check.js';
 import type { EndPoint } from '../spec/endpoint.js';
 import type { SetAside } from '../storage/storage-guard.js';
-import type { ReportSource } from './monitoring/report-server.js';
+import type { ReportSource } from '../system/monitoring/report-server.js';
 import type { CheckLevel } from './node-judge.js';
 import type { NodeTimes } from './node-times.js';
 

@@ -9,7 +9,7 @@ import type { EndPoint } from '../spec/endpoint.js';
 import { E } from '../spec/prelude.js';
 import type { KeptNode } from '../storage/kept-node.js';
 import { restoredFrom } from '../storage/origin.js';
-import type { ClusterConfig } from './cluster-file/cluster-file.js';
+import type { ClusterConfig } from '../system/cluster-file/cluster-file.js';
 import { journalIdentity } from './node-journal.js';
 
 /** Whose journal it is, and where it is written. */

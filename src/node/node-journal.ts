@@ -3,7 +3,7 @@ import type { JournalIdentity } from '../host/journal/index.js';
 import { firstConfiguration } from '../network/membership.js';
 import { writtenNode } from '../refinement/definition.js';
 import type { EndPoint } from '../spec/endpoint.js';
-import type { ClusterConfig } from './cluster-file/cluster-file.js';
+import type { ClusterConfig } from '../system/cluster-file/cluster-file.js';
 
 /** Whose records they are: the node at `me`. */
 export const journalIdentity = (
