@@ -30,6 +30,7 @@ const belowTools = [
   'src/client',
   'src/gateway',
   'src/key-value',
+  'src/node',
   'src/storage',
   ...judged,
 ];
@@ -84,6 +85,7 @@ module.exports = {
       'src/birth',
       'src/checks/linearizability',
       'src/client',
+      'src/node',
       'src/storage',
       ...judged,
     ]),

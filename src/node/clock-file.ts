@@ -2,14 +2,14 @@
  * `clock.json` in a data directory holds the anchor of the node's clock. A node that finds it missing or unreadable
  * continues as after a reboot, so earlier releases can ignore the file.
  */
+
 import { join } from 'node:path';
 import { crc32 } from 'node:zlib';
 import * as t from 'io-ts';
 import { type Disk, writeAll } from '../host/disk.js';
 import { E } from '../spec/prelude.js';
 import type { ClockAnchor } from '../storage/node-clock.js';
-
-export const clockFileName = 'clock.json';
+import { clockFileName } from '../storage/set-aside.js';
 
 const fileBytesMax = 4096;
 

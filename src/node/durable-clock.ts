@@ -2,16 +2,17 @@
 import { type Disk, isSystemError } from '../host/disk.js';
 import { refusalWords } from '../host/folder.js';
 import type { LoopTime, ReleaseGate } from '../host/main-loop.js';
-import { machineTime, monotonicNowMs, realTimeAt } from '../host/real-time.js';
 import { E } from '../spec/prelude.js';
 import { resumeClock, type StoredClock } from '../storage/node-clock.js';
 import { readClockAnchor, writeClockAnchor } from './clock-file.js';
+import type { Machine } from './machine.js';
 
 /** Between two syncs of steps that send nothing, at least. */
 const idleSyncPeriodMs = 500;
 
 /** What a `DurableClock` works with. */
 export interface DurableClockParts {
+  readonly machine: Machine;
   readonly disk: Disk;
   readonly directory: string;
   readonly life: number;
@@ -30,10 +31,10 @@ export class DurableClock {
 
   /** Call it once, before the first step. `Left`: one sentence. */
   start(): E.Either<string, LoopTime> {
-    const { disk, directory, life, recovered } = this.#parts;
+    const { machine, disk, directory, life, recovered } = this.#parts;
     const stored = { ...recovered, anchor: readClockAnchor(disk, directory, life) };
-    const { nowMs, anchor } = resumeClock(stored, machineTime(), Math.random);
-    const time = realTimeAt(nowMs);
+    const { nowMs, anchor } = resumeClock(stored, machine.read(), machine.random);
+    const time = machine.timeAt(nowMs);
     try {
       writeClockAnchor(disk, directory, life, anchor);
       return E.right(time);
@@ -48,7 +49,7 @@ export class DurableClock {
    * the TTLs of an idle node would lose all the time since its last reply.
    */
   stepped(): void {
-    const nowMs = monotonicNowMs();
+    const nowMs = this.#parts.machine.monotonicMs();
     if (nowMs - this.#syncedAtMs < idleSyncPeriodMs) return;
     this.#syncedAtMs = nowMs;
     this.#parts.gate.hold(() => undefined);

@@ -1,4 +1,5 @@
 /** A node that keeps what it does on disk, and goes on from there when it is started again. */
+
 import { drawNumber } from '../birth/draw.js';
 import type { Term } from '../birth/messages.js';
 import type { RollbackEvidence, Witness } from '../birth/witness.js';
@@ -20,6 +21,7 @@ import { type SetAside, StorageGuard } from '../storage/storage-guard.js';
 import { messageOf, type StorageProblem } from '../storage/storage-problem.js';
 import type { ClusterConfig } from '../system/cluster-file/cluster-file.js';
 import { DurableClock } from './durable-clock.js';
+import { realMachine } from './machine.js';
 import { journalIdentity } from './node-journal.js';
 import { timedDisk } from './node-times.js';
 
@@ -175,6 +177,7 @@ export const openDurable = async <T extends HostTypes>({
   if (E.isLeft(kept)) return kept;
   const { gate, recoveredClock: recovered } = kept.right;
   const clock = new DurableClock({
+    machine: realMachine,
     disk: watch.disk,
     directory: given.directory,
     life: store.life,

@@ -11,10 +11,12 @@
  */
 import { join } from 'node:path';
 import type { Disk } from '../host/disk.js';
-import { clockFileName } from '../node/clock-file.js';
 import type { E } from '../spec/prelude.js';
 import { type Identity, identityFiles, readIdentity, writeIdentity } from './identity.js';
 import { placeOfFile } from './node-records.js';
+
+/** Holds the anchor of the node's clock. */
+export const clockFileName = 'clock.json';
 
 /** The file that says how far this node's WAL was durable. */
 export const highWaterFile = 'high-water';

@@ -1,13 +1,15 @@
 /** Where a node's clock resumes, whatever the machine's date says. */
+
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
 import { systemDisk } from '../../src/host/disk.js';
 import { type MachineTime, machineTime } from '../../src/host/real-time.js';
-import { clockFileName, readClockAnchor, writeClockAnchor } from '../../src/node/clock-file.js';
+import { readClockAnchor, writeClockAnchor } from '../../src/node/clock-file.js';
 import { clockLeapMsMin } from '../../src/spec/clock-leap.js';
 import { elapsedSinceLastStep, resumeClock, type StoredClock } from '../../src/storage/node-clock.js';
+import { clockFileName } from '../../src/storage/set-aside.js';
 
 const hourMs = 3_600_000;
 const dateMs = 1_700_000_000_000;
