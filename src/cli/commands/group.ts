@@ -1,4 +1,5 @@
 /** `ironkeel group`: adds and removes the groups of a replicated system, and moves their leadership. */
+
 import type { Command } from 'commander';
 import { monotonicNowMs } from '../../host/real-time.js';
 import { groupNameOf } from '../../spec/groups.js';
@@ -7,71 +8,58 @@ import { askConditions } from '../../system/ask-conditions.js';
 import { groupOfTwoWarning } from '../../system/cluster-file/groups.js';
 import { GroupAdmin, hasMember } from '../../system/groups/group-admin.js';
 import { formGroup } from '../../system/groups/new-group.js';
-import type { MemberChange, MemberOffice, MembersTold } from '../../system/member-office.js';
-import { conclude, exitCodes, UsageError, wholeFlag } from '../../system/tools/outcome.js';
+import type { MemberChange } from '../../system/member-office.js';
+import { conclude, UsageError } from '../../system/tools/outcome.js';
 import { nodeIn } from '../cluster-config.js';
-import { keyFlag } from '../own-key.js';
-import { assertAdministratorKey, assertClientKey } from '../refused-key.js';
+import { assertAdministratorKey } from '../refused-key.js';
 import { contextOf, openMonitor, toolsOf } from '../tool-context.js';
-import { type GroupedCluster, type GroupFlags, groupIn, loadGrouped } from './group/grouped-cluster.js';
+import {
+  type AdminFlags,
+  answerTimeoutMs,
+  type Membership,
+  readMembership,
+  refused,
+  reportPending,
+  submitChange,
+  withAdminFlags,
+} from './admin.js';
+import { type GroupedCluster, groupIn, loadGrouped } from './group/grouped-cluster.js';
 import { awaitServing } from './member/readiness.js';
 import { groupTable } from './status/group-table.js';
-
-const answerTimeoutMs = 1000;
 
 /** A group answers only through its leader, so this leaves time for an election. */
 const leaderTimeoutMs = 3000;
 
-const refused = (why: string): UsageError => new UsageError(`Nothing was changed: ${why}.`);
-
 /** Prints the groups. `rest` is what a change has left undone. */
-const show = async (cluster: GroupedCluster, flags: GroupFlags, rest?: string): Promise<void> => {
-  if (rest !== undefined)
-    process.stderr.write(`ironkeel: the change was not confirmed within ${flags.timeout} ms: ${rest}.\n`);
+const show = async (cluster: GroupedCluster, flags: AdminFlags, rest?: string): Promise<void> => {
+  const exitCode = reportPending(flags, rest);
   const monitor = await openMonitor(cluster, { userData: false, withShards: false });
   const view = await monitor.poll(answerTimeoutMs).finally(() => monitor.close());
   const json = flags.json === true;
   if (!json) process.stdout.write(groupTable(view));
-  const exitCode = rest === undefined ? exitCodes.ok : exitCodes.inconclusive;
   conclude({ command: 'group', exitCode, json, fields: { groups: view.groups } });
 };
 
 /** The replicated system's own membership, whose members are groups. */
-interface Hosts {
-  readonly office: MemberOffice;
-  readonly told: MembersTold;
-}
-
-const askHosts = async ({ config, system }: GroupedCluster, flags: GroupFlags): Promise<Hosts> => {
+const askHosts = async ({ config, system }: GroupedCluster, flags: AdminFlags): Promise<Membership> => {
   const office = await system.members?.();
   if (office === undefined) throw new UsageError(`The system ${system.name} cannot add or remove groups.`);
-  const told = await office.ask(config, leaderTimeoutMs);
-  if (E.isLeft(told)) {
-    await assertClientKey(config, flags);
-    throw refused('no group has a quorum, so start its nodes first');
-  }
+  const noQuorum = (): UsageError => refused('no group has a quorum, so start its nodes first');
+  const hosts = await readMembership({ config, office }, flags, noQuorum, leaderTimeoutMs);
   await assertAdministratorKey(config, flags);
-  const silent = told.right.members.filter((host) => !told.right.answered.includes(host)).map(groupNameOf);
+  const silent = hosts.told.members.filter((host) => !hosts.told.answered.includes(host)).map(groupNameOf);
   if (silent.length > 0)
     throw refused(
       `every group must take part in this change, but ${silent.join(', ')} has no quorum; start its nodes first`,
     );
-  return { office, told: told.right };
+  return hosts;
 };
 
-/** Orders a change of the hosts; what is left to do at the deadline. */
-const ordered = async (
-  { config }: GroupedCluster,
-  { office, told }: Hosts,
-  change: MemberChange,
-  deadlineMs: number,
-): Promise<string | undefined> => {
-  const ended = await office.order(config, told, change, Math.max(1, deadlineMs - monotonicNowMs()));
-  if (E.isLeft(ended)) throw refused(ended.left);
-  return ended.right.late ? (ended.right.rest ?? 'run the command again') : undefined;
-};
+/** Submits a change of the groups, and returns what remains to be done at the deadline. */
+const ordered = async (hosts: Membership, change: MemberChange, deadlineMs: number): Promise<string | undefined> =>
+  (await submitChange(hosts, change, Math.max(1, deadlineMs - monotonicNowMs()), 'run the command again')).pending;
 
-const add = async (name: string, flags: GroupFlags): Promise<void> => {
+const add = async (name: string, flags: AdminFlags): Promise<void> => {
   const cluster = await loadGrouped(flags);
   const { config, codec } = cluster;
   const { address, nodes, joined } = groupIn(cluster, flags, name);
@@ -92,7 +80,7 @@ const add = async (name: string, flags: GroupFlags): Promise<void> => {
   );
   if (E.isLeft(formed)) throw refused(formed.left);
   if (formed.right !== undefined) return show(cluster, flags, `${formed.right}, so run the command again`);
-  let rest = await ordered(cluster, hosts, { add: { address, key: '' }, remove: null }, deadlineMs);
+  let rest = await ordered(hosts, { add: { address, key: '' }, remove: null }, deadlineMs);
   const servingByMs = performance.now() + deadlineMs - monotonicNowMs();
   for (const node of nodes) {
     const why = rest === undefined ? await awaitServing(cluster, node.address, servingByMs) : undefined;
@@ -108,7 +96,7 @@ const keysOwnedBy = async (cluster: GroupedCluster, group: string): Promise<numb
   return (shards?.ranges ?? []).reduce((sum, { owner, keys }) => sum + (owner === group ? keys : 0), 0);
 };
 
-const remove = async (name: string, flags: GroupFlags & { readonly moveKeys?: boolean }): Promise<void> => {
+const remove = async (name: string, flags: AdminFlags & { readonly moveKeys?: boolean }): Promise<void> => {
   const cluster = await loadGrouped(flags);
   const { address } = groupIn(cluster, flags, name);
   const hosts = await askHosts(cluster, flags);
@@ -121,11 +109,11 @@ const remove = async (name: string, flags: GroupFlags & { readonly moveKeys?: bo
     throw refused(
       `group ${name} still owns ${keys} ${keys === 1 ? 'key' : 'keys'}; pass --move-keys to move its keys to the other groups first`,
     );
-  const rest = await ordered(cluster, hosts, { add: null, remove: address }, monotonicNowMs() + flags.timeout);
+  const rest = await ordered(hosts, { add: null, remove: address }, monotonicNowMs() + flags.timeout);
   return show(cluster, flags, rest);
 };
 
-const transferLeadership = async (id: string, flags: GroupFlags): Promise<void> => {
+const transferLeadership = async (id: string, flags: AdminFlags): Promise<void> => {
   const cluster = await loadGrouped(flags);
   const { config, codec } = cluster;
   const { address, group = '' } = nodeIn(config, flags.config, id);
@@ -141,22 +129,15 @@ const transferLeadership = async (id: string, flags: GroupFlags): Promise<void> 
   return show(cluster, flags, leads.right ? undefined : `${id} may be behind, or group ${group} has no quorum`);
 };
 
-const withFlags = (command: Command): Command =>
-  command
-    .requiredOption('--config <file>', 'cluster configuration file (YAML)')
-    .option(...keyFlag)
-    .option('--timeout <ms>', 'how long to wait for a change to complete', wholeFlag('--timeout', 1), 60_000)
-    .option('--json', 'print one JSON object as the last line');
-
 /** Adds `group` to the command line. */
 export const registerGroup = (program: Command): void => {
   const group = program
     .command('group')
     .description('List, add and remove the replicated groups of a running cluster.');
-  withFlags(group.command('list').description('List the groups with their members and leaders.')).action(
-    async (flags: GroupFlags) => show(await loadGrouped(flags), flags),
+  withAdminFlags(group.command('list').description('List the groups with their members and leaders.')).action(
+    async (flags: AdminFlags) => show(await loadGrouped(flags), flags),
   );
-  withFlags(
+  withAdminFlags(
     group
       .command('add')
       .description(
@@ -164,14 +145,14 @@ export const registerGroup = (program: Command): void => {
       )
       .argument('<name>', 'name of the new group'),
   ).action(add);
-  withFlags(
+  withAdminFlags(
     group
       .command('remove')
       .description('Remove a group from the cluster. Its nodes exit when it has left.')
       .argument('<name>', 'name of the group')
       .option('--move-keys', "first move the group's keys to the other groups, instead of refusing"),
   ).action(remove);
-  withFlags(
+  withAdminFlags(
     group
       .command('transfer-leadership')
       .description('Make a node the leader of its group, without waiting for an election timeout.')

@@ -1,4 +1,5 @@
 /** `ironkeel member`: adds, removes and replaces members of a cluster that runs. */
+
 import type { Command } from 'commander';
 import { baseVersion } from '../../refinement/versions.js';
 import { type EndPoint, isIpv4EndPoint } from '../../spec/endpoint.js';
@@ -7,48 +8,39 @@ import { surveyNodes } from '../../system/ask-conditions.js';
 import { addressConflict } from '../../system/cluster-file/conflicts.js';
 import { groupOfTwoWarning } from '../../system/cluster-file/groups.js';
 import { groupOffice } from '../../system/groups/group-office.js';
-import {
-  type MemberChange,
-  type MemberOffice,
-  type MembersTold,
-  type Objection,
-  objectionTo,
-} from '../../system/member-office.js';
-import { conclude, exitCodes, UsageError, wholeFlag } from '../../system/tools/outcome.js';
+import { type MemberChange, type Objection, objectionTo } from '../../system/member-office.js';
+import { conclude, type ExitCode, exitCodes, UsageError } from '../../system/tools/outcome.js';
 import { table } from '../../system/tools/table.js';
 import type { LoadedCluster } from '../cluster-config.js';
-import { keyFlag, loadAsClient } from '../own-key.js';
+import { loadAsClient } from '../own-key.js';
 import { assertAdministratorKey, assertClientKey } from '../refused-key.js';
+import {
+  type AdminFlags,
+  answerTimeoutMs,
+  type Membership,
+  readMembership,
+  refused,
+  reportPending,
+  submitChange,
+  withAdminFlags,
+} from './admin.js';
 import { askGroups, groupToChange } from './member/groups.js';
 import { awaitServing } from './member/readiness.js';
 
-interface MemberFlags {
-  readonly config: string;
-  readonly key?: string;
-  readonly timeout: number;
-  readonly json?: boolean;
-}
-
-/** How long nodes may take to say how they are. */
-const answerTimeoutMs = 1000;
-
 /** A cluster, who belongs to it, and who changes that. */
-interface Office extends LoadedCluster {
-  readonly office: MemberOffice;
-  readonly told: MembersTold;
+interface Office extends LoadedCluster, Membership {
   readonly group: string | undefined;
 }
 
 /** `group`: whose members are meant, in a cluster with groups. */
-const openOffice = async (loaded: LoadedCluster, flags: MemberFlags, group?: string): Promise<Office> => {
+const openOffice = async (loaded: LoadedCluster, flags: AdminFlags, group?: string): Promise<Office> => {
   const { config, system } = loaded;
   const { groupCodec } = system;
   const office = groupCodec && group !== undefined ? groupOffice(groupCodec, group) : await system.members?.();
   if (office === undefined) throw new UsageError(`The system ${system.name} does not support membership changes.`);
-  const told = await office.ask(config, answerTimeoutMs);
-  if (E.isRight(told)) return { ...loaded, office, told: told.right, group };
-  await assertClientKey(config, flags);
-  throw new UsageError(`Cannot read the member list: ${told.left}.`);
+  const unreachable = (why: string): UsageError => new UsageError(`Cannot read the member list: ${why}.`);
+  const { told } = await readMembership({ config, office }, flags, unreachable);
+  return { ...loaded, office, told, group };
 };
 
 type Node = LoadedCluster['config']['nodes'][number];
@@ -94,7 +86,7 @@ const assertCanJoin = async (office: Office, address: EndPoint, remove: EndPoint
   const { config, system, told } = office;
   const word = idOf(office, address);
   const conflict = await addressConflict(config, [...told.members.filter((member) => member !== remove), address]);
-  if (conflict !== undefined) throw new UsageError(`Nothing was changed: ${conflict}.`);
+  if (conflict !== undefined) throw refused(conflict);
   const survey = await surveyNodes(config, answerTimeoutMs);
   if (E.isLeft(survey)) throw new UsageError(`Cannot open a client socket: ${survey.left}.`);
   // Until the cluster has left version 1, a member may run a build that cannot decode the change, and would stall.
@@ -141,7 +133,7 @@ const memberRows = (office: Office): readonly (readonly string[])[] => {
 const shownRows = (rows: readonly (readonly string[])[]): readonly (readonly string[])[] =>
   rows.map((row) => row.map((cell) => (cell === catchingUp ? 'catching up, not voting yet' : cell)));
 
-const show = (office: Office, flags: MemberFlags, exitCode: 0 | 4 = exitCodes.ok): void => {
+const show = (office: Office, flags: AdminFlags, exitCode: ExitCode = exitCodes.ok): void => {
   const rows = memberRows(office);
   const json = flags.json === true;
   if (!json) process.stdout.write(table(['id', 'address', 'status'], shownRows(rows)));
@@ -150,7 +142,7 @@ const show = (office: Office, flags: MemberFlags, exitCode: 0 | 4 = exitCodes.ok
   conclude({ command: 'member', exitCode, json, fields: { configuration, members } });
 };
 
-const list = async (flags: MemberFlags): Promise<void> => {
+const list = async (flags: AdminFlags): Promise<void> => {
   const loaded = await loadAsClient(flags);
   if (loaded.system.groupCodec === undefined) return show(await openOffice(loaded, flags), flags);
   const groups = await askGroups(loaded);
@@ -165,52 +157,46 @@ const list = async (flags: MemberFlags): Promise<void> => {
   conclude({ command: 'member', exitCode: exitCodes.ok, json, fields: { members } });
 };
 
-const change = async (flags: MemberFlags, goes?: string, comes?: string): Promise<void> => {
+const change = async (flags: AdminFlags, goes?: string, comes?: string): Promise<void> => {
   const loaded = await loadAsClient(flags);
   const office = await openOffice(loaded, flags, await groupToChange(loaded, flags.config, goes, comes));
   await assertAdministratorKey(office.config, flags);
   const wanted = await wantedOf(office, flags.config, goes, comes);
   const deadlineMs = performance.now() + flags.timeout;
-  const ended = await office.office.order(office.config, office.told, wanted, flags.timeout);
-  if (E.isLeft(ended)) throw new UsageError(`Nothing was changed: ${ended.left}.`);
-  const { told, late, rest = 'it continues in the background' } = ended.right;
-  if (late) process.stderr.write(`ironkeel: the change was not confirmed within ${flags.timeout} ms: ${rest}.\n`);
-  const unready = late || wanted.add === null ? undefined : await awaitServing(office, wanted.add.address, deadlineMs);
+  const { told, pending } = await submitChange(office, wanted, flags.timeout);
+  const exitCode = reportPending(flags, pending);
+  const unready =
+    pending !== undefined || wanted.add === null
+      ? undefined
+      : await awaitServing(office, wanted.add.address, deadlineMs);
   if (unready !== undefined)
     process.stderr.write(`ironkeel: ${comes} is a member, but did not serve within ${flags.timeout} ms: ${unready}.\n`);
   if (office.group !== undefined && told.members.length === 2)
     process.stderr.write(`ironkeel: ${groupOfTwoWarning(office.group)}.\n`);
-  show({ ...office, told }, flags, late || unready !== undefined ? exitCodes.inconclusive : exitCodes.ok);
+  show({ ...office, told }, flags, unready === undefined ? exitCode : exitCodes.inconclusive);
 };
-
-const withFlags = (command: Command): Command =>
-  command
-    .requiredOption('--config <file>', 'cluster configuration file (YAML)')
-    .option(...keyFlag)
-    .option('--timeout <ms>', 'how long to wait for a change to complete', wholeFlag('--timeout', 1), 60_000)
-    .option('--json', 'print one JSON object as the last line');
 
 /** Adds `member` to the command line. */
 export const registerMember = (program: Command): void => {
   const member = program
     .command('member')
     .description('List, add, remove and replace the members of a running cluster.');
-  withFlags(member.command('list').description('List the current members.')).action(list);
-  withFlags(
+  withAdminFlags(member.command('list').description('List the current members.')).action(list);
+  withAdminFlags(
     member
       .command('add')
       .description(
         'Add a node to the cluster. The node must be running, and listed in the configuration with "joined: true". Waits until it has caught up, is a voting member and serves clients.',
       )
       .argument('<id>', 'ID of the new node'),
-  ).action((comes: string, flags: MemberFlags) => change(flags, undefined, comes));
-  withFlags(
+  ).action((comes: string, flags: AdminFlags) => change(flags, undefined, comes));
+  withAdminFlags(
     member
       .command('remove')
       .description('Remove a member from the cluster.')
       .argument('<id>', 'ID or address of the member'),
-  ).action((goes: string, flags: MemberFlags) => change(flags, goes));
-  withFlags(
+  ).action((goes: string, flags: AdminFlags) => change(flags, goes));
+  withAdminFlags(
     member
       .command('replace')
       .description(
@@ -218,5 +204,5 @@ export const registerMember = (program: Command): void => {
       )
       .argument('<id>', 'ID or address of the member to remove')
       .argument('<other>', 'ID of the node to add'),
-  ).action((goes: string, comes: string, flags: MemberFlags) => change(flags, goes, comes));
+  ).action((goes: string, comes: string, flags: AdminFlags) => change(flags, goes, comes));
 };

@@ -7,12 +7,6 @@ import { UsageError } from '../../../system/tools/outcome.js';
 import type { LoadedCluster } from '../../cluster-config.js';
 import { type ClientClusterFlags, loadAsClient } from '../../own-key.js';
 
-/** The flags of every subcommand. */
-export interface GroupFlags extends ClientClusterFlags {
-  readonly timeout: number;
-  readonly json?: boolean;
-}
-
 /** A cluster, and the codec of its groups' admin commands. */
 export interface GroupedCluster extends LoadedCluster {
   readonly codec: Codec<GroupMessage>;

@@ -1,0 +1,70 @@
+/** What the admin commands `member`, `parameter` and `group` share: their flags, and reading and changing a cluster. */
+import type { Command } from 'commander';
+import { E } from '../../spec/prelude.js';
+import type { ClusterConfig } from '../../system/cluster-file/cluster-file.js';
+import type { MemberChange, MemberOffice, MembersTold } from '../../system/member-office.js';
+import { type ExitCode, exitCodes, UsageError, wholeFlag } from '../../system/tools/outcome.js';
+import { type ClientClusterFlags, keyFlag } from '../own-key.js';
+import { assertClientKey } from '../refused-key.js';
+
+/** The flags of every admin subcommand. */
+export interface AdminFlags extends ClientClusterFlags {
+  readonly timeout: number;
+  readonly json?: boolean;
+}
+
+/** Adds the `AdminFlags` to a subcommand. */
+export const withAdminFlags = (command: Command): Command =>
+  command
+    .requiredOption('--config <file>', 'cluster configuration file (YAML)')
+    .option(...keyFlag)
+    .option('--timeout <ms>', 'how long to wait for a change to complete', wholeFlag('--timeout', 1), 60_000)
+    .option('--json', 'print one JSON object as the last line');
+
+/** How long a node may take to answer a status request. */
+export const answerTimeoutMs = 1000;
+
+/** The error for a change that had no effect. */
+export const refused = (why: string): UsageError => new UsageError(`Nothing was changed: ${why}.`);
+
+/** A cluster's members and parameters as last read, and the means to change them. */
+export interface Membership {
+  readonly config: ClusterConfig;
+  readonly office: MemberOffice;
+  readonly told: MembersTold;
+}
+
+/** Reads the membership. If that fails, it throws the error for a refused key, or else `unreachable(why)`. */
+export const readMembership = async (
+  { config, office }: Omit<Membership, 'told'>,
+  flags: AdminFlags,
+  unreachable: (why: string) => UsageError,
+  timeoutMs = answerTimeoutMs,
+): Promise<Membership> => {
+  const told = await office.ask(config, timeoutMs);
+  if (E.isRight(told)) return { config, office, told: told.right };
+  await assertClientKey(config, flags);
+  throw unreachable(told.left);
+};
+
+/**
+ * Submits a change and waits for it. Throws a `UsageError` if the cluster refuses it. After a timeout, `pending` says
+ * what remains to be done: `advice`, unless the system knows more.
+ */
+export const submitChange = async (
+  { config, office, told }: Membership,
+  change: MemberChange,
+  timeoutMs: number,
+  advice = 'it continues in the background',
+): Promise<{ readonly told: MembersTold; readonly pending: string | undefined }> => {
+  const ended = await office.order(config, told, change, timeoutMs);
+  if (E.isLeft(ended)) throw refused(ended.left);
+  return { told: ended.right.told, pending: ended.right.late ? (ended.right.rest ?? advice) : undefined };
+};
+
+/** Warns if a change is still pending, and returns the command's exit code. */
+export const reportPending = ({ timeout }: AdminFlags, pending: string | undefined): ExitCode => {
+  if (pending === undefined) return exitCodes.ok;
+  process.stderr.write(`ironkeel: the change was not confirmed within ${timeout} ms: ${pending}.\n`);
+  return exitCodes.inconclusive;
+};
