@@ -298,7 +298,7 @@ const breaches = [
   ],
   ['another file than the prelude imports fp-ts', 'src/cli/d.ts', imports('fp-ts'), 'prelude-alone-names-fp-ts'],
   ['a command imports the NATS client', 'src/cli/nats-a.ts', imports('@nats-io/kv'), 'only-the-queue-imports-nats'],
-  ['a command always loads the queue', 'src/cli/nats-b.ts', imports('./campaign/nats/b.js'), 'queue-loads-on-use'],
+  ['a command always loads the queue', 'src/cli/nats-b.ts', imports('../campaign/nats/b.js'), 'queue-loads-on-use'],
   ['an import names no file', 'src/cli/e.ts', imports('./nowhere.js'), 'imports-resolve'],
   ['the package uses a tool of its developers', 'src/cli/f.ts', imports('tool'), 'package-lists-what-it-uses'],
 ] as const;
@@ -315,7 +315,7 @@ const targets = {
   'src/harness/b.ts': x,
   'src/replication/spec.ts': x,
   'src/vitest/b.ts': x,
-  'src/cli/campaign/nats/b.ts': x,
+  'src/campaign/nats/b.ts': x,
   'src/cli/two.ts': `${imports('./one.js').replace('{ x }', '{ y as x }')}${x.replace(' x ', ' z ')}`,
   'src/cli/there.ts': importsType('./here.js').replace('{ T }', '{ U as T }'),
   ...Object.fromEntries(

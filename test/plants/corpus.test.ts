@@ -3,9 +3,9 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { parseAst } from 'vitest/node';
+import { recordedSeedOf } from '../../src/campaign/plants/seeds.js';
 import { applyPatch, kindOf, PatchMismatch } from '../../src/checks/plants/plant.js';
 import { explorationPlants, patchesOf, plants } from '../../src/cli/plants/plants.js';
-import { recordedSeedOf } from '../../src/cli/plants/seeds.js';
 import { packageRoot } from '../../src/harness/package-root.js';
 import { corpus, seeded } from './corpus.js';
 

@@ -1,7 +1,7 @@
 /** A catch says nothing about a bug if its hunt makes correct code fail too, as a timeout below the round trip does. */
 import { describe, expect, it } from 'vitest';
-import { recordedSeedOf } from '../../src/cli/plants/seeds.js';
-import { tryInChild } from '../../src/cli/plants/trial.js';
+import { recordedSeedOf } from '../../src/campaign/plants/seeds.js';
+import { tryInChild } from '../../src/campaign/plants/trial.js';
 import { seeded } from './corpus.js';
 
 const runUnplanted = (system, hunt, seeds) =>

@@ -10,7 +10,7 @@ import { Bench, logLines, type Running } from '../cli/command-line.js';
 import { expectedOf, firstRelease } from './fixtures.js';
 
 const next = wireVersion + 1;
-const hooks = new URL('../../dist/src/cli/plants/plant-hooks.js', import.meta.url).href;
+const hooks = new URL('../../dist/src/campaign/plants/plant-hooks.js', import.meta.url).href;
 const patch: Patch = {
   file: 'src/network/frame.js',
   find: `wireVersion = ${wireVersion};`,

@@ -1,7 +1,8 @@
 /** The entry point of a job process. It loads one campaign's system, and then runs the items that it is sent. */
+
+import type { JobAnswer, JobRequest } from '../../campaign/job-process.js';
+import type { Outcome } from '../../campaign/kind.js';
 import { tuneEngineForSimulation } from '../../checks/simulator/engine.js';
-import type { JobAnswer, JobRequest } from './job-process.js';
-import type { Outcome } from './kinds/kind.js';
 import { kindOf } from './kinds/kinds.js';
 
 let run: ((item: number) => Promise<Outcome>) | undefined;

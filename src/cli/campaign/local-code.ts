@@ -1,11 +1,11 @@
 /** The code that a worker was started with. A campaign can select among it by digest, but can never add to it. */
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
+import { buildDigest, moduleDigest } from '../../campaign/digests.js';
+import type { Campaign } from '../../campaign/records.js';
 import { packageRoot } from '../../harness/package-root.js';
 import { UsageError } from '../../system/tools/outcome.js';
 import { moduleOf, systemNames } from '../systems/systems.js';
-import { buildDigest, moduleDigest } from './digests.js';
-import type { Campaign } from './records.js';
 
 /** Mutants need the TypeScript compiler, so their code is only in a source checkout. */
 export const mutantsScript: string = join(packageRoot, 'scripts/mutants/judge.mjs');

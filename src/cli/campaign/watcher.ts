@@ -1,13 +1,13 @@
 /** Follows a campaign to its end, and reports it as the command for one machine would. */
 import { appendFileSync, mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import type { Kind, Report, Tally } from '../../campaign/kind.js';
+import type { Queue } from '../../campaign/nats/queue.js';
+import type { Campaign, ItemResult, JobResult } from '../../campaign/records.js';
+import { OrderedResults } from '../../campaign/results.js';
 import { type Conclusion, type ExitCode, exitCodes, UsageError } from '../../system/tools/outcome.js';
 import { printable } from '../../text/printable.js';
 import { ProgressLine } from '../output/progress.js';
-import type { Kind, Report, Tally } from './kinds/kind.js';
-import type { Queue } from './nats/queue.js';
-import type { Campaign, ItemResult, JobResult } from './records.js';
-import { OrderedResults } from './results.js';
 
 /** Where the watcher writes, and when it gives up. */
 export interface WatchOptions {

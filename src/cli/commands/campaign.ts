@@ -1,15 +1,15 @@
 /** `ironkeel campaign`: simulation seeds, plants, mutants and random walks on many machines, through NATS JetStream. */
 import { availableParallelism, hostname } from 'node:os';
 import type { Command } from 'commander';
+import type { Queue } from '../../campaign/nats/queue.js';
+import { withQueue } from '../../campaign/open-queue.js';
+import { type ServerFlags, withServerFlags } from '../../campaign/server-settings.js';
+import { Worker } from '../../campaign/worker.js';
 import { conclude, exitCodes, wholeFlag } from '../../system/tools/outcome.js';
 import { printable } from '../../text/printable.js';
 import { kindOf } from '../campaign/kinds/kinds.js';
 import { LocalCode } from '../campaign/local-code.js';
-import type { Queue } from '../campaign/nats/queue.js';
-import { withQueue } from '../campaign/open-queue.js';
-import { type ServerFlags, withServerFlags } from '../campaign/server-settings.js';
 import { Watcher } from '../campaign/watcher.js';
-import { Worker } from '../campaign/worker.js';
 import { onInterrupt } from '../output/interrupt.js';
 import { withJunit } from '../output/junit.js';
 import { registerSubmit } from './campaign/submit.js';

@@ -1,10 +1,10 @@
 /** `ironkeel lincheck`: whether a recorded history is linearizable. */
 import type { Command } from 'commander';
 import { modelNames } from '../../checks/linearizability/index.js';
+import { fromFile } from '../../system/tools/input-file.js';
 import { conclude, exitCodes, UsageError } from '../../system/tools/outcome.js';
 import { openFile } from '../../text/file.js';
 import { printable } from '../../text/printable.js';
-import { fromFile } from '../input-file.js';
 import { isolatedReport } from './lincheck/isolated.js';
 
 interface LincheckFlags {

@@ -2,7 +2,7 @@
  * Preloaded (`node --import`) into a process that runs with a planted bug: registers the hooks that patch the built
  * code in memory.
  */
-import { registerPatches } from './plant-hooks.js';
+import { registerPatches } from '../../campaign/plants/plant-hooks.js';
 import { patchesOf } from './plants.js';
 
 const patches = await patchesOf(process.env.IRONKEEL_PLANT ?? '');

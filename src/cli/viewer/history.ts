@@ -1,11 +1,11 @@
 /** Checks a history of client operations, and lays it out for the viewer. */
 import { basename } from 'node:path';
 import type { Linearizability, RecordedHistory } from '../../checks/linearizability/index.js';
+import { fromFile } from '../../system/tools/input-file.js';
 import { openFile } from '../../text/file.js';
 import { counted } from '../../web/trace/trace.js';
 import type { HistoryView, OperationView } from '../../web/viewer-model.js';
 import { checkHistoryFile, type LincheckRequest } from '../commands/lincheck/report.js';
-import { fromFile } from '../input-file.js';
 
 const textLengthMax = 500;
 

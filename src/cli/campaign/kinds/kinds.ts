@@ -1,6 +1,7 @@
 /** The kinds of work, each loaded on use. */
-import type { Campaign } from '../records.js';
-import type { Kind } from './kind.js';
+
+import type { Kind } from '../../../campaign/kind.js';
+import type { Campaign } from '../../../campaign/records.js';
 
 const kinds: Readonly<Record<Campaign['kind'], () => Promise<Kind<unknown, unknown>>>> = {
   simulate: async () => (await import('./simulate.js')).simulateKind,

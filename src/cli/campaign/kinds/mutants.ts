@@ -1,10 +1,10 @@
 /** Mutants of a built-in system. An item is an index into a list that each worker derives from its own build. */
 import { existsSync } from 'node:fs';
 import { pathToFileURL } from 'node:url';
+import type { Kind, Plan, Report } from '../../../campaign/kind.js';
 import { exitCodes, UsageError } from '../../../system/tools/outcome.js';
 import { plants } from '../../plants/plants.js';
 import { digestOfNamed, localName, mutantsScript } from '../local-code.js';
-import type { Kind, Plan, Report } from './kind.js';
 
 /** Which mutants, and how each one is simulated. */
 export interface MutantSettings {

@@ -1,4 +1,6 @@
 /** Simulation seeds. Item 0 runs the checkers' self-tests, and item N runs the N-th seed, without guidance. */
+
+import type { Kind, Outcome, Plan, Report, Tally } from '../../../campaign/kind.js';
 import { writeCounterexample } from '../../../checks/counterexamples/counterexample.js';
 import { SilentCanaries } from '../../../checks/simulator/campaign/failure.js';
 import { runsOf } from '../../../checks/simulator/campaign/plan.js';
@@ -15,7 +17,6 @@ import { exitCodeOf, planSimulation, replayCommand, type SimulateFlags, tell } f
 import { plantNamed, steeringOf } from '../../plants/plants.js';
 import { simulationNamed } from '../../systems/systems.js';
 import { digestsOf, type LocalNames, localName } from '../local-code.js';
-import type { Kind, Outcome, Plan, Report, Tally } from './kind.js';
 
 interface Settings {
   readonly system: string;

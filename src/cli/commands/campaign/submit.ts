@@ -1,16 +1,16 @@
 /** `ironkeel campaign submit`: one subcommand for each kind of work. */
 import { randomBytes } from 'node:crypto';
 import { Command, Option } from 'commander';
+import { buildDigest } from '../../../campaign/digests.js';
+import type { Plan } from '../../../campaign/kind.js';
+import { withQueue } from '../../../campaign/open-queue.js';
+import { type Campaign, campaignFormat, isCampaignName } from '../../../campaign/records.js';
+import type { ServerFlags } from '../../../campaign/server-settings.js';
 import { stepMsMaxDefault } from '../../../checks/simulator/ends-within.js';
 import { networkNames } from '../../../protocol/network.js';
 import { conclude, exitCodes, UsageError, wholeFlag } from '../../../system/tools/outcome.js';
-import { buildDigest } from '../../campaign/digests.js';
-import type { Plan } from '../../campaign/kinds/kind.js';
 import type { MutantSettings } from '../../campaign/kinds/mutants.js';
 import type { WalkFlags } from '../../campaign/kinds/walks.js';
-import { withQueue } from '../../campaign/open-queue.js';
-import { type Campaign, campaignFormat, isCampaignName } from '../../campaign/records.js';
-import type { ServerFlags } from '../../campaign/server-settings.js';
 import { systemArgumentHelp } from '../../systems/systems.js';
 import type { PlantsFlags } from '../plants.js';
 import { registerSimulate, type SimulateFlags } from '../simulate.js';

@@ -7,9 +7,9 @@ import { PlantNeeded } from '../../../harness/processes/planted-process.js';
 import { checkedAlone } from '../../../layers/checked-alone.js';
 import { E } from '../../../spec/prelude.js';
 import { isModulePath } from '../../../system/modules.js';
+import { fromFile } from '../../../system/tools/input-file.js';
 import { UsageError } from '../../../system/tools/outcome.js';
 import { readJsonFile } from '../../../text/json.js';
-import { fromFile } from '../../input-file.js';
 import { plantNamed, steeringOf } from '../../plants/plants.js';
 import { systemOf } from '../../systems/systems.js';
 

@@ -1,7 +1,8 @@
 /** The rows that `ironkeel plants` reports, one per hunt. */
+
+import type { Verdict } from '../../../campaign/plants/hunts.js';
 import { kindOf, type Plant, type PlantKind } from '../../../checks/plants/plant.js';
 import { table } from '../../../system/tools/table.js';
-import type { Verdict } from '../../plants/hunts.js';
 import type { LocatedPlant } from '../../plants/plants.js';
 
 /** One hunt for one plant. */

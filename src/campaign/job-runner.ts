@@ -1,9 +1,10 @@
 /** Runs one delivered job at a time, and decides what becomes of it. */
-import { UsageError } from '../../system/tools/outcome.js';
+
+import { kindOf } from '../cli/campaign/kinds/kinds.js';
+import type { LocalCode } from '../cli/campaign/local-code.js';
+import { UsageError } from '../system/tools/outcome.js';
 import { JobProcess } from './job-process.js';
-import type { Kind, Outcome } from './kinds/kind.js';
-import { kindOf } from './kinds/kinds.js';
-import type { LocalCode } from './local-code.js';
+import type { Kind, Outcome } from './kind.js';
 import { type Campaign, deliveriesMax, type ItemResult, itemsOf } from './records.js';
 
 /** An item's result before its counterexample, here still as text, is in the object store. */

@@ -3,9 +3,9 @@
  * during a long run, and it survives a run that crashes, hangs or exhausts the heap.
  */
 import { type ChildProcess, fork } from 'node:child_process';
-import { withPlant } from '../../harness/processes/planted-process.js';
-import type { Outcome } from './kinds/kind.js';
-import type { LocalNames } from './local-code.js';
+import type { LocalNames } from '../cli/campaign/local-code.js';
+import { withPlant } from '../harness/processes/planted-process.js';
+import type { Outcome } from './kind.js';
 import type { Campaign } from './records.js';
 
 /** The first request names the campaign, and each further one an item. */
@@ -29,7 +29,7 @@ export class JobProcess {
     const { execArgv, env } = plant === undefined ? { execArgv: [], env: process.env } : withPlant(plant);
     this.campaignId = id;
     this.#msMax = itemMsMax;
-    this.#child = fork(new URL('./job-main.js', import.meta.url), {
+    this.#child = fork(new URL('../cli/campaign/job-main.js', import.meta.url), {
       execArgv,
       // The code under test has no use for the queue's credentials.
       env: Object.fromEntries(Object.entries(env).filter(([name]) => !name.startsWith('NATS_'))),

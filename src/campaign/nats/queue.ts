@@ -15,7 +15,7 @@ import {
 import { type KV, Kvm } from '@nats-io/kv';
 import { type ObjectStore, Objm } from '@nats-io/obj';
 import { nanos } from '@nats-io/transport-node';
-import { UsageError } from '../../../system/tools/outcome.js';
+import { UsageError } from '../../system/tools/outcome.js';
 import { type Campaign, campaignFormat, isCampaign, isCampaignName, type JobResult, jobsUpTo } from '../records.js';
 import type { ServerSettings } from '../server-settings.js';
 import { Connection } from './connection.js';

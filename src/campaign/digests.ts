@@ -2,7 +2,7 @@
 import { createHash } from 'node:crypto';
 import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs';
 import { dirname, extname, join, resolve, sep } from 'node:path';
-import { packageRoot } from '../../harness/package-root.js';
+import { packageRoot } from '../harness/package-root.js';
 
 const digestOf = (parts: Iterable<string>): string => {
   const hash = createHash('sha256');

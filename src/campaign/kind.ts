@@ -1,7 +1,8 @@
 /** What the queue needs to know about one kind of work. */
-import type { Conclusion } from '../../../system/tools/outcome.js';
-import type { LocalNames } from '../local-code.js';
-import type { Campaign } from '../records.js';
+
+import type { LocalNames } from '../cli/campaign/local-code.js';
+import type { Conclusion } from '../system/tools/outcome.js';
+import type { Campaign } from './records.js';
 
 /** What `submit` has worked out. */
 export type Plan = Pick<Campaign, 'kind' | 'settings' | 'items' | 'modules'> & {

@@ -1,8 +1,8 @@
 /** Hunts for one plant: replaying its recorded seed, searching, and finding a seed to record. */
 import { existsSync } from 'node:fs';
 import { kindOf, type Plant } from '../../checks/plants/plant.js';
+import type { LocatedPlant } from '../../cli/plants/plants.js';
 import type { CheckKind } from '../../spec/check.js';
-import type { LocatedPlant } from './plants.js';
 import { type Catch, isCaughtBy, type Trial, type TrialAnswer, tryInChild } from './trial.js';
 
 /** How a hunt ended. */

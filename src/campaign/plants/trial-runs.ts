@@ -7,9 +7,9 @@ import { safeFaults } from '../../checks/simulator/faults/faults-of-network.js';
 import { Guide } from '../../checks/simulator/guidance/guide.js';
 import type { RunOptions, RunResult } from '../../checks/simulator/run-result.js';
 import { withAliases } from '../../checks/simulator/system-options.js';
+import { systemNamed } from '../../cli/systems/systems.js';
 import { checkedAlone } from '../../layers/checked-alone.js';
 import { baseVersion } from '../../refinement/versions.js';
-import { systemNamed } from '../systems/systems.js';
 import { type Catch, isCaughtBy, type SeedScope, type Trial, type TrialResult } from './trial.js';
 
 /** A run of this many steps costs less than starting its process, so a shorter one is not worth looking for. */

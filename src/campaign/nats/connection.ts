@@ -14,7 +14,7 @@ import {
   tokenAuthenticator,
   usernamePasswordAuthenticator,
 } from '@nats-io/transport-node';
-import { UsageError } from '../../../system/tools/outcome.js';
+import { UsageError } from '../../system/tools/outcome.js';
 import type { ServerSettings } from '../server-settings.js';
 import { causesOf, isJetStreamOff, isTransient } from './errors.js';
 

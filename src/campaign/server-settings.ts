@@ -1,6 +1,6 @@
 /** The NATS server's address and credentials. Passwords and tokens have no flags, because `ps` would show them. */
 import { type Command, Option } from 'commander';
-import { UsageError } from '../../system/tools/outcome.js';
+import { UsageError } from '../system/tools/outcome.js';
 
 /** The flags of every `campaign` command. All but `server` are paths. */
 export interface ServerFlags {
