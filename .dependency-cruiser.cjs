@@ -139,6 +139,12 @@ module.exports = {
       'src/harness',
       ...belowTools,
     ]),
+    layer('campaign-stands-below-the-command-line', 'src/campaign', [
+      'src/campaign',
+      'src/harness',
+      'src/layers',
+      ...belowTools,
+    ]),
     layer('harness-stands-below-the-command-line', 'src/harness', ['src/harness', ...belowTools]),
     layer('transformers-know-systems-as-values', 'src/transformers', [
       'src/transformers',

@@ -297,6 +297,12 @@ const breaches = [
     'nothing-stands-on-the-test-runner',
   ],
   ['another file than the prelude imports fp-ts', 'src/cli/d.ts', imports('fp-ts'), 'prelude-alone-names-fp-ts'],
+  [
+    'the queue imports a command',
+    'src/campaign/a.ts',
+    imports('../cli/b.js'),
+    'campaign-stands-below-the-command-line',
+  ],
   ['a command imports the NATS client', 'src/cli/nats-a.ts', imports('@nats-io/kv'), 'only-the-queue-imports-nats'],
   ['a command always loads the queue', 'src/cli/nats-b.ts', imports('../campaign/nats/b.js'), 'queue-loads-on-use'],
   ['an import names no file', 'src/cli/e.ts', imports('./nowhere.js'), 'imports-resolve'],

@@ -3,9 +3,8 @@
  * during a long run, and it survives a run that crashes, hangs or exhausts the heap.
  */
 import { type ChildProcess, fork } from 'node:child_process';
-import type { LocalNames } from '../cli/campaign/local-code.js';
 import { withPlant } from '../harness/processes/planted-process.js';
-import type { Outcome } from './kind.js';
+import type { LocalNames, Outcome } from './kind.js';
 import type { Campaign } from './records.js';
 
 /** The first request names the campaign, and each further one an item. */
@@ -25,11 +24,11 @@ export class JobProcess {
   #end: string | undefined;
   #answer: (answer: JobAnswer) => void = () => undefined;
 
-  constructor({ id, itemMsMax }: Campaign, plant: string | undefined) {
+  constructor(main: URL, { id, itemMsMax }: Campaign, plant: string | undefined) {
     const { execArgv, env } = plant === undefined ? { execArgv: [], env: process.env } : withPlant(plant);
     this.campaignId = id;
     this.#msMax = itemMsMax;
-    this.#child = fork(new URL('../cli/campaign/job-main.js', import.meta.url), {
+    this.#child = fork(main, {
       execArgv,
       // The code under test has no use for the queue's credentials.
       env: Object.fromEntries(Object.entries(env).filter(([name]) => !name.startsWith('NATS_'))),

@@ -1,11 +1,10 @@
 /** Runs one delivered job at a time, and decides what becomes of it. */
 
-import { kindOf } from '../cli/campaign/kinds/kinds.js';
-import type { LocalCode } from '../cli/campaign/local-code.js';
 import { UsageError } from '../system/tools/outcome.js';
 import { JobProcess } from './job-process.js';
 import type { Kind, Outcome } from './kind.js';
 import { type Campaign, deliveriesMax, type ItemResult, itemsOf } from './records.js';
+import type { WorkerCode } from './worker-code.js';
 
 /** An item's result before its counterexample, here still as text, is in the object store. */
 export type RanItem = Pick<ItemResult, 'item' | 'crash'> & Partial<Outcome>;
@@ -21,7 +20,7 @@ export type JobEnd =
 
 /** Owns one job process, and replaces it after a crash or for another campaign. */
 export class JobRunner {
-  readonly #code: LocalCode;
+  readonly #code: WorkerCode;
   #process: JobProcess | undefined;
   #isVerified = false;
   #isAborted = false;
@@ -31,7 +30,7 @@ export class JobRunner {
   /** CPU time of all items so far, without loading. */
   cpuMs = 0;
 
-  constructor(code: LocalCode) {
+  constructor(code: WorkerCode) {
     this.#code = code;
   }
 
@@ -44,7 +43,7 @@ export class JobRunner {
     this.current = { campaign, job };
     this.#isAborted = false;
     try {
-      const kind = await kindOf(campaign);
+      const kind = await this.#code.kindOf(campaign);
       const end = await this.#runItems(kind, campaign, job, deliveries === deliveriesMax);
       if (this.#isAborted) return { tag: 'aborted' };
       if (!this.#isVerified || kind.startsProcesses) this.#code.requireUnchanged(campaign);
@@ -88,7 +87,7 @@ export class JobRunner {
     this.#process?.stop();
     const names = this.#code.namesFor(campaign);
     try {
-      this.#process = new JobProcess(campaign, kind.plantOf?.(campaign.settings, names));
+      this.#process = new JobProcess(this.#code.jobModule, campaign, kind.plantOf?.(campaign.settings, names));
     } catch (error) {
       if (error instanceof UsageError) return error.message;
       throw error;

@@ -1,8 +1,10 @@
 /** What the queue needs to know about one kind of work. */
 
-import type { LocalNames } from '../cli/campaign/local-code.js';
 import type { Conclusion } from '../system/tools/outcome.js';
 import type { Campaign } from './records.js';
+
+/** The worker's own name for each module of a campaign, by the submitter's name. */
+export type LocalNames = Readonly<Record<string, string>>;
 
 /** What `submit` has worked out. */
 export type Plan = Pick<Campaign, 'kind' | 'settings' | 'items' | 'modules'> & {

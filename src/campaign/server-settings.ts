@@ -1,5 +1,4 @@
 /** The NATS server's address and credentials. Passwords and tokens have no flags, because `ps` would show them. */
-import { type Command, Option } from 'commander';
 import { UsageError } from '../system/tools/outcome.js';
 
 /** The flags of every `campaign` command. All but `server` are paths. */
@@ -22,16 +21,6 @@ export interface ServerSettings extends Omit<ServerFlags, 'server'> {
   readonly password: string | undefined;
   readonly token: string | undefined;
 }
-
-/** Adds the flags to a command. */
-export const withServerFlags = (command: Command): Command =>
-  command
-    .addOption(new Option('--server <url>', 'nats://HOST:PORT or tls://HOST:PORT; several with commas').env('NATS_URL'))
-    .addOption(new Option('--creds <file>', 'NATS credentials file, with a user JWT and its seed').env('NATS_CREDS'))
-    .addOption(new Option('--nkey <file>', "file with a NATS user's NKey seed").env('NATS_NKEY'))
-    .addOption(new Option('--tls-ca <file>', "certificate of the server's authority").env('NATS_CA'))
-    .addOption(new Option('--tls-cert <file>', 'client certificate, for mutual TLS').env('NATS_CERT'))
-    .addOption(new Option('--tls-key <file>', 'private key of the client certificate').env('NATS_KEY'));
 
 const parseServer = (text: string) => {
   try {

@@ -1,10 +1,10 @@
 /** A worker: takes the jobs of every campaign whose code it has, and records each result before it acknowledges. */
 import { EventEmitter, once } from 'node:events';
-import type { LocalCode } from '../cli/campaign/local-code.js';
 import { UsageError } from '../system/tools/outcome.js';
 import { type JobEnd, JobRunner, type RanItem } from './job-runner.js';
 import type { Delivery, Queue } from './nats/queue.js';
 import { type Campaign, campaignFormat, deliveriesMax, type ItemResult } from './records.js';
+import type { WorkerCode } from './worker-code.js';
 
 /** How a worker runs. */
 export interface WorkerOptions {
@@ -33,7 +33,7 @@ const emptyPauseMs = 5000;
 export class Worker {
   readonly times: WorkerTimes = { jobs: 0, runMs: 0, queueMs: 0 };
   readonly #queue: Queue;
-  readonly #code: LocalCode;
+  readonly #code: WorkerCode;
   readonly #options: WorkerOptions;
   readonly #runners: readonly JobRunner[];
   /** The running campaigns that this worker can run, by name. */
@@ -44,7 +44,7 @@ export class Worker {
   readonly #stopping = new AbortController();
   #failure: unknown;
 
-  constructor(queue: Queue, code: LocalCode, options: WorkerOptions) {
+  constructor(queue: Queue, code: WorkerCode, options: WorkerOptions) {
     this.#queue = queue;
     this.#code = code;
     this.#options = options;

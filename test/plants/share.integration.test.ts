@@ -1,8 +1,9 @@
 /** CI's share of the plants: docs/plants.md, "In CI". */
+
 import { spawnSync } from 'node:child_process';
 import { afterEach, beforeEach, describe, it } from 'vitest';
+import type { LocatedPlant } from '../../src/campaign/plants/located-plant.js';
 import { digestOf, hasChanged, recordedSeedOf } from '../../src/campaign/plants/seeds.js';
-import type { LocatedPlant } from '../../src/cli/plants/plants.js';
 import { packageRoot } from '../../src/harness/package-root.js';
 import { Bench } from '../cli/command-line.js';
 import { expectExplored, expectReplayed, explored, seeded } from './corpus.js';

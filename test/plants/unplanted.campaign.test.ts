@@ -4,23 +4,23 @@ import { recordedSeedOf } from '../../src/campaign/plants/seeds.js';
 import { tryInChild } from '../../src/campaign/plants/trial.js';
 import { seeded } from './corpus.js';
 
-const runUnplanted = (system, hunt, seeds) =>
-  tryInChild({ system, hunt, steering: hunt, patches: [], selfTests: 'never', ...seeds });
+const runUnplanted = ({ registry, system }, hunt, seeds) =>
+  tryInChild({ registry, system, hunt, steering: hunt, patches: [], selfTests: 'never', ...seeds });
 
 const bugs = seeded.filter(({ plant, bug }) => plant === bug);
 const bugsByHunt = new Map(bugs.map((located) => [JSON.stringify([located.system, located.plant.hunt]), located]));
 
 describe.concurrent('without its bug', () => {
-  for (const { system, plant } of bugsByHunt.values())
+  for (const { registry, system, plant } of bugsByHunt.values())
     it(`the hunt of ${system}/${plant.id} finds nothing`, async () => {
-      const answer = await runUnplanted(system, plant.hunt, { seed: 1000, runs: 10, drawChecks: true });
+      const answer = await runUnplanted({ registry, system }, plant.hunt, { seed: 1000, runs: 10, drawChecks: true });
       expect(answer).toMatchObject({ runs: 10, found: undefined });
     });
 
   for (const located of bugs)
     it(`the recorded seed of ${located.system}/${located.plant.id} finds nothing`, async () => {
       const { seed, scope } = recordedSeedOf(located);
-      const answer = await runUnplanted(located.system, located.plant.hunt, { seed, scope, runs: 1 });
+      const answer = await runUnplanted(located, located.plant.hunt, { seed, scope, runs: 1 });
       expect(answer).toMatchObject({ runs: 1, found: undefined });
     });
 });

@@ -1,8 +1,9 @@
 /** Hunts for one plant: replaying its recorded seed, searching, and finding a seed to record. */
+
 import { existsSync } from 'node:fs';
 import { kindOf, type Plant } from '../../checks/plants/plant.js';
-import type { LocatedPlant } from '../../cli/plants/plants.js';
 import type { CheckKind } from '../../spec/check.js';
+import type { LocatedPlant } from './located-plant.js';
 import { type Catch, isCaughtBy, type Trial, type TrialAnswer, tryInChild } from './trial.js';
 
 /** How a hunt ended. */
@@ -40,13 +41,13 @@ const isAsExpected = (plant: Plant, answer: TrialAnswer): boolean => {
   }
 };
 
-type Seeds = Omit<Trial, 'system' | 'steering'>;
+type Seeds = Omit<Trial, 'registry' | 'system' | 'steering'>;
 
 const attempt = async (located: LocatedPlant, plant: Plant, seeds: Seeds): Promise<Verdict> => {
   const missing = located.patchedFiles.find((file) => !existsSync(file));
   const answer =
     missing === undefined
-      ? await tryInChild({ system: located.system, steering: located.bug.hunt, ...seeds })
+      ? await tryInChild({ registry: located.registry, system: located.system, steering: located.bug.hunt, ...seeds })
       : { failure: `a patch names the file ${missing}, which does not exist` };
   return { asExpected: isAsExpected(plant, answer), answer, seed: seeds.seed };
 };

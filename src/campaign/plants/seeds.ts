@@ -1,10 +1,11 @@
 /** The recorded seeds of a system's plants: the file `plant-seeds.json` beside its plants file. */
+
 import { createHash } from 'node:crypto';
 import { existsSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
-import type { LocatedPlant } from '../../cli/plants/plants.js';
 import { fromFile } from '../../system/tools/input-file.js';
 import { UsageError } from '../../system/tools/outcome.js';
 import { readJsonFile } from '../../text/json.js';
+import type { LocatedPlant } from './located-plant.js';
 import type { SeedScope } from './trial.js';
 
 /** A seed with which a plant's named check caught it. */

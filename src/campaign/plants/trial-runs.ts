@@ -7,10 +7,9 @@ import { safeFaults } from '../../checks/simulator/faults/faults-of-network.js';
 import { Guide } from '../../checks/simulator/guidance/guide.js';
 import type { RunOptions, RunResult } from '../../checks/simulator/run-result.js';
 import { withAliases } from '../../checks/simulator/system-options.js';
-import { systemNamed } from '../../cli/systems/systems.js';
 import { checkedAlone } from '../../layers/checked-alone.js';
 import { baseVersion } from '../../refinement/versions.js';
-import { type Catch, isCaughtBy, type SeedScope, type Trial, type TrialResult } from './trial.js';
+import { type Catch, isCaughtBy, type SeedScope, type SystemRegistry, type Trial, type TrialResult } from './trial.js';
 
 /** A run of this many steps costs less than starting its process, so a shorter one is not worth looking for. */
 const cheapSteps = 1000;
@@ -93,6 +92,7 @@ const runSelfTests = async (
 
 /** Runs the trial in this process, which must have the trial's patches applied. */
 export const runTrial = async (trial: Trial): Promise<TrialResult> => {
+  const { systemNamed }: SystemRegistry = await import(trial.registry);
   const simulation = await (await checkedAlone(await systemNamed(trial.system))).simulation(
     'host',
     undefined,

@@ -1,8 +1,10 @@
 /** A trial: a range of seeds, simulated in a child process that has a plant's patches applied. */
+
 import { fork } from 'node:child_process';
 import type { Hunt, Patch } from '../../checks/plants/plant.js';
 import type { Steering } from '../../checks/simulator/steering.js';
 import type { CheckKind } from '../../spec/check.js';
+import type { System } from '../../system/define-system.js';
 
 /**
  * What the simulator could do when a seed was recorded. A new fault or protocol version changes the run of every seed,
@@ -15,8 +17,15 @@ export interface SeedScope {
   readonly protocolVersion: number;
 }
 
+/** Finds systems by name. A trial imports it in its own process, after the patches are registered. */
+export interface SystemRegistry {
+  systemNamed(name: string): Promise<System>;
+}
+
 /** What a trial runs. Only counts bound it, so its result does not depend on the speed of the machine. */
 export interface Trial {
+  /** The URL of a module that is a `SystemRegistry`. */
+  readonly registry: string;
   /** The system's name or module. */
   readonly system: string;
   readonly patches: readonly Patch[];

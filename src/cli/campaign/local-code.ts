@@ -1,8 +1,11 @@
 /** The code that a worker was started with. A campaign can select among it by digest, but can never add to it. */
+
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { buildDigest, moduleDigest } from '../../campaign/digests.js';
+import type { LocalNames } from '../../campaign/kind.js';
 import type { Campaign } from '../../campaign/records.js';
+import type { WorkerCode } from '../../campaign/worker-code.js';
 import { packageRoot } from '../../harness/package-root.js';
 import { UsageError } from '../../system/tools/outcome.js';
 import { moduleOf, systemNames } from '../systems/systems.js';
@@ -24,9 +27,6 @@ export const digestsOf = (names: readonly (string | undefined)[]): Record<string
     names.flatMap((name) => (name === undefined || moduleOf(name) === undefined ? [] : [[name, digestOfNamed(name)]])),
   );
 
-/** The worker's own name for each module of a campaign, by the submitter's name. */
-export type LocalNames = Readonly<Record<string, string>>;
-
 /** Translates a name from the queue. Throws a `UsageError` unless it is a built-in system or one of `names`. */
 export const localName = (names: LocalNames, name: string): string => {
   if (Object.hasOwn(names, name)) return names[name] as string;
@@ -35,18 +35,20 @@ export const localName = (names: LocalNames, name: string): string => {
 };
 
 /** Ironkeel's build and the worker's modules, as they were at its start. */
-export class LocalCode {
+export class LocalCode implements WorkerCode {
+  readonly jobModule: URL = new URL('./job-main.js', import.meta.url);
+  readonly kindOf: WorkerCode['kindOf'];
   readonly build: string = buildDigest();
   readonly #byDigest: ReadonlyMap<string, string>;
 
   /** The systems of a custom command line need not be among `modules`. */
-  constructor(modules: readonly string[]) {
+  constructor(modules: readonly string[], kindOf: WorkerCode['kindOf']) {
+    this.kindOf = kindOf;
     const named = systemNames().filter((name) => moduleOf(name) !== undefined);
     const all = [...modules, ...named, ...(existsSync(mutantsScript) ? [mutantsScript] : [])];
     this.#byDigest = new Map(all.map((name) => [digestOfNamed(name), name]));
   }
 
-  /** Why this worker must leave the campaign alone, as the end of a sentence; `undefined` if it has the code. */
   mismatch({ build, modules, kind }: Campaign): string | undefined {
     if (build !== this.build)
       return `it needs Ironkeel build ${build}, but this worker has ${this.build}, so start a worker from the submitter's build.`;
@@ -56,14 +58,12 @@ export class LocalCode {
     return `it needs the submitter's version of ${name}, so start a worker with --module and that version.`;
   }
 
-  /** For a campaign without a mismatch. */
   namesFor({ modules }: Campaign): LocalNames {
     return Object.fromEntries(
       Object.entries(modules).map(([name, digest]) => [name, this.#byDigest.get(digest) ?? '']),
     );
   }
 
-  /** Throws a `UsageError` if the files have changed. A process that loaded them since then ran another build. */
   requireUnchanged({ modules }: Campaign): void {
     const isSame = (digest: string): boolean =>
       moduleDigest(moduleOf(this.#byDigest.get(digest) ?? '') ?? '') === digest;

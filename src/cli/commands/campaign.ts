@@ -1,14 +1,16 @@
 /** `ironkeel campaign`: simulation seeds, plants, mutants and random walks on many machines, through NATS JetStream. */
+
 import { availableParallelism, hostname } from 'node:os';
 import type { Command } from 'commander';
 import type { Queue } from '../../campaign/nats/queue.js';
 import { withQueue } from '../../campaign/open-queue.js';
-import { type ServerFlags, withServerFlags } from '../../campaign/server-settings.js';
+import type { ServerFlags } from '../../campaign/server-settings.js';
 import { Worker } from '../../campaign/worker.js';
 import { conclude, exitCodes, wholeFlag } from '../../system/tools/outcome.js';
 import { printable } from '../../text/printable.js';
 import { kindOf } from '../campaign/kinds/kinds.js';
 import { LocalCode } from '../campaign/local-code.js';
+import { withServerFlags } from '../campaign/server-flags.js';
 import { Watcher } from '../campaign/watcher.js';
 import { onInterrupt } from '../output/interrupt.js';
 import { withJunit } from '../output/junit.js';
@@ -59,7 +61,7 @@ const reportTimes = ({ times, runCpuMs }: Worker, cpu: NodeJS.CpuUsage, json: bo
 };
 
 const work = async (name: string | undefined, flags: WorkFlags): Promise<void> => {
-  const code = new LocalCode(flags.module ?? []);
+  const code = new LocalCode(flags.module ?? [], kindOf);
   const jobs = flags.jobs ?? availableParallelism();
   const run = async (queue: Queue): Promise<void> => {
     const only = name === undefined ? undefined : await queue.campaign(name);

@@ -1,12 +1,14 @@
 /** `ironkeel plants`: injects each known bug in turn, and reports which check caught it. */
+
 import { type Command, Option } from 'commander';
 import { findSeed, replay, search, type Verdict } from '../../campaign/plants/hunts.js';
+import type { LocatedPlant } from '../../campaign/plants/located-plant.js';
 import { digestOf, hasChanged, readSeeds, recordedSeedOf, writeSeeds } from '../../campaign/plants/seeds.js';
 import { kindOf, type PlantKind } from '../../checks/plants/plant.js';
 import { type Conclusion, conclude, exitCodes, UsageError, wholeFlag } from '../../system/tools/outcome.js';
 import { withJunit } from '../output/junit.js';
 import { ProgressLine } from '../output/progress.js';
-import { type LocatedPlant, locatedPlants, plants } from '../plants/plants.js';
+import { locatedPlants, plants } from '../plants/plants.js';
 import { loadTimeDefault, runEverywhere } from './plants/everywhere.js';
 import { inParallel } from './plants/in-parallel.js';
 import { progressLine, type Row, rowOf, rowsTable } from './plants/rows.js';

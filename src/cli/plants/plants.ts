@@ -2,10 +2,12 @@
  * The planted bugs of every system, found by the place of their file: no host and no protocol is loaded with them,
  * since a plant must be known before these are.
  */
+
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { dirname, extname, join, relative } from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
 import { birthPlants } from '../../birth/checks/plants.js';
+import type { LocatedPlant } from '../../campaign/plants/located-plant.js';
 import type { ExplorationPlant, Patch, Plant } from '../../checks/plants/plant.js';
 import type { Steering } from '../../checks/simulator/steering.js';
 import { packageRoot } from '../../harness/package-root.js';
@@ -136,20 +138,7 @@ export const steeringOf = async (system: string, id: string | null | undefined):
   return (await locatedPlants(system))?.find(({ plant }) => plant.id === id)?.bug.hunt;
 };
 
-/** A plant with everything that a hunt for it needs. */
-export interface LocatedPlant {
-  readonly system: string;
-  readonly plant: Plant;
-  /** For a check fault, the bug that it must miss; otherwise the plant itself. */
-  readonly bug: Plant;
-  /** The patches of both. */
-  readonly patches: readonly Patch[];
-  /** Absolute paths of the files that the patches name. */
-  readonly patchedFiles: readonly string[];
-  readonly seedsFile: string;
-  /** The ids of all plants that share the seeds file. */
-  readonly siblingIds: readonly string[];
-}
+const registry = new URL('../systems/systems.js', import.meta.url).href;
 
 const seedsName = 'plant-seeds.json';
 
@@ -197,6 +186,15 @@ export const locatedPlants = async (system: string): Promise<readonly LocatedPla
     if (bug === undefined)
       throw new UsageError(`The plant ${plant.id} breaks "${plant.breaks}", but ${system} has no plant with that id.`);
     const patches = bug === plant ? plant.patches : [...plant.patches, ...bug.patches];
-    return { system, plant, bug, patches, patchedFiles: [...new Set(patches.map(pathOf))], seedsFile, siblingIds };
+    return {
+      registry,
+      system,
+      plant,
+      bug,
+      patches,
+      patchedFiles: [...new Set(patches.map(pathOf))],
+      seedsFile,
+      siblingIds,
+    };
   });
 };

@@ -1,10 +1,11 @@
 /** Plants (injected bugs). An item is one hunt for one plant. The worker takes the patches from its own files. */
 
 import type { Kind, Plan } from '../../../campaign/kind.js';
+import type { LocatedPlant } from '../../../campaign/plants/located-plant.js';
 import { UsageError } from '../../../system/tools/outcome.js';
 import type { Row } from '../../commands/plants/rows.js';
 import { chosen, huntFor, type PlantsFlags, report, seedStride } from '../../commands/plants.js';
-import { type LocatedPlant, locatedPlants } from '../../plants/plants.js';
+import { locatedPlants } from '../../plants/plants.js';
 import { digestsOf, localName } from '../local-code.js';
 
 interface Settings {

@@ -1,6 +1,6 @@
 /** Simulation seeds. Item 0 runs the checkers' self-tests, and item N runs the N-th seed, without guidance. */
 
-import type { Kind, Outcome, Plan, Report, Tally } from '../../../campaign/kind.js';
+import type { Kind, LocalNames, Outcome, Plan, Report, Tally } from '../../../campaign/kind.js';
 import { writeCounterexample } from '../../../checks/counterexamples/counterexample.js';
 import { SilentCanaries } from '../../../checks/simulator/campaign/failure.js';
 import { runsOf } from '../../../checks/simulator/campaign/plan.js';
@@ -16,7 +16,7 @@ import { selfTestDirectory } from '../../commands/simulate/cache-directory.js';
 import { exitCodeOf, planSimulation, replayCommand, type SimulateFlags, tell } from '../../commands/simulate.js';
 import { plantNamed, steeringOf } from '../../plants/plants.js';
 import { simulationNamed } from '../../systems/systems.js';
-import { digestsOf, type LocalNames, localName } from '../local-code.js';
+import { digestsOf, localName } from '../local-code.js';
 
 interface Settings {
   readonly system: string;

@@ -1,6 +1,6 @@
 /** Random walks of a model. An item is what `explore MODEL --random N` does for one seed. */
 
-import type { Kind, Outcome, Plan, Report, Tally } from '../../../campaign/kind.js';
+import type { Kind, LocalNames, Outcome, Plan, Report, Tally } from '../../../campaign/kind.js';
 import { type FoundViolation, ModelFault, randomWalks, traceItf, type Walked } from '../../../checks/explorer/index.js';
 import { exitCodes, UsageError } from '../../../system/tools/outcome.js';
 import { tellViolations } from '../../commands/explore/traces.js';
@@ -9,7 +9,7 @@ import { explorationPlantNamed } from '../../plants/plants.js';
 import { explorationNamed, fullModelName, type ModelRequest } from '../../systems/explorations.js';
 import { splitModelName } from '../../systems/model-names.js';
 import { moduleOf, systemNamed } from '../../systems/systems.js';
-import { digestsOf, type LocalNames, localName } from '../local-code.js';
+import { digestsOf, localName } from '../local-code.js';
 
 /** The flags of `campaign submit walks`. */
 export interface WalkFlags extends ModelFlags {

@@ -1,4 +1,3 @@
-/** `ironkeel campaign submit`: one subcommand for each kind of work. */
 import { randomBytes } from 'node:crypto';
 import { Command, Option } from 'commander';
 import { buildDigest } from '../../../campaign/digests.js';

@@ -1,9 +1,9 @@
 /** The rows that `ironkeel plants` reports, one per hunt. */
 
 import type { Verdict } from '../../../campaign/plants/hunts.js';
+import type { LocatedPlant } from '../../../campaign/plants/located-plant.js';
 import { kindOf, type Plant, type PlantKind } from '../../../checks/plants/plant.js';
 import { table } from '../../../system/tools/table.js';
-import type { LocatedPlant } from '../../plants/plants.js';
 
 /** One hunt for one plant. */
 export interface Row {

@@ -1,0 +1,12 @@
+/** The flags that name a campaign's NATS server. */
+import { type Command, Option } from 'commander';
+
+/** Adds the flags to a command. */
+export const withServerFlags = (command: Command): Command =>
+  command
+    .addOption(new Option('--server <url>', 'nats://HOST:PORT or tls://HOST:PORT; several with commas').env('NATS_URL'))
+    .addOption(new Option('--creds <file>', 'NATS credentials file, with a user JWT and its seed').env('NATS_CREDS'))
+    .addOption(new Option('--nkey <file>', "file with a NATS user's NKey seed").env('NATS_NKEY'))
+    .addOption(new Option('--tls-ca <file>', "certificate of the server's authority").env('NATS_CA'))
+    .addOption(new Option('--tls-cert <file>', 'client certificate, for mutual TLS').env('NATS_CERT'))
+    .addOption(new Option('--tls-key <file>', 'private key of the client certificate').env('NATS_KEY'));
