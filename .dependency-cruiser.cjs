@@ -18,7 +18,7 @@ const tables = '^src/cli/(systems/|plants/plants\\.ts$|commands/demo\\.ts$|demo/
 
 /** A layer of a system, a transformer, the bootstrap or the replication library, and its entry point if it has one. */
 const door = (names) =>
-  `^(systems/[^/]+|systems/[^/]+/public|src/transformers/[^/]+|src/birth|src/replication|src/mpcal|src/mpcal/resources/[^/]+)/(${names})(\\.ts$|/)`;
+  `^(systems/[^/]+|systems/[^/]+/public|src/compose|src/transformers/[^/]+|src/layers/stack|src/birth|src/replication|src/mpcal|src/mpcal/resources/[^/]+)/(${names})(\\.ts$|/)`;
 
 const judged = ['src/refinement', 'src/host', 'src/network', 'src/protocol', 'src/spec', 'src/text'];
 
@@ -127,7 +127,8 @@ module.exports = {
     },
     layer('system-stands-below-the-command-line', 'src/system', belowTools),
     layer('mpcal-stands-on-system', 'src/mpcal', ['src/mpcal', 'src/tla', 'src/harness', ...belowTools]),
-    layer('layers-stand-on-system', 'src/layers', ['src/layers', 'src/transformers/lift', ...belowTools]),
+    layer('compose-stands-on-system', 'src/compose', ['src/compose', ...belowTools]),
+    layer('layers-stand-on-system', 'src/layers', ['src/layers', 'src/compose', ...belowTools]),
     layer(
       'replication-stands-on-system',
       'src/replication',
@@ -148,6 +149,7 @@ module.exports = {
     layer('harness-stands-below-the-command-line', 'src/harness', ['src/harness', ...belowTools]),
     layer('transformers-know-systems-as-values', 'src/transformers', [
       'src/transformers',
+      'src/compose',
       'src/system',
       'src/checks',
       ...judged,

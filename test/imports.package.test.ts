@@ -163,6 +163,7 @@ const breaches = [
   ],
   ['a system imports a command', 'src/system/a.ts', imports('../cli/b.js'), 'system-stands-below-the-command-line'],
   ['a stack imports a command', 'src/layers/a.ts', imports('../cli/b.js'), 'layers-stand-on-system'],
+  ['the wrapper imports a stack', 'src/compose/a.ts', imports('../layers/a.js'), 'compose-stands-on-system'],
   [
     'a transformer imports a command',
     'src/transformers/a.ts',

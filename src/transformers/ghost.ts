@@ -3,6 +3,8 @@
  * cluster's ghost history, so a running node never computes, sends or stores them.
  */
 import type { ExploredCluster } from '../checks/explorer/protocol-model.js';
+import { liftedProperty } from '../compose/exploration.js';
+import { assertSystem } from '../compose/needs.js';
 import { codecOf } from '../network/codec/message-codec.js';
 import { type PacketKey, packetKeyBy } from '../protocol/global-state.js';
 import { PersistentMap } from '../protocol/maps/persistent-map.js';
@@ -15,8 +17,6 @@ import type { Packet } from '../spec/packet.js';
 import { type SystemParts, systemOf, type TypedSystem } from '../system/define-system.js';
 import type { ExploredProtocol } from '../system/models.js';
 import { ModuleFault } from '../system/modules.js';
-import { liftedProperty } from './lift/exploration.js';
-import { assertSystem } from './lift/needs.js';
 
 /** The ghost history of `ghost(system)`. `G` is the inner system's, `N` a node's ghost and `P` a packet's. */
 export interface GhostHistory<G, N, P> {

@@ -1,4 +1,6 @@
 /** `ironkeel/transformers`: functions that make systems, or make them tolerate more (docs/transformers.md). */
+
+export { projectedComponent } from '../compose/refinement.js';
 export { type GhostHistory, type GhostParts, type GhostStep, type Ghosts, type GhostTypes, ghost } from './ghost.js';
 export type {
   HandledMessage,
@@ -9,7 +11,6 @@ export type {
   RequestId,
 } from './handlers/protocol.js';
 export { type HandlerClients, type HandlerParts, type HandlerTypes, handlers } from './handlers.js';
-export { projectedComponent } from './lift/refinement.js';
 export { type PrimaryBackupTypes, primaryBackup } from './primary-backup.js';
 export { type ReliableOptions, type ReliableTypes, reliable } from './reliable.js';
 export { type SeqNumTypes, seqNum } from './seq-num.js';

@@ -1,13 +1,14 @@
 /** `reliable`: acknowledgements and retransmission for any system. [README](reliable/README.md) has its protocol. */
+
+import type { Lifted } from '../compose/layer.js';
+import { lift } from '../compose/lift.js';
+import { assertPositive, assertSafeUnder, assertSystem, claimsOf, covers, toleratesRetries } from '../compose/needs.js';
 import { networks, ordered } from '../protocol/network.js';
 import type { ActionTypes } from '../refinement/definition.js';
 import type { HostTypes, SystemTypes } from '../refinement/system-types.js';
 import type { EndPoint } from '../spec/endpoint.js';
 import type { TypedSystem } from '../system/define-system.js';
 import { ModuleFault } from '../system/modules.js';
-import type { Lifted } from './lift/layer.js';
-import { lift } from './lift/lift.js';
-import { assertPositive, assertSafeUnder, assertSystem, claimsOf, covers, toleratesRetries } from './lift/needs.js';
 import type { ReliableHost } from './reliable/host.js';
 import { type Streamed, streamedSchema } from './reliable/messages.js';
 import { type StreamedState, streamedProtocol } from './reliable/protocol.js';

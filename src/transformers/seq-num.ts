@@ -1,11 +1,11 @@
 /** `seqNum`: duplicate suppression for any system. [README](seq-num/README.md) has its protocol and assumptions. */
 import type { Claims } from '../checks/simulator/simulated-system.js';
+import { lift } from '../compose/lift.js';
+import { assertPositive, assertSafeUnder, assertSystem, claimsOf, toleratesRetries } from '../compose/needs.js';
 import { async } from '../protocol/network.js';
 import type { ActionTypes } from '../refinement/definition.js';
 import type { SystemTypes } from '../refinement/system-types.js';
 import type { TypedSystem } from '../system/define-system.js';
-import { lift } from './lift/lift.js';
-import { assertPositive, assertSafeUnder, assertSystem, claimsOf, toleratesRetries } from './lift/needs.js';
 import { claimsWithNumbers } from './seq-num/claims.js';
 import { numberedSchema } from './seq-num/messages.js';
 import { numberedProtocol } from './seq-num/protocol.js';

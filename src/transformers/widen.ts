@@ -1,11 +1,12 @@
 /** Fits actions and checks that were written for some messages into a system with more (see `joinSchemas`). */
+
+import { liftedCluster } from '../compose/cluster.js';
+import { innerPacket } from '../compose/protocol.js';
 import { tagsOf } from '../network/codec/join.js';
 import { codecOf } from '../network/codec/message-codec.js';
 import type { Schema } from '../network/codec/schema.js';
 import { type Action, anyKind } from '../protocol/actions.js';
 import type { ClusterModel, Tagged } from '../refinement/cluster/cluster.js';
-import { liftedCluster } from './lift/cluster.js';
-import { innerPacket } from './lift/protocol.js';
 
 /** A table of actions whose protocol has the messages `Wide`. */
 export type WidenedActions<Table, Wide> = {

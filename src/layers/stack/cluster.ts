@@ -1,10 +1,11 @@
 /** The cluster-wide checks of a stack: each layer's invariants and spec, over its own states and packets. */
+
+import { liftedCluster } from '../../compose/cluster.js';
 import { codecOf } from '../../network/codec/message-codec.js';
 import type { Cluster, Tagged } from '../../refinement/cluster/cluster.js';
 import type { ModelOf } from '../../refinement/system-types.js';
 import { E, O } from '../../spec/prelude.js';
 import { clusterModelOf } from '../../system/define-system.js';
-import { liftedCluster } from '../../transformers/lift/cluster.js';
 import { type AnyStack, inLayer, type Stack } from './layer.js';
 import { type Layers, type Side, sides } from './routes.js';
 

@@ -1,4 +1,6 @@
 /** Ties the host of a stack to its protocol, given the same for each layer. */
+
+import { projectedComponent } from '../../compose/refinement.js';
 import type { ActionRecord } from '../../host/action-record.js';
 import type { StepIo } from '../../host/step/step-io.js';
 import type { Tagged } from '../../refinement/cluster/cluster.js';
@@ -7,7 +9,6 @@ import type { Component } from '../../refinement/host/host-refinement.js';
 import { ProtocolRunner } from '../../refinement/run/protocol-runner.js';
 import { type EndPoint, endPoint } from '../../spec/endpoint.js';
 import { O } from '../../spec/prelude.js';
-import { projectedComponent } from '../../transformers/lift/refinement.js';
 import { type AnyHost, StackedHost } from './host.js';
 import type { AnyLayer, AnyStack, Stack } from './layer.js';
 import { stackedHealth, stackedMembers } from './node-parts.js';

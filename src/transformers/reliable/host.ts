@@ -1,4 +1,6 @@
 /** A node with acknowledged streams, around the host code of its inner system; written from README.md alone. */
+
+import { outerName } from '../../compose/names.js';
 import type { ActionRecord } from '../../host/action-record.js';
 import type { Host } from '../../host/host.js';
 import type { StepIo } from '../../host/step/step-io.js';
@@ -6,7 +8,6 @@ import { bootSource } from '../../spec/boot.js';
 import type { EndPoint } from '../../spec/endpoint.js';
 import { add, successor } from '../../spec/nat.js';
 import type { Packet } from '../../spec/packet.js';
-import { outerName } from '../lift/names.js';
 import type { Streamed, StreamSettings } from './messages.js';
 
 const receiveMax = 64;

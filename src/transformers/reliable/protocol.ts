@@ -1,4 +1,6 @@
 /** The protocol of a node with acknowledged streams to its peers (README.md), around that of its inner system. */
+
+import type { ProtocolLayer } from '../../compose/protocol.js';
 import { type ActionProtocol, type ActionStep, actionsOf, anyKind, protocolOf } from '../../protocol/actions.js';
 import { PersistentMap } from '../../protocol/maps/persistent-map.js';
 import type { Successor } from '../../protocol/protocol.js';
@@ -6,7 +8,6 @@ import { bootSource } from '../../spec/boot.js';
 import type { EndPoint } from '../../spec/endpoint.js';
 import { add, successor } from '../../spec/nat.js';
 import type { Packet } from '../../spec/packet.js';
-import type { ProtocolLayer } from '../lift/protocol.js';
 import type { Streamed, StreamSettings } from './messages.js';
 
 /** What a node has sent to one peer. */

@@ -1,7 +1,8 @@
 /** Ties the host code of `reliable` to its protocol. */
+
+import type { HostLayer } from '../../compose/layer.js';
 import type { ActionTypes } from '../../refinement/definition.js';
 import type { EndPoint } from '../../spec/endpoint.js';
-import type { HostLayer } from '../lift/layer.js';
 import { ReliableHost } from './host.js';
 import type { Streamed, StreamSettings } from './messages.js';
 import type { StreamedState } from './protocol.js';

@@ -1,7 +1,8 @@
 /** How host code with numbers is tied to the protocol with numbers. */
+
+import type { HostLayer } from '../../compose/layer.js';
 import type { ActionTypes } from '../../refinement/definition.js';
 import type { EndPoint } from '../../spec/endpoint.js';
-import type { HostLayer } from '../lift/layer.js';
 import { SeenNumbers, SeqNumHost } from './host.js';
 import type { Numbered } from './messages.js';
 import type { NumberedState, Seen } from './protocol.js';

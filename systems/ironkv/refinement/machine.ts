@@ -1,5 +1,5 @@
 /** Ties the machine of a replicated host to IronKV's protocol, with the components of the unreplicated host. */
-import { projectedComponent } from '../../../src/transformers/lift/refinement.js';
+import { projectedComponent } from '../../../src/compose/refinement.js';
 import type { HostedMachine } from '../../raft/public/transformer.js';
 import type { KvHost } from '../host/host.js';
 import { KvMachine } from '../host/machine.js';

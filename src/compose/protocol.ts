@@ -1,9 +1,9 @@
 /** A transformer's protocol: the actions of its inner system on unwrapped packets, and some actions of its own. */
-import { type ActionProtocol, type ActionStep, ignoring } from '../../protocol/actions.js';
-import type { Successor } from '../../protocol/protocol.js';
-import type { EndPoint } from '../../spec/endpoint.js';
-import type { Packet } from '../../spec/packet.js';
-import { O } from '../../spec/prelude.js';
+import { type ActionProtocol, type ActionStep, ignoring } from '../protocol/actions.js';
+import type { Successor } from '../protocol/protocol.js';
+import type { EndPoint } from '../spec/endpoint.js';
+import type { Packet } from '../spec/packet.js';
+import { O } from '../spec/prelude.js';
 import { innerName, outerName } from './names.js';
 
 /** The state or the host of a transformer. */

@@ -1,10 +1,10 @@
 /** States an inner system's invariants and spec over a cluster whose states and packets contain the inner ones. */
-import { packetKeyBy } from '../../protocol/global-state.js';
-import { SentPackets } from '../../protocol/sent-packets.js';
-import type { Change, Cluster, ClusterModel, Tagged } from '../../refinement/cluster/cluster.js';
-import { holds } from '../../spec/check.js';
-import type { Packet } from '../../spec/packet.js';
-import type { SentSet } from '../../spec/service.js';
+import { packetKeyBy } from '../protocol/global-state.js';
+import { SentPackets } from '../protocol/sent-packets.js';
+import type { Change, Cluster, ClusterModel, Tagged } from '../refinement/cluster/cluster.js';
+import { holds } from '../spec/check.js';
+import type { Packet } from '../spec/packet.js';
+import type { SentSet } from '../spec/service.js';
 
 /** How the inner cluster is read from the outer one. */
 export interface Projection<S, M, OS, OM> {

@@ -1,12 +1,12 @@
 /** The simulation of a transformed system, given that of its inner system. */
-import type { ClientProgram, SimulatedCluster, SimulatedSystem } from '../../checks/simulator/simulated-system.js';
-import { type PacketKey, packetKeyBy } from '../../protocol/global-state.js';
-import type { Tagged } from '../../refinement/cluster/cluster.js';
-import type { SystemTypes } from '../../refinement/system-types.js';
-import type { EndPoint } from '../../spec/endpoint.js';
-import { successor } from '../../spec/nat.js';
-import type { Packet } from '../../spec/packet.js';
-import type { SimulationParts } from '../../system/define-system.js';
+import type { ClientProgram, SimulatedCluster, SimulatedSystem } from '../checks/simulator/simulated-system.js';
+import { type PacketKey, packetKeyBy } from '../protocol/global-state.js';
+import type { Tagged } from '../refinement/cluster/cluster.js';
+import type { SystemTypes } from '../refinement/system-types.js';
+import type { EndPoint } from '../spec/endpoint.js';
+import { successor } from '../spec/nat.js';
+import type { Packet } from '../spec/packet.js';
+import type { SimulationParts } from '../system/define-system.js';
 import { innerTransitions, type Layer, type Lifted } from './layer.js';
 import { outerName } from './names.js';
 import { innerPacket, ownNames, type Wrapped } from './protocol.js';

@@ -1,9 +1,9 @@
 /** Ties a transformer's host code to its protocol, given the same for the inner system. */
 
-import type { Tagged } from '../../refinement/cluster/cluster.js';
-import type { Hosted } from '../../refinement/definition.js';
-import type { Component } from '../../refinement/host/host-refinement.js';
-import type { HostTypes } from '../../refinement/system-types.js';
+import type { Tagged } from '../refinement/cluster/cluster.js';
+import type { Hosted } from '../refinement/definition.js';
+import type { Component } from '../refinement/host/host-refinement.js';
+import type { HostTypes } from '../refinement/system-types.js';
 import type { HostLayer, Lifted } from './layer.js';
 import { outerName } from './names.js';
 import type { Wrapped } from './protocol.js';

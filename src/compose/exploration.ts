@@ -1,13 +1,13 @@
 /** The models of a transformed system: the inner system's clusters, bounded by the packets between two nodes. */
-import type { StateProperty } from '../../checks/explorer/index.js';
-import type { ExploredCluster } from '../../checks/explorer/protocol-model.js';
-import { PersistentMap } from '../../protocol/maps/persistent-map.js';
-import type { Tagged } from '../../refinement/cluster/cluster.js';
-import type { ActionTypes } from '../../refinement/definition.js';
-import type { SystemTypes } from '../../refinement/system-types.js';
-import type { TypedSystem } from '../../system/define-system.js';
-import type { ExplorationEntry } from '../../system/exploration-entry.js';
-import type { ExploredProtocol, Models } from '../../system/models.js';
+import type { StateProperty } from '../checks/explorer/index.js';
+import type { ExploredCluster } from '../checks/explorer/protocol-model.js';
+import { PersistentMap } from '../protocol/maps/persistent-map.js';
+import type { Tagged } from '../refinement/cluster/cluster.js';
+import type { ActionTypes } from '../refinement/definition.js';
+import type { SystemTypes } from '../refinement/system-types.js';
+import type { TypedSystem } from '../system/define-system.js';
+import type { ExplorationEntry } from '../system/exploration-entry.js';
+import type { ExploredProtocol, Models } from '../system/models.js';
 import type { Layer, Lifted } from './layer.js';
 import { innerPacket, innerSteps, type Wrapped } from './protocol.js';
 

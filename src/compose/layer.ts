@@ -1,14 +1,14 @@
 /** What a transformer must supply. `lift` derives every other part of the resulting system. */
-import type { Claims } from '../../checks/simulator/simulated-system.js';
-import type { ActionRecord } from '../../host/action-record.js';
-import type { Host } from '../../host/host.js';
-import type { Schema } from '../../network/codec/schema.js';
-import type { ActionStep } from '../../protocol/actions.js';
-import type { Tagged } from '../../refinement/cluster/cluster.js';
-import type { Component } from '../../refinement/host/host-refinement.js';
-import type { Transition } from '../../refinement/host/transition.js';
-import type { HostOf, HostTypes } from '../../refinement/system-types.js';
-import type { EndPoint } from '../../spec/endpoint.js';
+import type { Claims } from '../checks/simulator/simulated-system.js';
+import type { ActionRecord } from '../host/action-record.js';
+import type { Host } from '../host/host.js';
+import type { Schema } from '../network/codec/schema.js';
+import type { ActionStep } from '../protocol/actions.js';
+import type { Tagged } from '../refinement/cluster/cluster.js';
+import type { Component } from '../refinement/host/host-refinement.js';
+import type { Transition } from '../refinement/host/transition.js';
+import type { HostOf, HostTypes } from '../refinement/system-types.js';
+import type { EndPoint } from '../spec/endpoint.js';
 import { innerPacket, innerSteps, type ProtocolLayer, type Wrapped } from './protocol.js';
 
 /** The types of a transformed system: those of the inner system `T`, with the layer's state, messages and host. */

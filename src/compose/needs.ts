@@ -1,10 +1,10 @@
 /** What a transformer can know of its inner system without loading anything, and how it refuses one. */
-import type { Claims } from '../../checks/simulator/simulated-system.js';
-import { type NetworkSemantics, networks } from '../../protocol/network.js';
-import type { ActionTypes } from '../../refinement/definition.js';
-import type { SystemTypes } from '../../refinement/system-types.js';
-import type { SystemParts } from '../../system/define-system.js';
-import { ModuleFault } from '../../system/modules.js';
+import type { Claims } from '../checks/simulator/simulated-system.js';
+import { type NetworkSemantics, networks } from '../protocol/network.js';
+import type { ActionTypes } from '../refinement/definition.js';
+import type { SystemTypes } from '../refinement/system-types.js';
+import type { SystemParts } from '../system/define-system.js';
+import { ModuleFault } from '../system/modules.js';
 
 /** `undefined` if only loading the simulation would tell. */
 export const claimsOf = <T extends ActionTypes & SystemTypes>({

@@ -1,11 +1,11 @@
 /** The lifting that transformers share: from a system and a layer, every part of the transformed system. */
-import { codecOf } from '../../network/codec/message-codec.js';
-import type { Tagged } from '../../refinement/cluster/cluster.js';
-import type { ActionTypes } from '../../refinement/definition.js';
-import type { SystemTypes } from '../../refinement/system-types.js';
-import type { Packet } from '../../spec/packet.js';
-import type { ClientParts } from '../../system/asked-system.js';
-import { clusterModelOf, type SystemParts, systemOf, type TypedSystem } from '../../system/define-system.js';
+import { codecOf } from '../network/codec/message-codec.js';
+import type { Tagged } from '../refinement/cluster/cluster.js';
+import type { ActionTypes } from '../refinement/definition.js';
+import type { SystemTypes } from '../refinement/system-types.js';
+import type { Packet } from '../spec/packet.js';
+import type { ClientParts } from '../system/asked-system.js';
+import { clusterModelOf, type SystemParts, systemOf, type TypedSystem } from '../system/define-system.js';
 import { liftedCluster } from './cluster.js';
 import { liftedExplorations } from './exploration.js';
 import { innerTransitions, type Layer, type Lifted } from './layer.js';
