@@ -62,6 +62,7 @@ const treatment = {
   returning: 'dropped',
   snapshots: 'dropped',
   wire2: 'dropped',
+  capabilities: 'dropped',
   stored: 'dropped',
   provides: 'dropped',
   uses: 'dropped',

@@ -44,6 +44,7 @@ import {
 import { E } from '../spec/prelude.js';
 import { type AskArguments, isAsk } from './ask-words.js';
 import { askOnceOf, type ClientParts, type Told } from './asked-system.js';
+import { type Capabilities, capabilitiesOf } from './capabilities.js';
 import type { ClusterConfig, SystemShape } from './cluster-file/cluster-file.js';
 import { type MessageDecoder, refusingEarlier, type StoredMessages, whyNotJudged } from './earlier-files.js';
 import type { ExplorationEntry } from './exploration-entry.js';
@@ -115,6 +116,11 @@ export interface SystemParts<T extends ActionTypes & SystemTypes>
   readonly snapshots?: SnapshotParts<T['state']>;
   /** How its members change while it runs; absent where they do not. */
   readonly members?: () => Promise<MemberOffice>;
+  /**
+   * Guarantees that no other part shows (`deadlines`, `ttls`), and exceptions with their reasons. `contractSuite` tests
+   * every capability.
+   */
+  readonly capabilities?: Capabilities;
   /** Loads what the system adds to the command line. A node never loads it. */
   readonly tools?: () => Promise<SystemTools>;
   /** The names of the requests that clients without a session can send, as in `ironkeel client NAME`. */
@@ -192,6 +198,8 @@ export interface System extends SystemShape, StoredMessages {
   readonly snapshots?: () => Promise<Snapshots>;
   /** Whether a node that has forgotten may be let in again. */
   readonly letsForgottenIn: boolean;
+  /** The capabilities that the system declares, and those that its parts implement. */
+  readonly capabilities?: Capabilities;
   /** The newest version of its protocol; absent: 1. */
   readonly protocolVersion?: number;
   /** For a system with groups: its codec, as far as administrators of groups use it. */
@@ -286,6 +294,7 @@ class DefinedSystem<T extends ActionTypes & SystemTypes> implements TypedSystem<
   readonly wire2?: NonNullable<System['wire2']>;
   readonly protocolVersion?: number;
   readonly letsForgottenIn: boolean;
+  readonly capabilities: Capabilities;
   readonly explorations: System['explorations'];
   readonly simulationOptions: SimulationOptions;
   readonly asks: readonly string[];
@@ -318,6 +327,7 @@ class DefinedSystem<T extends ActionTypes & SystemTypes> implements TypedSystem<
     this.groups = parts.groups ?? false;
     if (this.groups) this.groupCodec = this.#nodes.codec as Codec<unknown> as Codec<GroupMessage>;
     this.letsForgottenIn = letsForgottenIn(parts);
+    this.capabilities = capabilitiesOf(parts);
     this.protocolVersion = currentVersion({ name: this.name, versions: parts.versions });
     this.hosted = parts.host !== undefined;
     this.decode = this.#nodes.codec.decode;

@@ -16,6 +16,7 @@ import type { Service } from '../spec/service.js';
 import { readTextFile } from '../text/file.js';
 import { readJsonFile } from '../text/json.js';
 import { fileKinds } from '../text/limits.js';
+import type { ContractOptions } from './contract/options.js';
 import { toBeJustifiedBy, toHold, toRefine } from './matchers.js';
 
 export { arbitraryOf } from '../checks/simulator/arbitrary.js';
@@ -27,6 +28,7 @@ export {
   type SuiteOptions,
   suiteOf,
 } from '../checks/suite/suite.js';
+export type { ContractOptions } from './contract/options.js';
 export { expectTla, type TlaExpectation } from './tla.js';
 
 import type { HostTypes, SystemTypes } from '../refinement/system-types.js';
@@ -82,6 +84,13 @@ export const refinementSuite = async <T extends SystemTypes>(
     for (const { name, run } of suite.cases) it(name, run, timeoutMs);
   });
 };
+
+/**
+ * Declares tests that run a system as processes on loopback: crash recovery, each of its capabilities, and an audit of
+ * the journals. `system` is a name or a path, as on the command line. Call it with `await`.
+ */
+export const contractSuite = async (system: string, options: ContractOptions = {}): Promise<void> =>
+  (await import('./contract/suite.js')).declareContract(system, options);
 
 /**
  * Declares a test for each counterexample (`*.json`) in `folder`, as `ironkeel simulate --out` saves them: its steps

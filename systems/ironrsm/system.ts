@@ -20,6 +20,7 @@ export const ironrsm = defineSystem({
   wire2: () => import('./earlier/wire-2.js'),
   parameters: parameterTable,
   host: () => import('./refinement/host.js'),
+  capabilities: { deadlines: true, ttls: true },
   tools: () => import('./tools/tools.js'),
   cluster: ironrsmCluster,
   snapshots: ironrsmSnapshots,

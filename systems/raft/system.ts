@@ -55,6 +55,7 @@ export const raftSystem = systemOf<ReplicaTypes>({
       queued: requests.queue.items.size + reads.queue.items.size,
     }),
   host: () => import('./refinement/replica-host.js'),
+  capabilities: { deadlines: true, ttls: true },
   tools: () => import('./tools.js'),
   cluster: replicaCluster,
   snapshots: replicaSnapshots,

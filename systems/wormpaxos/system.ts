@@ -95,6 +95,11 @@ const fixedMembers =
 /** The replicated service on write-once registers. The parameter `registers` chooses their implementation. */
 export const wormpaxos = systemOf({
   ...parts,
+  capabilities: {
+    ttls: true,
+    membership: { except: 'Its members are also its register servers.' },
+    deadlines: { except: 'The spec of the registers says nothing about time.' },
+  },
   constants: (cluster) => {
     const constants = parts.constants(cluster);
     const found = E.isLeft(constants)

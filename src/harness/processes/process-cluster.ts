@@ -57,6 +57,8 @@ export interface ProcessClusterOptions {
   readonly holdVersion?: number | undefined;
   /** The nodes' niceness, from 0 to 19, where they are to give way to this process. */
   readonly niceness?: number | undefined;
+  /** Runs for each initial node before any starts, for example to restore its data directory. */
+  readonly prepare?: ((node: NodeProcessOptions) => Promise<unknown>) | undefined;
 }
 
 /** How a node ended, and what it had counted. */
@@ -180,6 +182,7 @@ export class ProcessCluster {
         ...(plant && { planted: { plant, traceDir: folder } }),
       }),
     );
+    for (const node of made.slice(0, founders)) await options.prepare?.(node);
     const cluster = new ProcessCluster(
       name,
       folder,
@@ -260,6 +263,11 @@ export class ProcessCluster {
     if (!isReady) return again.log().findLast(({ message }) => message !== undefined)?.message ?? again.logTail();
     await again.end('SIGTERM');
     return undefined;
+  }
+
+  /** The data directory of a node; `undefined` unless the cluster is durable. */
+  dataDirOf(node: NodeProcess): string | undefined {
+    return this.#madeFor(node).dataDir;
   }
 
   #madeFor({ id }: NodeProcess): NodeProcessOptions {

@@ -27,6 +27,7 @@ const source = {
   administrators: 'upper',
   asks: 'upper',
   askArguments: 'upper',
+  capabilities: 'upper',
   provides: 'upper',
   said: 'upper',
   status: 'upper',

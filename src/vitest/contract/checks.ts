@@ -1,0 +1,163 @@
+/** The checks of the contract. Each leaves a working cluster for the next one, except for the audit. */
+import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { expect } from 'vitest';
+import { loadCluster } from '../../cli/cluster-config.js';
+import { contextOf } from '../../cli/tool-context.js';
+import type { NodeProcess } from '../../harness/processes/node-process.js';
+import { E } from '../../spec/prelude.js';
+import type { Capability } from '../../system/capabilities.js';
+import { type ContractCluster, patienceMs } from './cluster.js';
+import { command } from './command.js';
+import { redis } from './redis.js';
+
+/** A test of a running cluster. */
+export interface ContractCheck {
+  readonly title: string;
+  run(cluster: ContractCluster): Promise<void>;
+}
+
+const eventually = async (what: string, holds: () => boolean | Promise<boolean>): Promise<void> => {
+  const deadlineMs = performance.now() + patienceMs;
+  while (!(await holds())) {
+    if (performance.now() > deadlineMs) throw new Error(`timed out waiting until ${what}`);
+    await sleep(50);
+  }
+};
+
+/** A node's cluster ID and incarnation ID. A node that recovers from its data directory keeps both. */
+const identityOf = (node: NodeProcess): readonly unknown[] => {
+  const ready: Readonly<Record<string, unknown>> = { ...node.log().findLast(({ event }) => event === 'ready') };
+  expect(ready).toMatchObject({ birth: expect.any(Number), life: expect.any(Number) });
+  return [ready.birth, ready.life];
+};
+
+/** Every system recovers from its write-ahead log. */
+export const recovery: ContractCheck = {
+  title: 'recovers after a crash of all its nodes',
+  run: async (cluster) => {
+    const crashed = cluster.running;
+    const identities = crashed.map(identityOf);
+    await Promise.all(crashed.map((node) => node.end('SIGKILL')));
+    const recovered = await Promise.all(crashed.map((node) => cluster.processes.restart(node)));
+    await cluster.expectIntact();
+    expect(recovered.map(identityOf)).toEqual(identities);
+  },
+};
+
+/** Every system's journals refine its spec. This check stops the cluster. */
+export const audit: ContractCheck = {
+  title: 'stops cleanly, and its journals pass an audit',
+  run: async ({ running, directory, subject }) => {
+    await Promise.all(running.map((node) => node.end('SIGTERM')));
+    for (const node of running)
+      expect([node.exit?.code, node.log().at(-1)]).toMatchObject([0, { event: 'stopped', violations: 0 }]);
+    const result = await command('audit', join(directory, 'journals'), '--system', subject.configured);
+    expect(result).toMatchObject({ violations: 0, notKnown: [], stepsChecked: result.steps });
+    expect(result.steps).toBeGreaterThan(0);
+    expect(result.specSteps).toBeGreaterThanOrEqual(subject.specStepsMin ?? 0);
+  },
+};
+
+const gateway = async (cluster: ContractCluster): Promise<void> => {
+  for (const [i, node] of cluster.running.entries()) {
+    expect(await redis(node, `SET writer ${node.id}`)).toBe('+OK');
+    expect(await redis(cluster.node(i - 1), 'GET writer')).toBe(node.id);
+  }
+};
+
+const ttls = async (cluster: ContractCluster): Promise<void> => {
+  expect(await redis(cluster.node(0), 'SET brief 1 PX 200')).toBe('+OK');
+  await eventually('the key expires', async () => (await redis(cluster.node(-1), 'GET brief')) === '$-1');
+  await cluster.expectIntact();
+};
+
+const requestTimeoutMs = 1000;
+
+const deadlines = async (cluster: ContractCluster): Promise<void> => {
+  const { store } = cluster.subject;
+  if (store === undefined) throw new Error('the test of deadlines needs a `store` among the tools of the system');
+  const opened = await store.open(contextOf(await loadCluster(cluster.processes.configFile)), requestTimeoutMs);
+  if (E.isLeft(opened)) throw new Error(opened.left);
+  const write = async (value: string): Promise<boolean> =>
+    E.isRight(await opened.right.set(Buffer.from('deadline'), Buffer.from(value)));
+  try {
+    await eventually('a write succeeds', () => write('in time'));
+    // The request waits in the socket of a paused node until its client has given up.
+    for (const node of cluster.running) node.pause();
+    await sleep(100);
+    expect(await write('too late'), 'a paused cluster acknowledged a write').toBe(false);
+    for (const node of cluster.running) node.resume();
+    await cluster.expectIntact();
+    expect((await cluster.run('client', 'get', 'deadline')).value, 'the value after a timeout').toBe('in time');
+  } finally {
+    for (const node of cluster.running) node.resume();
+    await opened.right.close();
+  }
+};
+
+const snapshots = async (cluster: ContractCluster): Promise<void> => {
+  const fileOf = ({ id }: NodeProcess): string => join(cluster.directory, `${id}.snapshot`);
+  for (const node of cluster.running)
+    await command('snapshot', 'save', '--data-dir', cluster.processes.dataDirOf(node) ?? '', fileOf(node));
+  const restored = await cluster.restore(cluster.running.map(fileOf));
+  try {
+    await restored.expectIntact();
+  } finally {
+    await restored.stop();
+  }
+};
+
+/** Stops the oldest node for a round. In a cluster of three, the newest one must then be a voting member. */
+const expectNewestVotes = async (cluster: ContractCluster): Promise<void> => {
+  const oldest = cluster.node(0);
+  await oldest.end('SIGTERM');
+  await cluster.expectIntact();
+  await cluster.processes.restart(oldest);
+};
+
+const rejoin = async (cluster: ContractCluster): Promise<void> => {
+  const lost = cluster.node(0);
+  await lost.end('SIGTERM');
+  await cluster.processes.join(lost.id).ready;
+  await expectNewestVotes(cluster);
+};
+
+const startSpare = async ({ processes }: ContractCluster): Promise<NodeProcess> => {
+  const node = processes.join(`r${processes.nodes.length + 1}`);
+  await eventually(`node ${node.id} waits to be added`, () => {
+    if (node.gone) throw new Error(`node ${node.id} exited:\n${node.logTail()}`);
+    return node.log().some(({ event }) => event === 'returning' || event === 'waiting');
+  });
+  return node;
+};
+
+const membership = async (cluster: ContractCluster): Promise<void> => {
+  const replaced = cluster.node(0);
+  const added = await startSpare(cluster);
+  await cluster.run('member', 'replace', replaced.id, added.id);
+  await added.ready;
+  await eventually(`the removed node ${replaced.id} exits`, () => replaced.gone);
+  expect(replaced.exit?.code).toBe(0);
+  // Only a system that keeps copies can serve without one of its nodes.
+  await (cluster.subject.has('rejoin') ? expectNewestVotes(cluster) : cluster.expectIntact());
+  const { groups, members } = cluster.subject.system;
+  if (groups !== true || members === undefined) return;
+  const firstGroup = cluster.running;
+  const secondGroup = await startSpare(cluster);
+  await cluster.run('group', 'add', 'g2');
+  await secondGroup.ready;
+  await cluster.run('group', 'remove', 'g1', '--move-keys');
+  await Promise.all(firstGroup.map((node) => node.end('SIGTERM')));
+  await cluster.expectIntact();
+};
+
+/** The check of each capability, in the order in which they run. */
+export const capabilityChecks: Readonly<Record<Capability, ContractCheck>> = {
+  gateway: { title: 'serves the same data to Redis clients on every node', run: gateway },
+  ttls: { title: 'expires a key, and keeps one whose TTL has not passed', run: ttls },
+  deadlines: { title: 'never executes a write after its client timed out', run: deadlines },
+  snapshots: { title: 'restores its snapshots into a new cluster', run: snapshots },
+  rejoin: { title: 'readmits a node that lost its data directory', run: rejoin },
+  membership: { title: 'replaces a member', run: membership },
+};
