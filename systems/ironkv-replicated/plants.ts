@@ -45,7 +45,7 @@ const dropsRepeatedDelivery = inProtocol(
   `|| to !== s.group.address || ${isRepeated('s.machine.inner')})`,
 );
 
-/** The corpus for the system `ironkv-replicated`: docs/plants.md has the table. */
+/** The corpus for the system `ironkv-replicated`. */
 export const plants: readonly Plant[] = [
   {
     id: 'G1',

@@ -158,7 +158,7 @@ const checkFaults: readonly Plant[] = [
   },
 ];
 
-/** The corpus for the lock: docs/plants.md has the table. */
+/** The corpus for the lock. */
 export const plants: readonly Plant[] = [...bugs, ...controls, ...checkFaults];
 
 /** Those for the explorer, by model. */

@@ -6,7 +6,7 @@ const protocolFile = 'systems/primary-backup/protocol.js';
 
 const hunt: Hunt = { runs: 40, steps: 1000 };
 
-/** The corpus for the pair: docs/plants.md has the table. */
+/** The corpus for the pair. */
 export const plants: readonly Plant[] = [
   {
     id: 'P1',

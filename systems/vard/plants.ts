@@ -261,5 +261,5 @@ const control: Plant = {
   hunt: { ...hunt, runs: 10 },
 };
 
-/** The corpus for VarD: docs/plants.md has the table. */
+/** The corpus for VarD. */
 export const plants: readonly Plant[] = [...ofElections, ...ofReplication, ...ofSnapshots, control];

@@ -1,8 +1,6 @@
 /** The verdicts of `ironkeel plants` for bugs, controls and check faults. */
 import { spawnSync } from 'node:child_process';
-import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { packageRoot } from '../../src/harness/package-root.js';
 import { changedPackage } from './changed-package.js';
 import { Bench, lastJson } from './command-line.js';
 
@@ -34,10 +32,14 @@ describe('ironkeel plants', () => {
     expect(lastJson(stdout)).toMatchObject({ ok: true, planted: 0, controls: 1, falseAlarms: 0 });
   });
 
-  it('is documented with the current plants', () => {
-    const script = join(packageRoot, 'scripts/plants-table.mjs');
-    const { status, stderr } = spawnSync(process.execPath, [script, '--check'], { encoding: 'utf8' });
-    expect(status, stderr).toBe(0);
+  it('lists plants without running them', async () => {
+    const { code, stdout } = await bench.run('plants', 'lock', '--list', '--only', 'LD1,LC3,L1');
+    expect(code).toBe(0);
+    expect(stdout).toMatch(/^lock\/L1 \(bug, caught by INV\).*LC3 \(control\).*LD1 \(check fault, hides /s);
+    expect(stdout).toContain('1 bug, 1 control, 1 check fault');
+    const filtered = await bench.run('plants', '--list', '--everywhere', '--only', 'L1,K4', '--json');
+    expect(lastJson(filtered.stdout).plants).toMatchObject([{ system: 'ironkv', id: 'K4', kind: 'bug' }]);
+    expect(await bench.run('plants', '--list', '--record')).toMatchObject({ code: 2 });
   });
 
   it('counts a plant whose patch does not fit as FAILED, and ends with 1', async () => {

@@ -11,11 +11,13 @@ import { ProgressLine } from '../output/progress.js';
 import { locatedPlants, plants } from '../plants/plants.js';
 import { loadTimeDefault, runEverywhere } from './plants/everywhere.js';
 import { inParallel } from './plants/in-parallel.js';
+import { listPlants } from './plants/list.js';
 import { progressLine, type Row, rowOf, rowsTable } from './plants/rows.js';
 
 /** The flags of `plants`. */
 export interface PlantsFlags {
   readonly only: string | undefined;
+  readonly list?: boolean | undefined;
   readonly seeds: number;
   readonly seed: number;
   readonly record: boolean | undefined;
@@ -52,7 +54,7 @@ export const chosen = async (
   const ids = flags.only !== undefined && exists(flags.only) ? [flags.only] : flags.only?.split(',');
   const unknown = ids?.find((id) => !exists(id));
   if (unknown !== undefined)
-    throw new UsageError(`There is no planted bug "${unknown}"; \`ironkeel plants\` lists all.`);
+    throw new UsageError(`There is no planted bug "${unknown}"; \`ironkeel plants --list\` lists all.`);
   const named = all.filter(({ plant }) => ids?.includes(plant.id) ?? true);
   if (flags.record !== true && flags.replayOnly !== true && flags.changed !== true) return named;
   const seeded = named.filter(({ plant }) => kindOf(plant) !== 'control');
@@ -133,6 +135,7 @@ export const report = (
 
 const runPlants = async (system: string | undefined, flags: PlantsFlags, command: Command): Promise<void> => {
   const some = await chosen(system, flags);
+  if (flags.list === true) return listPlants(some, flags);
   if (flags.everywhere === true)
     return runEverywhere(
       some.map((located) => [located.system, located.plant]),
@@ -160,6 +163,16 @@ export const registerPlants = (program: Command): void => {
     .command('plants [system]')
     .description(
       'Test the checks with injected bugs. Injects each known bug (a plant) in turn, and verifies that the expected check catches it.',
+    )
+    .addOption(
+      new Option('--list', 'describe the selected plants without running them').conflicts([
+        'record',
+        'replayOnly',
+        'seed',
+        'seeds',
+        'thorough',
+        'junit',
+      ]),
     )
     .option('--only <id>', 'only this plant, or several separated by commas')
     .addOption(

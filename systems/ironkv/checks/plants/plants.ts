@@ -25,7 +25,7 @@ import { streamPlants } from './streams.js';
 import { ttlPlants } from './ttls.js';
 import { versionPlants } from './versions.js';
 
-/** The corpus for IronKV: docs/plants.md has the table. */
+/** The corpus for IronKV. */
 export const plants: readonly Plant[] = [
   ...deliveryPlants,
   ...rangePlants,

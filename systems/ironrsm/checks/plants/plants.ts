@@ -28,7 +28,7 @@ import { storagePlants } from './storage.js';
 import { ttlPlants } from './ttls.js';
 import { versionPlants } from './versions.js';
 
-/** The corpus for IronRSM, by number: docs/plants.md has the table. */
+/** The corpus for IronRSM, by number. */
 export const plants: readonly Plant[] = [
   ...ballotPlants,
   ...memberPlants,

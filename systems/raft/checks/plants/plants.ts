@@ -6,7 +6,7 @@ import type { Hunt, Plant } from '../../../../src/checks/index.js';
 
 const hunt: Hunt = { runs: 100, steps: 1000, nodes: 3, faults: ['delay', 'reorder'] };
 
-/** The corpus for the system `raft`: docs/plants.md has the table. */
+/** The corpus for the system `raft`. */
 export const plants: readonly Plant[] = [
   {
     id: 'V11',
