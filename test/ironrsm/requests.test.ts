@@ -1,4 +1,4 @@
-/** The value of a request: a list of operations as bytes (systems/ironrsm/README.md, "Terms"). */
+/** The value of a request: a list of operations as bytes (src/replication/README.md, "Terms"). */
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { joined, parted } from '../../systems/ironrsm/shared/messages.js';

@@ -1,4 +1,4 @@
-/** What clients asked takes room, by number and by bytes (README.md, "Hold" and "read"). */
+/** What clients asked takes room, by number and by bytes (README.md, "Admission"). */
 import { TurnoverMap } from '../../host/turnover-map.js';
 import type { ServiceParameters } from '../shared/configuration.js';
 import type { Request } from '../shared/messages.js';

@@ -39,7 +39,7 @@ const saysExecuted = (answer: Message<'reply' | 'refused'>): boolean | undefined
 
 export const repliesAreToTheirRequests: Invariant = everyAnswer(
   'who asks again is answered by what it asks, byte by byte',
-  'systems/ironrsm/README.md, "request": a seqno that is used for another request',
+  'src/replication/README.md, "request": a seqno that is used for another request',
   (answer, { consumed }, { history }) => {
     if (consumed?.message.tag !== 'request' || (answer.tag !== 'reply' && answer.tag !== 'refused')) return undefined;
     const { session, seqno, value } = consumed.message;
@@ -52,7 +52,7 @@ export const repliesAreToTheirRequests: Invariant = everyAnswer(
 
 export const suppliesAreBounded: Invariant = everyAnswer(
   'a catch-up brings one batch, or no more than the parameters allow',
-  'systems/ironrsm/README.md, "catchUpRequest"',
+  'src/replication/README.md, "catchUpRequest"',
   (answer, { after }) => {
     if (answer.tag !== 'catchUpSupply' || after === undefined) return undefined;
     const { catchUpOpsMax, catchUpBytesMax } = after.constants.configuration.parameters;

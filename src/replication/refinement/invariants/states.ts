@@ -33,14 +33,14 @@ export const decidedWasChosen: Invariant = everyHost(
 
 export const suppliedWereChosen: Invariant = everyEntry(
   'the batches that a catch-up brought were chosen',
-  'systems/ironrsm/README.md, "catchUpSupply"',
+  'src/replication/README.md, "catchUpSupply"',
   (s: ServiceReplica) => s.transfer.supplied,
   (batch, opn, _s, _host, c: ServiceCluster) => notChosen(opn, batch, c),
 );
 
 export const logEntriesWereChosen: Invariant = everyEntry(
   'the log of executed batches holds chosen ones, below the position of its replica',
-  'systems/ironrsm/README.md, "A replica\'s state"',
+  'src/replication/README.md, "A replica\'s state"',
   (s: ServiceReplica) => s.executor.log,
   (batch, opn, s, _host, c: ServiceCluster) => {
     const { logStart, opsComplete } = s.executor;
@@ -50,7 +50,7 @@ export const logEntriesWereChosen: Invariant = everyEntry(
 
 export const logIsWhole: Invariant = everyHost(
   'the log of executed batches has no gap',
-  'systems/ironrsm/README.md, "A replica\'s state"',
+  'src/replication/README.md, "A replica\'s state"',
   ({ executor: { log, logStart, opsComplete } }) =>
     log.size === opsComplete - logStart ? undefined : { size: log.size, logStart, opsComplete },
 );
