@@ -1,4 +1,5 @@
 /** The models of a transformed system: the inner system's clusters, bounded by the packets between two nodes. */
+
 import type { StateProperty } from '../checks/explorer/index.js';
 import type { ExploredCluster } from '../checks/explorer/protocol-model.js';
 import { PersistentMap } from '../protocol/maps/persistent-map.js';
@@ -8,8 +9,9 @@ import type { SystemTypes } from '../refinement/system-types.js';
 import type { TypedSystem } from '../system/define-system.js';
 import type { ExplorationEntry } from '../system/exploration-entry.js';
 import type { ExploredProtocol, Models } from '../system/models.js';
+import { innerPacket } from './envelope.js';
 import type { Layer, Lifted } from './layer.js';
-import { innerPacket, innerSteps, type Wrapped } from './protocol.js';
+import { innerSteps, type Wrapped } from './protocol.js';
 
 type Explored<T extends SystemTypes> = ExploredCluster<T['state'], T['message'], T['history']>;
 

@@ -1,4 +1,5 @@
 /** What a transformer must supply. `lift` derives every other part of the resulting system. */
+
 import type { Claims } from '../checks/simulator/simulated-system.js';
 import type { ActionRecord } from '../host/action-record.js';
 import type { Host } from '../host/host.js';
@@ -9,7 +10,8 @@ import type { Component } from '../refinement/host/host-refinement.js';
 import type { Transition } from '../refinement/host/transition.js';
 import type { HostOf, HostTypes } from '../refinement/system-types.js';
 import type { EndPoint } from '../spec/endpoint.js';
-import { innerPacket, innerSteps, type ProtocolLayer, type Wrapped } from './protocol.js';
+import { innerPacket } from './envelope.js';
+import { innerSteps, type ProtocolLayer, type Wrapped } from './protocol.js';
 
 /** The types of a transformed system: those of the inner system `T`, with the layer's state, messages and host. */
 export type Lifted<T extends HostTypes, OS, OM extends Tagged, OH> = Omit<

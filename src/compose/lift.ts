@@ -1,24 +1,22 @@
 /** The lifting that transformers share: from a system and a layer, every part of the transformed system. */
+
 import { codecOf } from '../network/codec/message-codec.js';
 import type { Tagged } from '../refinement/cluster/cluster.js';
 import type { ActionTypes } from '../refinement/definition.js';
 import type { SystemTypes } from '../refinement/system-types.js';
 import type { Packet } from '../spec/packet.js';
-import type { ClientParts } from '../system/asked-system.js';
-import { clusterModelOf, type SystemParts, systemOf, type TypedSystem } from '../system/define-system.js';
+import { clusterModelOf, type TypedSystem } from '../system/define-system.js';
 import { liftedCluster } from './cluster.js';
+import { innerPacket } from './envelope.js';
 import { liftedExplorations } from './exploration.js';
 import { innerTransitions, type Layer, type Lifted } from './layer.js';
 import { claimsOf } from './needs.js';
-import { innerPacket, liftedProtocol, type Wrapped } from './protocol.js';
+import type { InnerView } from './projection.js';
+import { liftedProtocol, type Wrapped } from './protocol.js';
+import { type PartTable, wrapSystem } from './wrap.js';
 
-type AnyParts = SystemParts<ActionTypes & SystemTypes>;
-
-/**
- * What becomes of each part. The table must be complete, so that a new part cannot reach a transformed system with the
- * inner state or messages in its signature. The dropped parts send unwrapped messages or read stored inner states.
- */
-const treatment = {
+/** The dropped parts send unwrapped messages or read stored inner states. */
+const table: Required<PartTable> = {
   parameters: 'same',
   applications: 'same',
   applicationFiles: 'same',
@@ -35,25 +33,25 @@ const treatment = {
   askArguments: 'same',
   simulationOptions: 'same',
   plain: 'same',
-  protocol: 'lifted',
-  schema: 'lifted',
-  fixed: 'lifted',
-  host: 'lifted',
-  cluster: 'lifted',
-  stepInvariants: 'lifted',
-  service: 'lifted',
-  health: 'lifted',
-  toleratesClockLeap: 'lifted',
-  answersFirst: 'lifted',
-  openerOf: 'lifted',
-  versions: 'lifted',
-  status: 'lifted',
-  clients: 'lifted',
-  toleratesRetries: 'lifted',
-  claims: 'lifted',
-  simulation: 'lifted',
-  audit: 'lifted',
-  explorations: 'lifted',
+  protocol: 'derived',
+  schema: 'derived',
+  fixed: 'derived',
+  host: 'derived',
+  cluster: 'derived',
+  stepInvariants: 'projected',
+  service: 'derived',
+  health: 'projected',
+  toleratesClockLeap: 'projected',
+  answersFirst: 'projected',
+  openerOf: 'projected',
+  versions: 'derived',
+  status: 'projected',
+  clients: 'projected',
+  toleratesRetries: 'derived',
+  claims: 'derived',
+  simulation: 'derived',
+  audit: 'derived',
+  explorations: 'derived',
   gateway: 'dropped',
   tools: 'dropped',
   said: 'dropped',
@@ -68,89 +66,6 @@ const treatment = {
   uses: 'dropped',
   libraries: 'dropped',
   wireName: 'dropped',
-} as const satisfies Record<keyof AnyParts, 'same' | 'lifted' | 'dropped'>;
-
-type Same = { [Part in keyof AnyParts]-?: (typeof treatment)[Part] extends 'same' ? Part : never }[keyof AnyParts];
-
-const sameParts = <T extends ActionTypes & SystemTypes>(parts: SystemParts<T>): Pick<SystemParts<T>, Same> =>
-  Object.fromEntries(Object.entries(parts).filter(([part]) => treatment[part as Same] === 'same')) as never;
-
-const liftedClients = <T extends SystemTypes, OS extends Wrapped<T['state']>, OM extends Tagged, OH>(
-  { request, answer, recorded, redirect, stamp, call, ...same }: ClientParts<T['message']>,
-  { wrap, unwrap, numberOf }: Layer<T, OS, OM, OH>,
-  retryKeepsNumber: boolean,
-): ClientParts<OM> => {
-  const reading =
-    <A>(read: (asked: string, seqno: number, message: T['message']) => A | undefined) =>
-    (asked: string, seqno: number, outer: OM): A | undefined => {
-      const message = unwrap(outer);
-      return message && read(asked, seqno, message);
-    };
-  return {
-    ...same,
-    request: (asked, seqno) => wrap(request(asked, seqno), seqno),
-    stamp: (outer, transmission) => {
-      const message = unwrap(outer) as T['message'];
-      const number = retryKeepsNumber && numberOf !== undefined ? numberOf(outer) : transmission;
-      return wrap(stamp?.(message, transmission) ?? message, number);
-    },
-    answer: reading(answer),
-    ...(recorded && { recorded: reading(recorded) }),
-    ...(redirect && { redirect: reading(redirect) }),
-    call: (outer) => {
-      const packet = innerPacket(unwrap, outer);
-      return packet && call(packet);
-    },
-  };
-};
-
-/** The optional parts that read a node's state, its steps or single messages. */
-const nodeParts = <T extends ActionTypes & SystemTypes, OS extends Wrapped<T['state']>, OM extends Tagged, OH>(
-  parts: SystemParts<T>,
-  layer: Layer<T, OS, OM, OH>,
-): Partial<SystemParts<Lifted<T, OS, OM, OH>>> => {
-  const { stepInvariants, service, health, toleratesClockLeap, answersFirst, openerOf, versions, status } = parts;
-  const { wrap, unwrap } = layer;
-  const innerTransition = innerTransitions(layer);
-  return {
-    // Migrations and the switchover are written for the inner state. The number alone makes old files fail clearly.
-    ...(versions && { versions: { current: versions.current } }),
-    ...(health && { health: ({ inner }) => health(inner) }),
-    ...(toleratesClockLeap && { toleratesClockLeap: ({ inner }) => toleratesClockLeap(inner) }),
-    ...(answersFirst && {
-      answersFirst: (packets) => answersFirst(packets.flatMap((packet) => innerPacket(unwrap, packet) ?? [])),
-    }),
-    ...(openerOf && {
-      openerOf: (outer) => {
-        const message = unwrap(outer);
-        return message && openerOf(message);
-      },
-    }),
-    ...(stepInvariants && {
-      stepInvariants: stepInvariants.map((invariant) => ({
-        ...invariant,
-        check: (before, after) => invariant.check(before.inner, after.inner),
-      })),
-    }),
-    ...(service && {
-      service: (constants) => {
-        const check = service(constants);
-        return (outer) => {
-          const transition = innerTransition(outer);
-          return transition && check(transition);
-        };
-      },
-    }),
-    ...(status && {
-      status: {
-        request: (nonce) => wrap(status.request(nonce), nonce),
-        fieldsIn: (outer, nonce) => {
-          const message = unwrap(outer);
-          return message && status.fieldsIn(message, nonce);
-        },
-      },
-    }),
-  };
 };
 
 /**
@@ -167,17 +82,24 @@ export const lift = <
   layer: Layer<T, OS, OM, OH>,
 ): TypedSystem<Lifted<T, OS, OM, OH>> => {
   const { parts } = system;
-  const { host, clients, audit } = parts;
+  const { host, service, versions, audit } = parts;
   const cluster = clusterModelOf(parts);
   const claims = claimsOf(parts);
+  const { wrap, unwrap, numberOf } = layer;
+  const innerTransition = innerTransitions(layer);
+  const view: InnerView<T, Lifted<T, OS, OM, OH>> = {
+    constants: (constants) => constants,
+    state: ({ inner }) => inner,
+    wrap,
+    unwrap,
+    transmissionNumber: numberOf && layer.retryKeepsNumber?.(claims) ? numberOf : (_, transmission) => transmission,
+  };
   const projection = {
-    state: ({ inner }: OS): T['state'] => inner,
+    state: view.state,
     project: (packet: Packet<OM>) => innerPacket(layer.unwrap, packet),
     encode: codecOf(parts.schema).encode,
   };
-  return systemOf<Lifted<T, OS, OM, OH>>({
-    ...sameParts(parts),
-    ...nodeParts(parts, layer),
+  return wrapSystem<T, Lifted<T, OS, OM, OH>>(system, table, view, () => ({
     protocol: liftedProtocol(parts.protocol, layer),
     schema: layer.schema,
     fixed: [],
@@ -190,8 +112,16 @@ export const lift = <
         // A layer that declines a packet which it could deliver returns the very state that it had.
         delivered: (before, packet, after) => before !== after && layer.delivers(before, packet),
       }),
-    ...(clients && {
-      clients: (constants) => liftedClients(clients(constants), layer, layer.retryKeepsNumber?.(claims) === true),
+    // Migrations and the switchover are written for the inner state. The number alone makes old files fail clearly.
+    ...(versions && { versions: { current: versions.current } }),
+    ...(service && {
+      service: (constants) => {
+        const check = service(constants);
+        return (outer) => {
+          const transition = innerTransition(outer);
+          return transition && check(transition);
+        };
+      },
     }),
     simulation: async (application) =>
       (await import('./simulation.js')).liftedSimulation(await system.simulated(application), layer),
@@ -202,5 +132,5 @@ export const lift = <
       },
     }),
     explorations: (models) => liftedExplorations(system, layer, models),
-  });
+  }));
 };

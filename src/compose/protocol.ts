@@ -1,9 +1,11 @@
 /** A transformer's protocol: the actions of its inner system on unwrapped packets, and some actions of its own. */
+
 import { type ActionProtocol, type ActionStep, ignoring } from '../protocol/actions.js';
 import type { Successor } from '../protocol/protocol.js';
 import type { EndPoint } from '../spec/endpoint.js';
 import type { Packet } from '../spec/packet.js';
 import { O } from '../spec/prelude.js';
+import { type Envelope, innerPacket } from './envelope.js';
 import { innerName, outerName } from './names.js';
 
 /** The state or the host of a transformer. */
@@ -12,16 +14,12 @@ export interface Wrapped<Inner> {
 }
 
 /** What a transformer adds to a protocol. `S` and `M` are the inner state and messages, `OS` and `OM` the outer. */
-export interface ProtocolLayer<C, S, M, OS extends Wrapped<S>, OM> {
+export interface ProtocolLayer<C, S, M, OS extends Wrapped<S>, OM> extends Envelope<M, OM> {
   /**
    * The transformer's own actions, its name and the whole initial state. The actions must not change `inner`, and one
    * of them must consume each packet that is not delivered.
    */
   readonly own: ActionProtocol<C, OS, OM, ActionStep<OM>>;
-  /** The inner message that a message carries, if any. */
-  readonly unwrap: (message: OM) => M | undefined;
-  /** Wraps a message from a client or the runtime. A sender gives different messages different numbers. */
-  readonly wrap: (message: M, number: number) => OM;
   /** Whether the inner system may consume this packet now. */
   readonly delivers: (state: OS, packet: Packet<OM>) => boolean;
   /** Whether a node should take no inner action for now, without a packet or with this one. Not enforced on hosts. */
@@ -36,15 +34,6 @@ type Named = Pick<ActionProtocol<never, never, never, never>, 'names'>;
 
 /** The names of a layer's own actions. */
 export const ownNames = (own: Named): readonly string[] => own.names.filter((name) => name !== ignoring);
-
-/** The packet that the inner system sees, if `packet` carries one. */
-export const innerPacket = <M, OM>(
-  unwrap: (message: OM) => M | undefined,
-  { source, target, message: outer }: Packet<OM>,
-): Packet<M> | undefined => {
-  const message = unwrap(outer);
-  return message === undefined ? undefined : { source, target, message };
-};
 
 /** Returns the function from a step to the inner step that it stands for: `undefined` for the layer's own actions. */
 export const innerSteps = <M, OM>({

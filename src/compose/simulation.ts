@@ -1,4 +1,5 @@
 /** The simulation of a transformed system, given that of its inner system. */
+
 import type { ClientProgram, SimulatedCluster, SimulatedSystem } from '../checks/simulator/simulated-system.js';
 import { type PacketKey, packetKeyBy } from '../protocol/global-state.js';
 import type { Tagged } from '../refinement/cluster/cluster.js';
@@ -7,9 +8,10 @@ import type { EndPoint } from '../spec/endpoint.js';
 import { successor } from '../spec/nat.js';
 import type { Packet } from '../spec/packet.js';
 import type { SimulationParts } from '../system/define-system.js';
+import { innerPacket } from './envelope.js';
 import { innerTransitions, type Layer, type Lifted } from './layer.js';
 import { outerName } from './names.js';
-import { innerPacket, ownNames, type Wrapped } from './protocol.js';
+import { ownNames, type Wrapped } from './protocol.js';
 
 /** Numbers one client's packets for each target. With `retryKey`, an equal packet gets its earlier number again. */
 const numbering = <M>(retryKey: PacketKey<M> | undefined): ((packet: Packet<M>) => number) => {

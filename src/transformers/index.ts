@@ -1,6 +1,7 @@
 /** `ironkeel/transformers`: functions that make systems, or make them tolerate more (docs/transformers.md). */
 
 export { projectedComponent } from '../compose/refinement.js';
+export { type PartTable, wrapSystem } from '../compose/wrap.js';
 export { type GhostHistory, type GhostParts, type GhostStep, type Ghosts, type GhostTypes, ghost } from './ghost.js';
 export type {
   HandledMessage,
@@ -14,5 +15,6 @@ export { type HandlerClients, type HandlerParts, type HandlerTypes, handlers } f
 export { type PrimaryBackupTypes, primaryBackup } from './primary-backup.js';
 export { type ReliableOptions, type ReliableTypes, reliable } from './reliable.js';
 export { type SeqNumTypes, seqNum } from './seq-num.js';
+export { stateMachineParts } from './state-machine/parts.js';
 export type { StateMachine } from './state-machine.js';
 export { type WidenedActions, type Widening, widen } from './widen.js';

@@ -1,7 +1,7 @@
 /** Fits actions and checks that were written for some messages into a system with more (see `joinSchemas`). */
 
 import { liftedCluster } from '../compose/cluster.js';
-import { innerPacket } from '../compose/protocol.js';
+import { innerPacket } from '../compose/envelope.js';
 import { tagsOf } from '../network/codec/join.js';
 import { codecOf } from '../network/codec/message-codec.js';
 import type { Schema } from '../network/codec/schema.js';

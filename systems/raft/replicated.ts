@@ -1,4 +1,5 @@
 /** `replicated(system)`: runs each host of a system as the state machine of a Raft group (groups/README.md). */
+
 import { type ActionModel, type ActionValue, type Claims, handOversOption } from '../../src/checks/index.js';
 import {
   type ActionTypes,
@@ -14,9 +15,9 @@ import {
   networks,
   type SystemParts,
   type SystemTypes,
-  systemOf,
   type TypedSystem,
 } from '../../src/index.js';
+import { type PartTable, wrapSystem } from '../../src/transformers/index.js';
 import type { GroupModelParts } from './checks/groups/model.js';
 import { plainGroups } from './checks/groups/plain.js';
 import type { GroupSimulationOptions } from './checks/groups/simulation.js';
@@ -33,7 +34,7 @@ import { raftStepInvariants } from './refinement/invariants.js';
 import { groupConstants, innerCluster, parametersWith } from './shared/groups/configuration.js';
 import type { GroupConstants } from './shared/groups/constants.js';
 import { inputCodecOf } from './shared/groups/entries.js';
-import { type Envelope, envelopeOf, type InnerMessage, type ReplicatedMessage } from './shared/groups/messages.js';
+import { type Envelope, envelopeOf, type ReplicatedMessage } from './shared/groups/messages.js';
 import type { Entry } from './shared/messages.js';
 
 /** The options of `replicated`. `T` are the types of the inner system, and `H` is the code of its replicated host. */
@@ -64,6 +65,59 @@ export type ReplicatedSystem<T extends SystemTypes> = TypedSystem<ReplicatedType
 type InnerParts = SystemParts<ActionTypes & SystemTypes>;
 type Parts = SystemParts<ReplicatedTypes>;
 type Stored = HostRefinement<HostTypes>['trace'];
+
+/** The dropped parts address a single host or read its files, but here each host is a group of nodes. */
+const table: Required<PartTable> = {
+  applicationFiles: 'same',
+  applications: 'same',
+  askArguments: 'same',
+  asks: 'same',
+  said: 'projected',
+  toleratesClockLeap: 'projected',
+  administrators: 'derived',
+  agreed: 'derived',
+  audit: 'derived',
+  claims: 'derived',
+  clients: 'derived',
+  cluster: 'derived',
+  constants: 'derived',
+  constantsFor: 'derived',
+  fixed: 'derived',
+  groups: 'derived',
+  health: 'derived',
+  host: 'derived',
+  joins: 'derived',
+  parameters: 'derived',
+  plain: 'derived',
+  protocol: 'derived',
+  returning: 'derived',
+  schema: 'derived',
+  service: 'derived',
+  simulation: 'derived',
+  simulationOptions: 'derived',
+  snapshots: 'derived',
+  stepInvariants: 'derived',
+  stored: 'derived',
+  varying: 'derived',
+  capabilities: 'dropped',
+  acceptsByteViews: 'dropped',
+  answersFirst: 'dropped',
+  explorations: 'dropped',
+  gateway: 'dropped',
+  libraries: 'dropped',
+  members: 'dropped',
+  openerOf: 'dropped',
+  provides: 'dropped',
+  roles: 'dropped',
+  stateVersion: 'dropped',
+  status: 'dropped',
+  toleratesRetries: 'dropped',
+  tools: 'dropped',
+  uses: 'dropped',
+  versions: 'dropped',
+  wire2: 'dropped',
+  wireName: 'dropped',
+};
 
 const toleratesFailover = (claimed: readonly NetworkSemantics[]): boolean =>
   claimed.some(({ reorders, drops, duplicates }) => reorders && drops && duplicates);
@@ -131,30 +185,15 @@ const innerOf = (parts: InnerParts, options: ReplicatedOptions<SystemTypes>): In
 
 /** A client without a session asks the members of its targets in turn, and follows their referrals. */
 const groupClients = (
-  { targets, request, answer, recorded, redirect, stamp, call, ...same }: ClientParts<InnerMessage>,
-  { wrap, unwrap }: Envelope,
+  clients: ClientParts<ReplicatedMessage>,
   { groups }: GroupConstants,
 ): ClientParts<ReplicatedMessage> => {
   const nodesOf = (target: EndPoint | undefined) => groups.find(({ address }) => address === target)?.nodes ?? [];
-  const reading =
-    <A>(read: (asked: string, seqno: number, message: InnerMessage) => A | undefined) =>
-    (asked: string, seqno: number, outer: ReplicatedMessage): A | undefined => {
-      const message = unwrap(outer);
-      return message && read(asked, seqno, message);
-    };
-  const redirected = reading((...parts) => nodesOf(redirect?.(...parts))[0]);
   return {
-    ...same,
-    targets: targets.flatMap(nodesOf),
-    request: (asked, seqno) => wrap(request(asked, seqno)),
-    answer: reading(answer),
-    ...(recorded && { recorded: reading(recorded) }),
-    ...(stamp && { stamp: (outer, transmission) => wrap(stamp(unwrap(outer) as InnerMessage, transmission)) }),
-    redirect: (asked, seqno, m) => (m.tag === 'groupStatus' ? (m.leader ?? undefined) : redirected(asked, seqno, m)),
-    call: ({ source, target, message: outer }) => {
-      const message = unwrap(outer);
-      return message && call({ source, target, message });
-    },
+    ...clients,
+    targets: clients.targets.flatMap(nodesOf),
+    redirect: (asked, seqno, m) =>
+      m.tag === 'groupStatus' ? (m.leader ?? undefined) : nodesOf(clients.redirect?.(asked, seqno, m))[0],
   };
 };
 
@@ -174,10 +213,10 @@ const entryCheck =
     };
   };
 
-const configurationParts = (parts: InnerParts) => {
-  const { constants, constantsFor, agreed, versions, protocol, applications, applicationFiles } = parts;
+const configurationParts = (parts: InnerParts): Partial<Parts> => {
+  const { constants, constantsFor, agreed, versions, protocol } = parts;
   const parameters = parametersWith(parts.parameters);
-  const own: Pick<Parts, 'parameters' | 'constants' | 'constantsFor' | 'agreed'> = {
+  return {
     parameters,
     constants: (cluster) => groupConstants(cluster, parameters, constants(innerCluster(cluster, parts.parameters))),
     ...(constantsFor && {
@@ -187,11 +226,10 @@ const configurationParts = (parts: InnerParts) => {
     // Members that run different versions of the inner protocol would apply an entry differently.
     agreed: ({ inner }) => ({ ...agreed?.(inner), [`version of ${protocol.name}`]: String(versions?.current ?? 1) }),
   };
-  return { ...own, ...(applications && { applications }), ...(applicationFiles && { applicationFiles }) };
 };
 
 const nodeParts = (parts: InnerParts, inner: Inner) => {
-  const { health, toleratesClockLeap } = parts;
+  const { health } = parts;
   const viewOf = ({ me, life, raft, machine }: GroupMemberState): MemberView => ({
     me,
     life,
@@ -208,7 +246,6 @@ const nodeParts = (parts: InnerParts, inner: Inner) => {
     stepInvariants: raftStepInvariants,
     service: entryCheck(inner, parts),
     health: (s) => memberHealth(viewOf(s), s.queue.items.size + s.reads.items.size, health?.(s.machine.inner)),
-    ...(toleratesClockLeap && { toleratesClockLeap: ({ machine }) => toleratesClockLeap(machine.inner) }),
   } satisfies Partial<Parts>;
 };
 
@@ -236,39 +273,47 @@ export const replicated = <T extends ActionTypes & SystemTypes, H = unknown>(
 ): ReplicatedSystem<T> => {
   const options = given as unknown as ReplicatedOptions<SystemTypes>;
   assertReplicable(system, options);
-  const parts = system.parts as unknown as InnerParts;
-  const { asks, askArguments, clients, simulation, stepInvariants = [], cluster: model } = parts;
+  const wrapped = system as unknown as TypedSystem<ActionTypes & SystemTypes>;
+  const { parts } = wrapped;
+  const { stepInvariants = [], cluster: model } = parts;
   const inner = innerOf(parts, options);
-  const known = typeof simulation === 'function' ? parts.claims : { safeUnder: networks, ...simulation };
   const checked = { inner, model, stepInvariants, encode: codecOf(parts.schema).encode };
   const snapshots = groupSnapshots(inner, parts.snapshots);
-  const result = systemOf<ReplicatedTypes>({
-    ...configurationParts(parts),
-    ...nodeParts(parts, inner),
-    protocol: groupProtocol(options.name ?? `${system.name}-replicated`, inner),
-    schema: inner.envelope.schema,
-    groups: true,
-    joins: true,
-    administrators: true,
-    host: async () => {
-      const { hostedGroups, hostedProtocol } = await import('./refinement/groups/host.js');
-      return hostedGroups(inner, (await options.machine?.()) ?? hostedProtocol(inner, parts.health));
-    },
-    cluster: (constants) => groupsCluster(checked, constants),
-    ...(snapshots && { snapshots }),
-    ...(asks && { asks }),
-    ...(askArguments && { askArguments }),
-    ...(clients && { clients: (constants) => groupClients(clients(constants.inner), inner.envelope, constants) }),
-    ...(known && { claims: claimsFrom(system.name, known) }),
-    simulation: async (application) => {
-      const { groupSimulation } = await import('./checks/groups/simulation.js');
-      const simulated = await (system as unknown as TypedSystem<ActionTypes & SystemTypes>).simulated(application);
-      return groupSimulation(inner, simulated, claimsFrom(system.name, simulated.claims), options.simulation);
-    },
-    ...(parts.plain && { plain: plainGroups(parts.plain) }),
-    simulationOptions: { ...parts.simulationOptions, handOvers: handOversOption, changes: changesOption },
-    audit: () => auditOf(parts, inner.envelope),
-  });
+  const view = {
+    ...inner.envelope,
+    constants: (constants: GroupConstants) => constants.inner,
+    state: ({ machine }: GroupMemberState) => machine.inner,
+  };
+  const result = wrapSystem<ActionTypes & SystemTypes, ReplicatedTypes>(
+    wrapped,
+    table,
+    view,
+    ({ clients, claims }) => ({
+      ...configurationParts(parts),
+      ...nodeParts(parts, inner),
+      protocol: groupProtocol(options.name ?? `${system.name}-replicated`, inner),
+      schema: inner.envelope.schema,
+      groups: true,
+      joins: true,
+      administrators: true,
+      host: async () => {
+        const { hostedGroups, hostedProtocol } = await import('./refinement/groups/host.js');
+        return hostedGroups(inner, (await options.machine?.()) ?? hostedProtocol(inner, parts.health));
+      },
+      cluster: (constants) => groupsCluster(checked, constants),
+      ...(snapshots && { snapshots }),
+      ...(clients && { clients: (constants) => groupClients(clients(constants), constants) }),
+      ...(claims && { claims: claimsFrom(system.name, claims) }),
+      simulation: async (application) => {
+        const { groupSimulation } = await import('./checks/groups/simulation.js');
+        const simulated = await wrapped.simulated(application);
+        return groupSimulation(inner, simulated, claimsFrom(system.name, simulated.claims), options.simulation);
+      },
+      ...(parts.plain && { plain: plainGroups(parts.plain) }),
+      simulationOptions: { ...parts.simulationOptions, handOvers: handOversOption, changes: changesOption },
+      audit: () => auditOf(parts, inner.envelope),
+    }),
+  );
   const applied: ReplicatedSystem<SystemTypes>['applied'] = (...args) => entryApplied(inner, ...args).machine;
   const modelOnSpec = async (of: GroupModelParts<SystemTypes>) =>
     (await import('./checks/groups/model.js')).groupModel(inner, of);

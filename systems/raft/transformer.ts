@@ -1,20 +1,17 @@
 /** `raft(stateMachine)`: replicates any deterministic state machine (README.md, "The transformer"). */
-import { isUtf8 } from 'node:buffer';
 import { type Call, type CallModel, checkedBy, handOversOption, type Result } from '../../src/checks/index.js';
 import {
   type AskArguments,
-  askedOf,
   type ClientParts,
   type ClusterDescription,
   E,
-  ModuleFault,
   membersOf,
   networks,
   systemOf,
   type TypedSystem,
   wordsOf,
 } from '../../src/index.js';
-import type { StateMachine } from '../../src/transformers/index.js';
+import { type StateMachine, stateMachineParts } from '../../src/transformers/index.js';
 import { machineExplorations } from './checks/models.js';
 import { machineProtocol } from './protocol/machine.js';
 import { configOf, hasVoter } from './protocol/quorum.js';
@@ -58,39 +55,6 @@ interface Language {
   readonly words: Omit<ClientParts<MachineMessage>, 'targets' | 'redirect'>;
 }
 
-const hexOf = (bytes: Uint8Array): string => Buffer.from(bytes).toString('hex');
-
-/** Text as it is, and other bytes in hexadecimal. */
-const shown = (bytes: Uint8Array): string => {
-  const text = Buffer.from(bytes).toString();
-  return isUtf8(bytes) && !/[^\P{Cc}\n\t]/u.test(text) ? text : `0x${hexOf(bytes)}`;
-};
-
-const rawLanguage = (requests: readonly (string | Uint8Array)[]): Language => ({
-  asks: (requests.length > 0 ? requests : ['']).map((request) =>
-    askedOf(typeof request === 'string' ? ['request', request] : ['request-hex', hexOf(request)]),
-  ),
-  askArguments: { request: ['TEXT...'], 'request-hex': ['HEX'] },
-  words: {
-    request: (asked, seqno) => {
-      const [name, ...words] = wordsOf(asked);
-      const text = words.join(' ');
-      if (name === 'request-hex' && !/^([0-9a-f]{2})*$/i.test(text))
-        throw new RangeError(`"${text}" is not hexadecimal`);
-      return {
-        tag: 'request',
-        seqno,
-        body: new Uint8Array(Buffer.from(text, name === 'request-hex' ? 'hex' : 'utf8')),
-      };
-    },
-    answer: (_, seqno, m) => (m.tag === 'reply' && m.seqno === seqno ? shown(m.body) : undefined),
-    // The spec checks each reply against its position. That leaves the positions, which must behave like a counter.
-    model: 'counter',
-    recorded: (_, seqno, m) => (m.tag === 'reply' && m.seqno === seqno ? m.count : undefined),
-    call: ({ message }) => (message.tag === 'request' ? { op: 'increment', args: [] } : undefined),
-  },
-});
-
 const ownLanguage = ({ asks, askArguments, request, result, call, model }: RaftClients): Language => ({
   asks,
   askArguments,
@@ -101,15 +65,6 @@ const ownLanguage = ({ asks, askArguments, request, result, call, model }: RaftC
     ...checkedBy(model),
   },
 });
-
-const assertMachine = (machine: Partial<StateMachine<unknown>> | undefined): void => {
-  if (typeof machine === 'object' && machine !== null && 'parts' in machine)
-    throw new ModuleFault(
-      `raft needs a state machine, but ${machine.name} is a system: pass an object with name, initial and apply`,
-    );
-  if (typeof machine?.name !== 'string' || machine.initial === undefined || typeof machine.apply !== 'function')
-    throw new ModuleFault('raft needs a state machine: pass an object with name, initial and apply');
-};
 
 const members = membersOf(machineParameterTable, [1, 9]);
 
@@ -126,11 +81,11 @@ const noNewcomers: readonly never[] = [];
  * of the nodes can communicate. Throws a `ModuleFault` if `machine` is not a state machine.
  */
 export const raft = <A>(machine: StateMachine<A>, options: RaftOptions = {}): TypedSystem<RaftTypes<A>> => {
-  assertMachine(machine as StateMachine<unknown>);
+  const { agreed, ...raw } = stateMachineParts<A, MachineMessage>('raft', machine, (m) =>
+    m.tag === 'reply' ? { ...m, position: m.count } : undefined,
+  );
   const name = options.name ?? `${machine.name}-raft`;
-  const { asks, askArguments, words } = options.clients
-    ? ownLanguage(options.clients)
-    : rawLanguage(machine.requests ?? []);
+  const { asks, askArguments, words } = options.clients ? ownLanguage(options.clients) : raw;
   const clients = ({ nodes }: MachineConstants): ClientParts<MachineMessage> => ({
     ...words,
     targets: nodes,
@@ -145,7 +100,7 @@ export const raft = <A>(machine: StateMachine<A>, options: RaftOptions = {}): Ty
     schema: machineSchema,
     fixed: ['me', 'constants'],
     varying: ['app'],
-    agreed: () => ({ 'version of the state machine': String(machine.version ?? 1) }),
+    agreed,
     returning: {
       from: (initial, life) => ({ ...initial, life }),
       isIn: ({ raft: { configs }, me, life }) => configs[0] !== undefined && hasVoter(configs[0].members, me, life),

@@ -177,7 +177,7 @@ const checksOf = (stack: Stack): Parts => {
 export const nodeParts = (stack: Stack): Parts => {
   const { systems, routes } = stack;
   const [upper, lower] = [systems.upper.parts, systems.lower.parts];
-  const { gateway, snapshots, answersFirst, openerOf, toleratesClockLeap } = upper;
+  const { gateway, snapshots, answersFirst, toleratesClockLeap } = upper;
   const health = stackedHealth({ upper: upper.health, lower: lower.health });
   return {
     ...checksOf(stack),
@@ -186,7 +186,6 @@ export const nodeParts = (stack: Stack): Parts => {
     ...(health && { health }),
     ...(gateway && { gateway: gatewayOf(gateway) }),
     ...(snapshots && { snapshots: snapshotsOf(stack, snapshots) }),
-    ...(openerOf && { openerOf: (message) => (message.tag === 'lower' ? undefined : openerOf(message)) }),
     ...(answersFirst && {
       answersFirst: (packets) => packets.every((p) => routes.receiver(p) === 'upper') && answersFirst(packets),
     }),

@@ -119,7 +119,7 @@ export class StackedActions {
   }
 
   #outerName(side: Side, name: string): string {
-    return name === ignoring ? name : `${this.#routes.names[side]}.${name}`;
+    return name === ignoring ? name : this.#routes.prefixed(side, name);
   }
 
   #inner(packet: Received): Received {

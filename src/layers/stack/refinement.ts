@@ -94,7 +94,7 @@ export const stackedHost = async (stack: Stack): Promise<Hosted<AnyStack>> => {
     const own = (both: Layers<unknown>): unknown => both[side];
     return layers[side].components.map((component) => ({
       ...projectedComponent(component, own, own),
-      name: `${routes.names[side]}.${component.name}`,
+      name: routes.prefixed(side, component.name),
     }));
   };
   return {
@@ -102,7 +102,6 @@ export const stackedHost = async (stack: Stack): Promise<Hosted<AnyStack>> => {
       new StackedHost(
         { upper: upper.createHost(constants.upper, me), lower: lower.createHost(constants.lower, me) },
         routes,
-        me,
       ),
     components: sides.flatMap(componentsOf),
     counters: (host) => ({ ...lower.counters?.(host.lower), ...upper.counters?.(host.upper) }),

@@ -30,6 +30,7 @@ export class Routes {
   readonly #callTag: string;
   readonly #returnTag: string;
   readonly #bothBoot: boolean;
+  readonly #prefixed: Layers<Map<string, string>> = { upper: new Map(), lower: new Map() };
 
   constructor(
     names: Layers<string>,
@@ -40,6 +41,15 @@ export class Routes {
     this.#callTag = tags.callTag;
     this.#returnTag = tags.returnTag;
     this.#bothBoot = bothBoot;
+  }
+
+  /** The stack's name for an action or a component of the layer `side`. It is cached, because every step asks. */
+  prefixed(side: Side, name: string): string {
+    const known = this.#prefixed[side].get(name);
+    if (known !== undefined) return known;
+    const prefixed = `${this.names[side]}.${name}`;
+    this.#prefixed[side].set(name, prefixed);
+    return prefixed;
   }
 
   /** Whether `message` is a call or a return of the object between the layers. */

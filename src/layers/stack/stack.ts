@@ -1,11 +1,14 @@
 /** `stack`: one system from a layer that uses an object and a layer that provides it (docs/layers.md). */
+
+import type { InnerView } from '../../compose/projection.js';
+import { type PartTable, wrapSystem } from '../../compose/wrap.js';
 import { joinSchemas } from '../../network/codec/join.js';
 import type { Schema } from '../../network/codec/schema.js';
 import type { Tagged } from '../../refinement/cluster/cluster.js';
 import { type ActionTypes, type ClusterDescription, storedWithout } from '../../refinement/definition.js';
 import { providedInvariant } from '../../refinement/objects/provided.js';
 import type { SystemTypes } from '../../refinement/system-types.js';
-import { type SystemParts, systemOf, type TypedSystem } from '../../system/define-system.js';
+import type { SystemParts, TypedSystem } from '../../system/define-system.js';
 import { ModuleFault } from '../../system/modules.js';
 import { stackedCluster } from './cluster.js';
 import { bothConstants, layerCluster, stackedPlain } from './configuration.js';
@@ -17,27 +20,24 @@ import { type Layers, Routes, type Side, sides } from './routes.js';
 
 type Parts = SystemParts<AnyStack>;
 
-/**
- * Where each part of a stack comes from. The table must be complete, so that no new part of a system is lost without a
- * decision. `upper`: the upper layer's, unchanged. `dropped`: the stack has no earlier releases, and uses nothing.
- */
-const source = {
-  applications: 'upper',
-  applicationFiles: 'upper',
-  administrators: 'upper',
-  asks: 'upper',
-  askArguments: 'upper',
-  capabilities: 'upper',
-  provides: 'upper',
-  said: 'upper',
-  status: 'upper',
-  toleratesRetries: 'upper',
-  tools: 'upper',
-  wireName: 'upper',
+/** What becomes of the upper layer's parts. */
+const table: Required<PartTable> = {
+  applications: 'same',
+  applicationFiles: 'same',
+  administrators: 'same',
+  asks: 'same',
+  askArguments: 'same',
+  capabilities: 'same',
+  provides: 'same',
+  said: 'same',
+  status: 'same',
+  toleratesRetries: 'same',
+  tools: 'same',
+  wireName: 'same',
   agreed: 'derived',
   answersFirst: 'derived',
   audit: 'derived',
-  clients: 'derived',
+  clients: 'projected',
   cluster: 'derived',
   constants: 'derived',
   constantsFor: 'derived',
@@ -49,7 +49,7 @@ const source = {
   joins: 'derived',
   libraries: 'derived',
   members: 'derived',
-  openerOf: 'derived',
+  openerOf: 'projected',
   parameters: 'derived',
   plain: 'derived',
   protocol: 'derived',
@@ -71,10 +71,14 @@ const source = {
   groups: 'dropped',
   uses: 'dropped',
   wire2: 'dropped',
-} as const satisfies Record<keyof Parts, 'upper' | 'derived' | 'dropped'>;
+};
 
-const upperParts = ({ systems }: Stack): Partial<Parts> =>
-  Object.fromEntries(Object.entries(systems.upper.parts).filter(([part]) => source[part as keyof Parts] === 'upper'));
+const upperView: InnerView<AnyLayer, AnyStack> = {
+  constants: ({ upper }) => upper,
+  state: ({ upper }) => upper,
+  wrap: (message) => message,
+  unwrap: (message) => (message.tag === 'lower' ? undefined : message),
+};
 
 const each = <A>(make: (side: Side) => A): Layers<A> => ({ upper: make('upper'), lower: make('lower') });
 
@@ -160,10 +164,8 @@ const stackOf = (systems: Layers<TypedSystem<AnyLayer>>): TypedSystem<AnyStack> 
   const layers: Stack = { systems, routes, actions };
   const lowerSchema: Schema<Tagged> = (S) =>
     S.sum('tag')({ lower: S.struct({ tag: S.literal('lower'), message: lower.schema(S) }) }) as never;
-  const { clients } = upper;
   const libraryMessages = [...(upper.libraries?.messages ?? []), ...(lower.libraries ? ['lower'] : [])];
-  return systemOf<AnyStack>({
-    ...upperParts(layers),
+  return wrapSystem<AnyLayer, AnyStack>(systems.upper, table, upperView, () => ({
     ...nodeParts(layers),
     ...configurationParts(layers),
     ...storageParts(layers),
@@ -171,13 +173,12 @@ const stackOf = (systems: Layers<TypedSystem<AnyLayer>>): TypedSystem<AnyStack> 
     schema: joinSchemas(upper.schema, lowerSchema),
     ...((upper.host ?? lower.host) && { host: async () => (await import('./refinement.js')).stackedHost(layers) }),
     cluster: (constants) => stackedCluster(layers, constants),
-    ...(clients && { clients: (constants) => clients(constants.upper) }),
     ...(lower.libraries && { libraries: { messages: libraryMessages } }),
     ...(upper.audit && { audit: auditOf(layers) }),
     simulation: async (application) => (await import('./simulation.js')).stackedSimulation(layers, application),
     simulationOptions: { ...upper.simulationOptions, ...lower.simulationOptions },
     explorations: () => systems.upper.explorations,
-  });
+  }));
 };
 
 /**

@@ -1,5 +1,6 @@
 /** A node with acknowledged streams, around the host code of its inner system; written from README.md alone. */
 
+import { NestedIo } from '../../compose/host.js';
 import { outerName } from '../../compose/names.js';
 import type { ActionRecord } from '../../host/action-record.js';
 import type { Host } from '../../host/host.js';
@@ -107,21 +108,16 @@ export class ReliableHost<M, H> implements Host<Streamed<M>, ActionRecord> {
 type Indexed<M> = readonly [number, Packet<Streamed<M>>];
 
 /** What the inner host sees of a step. */
-class StreamIo<M> implements StepIo<M, ActionRecord> {
-  readonly me: EndPoint;
-  readonly #io: Io<M>;
+class StreamIo<M> extends NestedIo<M, Streamed<M>> {
   readonly #host: ReliableHost<M, unknown>;
   readonly #nowMs: number;
   readonly #waiting: Indexed<M>[];
   readonly #declined: Indexed<M>[] = [];
-  /** The indices of the packets that the inner host has received in its current step. */
-  #indices: number[] = [];
-  /** The peers whose data it has received in that step. */
+  /** The peers whose data the inner host has received in its current step. */
   readonly #streamsRead = new Set<EndPoint>();
 
   constructor(io: Io<M>, host: ReliableHost<M, unknown>, waiting: Indexed<M>[], nowMs: number) {
-    this.me = io.me;
-    this.#io = io;
+    super(io);
     this.#host = host;
     this.#waiting = waiting;
     this.#nowMs = nowMs;
@@ -138,23 +134,13 @@ class StreamIo<M> implements StepIo<M, ActionRecord> {
 
   /** Begins a step of the inner host. */
   begin(): this {
-    this.#indices = [];
+    this.beginInnerStep();
     this.#streamsRead.clear();
     return this;
   }
 
   undelivered(): readonly Indexed<M>[] {
     return [...this.#declined, ...this.#waiting];
-  }
-
-  receiveAll(countMax: number): readonly Packet<M>[] {
-    const packets: Packet<M>[] = [];
-    while (packets.length < countMax) {
-      const packet = this.receive();
-      if (packet === undefined) break;
-      packets.push(packet);
-    }
-    return packets;
   }
 
   receive(): Packet<M> | undefined {
@@ -167,13 +153,13 @@ class StreamIo<M> implements StepIo<M, ActionRecord> {
       const link = this.#host.links.get(source);
       if (message.tag === 'data' && message.number === link?.received) {
         link.received = successor(link.received);
-        this.#io.touch('received counts', source);
+        this.outer.touch('received counts', source);
         this.#streamsRead.add(source);
       } else if (message.tag !== 'direct' || link !== undefined) {
         this.#declined.push(next);
         continue;
       }
-      this.#indices.push(index);
+      this.delivered({ index });
       return { source, target, message: message.message };
     }
     return undefined;
@@ -186,30 +172,25 @@ class StreamIo<M> implements StepIo<M, ActionRecord> {
   send(target: EndPoint, message: M): void {
     const link = this.#host.links.get(target);
     if (link === undefined) {
-      this.#io.send(target, { tag: 'direct', message });
+      this.outer.send(target, { tag: 'direct', message });
       return;
     }
     if (link.unacknowledged.length === 0) link.resendAtMs = add(this.#nowMs, this.#host.settings.resendMs);
-    this.#io.send(target, { tag: 'data', number: add(link.acknowledged, link.unacknowledged.length), message });
+    this.outer.send(target, { tag: 'data', number: add(link.acknowledged, link.unacknowledged.length), message });
     // The inner host still owns its message, and may change it later.
     link.unacknowledged.push(structuredClone(message));
-    this.#io.touch('streams', target);
-  }
-
-  broadcast(targets: readonly EndPoint[], message: M): void {
-    for (const target of targets) this.send(target, message);
+    this.outer.touch('streams', target);
   }
 
   deliverToSelf(message: M): number {
-    return this.#io.deliverToSelf({ tag: 'direct', message });
+    return this.outer.deliverToSelf({ tag: 'direct', message });
   }
 
-  record(action: ActionRecord): void {
-    const index = action.index === undefined || action.toSelf ? action.index : this.#indices[action.index];
-    this.#io.record({ ...action, action: outerName(ownActions, action.action), ...(index !== undefined && { index }) });
+  protected actionName(inner: string): string {
+    return outerName(ownActions, inner);
   }
 
-  touch(component: string, key?: string | number): void {
-    this.#io.touch(outerName(ownComponents, component), key);
+  protected componentName(inner: string): string {
+    return outerName(ownComponents, inner);
   }
 }

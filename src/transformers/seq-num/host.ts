@@ -1,5 +1,6 @@
 /** A node that takes no packet twice, around the host code of its inner system; written from README.md alone. */
 
+import { NestedIo } from '../../compose/host.js';
 import { outerName } from '../../compose/names.js';
 import type { ActionRecord } from '../../host/action-record.js';
 import type { Host } from '../../host/host.js';
@@ -58,23 +59,18 @@ export class SeqNumHost<M, H> implements Host<Numbered<M>, ActionRecord> {
 }
 
 /** What the inner host sees of a step. */
-class NumberingIo<M> implements StepIo<M, ActionRecord> {
-  readonly me: EndPoint;
-  readonly #io: StepIo<Numbered<M>, ActionRecord>;
+class NumberingIo<M> extends NestedIo<M, Numbered<M>> {
   readonly #host: SeqNumHost<M, unknown>;
   #received = 0;
-  /** Of the packets that the inner host sees: the index at which each was received. */
-  readonly #indices: number[] = [];
   readonly #repeated: number[] = [];
 
   constructor(io: StepIo<Numbered<M>, ActionRecord>, host: SeqNumHost<M, unknown>) {
-    this.me = io.me;
-    this.#io = io;
+    super(io);
     this.#host = host;
   }
 
-  receiveAll(countMax: number): readonly Packet<M>[] {
-    return this.#io
+  override receiveAll(countMax: number): readonly Packet<M>[] {
+    return this.outer
       .receiveAll(countMax)
       .filter((packet) => this.#isNew(packet))
       .map(unnumbered);
@@ -82,47 +78,44 @@ class NumberingIo<M> implements StepIo<M, ActionRecord> {
 
   receive(): Packet<M> | undefined {
     for (;;) {
-      const packet = this.#io.receive();
+      const packet = this.outer.receive();
       if (packet === undefined) return undefined;
       if (this.#isNew(packet)) return unnumbered(packet);
     }
   }
 
   clock(): number {
-    return this.#io.clock();
+    return this.outer.clock();
   }
 
   send(target: EndPoint, message: M): void {
-    this.#io.send(target, this.#numbered(target, message));
-  }
-
-  broadcast(targets: readonly EndPoint[], message: M): void {
-    for (const target of targets) this.send(target, message);
+    this.outer.send(target, this.#numbered(target, message));
   }
 
   deliverToSelf(message: M): number {
     const numbered = this.#numbered(this.me, message);
     this.#take(this.me, numbered.number);
-    return this.#io.deliverToSelf(numbered);
+    return this.outer.deliverToSelf(numbered);
   }
 
-  record(action: ActionRecord): void {
-    const index = action.index === undefined || action.toSelf ? action.index : this.#indices[action.index];
-    this.#io.record({ ...action, action: outerName(ownActions, action.action), ...(index !== undefined && { index }) });
+  protected actionName(inner: string): string {
+    return outerName(ownActions, inner);
   }
 
-  touch(component: string, key?: string | number): void {
-    this.#io.touch(outerName(ownComponents, component), key);
+  protected componentName(inner: string): string {
+    return outerName(ownComponents, inner);
   }
 
   /** Records what was dropped: last, since the first of two equal packets may have come in this very step. */
   end(): void {
-    for (const index of this.#repeated) this.#io.record({ action: 'repeat', index });
+    for (const index of this.#repeated) this.outer.record({ action: 'repeat', index });
   }
 
   #isNew({ source, message }: Packet<Numbered<M>>): boolean {
     const isNew = source === bootSource || this.#take(source, message.number);
-    (isNew ? this.#indices : this.#repeated).push(this.#received++);
+    const index = this.#received++;
+    if (isNew) this.delivered({ index });
+    else this.#repeated.push(index);
     return isNew;
   }
 
@@ -130,14 +123,14 @@ class NumberingIo<M> implements StepIo<M, ActionRecord> {
     const { seen, aboveMax } = this.#host;
     const numbers = seen.get(source) ?? new SeenNumbers();
     seen.set(source, numbers);
-    this.#io.touch('seen numbers', source);
+    this.outer.touch('seen numbers', source);
     return numbers.take(number, aboveMax);
   }
 
   #numbered(target: EndPoint, message: M): Numbered<M> {
     const number = this.#host.sent.get(target) ?? 0;
     this.#host.sent.set(target, successor(number));
-    this.#io.touch('sent numbers', target);
+    this.outer.touch('sent numbers', target);
     return { tag: 'numbered', number, message };
   }
 }
