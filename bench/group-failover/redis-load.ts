@@ -1,10 +1,10 @@
 /** Redis clients that use every gateway of a cluster, move on when theirs dies, and record what they were told. */
+
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Redis } from 'ioredis';
 import type { Call, Result } from '../../src/checks/linearizability/index.js';
-import { newHistory } from '../../src/harness/history.js';
-import { Ledger } from '../../src/harness/ledger.js';
 import type { ProcessCluster } from '../../src/harness/processes/process-cluster.js';
+import { RecordedLoad } from '../../src/harness/recorded-load.js';
 
 /** The number of counters. */
 export const countersCount = 120;
@@ -13,9 +13,7 @@ export const countersCount = 120;
 export const counterKey = (n: number): string => `key-${String(n).padStart(4, '0')}`;
 
 /** The load. Its clients increment and read counters, and overwrite and read a note beside each. */
-export class RedisLoad {
-  readonly history = newHistory();
-  readonly ledger = new Ledger();
+export class RedisLoad extends RecordedLoad {
   /** Commands that were answered. */
   answered = 0;
   /** The longest that an answered command took. */
@@ -24,22 +22,16 @@ export class RedisLoad {
   readonly errors: string[] = [];
   readonly #cluster: ProcessCluster;
   readonly #thinkMs: number;
-  #isRunning = true;
-  #clients: Promise<unknown> = Promise.resolve();
 
   /** `thinkMs`: the pause between a client's commands. */
   constructor(cluster: ProcessCluster, thinkMs: number) {
+    super();
     this.#cluster = cluster;
     this.#thinkMs = thinkMs;
   }
 
   start(clients: number): void {
-    this.#clients = Promise.all(Array.from({ length: clients }, (_, client) => this.#run(client)));
-  }
-
-  async stop(): Promise<void> {
-    this.#isRunning = false;
-    await this.#clients;
+    this.run(clients, (client) => this.#run(client));
   }
 
   /** Increments every counter once, so that each has a value to move. */
@@ -71,7 +63,7 @@ export class RedisLoad {
   async #run(client: number): Promise<void> {
     const name = `client ${client}`;
     let redis = this.#connect(client);
-    for (let n = 0; this.#isRunning; n++) {
+    for (let n = 0; this.isRunning; n++) {
       const key = counterKey((client * 31 + n * 7) % countersCount);
       const commands = [
         () => this.#increment(redis, name, key),

@@ -1,13 +1,14 @@
 /** YCSB A on three durable raftkvs nodes, while a follower and then the leader is killed and restarted. */
+
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { HistoryVerdict } from '../../src/checks/linearizability/index.js';
 import { loadCluster } from '../../src/cli/cluster-config.js';
 import { contextOf, toolsOf } from '../../src/cli/tool-context.js';
 import { diskOf } from '../../src/harness/bench/disk.js';
 import { scrambledZipfian } from '../../src/harness/bench/zipfian.js';
-import { type History, newHistory } from '../../src/harness/history.js';
 import type { NodeProcess } from '../../src/harness/processes/node-process.js';
 import { ProcessCluster, totalsOf } from '../../src/harness/processes/process-cluster.js';
+import { RecordedLoad } from '../../src/harness/recorded-load.js';
 import { judgeHistory } from '../../src/harness/service.js';
 import { E } from '../../src/spec/prelude.js';
 import { withClient } from '../../src/system/tools/answer.js';
@@ -36,41 +37,31 @@ const timeoutMs = 30_000;
 const stalledMs = 120_000;
 
 /** Closed-loop clients. Every write has a value of its own, so that the history shows which write a read saw. */
-class RecordedLoad {
-  readonly history: History = newHistory();
+class YcsbLoad extends RecordedLoad {
   readonly replyTimesMs: number[] = [];
   operations = 0;
   unknown = 0;
-  #isRunning = true;
-  readonly #clients: readonly Promise<void>[];
 
   constructor(stores: readonly StoreClient[], { clients, records, valueBytes }: FailoverRun) {
+    super();
     const nextRecord = scrambledZipfian(records, Math.random);
-    this.#clients = Array.from({ length: clients }, async (_, i) => {
+    this.run(clients, async (i) => {
       const store = stores[i % stores.length] as StoreClient;
-      while (this.#isRunning) await this.#request(`client ${i}`, store, `key-${nextRecord()}`, valueBytes);
+      while (this.isRunning) await this.#request(`client ${i}`, store, `key-${nextRecord()}`, valueBytes);
     });
-  }
-
-  async stop(): Promise<void> {
-    this.#isRunning = false;
-    await Promise.all(this.#clients);
   }
 
   async #request(client: string, store: StoreClient, key: string, valueBytes: number): Promise<void> {
     const value = String(this.operations++);
     const isWrite = Math.random() < 0.5;
-    const id = this.history.call(client, isWrite ? { op: 'put', key, args: [value] } : { op: 'get', key, args: [] });
-    const reply = isWrite
-      ? await store.set(Buffer.from(key), Buffer.from(value.padEnd(valueBytes)))
-      : await store.get(Buffer.from(key));
-    if (E.isLeft(reply)) {
-      this.unknown++;
-      this.history.gaveUp(id);
-      return;
-    }
-    this.history.returned(id, reply.right instanceof Uint8Array ? Buffer.from(reply.right).toString().trimEnd() : null);
-    this.replyTimesMs.push(performance.now());
+    const call = isWrite ? { op: 'put', key, args: [value] } : { op: 'get', key, args: [] };
+    const send = (): ReturnType<StoreClient['set']> =>
+      isWrite ? store.set(Buffer.from(key), Buffer.from(value.padEnd(valueBytes))) : store.get(Buffer.from(key));
+    const reply = await this.record(client, call, send, (read) =>
+      read instanceof Uint8Array ? Buffer.from(read).toString().trimEnd() : null,
+    );
+    if (E.isLeft(reply)) this.unknown++;
+    else this.replyTimesMs.push(performance.now());
   }
 }
 
@@ -100,7 +91,7 @@ const runPhases = async (cluster: ProcessCluster, run: FailoverRun): Promise<Omi
     if (E.isLeft(opened)) throw new Error(opened.left);
     stores.push(opened.right);
   }
-  const load = new RecordedLoad(stores, run);
+  const load = new YcsbLoad(stores, run);
   const phase = async (seconds: number): Promise<void> => {
     const goal = load.replyTimesMs.length + run.phaseRequests;
     await sleep(seconds * 1000);

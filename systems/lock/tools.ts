@@ -1,6 +1,6 @@
 /** What the lock adds to the command line: its watcher in `ironkeel plants --everywhere`. */
-import { newHistory } from '../../src/harness/history.js';
-import { awaitedLater, serviceTimeoutMs } from '../../src/harness/service.js';
+import { RecordedLoad } from '../../src/harness/recorded-load.js';
+import { serviceTimeoutMs } from '../../src/harness/service.js';
 import { monotonicNowMs } from '../../src/host/real-time.js';
 import type { ServiceTool } from '../../src/system/tools/service.js';
 
@@ -9,9 +9,10 @@ export const service: ServiceTool = {
   nodes: 3,
   parameters: { holdMs: 5, resendMs: 10 },
   start: async ({ askNodes }) => {
-    const history = newHistory();
+    const load = new RecordedLoad();
+    const { history } = load;
     const holders = new Map<number, number>();
-    let [running, twice] = [true, false];
+    let twice = false;
     const look = async (): Promise<void> => {
       const id = history.call('watcher', { op: 'status', args: [] });
       const before = holders.size;
@@ -25,16 +26,12 @@ export const service: ServiceTool = {
       if (holders.size > before) history.returned(id, null);
       else history.failed(id);
     };
-    const watch = async (): Promise<void> => {
-      while (running) await look();
-    };
-    const watching = awaitedLater(watch());
+    load.run(1, async () => {
+      while (load.isRunning) await look();
+    });
     return {
       history,
-      stop: async () => {
-        running = false;
-        await watching;
-      },
+      stop: () => load.stop(),
       lost: async () => {
         const before = holders.size;
         for (const endMs = monotonicNowMs() + serviceTimeoutMs; holders.size === before; await look()) {

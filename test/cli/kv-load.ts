@@ -1,6 +1,8 @@
 /** Clusters of IronKV as processes, the load that clients put on them, and how the command line balances it. */
+
 import { readFileSync } from 'node:fs';
 import { expect } from 'vitest';
+import { opened, RecordedLoad } from '../../src/harness/recorded-load.js';
 import { type EndPoint, endPoint } from '../../src/spec/endpoint.js';
 import { E } from '../../src/spec/prelude.js';
 import { KvStoreClient } from '../../systems/ironkv/client/client.js';
@@ -21,22 +23,16 @@ export const addressesIn = (config: string): readonly EndPoint[] =>
 
 /** Increments in batches of 40 keys, the n-th in all of which is `keyOf(n)`, until what it gives is called. */
 export const load = async (config: string, keyOf: (n: number) => string): Promise<() => Promise<void>> => {
-  const opened = await KvStoreClient.open({ cluster: 'test', hosts: addressesIn(config) });
-  if (E.isLeft(opened)) throw new Error(opened.left);
-  const client = opened.right;
-  let asking = true;
-  const asked = (async () => {
-    for (let n = 0; asking; n += 40) {
+  const client = await opened(KvStoreClient.open({ cluster: 'test', hosts: addressesIn(config) }));
+  const running = new RecordedLoad();
+  running.run(1, async () => {
+    for (let n = 0; running.isRunning; n += 40) {
       const keys = Array.from({ length: 40 }, (_, i) => Buffer.from(keyOf(n + i)));
       const answers = await Promise.all(keys.map((key) => client.increment(key, 1, { timeoutMs: 50_000 })));
       if (answers.some(E.isLeft)) throw new Error('an increment was not answered');
     }
-  })();
-  return async () => {
-    asking = false;
-    await asked;
-    await client.close();
-  };
+  });
+  return () => running.stop().finally(() => client.close());
 };
 
 /** The n-th of a hundred keys, in order. */

@@ -4,7 +4,6 @@ import { expect, it } from 'vitest';
 import type { NodeProcess } from '../../src/harness/processes/node-process.js';
 import { ProcessCluster } from '../../src/harness/processes/process-cluster.js';
 import { judgeHistory, lostIncrements } from '../../src/harness/service.js';
-import { readBack } from '../../src/replication/tools/demo-load.js';
 import { findLeader } from '../../src/replication/tools/leader.js';
 import { RsmLoad } from '../../src/replication/tools/mixed-load.js';
 
@@ -41,7 +40,7 @@ it.each([
         await served();
       }
       await load.stop();
-      const counts = await readBack(cluster, load.ledger.keys(), load.history, 60_000);
+      const counts = await load.readBack(60_000);
       expect(lostIncrements(load.ledger, counts)).toBe(0);
       expect(judgeHistory('table', load.history)).toBe('linearizable');
       expect((await cluster.totals()).violations).toBe(0);

@@ -9,13 +9,11 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { Command } from 'commander';
 import { demoMovedShard, type MovedShard } from '../../../systems/ironkv/tools/moved-shard.js';
 import { type HistoryVerdict, jsonHistory, judgeRecorded } from '../../checks/linearizability/index.js';
-import { GapRecorder } from '../../harness/gap-recorder.js';
-import { Ledger } from '../../harness/ledger.js';
 import type { NodeProcess } from '../../harness/processes/node-process.js';
 import { ProcessCluster, type Totals, totalsOf } from '../../harness/processes/process-cluster.js';
 import { folderProblem } from '../../host/folder.js';
 import { monotonicNowMs } from '../../host/real-time.js';
-import { DemoLoad, readBack } from '../../replication/tools/demo-load.js';
+import { DemoLoad } from '../../replication/tools/demo-load.js';
 import { findLeader } from '../../replication/tools/leader.js';
 import { conclude, exitCodes, UsageError, wholeFlag } from '../../system/tools/outcome.js';
 import { demoPlant, type StruckBug, strikeBug } from '../demo/bug.js';
@@ -101,9 +99,8 @@ const comeBack = async (cluster: ProcessCluster, node: NodeProcess, say: Say): P
 };
 
 const runLoad = async (cluster: ProcessCluster, { seconds, journal }: DemoFlags, say: Say): Promise<Findings> => {
-  const ledger = new Ledger();
-  const gaps = new GapRecorder();
-  const load = new DemoLoad(cluster, ledger, gaps);
+  const load = new DemoLoad(cluster);
+  const { ledger, gaps } = load;
   say(`${clients} clients increment counters and write notes.`);
   load.start(clients);
   await sleep(seconds * warmUpShare * 1000);
@@ -124,7 +121,7 @@ const runLoad = async (cluster: ProcessCluster, { seconds, journal }: DemoFlags,
   const gapMs = gaps.longestMs;
   say(`The cluster stayed available. The longest time without a reply was ${gapMs} ms.`);
   say('Reading back every key.');
-  const found = await readBack(cluster, ledger.keys(), load.history);
+  const found = await load.readBack();
   const wrong = [...found].flatMap(([key, value]) => ledger.contradiction(key, value) ?? []);
   for (const { key, found: value, atLeast, atMost } of wrong) {
     say(`VIOLATION: ${key} is ${value}, but the replies to clients imply ${atLeast} to ${atMost}.`);

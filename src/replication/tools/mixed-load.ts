@@ -5,15 +5,14 @@
 
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { CallId } from '../../checks/linearizability/index.js';
-import { type History, newHistory } from '../../harness/history.js';
-import { Ledger } from '../../harness/ledger.js';
-import type { ProcessCluster } from '../../harness/processes/process-cluster.js';
+import { serviceTimeoutMs as timeoutMs } from '../../harness/service.js';
 import { textOfKey } from '../../key-value/commands.js';
 import { callOf, resultOf } from '../../key-value/recorded.js';
 import { E } from '../../spec/prelude.js';
 import { bytesOf } from '../../system/tools/answer.js';
-import * as rsm from '../client/client.js';
+import type * as rsm from '../client/client.js';
 import type { KvKeyCommand, KvKeyReply } from '../shared/applications/kv.js';
+import { ReplicatedKvLoad } from './kv-load.js';
 
 const clients = 4;
 /** Lanes of a client: requests under way at once, which leave together. */
@@ -23,8 +22,6 @@ const rounds = 20;
 const counters = 16;
 /** Users think: a load that leaves no time for anything else makes views end, and nothing else. */
 const thinkMs = 2;
-/** Longer than any view change, so that few outcomes stay unknown. */
-const timeoutMs = 5000;
 
 const counterOf = (n: number): string => `count-${n % counters}`;
 
@@ -39,45 +36,21 @@ const commandsOf = (n: number): readonly KvKeyCommand[] => {
   return [getOf(key)];
 };
 
-/** Clients under way, and what they were told. */
-export class RsmLoad {
-  readonly ledger = new Ledger();
-  readonly history: History = newHistory();
-  readonly #cluster: Pick<ProcessCluster, 'name' | 'replicas'>;
-  #running = true;
-  #done: Promise<unknown> = Promise.resolve();
-
-  constructor(cluster: Pick<ProcessCluster, 'name' | 'replicas'>) {
-    this.#cluster = cluster;
-  }
-
+/** Its history follows the model `table`. */
+export class RsmLoad extends ReplicatedKvLoad {
   start(): void {
-    this.#done = Promise.all(Array.from({ length: clients }, (_, i) => this.#clients(i)));
-    // Whoever stops it hears of a failure; nobody else has to.
-    this.#done.catch(() => undefined);
-  }
-
-  /** Lets each client finish its requests. Throws what a client threw. */
-  async stop(): Promise<void> {
-    this.#running = false;
-    await this.#done;
-  }
-
-  /** One after the other, each with a socket and a session of its own. */
-  async #clients(place: number): Promise<void> {
-    for (let n = place; this.#running; n += rounds) {
-      const opened = await rsm.RsmClient.open({ cluster: this.#cluster.name, replicas: this.#cluster.replicas });
-      if (E.isLeft(opened)) throw new Error(opened.left);
-      const store = new rsm.KvClient(opened.right);
-      await Promise.all(
-        Array.from({ length: lanes }, (_, lane) => this.#lane(store, `client ${place}.${lane}`, n + lane)),
-      );
-      await opened.right.close();
-    }
+    this.run(clients, async (place) => {
+      for (let n = place; this.isRunning; n += rounds)
+        await this.withStore((store) =>
+          Promise.all(
+            Array.from({ length: lanes }, (_, lane) => this.#lane(store, `client ${place}.${lane}`, n + lane)),
+          ),
+        );
+    });
   }
 
   async #lane(store: rsm.KvClient, name: string, from: number): Promise<void> {
-    for (let n = from; this.#running && n < from + rounds; n++) {
+    for (let n = from; this.isRunning && n < from + rounds; n++) {
       await this.#ask(store, name, commandsOf(n));
       await sleep(thinkMs);
     }

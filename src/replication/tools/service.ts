@@ -2,7 +2,6 @@
 import { judgeHistory, lostIncrements } from '../../harness/service.js';
 import type { ToolContext } from '../../system/tools/context.js';
 import type { RunningService } from '../../system/tools/service.js';
-import { readBack } from './demo-load.js';
 import { RsmLoad } from './mixed-load.js';
 
 /** A service on a busy machine needs time to settle. */
@@ -17,7 +16,7 @@ export const startService = ({ config }: ToolContext): RunningService => {
   return {
     history,
     stop: () => load.stop(),
-    lost: async () => lostIncrements(ledger, await readBack(cluster, ledger.keys(), history, readTimeoutMs)),
+    lost: async () => lostIncrements(ledger, await load.readBack(readTimeoutMs)),
     judge: () => judgeHistory('table', history),
   };
 };

@@ -1,8 +1,6 @@
 /** Clients of IronKV that increment keys and change notes until they are told to stop, and what they were told. */
 
-import { GapRecorder } from '../../../src/harness/gap-recorder.js';
-import { type History, newHistory } from '../../../src/harness/history.js';
-import { Ledger } from '../../../src/harness/ledger.js';
+import { opened, RecordedLoad } from '../../../src/harness/recorded-load.js';
 import { E } from '../../../src/spec/prelude.js';
 import * as kv from '../client/client.js';
 import { RecordedKvStore } from '../client/recorded.js';
@@ -21,12 +19,6 @@ const readTimeoutMs = 30_000;
 export const keyOf = (n: number): string => `key-${String(n).padStart(6, '0')}`;
 /** A key or value in UTF-8. */
 export const bytesOf = (text: string): Uint8Array => Buffer.from(text);
-
-const openClient = async (options: kv.ClientOptions): Promise<kv.KvStoreClient> => {
-  const client = await kv.KvStoreClient.open(options);
-  if (E.isLeft(client)) throw new Error(client.left);
-  return client.right;
-};
 
 /** Notes that everybody changes in every way; half of their keys lie below those that are counted, half above. */
 const noteKeys = Array.from({ length: 16 }, (_, i) => bytesOf(`${i % 2 === 0 ? 'a' : 'z'}-note-${i}`));
@@ -61,29 +53,26 @@ const changeNote = (store: RecordedKvStore, n: number): Promise<E.Either<kv.Requ
 };
 
 /** Clients that increment keys in turn, a few at a time, and change notes, until they are told to stop. */
-export class KvLoad {
-  readonly ledger = new Ledger();
-  readonly gaps = new GapRecorder();
-  /** What every client asked and was told. */
-  readonly history: History = newHistory();
-  #running = true;
-  #done: Promise<unknown> = Promise.resolve();
-
+export class KvLoad extends RecordedLoad {
   start(options: kv.ClientOptions): void {
-    this.#done = Promise.all(Array.from({ length: kvClients }, (_, i) => this.#client(i, options)));
-    // Whoever stops it hears of a failure; nobody else has to.
-    this.#done.catch(() => undefined);
+    this.run(kvClients, async (i) => {
+      const client = await opened(kv.KvStoreClient.open(options));
+      await this.#client(i, client).finally(() => client.close());
+    });
   }
 
-  async stop(): Promise<void> {
-    this.#running = false;
-    await this.#done;
+  /** The number under each key of the ledger. Throws if the service does not answer. */
+  async readBack(options: kv.ClientOptions): Promise<ReadonlyMap<string, number>> {
+    const client = await opened(kv.KvStoreClient.open(options));
+    return this.readNumbers({
+      get: (key) => client.get(key, { timeoutMs: readTimeoutMs }),
+      close: () => client.close(),
+    });
   }
 
-  async #client(i: number, options: kv.ClientOptions): Promise<void> {
-    const client = await openClient(options);
+  async #client(i: number, client: kv.KvStoreClient): Promise<void> {
     const store = new RecordedKvStore(client, this.history, `client ${i}`);
-    for (let n = i; this.#running; n += lanes) {
+    for (let n = i; this.isRunning; n += lanes) {
       const keys = Array.from({ length: lanes - 1 }, (_, k) => keyOf(((n + k) * 7919) % keysCount));
       const counted = keys.map(async (key) => {
         const answer = await store.increment(bytesOf(key), 1, { timeoutMs });
@@ -92,29 +81,5 @@ export class KvLoad {
       });
       await Promise.all([...counted, changeNote(store, (n - i) / lanes + i * 3)]);
     }
-    await client.close();
   }
 }
-
-/**
- * The number under each key, 0 where there is none, asked for in `history` too. Throws where the service does not
- * answer.
- */
-export const readBackKv = async (
-  options: kv.ClientOptions,
-  keys: readonly string[],
-  history: History,
-): Promise<ReadonlyMap<string, number>> => {
-  const client = await openClient(options);
-  const store = new RecordedKvStore(client, history, 'reader');
-  const found = new Map<string, number>();
-  await Promise.all(
-    keys.map(async (key) => {
-      const value = await store.get(bytesOf(key), { timeoutMs: readTimeoutMs });
-      if (E.isLeft(value)) throw new Error(`"${key}" could not be read back: ${value.left.message}`);
-      found.set(key, Number(value.right === null ? 0 : Buffer.from(value.right).toString()));
-    }),
-  );
-  await client.close();
-  return found;
-};

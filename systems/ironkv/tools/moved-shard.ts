@@ -12,7 +12,7 @@ import { ProcessCluster, totalsOf } from '../../../src/harness/processes/process
 import { E } from '../../../src/spec/prelude.js';
 import { exitCodes } from '../../../src/system/tools/outcome.js';
 import * as kv from '../client/client.js';
-import { bytesOf, KvLoad, keyOf, keysCount, kvClients, readBackKv } from './mixed-load.js';
+import { bytesOf, KvLoad, keyOf, keysCount, kvClients } from './mixed-load.js';
 
 /** What came of it. */
 export interface MovedShard {
@@ -85,7 +85,7 @@ export const demoMovedShard = async ({ seconds, journal, say, judge }: MovedShar
   const keysMoved = statuses[1]?.answer?.keys ?? 0;
   say(`Moved ${keysMoved} keys in ${moveMs} ms. The longest time without a reply during the move was ${gapMs} ms.`);
   const { ledger } = load;
-  const found = await readBackKv(options, ledger.keys(), load.history);
+  const found = await load.readBack(options);
   const wrong = [...found].flatMap(([key, value]) => ledger.contradiction(key, value) ?? []);
   for (const { key, found: value, atLeast, atMost } of wrong) {
     say(`VIOLATION: ${key} is ${value}, but the replies to clients imply ${atLeast} to ${atMost}.`);

@@ -6,7 +6,7 @@ import { E } from '../../../src/spec/prelude.js';
 import type { ToolContext } from '../../../src/system/tools/context.js';
 import type { RunningService } from '../../../src/system/tools/service.js';
 import * as kv from '../client/client.js';
-import { bytesOf, KvLoad, keyOf, keysCount, readBackKv } from './mixed-load.js';
+import { bytesOf, KvLoad, keyOf, keysCount } from './mixed-load.js';
 
 /** How long the unauthorized sender tries. */
 const strangerMs = 200;
@@ -49,7 +49,7 @@ export const startService = async ({ config }: ToolContext): Promise<RunningServ
       await load.stop();
       await administrator.right.close();
     },
-    lost: async () => lostIncrements(ledger, await readBackKv(options, ledger.keys(), history)),
+    lost: async () => lostIncrements(ledger, await load.readBack(options)),
     judge: () => judgeHistory('table', history),
   };
 };
