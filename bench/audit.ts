@@ -12,9 +12,9 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
 import { binFile } from '../src/harness/package-root.js';
 import { ProcessCluster } from '../src/harness/processes/process-cluster.js';
-import { openClosedLoop } from '../src/replication/tools/closed-loop.js';
 import { findLeader } from '../src/replication/tools/leader.js';
 import * as rsm from '../systems/ironrsm/index.js';
+import { openClosedLoop } from './replication/closed-loop.js';
 
 const { values } = parseArgs({
   options: {

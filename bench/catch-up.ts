@@ -11,11 +11,11 @@ import { parseArgs } from 'node:util';
 import type { NodeProcess } from '../src/harness/processes/node-process.js';
 import { ProcessCluster } from '../src/harness/processes/process-cluster.js';
 import { requestsOf } from '../src/replication/tools/bench.js';
-import { openClosedLoop } from '../src/replication/tools/closed-loop.js';
 import { findLeader } from '../src/replication/tools/leader.js';
 import { E } from '../src/spec/prelude.js';
 import type { LoadResult } from '../src/system/tools/bench.js';
 import * as rsm from '../systems/ironrsm/index.js';
+import { openClosedLoop } from './replication/closed-loop.js';
 
 const { values: flags } = parseArgs({
   options: {

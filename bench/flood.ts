@@ -25,10 +25,10 @@ import { kindOf } from '../src/network/sealed/datagrams.js';
 import { keysOfClient } from '../src/network/sealed/key-ring.js';
 import { openTransport } from '../src/network/transport.js';
 import { wireName } from '../src/network/wire-name.js';
-import { openClosedLoop } from '../src/replication/tools/closed-loop.js';
 import { addressOf, type EndPoint, portOf } from '../src/spec/endpoint.js';
 import { E } from '../src/spec/prelude.js';
 import * as rsm from '../systems/ironrsm/index.js';
+import { openClosedLoop } from './replication/closed-loop.js';
 
 const clients = 64;
 const attackers = 2;

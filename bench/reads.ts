@@ -7,9 +7,9 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
 import { ProcessCluster } from '../src/harness/processes/process-cluster.js';
 import { preload, requestsOf } from '../src/replication/tools/bench.js';
-import { openClosedLoop } from '../src/replication/tools/closed-loop.js';
 import type { CheckLevel } from '../src/system/serve.js';
 import * as rsm from '../systems/ironrsm/index.js';
+import { openClosedLoop } from './replication/closed-loop.js';
 
 const { values: flags } = parseArgs({
   options: {

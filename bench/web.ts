@@ -13,12 +13,12 @@ import { openViewable } from '../src/cli/viewer/open.js';
 import { medianOf } from '../src/harness/bench/median.js';
 import { binFile } from '../src/harness/package-root.js';
 import { ProcessCluster } from '../src/harness/processes/process-cluster.js';
-import { openClosedLoop } from '../src/replication/tools/closed-loop.js';
 import { E } from '../src/spec/prelude.js';
 import { htmlReply, jsonReply, WebServer } from '../src/web/server.js';
 import { layOut } from '../src/web/trace/layout.js';
 import { servedViewer, type Viewable } from '../src/web/viewer-page.js';
 import * as rsm from '../systems/ironrsm/index.js';
+import { openClosedLoop } from './replication/closed-loop.js';
 
 const { values, positionals } = parseArgs({
   allowPositionals: true,

@@ -69,10 +69,10 @@ describe('the command line', () => {
     ]);
   });
 
-  it('says plainly what is not available yet', async () => {
+  it('refuses flags of serve that it cannot follow', async () => {
     const config = await bench.cluster(3);
     await expectUsage(
-      /not available yet: use inline or off/,
+      /--check takes inline or off, not "twin"/,
       'serve',
       '--config',
       config,

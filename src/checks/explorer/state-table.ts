@@ -49,9 +49,6 @@ export const tableMemory = (capacity: number, shared: boolean): TableMemory => {
   };
 };
 
-/** Bytes of `tableMemory(capacity)`. */
-export const tableBytes = (capacity: number): number => 24 * capacity;
-
 /** `memory` with twice its capacity: copies it, and builds the slots anew. */
 export const grown = (memory: TableMemory, shared: boolean): TableMemory => {
   const larger = tableMemory(memory.capacity * 2, shared);

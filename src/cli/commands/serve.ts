@@ -72,7 +72,6 @@ const groupLingerMs = 3000;
 /** The check level of the flag `--check`. */
 export const checkLevelOf = (text: string): CheckLevel => {
   if (text === 'inline' || text === 'off') return text;
-  if (text === 'twin') throw new UsageError('--check twin is not available yet: use inline or off.');
   throw new UsageError(`--check takes inline or off, not "${text}".`);
 };
 

@@ -11,7 +11,14 @@ import type { ToolContext } from '../../system/tools/context.js';
 import * as rsm from '../client/client.js';
 import { decodeCount } from '../shared/applications/counter.js';
 import { decodeReply, encodeCommand } from '../shared/applications/kv.js';
-import type { LoadOptions } from './closed-loop.js';
+
+/** The requests of a load. */
+export interface LoadRequests {
+  /** The next request. */
+  readonly request: (client: number, sequence: number) => rsm.Asked;
+  /** Whether a reply is what the request should get. */
+  readonly accept: (reply: Uint8Array) => boolean;
+}
 
 const keyOf = (n: number): Uint8Array => Buffer.from(`key-${String(n).padStart(6, '0')}`);
 
@@ -26,7 +33,7 @@ export const preload = async (options: rsm.ClientOptions, valueBytes: number, ke
 };
 
 /** Whether a reply is accepted by `judge`; of replies with equal bytes, which come in long runs, it is asked once. */
-const remembering = (judge: (reply: Uint8Array) => boolean): LoadOptions['accept'] => {
+const remembering = (judge: (reply: Uint8Array) => boolean): LoadRequests['accept'] => {
   let accepted: Uint8Array | undefined;
   return (reply) => {
     if (accepted !== undefined && equalBytes(accepted, reply)) return true;
@@ -37,7 +44,7 @@ const remembering = (judge: (reply: Uint8Array) => boolean): LoadOptions['accept
 };
 
 /** Whether a reply is what a read of a whole value, or a write, should get. */
-const toldBy = (op: 'get' | 'set', valueBytes: number): LoadOptions['accept'] =>
+const toldBy = (op: 'get' | 'set', valueBytes: number): LoadRequests['accept'] =>
   remembering((reply) => {
     const decoded = decodeReply(reply);
     if (E.isLeft(decoded)) return false;
@@ -46,7 +53,7 @@ const toldBy = (op: 'get' | 'set', valueBytes: number): LoadOptions['accept'] =>
   });
 
 const ending =
-  (accept: LoadOptions['accept']) =>
+  (accept: LoadRequests['accept']) =>
   (outcome: rsm.Outcome): boolean =>
     outcome.tag === 'reply' && accept(outcome.value);
 
@@ -83,10 +90,7 @@ const increment: Operation<rsm.Asked, rsm.Outcome> = {
 type Operations = (client: number, sequence: number) => Operation<rsm.Asked, rsm.Outcome>;
 
 /** Gets or Sets of the key-value store for clients that use `keys` keys in turn. */
-export const requestsOf = (
-  { op, valueBytes }: Pick<LoadSettings, 'op' | 'valueBytes'>,
-  keys: number,
-): Pick<LoadOptions, 'request' | 'accept'> => {
+export const requestsOf = ({ op, valueBytes }: Pick<LoadSettings, 'op' | 'valueBytes'>, keys: number): LoadRequests => {
   const { read, write } = storeRequests(valueBytes);
   const operation = inTurns(op === 'get' ? read : write, keys);
   return { request: (client, sequence) => operation(client, sequence).asked, accept: toldBy(op, valueBytes) };

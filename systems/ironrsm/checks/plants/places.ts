@@ -18,7 +18,6 @@ export const library = (file: string): string => `src/replication/${file}.js`;
 
 export const hostFile = 'systems/ironrsm/host/host.js';
 export const protocolFile = 'systems/ironrsm/protocol/protocol.js';
-export const messagesFile = 'systems/ironrsm/shared/messages.js';
 
 /** For bugs that show wherever requests are executed. */
 export const quick: RsmHunt = { runs: 60, steps: 1000 };

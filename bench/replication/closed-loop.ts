@@ -1,13 +1,14 @@
 /** A closed loop of IronRSM clients. */
 
-import { ClosedLoop } from '../../harness/bench/closed-loop.js';
-import type { ClientKeys } from '../../network/sealed/key-ring.js';
-import type { EndPoint } from '../../spec/endpoint.js';
-import * as rsm from '../client/client.js';
-import { defaultServiceParameters } from '../shared/configuration.js';
+import { ClosedLoop } from '../../src/harness/bench/closed-loop.js';
+import type { ClientKeys } from '../../src/network/sealed/key-ring.js';
+import * as rsm from '../../src/replication/client/client.js';
+import { defaultServiceParameters } from '../../src/replication/shared/configuration.js';
+import type { LoadRequests } from '../../src/replication/tools/bench.js';
+import type { EndPoint } from '../../src/spec/endpoint.js';
 
 /** What clients of IronRSM ask. */
-export interface LoadOptions {
+export interface LoadOptions extends LoadRequests {
   readonly cluster: string;
   readonly replicas: readonly EndPoint[];
   /** For a cluster that has keys. */
@@ -15,10 +16,6 @@ export interface LoadOptions {
   readonly clients: number;
   /** Requests that each client keeps outstanding, at most `bundleMax`; those that it makes together leave together. */
   readonly bundle: number;
-  /** The next request. */
-  readonly request: (client: number, sequence: number) => rsm.Asked;
-  /** Whether a reply is what the request should get. */
-  readonly accept: (reply: Uint8Array) => boolean;
   /** Called for each reply that is accepted. */
   readonly onAnswered?: () => void;
 }
