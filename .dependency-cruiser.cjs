@@ -2,6 +2,7 @@
  * The import rules of the project (ARCHITECTURE.md), type-only imports included. `test/imports.package.test.ts`
  * shows that each of them can fail.
  */
+const { layerFiles } = require('./scripts/layer-files.cjs');
 const { entryPoints, systemGraph } = require('./scripts/system-graph.cjs');
 
 /** `from`, but for its room `except`, may reach nothing of the project's layers but `may`. */
@@ -15,10 +16,6 @@ const layer = (name, from, may, except = '') => ({
 
 /** The tables of the command line that name systems. */
 const tables = '^src/cli/(systems/|plants/plants\\.ts$|commands/demo\\.ts$|demo/)';
-
-/** A layer of a system, a transformer, the bootstrap or the replication library, and its entry point if it has one. */
-const door = (names) =>
-  `^(systems/[^/]+|systems/[^/]+/public|src/compose|src/transformers/[^/]+|src/layers/stack|src/birth|src/replication|src/mpcal|src/mpcal/resources/[^/]+)/(${names})(\\.ts$|/)`;
 
 const judged = ['src/refinement', 'src/host', 'src/network', 'src/protocol', 'src/spec', 'src/text'];
 
@@ -211,22 +208,22 @@ module.exports = {
       name: 'host-never-imports-what-judges-it',
       comment: 'a host that reaches the model that judges it, on whatever way, makes the check empty',
       severity: 'error',
-      from: { path: door('host') },
-      to: { reachable: true, path: door('protocol|spec|invariants|history|refinement') },
+      from: { path: layerFiles('host') },
+      to: { reachable: true, path: layerFiles('protocol|spec|invariants|history|refinement') },
     },
     {
       name: 'host-knows-no-judge',
       comment: 'nor does it reach the judges themselves',
       severity: 'error',
-      from: { path: door('host') },
+      from: { path: layerFiles('host') },
       to: { reachable: true, path: '^src/(refinement|checks)/' },
     },
     {
       name: 'judge-never-imports-the-host',
       comment: 'refinement/host.ts, its components and their inverse alone know both sides',
       severity: 'error',
-      from: { path: door('protocol|spec|invariants|refinement/(invariants|history|cluster)') },
-      to: { reachable: true, path: door('host|abstraction|refinement/(host|components|restore)') },
+      from: { path: layerFiles('protocol|spec|invariants|refinement/(invariants|history|cluster)') },
+      to: { reachable: true, path: layerFiles('host|abstraction|refinement/(host|components|restore)') },
     },
     {
       name: 'no-cycles',

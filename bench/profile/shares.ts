@@ -1,17 +1,27 @@
 /** Where the time of processes went, by the parts of Ironkeel: from the CPU profiles that Node writes. */
 import type { Profiler } from 'node:inspector';
+import { createRequire } from 'node:module';
+import { join } from 'node:path';
+import { packageRoot } from '../../src/harness/package-root.js';
 
 /** A profile as `node --cpu-prof` writes it. */
 export type Profile = Pick<Profiler.Profile, 'nodes' | 'samples' | 'timeDeltas'>;
 
+const { layerFiles }: { layerFiles(names: string): string } = createRequire(import.meta.url)(
+  join(packageRoot, 'scripts/layer-files.cjs'),
+);
+
+/** The path in the checkout of the source of a built file. */
+const sourceOf = (url: string): string => url.replace(/^.*\/(?=(src|systems)\/)/, '').replace(/\.js(\?.*)?$/, '.ts');
+
 /** The innermost call in one of these files says whose time it is: codecs, maps and applications work for a caller. */
 const owners: readonly (readonly [part: string, files: RegExp])[] = [
-  ['comparison', /\/src\/refinement\/host\/component-comparison\./],
-  ['protocol', /\/src\/refinement\/(host|run)\/|\/systems\/[^/]+\/protocol\//],
-  ['host code', /\/systems\/[^/]+\/host\//],
-  ['records', /\/src\/(host\/journal|storage)\//],
-  ['network', /\/src\/network\/(?!codec\/)/],
-  ['gateway', /\/src\/gateway\//],
+  ['comparison', /^src\/refinement\/host\/component-comparison\./],
+  ['protocol', new RegExp(`^src/refinement/(host|run)/|${layerFiles('protocol')}`)],
+  ['host code', new RegExp(layerFiles('host'))],
+  ['records', /^src\/(host\/journal|storage)\//],
+  ['network', /^src\/network\/(?!codec\/)/],
+  ['gateway', /^src\/gateway\//],
 ];
 
 /** What has no caller in JavaScript, and what has none of `owners`. */
@@ -44,7 +54,9 @@ const partsByCall = ({ nodes }: Profile): ReadonlyMap<number, string> => {
   const visit = (call: Profiler.ProfileNode | undefined, ofCaller: string): void => {
     if (call === undefined) return;
     const { url, functionName } = call.callFrame;
-    const own = functionName === '(garbage collector)' ? collector : owners.find(([, files]) => files.test(url))?.[0];
+    const source = sourceOf(url);
+    const own =
+      functionName === '(garbage collector)' ? collector : owners.find(([, files]) => files.test(source))?.[0];
     found.set(call.id, own ?? ofCaller);
     for (const child of call.children ?? []) visit(calls.get(child), own ?? ofCaller);
   };

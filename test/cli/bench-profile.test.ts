@@ -31,6 +31,9 @@ const partsOf = (profiles: readonly Profile[], fromMs = 0) => Object.fromEntries
 describe('the time of a sample', () => {
   it.each([
     ['host code', [loop, host, codec]],
+    ['host code', [loop, 'systems/lock/host']],
+    ['host code', [loop, 'src/replication/host/sessions']],
+    ['protocol', [loop, 'systems/lock/protocol']],
     ['protocol', [loop, judge, codec]],
     ['comparison', [loop, judge, 'src/refinement/host/component-comparison', 'src/refinement/values/equality']],
     ['records', [loop, 'src/storage/kept-node', 'src/host/journal/writer', 'hash']],

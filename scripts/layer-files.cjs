@@ -1,0 +1,7 @@
+/** Where the files of each layer are. The import rules and the profiler share this pattern. */
+
+/** A layer of a system, a transformer, the bootstrap or the replication library, and its entry point if it has one. */
+const layerFiles = (names) =>
+  `^(systems/[^/]+|systems/[^/]+/public|src/compose|src/transformers/[^/]+|src/layers/stack|src/birth|src/replication|src/mpcal|src/mpcal/resources/[^/]+)/(${names})(\\.ts$|/)`;
+
+module.exports = { layerFiles };
