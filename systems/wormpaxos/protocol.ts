@@ -130,13 +130,13 @@ const writing = (s: Replica, opn: number, batch: Uint8Array, token: Token | null
   return calling(state, opn, { op: 'write', address: addressAt(opn, parametersOf(s)), value: batch, token });
 };
 
+const lengthOf = (request: Request): number => (request.tag === 'execute' ? request.value.length : 0);
+
+const queuedBytes = (s: Replica): number => service.itemsOf(s.queue).reduce((sum, r) => sum + lengthOf(r), 0);
+
 const enqueued = (s: Replica, request: Request): Replica => {
-  const { sessionWindow, requestsHeldMax, heldBytesMax } = parametersOf(s);
-  const key = service.keyOf(request, sessionWindow);
-  const isLong = request.tag === 'execute' && request.value.length * requestsHeldMax > heldBytesMax;
-  const bytes = (): number =>
-    service.itemsOf(s.queue).reduce((sum, r) => sum + (r.tag === 'execute' ? r.value.length : 0), 0);
-  if (s.queued.has(key) || s.queued.size >= requestsHeldMax || (isLong && bytes() >= heldBytesMax)) return s;
+  const key = service.keyOf(request, parametersOf(s).sessionWindow);
+  if (s.queued.has(key) || service.isTableFull(s, s.queued.size, lengthOf(request), queuedBytes)) return s;
   return { ...s, queue: service.appended(s.queue, request), queued: s.queued.set(key, true) };
 };
 

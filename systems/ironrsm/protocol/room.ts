@@ -1,5 +1,7 @@
 /** Whether a table of what clients asked takes one more (README.md, "Hold" and "read"). */
+
 import { sumOver } from '../../../src/protocol/maps/sum-over.js';
+import { isTableFull } from '../../../src/replication/protocol/room.js';
 import type { Request } from '../shared/messages.js';
 import type { Read, Replica, RequestKey } from './state.js';
 
@@ -12,24 +14,18 @@ const bytesIn = {
   reads: sumOver<number, Read>(({ value }) => value.length),
 };
 
-/** Short values are bounded by their number, so that long ones cannot keep them out. */
-const isFull = (s: Replica, count: number, length: number, bytesOf: (s: Replica) => number): boolean => {
-  const { requestsHeldMax, heldBytesMax } = s.constants.configuration.parameters;
-  return count >= requestsHeldMax || (length * requestsHeldMax > heldBytesMax && bytesOf(s) >= heldBytesMax);
-};
-
 const heldBytes = ({ election: e }: Replica): number => bytesIn.fresh(e.fresh) + bytesIn.waiting(e.waiting);
 const queueBytes = ({ proposer }: Replica): number => bytesIn.queue(proposer.queue.items);
 const readBytes = ({ reads }: Replica): number => bytesIn.reads(reads.queue.items);
 
 /** Whether `fresh` and `waiting` together have no room for `r`. */
 export const isElectionFull = (s: Replica, r: Request): boolean =>
-  isFull(s, s.election.fresh.size + s.election.waiting.size, lengthOf(r), heldBytes);
+  isTableFull(s, s.election.fresh.size + s.election.waiting.size, lengthOf(r), heldBytes);
 
 /** Whether the proposer's queue has no room for `r`. */
 export const isQueueFull = (s: Replica, r: Request): boolean =>
-  isFull(s, s.proposer.queue.next - s.proposer.queue.first, lengthOf(r), queueBytes);
+  isTableFull(s, s.proposer.queue.next - s.proposer.queue.first, lengthOf(r), queueBytes);
 
 /** Whether the queue of reads has no room for one with this value. */
 export const areReadsFull = (s: Replica, value: Uint8Array): boolean =>
-  isFull(s, s.reads.queue.next - s.reads.queue.first, value.length, readBytes);
+  isTableFull(s, s.reads.queue.next - s.reads.queue.first, value.length, readBytes);

@@ -6,6 +6,7 @@ import {
   encodeSessions,
   indexIn,
   initService,
+  isTableFull,
   membershipOf,
   packetTo,
   type Queue,
@@ -77,12 +78,8 @@ export const emptied = <T>({ queue }: Waiting<T>): Waiting<T> => ({
 });
 
 /** Whether a value of `length` bytes may join the queue. Short values may even exceed the limit on bytes. */
-export const hasRoom = <T>(s: Replica, { queue, bytes }: Waiting<T>, length: number): boolean => {
-  const { requestsHeldMax, heldBytesMax } = s.constants.configuration.parameters;
-  return (
-    queue.next - queue.first < requestsHeldMax && (bytes < heldBytesMax || length * requestsHeldMax <= heldBytesMax)
-  );
-};
+export const hasRoom = <T>(s: Replica, { queue, bytes }: Waiting<T>, length: number): boolean =>
+  !isTableFull(s, queue.next - queue.first, length, () => bytes);
 
 /** The service as the core's state machine. */
 export const serviceFront: Front<Replica> = {

@@ -113,7 +113,7 @@ export const boundPlants: readonly RsmPlant[] = [
     planted: 'protocol and host',
     checks: ['INV'],
     patches: [
-      { file: protocol('room'), find: 'bytesOf(s) >= heldBytesMax', replace: 'false' },
+      { file: library('protocol/room'), find: 'bytesOf(s) >= heldBytesMax', replace: 'false' },
       { file: library('host/room'), find: 'bytes < heldBytesMax ||', replace: 'true ||' },
     ],
     hunt: {

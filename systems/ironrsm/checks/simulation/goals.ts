@@ -1,32 +1,19 @@
 /** What a campaign of IronRSM must have reached, or it was vacuous. */
 
 import type { Transition } from '../../../../src/refinement/host/transition.js';
-import { ofAnswer, ofSessions } from '../../../../src/replication/checks/simulation/goals.js';
+import { ofAnswer, ofSessions, serviceGoals } from '../../../../src/replication/checks/simulation/goals.js';
 import { votedMax } from '../../protocol/protocol.js';
 import type { RsmTypes } from '../../refinement/types.js';
 import type { Member, Membership, RsmMessage } from '../../shared/messages.js';
 
 /** The names of the goals. */
 export const ironrsmGoals = [
-  'executed request',
+  ...serviceGoals,
   'view change',
   'truncation',
   'inherited vote or filled gap',
   'catch-up from the log',
-  'state transfer',
   'batch fetched',
-  'session gave room to another',
-  'session of a key that had its share ended',
-  'no room for a session',
-  'session closed',
-  'client told that its session ended',
-  'reply gone',
-  'retry answered from what is kept',
-  'repeated open answered with its session',
-  'SEQNO_REUSED refused',
-  'REQUEST_TOO_LARGE refused',
-  'redirect',
-  'read answered without the log',
   'read that waited for operations',
   'reads turned away',
   'thrifty round',
