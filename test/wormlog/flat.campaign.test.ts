@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { afterEach, expect, it } from 'vitest';
 import { LogClient, wormlog } from '../../systems/wormlog/index.js';
 import { Bench } from '../cli/command-line.js';
-import { must, RoleCluster } from '../layers/processes.js';
+import { must, startWithRoles } from '../layers/processes.js';
 
 const bench = new Bench();
 afterEach(() => bench.clean());
@@ -21,14 +21,14 @@ const diskMb = (directory: string): number =>
   );
 
 it('keeps memory and disk flat over 1,000,000 appends with trimming', async () => {
-  const roles = { a: 'server', b: '[server, sequencer]', c: '[server, sequencer]' };
-  const cluster = await RoleCluster.start(
-    bench,
-    wormlog,
-    roles,
-    'segmentLength: 64, retryMs: 2000, takeoverMs: 10000, registerResendMs: 2000',
-  );
-  const client = must(await LogClient.open(cluster.config, { timeoutMs: Infinity }));
+  const roles = { a: ['server'], b: ['server', 'sequencer'], c: ['server', 'sequencer'] };
+  const { cluster, config } = await startWithRoles(bench, wormlog, roles, {
+    segmentLength: 64,
+    retryMs: 2000,
+    takeoverMs: 10000,
+    registerResendMs: 2000,
+  });
+  const client = must(await LogClient.open(config, { timeoutMs: Infinity }));
   const samples: { readonly memory: number; readonly disk: number }[] = [];
   try {
     for (let round = 0; round < rounds; round++) {
@@ -37,10 +37,10 @@ it('keeps memory and disk flat over 1,000,000 appends with trimming', async () =
       };
       await Promise.all(Array.from({ length: 1000 }, writer));
       must(await client.trim(must(await client.tail())));
-      const nodes = [...cluster.nodes];
+      const { nodes } = cluster;
       samples.push({
-        memory: Math.max(...nodes.map(([, { child }]) => residentMb(child.pid))),
-        disk: Math.max(...nodes.map(([id]) => diskMb(join(bench.folder, id)))),
+        memory: Math.max(...nodes.map(({ pid }) => residentMb(pid))),
+        disk: Math.max(...nodes.map((node) => diskMb(cluster.dataDirOf(node) as string))),
       });
     }
   } finally {
@@ -56,5 +56,4 @@ it('keeps memory and disk flat over 1,000,000 appends with trimming', async () =
     const [first = 0, second = 0, ...later] = peaks(of);
     expect(Math.max(...later), of).toBeLessThan(Math.max(first, second) + 30);
   }
-  await cluster.stop();
 });

@@ -3,7 +3,7 @@ import { checkLinearizability, E, HistoryRecorder, type Model, O } from '../../s
 import { LogClient, wormlog } from '../../systems/wormlog/index.js';
 import { sized } from '../campaign-size.js';
 import { Bench } from '../cli/command-line.js';
-import { must, RoleCluster } from '../layers/processes.js';
+import { must, startWithRoles } from '../layers/processes.js';
 
 let bench: Bench;
 beforeEach(() => {
@@ -22,26 +22,23 @@ const positions: Model<number, 'append' | 'tail', number> = {
 };
 
 /** On an overloaded machine, the default timers would make the sequencers depose each other all the time. */
-const timers = 'retryMs: 1s, heartbeatMs: 500, takeoverMs: 5s, registerResendMs: 1s';
+const timers = { retryMs: '1s', heartbeatMs: 500, takeoverMs: '5s', registerResendMs: '1s' };
 
-const roles = { a: 'server', b: '[server, sequencer]', c: '[server, sequencer]' };
+const roles = { a: ['server'], b: ['server', 'sequencer'], c: ['server', 'sequencer'] };
 
 it.each(sized(['paxos'], ['paxos', 'chain']))(
   'loses no append on %s when a server and the sequencer are killed',
   async (registers) => {
-    const cluster = await RoleCluster.start(
-      bench,
-      wormlog,
-      roles,
-      `registers: ${registers}, segmentLength: 16, registerBytesMax: 100, ${timers}`,
-    );
+    const { cluster, config, run } = await startWithRoles(bench, wormlog, roles, {
+      registers,
+      segmentLength: 16,
+      registerBytesMax: 100,
+      ...timers,
+    });
     const history = new HistoryRecorder<'append' | 'tail', number>(() => Number(process.hrtime.bigint() % 2n ** 52n));
     const acknowledged = new Map<number, string>();
     const options = { timeoutMs: Infinity, batchEntriesMax: 1 };
-    const clients = [
-      must(await LogClient.open(cluster.config, options)),
-      must(await LogClient.open(cluster.config, options)),
-    ];
+    const clients = [must(await LogClient.open(config, options)), must(await LogClient.open(config, options))];
     const [reader] = clients as [LogClient];
     let isRunning = true;
     const load = Promise.all(
@@ -64,16 +61,16 @@ it.each(sized(['paxos'], ['paxos', 'chain']))(
       ]);
     };
     const activeSequencer = async (): Promise<string> => {
-      const rows = (await cluster.run('status')).rows as readonly { id: string; sequencer?: string }[];
+      const rows = (await run('status')).rows as readonly { id: string; sequencer?: string }[];
       return rows.find(({ sequencer }) => sequencer === 'serving')?.id ?? activeSequencer();
     };
     try {
       await goesOn();
       for (const victim of [async () => 'a', activeSequencer]) {
         const id = await victim();
-        await cluster.kill(id);
+        await cluster.node(id).end('SIGKILL');
         await goesOn();
-        await cluster.serve(id);
+        await cluster.restart(cluster.node(id));
         await goesOn();
       }
       isRunning = false;
@@ -89,10 +86,10 @@ it.each(sized(['paxos'], ['paxos', 'chain']))(
       await Promise.all(Array.from({ length: 32 }, readEvery));
       expect(found).toEqual(acknowledged);
 
-      const { value: position } = await cluster.run('client', 'append', 'hello');
-      expect(await cluster.run('client', 'read', String(position))).toMatchObject({ entries: [{ value: 'hello' }] });
-      expect(await cluster.run('client', 'trim', '40')).toMatchObject({ value: 32 });
-      expect(await cluster.run('client', 'read', '31')).toMatchObject({
+      const { value: position } = await run('client', 'append', 'hello');
+      expect(await run('client', 'read', String(position))).toMatchObject({ entries: [{ value: 'hello' }] });
+      expect(await run('client', 'trim', '40')).toMatchObject({ value: 32 });
+      expect(await run('client', 'read', '31')).toMatchObject({
         code: 2,
         stderr: expect.stringContaining('was trimmed'),
       });
@@ -101,7 +98,7 @@ it.each(sized(['paxos'], ['paxos', 'chain']))(
       expect(await reader.trim(10 ** 9)).toMatchObject({ left: { tag: 'BeyondTail' } });
       expect(await reader.read(-1)).toMatchObject({ left: { tag: 'BadArgument' } });
       expect(await reader.append(new Uint8Array(96))).toMatchObject({ left: { tag: 'ValueTooLarge' } });
-      const fewer = { ...cluster.config, nodes: cluster.config.nodes.slice(1) };
+      const fewer = { ...config, nodes: config.nodes.slice(1) };
       // If the nodes reply late, the first request fails with CONFIGURATION_DIFFERS instead.
       const opened = await LogClient.open(fewer, options);
       if (E.isRight(opened)) clients.push(opened.right);
@@ -113,6 +110,5 @@ it.each(sized(['paxos'], ['paxos', 'chain']))(
       load.catch(() => undefined);
       await Promise.all(clients.map((client) => client.close()));
     }
-    await cluster.stop();
   },
 );

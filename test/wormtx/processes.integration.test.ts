@@ -2,7 +2,7 @@ import { afterEach, beforeEach, expect, it } from 'vitest';
 import { TxClient, wormtx } from '../../systems/wormtx/index.js';
 import { sized } from '../campaign-size.js';
 import { Bench } from '../cli/command-line.js';
-import { must, RoleCluster } from '../layers/processes.js';
+import { must, startWithRoles } from '../layers/processes.js';
 
 let bench: Bench;
 beforeEach(() => {
@@ -11,17 +11,20 @@ beforeEach(() => {
 afterEach(() => bench.clean());
 
 /** On an overloaded machine, the default timers would abort every transaction. */
-const timers = 'voteTimeoutMs: 8s, tickMs: 500, registerResendMs: 1s';
+const timers = { voteTimeoutMs: '8s', tickMs: 500, registerResendMs: '1s' };
 
-const roles = { east: '[manager, server]', west: '[manager, server]', middle: '[coordinator, server]' };
+const roles = { east: ['manager', 'server'], west: ['manager', 'server'], middle: ['coordinator', 'server'] };
 const clusters = sized(
-  ['registers: paxos, variant: E'],
-  ['registers: paxos, variant: C', 'registers: chain, variant: F'],
+  [{ registers: 'paxos', variant: 'E' }],
+  [
+    { registers: 'paxos', variant: 'C' },
+    { registers: 'chain', variant: 'F' },
+  ],
 );
 
-it.each(clusters)('moves money exactly once with %s, while a server and a manager are killed', async (parameters) => {
-  const cluster = await RoleCluster.start(bench, wormtx, roles, `${parameters}, ${timers}`);
-  const client = must(await TxClient.open(cluster.config, { timeoutMs: Infinity }));
+it.each(clusters)('moves money exactly once with %j, while a server and a manager are killed', async (parameters) => {
+  const { cluster, config, run } = await startWithRoles(bench, wormtx, roles, { ...parameters, ...timers });
+  const client = must(await TxClient.open(config, { timeoutMs: Infinity }));
   const [funds, accounts] = [1_000_000, ['alice', 'bob', 'carol']];
   let [isRunning, commits] = [true, 0];
   // Each account has one writer, so a history is linearizable only if every read sees exactly the acknowledged commits.
@@ -48,24 +51,24 @@ it.each(clusters)('moves money exactly once with %s, while a server and a manage
   };
   try {
     await goesOn();
-    await cluster.kill('middle');
+    await cluster.node('middle').end('SIGKILL');
     // Variants with a coordinator only abort while it is down.
     if (/variant: [EF]/.test(parameters)) await goesOn();
-    await cluster.serve('middle');
+    await cluster.restart(cluster.node('middle'));
     await goesOn();
-    await cluster.kill('east');
-    await cluster.serve('east');
+    await cluster.node('east').end('SIGKILL');
+    await cluster.restart(cluster.node('east'));
     await goesOn();
     isRunning = false;
     await load;
 
-    expect(await cluster.run('client', 'transfer', 'east/dave', 'west/dave', '1')).toMatchObject({ value: 'aborted' });
-    expect(await cluster.run('client', 'balance', 'west/dave')).toMatchObject({ value: 0 });
-    expect(await cluster.run('client', 'balance', 'middle/dave')).toMatchObject({
+    expect(await run('client', 'transfer', 'east/dave', 'west/dave', '1')).toMatchObject({ value: 'aborted' });
+    expect(await run('client', 'balance', 'west/dave')).toMatchObject({ value: 0 });
+    expect(await run('client', 'balance', 'middle/dave')).toMatchObject({
       code: 2,
       stderr: expect.stringContaining('no store'),
     });
-    expect(await cluster.run('client', 'deposit', 'dave', '1')).toMatchObject({ code: 2 });
+    expect(await run('client', 'deposit', 'dave', '1')).toMatchObject({ code: 2 });
     expect(await client.transact([{ store: 'east', account: 'dave', amount: 0.5 }])).toMatchObject({
       left: { tag: 'BadArgument' },
     });
@@ -74,5 +77,4 @@ it.each(clusters)('moves money exactly once with %s, while a server and a manage
     load.catch(() => undefined);
     await client.close();
   }
-  await cluster.stop();
 });

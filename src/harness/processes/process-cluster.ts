@@ -23,6 +23,10 @@ export interface ProcessClusterOptions {
   readonly application?: string | undefined;
   /** Further nodes that the file names, and that are not started: they may join (`join`). */
   readonly joined?: number;
+  /** The ID of each node; by default r1, r2 and so on. */
+  readonly ids?: readonly string[] | undefined;
+  /** For a system with roles: the roles of each node, by ID. */
+  readonly roles?: Readonly<Record<string, readonly string[]>> | undefined;
   /** For a system with groups: the group of each node, those that may join included. */
   readonly groups?: readonly string[] | undefined;
   /** End points, on free ports, from which orders may come. */
@@ -92,6 +96,35 @@ const newKey = (configFile: string, id: string): PublicKey => {
   return made.right;
 };
 
+/** The contents of the cluster configuration. If the nodes have keys, it also generates the administrator's. */
+const configurationOf = (
+  options: ProcessClusterOptions,
+  configFile: string,
+  described: readonly Pick<NodeProcessOptions, 'id' | 'address'>[],
+  administrators: readonly EndPoint[],
+  members: ReadonlyMap<EndPoint, PublicKey> | undefined,
+): object => {
+  const { name, system, application, parameters } = options;
+  return {
+    cluster: name,
+    system,
+    nodes: described.map((node, i) => ({
+      ...node,
+      ...(options.roles && { role: options.roles[node.id] }),
+      ...(options.groups && { group: options.groups[i] }),
+      ...(members && { key: members.get(node.address) }),
+    })),
+    ...(application && { application }),
+    ...(administrators.length > 0 && { administrators }),
+    ...(members &&
+      administrators.length > 0 && {
+        keys: { administrators: { [administratorId]: newKey(configFile, administratorId) } },
+      }),
+    ...(parameters && { parameters }),
+    ...(options.datagramBytesMax !== undefined && { network: { datagramBytesMax: options.datagramBytesMax } }),
+  };
+};
+
 const execArgvOf = ({ execArgv = [], profileDir }: ProcessClusterOptions): readonly string[] =>
   profileDir === undefined ? execArgv : [...execArgv, '--cpu-prof', '--cpu-prof-dir', profileDir];
 
@@ -142,29 +175,13 @@ export class ProcessCluster {
     const addresses = ports.map((port) => endPoint(`127.0.0.1:${port}`));
     const described = addresses
       .slice(0, founders + joined)
-      .map((address, i) => ({ id: `r${i + 1}`, address, ...(i >= founders && { joined: true }) }));
+      .map((address, i) => ({ id: options.ids?.[i] ?? `r${i + 1}`, address, ...(i >= founders && { joined: true }) }));
     const administrators = addresses.slice(founders + joined);
     const configFile = join(folder, 'cluster.yaml');
     const members =
       options.keys === true ? new Map(described.map((node) => [node.address, newKey(configFile, node.id)])) : undefined;
-    const { name, system, application, parameters, check, run, journal, traceDir, plant, durable, resp } = options;
-    const file = {
-      ...{ cluster: name, system },
-      nodes: described.map((node, i) => ({
-        ...node,
-        ...(options.groups && { group: options.groups[i] }),
-        ...(members && { key: members.get(node.address) }),
-      })),
-      ...(application && { application }),
-      ...(administrators.length > 0 && { administrators }),
-      ...(members &&
-        administrators.length > 0 && {
-          keys: { administrators: { [administratorId]: newKey(configFile, administratorId) } },
-        }),
-      ...(parameters && { parameters }),
-      ...(options.datagramBytesMax !== undefined && { network: { datagramBytesMax: options.datagramBytesMax } }),
-    };
-    writeFileSync(configFile, stringify(file));
+    const { name, check, run, journal, traceDir, plant, durable, resp } = options;
+    writeFileSync(configFile, stringify(configurationOf(options, configFile, described, administrators, members)));
     const made = described.map(
       (node): NodeProcessOptions => ({
         ...node,
@@ -219,6 +236,13 @@ export class ProcessCluster {
   /** The processes that run last, one for each node. */
   get nodes(): readonly NodeProcess[] {
     return this.#nodes;
+  }
+
+  /** The latest process of the node `id`. Throws if that node was never started. */
+  node(id: string): NodeProcess {
+    const node = this.#nodes.find((other) => other.id === id);
+    if (node === undefined) throw new Error(`the cluster has not started a node ${id}`);
+    return node;
   }
 
   /**
