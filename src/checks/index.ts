@@ -190,6 +190,7 @@ export {
 export type { Conduct, PassedStep } from './simulator/conduct.js';
 export type { Detours, Fork, Leg } from './simulator/detours.js';
 export { type DrivenClient, DrivenClients } from './simulator/driven-clients.js';
+export type { CheckExceptions } from './simulator/exceptions.js';
 export type { FaultSteering } from './simulator/faults/faults.js';
 export { type FaultName, type FaultStrengths, type FaultsFired, faultNames } from './simulator/faults/faults.js';
 export type { Trigger } from './simulator/faults/triggers.js';

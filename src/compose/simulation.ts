@@ -1,5 +1,6 @@
 /** The simulation of a transformed system, given that of its inner system. */
 
+import { inheritedExceptions } from '../checks/simulator/exceptions.js';
 import type { ClientProgram, SimulatedCluster, SimulatedSystem } from '../checks/simulator/simulated-system.js';
 import { type PacketKey, packetKeyBy } from '../protocol/global-state.js';
 import type { Tagged } from '../refinement/cluster/cluster.js';
@@ -101,6 +102,7 @@ export const liftedSimulation = <T extends SystemTypes, OS extends Wrapped<T['st
   return {
     draw: (random, options) => liftedDraw(draw(random, options), layer, retryKey),
     claims: layer.claims(claims),
+    exceptions: inheritedExceptions([inner.exceptions, renamed]),
     goals: [...goals.map(renamed), ...own],
     goalsOfFaults: Object.fromEntries(Object.entries(goalsOfFaults).map(([goal, fault]) => [renamed(goal), fault])),
     triggers: triggers?.map((trigger) => ({ ...trigger, after: renamed(trigger.after) })),

@@ -79,7 +79,18 @@ export interface Bundle<C, H, S, M, Step, G, Spec, SpecStep> {
 /** What only a simulation needs; `goals` are by default all actions of the protocol but `ignore`. */
 export type SimulationParts<T extends SystemTypes> = Pick<SimulatedSystem<T>, 'draw' | 'claims'> &
   Partial<
-    Pick<SimulatedSystem<T>, 'goals' | 'goalsOfFaults' | 'triggers' | 'reached' | 'withoutRight' | 'scheduledClients'>
+    Pick<
+      SimulatedSystem<T>,
+      | 'goals'
+      | 'goalsOfFaults'
+      | 'triggers'
+      | 'reached'
+      | 'withoutRight'
+      | 'scheduledClients'
+      | 'conduct'
+      | 'detours'
+      | 'exceptions'
+    >
   > & {
     /** Where it is another than that of the system. */
     readonly plain?: PlainConstants<T['constants']>;
@@ -490,18 +501,25 @@ class DefinedSystem<T extends ActionTypes & SystemTypes> implements TypedSystem<
 
   async simulated(application?: string): Promise<SimulatedSystem<T> & Pick<SimulationParts<T>, 'plain'>> {
     const { arbitraryOf } = await import('../checks/simulator/arbitrary.js');
+    const { exceptionsMistake } = await import('../checks/simulator/exceptions.js');
     const { shortGoals, shortSimulation } = await import('./short-simulation.js');
     const { protocol, schema, simulation, asks = [], clients, roles, libraries } = this.parts;
     const model = clusterModelOf(this.parts);
     const actions = protocol.names.filter((name) => name !== ignoring);
-    return {
+    const simulated: SimulatedSystem<T> = {
       ...{ definition: await this.definition(), model, strangers: arbitraryOf(schema) },
       ...(libraries && { libraryMessages: libraries.messages }),
       ...shortGoals<T>(actions, typeof simulation === 'function' ? {} : simulation),
       ...(typeof simulation === 'function'
         ? await simulation(application)
-        : shortSimulation<T>(this.parts.constants, asks, clients, simulation, roles)),
+        : {
+            ...shortSimulation<T>(this.parts.constants, asks, clients, simulation, roles),
+            exceptions: simulation.exceptions,
+          }),
     };
+    const mistake = exceptionsMistake(simulated.exceptions ?? {}, actions);
+    if (mistake !== undefined) throw new ModuleFault(`in the exceptions of ${this.name}, ${mistake}`);
+    return simulated;
   }
 }
 

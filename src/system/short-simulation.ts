@@ -1,6 +1,7 @@
 /** A simulation of which a system states little: its clients are those that it describes. */
 import { modelNames } from '../checks/linearizability/index.js';
 import { askingUsers } from '../checks/simulator/asking-users.js';
+import type { CheckExceptions } from '../checks/simulator/exceptions.js';
 import type { Trigger } from '../checks/simulator/faults/triggers.js';
 import type { Healed, Progress } from '../checks/simulator/progress.js';
 import type { Random } from '../checks/simulator/random.js';
@@ -34,6 +35,8 @@ export interface ShortSimulation<T extends SystemTypes> {
   readonly events?: Readonly<Record<string, (transition: Transition<T>) => boolean>>;
   /** Faults that strike a node just after an action, one of `events`, or `sync`. */
   readonly triggers?: readonly Trigger[];
+  /** The default checks that do not apply to this system, each with its reason. */
+  readonly exceptions?: CheckExceptions;
 }
 
 /** The goals of a short simulation, which are the protocol's `actions` and its own events, and its triggers. */

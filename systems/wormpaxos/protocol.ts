@@ -7,6 +7,7 @@ import {
   add,
   anyKind,
   anytime,
+  bootSource,
   type EndPoint,
   type Packet,
   PersistentMap,
@@ -385,7 +386,10 @@ const { when, at, onAt, onBoot, choosing } = actionsOf<Replica, PaxosMessage>();
 
 export const paxosProtocol = protocolOf('wormpaxos', init, {
   boot: onBoot((s, { nowMs }) => booted(s, nowMs)),
-  process: onAt(anyKind, process),
+  // A replica that skipped `boot` would wait forever for calls that the layer below has forgotten.
+  process: onAt(anyKind, (s, packet, nowMs) =>
+    packet.message.tag === 'boot' && packet.source === bootSource ? undefined : process(s, packet, nowMs),
+  ),
   decide: when(decided),
   execute: when(executed),
   catchUp: when((s) => service.catchUpContinued(s)),

@@ -1,7 +1,7 @@
 /** The abstraction function of a replica's host, and its inverse. */
 import type { Component, EndPoint, NodeHealth } from '../../src/refinement/index.js';
 import { fill, positions, restoreService, serviceComponents, table } from '../../src/replication/abstraction/index.js';
-import { itemsOf } from '../../src/replication/protocol/index.js';
+import { itemsOf, queueOf } from '../../src/replication/protocol/index.js';
 import { paxosHealth } from './health.js';
 import { PaxosHost } from './host.js';
 import type { Replica } from './protocol.js';
@@ -11,6 +11,9 @@ export { activeVersion, counters } from '../../src/replication/abstraction/index
 
 export const createHost = (configuration: Configuration, me: EndPoint): PaxosHost => new PaxosHost(configuration, me);
 
+/** Reads go through the log, so the host has no queue for them. */
+const noReads: Replica['reads'] = { queue: queueOf(0) };
+
 export const components: readonly Component<PaxosHost, Replica>[] = [
   ...serviceComponents,
   {
@@ -19,7 +22,7 @@ export const components: readonly Component<PaxosHost, Replica>[] = [
     host: ({ control, queue }) => [control, queue.first, queue.next],
     protocol: ({ control, queue }) => [control, queue.first, queue.next],
   },
-  { kind: 'whole', name: 'reads', host: () => 0, protocol: ({ reads }) => reads.queue.next },
+  { kind: 'whole', name: 'reads', host: () => noReads, protocol: ({ reads }) => reads },
   positions<PaxosHost, Replica>(
     'queue',
     (host) => host.queue,

@@ -16,6 +16,7 @@ import type { RoleGroup } from '../../spec/roles.js';
 import type { HistoryVerdict } from '../linearizability/index.js';
 import type { Conduct } from './conduct.js';
 import type { Detours } from './detours.js';
+import type { CheckExceptions } from './exceptions.js';
 import type { FaultName } from './faults/faults.js';
 import type { Trigger } from './faults/triggers.js';
 import type { Healed, Progress } from './progress.js';
@@ -165,6 +166,8 @@ export interface SimulatedSystem<T extends SystemTypes> {
   readonly conduct?: Conduct<T> | undefined;
   /** What host code is handed beside a run, to be compared with its protocol over packets that no right peer sends. */
   readonly detours?: Detours<T> | undefined;
+  /** The default checks that do not apply to this system, each with its reason. */
+  readonly exceptions?: CheckExceptions | undefined;
   /** How a plant steers the simulator itself; set by `steered`. */
   readonly steering?: Steering | undefined;
   /** Messages that someone who is no host may send. */

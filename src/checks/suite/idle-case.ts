@@ -57,7 +57,7 @@ export class IdleActions<T extends SystemTypes> {
       .map((name) => ({ name, acts: this.#acts(protocol, name, before, packet, nowMs) }));
     const useful = effects.find(({ acts }) => acts === true);
     for (const { name, acts } of effects)
-      if (acts === false && useful !== undefined)
+      if (acts === false && useful !== undefined && !Object.hasOwn(this.watched.exceptions?.discards ?? {}, name))
         this.#found.add(`${name} can discard a ${packet.message.tag} that ${useful.name} should handle`);
   }
 
@@ -84,6 +84,8 @@ export const idleCase = <T extends SystemTypes>(idle: IdleActions<T>, runs: Runs
   run: async () => {
     await runs.all();
     if (idle.found.length > 0)
-      throw new SuiteFailure(`a host that does nothing would satisfy the protocol:\n${idle.found.join('\n')}`);
+      throw new SuiteFailure(
+        `a host that does nothing would satisfy the protocol:\n${idle.found.join('\n')}\nGive the action a guard, or state a reason in the simulation's exceptions.discards.`,
+      );
   },
 });

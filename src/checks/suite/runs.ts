@@ -2,23 +2,36 @@
 
 import { showValue } from '../../refinement/values/index.js';
 import type { CheckKind } from '../../spec/check.js';
-import { faultNames } from '../simulator/faults/faults.js';
+import { type FaultName, faultNames } from '../simulator/faults/faults.js';
 import type { Found, RunOptions, RunResult } from '../simulator/run-result.js';
 import { type Regression, type Regressions, saveRegression } from './regressions.js';
 import { type SuiteBudget, type SuiteCase, SuiteFailure } from './suite-case.js';
 
-/** A case for each group of checks: what it says, and the checks of which none may report. */
-const groups: readonly { readonly name: string; readonly checks: readonly CheckKind[] }[] = [
-  {
-    name: 'every host step is allowed by the protocol and meets the reduction obligation',
-    checks: ['RC', 'RED', 'HOST', 'JUDGE'],
-  },
-  { name: 'unauthorized input stops no node', checks: ['SEC'] },
-  { name: 'every step of the cluster keeps every invariant', checks: ['INV'] },
-  { name: 'every step of the cluster refines the service', checks: ['REF'] },
-  { name: 'the client history is linearizable', checks: ['LIN'] },
-  { name: 'requests complete after the faults heal', checks: ['LIVE'] },
-];
+const hostSteps = 'every host step is allowed by the protocol and meets the reduction obligation';
+
+/** The case that fails for each kind of violation. The table is total, so no violation can go unreported. */
+const caseOf: Readonly<Record<CheckKind, string>> = {
+  RC: hostSteps,
+  RED: hostSteps,
+  HOST: hostSteps,
+  JUDGE: hostSteps,
+  LOG: hostSteps,
+  SEC: 'unauthorized input stops no node',
+  INV: 'every step of the cluster keeps every invariant',
+  REF: 'every step of the cluster refines the service',
+  DUR: 'a node stores a step before its packets leave, and recovers it',
+  LIN: 'the client history is linearizable',
+  LIVE: 'requests complete after the faults heal',
+};
+
+/** What the runs of a suite do, and must reach. */
+export interface RunsPlan extends SuiteBudget {
+  /** The faults under which the system claims to be safe. */
+  readonly faults: readonly FaultName[];
+  /** `undefined` for all of the system's goals. */
+  readonly goals: readonly string[] | undefined;
+  readonly drawChecks: boolean | undefined;
+}
 
 const evidenceBudget = 2000;
 
@@ -26,7 +39,7 @@ const evidenceBudget = 2000;
 export class Runs {
   readonly #system: string;
   readonly #run: (options: RunOptions) => Promise<RunResult>;
-  readonly #budget: SuiteBudget;
+  readonly #budget: RunsPlan;
   readonly #saved: Regressions | undefined;
   #results: Promise<readonly RunResult[]> | undefined;
 
@@ -34,7 +47,7 @@ export class Runs {
   constructor(
     system: string,
     run: (options: RunOptions) => Promise<RunResult>,
-    budget: SuiteBudget,
+    budget: RunsPlan,
     saved: Regressions | undefined,
   ) {
     this.#system = system;
@@ -46,7 +59,7 @@ export class Runs {
   /** One case for each group of checks, and one for the goals. */
   cases(): readonly SuiteCase[] {
     return [
-      ...groups.map(({ name, checks }) => ({ name, run: () => this.#nothingFoundBy(checks) })),
+      ...[...new Set(Object.values(caseOf))].map((name) => ({ name, run: () => this.#nothingFoundBy(name) })),
       { name: 'the runs reach their coverage goals', run: () => this.#goalsReached() },
     ];
   }
@@ -74,23 +87,22 @@ export class Runs {
   }
 
   #optionsOf(seed: number): RunOptions {
-    return { seed, steps: this.#budget.steps, faults: faultNames, nodes: undefined };
+    return { seed, steps: this.#budget.steps, faults: this.#budget.faults, nodes: undefined };
   }
 
   async #runAll(): Promise<readonly RunResult[]> {
     const results: RunResult[] = [];
-    const { seed, runs, stepMsMax } = this.#budget;
+    const { seed, runs, stepMsMax, drawChecks } = this.#budget;
     // Where a step has no end, each further run would take as long to find that out.
     for (let i = 0; i < runs && results.at(-1)?.endless !== true; i++)
-      results.push(await this.#run({ ...this.#optionsOf(seed + i), stepMsMax }));
+      results.push(await this.#run({ ...this.#optionsOf(seed + i), stepMsMax, drawChecks }));
     return results;
   }
 
-  async #nothingFoundBy(checks: readonly CheckKind[]): Promise<void> {
+  async #nothingFoundBy(name: string): Promise<void> {
     for (const { seed, found, inconclusive } of await this.all()) {
-      if (found !== undefined && (checks as readonly string[]).includes(found.check))
-        throw this.#failure(this.#optionsOf(seed), found);
-      if (inconclusive !== undefined && checks.includes('LIN'))
+      if (found !== undefined && caseOf[found.check] === name) throw this.#failure(this.#optionsOf(seed), found);
+      if (inconclusive !== undefined && name === caseOf.LIN)
         throw new SuiteFailure(`seed ${seed} is inconclusive: ${inconclusive}`);
     }
   }
@@ -98,7 +110,7 @@ export class Runs {
   /** One run cannot reach everything; many that did not have shown less than it seems. */
   async #goalsReached(): Promise<void> {
     const results = await this.all();
-    const goals = Object.keys(results[0]?.reached ?? {});
+    const goals = this.#budget.goals ?? Object.keys(results[0]?.reached ?? {});
     const unreached = goals.filter((goal) => results.every(({ reached }) => (reached[goal] ?? 0) === 0));
     if (unreached.length === 0) return;
     throw new SuiteFailure(
@@ -119,7 +131,7 @@ export class Runs {
   failure(options: RunOptions, found: Found): SuiteFailure {
     const { seed, steps, faults } = options;
     const where = found.step > 0 ? `step ${found.step} of ${found.node}` : found.node;
-    const subset = faults.length === faultNames.length ? '' : ` --faults ${faults.join(',') || 'none'}`;
+    const subset = faults.join() === this.#budget.faults.join() ? '' : ` --faults ${faults.join(',') || 'none'}`;
     const nodes = options.nodes === undefined ? '' : ` --nodes ${options.nodes}`;
     return new SuiteFailure(
       [

@@ -3,25 +3,21 @@
  * steps.
  */
 import * as fc from 'fast-check';
-import { type FaultName, faultNames } from '../simulator/faults/faults.js';
-import type { Runs } from './runs.js';
-import type { SuiteBudget, SuiteCase } from './suite-case.js';
+import type { Runs, RunsPlan } from './runs.js';
+import type { SuiteCase } from './suite-case.js';
 
 /** Runs tried to make a failing one smaller, at most. */
 const shrinkingMs = 10_000;
 
-/** Each fault by itself may be on. */
-const faultSets: fc.Arbitrary<readonly FaultName[]> = fc.subarray([...faultNames]);
-
 /** The case of `runs`. */
-export const scheduleCase = (runs: Runs, { seed, steps, scheduleRuns }: SuiteBudget): SuiteCase => ({
+export const scheduleCase = (runs: Runs, { seed, steps, scheduleRuns, faults: claimed }: RunsPlan): SuiteCase => ({
   name: 'runs of random length pass under random sets of faults',
   run: () =>
     fc.assert(
       fc.asyncProperty(
         fc.integer({ min: 0, max: 2 ** 31 - 1 }),
         fc.integer({ min: 1, max: steps }),
-        faultSets,
+        fc.subarray([...claimed]),
         (drawn, length, faults) => runs.passes({ seed: drawn, steps: length, faults, nodes: undefined }),
       ),
       { seed, numRuns: scheduleRuns, interruptAfterTimeLimit: shrinkingMs, includeErrorInReport: true },

@@ -4,6 +4,7 @@
  */
 import { ComponentComparison } from '../../refinement/host/component-comparison.js';
 import type { SystemTypes } from '../../refinement/system-types.js';
+import { equalValues } from '../../refinement/values/index.js';
 import type { EndPoint } from '../../spec/endpoint.js';
 import { E } from '../../spec/prelude.js';
 import type { SimulatedSystem } from '../simulator/simulated-system.js';
@@ -22,7 +23,11 @@ export class SeenParts<T extends SystemTypes> {
   readonly #hosts = new Map<EndPoint, T['host']>();
   /** By path, how often it was there. */
   readonly #met = new Map<string, number>();
-  readonly #unseen = new Set<string>();
+  readonly #altered = new Set<string>();
+  /** The paths that held something other than the node's own address, which a host need not store. */
+  readonly #variable = new Set<string>();
+  /** The path of each alteration that the comparison missed, by its description. */
+  readonly #unseen = new Map<string, string>();
   #transitions = 0;
 
   constructor(system: SimulatedSystem<T>) {
@@ -39,7 +44,7 @@ export class SeenParts<T extends SystemTypes> {
         },
       },
       reached: (transition) => {
-        if (this.#transitions++ % period === 0) this.#look(this.#hosts.get(transition.host), transition.after);
+        if (this.#transitions++ % period === 0) this.#look(transition.host, transition.after);
         return reached(transition);
       },
     };
@@ -47,25 +52,46 @@ export class SeenParts<T extends SystemTypes> {
 
   /** The paths of all parts that were made others. */
   get altered(): readonly string[] {
-    return [...this.#met.keys()].sort();
+    return [...this.#altered].sort();
   }
 
   /** What was done, and where, without being noticed. */
   get unseen(): readonly string[] {
-    return [...this.#unseen].sort();
+    return [...this.#unseen].flatMap(([description, path]) => (this.#variable.has(path) ? [description] : [])).sort();
   }
 
-  #look(host: T['host'], state: T['state']): void {
+  #look(me: EndPoint, state: T['state']): void {
+    const host = this.#hosts.get(me);
     // The host is where its whole step led: the states in between are not its own.
     if (!this.#equal(host, state)) return;
     const { trace } = this.#system.definition.refinement;
     for (const { path, value, put } of partsOf(trace.strip(state))) {
+      if (value !== me) this.#variable.add(path);
       const met = (this.#met.get(path) ?? 0) + 1;
       if (path !== '') this.#met.set(path, met);
       // The first, the second, the fourth: early and late ones, and few.
       if (path === '' || (met & (met - 1)) !== 0) continue;
-      for (const [change, altered] of alterationsOf(value))
-        if (this.#equal(host, trace.restore(state, put(altered)))) this.#unseen.add(`${path}: ${change}`);
+      for (const [change, altered] of alterationsOf(value)) {
+        const other = this.#otherState(state, put(altered));
+        if (other === undefined) continue;
+        this.#altered.add(path);
+        if (this.#equal(host, other)) this.#unseen.set(`${path}: ${change}`, path);
+      }
+    }
+  }
+
+  /**
+   * The state whose stored form is `stored`, if there is one and it differs from `state`. A nested stored form has
+   * structure of its own, and `restore` may reject or ignore damage to that. The parts within it are altered too.
+   */
+  #otherState(state: T['state'], stored: unknown): T['state'] | undefined {
+    const { trace } = this.#system.definition.refinement;
+    try {
+      const other = trace.restore(state, stored);
+      return equalValues(trace.strip(other), trace.strip(state)) ? undefined : other;
+    } catch {
+      // No state has this form. If that goes for every alteration, the case fails for lack of parts.
+      return undefined;
     }
   }
 

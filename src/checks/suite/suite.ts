@@ -5,6 +5,8 @@
 import type { SystemTypes } from '../../refinement/system-types.js';
 import { tryCanaries } from '../simulator/canary.js';
 import { sureOfTheEnd } from '../simulator/endless.js';
+import { faultNames } from '../simulator/faults/faults.js';
+import { safeFaults } from '../simulator/faults/faults-of-network.js';
 import type { SimulatedSystem } from '../simulator/simulated-system.js';
 import { simulate } from '../simulator/simulator.js';
 import { stepMsMaxDefault } from '../simulator/watchdog.js';
@@ -12,7 +14,7 @@ import { codecCase } from './codec-case.js';
 import { IdleActions, idleCase } from './idle-case.js';
 import { initCase } from './init-case.js';
 import { type Regressions, readRegressions } from './regressions.js';
-import { Runs } from './runs.js';
+import { Runs, type RunsPlan } from './runs.js';
 import { scheduleCase } from './schedule-case.js';
 import { partsCase, SeenParts } from './seen-parts.js';
 import { type SuiteBudget, type SuiteCase, SuiteFailure } from './suite-case.js';
@@ -28,6 +30,10 @@ export interface SuiteOptions extends Partial<Omit<SuiteBudget, 'seed'>> {
   readonly regressions?: string | undefined;
   /** Whether a run that fails is added to that file. */
   readonly saveRegressions?: boolean | undefined;
+  /** The coverage goals that the runs must reach, for a suite that is too short to reach all of them. */
+  readonly goals?: readonly string[] | undefined;
+  /** Whether each seed selects its expensive checks, as in `ironkeel simulate`. By default, every run makes all. */
+  readonly drawChecks?: boolean | undefined;
 }
 
 /** A suite, ready to be run. */
@@ -55,7 +61,14 @@ const withoutUndefined = (options: SuiteOptions): Partial<SuiteBudget> =>
  */
 export const suiteOf = <T extends SystemTypes>(system: SimulatedSystem<T>, options: SuiteOptions = {}): Suite => {
   const { name } = system.definition;
-  const budget: SuiteBudget = { ...defaults, ...withoutUndefined(options) };
+  const { goals, drawChecks } = options;
+  const budget: RunsPlan = {
+    ...defaults,
+    ...withoutUndefined(options),
+    faults: safeFaults(system.claims, faultNames),
+    goals,
+    drawChecks,
+  };
   const regressions: Regressions | undefined =
     options.regressions === undefined ? undefined : readRegressions(options.regressions, name);
   const saved =

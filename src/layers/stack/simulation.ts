@@ -1,5 +1,7 @@
 /** The simulation of a stack: the upper layer's clients and goals, on a lower layer that the same seed generates. */
+
 import type { PlainConstants } from '../../checks/counterexamples/plain-constants.js';
+import { inheritedExceptions } from '../../checks/simulator/exceptions.js';
 import type { Random } from '../../checks/simulator/random.js';
 import type {
   Claims,
@@ -136,6 +138,10 @@ export const stackedSimulation = async (stack: Stack, application?: string): Pro
     draw: (random, options) => drawStack(stack, { upper, lower }, random, options),
     claims: commonClaims(upper.claims, lower.claims),
     plain: stackedPlain(stack, { upper: upper.plain, lower: lower.plain }),
+    exceptions: inheritedExceptions(
+      [upper.exceptions, (action) => `${routes.names.upper}.${action}`],
+      [lower.exceptions, (action) => `${routes.names.lower}.${action}`],
+    ),
     goals,
     triggers,
     ...(goalsOfFaults && { goalsOfFaults }),

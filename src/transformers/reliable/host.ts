@@ -56,7 +56,10 @@ export class ReliableHost<M, H> implements Host<Streamed<M>, ActionRecord> {
       left = innerIo.left;
       if (!this.isFull || innerIo.boots) this.inner.next(innerIo.begin());
     } while (innerIo.left > 0 && innerIo.left < left);
-    for (const [index, { source, message }] of innerIo.undelivered()) {
+    for (const [index, packet] of innerIo.undelivered()) {
+      // A faulty peer's `ack` may have become valid through this step's sends.
+      if (this.#acknowledge(io, packet, index, nowMs)) continue;
+      const { source, message } = packet;
       io.record({ action: 'decline', index });
       const link = message.tag === 'data' ? this.links.get(source) : undefined;
       if (link !== undefined) io.send(source, { tag: 'ack', count: link.received });

@@ -38,6 +38,13 @@ const ackFor = <S, M>(s: StreamedState<S, M>, { source, message }: Packet<Stream
   return count === undefined ? [] : [{ source: s.me, target: source, message: { tag: 'ack', count } }];
 };
 
+/** Whether the packet acknowledges some unacknowledged messages, and none that was not sent. */
+const acknowledges = <S, M>({ streams }: StreamedState<S, M>, { source, message }: Packet<Streamed<M>>): boolean => {
+  const stream = streams.get(source);
+  if (stream === undefined || message.tag !== 'ack') return false;
+  return message.count > stream.acknowledged && message.count - stream.acknowledged <= stream.unacknowledged.length;
+};
+
 const follow = <S, M>(
   before: StreamedState<S, M>,
   { packet, timeMs = 0 }: ActionStep<Streamed<M>>,
@@ -88,16 +95,17 @@ const ownActions = <S, M>(resendMs: number) => {
       const state = { ...s, confirmed: s.confirmed.set(target, count) };
       return { state, sends: [{ source: s.me, target, message: { tag: 'ack', count } }] };
     }),
-    acknowledge: onAt('ack', (s, { source, message: { count } }, nowMs) => {
+    acknowledge: onAt('ack', (s, packet, nowMs) => {
+      const { source } = packet;
+      const { count } = packet.message;
       const stream = s.streams.get(source);
-      const covered = count - (stream?.acknowledged ?? 0);
-      if (stream === undefined || covered <= 0 || covered > stream.unacknowledged.length) return undefined;
-      const unacknowledged = stream.unacknowledged.slice(covered);
+      if (stream === undefined || !acknowledges(s, packet)) return undefined;
+      const unacknowledged = stream.unacknowledged.slice(count - stream.acknowledged);
       const resendAtMs = unacknowledged.length === 0 ? 0 : add(nowMs, resendMs);
       const streams = s.streams.set(source, { acknowledged: count, unacknowledged, resendAtMs });
       return { state: { ...s, streams }, sends: [] };
     }),
-    decline: on(anyKind, (s, packet) => ({ state: s, sends: ackFor(s, packet) })),
+    decline: on(anyKind, (s, packet) => (acknowledges(s, packet) ? undefined : { state: s, sends: ackFor(s, packet) })),
     // Allowed before it is due: the model checker's clock stands still, and `resendMs` may change across a restart.
     retransmit: { ...whenDue, act: (s, _, nowMs, peer) => retransmit(s, nowMs, peer) } satisfies typeof whenDue,
   };

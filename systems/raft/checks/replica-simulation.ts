@@ -10,6 +10,7 @@ import {
 import { votersIn } from '../refinement/history.js';
 import type { ReplicaTypes } from '../refinement/replica-types.js';
 import { defaultParameters, raftSchemaOf } from '../shared/replica.js';
+import { replicaConduct } from './conduct.js';
 import { drawCoreParameters, withinCapacity } from './draw.js';
 import { coreEvents, coreTriggers, reachedBy } from './goals.js';
 
@@ -56,4 +57,11 @@ export const replicaSimulation = serviceSimulation<ReplicaTypes>({
   applicationGoals: ['executed request', 'leader changed', 'snapshot installed'],
   triggers: coreTriggers,
   reached,
+  conduct: replicaConduct,
+  exceptions: {
+    discards: {
+      dropRetry:
+        'A guard would have to decode the unapplied log for each retry, so a host obligation checks this instead.',
+    },
+  },
 });
