@@ -102,7 +102,7 @@ export const liftedSimulation = <T extends SystemTypes, OS extends Wrapped<T['st
   return {
     draw: (random, options) => liftedDraw(draw(random, options), layer, retryKey),
     claims: layer.claims(claims),
-    exceptions: inheritedExceptions([inner.exceptions, renamed]),
+    exceptions: inheritedExceptions([inner.exceptions, renamed, 'inner']),
     goals: [...goals.map(renamed), ...own],
     goalsOfFaults: Object.fromEntries(Object.entries(goalsOfFaults).map(([goal, fault]) => [renamed(goal), fault])),
     triggers: triggers?.map((trigger) => ({ ...trigger, after: renamed(trigger.after) })),

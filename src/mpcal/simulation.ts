@@ -20,6 +20,12 @@ export const simulationOf = (compilation: Compilation): SimulationParts<NodeType
   const { deployment } = compilation;
   const { least, most, asks, tolerates, eventually } = simulationSettingsOf(deployment);
   return {
+    exceptions: {
+      uncompared: {
+        'resources.cells': 'Ghost state: only the judge runs the mapping macros, on its own copy of their variables.',
+        'resources.states.*.ghost': 'Ghost state: it relates the model of a resource to the variables of its macro.',
+      },
+    },
     claims: { safeUnder: networks, liveUnder: networks },
     goals: ['label', ...(asks.length > 0 ? ['request'] : [])],
     reached: ({ step: { tag } }) => (tag.includes('.') ? ['label', tag] : tag),

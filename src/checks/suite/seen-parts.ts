@@ -28,11 +28,13 @@ export class SeenParts<T extends SystemTypes> {
   readonly #variable = new Set<string>();
   /** The path of each alteration that the comparison missed, by its description. */
   readonly #unseen = new Map<string, string>();
+  readonly #comparison: ComponentComparison<T['host'], T['state']>;
   #transitions = 0;
 
   constructor(system: SimulatedSystem<T>) {
     const { definition, reached } = system;
     this.#system = system;
+    this.#comparison = new ComponentComparison(definition.refinement.components);
     this.watched = {
       ...system,
       definition: {
@@ -70,7 +72,7 @@ export class SeenParts<T extends SystemTypes> {
       const met = (this.#met.get(path) ?? 0) + 1;
       if (path !== '') this.#met.set(path, met);
       // The first, the second, the fourth: early and late ones, and few.
-      if (path === '' || (met & (met - 1)) !== 0) continue;
+      if (path === '' || (met & (met - 1)) !== 0 || this.#isExcepted(path)) continue;
       for (const [change, altered] of alterationsOf(value)) {
         const other = this.#otherState(state, put(altered));
         if (other === undefined) continue;
@@ -95,10 +97,16 @@ export class SeenParts<T extends SystemTypes> {
     }
   }
 
+  #isExcepted(path: string): boolean {
+    const names = path.split('.');
+    return Object.keys(this.#system.exceptions?.uncompared ?? {}).some((pattern) =>
+      pattern.split('.').every((name, i) => name === names[i] || (name === '*' && i < names.length)),
+    );
+  }
+
   #equal(host: T['host'], state: T['state']): boolean {
-    const { components } = this.#system.definition.refinement;
     try {
-      return E.isRight(new ComponentComparison(components).full(host, state));
+      return E.isRight(this.#comparison.full(host, state));
     } catch {
       // A judge that throws refuses the step.
       return false;
@@ -114,7 +122,7 @@ export const partsCase = <T extends SystemTypes>(parts: SeenParts<T>, runs: Runs
     if (parts.altered.length === 0) throw new SuiteFailure('no run reached a state with parts to compare');
     if (parts.unseen.length > 0)
       throw new SuiteFailure(
-        `no component of the abstraction function detects these changes:\n${parts.unseen.join('\n')}`,
+        `no component of the abstraction function detects these changes:\n${parts.unseen.join('\n')}\nAdd a component, or state a reason in the simulation's exceptions.uncompared.`,
       );
   },
 });

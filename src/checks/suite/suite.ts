@@ -96,7 +96,7 @@ export const suiteOf = <T extends SystemTypes>(system: SimulatedSystem<T>, optio
       ...runs.cases(),
       partsCase(parts, runs),
       idleCase(idle, runs),
-      scheduleCase(runs, budget),
+      ...(budget.scheduleRuns > 0 ? [scheduleCase(runs, budget)] : []),
     ],
   };
 };

@@ -139,8 +139,8 @@ export const stackedSimulation = async (stack: Stack, application?: string): Pro
     claims: commonClaims(upper.claims, lower.claims),
     plain: stackedPlain(stack, { upper: upper.plain, lower: lower.plain }),
     exceptions: inheritedExceptions(
-      [upper.exceptions, (action) => `${routes.names.upper}.${action}`],
-      [lower.exceptions, (action) => `${routes.names.lower}.${action}`],
+      [upper.exceptions, (action) => `${routes.names.upper}.${action}`, 'upper'],
+      [lower.exceptions, (action) => `${routes.names.lower}.${action}`, 'lower'],
     ),
     goals,
     triggers,

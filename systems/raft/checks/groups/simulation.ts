@@ -1,4 +1,5 @@
 /** The simulation of `replicated(system)`, from that of its inner system. */
+
 import {
   type ClientHistory,
   type DrawOptions,
@@ -22,6 +23,7 @@ import type { Entry } from '../../shared/messages.js';
 import { drawCoreParameters } from '../draw.js';
 import { reachedBy } from '../goals.js';
 import { RoutedClient } from './clients.js';
+import { memberConduct } from './conduct.js';
 import { GroupOperator, type Wish } from './operator.js';
 import { groupsRecovered, innerHealed, replicatedProgress } from './progress.js';
 
@@ -35,7 +37,10 @@ export interface GroupSimulationOptions<C = unknown> {
   readonly goals?: readonly string[];
 }
 
-type InnerSimulation = Pick<SimulatedSystem<ActionTypes & SystemTypes>, 'draw' | 'goals' | 'goalsOfFaults' | 'reached'>;
+type InnerSimulation = Pick<
+  SimulatedSystem<ActionTypes & SystemTypes>,
+  'draw' | 'exceptions' | 'goals' | 'goalsOfFaults' | 'reached'
+>;
 type Cluster = SimulatedCluster<ReplicatedTypes>;
 
 const operatorAddress = endPoint('10.9.9.6:9001');
@@ -185,6 +190,21 @@ const ownEvents = ({ before, step, after, sends }: Transition<ReplicatedTypes>):
   ];
 };
 
+/** The inner system's actions happen within `apply`, so only its other exceptions carry over. */
+const exceptionsAround = ({ exceptions = {} }: InnerSimulation): InnerSimulation['exceptions'] => {
+  const { uncompared = {}, differentialTests } = exceptions;
+  return {
+    discards: {
+      drop: 'A follower refers a client once per step. The protocol cannot see steps, so a host obligation checks this.',
+    },
+    uncompared: {
+      'raft.outbound.app': 'A host keeps a snapshot in its own form. The judge compares each piece when it is sent.',
+      ...Object.fromEntries(Object.entries(uncompared).map(([path, reason]) => [`machine.inner.${path}`, reason])),
+    },
+    ...(differentialTests !== undefined && { differentialTests }),
+  };
+};
+
 /** The `simulation` part. An inner goal is reached when a leader applies the entry in which it happens. */
 export const groupSimulation = (
   inner: Inner,
@@ -196,6 +216,8 @@ export const groupSimulation = (
   const innerGoals = steering.goals ?? simulated.goals.filter((goal) => simulated.goalsOfFaults?.[goal] === undefined);
   return {
     claims,
+    conduct: memberConduct,
+    exceptions: exceptionsAround(simulated),
     draw: (random, options) => drawCluster(inner, simulated, steering, [random, options]),
     goals: [
       'apply',

@@ -225,8 +225,8 @@ export const frontActions = <S extends GroupFront>(
   const front = new Front(inner, engine);
   return {
     admit: onAt(inner.envelope.tags, (s, packet, nowMs) => front.admitted(s, packet, nowMs)),
-    // A host may drop a client's packet, as the network may.
-    drop: on(inner.envelope.tags, (s) => silently(s)),
+    // A follower need not refer a client to the leader for each of its packets.
+    drop: on(inner.envelope.tags, (s) => (engine.leads(s) ? undefined : silently(s))),
     admitRelay: on('relay', (s, packet) => front.relayAdmitted(s, packet)),
     abandon: when((s) => front.abandoned(s)),
     apply: when((s) => front.applied(s)),
