@@ -1,0 +1,22 @@
+/** The compiled Modular PlusCal examples, and systems composed as a user would, pass the refinement suite. */
+import { readdirSync } from 'node:fs';
+import { join } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import { systemNamed } from '../../src/cli/systems/systems.js';
+import { stack } from '../../src/index.js';
+import { lock } from '../../systems/lock/system.js';
+import { replicated } from '../../systems/raft/index.js';
+import { cellsWith, votingWith } from '../layers/cells.js';
+import { sizedSuite } from './refinement.js';
+
+const examples = fileURLToPath(new URL('../../examples/mpcal', import.meta.url));
+const files = readdirSync(examples, { recursive: true, encoding: 'utf8' });
+
+for (const file of files.filter((name) => name.endsWith('.yaml')).sort())
+  await sizedSuite(await systemNamed(join(examples, file)));
+
+await sizedSuite(stack(votingWith(), cellsWith({ overwrites: false })), {
+  runs: 5,
+  goals: ['boot', 'answer', 'cells.boot', 'cells.store'],
+});
+await sizedSuite(replicated(lock), { goals: ['apply', 'packet relayed'] });

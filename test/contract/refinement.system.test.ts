@@ -1,0 +1,21 @@
+/** Every registered system passes the refinement suite. */
+import { systemNamed, systemNames } from '../../src/cli/systems/systems.js';
+import type { RefinementSuiteOptions } from '../../src/vitest/index.js';
+import { sizedSuite } from './refinement.js';
+
+/** A system without `goals` here must reach all of its goals in CI. */
+const inCi: Readonly<Record<string, RefinementSuiteOptions>> = {
+  ironrsm: { seed: 1, runs: 3, steps: 400, goals: ['executed request', 'state transfer'] },
+  ironkv: { goals: ['executed write', 'move completed'] },
+  'ironkv-replicated': { goals: ['packet relayed', 'snapshot installed'] },
+  lock: { runs: 5, scheduleRuns: 2 },
+  'primary-backup': { runs: 5 },
+  raft: { seed: 1, runs: 3, steps: 400, goals: ['executed request', 'snapshot installed', 'voter added'] },
+  vard: { goals: ['becomeLeader', 'compact'] },
+  wormpaxos: { goals: ['executed request', 'trim'] },
+  wormspace: { runs: 5, steps: 600 },
+  wormlog: { goals: ['reply: at'] },
+  wormtx: { goals: ['returned'] },
+};
+
+for (const name of systemNames()) await sizedSuite(await systemNamed(name), inCi[name]);
