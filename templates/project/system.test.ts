@@ -1,5 +1,5 @@
 import { type EndPoint, endPoint, O, type Packet } from 'ironkeel/protocol';
-import { refinementSuite } from 'ironkeel/vitest';
+import { contractSuite, refinementSuite } from 'ironkeel/vitest';
 import { describe, expect, it } from 'vitest';
 import type { TicketMessage } from './messages.js';
 import { type Node, ticketProtocol } from './protocol.js';
@@ -35,3 +35,8 @@ describe('the first node', () => {
 
 // The generic checks: simulated clusters with faults, random step schedules, the codec and the initial states.
 await refinementSuite(tickets, { runs: 30, steps: 500 });
+
+// Three real nodes: the numbers continue after all of them crash, and their journals pass an audit.
+await contractSuite('./system.ts', {
+  workload: async ({ client, round }) => expect(await client('take')).toBe(round + 1),
+});

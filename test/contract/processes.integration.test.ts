@@ -49,7 +49,7 @@ const options: Readonly<Record<string, ContractOptions>> = {
   },
   wormtx: {
     parameters: { voteTimeoutMs: '8s', registerResendMs: '1s' },
-    workload: rising(['deposit', 'a/x', '1'], ['balance', 'a/x']),
+    workload: rising(['deposit', 'r1/x', '1'], ['balance', 'r1/x']),
   },
   locksvc: {
     nodes: 2,
