@@ -20,7 +20,9 @@ it('lists the capabilities of every system in the manual', async () => {
   const table = [
     row(['System', ...capabilityNames.map((name) => `\`${name}\``)]),
     `|---${'|---'.repeat(capabilityNames.length)}|`,
-    ...capable.map(({ name, capabilities }) => row([`\`${name}\``, ...capabilityNames.map((of) => cell(capabilities[of]))])),
+    ...capable.map(({ name, capabilities }) =>
+      row([`\`${name}\``, ...capabilityNames.map((of) => cell(capabilities[of]))]),
+    ),
     `\nThese systems have none: ${others.join(', ')}.\n`,
   ].join('\n');
   const text = readFileSync(page, 'utf8');
