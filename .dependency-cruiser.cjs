@@ -63,6 +63,7 @@ module.exports = {
     layer('network-knows-spec', 'src/network', ['src/network', 'src/spec']),
     layer('host-knows-network-and-spec', 'src/host', ['src/host', 'src/network', 'src/spec']),
     layer('storage-stands-on-the-judge', 'src/storage', ['src/storage', 'src/birth', ...judged]),
+    layer('node-stands-on-storage', 'src/node', ['src/node', 'src/storage', 'src/birth', ...judged]),
     layer('client-knows-host-network-and-spec', 'src/client', ['src/client', 'src/host', 'src/network', 'src/spec']),
     layer('refinement-knows-what-it-judges', 'src/refinement', judged),
     layer('linearizability-stands-alone', 'src/checks/linearizability', [

@@ -118,6 +118,7 @@ const breaches = [
     'client-knows-host-network-and-spec',
   ],
   ['a store imports the command line', 'src/storage/a.ts', imports('../cli/b.js'), 'storage-stands-on-the-judge'],
+  ['a node imports the command line', 'src/node/a.ts', imports('../cli/b.js'), 'node-stands-on-storage'],
   ['the main loop imports a judge', 'src/host/a.ts', imports('../refinement/b.js'), 'host-knows-network-and-spec'],
   [
     'a judge imports the command line',

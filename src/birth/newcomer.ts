@@ -37,8 +37,8 @@ export interface NewcomerParts {
   readonly onRefused: (refusal: Refusal) => void;
 }
 
-/** So long one that remembers a birth waits to hear of it from another: all may be down, or have left. */
-const lookRoundMs = 1000;
+/** A restarted node waits so many periods for a peer to confirm its cluster ID. All peers may be down or removed. */
+const confirmationPeriods = 10;
 
 /** Asks, and answers who asks how it is. */
 export class Newcomer {
@@ -74,9 +74,9 @@ export class Newcomer {
 
   /** Begins to ask. One that remembers a birth goes on in it, but first leaves time to find out that it is another. */
   start(): void {
-    const { contacts, transport, time } = this.#parts;
+    const { contacts, transport, time, askPeriodMs } = this.#parts;
     const isAlone = contacts.every((contact) => contact === transport.me);
-    const untilMs = time.nowMs() + (isAlone ? 0 : lookRoundMs);
+    const untilMs = time.nowMs() + (isAlone ? 0 : confirmationPeriods * askPeriodMs);
     time.soon(() => this.#ask(untilMs));
   }
 

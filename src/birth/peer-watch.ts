@@ -31,19 +31,18 @@ const missedMax = 3;
 
 /** Asks the other members, on the transport of a node. */
 export class PeerWatch {
-  /** The transport as it is without this watch: whoever finds out who takes part does so here. */
-  readonly transport: AsideTransport;
+  readonly #transport: Pick<AsideTransport, 'sendAside'>;
   readonly #heard = new Map<EndPoint, Heard>();
   #question: number;
   #birth: number | undefined;
   #onOtherBirth: ((members: readonly EndPoint[]) => void) | undefined;
 
   /**
-   * Takes over the asides of `transport`. `question`: the number of its first question, drawn by chance. `birth`: the
+   * `question`: the number of its first question, drawn by chance. `birth`: the
    * id of that which the node remembers. `onOtherBirth` is called once, where a majority takes part in another.
    */
   constructor(
-    transport: AsideTransport,
+    transport: Pick<AsideTransport, 'sendAside'>,
     question: number,
     birth?: number,
     onOtherBirth?: (members: readonly EndPoint[]) => void,
@@ -51,21 +50,14 @@ export class PeerWatch {
     this.#birth = birth;
     this.#onOtherBirth = onOtherBirth;
     this.#question = question;
-    this.transport = {
-      me: transport.me,
-      counters: transport.counters,
-      onAside: (callback) =>
-        transport.onAside((source, bytes) => {
-          if (!this.#hear(source, bytes)) callback(source, bytes);
-        }),
-      sendAside: (target, bytes) => transport.sendAside(target, bytes),
-      enter: (standing) => {
-        this.#birth = standing.birth;
-        // Who waited asked more often, and for others that were not up yet.
-        for (const heard of this.#heard.values()) if (heard.otherBirth === undefined) heard.missed = 0;
-        transport.enter(standing);
-      },
-    };
+    this.#transport = transport;
+  }
+
+  /** The node has entered the cluster `birth`. */
+  enter(birth: number): void {
+    this.#birth = birth;
+    // While it waited, the node asked more often, and its peers may not have been up yet.
+    for (const heard of this.#heard.values()) if (heard.otherBirth === undefined) heard.missed = 0;
   }
 
   /** Asks each of `peers`. What is known of others is forgotten. */
@@ -77,7 +69,7 @@ export class PeerWatch {
       const heard = this.#heard.get(peer) ?? { missed: 0, answered: false, isUnderstudy: false, otherBirth: undefined };
       heard.missed++;
       this.#heard.set(peer, heard);
-      this.transport.sendAside(peer, message);
+      this.#transport.sendAside(peer, message);
     }
   }
 
@@ -91,8 +83,8 @@ export class PeerWatch {
     return known;
   }
 
-  /** Whether it is an answer to this watch, which is nobody else's business. */
-  #hear(source: EndPoint, bytes: Uint8Array): boolean {
+  /** Takes an aside message; `false` if it is not an answer to this watch. */
+  receive(source: EndPoint, bytes: Uint8Array): boolean {
     const heard = this.#heard.get(source);
     if (heard === undefined) return false;
     const message = birthCodec.decode(bytes);

@@ -185,20 +185,6 @@ export class Witness {
     return true;
   }
 
-  /** `transport` without the witness messages, which go to this witness. */
-  around(transport: AsideTransport): AsideTransport {
-    return {
-      me: transport.me,
-      counters: transport.counters,
-      onAside: (callback) =>
-        transport.onAside((source, bytes) => {
-          if (!this.receive(source, bytes)) callback(source, bytes);
-        }),
-      sendAside: (target, bytes) => transport.sendAside(target, bytes),
-      enter: (standing) => transport.enter(standing),
-    };
-  }
-
   /** Remembers a peer's progress. Returns whether the peer lacks something that it reported earlier. */
   #note(memory: WitnessMemory, peer: OwnProgress): boolean {
     const known = memory.get(peer.life);

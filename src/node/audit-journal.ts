@@ -9,12 +9,11 @@ import type { EndPoint } from '../spec/endpoint.js';
 import { E } from '../spec/prelude.js';
 import type { KeptNode } from '../storage/kept-node.js';
 import { restoredFrom } from '../storage/origin.js';
-import type { ClusterConfig } from '../system/cluster-file/cluster-file.js';
-import { journalIdentity } from './node-journal.js';
+import { journalIdentity, type NamedCluster } from './node-journal.js';
 
 /** Whose journal it is, and where it is written. */
 export interface AuditJournalParts<T extends HostTypes> {
-  readonly config: ClusterConfig;
+  readonly config: NamedCluster;
   readonly me: EndPoint;
   readonly directory: string;
   readonly protocolVersion: number;

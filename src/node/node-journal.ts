@@ -1,13 +1,18 @@
 /** The identity in the headers of a node's WAL and of its audit journal. */
 import type { JournalIdentity } from '../host/journal/index.js';
 import { firstConfiguration } from '../network/membership.js';
-import { writtenNode } from '../refinement/definition.js';
+import { type ClusterDescription, writtenNode } from '../refinement/definition.js';
 import type { EndPoint } from '../spec/endpoint.js';
-import type { ClusterConfig } from '../system/cluster-file/cluster-file.js';
+
+/** A cluster with its name and the name of its system. */
+export interface NamedCluster extends ClusterDescription {
+  readonly cluster: string;
+  readonly system: string;
+}
 
 /** Whose records they are: the node at `me`. */
 export const journalIdentity = (
-  { cluster, system, application, nodes, administrators, parameters }: ClusterConfig,
+  { cluster, system, application, nodes, administrators, parameters }: NamedCluster,
   me: EndPoint,
 ): Omit<JournalIdentity, 'incarnation'> => ({
   ...{ system, cluster, configuration: firstConfiguration, application: application ?? null },

@@ -1,23 +1,21 @@
-/**
- * Who judges the steps of a running node, and who goes on in its host's place once one was refused (docs/reduction.md,
- * "Who is right?").
- */
+/** A node's host with its judge, and the protocol that can replace the host (docs/reduction.md, "Who is right?"). */
+
 import type { Host } from '../host/host.js';
 import type { StepRecord } from '../host/step/step-io.js';
 import { checkOf, stopsNode } from '../refinement/check-kind.js';
-import type { KnownMembers, Side, SystemDefinition } from '../refinement/definition.js';
+import type { ClusterDescription, KnownMembers, SystemDefinition } from '../refinement/definition.js';
 import { ComponentComparison } from '../refinement/host/component-comparison.js';
 import { covering } from '../refinement/host/covering.js';
-import { HostJudge } from '../refinement/host/host-judge.js';
+import { HostJudge, type Thoroughness } from '../refinement/host/host-judge.js';
+import type { ServiceCheck } from '../refinement/host/host-refinement.js';
 import { writeNodeTrace } from '../refinement/host/node-trace.js';
 import { reductionObligation } from '../refinement/host/obligation.js';
 import type { Transition } from '../refinement/host/transition.js';
 import { ProtocolRunner } from '../refinement/run/protocol-runner.js';
 import type { HostOf, HostTypes } from '../refinement/system-types.js';
-import { type Check, holds, type Violation } from '../spec/check.js';
+import { type Check, holds, type Violation, violated } from '../spec/check.js';
 import type { EndPoint } from '../spec/endpoint.js';
 import { E } from '../spec/prelude.js';
-import type { ClusterConfig } from '../system/cluster-file/cluster-file.js';
 
 /** How much of each step is judged before its packets leave. The reduction obligation always is. */
 export type CheckLevel = 'inline' | 'off';
@@ -26,77 +24,73 @@ const nobody: ReturnType<KnownMembers<unknown>['newcomers']> = [];
 
 type Steps<T extends HostTypes> = readonly StepRecord<T['action']>[];
 
-/** The constants of one side. The system has found the cluster right before. */
-export const constantsOf = async <T extends HostTypes>(
-  { constantsFor }: SystemDefinition<T>,
-  config: ClusterConfig,
-  side: Side,
-): Promise<T['constants']> => {
-  const constants = await constantsFor(config, side);
-  if (E.isLeft(constants))
-    throw new Error(`the ${side} cannot load the constants that the host uses: ${constants.left.join()}`);
-  return constants.right;
-};
+/** Whether the host code is to blame, and not the disk, the judge or the protocol. */
+export const isHostBug = ({ code, kind }: Violation): boolean =>
+  code !== 'JOURNAL_NOT_WRITTEN' && stopsNode(checkOf(code, kind));
 
-/** The judge of one node. Its constants nobody else has. */
+/** What a `NodeJudge` is made of. */
+export interface NodeJudgeParts<T extends HostTypes> {
+  readonly definition: SystemDefinition<T>;
+  readonly me: EndPoint;
+  readonly hostConstants: T['constants'];
+  /** The judge's own copy. */
+  readonly constants: T['constants'];
+  readonly thoroughness: Thoroughness | 'off';
+  readonly service: ServiceCheck<T> | undefined;
+  /** Whether the understudy's steps are derived again from their records, as the host's are. */
+  readonly rechecksUnderstudy?: boolean;
+}
+
+/** The judge of one node. */
 export class NodeJudge<T extends HostTypes> {
+  readonly constants: T['constants'];
+  readonly #parts: NodeJudgeParts<T>;
   readonly #definition: SystemDefinition<T>;
-  readonly #config: ClusterConfig;
   readonly #me: EndPoint;
-  readonly #host: HostOf<T>;
-  readonly #constants: T['constants'];
   readonly #judge: HostJudge<T> | undefined;
-  /** Who acts in the host's place, once a step of it was refused. */
+  #host: HostOf<T> | undefined;
+  #hasStarted = false;
   #understudy: ReturnType<NonNullable<SystemDefinition<T>['understudy']>> | undefined;
 
-  private constructor(
-    definition: SystemDefinition<T>,
-    config: ClusterConfig,
-    me: EndPoint,
-    host: HostOf<T>,
-    constants: T['constants'],
-    judge: HostJudge<T> | undefined,
-  ) {
-    this.#constants = constants;
+  constructor(parts: NodeJudgeParts<T>) {
+    const { definition, me, constants, thoroughness, service } = parts;
+    this.constants = constants;
+    this.#parts = parts;
     this.#definition = definition;
-    this.#config = config;
     this.#me = me;
-    this.#host = host;
-    this.#judge = judge;
+    this.#judge =
+      thoroughness === 'off' ? undefined : new HostJudge(definition.refinement, constants, me, thoroughness, service);
   }
 
-  /** Makes the judge of `host`. `constants`: its own. */
-  static async of<T extends HostTypes>(
-    definition: SystemDefinition<T>,
-    config: ClusterConfig,
-    me: EndPoint,
-    host: HostOf<T>,
-    check: CheckLevel,
-    constants: T['constants'],
-  ): Promise<NodeJudge<T>> {
-    if (check === 'off') return new NodeJudge(definition, config, me, host, constants, undefined);
-    const { refinement, service } = definition;
-    const spec = service?.(await constantsOf(definition, config, 'service'));
-    const judge = new HostJudge(refinement, constants, me, 'changed', spec);
-    return new NodeJudge(definition, config, me, host, constants, judge);
+  /** The host code. It is created at first use, and again when the node rejoins as a new incarnation. */
+  get host(): HostOf<T> {
+    this.#host ??= this.#definition.createHost(this.#parts.hostConstants, this.#me);
+    return this.#host;
   }
 
   /**
-   * The node comes back, and its host goes on from `state`; or else its protocol, where the system cannot restore host
-   * code, or restored it wrongly.
+   * Brings a fresh host into `state`, or leaves it in the initial state, and compares the two. After a violation or
+   * `no restore`, the host must not take a step.
    */
-  resume(state: T['state']): void {
+  start(state: T['state'] | undefined): E.Either<Violation, 'ready' | 'no restore'> {
+    if (this.#hasStarted) this.#host = undefined;
+    this.#hasStarted = true;
+    const { host } = this;
+    const { restore } = this.#definition;
+    const ready = E.map(() => 'ready' as const);
+    if (state === undefined) return ready(this.compareAll());
     this.#judge?.resume(state);
-    if (!this.#restored(state)) this.#understudy = this.#definition.understudy?.(this.#me, state);
+    // The protocol was running already, so it replaces no host code here.
+    const isProtocol = !this.hostActs || (restore === undefined && (host as object) instanceof ProtocolRunner);
+    if (isProtocol && this.runProtocolFrom(state)) return E.right('ready');
+    return restore === undefined ? E.right('no restore') : ready(this.#restored(restore, state));
   }
 
-  /** The node takes part again in another life, without its memory; before its first step. The state of that. */
-  returnAs(life: number, first?: T['state']): T['state'] {
-    const { returning, refinement } = this.#definition;
-    if (returning === undefined) throw new Error(`${this.#definition.name} does not support rejoining`);
-    const state = returning.from(first ?? refinement.protocol.init(this.#constants, this.#me), life);
-    this.resume(state);
-    return state;
+  /** The first state of the incarnation `life`, in a cluster whose log starts from `origin`. */
+  rejoinState(life: number, origin: T['state'] | undefined): T['state'] {
+    const { name, returning, refinement } = this.#definition;
+    if (returning === undefined) throw new Error(`${name} does not support rejoining`);
+    return returning.from(origin ?? refinement.protocol.init(this.constants, this.#me), life);
   }
 
   /** What the node knows of its cluster's members, in the words of `KnownMembers`. */
@@ -109,19 +103,22 @@ export class NodeJudge<T extends HostTypes> {
       newcomers: known?.newcomers(at) ?? nobody,
       parameters: known?.parameters?.(at),
     });
-    return state === undefined ? of(members, this.#host as T['host']) : of(returning, state);
+    return state === undefined ? of(members, this.host) : of(returning, state);
   }
 
-  #restored(state: T['state']): boolean {
-    const { restore, refinement } = this.#definition;
-    if (restore === undefined) return false;
+  /** Compares even with `--check off`: a wrong state here would lose acknowledged writes. */
+  #restored(restore: NonNullable<SystemDefinition<T>['restore']>, state: T['state']): Check {
+    const { host } = this;
     try {
-      restore(this.#host, state);
-      const compareAll = (): Check => new ComponentComparison(refinement.components).full(this.#host, state);
-      return E.isRight(this.#judge?.compareAll(this.#host) ?? compareAll());
-    } catch {
-      // Host code that fails at this is as wrong as if it had come to another state.
-      return false;
+      restore(host, state);
+      return (
+        this.#judge?.compareAll(host) ??
+        new ComponentComparison(this.#definition.refinement.components).full(host, state)
+      );
+    } catch (error) {
+      const evidence =
+        error instanceof Error ? { message: error.message, stack: error.stack } : { message: String(error) };
+      return violated('HOST_THREW', 'a host is restored without an exception', evidence);
     }
   }
 
@@ -134,7 +131,7 @@ export class NodeJudge<T extends HostTypes> {
 
   /** Whose steps are judged. */
   get actor(): Host<T['message'], T['action']> {
-    return (this.#understudy as Host<T['message'], T['action']> | undefined) ?? this.#host;
+    return (this.#understudy as Host<T['message'], T['action']> | undefined) ?? this.host;
   }
 
   /** Whether host code is compared with its protocol. */
@@ -152,7 +149,7 @@ export class NodeJudge<T extends HostTypes> {
   }
 
   /** Before the first step: the components look at all of the state, and the host's first is the protocol's. */
-  begin(): Check {
+  checkInitialState(): Check {
     if (this.#judge === undefined) return holds;
     const { components, trace } = this.#definition.refinement;
     const covered = covering(components, this.#judge.state, this.#me, trace.strip);
@@ -161,32 +158,31 @@ export class NodeJudge<T extends HostTypes> {
 
   /** Compares everything. The state of a host that acts no longer is of no interest. */
   compareAll(): Check {
-    return (this.hostActs ? this.#judge?.compareAll(this.#host) : undefined) ?? holds;
+    return (this.hostActs ? this.#judge?.compareAll(this.host) : undefined) ?? holds;
   }
 
   /** `Right` lets the step's packets leave. */
   judge(record: StepRecord<T['action']>): E.Either<Violation, unknown> {
     const judge = this.#judge;
     const understudy = this.#understudy;
-    if (judge !== undefined && understudy === undefined) return judge.judge(record, this.#host);
+    if (judge !== undefined && understudy === undefined) return judge.judge(record, this.host);
+    if (judge !== undefined && this.#parts.rechecksUnderstudy === true) return judge.judge(record, undefined);
     const obligation = reductionObligation(record.events);
     if (judge === undefined || understudy === undefined || E.isLeft(obligation)) return obligation;
     return judge.judgeOwn(record, understudy.taken as readonly Transition<T>[]);
   }
 
-  /** The protocol, from the last right state, where it is the host that erred, and no disk, judge or protocol. */
-  understudyFor({ code, kind }: Violation): Host<T['message'], T['action']> | undefined {
-    const isHosts = code !== 'JOURNAL_NOT_WRITTEN' && stopsNode(checkOf(code, kind));
-    if (this.#judge === undefined || !isHosts || !this.hostActs) return undefined;
-    this.#understudy = this.#definition.understudy?.(this.#me, this.#judge.state);
-    return this.#understudy as Host<T['message'], T['action']> | undefined;
+  /** From now on the protocol acts, starting in `state`. Returns whether the system allows that. */
+  runProtocolFrom(state: T['state']): boolean {
+    this.#understudy = this.#definition.understudy?.(this.#me, state);
+    return this.#understudy !== undefined;
   }
 
   /** The text of a file that `replay` opens; `steps` are the last ones. None where nobody kept the protocol's state. */
-  traceOf(violation: Violation, steps: Steps<T>): string | undefined {
+  traceOf(config: ClusterDescription, violation: Violation, steps: Steps<T>): string | undefined {
     if (this.#judge === undefined) return undefined;
     const { name, refinement } = this.#definition;
-    const { nodes, application, administrators, parameters } = this.#config;
+    const { nodes, application, administrators, parameters } = config;
     const { steps: count, state } = this.#judge.base(steps.length);
     const described = { nodes, application: application ?? null, parameters };
     const cluster = administrators === undefined ? described : { ...described, administrators };

@@ -1,18 +1,16 @@
-/** Connects the agreement on protocol versions to a served node: its transport, its data directory and its protocol. */
-import type { AsideTransport } from '../birth/aside-lane.js';
+/** Connects the agreement on protocol versions to a node: its transport, its data directory and its protocol. */
 import { VersionAgreement } from '../birth/version-agreement.js';
 import { JournalWriteError } from '../host/journal/index.js';
-import type { LocalDoor, RunningNode } from '../host/node.js';
-import type { Transport } from '../network/transport.js';
 import type { SystemDefinition } from '../refinement/definition.js';
 import type { HostTypes } from '../refinement/system-types.js';
 import { baseVersion, currentVersion } from '../refinement/versions.js';
 import type { EndPoint } from '../spec/endpoint.js';
-import { versionSource } from '../spec/version-source.js';
 import type { NodeStore } from '../storage/node-store.js';
-import type { ServeOptions } from './serve-options.js';
+import { type Environment, every } from './environment.js';
+import type { NodeEvents } from './node-events.js';
 
-const tickMs = 1000;
+/** A second on a real node. */
+const askPeriodsPerTick = 10;
 
 /** A node's protocol versions, for operators. */
 export interface VersionStatus {
@@ -31,62 +29,55 @@ export interface VersionStatus {
 /** What `NodeVersions` needs. */
 export interface NodeVersionsParts<T extends HostTypes> {
   readonly definition: SystemDefinition<T>;
-  readonly transport: Transport<T['message']>;
+  readonly environment: Environment<T>;
   /** Absent for a node in memory. */
   readonly store: NodeStore<T> | undefined;
-  readonly options: Pick<ServeOptions, 'holdVersion' | 'onTooOld' | 'onOutdatedPeer'>;
+  readonly holdVersion: number | undefined;
+  readonly listener: Pick<NodeEvents, 'onTooOld' | 'onOutdatedPeer'>;
   readonly contacts: readonly EndPoint[];
   readonly members: () => readonly EndPoint[];
   readonly active: () => number | undefined;
+  /** Gives the protocol the input of a switchover. */
+  readonly offer: (message: T['message']) => void;
   readonly onDiskFailure: (error: Error) => void;
 }
 
 /** The protocol versions of one node. */
 export class NodeVersions<T extends HostTypes> {
-  /** The transport without the advertisements, for the bootstrap. */
-  readonly transport: AsideTransport;
   readonly #parts: NodeVersionsParts<T>;
   readonly #agreement: VersionAgreement;
-  #door: LocalDoor<T['message']> | undefined;
-  #timer: NodeJS.Timeout | undefined;
-  #stopped = false;
+  #stopTicking: (() => void) | undefined;
 
   constructor(parts: NodeVersionsParts<T>) {
-    const { definition, transport, store, options, contacts, members } = parts;
+    const { definition, environment, store, holdVersion, listener, contacts, members } = parts;
+    const { transport, probes } = environment;
     const current = currentVersion(definition);
     const switches = definition.versions?.switchover !== undefined;
     const agreement = new VersionAgreement({
       me: transport.me,
       current,
-      proposed: switches ? Math.min(current, options.holdVersion ?? current) : baseVersion,
+      proposed: switches ? Math.min(current, holdVersion ?? current) : baseVersion,
       stored: store?.versions ?? { pinned: baseVersion, agreed: baseVersion },
       contacts,
       members,
       send: (target, message) => transport.sendAside(target, message),
       store: (versions) => this.#durably(() => store?.raiseVersions(versions)),
       onAgreed: (version) => {
+        probes.onAgreed?.(version);
         transport.raiseVersion(version);
         this.#offer();
       },
-      onTooOld: (version, peer) => options.onTooOld?.({ version, supported: current, peer }),
-      onOutdatedPeer: (peer, version) => options.onOutdatedPeer?.({ peer, version, agreed: agreement.versions.agreed }),
+      onTooOld: (version, peer) => listener.onTooOld?.({ version, supported: current, peer }),
+      onOutdatedPeer: (peer, version) =>
+        listener.onOutdatedPeer?.({ peer, version, agreed: agreement.versions.agreed }),
     });
     this.#parts = parts;
     this.#agreement = agreement;
     transport.onOlderVersion((source, version) => agreement.lags(source, version));
-    this.transport = {
-      me: transport.me,
-      counters: transport.counters,
-      onAside: (callback) =>
-        transport.onAside((source, bytes) => {
-          if (!agreement.receive(source, bytes)) callback(source, bytes);
-        }),
-      sendAside: (target, bytes) => transport.sendAside(target, bytes),
-      enter: (standing) => {
-        transport.enter({ ...standing, configuration: agreement.versions.agreed });
-        this.#start(standing.birth);
-      },
-    };
+  }
+
+  get agreed(): number {
+    return this.#agreement.versions.agreed;
   }
 
   get status(): VersionStatus {
@@ -102,29 +93,26 @@ export class NodeVersions<T extends HostTypes> {
     };
   }
 
-  /** The node runs: agreed versions go to its protocol. */
-  attach(node: RunningNode<T['message'], T['action']>): void {
-    if (this.#parts.definition.versions?.switchover === undefined) return;
-    this.#door = node.openDoor(versionSource, () => undefined);
-    // The agreement can be complete before the node runs, as in a cluster of one. The next tick is a second away.
+  /** Takes an aside message; `false` if it is not about versions. */
+  receive(source: EndPoint, bytes: Uint8Array): boolean {
+    return this.#agreement.receive(source, bytes);
+  }
+
+  /** The host runs in the cluster `birth`. */
+  start(birth: number): void {
+    const { definition, environment } = this.#parts;
+    if (currentVersion(definition) > baseVersion)
+      this.#stopTicking = every(environment.timers, askPeriodsPerTick * environment.askPeriodMs, () => {
+        this.#agreement.tick();
+        this.#offer();
+      });
+    this.#agreement.start(birth);
     this.#offer();
   }
 
   stop(): void {
-    this.#stopped = true;
-    clearInterval(this.#timer);
+    this.#stopTicking?.();
     this.#agreement.stop();
-  }
-
-  #start(birth: number): void {
-    if (this.#stopped) return;
-    this.#agreement.start(birth);
-    this.#offer();
-    if (currentVersion(this.#parts.definition) === baseVersion) return;
-    this.#timer = setInterval(() => {
-      this.#agreement.tick();
-      this.#offer();
-    }, tickMs).unref();
   }
 
   /** Repeated, because a replicated system ignores the input on a follower, and a leader's proposal can be lost. */
@@ -133,8 +121,7 @@ export class NodeVersions<T extends HostTypes> {
     const { agreed } = this.#agreement.versions;
     const switchover = definition.versions?.switchover;
     if (switchover === undefined || (active() ?? baseVersion) >= agreed) return;
-    const message = switchover.message(agreed);
-    this.#door?.put(message, definition.refinement.codec.encode(message));
+    this.#parts.offer(switchover.message(agreed));
   }
 
   #durably(write: () => void): boolean {

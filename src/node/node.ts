@@ -1,487 +1,558 @@
-import { randomInt } from 'node:crypto';
-import { drawNumber } from '../birth/draw.js';
+/**
+ * One process of a node: it recovers its storage, enters its cluster, runs its host under the judge, and stops.
+ * `ironkeel serve` and the simulator both run this class, each on its own `Environment`.
+ */
+
 import { type Birth, type Term, type Understudy, violationMax } from '../birth/messages.js';
 import type { Newcomer } from '../birth/newcomer.js';
 import type { Participation } from '../birth/participation.js';
 import { type Peer, PeerWatch } from '../birth/peer-watch.js';
 import { type RollbackEvidence, Witness } from '../birth/witness.js';
-import type { Host } from '../host/host.js';
-import type { LoopTime } from '../host/main-loop.js';
-import { RunningNode } from '../host/node.js';
-import { realTime, realTimeAt } from '../host/real-time.js';
+import { DooredTransport, type DoorListener, type LocalDoor } from '../host/doors.js';
+import { JournalWriteError } from '../host/journal/index.js';
+import { Journal } from '../host/journal/journal.js';
+import { type LoopParts, type LoopTime, MainLoop } from '../host/main-loop.js';
+import { PhasedStepIo } from '../host/step/phased-step-io.js';
 import type { StepRecord } from '../host/step/step-io.js';
-import { keysOfMember } from '../network/sealed/key-ring.js';
-import { openTransport, type Transport } from '../network/transport.js';
-import { wireName } from '../network/wire-name.js';
-import { letsForgottenIn, type SystemDefinition } from '../refinement/definition.js';
+import type { Standing } from '../network/membership.js';
+import { type ClusterDescription, letsForgottenIn, type SystemDefinition } from '../refinement/definition.js';
 import type { NodeHealth } from '../refinement/health.js';
-import { traceBytesMax, traceStepsMax } from '../refinement/host/host-judge.js';
-import type { HostOf, HostTypes } from '../refinement/system-types.js';
-import { bootSource, seedMax } from '../spec/boot.js';
+import type { HostTypes } from '../refinement/system-types.js';
+import { bootSource } from '../spec/boot.js';
 import { type Check, holds, type Violation } from '../spec/check.js';
 import type { EndPoint } from '../spec/endpoint.js';
+import type { Packet } from '../spec/packet.js';
 import { E } from '../spec/prelude.js';
-import { FolderLock } from '../storage/folder-lock.js';
-import type { ClusterConfig, SystemShape } from '../system/cluster-file/cluster-file.js';
-import { ReportServer } from '../system/monitoring/report-server.js';
-import { termsOf } from '../system/terms.js';
+import { versionSource } from '../spec/version-source.js';
+import type { KeptNode } from '../storage/kept-node.js';
+import { restoredFrom } from '../storage/origin.js';
 import type { AuditJournal } from './audit-journal.js';
-import { type Durable, nodeNameIn } from './durable-node.js';
+import { DurableClock } from './durable-clock.js';
+import { type Environment, every, type NodeStorage, type Recovered } from './environment.js';
 import { hostGuard } from './host-guard.js';
-import type { NodeJudge } from './node-judge.js';
-import { canReturn, type NodeParts, objectionToJoin, partsOf } from './node-parts.js';
-import { timed, timedHost } from './node-times.js';
+import { MemberWatch } from './member-watch.js';
+import { diskFailure, type NodeListener } from './node-events.js';
+import { isHostBug, type NodeJudge } from './node-judge.js';
 import { NodeVersions, type VersionStatus } from './node-versions.js';
 import { participationOf } from './participations.js';
-import type { ServeOptions } from './serve-options.js';
+import { Recovery } from './recovery.js';
+import { isNewAmong } from './rejoin-rules.js';
 
-const askWhileWaitingMs = 200;
+/** What a node runs, and in which cluster. */
+export interface NodeSetup<T extends HostTypes> {
+  readonly definition: SystemDefinition<T>;
+  readonly cluster: ClusterDescription;
+  /** The settings that all members must share. A data directory has its own copy. */
+  readonly terms: readonly Term[];
+  readonly judge: NodeJudge<T>;
+  /** Whether the protocol takes over after a bug in the host code. Otherwise the node stops. */
+  readonly allowsUnderstudy: boolean;
+}
 
-/** One node. */
-export class ServedHost<T extends HostTypes> {
-  readonly constants: T['constants'];
-  readonly host: HostOf<T>;
-  readonly #definition: SystemDefinition<T>;
-  readonly #options: ServeOptions;
-  readonly #nodes: ClusterConfig['nodes'];
-  readonly #judge: NodeJudge<T>;
-  readonly #journal: AuditJournal<T['action']> | undefined;
-  readonly #durable: Durable<T> | undefined;
-  readonly #lock: FolderLock;
-  readonly #transport: Transport<T['message']>;
-  readonly #participation: Participation | Newcomer;
-  readonly #peers: PeerWatch;
+/** How one process is started. */
+export interface NodeStart<T extends HostTypes> {
+  /** Absent for a node in memory. */
+  readonly storage: NodeStorage<T> | undefined;
+  /** Whether the operator asked for `--join`. */
+  readonly joins: boolean;
+  /** Whether the node is known to have lost its state. It must not help to found a cluster then. */
+  readonly hasLostState: boolean;
+  /** Whether the node may enter a running cluster as a new incarnation. */
+  readonly mayRejoin: boolean;
+  /** The highest protocol version that the node proposes. */
+  readonly holdVersion: number | undefined;
+}
+
+/** A node goes through these in order, and may stop in any. */
+type Phase = 'recovering' | 'entering' | 'running' | 'stopped';
+
+const noRestore = { code: 'NO_RESTORE', rule: 'host code needs a restore function to run after a restart' };
+
+/** A node. It does nothing before `start`. */
+export class Node<T extends HostTypes> {
+  readonly judge: NodeJudge<T>;
+  readonly #setup: NodeSetup<T>;
+  readonly #environment: Environment<T>;
+  readonly #listener: NodeListener;
+  readonly #contacts: readonly EndPoint[];
+  readonly #doors: DooredTransport<T['message']>;
+  readonly #lastSteps: Journal<T['action']>;
   readonly #witness: Witness;
-  readonly #versions: NodeVersions<T>;
   readonly #healthOfHost: () => NodeHealth | undefined;
   readonly #handsOver: () => boolean;
-  #node: RunningNode<T['message'], T['action']> | undefined;
-  #asking: NodeJS.Timeout | undefined;
+  #phase: Phase = 'recovering';
+  #recovery: Recovery<T> | undefined;
+  #kept: KeptNode<T> | undefined;
+  #clock: DurableClock | undefined;
+  #journal: AuditJournal<T['action']> | undefined;
+  #versions: NodeVersions<T> | undefined;
+  #peers: PeerWatch | undefined;
+  #memberWatch: MemberWatch<T> | undefined;
+  #participation: Participation | Newcomer | undefined;
+  #toParticipation: ((source: EndPoint, bytes: Uint8Array) => void) | undefined;
+  #stopAsking: (() => void) | undefined;
+  #loop: MainLoop<T['message'], T['action']> | undefined;
+  #understudy: Understudy | undefined;
   #violations = 0;
-  /** Whether the protocol acts in the place of host code that was refused a step. */
-  isUnderstudy = false;
-  /** Why and since when it does. */
-  understudy: Understudy | undefined;
-  #halted = false;
-  #hasLeft = false;
-  #hasAnnouncedReturn = false;
-  /** Whose public keys the transport was told last. */
-  #newcomers: NodeJudge<T>['standing']['newcomers'] | undefined;
-  #parameters: NodeJudge<T>['standing']['parameters'];
-  /** The birth in which the node is not counted on yet. */
-  #returningTo: number | undefined;
 
-  private constructor(
-    definition: SystemDefinition<T>,
-    config: ClusterConfig,
-    terms: readonly Term[],
-    options: ServeOptions,
-    parts: NodeParts<T> & {
-      readonly transport: Transport<T['message']>;
-      readonly forgotten: boolean;
-      readonly witness: Witness;
-      readonly reports: ReportServer;
-    },
-  ) {
-    this.#definition = definition;
-    this.#options = options;
-    this.constants = parts.constants;
-    this.host = parts.host;
-    const guard = hostGuard(options.onHostThrew);
-    this.#healthOfHost = guard(() => definition.health?.host?.(parts.host as T['host']), undefined);
-    this.#handsOver = guard(() => definition.handOver?.(parts.host as T['host']) === true, false);
-    this.#judge = parts.judge;
-    this.#journal = parts.journal;
-    this.#durable = parts.durable;
-    this.#lock = parts.lock;
-    this.#transport = parts.transport;
-    const { nodes } = config;
-    this.#nodes = nodes;
-    const { life = drawNumber(), birth = null } = parts.durable?.kept.store ?? {};
-    options.onRecovered?.(birth !== null);
-    const isOther = (of: Birth): boolean => of.lives[nodes.findIndex((n) => n.address === options.me)] !== life;
-    const activeInHost = guard(() => definition.activeVersion?.(parts.host as T['host']), undefined);
-    this.#versions = new NodeVersions({
-      definition,
-      transport: parts.transport,
-      store: parts.durable?.kept.store,
-      options,
-      contacts: nodes.map(({ address }) => address),
-      members: () => this.#members,
-      active: () => {
-        const { state } = this.#judge;
-        return state === undefined ? activeInHost() : definition.versions?.switchover?.active(state);
-      },
-      onDiskFailure: (error) => this.#diskFailed(error),
-    });
-    this.#witness = parts.witness;
-    this.#witness.members = () => this.#members;
+  constructor(setup: NodeSetup<T>, environment: Environment<T>, listener: NodeListener) {
+    const { definition, cluster, judge } = setup;
+    const { transport, timers, askPeriodMs, afterStep, trace, shortStart } = environment;
+    this.judge = judge;
+    this.#setup = setup;
+    this.#environment = environment;
+    this.#listener = listener;
+    this.#contacts = cluster.nodes.map(({ address }) => address);
+    this.#doors = new DooredTransport(transport, afterStep);
+    this.#lastSteps = new Journal(trace.stepsMax, trace.bytesMax);
+    this.#witness = new Witness({ transport, contacts: this.#contacts, time: timers, periodMs: askPeriodMs });
+    if (shortStart === undefined) this.#witness.members = () => this.members;
     this.#witness.onLateEvidence = (evidence) => this.#rolledBack(evidence);
-    this.#peers = new PeerWatch(
-      parts.reports.around(this.#witness.around(this.#versions.transport)),
-      drawNumber(),
-      birth?.id,
-      options.onOtherBirth,
-    );
-    this.#participation = participationOf({
-      nodes,
-      transport: this.#peers.transport,
-      terms: parts.durable?.kept.store.terms ?? terms,
-      ...{ life, birth },
-      letsIn: letsForgottenIn(definition),
-      returns: canReturn(definition, config, options) || (birth !== null && isOther(birth)),
-      forgotten: parts.forgotten,
-      members: this.#health?.members,
-      onTake: (taken) => {
-        // In this order: who remembers the birth begins in the state that knows of its life.
-        if (isOther(taken)) this.#return(life);
-        parts.durable?.kept.store.take(taken);
-      },
-      onBegin: ({ id }) => this.#begin(id),
-      onRefused: (refusal) => options.onExcluded(refusal, canReturn(definition, config, { ...options, join: true })),
-      onWaiting: options.onWaiting,
-      onViolation: (violation) => this.#refused(violation, 0, []),
-    });
-    parts.onDiskFailure((error) => this.#diskFailed(error));
-    parts.durable?.watch.start();
-    this.#participation.start();
-    // Among members of another birth it would wait for ever. Once it has begun its operator has it ask.
-    if (birth !== null) this.#asking = setInterval(() => this.askPeers(), askWhileWaitingMs).unref();
+    const guard = hostGuard(listener.onHostThrew);
+    this.#healthOfHost = guard(() => definition.health?.host?.(judge.host), undefined);
+    this.#handsOver = guard(() => definition.handOver?.(judge.host) === true, false);
   }
 
-  /**
-   * Opens the node's socket, and begins to ask. `Left`: one sentence. Throws an `InitViolation` where the host's first
-   * state is not the protocol's.
-   */
-  static async start<T extends HostTypes>(
-    definition: SystemDefinition<T>,
-    shape: SystemShape,
-    // The secret key is the transport's alone: neither system nor journal is handed it.
-    { keys, ...config }: ClusterConfig,
-    options: ServeOptions,
-  ): Promise<E.Either<string, ServedHost<T>>> {
-    const { me } = options;
-    const constants = await definition.constantsFor(config, 'host');
-    if (E.isLeft(constants)) return E.left(constants.left.join('; '));
-    let served: ServedHost<T> | undefined;
-    const known = [...config.nodes.map(({ address }) => address), ...(config.administrators ?? [])];
-    const transport = await openTransport({
-      bind: me,
-      names: { ...options.names, known, members: () => (served === undefined ? [] : served.#members) },
-      clusterName: wireName(config.cluster, definition.wireName ?? definition.name),
-      codec: definition.refinement.codec,
-      ...config.network,
-      // Grows from one incarnation to the next, by more than a node can chunk in between.
-      messageIdBase: Date.now() * 16,
-      nowMs: realTime.nowMs,
-      member: true,
-      keys: keys && keysOfMember(keys),
-      openerOf: definition.openerOf,
-      onOtherBuild: options.onOtherBuild,
-      ...(options.dgram && { dgram: options.dgram }),
-    });
-    if (E.isLeft(transport)) return transport;
-    const lock = new FolderLock(options.onUnlocked);
-    const contacts = config.nodes.map(({ address }) => address);
-    const witness = new Witness({ transport: transport.right, contacts, time: realTime });
-    const reports = new ReportServer(transport.right, { ...config, ...(keys && { keys }) }, options.report);
-    transport.right.onAside((source, bytes) => witness.receive(source, bytes) || reports.receive(source, bytes));
-    try {
-      const terms = termsOf(config, shape, definition.agreed(constants.right));
-      const objection = (await options.objection()) ?? objectionToJoin(definition, config, options);
-      // Who joins a cluster that runs has something to remember, too.
-      const forgotten = objection !== undefined || options.join === true;
-      const made =
-        objection !== undefined && !(letsForgottenIn(definition) && canReturn(definition, config, options))
-          ? E.left(objection)
-          : await partsOf(definition, config, terms, options, constants.right, lock, witness);
-      if (E.isLeft(made)) return made;
-      const parts = { ...made.right, transport: transport.right, forgotten, witness, reports };
-      served = new ServedHost(definition, config, terms, options, parts);
-      return E.right(served);
-    } finally {
-      if (served === undefined) {
-        witness.stop();
-        lock.release();
-        await transport.right.close();
-      }
+  /** Call it once. The listener learns the outcome, possibly before this returns. */
+  start(start: NodeStart<T>): void {
+    const { storage, joins } = start;
+    if (storage === undefined) {
+      this.#witness.start(new Map());
+      this.#resume(start, undefined);
+      return;
     }
+    this.#recovery = new Recovery({
+      storage,
+      environment: this.#environment,
+      witness: this.#witness,
+      joins,
+      nameOf: (peer) => this.#nameOf(peer),
+      currentState: () => this.judge.state,
+      onSetAside: (setAside) => this.#listener.onStorageSetAside?.(setAside),
+      onFailure: (error) => this.diskFailed(error),
+    });
+    this.#recovery.run((recovered) => this.#writing(() => this.#recovered(start, storage, recovered)));
   }
 
-  /** The running host; throws before it takes part. */
-  get node(): RunningNode<T['message'], T['action']> {
-    if (this.#node === undefined) throw new Error('the node does not take part yet');
-    return this.#node;
+  /** Dispatches a message that travels beside those of the system. */
+  receiveAside(source: EndPoint, bytes: Uint8Array): void {
+    for (const receiver of [this.#witness, this.#versions, this.#peers]) if (receiver?.receive(source, bytes)) return;
+    this.#writing(() => this.#toParticipation?.(source, bytes));
   }
 
-  /** Whether the host acts, and no understudy in its place. */
-  get hostActs(): boolean {
-    return this.#judge.hostActs;
+  /** Gives the protocol an input from the node's own runtime. A full inbox drops it. */
+  receiveInput(packet: Packet<T['message']>): void {
+    if (this.#phase !== 'running') return;
+    const bytes = this.#setup.definition.refinement.codec.encode(packet.message);
+    if (this.#environment.transport.inbox.push({ packet, bytes })) this.#loop?.wake();
   }
 
-  /** The protocol's state after the last step, if the node keeps it. */
-  get state(): T['state'] | undefined {
-    return this.#judge.state;
+  /** Connects a client in the node's own process. Nobody else may listen on `client`. */
+  openDoor(client: EndPoint, listener: DoorListener): LocalDoor<T['message']> {
+    return this.#doors.open(client, listener, () => this.#loop?.wake());
   }
 
-  /** Steps of the system's host, those that its judge passed, and violations; what the network side counted. */
-  get counts() {
-    return {
-      steps: this.#node?.steps ?? 0,
-      stepsChecked: this.#judge.stepsChecked,
-      violations: this.#violations,
-      network: { ...this.#transport.counters },
-    };
+  get isStopped(): boolean {
+    return this.#phase === 'stopped';
   }
 
-  /** What operators are told of the system; `undefined` where it tells nothing, or does not run yet. */
+  /** The incarnation ID, once the node has begun to enter its cluster. */
+  get life(): number | undefined {
+    return this.#participation?.life;
+  }
+
+  /** Steps that were begun. */
+  get steps(): number {
+    return this.#loop?.steps ?? 0;
+  }
+
+  get violations(): number {
+    return this.#violations;
+  }
+
+  /** The last steps, oldest first. */
+  get lastSteps(): readonly StepRecord<T['action']>[] {
+    return this.#lastSteps.window();
+  }
+
+  /** Why and since when the protocol runs in place of the host code, if it does. */
+  get understudy(): Understudy | undefined {
+    return this.#understudy;
+  }
+
+  /** `undefined` if the system reports no health, or does not run yet. */
   get health(): NodeHealth | undefined {
-    return this.#node === undefined ? undefined : this.#health;
+    return this.#loop === undefined ? undefined : this.#health;
   }
 
   get #health(): NodeHealth | undefined {
-    const told = this.hostActs ? this.#healthOfHost() : undefined;
-    if (told !== undefined) return told;
-    const known = this.#judge.state;
-    return known === undefined ? undefined : this.#definition.health?.state?.(known);
+    const isRecovering = this.#phase === 'recovering';
+    const ofHost = !isRecovering && this.judge.hostActs ? this.#healthOfHost() : undefined;
+    const state = isRecovering ? this.#recovery?.state : this.judge.state;
+    return ofHost ?? (state === undefined ? undefined : this.#setup.definition.health?.state?.(state));
   }
 
-  /** The other members, as far as they were asked. */
+  /** The members as the system knows them now. */
+  get members(): readonly EndPoint[] {
+    return this.#health?.members ?? this.#contacts;
+  }
+
+  /** The other members' answers to `askPeers`. */
   get peers(): readonly Peer[] {
-    return this.#peers.peers;
+    return this.#peers?.peers ?? [];
   }
 
-  /** Asks the other members how they are. */
   askPeers(): void {
-    this.#peers.ask(this.#members.filter((member) => member !== this.#options.me));
+    this.#peers?.ask(this.members.filter((member) => member !== this.#me));
   }
 
-  get #members(): readonly EndPoint[] {
-    return this.#health?.members ?? this.#nodes.map(({ address }) => address);
+  /** `undefined` during recovery. */
+  get versions(): VersionStatus | undefined {
+    return this.#versions?.status;
   }
 
-  get versions(): VersionStatus {
-    return this.#versions.status;
-  }
-
-  /** Whether something that was taken is not answered yet. */
+  /** Whether a request that the node accepted is still unanswered. */
   get owes(): boolean {
-    return this.#durable?.kept.gate.holds === true || (this.health?.owed ?? 0) > 0;
+    return this.#kept?.gate.holds === true || (this.health?.owed ?? 0) > 0;
   }
 
-  /** Gives up, in its next step, what others would have to notice first: whether there is something. */
+  /** Asks the host to transfer its leadership in the next step. Returns whether it has any. */
   handOver(): boolean {
-    if (this.#node === undefined || !this.hostActs) return false;
-    const gives = this.#handsOver();
-    if (gives) this.#node.wake();
-    return gives;
+    const leads = this.#phase === 'running' && this.judge.hostActs && this.#handsOver();
+    if (leads) this.#loop?.wake();
+    return leads;
   }
 
-  /** Takes no further requests of clients, other than through doors. */
-  turnClientsAway(): void {
-    this.#transport.turnClientsAway();
-  }
-
-  /** Takes no further step, ends the journal and compares everything once more; the verdict. May be called again. */
+  /** Shuts down cleanly: compares the whole state once more, and writes a checkpoint. May be called again. */
   halt(): Check {
-    if (this.#halted) return holds;
-    this.#halted = true;
-    // After a violation the journal has an end already, unless an understudy went on.
-    const ended = this.#violations > 0 && this.#node?.stopped !== false;
-    this.#participation.stop();
-    this.#versions.stop();
-    this.#witness.stop();
-    this.#transport.silence();
-    this.#node?.halt();
-    const last = this.#judge.compareAll();
+    if (this.isStopped) return holds;
+    const last = this.judge.compareAll();
     if (E.isLeft(last)) this.#violations++;
-    else if (!ended) this.#durable?.kept.rest();
-    if (!ended) this.#durable?.guard.flush();
-    if (!ended) this.#endJournals('the node was stopped');
+    else this.#kept?.rest();
+    this.#recovery?.guard?.flush();
+    this.#stop('the node was stopped');
     return last;
   }
 
-  /** Frees the address and the folder. May be called again. */
-  async close(): Promise<void> {
-    this.#participation.stop();
-    this.#versions.stop();
-    this.#node?.halt();
-    clearInterval(this.#asking);
+  /** Ends all activity and writes nothing, as if the process were killed. May be called again. */
+  close(): void {
+    this.#phase = 'stopped';
+    this.#loop?.stop();
+    this.#participation?.stop();
+    this.#stopAsking?.();
+    this.#versions?.stop();
     this.#witness.stop();
-    this.#durable?.watch.stop();
-    this.#durable?.guard.close();
-    await this.#transport.close();
-    this.#lock.release();
+    this.#kept?.gate.close();
+    this.#recovery?.guard?.close();
   }
 
-  #begin(birth: number): void {
-    const { me } = this.#options;
-    clearInterval(this.#asking);
-    const time = this.#startClock();
-    if (E.isLeft(time)) {
-      const { onFolderFault = (message) => this.#diskFailed({ message }) } = this.#options;
-      this.#versions.stop();
-      setImmediate(() => onFolderFault(time.left));
-      return;
+  /** Stops the node, because its data directory can no longer be written. */
+  diskFailed({ message }: Pick<Error, 'message'>): void {
+    if (this.#phase === 'recovering') this.#cannotStart(message);
+    else if (!this.isStopped) this.#refused(diskFailure(message));
+  }
+
+  /** Without a `reason` the journals get no end mark: the contents of a disk that failed once are unknown. */
+  #stop(reason?: string): void {
+    this.close();
+    this.#environment.transport.silence();
+    if (reason === undefined) return;
+    this.#journal?.end(reason);
+    this.#kept?.end(reason);
+  }
+
+  get #me(): EndPoint {
+    return this.#environment.transport.me;
+  }
+
+  #nameOf(peer: EndPoint): string {
+    return this.#setup.cluster.nodes.find(({ address }) => address === peer)?.id ?? peer;
+  }
+
+  #writing(work: () => void): void {
+    try {
+      work();
+    } catch (error) {
+      if (!(error instanceof JournalWriteError)) throw error;
+      this.diskFailed(error);
     }
-    const { recoveredVersion: from, writtenVersion: to = 0 } = this.#durable?.kept.store ?? {};
-    if (from !== undefined && from < to) this.#options.onMigrated?.({ from, to });
-    this.#returningTo = birth;
-    // Who takes part in the life that it always had is in.
-    if (!this.#participation.returns) this.#enter(birth);
-    else this.#lookAtMembers();
-    if (this.#returningTo !== undefined) this.#announceReturn();
-    this.#witness.report();
-    const durable = this.#durable;
-    const { times } = this.#options;
-    const judge = this.#judge.judge.bind(this.#judge);
-    this.#boot();
-    this.#node = new RunningNode(
-      {
-        host: this.#acting(this.#judge.actor),
-        me,
-        codec: this.#definition.refinement.codec,
-        judge: times === undefined ? judge : timed(judge, times.judge),
-        understudy: (violation) => this.#understudyFor(violation),
-        // An audit needs to know what the host says that it did, too.
-        ghost: this.#judge.compares || durable !== undefined || this.#journal !== undefined,
-        keep: (record) => {
-          this.#lookAtMembers();
-          this.#journal?.append(record);
-          durable?.kept.keep(record);
-          durable?.clock.stepped();
-        },
-        gate:
-          durable &&
-          (this.#journal?.marking(durable.kept.gate, (error) => this.#diskFailed(error)) ?? durable.kept.gate),
-        time: time.right,
-        journalStepsMax: traceStepsMax,
-        journalBytesMax: traceBytesMax,
-        onViolation: (violation) => {
-          const goesOn = this.#node?.stopped === false;
-          this.#refused(violation, this.#node?.steps ?? 0, this.#node?.journal.window() ?? [], goesOn);
-        },
-      },
-      this.#transport,
-    );
-    this.#versions.attach(this.#node);
   }
 
-  /** The input goes ahead of waiting packets, which would otherwise meet the last process's volatile state. */
-  #boot(): void {
-    const { protocol, codec } = this.#definition.refinement;
-    const message = protocol.boot?.(randomInt(seedMax + 1));
-    if (message === undefined) return;
-    const packet = { source: bootSource, target: this.#options.me, message };
-    this.#transport.inbox.putBack({ packet, bytes: codec.encode(message) });
+  #cannotStart(why: string): void {
+    this.#stop();
+    this.#listener.onCannotStart(why);
+  }
+
+  /** Whether the start goes on after a stage with this result. */
+  #passed<A>(result: E.Either<string, A>): result is E.Right<A> {
+    if (E.isLeft(result) && !this.isStopped) this.#cannotStart(result.left);
+    return !this.isStopped;
+  }
+
+  #recovered(start: NodeStart<T>, storage: NodeStorage<T>, recovered: Recovered<T>): void {
+    const { machine, probes, shortStart } = this.#environment;
+    probes.onRecovered?.(recovered);
+    if (!this.#passed(recovered.kept)) return;
+    const kept = recovered.kept.right;
+    const { store, gate, recoveredClock } = kept;
+    const { disk, directory } = storage.parts;
+    this.#kept = kept;
+    // A directory with a cluster ID stays unchanged for now, because the peers may turn out to be another cluster.
+    if (store.birth === null && !this.#passed(kept.begin())) return;
+    if (shortStart === undefined) {
+      const problem = this.#storageProblem(start, storage, store.birth);
+      if (problem !== undefined) this.#cannotStart(problem);
+      this.#clock = new DurableClock({ machine, disk, directory, life: store.life, recovered: recoveredClock, gate });
+    } else {
+      if (store.birth === null && shortStart.guardedAs !== undefined) store.take(shortStart.guardedAs);
+      this.#beginWal();
+    }
+    if (!this.isStopped) this.#resume(start, recovered.state);
+  }
+
+  #storageProblem({ joins }: NodeStart<T>, storage: NodeStorage<T>, birth: Birth | null): string | undefined {
+    if (birth !== null) return storage.writeProblem?.();
+    if (joins || !isNewAmong(this.#setup.cluster.nodes, this.#me)) return undefined;
+    return 'it is not a founding node, and has no state. Start it with --join, and then run ironkeel member add unless it is already a member';
+  }
+
+  #beginWal(): void {
+    const kept = this.#kept;
+    if (kept === undefined || !this.#passed(this.#recovery?.guard?.begin(kept) ?? kept.begin())) return;
+    this.#environment.probes.onWalBegun?.(kept);
+    const { recoveredVersion: from, writtenVersion: to } = kept.store;
+    if (from !== undefined && from < to) this.#listener.onMigrated?.({ from, to });
+    this.#witness.report();
+  }
+
+  /** Brings the host into the recovered state, and begins to enter the cluster. */
+  #resume(start: NodeStart<T>, state: T['state'] | undefined): void {
+    const { machine, openJournal, shortStart } = this.#environment;
+    const kept = this.#kept;
+    this.#startHost(state);
+    if (this.isStopped) return;
+    const journal = openJournal?.(kept) ?? E.right(undefined);
+    if (!this.#passed(journal)) return;
+    this.#journal = journal.right;
+    if (kept !== undefined && this.#recovery?.isRenewed === true) this.#journal?.returned(kept.store.life);
+    this.#phase = 'entering';
+    const time = shortStart?.time(kept) ?? machine.timeAt(0);
+    if (shortStart === undefined) this.#watchCluster(start);
+    else this.#loop = this.#newLoop(time);
+    // The log of a cluster that was restored from a snapshot starts from that state, also for a node that joins it.
+    const isRestored =
+      start.joins && start.storage?.mayRejoin === true && kept && restoredFrom(kept.store) !== undefined;
+    if (shortStart?.bootstraps === false) this.#run(undefined);
+    else this.#enter(start, time, isRestored ? state : undefined);
+    this.#listener.onRecovered?.((kept?.store.birth ?? null) !== null);
+  }
+
+  #startHost(state: T['state'] | undefined): void {
+    const { judge } = this;
+    const started = judge.start(state);
+    if (E.isLeft(started)) {
+      // A wrong initial state is always fatal: the node holds no data yet that the protocol could keep serving.
+      const goesOn = state !== undefined && this.#setup.allowsUnderstudy && this.#takeOver(started.left, state);
+      this.#refused(started.left, goesOn);
+    } else if (started.right === 'no restore') {
+      // Leaving out `restore` is allowed, so this is no violation and does not stop the node.
+      if (this.#takeOver(noRestore, state)) this.#listener.onNoRestore?.();
+      else this.#cannotStart(noRestore.rule);
+    }
+  }
+
+  /** The only way in which the protocol replaces host code. Returns whether it could. */
+  #takeOver({ code, rule }: Pick<Violation, 'code' | 'rule'>, state: T['state'] | undefined): boolean {
+    if (state === undefined || !this.judge.runProtocolFrom(state)) return false;
+    this.#understudy = {
+      code: code.slice(0, violationMax.code),
+      rule: rule.slice(0, violationMax.rule),
+      sinceMs: Math.max(0, this.#environment.machine.read().dateMs),
+    };
+    this.#publishUnderstudy();
+    return true;
+  }
+
+  #publishUnderstudy(): void {
+    if (this.#understudy === undefined || this.#participation === undefined) return;
+    this.#participation.understudy = this.#understudy;
+  }
+
+  #watchCluster({ holdVersion }: NodeStart<T>): void {
+    const { definition, judge } = this.#setup;
+    const { transport, timers, askPeriodMs, draw, probes } = this.#environment;
+    const listener = this.#listener;
+    const store = this.#kept?.store;
+    const activeInHost = hostGuard(listener.onHostThrew)(() => definition.activeVersion?.(judge.host), undefined);
+    this.#versions = new NodeVersions({
+      definition,
+      environment: this.#environment,
+      store,
+      holdVersion,
+      listener,
+      contacts: this.#contacts,
+      members: () => this.members,
+      active: () => (judge.state === undefined ? activeInHost() : definition.versions?.switchover?.active(judge.state)),
+      offer: (message) => {
+        const packet = { source: versionSource, target: this.#me, message };
+        probes.onInput?.(packet);
+        this.receiveInput(packet);
+      },
+      onDiskFailure: (error) => this.diskFailed(error),
+    });
+    // Without a door, a reply to the version input would be sent to the network.
+    if (definition.versions?.switchover !== undefined) this.openDoor(versionSource, () => undefined);
+    this.#memberWatch = new MemberWatch(judge, this.#environment, listener);
+    this.#peers = new PeerWatch(transport, draw(), store?.birth?.id, listener.onOtherBirth);
+    // Among the members of another cluster, the node would wait forever without learning why.
+    if (store?.birth != null) this.#stopAsking = every(timers, 2 * askPeriodMs, () => this.askPeers());
+  }
+
+  #enter({ mayRejoin, hasLostState }: NodeStart<T>, time: LoopTime, origin: T['state'] | undefined): void {
+    const { definition, cluster, terms } = this.#setup;
+    const { transport, draw } = this.#environment;
+    const store = this.#kept?.store;
+    const { life = draw(), birth = null } = store ?? {};
+    const isNewIncarnation = ({ lives }: Birth): boolean => lives[this.#contacts.indexOf(this.#me)] !== life;
+    this.#participation = participationOf({
+      environment: this.#environment,
+      time,
+      nodes: cluster.nodes,
+      transport: {
+        me: transport.me,
+        counters: transport.counters,
+        onAside: (callback) => {
+          this.#toParticipation = callback;
+        },
+        sendAside: (target, bytes) => transport.sendAside(target, bytes),
+        enter: (standing) => this.#speakAs(standing),
+      },
+      terms: store?.terms ?? terms,
+      life,
+      birth,
+      letsIn: letsForgottenIn(definition),
+      returns: mayRejoin || (birth !== null && isNewIncarnation(birth)),
+      forgotten: hasLostState,
+      members: () => this.members,
+      onTake: (taken) => {
+        // The state goes to disk first. After a crash in between, the node would otherwise vote as its old incarnation.
+        if (isNewIncarnation(taken)) this.#rejoin(life, origin);
+        if (!this.isStopped) store?.take(taken);
+      },
+      onBegin: (begun) => this.#run(begun),
+      onRefused: this.#listener.onExcluded,
+      onWaiting: this.#listener.onWaiting,
+      onViolation: (violation) => this.#refused(violation),
+    });
+    this.#publishUnderstudy();
+    this.#participation.start();
+  }
+
+  #rejoin(life: number, origin: T['state'] | undefined): void {
+    const state = this.judge.rejoinState(life, origin);
+    this.#startHost(state);
+    if (this.isStopped) return;
+    this.#environment.probes.onRejoin?.(state);
+    this.#kept?.beginIn(state);
+    this.#journal?.returned(life);
+    this.#memberWatch?.rejoins();
+  }
+
+  #speakAs(standing: Standing): void {
+    if (this.isStopped) return;
+    const configuration = this.#versions?.agreed ?? standing.configuration;
+    this.#peers?.enter(standing.birth);
+    this.#environment.transport.enter({ ...standing, configuration });
+    this.#versions?.start(standing.birth);
+  }
+
+  #run(birth: Birth | undefined): void {
+    if (this.isStopped) return;
+    const { transport, probes } = this.#environment;
+    this.#stopAsking?.();
+    this.#loop ??= this.#beginLoop();
+    if (this.#loop === undefined) return;
+    this.#phase = 'running';
+    if (birth !== undefined && this.#participation !== undefined)
+      this.#memberWatch?.start(birth.id, this.#participation);
+    this.#boot();
+    transport.onMessages(this.#loop.wake);
+    this.#loop.wake();
+    probes.onRunning?.(birth);
   }
 
   /**
    * Begins the WAL and starts the clock. A new clock starts here and not with the process: a replica that had waited
    * longer for its peers would count the log's time ahead of theirs, and shorten all TTLs once it leads.
    */
-  #startClock(): E.Either<string, LoopTime> {
-    const durable = this.#durable;
-    if (durable === undefined) return E.right(realTimeAt(0));
-    const begun = durable.guard.begin(durable.kept);
-    return E.isLeft(begun) ? begun : durable.clock.start();
+  #beginLoop(): MainLoop<T['message'], T['action']> | undefined {
+    this.#beginWal();
+    if (this.isStopped) return undefined;
+    const time = this.#clock?.start() ?? E.right(this.#environment.machine.timeAt(0));
+    return this.#passed(time) ? this.#newLoop(time.right) : undefined;
   }
 
-  #return(life: number): void {
-    const state = this.#judge.returnAs(life, this.#durable?.joinsFrom);
-    this.#durable?.kept.beginIn(state);
-    this.#journal?.returned(life);
-    this.#announceReturn();
+  /** The input goes ahead of waiting packets, which would otherwise meet the last process's volatile state. */
+  #boot(): void {
+    const { transport, drawSeed, probes } = this.#environment;
+    const { protocol, codec } = this.#setup.definition.refinement;
+    const message = protocol.boot?.(drawSeed());
+    if (message === undefined) return;
+    const packet = { source: bootSource, target: this.#me, message };
+    probes.onInput?.(packet);
+    transport.inbox.putBack({ packet, bytes: codec.encode(message) });
   }
 
-  #announceReturn(): void {
-    if (!this.#hasAnnouncedReturn) this.#options.onReturning();
-    this.#hasAnnouncedReturn = true;
+  #newLoop(time: LoopTime): MainLoop<T['message'], T['action']> {
+    const { definition, judge, allowsUnderstudy } = this.#setup;
+    const { transport, probes } = this.#environment;
+    const { me, inbox } = transport;
+    const kept = this.#kept;
+    const journal = this.#journal;
+    // The WAL and the audit journal also need the host's action records.
+    const ghost = judge.compares || kept !== undefined || journal !== undefined;
+    const own: LoopParts<T['message'], T['action']> = {
+      host: { next: (io) => judge.actor.next(io), wakeAtMs: () => judge.actor.wakeAtMs() },
+      io: new PhasedStepIo({ me, inbox, codec: definition.refinement.codec, ghost, nowMs: time.nowMs }),
+      transport: this.#doors,
+      journal: this.#lastSteps,
+      time,
+      judge: (record) => judge.judge(record),
+      keep: (record) => {
+        this.#memberWatch?.look();
+        journal?.append(record);
+        kept?.keep(record);
+        this.#clock?.stepped();
+      },
+      gate: kept && (journal?.marking(kept.gate, (error) => this.diskFailed(error)) ?? kept.gate),
+      understudy: (violation) => {
+        const isReplaceable = allowsUnderstudy && judge.compares && judge.hostActs && isHostBug(violation);
+        return isReplaceable && this.#takeOver(violation, judge.state) ? parts.host : undefined;
+      },
+      onViolation: (violation) => this.#refused(violation, this.#loop?.stopped === false, this.lastSteps),
+    };
+    const parts = probes.aroundLoop?.(own) ?? own;
+    return new MainLoop(parts);
   }
 
   /** The host has resumed the old state and may have clients, so the new incarnation needs a new process. */
   #rolledBack({ mark, witness }: RollbackEvidence): void {
-    if (this.#durable === undefined) return;
-    this.#halted = true;
-    this.#participation.stop();
-    this.#versions.stop();
-    this.#witness.stop();
-    this.#node?.halt();
-    this.#durable.kept.gate.close();
-    const { finding } = this.#durable.guard.rolledBack(mark, nodeNameIn({ nodes: this.#nodes }, witness));
-    this.#endJournals('its storage was rolled back');
-    const { onStorageRolledBack = (message) => this.#diskFailed({ message }) } = this.#options;
-    onStorageRolledBack(finding);
-  }
-
-  /** After each step: the log may have let this node in, or out, or others in, or changed a parameter. */
-  #lookAtMembers(): void {
-    const { isIn, hasLeft, newcomers, parameters } = this.#judge.standing;
-    const birth = this.#returningTo;
-    if (birth !== undefined && isIn) this.#enter(birth);
-    if (newcomers !== this.#newcomers) {
-      this.#newcomers = newcomers;
-      for (const { address, key } of newcomers) this.#transport.know(address, key);
-    }
-    if (parameters !== this.#parameters) {
-      this.#parameters = parameters;
-      if (parameters !== undefined) this.#options.onParameters?.(parameters);
-    }
-    if (hasLeft && !this.#hasLeft) {
-      this.#hasLeft = true;
-      // Once the step has ended, and what it sends has left.
-      setImmediate(() => this.#options.onLeft?.());
+    const damage = this.#recovery?.guard?.rolledBack(mark, this.#nameOf(witness));
+    if (damage === undefined) return;
+    const { onStorageRolledBack } = this.#listener;
+    if (onStorageRolledBack === undefined) this.diskFailed({ message: damage.finding });
+    else {
+      this.#stop('its storage was rolled back');
+      onStorageRolledBack(damage.finding);
     }
   }
 
-  #enter(birth: number): void {
-    this.#returningTo = undefined;
-    this.#options.onBirth({ birth, life: this.#participation.life });
-  }
-
-  #understudyFor(violation: Violation): Host<T['message'], T['action']> | undefined {
-    const understudy = this.#options.understudy === true ? this.#judge.understudyFor(violation) : undefined;
-    if (understudy === undefined) return undefined;
-    const { code, rule } = violation;
-    const told = { code: code.slice(0, violationMax.code), rule: rule.slice(0, violationMax.rule) };
-    this.understudy = { ...told, sinceMs: Date.now() };
-    this.#participation.understudy = this.understudy;
-    this.isUnderstudy = true;
-    return this.#acting(understudy);
-  }
-
-  #acting(host: Host<T['message'], T['action']>): Host<T['message'], T['action']> {
-    const { times } = this.#options;
-    return times === undefined ? host : timedHost(host, times.step);
-  }
-
-  #endJournals(why: string): void {
-    this.#journal?.end(why);
-    this.#durable?.kept.end(why);
-  }
-
-  #diskFailed({ message }: Pick<Error, 'message'>): void {
-    this.#node?.halt();
-    const rule = 'a step is on the disk before its packets leave';
-    this.#refused({ code: 'JOURNAL_NOT_WRITTEN', rule, evidence: { message } }, this.#node?.steps ?? 0, []);
-  }
-
-  #refused(violation: Violation, step: number, steps: readonly StepRecord<T['action']>[], goesOn = false): void {
+  #refused(violation: Violation, goesOn = false, steps: readonly StepRecord<T['action']>[] = []): void {
+    const step = this.steps;
     this.#violations++;
-    if (!goesOn) {
-      this.#participation.stop();
-      this.#versions.stop();
-      this.#witness.stop();
-      this.#durable?.guard.close();
-      // What a disk holds that failed once is unknown: nothing is written there any more, nor leaves what waits for it.
-      this.#durable?.kept.gate.close();
-      if (violation.code !== 'JOURNAL_NOT_WRITTEN') this.#endJournals(`step ${step} was refused`);
-    }
-    this.#options.onRefused({
-      violation,
-      step,
-      goesOn,
-      trace: () => (this.#node === undefined ? undefined : this.#judge.traceOf(violation, steps)),
-    });
+    if (!goesOn) this.#stop(violation.code === 'JOURNAL_NOT_WRITTEN' ? undefined : `step ${step} was refused`);
+    const trace = (): string | undefined =>
+      step === 0 ? undefined : this.judge.traceOf(this.#setup.cluster, violation, steps);
+    this.#listener.onRefused({ violation, step, goesOn, trace });
   }
 }

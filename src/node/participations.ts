@@ -1,21 +1,21 @@
-/** How a node of `serve` finds out what it takes part in: with its cluster's birth, or later. */
+/** Chooses how a node enters its cluster: through the founders' bootstrap, or by asking a running member. */
 import type { AsideTransport } from '../birth/aside-lane.js';
-import { drawNumber } from '../birth/draw.js';
 import type { Refusal } from '../birth/host.js';
 import type { Birth, Term } from '../birth/messages.js';
 import { Newcomer } from '../birth/newcomer.js';
 import { Participation, type Waiting } from '../birth/participation.js';
-import { realTime } from '../host/real-time.js';
-import { wireVersion } from '../network/frame.js';
+import type { LoopTime } from '../host/main-loop.js';
 import { type ClusterNode, foundersOf } from '../refinement/definition.js';
+import type { HostTypes } from '../refinement/system-types.js';
 import type { Violation } from '../spec/check.js';
 import type { EndPoint } from '../spec/endpoint.js';
-
-/** How often a node asks what the others take part in. */
-const askPeriodMs = 100;
+import type { Environment } from './environment.js';
+import { isNewAmong } from './rejoin-rules.js';
 
 /** What it needs. */
-export interface ParticipationParts {
+export interface ParticipationParts<T extends HostTypes> {
+  readonly environment: Environment<T>;
+  readonly time: LoopTime;
   readonly nodes: readonly ClusterNode[];
   readonly transport: AsideTransport;
   readonly terms: readonly Term[];
@@ -26,8 +26,8 @@ export interface ParticipationParts {
   /** Whether the node takes part without what it promised in a life before. */
   readonly returns: boolean;
   readonly forgotten: boolean;
-  /** The members, as the node's system knew them when it ended; `undefined` where they never change. */
-  readonly members: readonly EndPoint[] | undefined;
+  /** The members in the recovered state. */
+  readonly members: () => readonly EndPoint[];
   readonly onTake: (birth: Birth) => void;
   readonly onBegin: (birth: Birth) => void;
   readonly onRefused: (refusal: Refusal) => void;
@@ -36,14 +36,15 @@ export interface ParticipationParts {
 }
 
 /** The way of the node of `transport` into its cluster. Nothing is asked before `start`. */
-export const participationOf = (parts: ParticipationParts): Participation | Newcomer => {
-  const { nodes, transport, terms, life, birth, letsIn, returns, forgotten, members, ...told } = parts;
-  const common = { transport, time: realTime, draw: drawNumber, ...told };
-  const isNew = nodes.some(({ address, joined }) => address === transport.me && joined === true);
+export const participationOf = <T extends HostTypes>(parts: ParticipationParts<T>): Participation | Newcomer => {
+  const { environment, nodes, transport, terms, life, birth, letsIn, returns, forgotten, members, ...told } = parts;
+  const { draw, askPeriodMs, wireVersion, shortStart } = environment;
+  const common = { transport, draw, ...told };
+  const isNew = isNewAmong(nodes, transport.me);
   const founders = foundersOf(nodes).map(({ address }) => address);
-  const someLeft = members !== undefined && founders.some((founder) => !members.includes(founder));
+  const someLeft = (): boolean => founders.some((founder) => !members().includes(founder));
   // The cluster was born before, and those with which it began may all have left since.
-  if (isNew || (letsIn && forgotten) || (birth !== null && (letsIn || someLeft)))
+  if (isNew || (letsIn && forgotten) || (birth !== null && shortStart === undefined && (letsIn || someLeft())))
     return new Newcomer({
       ...{ ...common, terms, life, birth, askPeriodMs },
       contacts: nodes.map(({ address }) => address),
@@ -57,7 +58,7 @@ export const participationOf = (parts: ParticipationParts): Participation | Newc
       ...{ terms, life, birth, returns, forgotten, askPeriodMs },
       oldest: wireVersion,
       newest: wireVersion,
-      question: drawNumber(),
+      question: draw(),
     },
     thoroughness: 'full',
     hearsAllLives: letsIn,

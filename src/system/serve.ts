@@ -6,7 +6,6 @@ import type { OpenDoor } from '../client/gateway-sessions.js';
 import type { RespStore } from '../gateway/store.js';
 import { type HostGuard, hostGuard } from '../node/host-guard.js';
 import type { VersionStatus } from '../node/node-versions.js';
-import type { ServeOptions } from '../node/serve-options.js';
 import type { SystemDefinition } from '../refinement/definition.js';
 import type { NodeHealth } from '../refinement/health.js';
 import type { HostTypes } from '../refinement/system-types.js';
@@ -14,9 +13,11 @@ import type { Check } from '../spec/check.js';
 import type { EndPoint } from '../spec/endpoint.js';
 import { E } from '../spec/prelude.js';
 import type { ClusterConfig, SystemShape } from './cluster-file/cluster-file.js';
+import type { ServeOptions } from './serve-options.js';
 
+export type { RefusedStep, TakenPart } from '../node/node-events.js';
 export type { CheckLevel } from '../node/node-judge.js';
-export { InitViolation, type RefusedStep, type ServeOptions, type TakenPart } from '../node/serve-options.js';
+export { InitViolation, type ServeOptions } from './serve-options.js';
 
 /** What a node counted so far. */
 export interface NodeStats {
@@ -107,46 +108,48 @@ export const serveNode = async <T extends HostTypes>(
   gateway: GatewayParts<T> | undefined,
 ): Promise<E.Either<string, ServedNode>> => {
   // Loaded here, because clients and checkers import this module with their system but never run a node.
-  const { ServedHost } = await import('../node/node.js');
-  const started = await ServedHost.start(definition, shape, config, options);
+  const { startRealNode } = await import('./real-node.js');
+  const started = await startRealNode(definition, shape, config, options);
   if (E.isLeft(started)) return started;
-  const served = started.right;
-  const { constants, host } = served;
-  const { me } = options;
-  const openDoor: OpenDoor<T['message']> = (client, listener) => served.node.openDoor(client, listener);
+  const { node, constants, transport, close } = started.right;
+  const { judge } = node;
   const guard = hostGuard(options.onHostThrew);
-  const counters = guard(() => definition.counters?.(host) ?? {}, {});
+  const counters = guard(() => definition.counters?.(judge.host) ?? {}, {});
   return E.right({
     ...(gateway && {
       openRespStore: (timeoutMs) =>
         gateway.open({
           config,
           constants,
-          host,
-          hostActs: () => served.hostActs,
-          state: () => served.state,
-          activeVersion: () => served.versions.active ?? 1,
+          host: judge.host,
+          hostActs: () => judge.hostActs,
+          state: () => judge.state,
+          activeVersion: () => node.versions?.active ?? 1,
           guard,
-          me,
-          openDoor,
+          me: options.me,
+          openDoor: (client, listener) => node.openDoor(client, listener),
           timeoutMs,
         }),
     }),
-    stats: () => ({ ...served.counts, cpuMs: cpuMs(), host: counters() }),
-    observed: () => ({
-      health: served.health,
-      peers: served.peers,
-      isUnderstudy: served.isUnderstudy,
-      understudy: served.understudy,
-      versions: served.versions,
+    stats: () => ({
+      steps: node.steps,
+      stepsChecked: judge.stepsChecked,
+      violations: node.violations,
+      network: { ...transport.counters },
+      cpuMs: cpuMs(),
+      host: counters(),
     }),
-    askPeers: () => served.askPeers(),
-    handOver: () => served.handOver(),
-    turnClientsAway: () => served.turnClientsAway(),
-    get owes() {
-      return served.owes;
+    observed: () => {
+      const { health, peers, understudy, versions } = node;
+      return { health, peers, isUnderstudy: understudy !== undefined, understudy, ...(versions && { versions }) };
     },
-    halt: () => served.halt(),
-    close: () => served.close(),
+    askPeers: () => node.askPeers(),
+    handOver: () => node.handOver(),
+    turnClientsAway: () => transport.turnClientsAway(),
+    get owes() {
+      return node.owes;
+    },
+    halt: () => node.halt(),
+    close,
   });
 };

@@ -2,37 +2,31 @@ import { expect, test } from 'vitest';
 import type { AsideTransport } from '../../src/birth/aside-lane.js';
 import { type BirthMessage, birthCodec } from '../../src/birth/messages.js';
 import { PeerWatch } from '../../src/birth/peer-watch.js';
-import { newCounters } from '../../src/network/counters.js';
 import { type EndPoint, endPoint } from '../../src/spec/endpoint.js';
 import { E } from '../../src/spec/prelude.js';
 
-const [me, b, c] = ['127.0.0.1:1', '127.0.0.1:2', '127.0.0.1:3'].map(endPoint) as [EndPoint, EndPoint, EndPoint];
+const [b, c] = ['127.0.0.1:2', '127.0.0.1:3'].map(endPoint) as [EndPoint, EndPoint];
 
 const watched = () => {
   const sent: { readonly target: EndPoint; readonly message: BirthMessage }[] = [];
   const passed: EndPoint[] = [];
-  let hear: (source: EndPoint, bytes: Uint8Array) => void = () => undefined;
-  const transport: AsideTransport = {
-    me,
-    counters: newCounters(),
-    onAside: (callback) => {
-      hear = callback;
-    },
+  const transport: Pick<AsideTransport, 'sendAside'> = {
     sendAside: (target, bytes) => {
       const message = birthCodec.decode(bytes);
       if (E.isRight(message)) sent.push({ target, message: message.right });
     },
-    enter: () => undefined,
   };
   const apart: (readonly EndPoint[])[] = [];
   const watch = new PeerWatch(transport, 100, 1, (members) => apart.push(members));
-  watch.transport.onAside((source) => passed.push(source));
+  const hear = (source: EndPoint, bytes: Uint8Array): void => {
+    if (!watch.receive(source, bytes)) passed.push(source);
+  };
   const answer = (source: EndPoint, question: number, understudy = false, birth = 1): void => {
     const why = understudy ? { code: 'X', rule: 'x', sinceMs: 1 } : null;
     const told = { tag: 'condition', question, birth, terms: new Uint8Array(16), missing: [] } as const;
     hear(source, birthCodec.encode({ ...told, understudy: why }));
   };
-  return { watch, sent, passed, apart, answer, hear: (source: EndPoint, bytes: Uint8Array) => hear(source, bytes) };
+  return { watch, sent, passed, apart, answer, hear };
 };
 
 test('a member is there once it answers, lost after four questions without an answer, and back by the next', () => {

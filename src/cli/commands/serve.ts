@@ -244,6 +244,11 @@ class NodeLife {
 
   #storageOptions(): Partial<ServeOptions> {
     return {
+      onNoRestore: () => {
+        const message =
+          'The system has no restore function, so the protocol runs in place of the host code after this restart. Add restore to run the host code.';
+        this.#log('warn', 'noRestore', { message });
+      },
       onUnlocked: (message) => this.#log('warn', 'unlocked', { message }),
       onStorageSetAside: ({ cause, finding, directory }) => {
         const message = `${finding}. The files are now in ${directory}. The node rejoins as a new incarnation and copies the data from its peers.`;
@@ -336,8 +341,17 @@ class NodeLife {
 
   #refused({ violation, step, trace, goesOn }: RefusedStep): void {
     const then = goesOn ? '; the protocol takes over from the host code, and the node keeps serving' : '';
-    const what = `Step ${step} of node ${this.#flags.node} was refused, and none of its packets were sent${then}`;
-    this.#tell(what, violation, step, this.#saved(step, trace));
+    const { node } = this.#flags;
+    if (step === 0)
+      this.#tell(
+        `Node ${node} could not ${violation.code === 'JOURNAL_NOT_WRITTEN' ? 'store' : 'restore'} its state${then}`,
+        violation,
+        step,
+      );
+    else {
+      const what = `Step ${step} of node ${node} was refused, and none of its packets were sent${then}`;
+      this.#tell(what, violation, step, this.#saved(step, trace));
+    }
     if (goesOn) return;
     // A disk that fails is no bug of the node.
     this.#finish(violation.code === 'JOURNAL_NOT_WRITTEN' ? exitCodes.internal : exitCodes.violation);

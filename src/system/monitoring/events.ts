@@ -52,6 +52,7 @@ export interface EventFields {
   returning: Described;
   runtimeWarning: Described & { name: string; code: string | undefined };
   sessionExpired: Described & { requests: number };
+  noRestore: Described;
   stateNotWritten: Described;
   stopped: Partial<NodeStats> & { exitCode: number };
   stopping: { why: string };

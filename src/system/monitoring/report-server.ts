@@ -61,20 +61,6 @@ export class ReportServer {
     return true;
   }
 
-  /** `transport` without the messages about reports, which go to this server. */
-  around(transport: AsideTransport): AsideTransport {
-    return {
-      me: transport.me,
-      counters: transport.counters,
-      onAside: (callback) =>
-        transport.onAside((source, bytes) => {
-          if (!this.receive(source, bytes)) callback(source, bytes);
-        }),
-      sendAside: (target, bytes) => transport.sendAside(target, bytes),
-      enter: (standing) => transport.enter(standing),
-    };
-  }
-
   #keep(name: string, report: Buffer): void {
     this.#prepared.set(name, report);
     const [oldest] = this.#prepared.keys();

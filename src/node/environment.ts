@@ -1,0 +1,110 @@
+/** Everything that differs between a real node and a simulated one (docs/adr/0051-one-node.md). */
+import type { Birth } from '../birth/messages.js';
+import type { OwnProgress } from '../birth/witness.js';
+import type { JournalHeader } from '../host/journal/index.js';
+import type { LoopParts, LoopTime } from '../host/main-loop.js';
+import type { Transport } from '../network/transport.js';
+import type { HostTypes } from '../refinement/system-types.js';
+import type { Packet } from '../spec/packet.js';
+import type { E } from '../spec/prelude.js';
+import type { KeptNode, KeptParts } from '../storage/kept-node.js';
+import type { Replay } from '../storage/replay.js';
+import type { GuardParts } from '../storage/storage-guard.js';
+import type { StorageProblem } from '../storage/storage-problem.js';
+import type { AuditJournal } from './audit-journal.js';
+import type { Machine } from './machine.js';
+
+/** Timers for periodic work beside the host. */
+export type Timers = Pick<LoopTime, 'nowMs' | 'at'>;
+
+/** Calls `work` every `periodMs`, until the result is called. */
+export const every = (timers: Timers, periodMs: number, work: () => void): (() => void) => {
+  const plan = (): (() => void) =>
+    timers.at(timers.nowMs() + periodMs, () => {
+      cancel = plan();
+      work();
+    });
+  let cancel = plan();
+  return () => cancel();
+};
+
+/** A data directory, on a real or a simulated disk. */
+export interface NodeStorage<T extends HostTypes> extends Pick<GuardParts, 'mayRejoin' | 'overwrite' | 'syncDelayMs'> {
+  readonly parts: Omit<KeptParts<T>, 'keeper' | 'onFailure'>;
+  /** Whether an earlier process used the directory. Only then can the peers know of a rollback. */
+  readonly hasPast: boolean;
+  /** Loads the rules under which the WAL with this header was written. */
+  readonly loadReplay: (header: JournalHeader, done: (replay: E.Either<string, Replay>) => void) => void;
+  /** Continues the start after the peers have answered, so that an exception reaches whoever started the node. */
+  readonly proceed: (callback: () => void) => void;
+  /** Called once the directory is known to be this node's. */
+  readonly onOpened?: () => void;
+  /** Why the directory cannot be written, as far as that is known without changing it. */
+  readonly writeProblem?: () => string | undefined;
+}
+
+/** How recovery ended. */
+export interface Recovered<T extends HostTypes> {
+  /** `Left`: why the node cannot start. */
+  readonly kept: E.Either<string, KeptNode<T>>;
+  /** `undefined` if the node never took a step. */
+  readonly state: T['state'] | undefined;
+  /** What was wrong with the files that the node set aside, or refused. */
+  readonly problem?: StorageProblem;
+}
+
+/**
+ * Leaves out the stages that a simulated run does not test, which makes it cheaper. The WAL and the clock begin right
+ * after recovery, and the node neither watches its peers nor negotiates protocol versions.
+ */
+export interface ShortStart<T extends HostTypes> {
+  /** Whether the founders' bootstrap runs. Otherwise the host starts at once. */
+  readonly bootstraps: boolean;
+  /** The cluster ID under which the storage is guarded against data loss. Without it, there is no guard. */
+  readonly guardedAs: Birth | undefined;
+  /** Replaces the durable clock. */
+  readonly time: (kept: KeptNode<T> | undefined) => LoopTime;
+}
+
+/** Points at which a node can be measured or checked from outside. A probe may close the node. */
+export interface Probes<T extends HostTypes> {
+  /** The node is about to ask its peers whether they saw its WAL beyond `progress`. */
+  readonly onChecking?: (progress: OwnProgress) => void;
+  readonly onRecovered?: (recovered: Recovered<T>) => void;
+  /** The node is about to store `state` as the first state of a new incarnation. */
+  readonly onRejoin?: (state: T['state']) => void;
+  /** The state from which the node continues is durable now. */
+  readonly onWalBegun?: (kept: KeptNode<T>) => void;
+  /** Wraps the parts of the main loop. */
+  readonly aroundLoop?: (parts: LoopParts<T['message'], T['action']>) => LoopParts<T['message'], T['action']>;
+  /** The node is about to give its own protocol this input. */
+  readonly onInput?: (packet: Packet<T['message']>) => void;
+  /** The node is about to use this protocol version. */
+  readonly onAgreed?: (version: number) => void;
+  /** The host's first step is scheduled. `birth` is absent without a bootstrap. */
+  readonly onRunning?: (birth: Birth | undefined) => void;
+}
+
+/** What a node runs on. */
+export interface Environment<T extends HostTypes> {
+  /** Its owner passes the aside messages to `Node.receiveAside`, and closes it. */
+  readonly transport: Transport<T['message']>;
+  /** The wire version that the node offers in the bootstrap. */
+  readonly wireVersion: number;
+  readonly machine: Machine;
+  readonly timers: Timers;
+  /** The time between two questions to the peers. The node's other periods are multiples of it. */
+  readonly askPeriodMs: number;
+  /** Calls back when the main loop has finished its current work. */
+  readonly afterStep: (callback: () => void) => void;
+  /** A random integer from 1 to 2^53 - 1. */
+  readonly draw: () => number;
+  /** A random integer from 0 to `seedMax`. */
+  readonly drawSeed: () => number;
+  /** How much of the last steps the node keeps for the trace of a violation. */
+  readonly trace: { readonly stepsMax: number; readonly bytesMax?: number };
+  /** Opens the audit journal, if the node writes one. */
+  readonly openJournal?: ((kept: KeptNode<T> | undefined) => E.Either<string, AuditJournal<T['action']>>) | undefined;
+  readonly shortStart?: ShortStart<T> | undefined;
+  readonly probes: Probes<T>;
+}

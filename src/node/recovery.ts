@@ -1,0 +1,130 @@
+/** Reads a node's data directory, checks it against the peers, and replaces it if it has lost data. */
+import type { RollbackEvidence, Witness } from '../birth/witness.js';
+import type { HostTypes } from '../refinement/system-types.js';
+import type { EndPoint } from '../spec/endpoint.js';
+import { E } from '../spec/prelude.js';
+import { KeptNode, type KeptParts } from '../storage/kept-node.js';
+import { NodeStore } from '../storage/node-store.js';
+import { currentReplay, type Replay } from '../storage/replay.js';
+import { type SetAside, StorageGuard } from '../storage/storage-guard.js';
+import { messageOf, type StorageProblem } from '../storage/storage-problem.js';
+import type { Environment, NodeStorage, Recovered } from './environment.js';
+
+/** What a `Recovery` needs of its node. */
+export interface RecoveryParts<T extends HostTypes> {
+  readonly storage: NodeStorage<T>;
+  readonly environment: Pick<Environment<T>, 'timers' | 'shortStart' | 'probes'>;
+  /** Recovery starts it, and the node stops it. */
+  readonly witness: Witness;
+  /** Whether the node was started with `--join`, which requires an empty directory. */
+  readonly joins: boolean;
+  readonly nameOf: (peer: EndPoint) => string;
+  /** The protocol's state while the node runs, for checkpoints. */
+  readonly currentState: () => T['state'] | undefined;
+  readonly onSetAside: (setAside: SetAside) => void;
+  readonly onFailure: (error: Error) => void;
+}
+
+type Attempted<T extends HostTypes> = (kept: E.Either<StorageProblem, KeptNode<T>>) => void;
+
+/** The recovery of one process. It does not touch the host, because the peers may still reject the state. */
+export class Recovery<T extends HostTypes> {
+  /** The node begins the WAL through it, and closes it. Only a short start has none. */
+  readonly guard: StorageGuard<T> | undefined;
+  /** Whether this process set files aside, and so is the first of a new incarnation. */
+  isRenewed = false;
+  readonly #parts: RecoveryParts<T>;
+  readonly #keptParts: KeptParts<T>;
+  #state: T['state'] | undefined;
+
+  constructor(parts: RecoveryParts<T>) {
+    const { storage, environment, currentState, onFailure } = parts;
+    const { timers, shortStart } = environment;
+    const keeper = {
+      resume: (state: T['state']): void => {
+        this.#state = state;
+      },
+      get state() {
+        return currentState();
+      },
+    };
+    const onSetAside = (setAside: SetAside): void => {
+      this.isRenewed = true;
+      parts.onSetAside(setAside);
+    };
+    this.#parts = parts;
+    this.#keptParts = { ...storage.parts, keeper, onFailure };
+    const isGuarded = shortStart === undefined || shortStart.guardedAs !== undefined;
+    this.guard = isGuarded ? new StorageGuard(this.#keptParts, { ...storage, time: timers, onSetAside }) : undefined;
+  }
+
+  /** The state that was read, until recovery has ended. */
+  get state(): T['state'] | undefined {
+    return this.#state;
+  }
+
+  /** Calls `done` once, unless the witness is stopped first. An intact directory stays as it is. */
+  run(done: (recovered: Recovered<T>) => void): void {
+    const finish = (kept: E.Either<StorageProblem, KeptNode<T>>, problem?: StorageProblem): void => {
+      const state = this.#state;
+      // This object lives as long as the node, and the state may be large.
+      this.#state = undefined;
+      done({ kept: E.mapLeft(messageOf)(kept), state, ...(problem !== undefined && { problem }) });
+    };
+    this.#attempt(this.#parts.storage.hasPast, (kept) => {
+      if (E.isRight(kept) || this.guard === undefined) return finish(kept);
+      const setAside = this.guard.setAside(kept.left);
+      if (E.isLeft(setAside)) finish(setAside, kept.left);
+      else this.#attempt(false, (renewed) => finish(renewed, kept.left));
+    });
+  }
+
+  #attempt(waitsForPeers: boolean, done: Attempted<T>): void {
+    const parts = this.#keptParts;
+    const opened = this.#open();
+    if (E.isLeft(opened)) {
+      done(opened);
+      return;
+    }
+    const store = opened.right;
+    const resume = (replay: E.Either<StorageProblem, Replay>): void => {
+      if (E.isLeft(replay)) done(replay);
+      else if (this.guard === undefined) done(KeptNode.resume(store, parts, replay.right));
+      else this.#askPeers(this.guard, this.guard.resume(store, replay.right), waitsForPeers, done);
+    };
+    const header = store.recordsHeader();
+    if (E.isLeft(header)) done(header);
+    else if (header.right === undefined) resume(E.right(currentReplay(parts.definition, parts.constants)));
+    else this.#parts.storage.loadReplay(header.right, resume);
+  }
+
+  #open(): E.Either<StorageProblem, NodeStore<T>> {
+    const { storage, joins } = this.#parts;
+    const store = this.guard?.open() ?? NodeStore.open(this.#keptParts);
+    if (E.isLeft(store)) return store;
+    storage.onOpened?.();
+    if (!joins || store.right.birth === null) return store;
+    return E.left(
+      `--join needs an empty data directory, but ${storage.parts.directory} holds this node's state. Start it without --join. If the node was removed from the cluster, use a new directory`,
+    );
+  }
+
+  #askPeers(
+    guard: StorageGuard<T>,
+    kept: E.Either<StorageProblem, KeptNode<T>>,
+    waitsForPeers: boolean,
+    done: Attempted<T>,
+  ): void {
+    const { storage, environment, witness, nameOf } = this.#parts;
+    const conclude = (evidence: RollbackEvidence | undefined): void =>
+      done(evidence === undefined ? kept : E.left(guard.rolledBack(evidence.mark, nameOf(evidence.witness))));
+    if (E.isRight(kept)) {
+      environment.probes.onChecking?.(guard.progress);
+      witness.start(guard.peerMarks);
+      witness.check(guard.progress, (evidence) => {
+        if (waitsForPeers) storage.proceed(() => conclude(evidence));
+      });
+    }
+    if (E.isLeft(kept) || !waitsForPeers) done(kept);
+  }
+}

@@ -1,0 +1,263 @@
+/** Starts a `Node` on this machine: its UDP socket, file system, clocks and random numbers. */
+import { randomInt } from 'node:crypto';
+import { drawNumber } from '../birth/draw.js';
+import type { Term } from '../birth/messages.js';
+import { type Disk, overwriteFile, systemDisk } from '../host/disk.js';
+import { folderProblem, restrictToOwner } from '../host/folder.js';
+import { realTime } from '../host/real-time.js';
+import { wireVersion } from '../network/frame.js';
+import { keysOfMember } from '../network/sealed/key-ring.js';
+import { openTransport, type Transport } from '../network/transport.js';
+import { wireName } from '../network/wire-name.js';
+import { AuditJournal } from '../node/audit-journal.js';
+import type { Environment, NodeStorage } from '../node/environment.js';
+import { realMachine } from '../node/machine.js';
+import { Node } from '../node/node.js';
+import { diskFailure, type NodeListener } from '../node/node-events.js';
+import { journalIdentity } from '../node/node-journal.js';
+import { NodeJudge } from '../node/node-judge.js';
+import { timed, timedDisk, timedHost } from '../node/node-times.js';
+import { canReturn, objectionToJoin } from '../node/rejoin-rules.js';
+import { letsForgottenIn, type Side, type SystemDefinition } from '../refinement/definition.js';
+import { traceBytesMax, traceStepsMax } from '../refinement/host/host-judge.js';
+import type { HostTypes } from '../refinement/system-types.js';
+import { currentVersion } from '../refinement/versions.js';
+import { seedMax } from '../spec/boot.js';
+import { E } from '../spec/prelude.js';
+import { DirectoryWatch } from '../storage/directory-watch.js';
+import { FolderLock } from '../storage/folder-lock.js';
+import { hasIdentity } from '../storage/identity.js';
+import { replayFor } from '../storage/replay.js';
+import type { ClusterConfig, SystemShape } from './cluster-file/cluster-file.js';
+import { ReportServer } from './monitoring/report-server.js';
+import { InitViolation, type ServeOptions } from './serve-options.js';
+import { termsOf } from './terms.js';
+
+/** A node that has recovered and is entering its cluster. */
+export interface RealNode<T extends HostTypes> {
+  readonly node: Node<T>;
+  /** The host's copy. */
+  readonly constants: T['constants'];
+  readonly transport: Transport<T['message']>;
+  /** Frees the address and the data directory. May be called again. */
+  readonly close: () => Promise<void>;
+}
+
+interface Request<T extends HostTypes> {
+  readonly definition: SystemDefinition<T>;
+  readonly config: ClusterConfig;
+  readonly options: ServeOptions;
+  readonly terms: readonly Term[];
+}
+
+/** Settles the start of a node. `resolve` takes the reason why it cannot start, if there is one. */
+interface Outcome {
+  readonly resolve: (problem: string | undefined) => void;
+  readonly reject: (error: unknown) => void;
+}
+
+const constantsOf = async <T extends HostTypes>(
+  { definition, config }: Request<T>,
+  side: Side,
+): Promise<T['constants']> => {
+  const constants = await definition.constantsFor(config, side);
+  if (E.isLeft(constants))
+    throw new Error(`the ${side} cannot load the constants that the host uses: ${constants.left.join()}`);
+  return constants.right;
+};
+
+/** Throws an `InitViolation`, before the node has touched its data directory. */
+const judgeFor = async <T extends HostTypes>(
+  request: Request<T>,
+  hostConstants: T['constants'],
+): Promise<NodeJudge<T>> => {
+  const { definition } = request;
+  const { me, check } = request.options;
+  const judge = new NodeJudge({
+    definition,
+    me,
+    hostConstants,
+    constants: await constantsOf(request, 'judge'),
+    thoroughness: check === 'off' ? 'off' : 'changed',
+    service: check === 'off' ? undefined : definition.service?.(await constantsOf(request, 'service')),
+  });
+  const init = judge.checkInitialState();
+  if (E.isLeft(init)) throw new InitViolation(init.left);
+  return judge;
+};
+
+const environmentOn = <T extends HostTypes>(
+  transport: Transport<T['message']>,
+  { definition, config, options: { me, journal: directory, times } }: Request<T>,
+): Environment<T> => ({
+  transport,
+  wireVersion,
+  machine: realMachine,
+  timers: realTime,
+  askPeriodMs: 100,
+  afterStep: process.nextTick,
+  draw: drawNumber,
+  drawSeed: () => randomInt(seedMax + 1),
+  trace: { stepsMax: traceStepsMax, bytesMax: traceBytesMax },
+  openJournal:
+    directory === undefined
+      ? undefined
+      : (kept) => AuditJournal.open({ config, me, directory, protocolVersion: currentVersion(definition), kept }),
+  probes: {
+    aroundLoop: (parts) =>
+      times === undefined
+        ? parts
+        : { ...parts, host: timedHost(parts.host, times.step), judge: timed(parts.judge, times.judge) },
+  },
+});
+
+const storageIn = <T extends HostTypes>(
+  disk: Disk,
+  directory: string,
+  { definition, config, options, terms }: Request<T>,
+  constants: T['constants'],
+  { reject }: Outcome,
+): NodeStorage<T> => {
+  const { me, onStateNotWritten } = options;
+  const identity = journalIdentity(config, me);
+  return {
+    parts: {
+      definition,
+      constants,
+      me,
+      terms,
+      disk,
+      directory,
+      identity,
+      owner: identity,
+      draw: drawNumber,
+      wallMs: Date.now,
+      soon: realTime.soon,
+      afterStep: queueMicrotask,
+      waits: true,
+      onStateNotWritten,
+    },
+    mayRejoin: letsForgottenIn(definition) && canReturn(definition, config, { ...options, join: true }),
+    overwrite: overwriteFile,
+    hasPast: hasIdentity(disk, directory),
+    loadReplay: (header, done) => void replayFor(definition, directory, header).then(done).catch(reject),
+    proceed: (callback) => void Promise.resolve().then(callback).catch(reject),
+    // An operator or an earlier release may have created the directory with wider permissions.
+    onOpened: () => restrictToOwner(directory),
+    writeProblem: () => {
+      const problem = folderProblem(directory);
+      return problem && `its data directory ${directory} cannot be written: ${problem}`;
+    },
+  };
+};
+
+/** Until the node has recovered, a failure is the outcome of its start. Later ones go to the caller's callbacks. */
+const listenerFor = <T extends HostTypes>(
+  { definition, config, options }: Request<T>,
+  outcome: Outcome,
+): NodeListener => {
+  let hasRecovered = false;
+  const asRefusal = (message: string): void =>
+    options.onRefused({ violation: diskFailure(message), step: 0, goesOn: false, trace: () => undefined });
+  return {
+    ...options,
+    onRecovered: (isRestart) => {
+      hasRecovered = true;
+      options.onRecovered?.(isRestart);
+      outcome.resolve(undefined);
+    },
+    onCannotStart: (why) => {
+      if (hasRecovered) setImmediate(options.onFolderFault ?? asRefusal, why);
+      else outcome.resolve(why);
+    },
+    onRefused: (refused) => {
+      if (hasRecovered || refused.goesOn) options.onRefused(refused);
+      else outcome.reject(new InitViolation(refused.violation));
+    },
+    onExcluded: (refusal) => options.onExcluded(refusal, canReturn(definition, config, { ...options, join: true })),
+  };
+};
+
+/**
+ * Opens the node's socket and recovers its data. `Left`: why it cannot start. Throws an `InitViolation` if the host's
+ * first state is not the protocol's, and the protocol may not take over.
+ */
+export const startRealNode = async <T extends HostTypes>(
+  definition: SystemDefinition<T>,
+  shape: SystemShape,
+  // Only the transport gets the secret key.
+  { keys, ...config }: ClusterConfig,
+  options: ServeOptions,
+): Promise<E.Either<string, RealNode<T>>> => {
+  const { me, dataDir, times, holdVersion, join: joins = false } = options;
+  const loaded = await definition.constantsFor(config, 'host');
+  if (E.isLeft(loaded)) return E.left(loaded.left.join('; '));
+  const constants = loaded.right;
+  const terms = termsOf(config, shape, definition.agreed(constants));
+  const request = { definition, config, options, terms };
+  let node: Node<T> | undefined;
+  let watch: DirectoryWatch | undefined;
+  const known = [...config.nodes.map(({ address }) => address), ...(config.administrators ?? [])];
+  const opened = await openTransport({
+    bind: me,
+    names: { ...options.names, known, members: () => node?.members ?? [] },
+    clusterName: wireName(config.cluster, definition.wireName ?? definition.name),
+    codec: definition.refinement.codec,
+    ...config.network,
+    // Grows from one incarnation to the next, by more than a node can chunk in between.
+    messageIdBase: Date.now() * 16,
+    nowMs: realTime.nowMs,
+    member: true,
+    keys: keys && keysOfMember(keys),
+    openerOf: definition.openerOf,
+    onOtherBuild: options.onOtherBuild,
+    ...(options.dgram && { dgram: options.dgram }),
+  });
+  if (E.isLeft(opened)) return opened;
+  const transport = opened.right;
+  const reports = new ReportServer(transport, { ...config, ...(keys && { keys }) }, options.report);
+  transport.onAside((source, bytes) => reports.receive(source, bytes) || node?.receiveAside(source, bytes));
+  const lock = new FolderLock(options.onUnlocked);
+  const close = async (): Promise<void> => {
+    node?.close();
+    watch?.stop();
+    await transport.close();
+    lock.release();
+  };
+
+  const recover = async (): Promise<E.Either<string, Node<T>>> => {
+    const objection = (await options.objection()) ?? objectionToJoin(definition, config, options);
+    const mayRejoin = canReturn(definition, config, options);
+    if (objection !== undefined && !(letsForgottenIn(definition) && mayRejoin)) return E.left(objection);
+    const judge = await judgeFor(request, constants);
+    if (dataDir !== undefined && !lock.take(dataDir))
+      return E.left(
+        `its data directory ${dataDir} is in use by another process. Stop that process, or choose another directory`,
+      );
+    return new Promise((resolve, reject) => {
+      const outcome: Outcome = { resolve: (why) => resolve(why === undefined ? E.right(made) : E.left(why)), reject };
+      const setup = { definition, cluster: config, terms, judge, allowsUnderstudy: options.understudy === true };
+      const made = new Node(setup, environmentOn(transport, request), listenerFor(request, outcome));
+      node = made;
+      let storage: NodeStorage<T> | undefined;
+      if (dataDir !== undefined) {
+        watch = new DirectoryWatch(times ? timedDisk(times.sync) : systemDisk, dataDir, (error) =>
+          made.diskFailed(error),
+        );
+        storage = storageIn(watch.disk, dataDir, request, judge.constants, outcome);
+      }
+      made.start({ storage, joins, hasLostState: objection !== undefined || joins, mayRejoin, holdVersion });
+    });
+  };
+
+  const recovered = await recover().catch(async (error: unknown) => {
+    await close();
+    throw error;
+  });
+  if (E.isLeft(recovered)) {
+    await close();
+    return recovered;
+  }
+  watch?.start();
+  return E.right({ node: recovered.right, constants, transport, close });
+};
