@@ -59,7 +59,8 @@ const simulationOf = async (number, runner = 'host') => {
  */
 const runOf = async (simulation, seed) => {
   const { faultsFor } = await import(hrefOf('src/cli/commands/simulate/flags.js'));
-  const options = { seed, steps: setup.steps, faults: faultsFor({}, simulation.claims), nodes: undefined };
+  const { selectFaults } = await import(hrefOf('src/checks/simulator/faults/faults.js'));
+  const options = { seed, steps: setup.steps, ...selectFaults(faultsFor({}, simulation.claims)), nodes: undefined };
   for (let stepMsMax = 20_000; ; stepMsMax *= 4) {
     alive();
     const begunMs = cpuMs();

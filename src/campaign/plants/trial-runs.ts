@@ -2,7 +2,7 @@
 
 import type { Hunt } from '../../checks/plants/plant.js';
 import type { Simulation } from '../../checks/simulator/campaign/simulation.js';
-import { type FaultName, faultNames } from '../../checks/simulator/faults/faults.js';
+import { type AnyFaultName, allFaultNames, selectFaults } from '../../checks/simulator/faults/faults.js';
 import { safeFaults } from '../../checks/simulator/faults/faults-of-network.js';
 import { Guide } from '../../checks/simulator/guidance/guide.js';
 import type { RunOptions, RunResult } from '../../checks/simulator/run-result.js';
@@ -14,18 +14,20 @@ import { type Catch, isCaughtBy, type SeedScope, type SystemRegistry, type Trial
 /** A run of this many steps costs less than starting its process, so a shorter one is not worth looking for. */
 const cheapSteps = 1000;
 
-const faultNamed = (name: string): FaultName => {
-  const fault = faultNames.find((known) => known === name);
+const faultNamed = (name: string): AnyFaultName => {
+  const fault = allFaultNames.find((known) => known === name);
   if (fault === undefined)
-    throw new Error(`hunt.faults names the unknown fault "${name}": choose from ${faultNames.join(', ')}`);
+    throw new Error(`hunt.faults names the unknown fault "${name}": choose from ${allFaultNames.join(', ')}`);
   return fault;
 };
 
 const runOf = (hunt: Hunt, { claims }: Simulation, scope: SeedScope): Omit<RunOptions, 'seed'> => ({
   steps: hunt.steps,
   nodes: hunt.nodes,
-  faults: (hunt.faults?.map(faultNamed) ?? safeFaults(claims, faultNames)).filter(
-    (fault) => faultNames.indexOf(fault) < scope.faultKinds,
+  ...selectFaults(
+    (hunt.faults?.map(faultNamed) ?? safeFaults(claims, allFaultNames)).filter(
+      (fault) => allFaultNames.indexOf(fault) < scope.faultKinds,
+    ),
   ),
   holdVersion: scope.protocolVersion,
   ...withAliases(hunt),
@@ -99,7 +101,7 @@ export const runTrial = async (trial: Trial): Promise<TrialResult> => {
     trial.steering,
   );
   const scope = trial.scope ?? {
-    faultKinds: faultNames.length,
+    faultKinds: allFaultNames.length,
     protocolVersion: simulation.protocolVersion ?? baseVersion,
   };
   const before = trial.selfTests === 'first' ? await runSelfTests(simulation, scope) : undefined;

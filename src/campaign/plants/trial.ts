@@ -11,7 +11,7 @@ import type { System } from '../../system/define-system.js';
  * so a replay leaves out whatever was added since.
  */
 export interface SeedScope {
-  /** How many kinds of fault existed. New kinds are appended to `faultNames`. */
+  /** How many kinds of fault existed. New kinds are appended to `allFaultNames`. */
   readonly faultKinds: number;
   /** The system's protocol version. */
   readonly protocolVersion: number;

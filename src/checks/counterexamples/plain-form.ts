@@ -5,7 +5,7 @@ import { fromPlain, toPlain } from '../../refinement/values/index.js';
 import { baseVersion } from '../../refinement/versions.js';
 import type { EndPoint } from '../../spec/endpoint.js';
 import { E } from '../../spec/prelude.js';
-import { type FaultName, faultNames } from '../simulator/faults/faults.js';
+import { type AnyFaultName, allFaultNames, selectedFaults, selectFaults } from '../simulator/faults/faults.js';
 import type { Found, RunOptions } from '../simulator/run-result.js';
 import { type SystemOptions, splitAliases } from '../simulator/system-options.js';
 import {
@@ -24,7 +24,7 @@ export const headOf = (
   plant: string | undefined,
   protocolVersion: number = baseVersion,
 ): Pick<Counterexample, 'format' | 'version' | 'system' | 'plant' | 'run'> => {
-  const { seed, steps, simulatedMs = null, faults, nodes = null, rate = null, clients = null, requests = null } = run;
+  const { seed, steps, simulatedMs = null, nodes = null, rate = null, clients = null, requests = null } = run;
   const { aliases, others } = splitAliases(run);
   const hasOthers = Object.keys(others).length > 0;
   // The digest is computed over what JSON keeps of the values.
@@ -40,7 +40,18 @@ export const headOf = (
     version: Object.keys(added).length > 0 ? counterexampleVersionWithOptions : counterexampleVersion,
     system,
     plant: plant ?? null,
-    run: { seed, steps, simulatedMs, faults: [...faults], nodes, rate, clients, requests, ...aliases, ...added },
+    run: {
+      seed,
+      steps,
+      simulatedMs,
+      faults: [...selectedFaults(run)],
+      nodes,
+      rate,
+      clients,
+      requests,
+      ...aliases,
+      ...added,
+    },
   };
 };
 
@@ -111,7 +122,7 @@ const encoded = <M>(message: unknown, codec: Codec<M>): E.Either<string, Uint8Ar
 
 /** The run again. `Left`: a fault that is not known here. */
 export const runOptionsOf = (run: Counterexample['run']): E.Either<string, RunOptions> => {
-  const known = (name: string): name is FaultName => (faultNames as readonly string[]).includes(name);
+  const known = (name: string): name is AnyFaultName => (allFaultNames as readonly string[]).includes(name);
   const unknown = [...run.faults, ...Object.keys(run.strengths ?? {})].find((name) => !known(name));
   if (unknown !== undefined) return E.left(`the run uses the unknown fault ${JSON.stringify(unknown)}`);
   const { seed, steps, simulatedMs, nodes, rate, clients, requests } = run;
@@ -119,7 +130,7 @@ export const runOptionsOf = (run: Counterexample['run']): E.Either<string, RunOp
     seed,
     steps,
     simulatedMs: simulatedMs ?? undefined,
-    faults: run.faults.filter(known),
+    ...selectFaults(run.faults.filter(known)),
     nodes: nodes ?? undefined,
     rate: rate ?? undefined,
     clients: clients ?? undefined,

@@ -2,6 +2,7 @@
  * Smaller runs with the same violation, for violations of the whole run: no progress after the faults heal. What is
  * left out is an option of the run, so each attempt is a run like any other, judged to its end.
  */
+import { type AnyFaultName, selectedFaults, selectFaults } from '../simulator/faults/faults.js';
 import type { Found, RunOptions } from '../simulator/run-result.js';
 
 /** Runs a seed; what it found. */
@@ -90,13 +91,14 @@ class RunSearch {
 
   /** None, or one alone; else each of them left out. */
   async #fewerFaults(): Promise<void> {
-    const { faults } = this.#best;
+    const faults = selectedFaults(this.#best);
+    const tryWith = (names: readonly AnyFaultName[]): Promise<boolean> =>
+      this.#try({ ...this.#best, reboots: undefined, ...selectFaults(names) });
     // Trying no faults again would count as progress, and the search would go on until its time limit.
     if (faults.length === 0) return;
     for (const alone of faults.length > 1 ? [[], ...faults.map((fault) => [fault])] : [[]])
-      if (await this.#try({ ...this.#best, faults: alone })) return;
-    for (const fault of faults)
-      await this.#try({ ...this.#best, faults: this.#best.faults.filter((f) => f !== fault) });
+      if (await tryWith(alone)) return;
+    for (const fault of faults) await tryWith(selectedFaults(this.#best).filter((f) => f !== fault));
   }
 
   async #fewer(what: 'nodes' | 'clients' | 'requests', counts: readonly number[]): Promise<void> {

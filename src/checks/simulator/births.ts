@@ -25,6 +25,7 @@ export class Births {
   readonly #letsIn: boolean;
   readonly #nodeAt: (host: EndPoint) => LivingNode | undefined;
   #served: Birth | undefined;
+  readonly #entered = new Set<EndPoint>();
   readonly #lives = new Map<EndPoint, number>();
   /** Those that take part in a later life than that of the birth; `true`: the others count on them. */
   readonly #returned = new Map<EndPoint, boolean>();
@@ -48,6 +49,7 @@ export class Births {
       return violated('INVARIANT', rule, { host, life, birth, served, before: this.#lives.get(host) });
     }
     this.#served = served;
+    this.#entered.add(host);
     if (!isMember) this.#returned.set(host, false);
     this.#lives.set(host, birth.lives[this.#hosts.indexOf(host)] as number);
     return holds;
@@ -112,6 +114,11 @@ export class Births {
   canSpare(host: EndPoint): boolean {
     if (this.#served === undefined || !this.#belongs(host)) return true;
     return 2 * (this.#hosts.filter((other) => this.#belongs(other)).length - 1) > this.#hosts.length;
+  }
+
+  /** Whether every host has entered the cluster at some time. */
+  get isComplete(): boolean {
+    return this.#entered.size === this.#hosts.length;
   }
 
   /** Whether anybody is served. */

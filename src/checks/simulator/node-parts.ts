@@ -13,6 +13,7 @@ import type { ConductJudge } from './conduct.js';
 import type { Random } from './random.js';
 import type { SimulatedNetwork } from './simulated-network.js';
 import type { Steering } from './steering.js';
+import type { Upgrades } from './upgrades.js';
 import type { VirtualTime } from './virtual-time.js';
 
 /** What a node is made of. */
@@ -26,15 +27,15 @@ export interface NodeParts<T extends HostTypes> {
   /** Of its transport. */
   readonly sizes: TransportSizes;
   readonly steering: Steering;
-  /**
-   * The members of the cluster, where its nodes first ask each other who takes part. Otherwise the cluster is born
-   * already, and the node begins at once.
-   */
-  readonly members?: readonly EndPoint[] | undefined;
+  readonly hosts: readonly EndPoint[];
+  /** `full` is the start of a real node. The others are short starts, with and without the founders' bootstrap. */
+  readonly start: 'full' | 'bootstrap' | 'at once';
+  /** Present if the nodes agree on protocol versions by themselves. */
+  readonly upgrades: Upgrades | undefined;
   /** Whether the node keeps its steps on a disk, and comes back by them. */
   readonly durable: boolean;
-  /** Present if disks lose durable data in this run, so that nodes guard their storage. */
-  readonly guarded?: { readonly hosts: readonly EndPoint[]; readonly onGoal: (goal: string) => void } | undefined;
+  /** Present if the nodes guard their storage against data loss. */
+  readonly guarded?: { readonly mayRejoin: boolean; readonly onGoal: (goal: string) => void } | undefined;
   /** At which calls to its disk a durable node is asked whether it would come back from there. */
   readonly crashPoints: 'all' | 'some' | 'none';
   /** Whether the judge compares all of the host's state after every step. */
@@ -45,8 +46,8 @@ export interface NodeParts<T extends HostTypes> {
   readonly onBegin: (me: EndPoint, birth: Birth) => Check;
   /** The node is about to begin in `state`, having lost its memory. */
   readonly onReturn: (me: EndPoint, state: T['state']) => void;
-  /** The node is about to receive this `boot` input. */
-  readonly onBoot: (packet: Packet<T['message']>) => void;
+  /** The node is about to receive this input from its own runtime. */
+  readonly onInput: (packet: Packet<T['message']>) => void;
   /** The node cannot take part in its life. */
   readonly onExcluded: (me: EndPoint) => void;
   /** Called with each step before it is judged. */

@@ -1,7 +1,7 @@
 /** What a simulated run is asked for, and what it answers. */
 import type { CheckKind, Violation } from '../../spec/check.js';
 import type { ExpensiveCheck } from './drawn-checks.js';
-import type { FaultName, FaultStrengths, FaultsFired } from './faults/faults.js';
+import type { FaultSelection, FaultsFired, PerFault } from './faults/faults.js';
 import type { Trigger } from './faults/triggers.js';
 import type { Coverage } from './guidance/coverage.js';
 import type { Mutation } from './guidance/mutation.js';
@@ -10,15 +10,14 @@ import type { WithSystemOptions } from './system-options.js';
 import type { Patience } from './watchdog.js';
 
 /** What a run is asked for. How long it may take changes nothing about a run that comes to its end. */
-export interface RunOptions extends Patience, WithSystemOptions {
+export interface RunOptions extends FaultSelection, Patience, WithSystemOptions {
   readonly seed: number;
   /** Host steps of the whole cluster after which the faults heal. */
   readonly steps: number;
   /** Simulated milliseconds after which the faults heal, if that comes first. */
   readonly simulatedMs?: number | undefined;
-  readonly faults: readonly FaultName[];
   /** Strengths of faults in every run, in place of those that its seed draws. */
-  readonly strengths?: Partial<FaultStrengths> | undefined;
+  readonly strengths?: Readonly<Partial<PerFault>> | undefined;
   /** Faults that follow events, in addition to those that the system declares. */
   readonly triggers?: readonly Trigger[] | undefined;
   readonly nodes: number | undefined;
@@ -67,6 +66,8 @@ export interface RunResult {
   /** Simulated milliseconds of the same. */
   readonly livenessMs: number;
   readonly faultsFired: FaultsFired;
+  /** How often the `reboot` fault struck; absent unless the run may draw it. */
+  readonly reboots?: number;
   /** Crashes of durable nodes that were tried beside the run, each at a call to the disk. */
   readonly crashPoints: number;
   /** Of the expensive checks that apply to the system, whether the run made each. */

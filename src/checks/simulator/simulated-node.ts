@@ -1,105 +1,107 @@
-/** One node of a simulation: the real host, main loop, transport and judge, on a virtual clock and network. */
+/** One process in a simulation: the `Node` that ships, on a virtual clock, network and disk, and under extra checks. */
 
-import type { Participation } from '../../birth/participation.js';
-import { DooredTransport, type DoorListener, type LocalDoor } from '../../host/doors.js';
-import { JournalWriteError } from '../../host/journal/index.js';
-import { Journal } from '../../host/journal/journal.js';
-import { type LoopTime, MainLoop } from '../../host/main-loop.js';
-import { PhasedStepIo } from '../../host/step/phased-step-io.js';
+import type { Birth } from '../../birth/messages.js';
+import type { DoorListener, LocalDoor } from '../../host/doors.js';
+import type { LoopParts } from '../../host/main-loop.js';
 import type { StepRecord } from '../../host/step/step-io.js';
+import { wireVersion } from '../../network/frame.js';
 import { openTransport, type Transport } from '../../network/transport.js';
-import { reported, stopsNode } from '../../refinement/check-kind.js';
+import type { Environment, Probes, Recovered } from '../../node/environment.js';
+import { Node } from '../../node/node.js';
+import type { NodeListener } from '../../node/node-events.js';
+import { NodeJudge } from '../../node/node-judge.js';
 import { letsForgottenIn } from '../../refinement/definition.js';
-import { HostJudge } from '../../refinement/host/host-judge.js';
 import type { Transition } from '../../refinement/host/transition.js';
 import type { HostOf, HostTypes } from '../../refinement/system-types.js';
-import { bootSource, seedMax } from '../../spec/boot.js';
-import { type Check, holds, type Violation } from '../../spec/check.js';
+import { seedMax } from '../../spec/boot.js';
+import { type Check, holds, violated } from '../../spec/check.js';
 import type { EndPoint } from '../../spec/endpoint.js';
 import type { Packet } from '../../spec/packet.js';
 import { E } from '../../spec/prelude.js';
+import type { KeptNode } from '../../storage/kept-node.js';
 import type { ConductJudge } from './conduct.js';
 import { HostGate } from './host-gate.js';
 import type { NodeParts } from './node-parts.js';
-import { participationIn } from './participation.js';
+import { ProcessTime, timersOf } from './process-time.js';
 import { Releases } from './releases.js';
 import { SimulatedClock } from './simulated-clock.js';
 import { SimulatedMachine } from './simulated-machine.js';
-import { type ProcessParts, SimulatedStore } from './storage/simulated-store.js';
+import { SimulatedStore } from './storage/simulated-store.js';
 
 /** Limits that keep a simulated node small. */
 const limits = { datagramBytesMax: 1400, inboxMessagesMax: 256, journalSteps: 32 } as const;
 
-/**
- * Time from a wish for a step to the step, at most: packets pile up meanwhile, so that macro steps of all sizes occur.
- */
-const schedulingMsMax = 3;
+/** Simulated runs are short, so a node asks its peers five times as often as a real one. */
+const askPeriodMs = 20;
 
-/** Between two moments at which a host is told that it is about to stop, where it is. */
+/** The time between two requests to transfer leadership, in runs that make them. */
 const handOverMs = 200;
+
+/** The cluster ID of a run that guards its storage but skips the bootstrap. */
+const presetBirth: Birth = { id: 1, lives: [], wire: wireVersion };
 
 /** What outlives a process. */
 interface Past<T extends HostTypes> {
   readonly clock: SimulatedClock;
   readonly machine: SimulatedMachine;
   readonly store: SimulatedStore<T> | undefined;
+  /** Whether the machine replaces one whose state was lost. */
+  readonly isReplacement: boolean;
 }
+
+type Loop<T extends HostTypes> = LoopParts<T['message'], T['action']>;
+
+const newMachine = <T extends HostTypes>(parts: NodeParts<T>, isReplacement: boolean): Past<T> => {
+  const { me, time, random, steering, guarded, onReturn } = parts;
+  // Clocks of different machines do not agree: each has its own offset.
+  const clock = new SimulatedClock(time, random.int(0, 10_000));
+  const store = parts.durable
+    ? new SimulatedStore<T>({
+        ...parts,
+        random: random.fork(),
+        withoutChecks: steering.withoutChecks ?? [],
+        wallMs: clock.nowMs,
+        guarded: guarded && { ...guarded, onRejoin: (state) => onReturn(me, state) },
+      })
+    : undefined;
+  return { clock, machine: new SimulatedMachine(clock), store, isReplacement };
+};
 
 export class SimulatedNode<T extends HostTypes> {
   readonly me: EndPoint;
   readonly clock: SimulatedClock;
   readonly machine: SimulatedMachine;
+  /** Absent for a node in memory. */
+  readonly store: SimulatedStore<T> | undefined;
   /** Lets steps and timers through while the host runs. */
   readonly gate: HostGate;
   readonly #parts: NodeParts<T>;
-  readonly #store: SimulatedStore<T> | undefined;
+  readonly #past: Past<T>;
   readonly #transport: Transport<T['message']>;
-  readonly #doors: DooredTransport<T['message']>;
-  readonly #journal: Journal<T['action']> = new Journal(limits.journalSteps);
-  #host: HostOf<T> | undefined;
-  #judge: HostJudge<T> | undefined;
-  #conduct: ConductJudge<T> | undefined;
-  #loop: MainLoop<T['message'], T['action']> | undefined;
-  #participation: Participation | undefined;
-  #busy: 'host' | 'judge' | undefined;
-  /** What the step led to that the judge passed last. */
-  #judgedNow: readonly Transition<T>[] = [];
-  #diskFailed = false;
-  /** Whether the process has yet to finish the check of its storage. */
-  #isUnchecked: boolean;
-  #protocolActs = false;
+  readonly #time: ProcessTime;
   readonly #releases = new Releases();
+  #node: Node<T>;
+  #conductJudge: ConductJudge<T> | undefined;
+  #recovered: KeptNode<T> | undefined;
+  /** The first state of a new incarnation, until the cluster's judge learns of it. */
+  #rejoinState: T['state'] | undefined;
+  /** While a refusal is reported: its step, which shows whether unauthorized input is to blame. */
+  #refusedStep: StepRecord<T['action']> | undefined;
+  #hasLoop = false;
+  #isRunning = false;
+  #diskFailed = false;
 
-  private constructor(parts: NodeParts<T>, transport: Transport<T['message']>, gate: HostGate, past?: Past<T>) {
-    const { me, time, random, definition, constants, onTransition, isJustified, crashPoints, agreedVersion } = parts;
+  private constructor(parts: NodeParts<T>, transport: Transport<T['message']>, gate: HostGate, past: Past<T>) {
+    this.me = parts.me;
     this.gate = gate;
-    // Clocks of different machines do not agree: each has its own offset.
-    const clock = past?.clock ?? new SimulatedClock(time, random.int(0, 10_000));
-    const { withoutChecks = [] } = parts.steering;
-    const storeParts = {
-      definition,
-      constants,
-      me,
-      onTransition,
-      isJustified,
-      crashPoints,
-      withoutChecks,
-      wallMs: clock.nowMs,
-      guarded: parts.guarded && {
-        onGoal: parts.guarded.onGoal,
-        onRejoin: (state: T['state']) => parts.onReturn(me, state),
-      },
-    };
-    this.clock = clock;
-    this.machine = past?.machine ?? new SimulatedMachine(clock);
-    this.#store =
-      past?.store ??
-      (parts.durable ? new SimulatedStore({ ...storeParts, agreedVersion, random: random.fork() }) : undefined);
-    this.#isUnchecked = this.#store?.defense !== undefined;
-    this.me = me;
+    this.clock = past.clock;
+    this.machine = past.machine;
+    this.store = past.store;
     this.#parts = parts;
+    this.#past = past;
     this.#transport = transport;
-    this.#doors = new DooredTransport(transport, (callback) => time.after(0, callback));
+    this.#time = new ProcessTime(parts.time, past.clock, gate, parts.random);
+    this.#node = this.#newNode();
   }
 
   /** Binds the node's socket; it takes no step before `start`. */
@@ -116,195 +118,112 @@ export class SimulatedNode<T extends HostTypes> {
       nowMs: () => parts.time.nowMs,
       after: (delayMs, callback) => parts.time.after(delayMs, () => gate.pass(callback)),
       dgram: parts.network.dgram,
-      member: parts.members !== undefined,
+      member: parts.start !== 'at once',
     });
     if (E.isLeft(transport)) throw new Error(transport.left);
-    return new SimulatedNode(parts, transport.right, gate);
+    return new SimulatedNode(parts, transport.right, gate, newMachine(parts, false));
   }
 
-  /**
-   * The host is made, HostInit is judged, then the first step is asked for. No code of the host runs before, so that
-   * whoever watches over `start` and the steps watches over all of it.
-   */
-  start(): Check {
-    if (this.#isUnchecked) return this.#checkStorage();
-    const resumed = this.#resumed();
-    if (this.#diskFailed) return holds;
-    if (E.isLeft(resumed)) return resumed;
-    const init = this.#make(resumed.right);
-    if (E.isLeft(init)) return init;
-    const { members } = this.#parts;
-    if (members === undefined) this.#begin();
-    else this.#askWhoTakesPart(members);
-    return init;
-  }
-
-  /** The check may have to wait for the peers, so its verdict goes to `onViolation`. */
-  #checkStorage(): Check {
-    const { me, guarded, onViolation } = this.#parts;
-    const process = {
-      ...this.#processParts(),
-      transport: this.#transport,
-      hosts: guarded?.hosts ?? [],
-      whenRunning: (callback: () => void) => this.gate.pass(callback),
-    };
-    this.#store?.examine(process, () => {
-      this.#isUnchecked = false;
-      const init = this.start();
-      if (E.isLeft(init)) onViolation(me, init.left, undefined);
+  /** Starts the process. No host code runs earlier, so the watchdog sees all of it. */
+  start(): void {
+    const { me, store } = this;
+    const { definition, start, upgrades, onViolation } = this.#parts;
+    const defense = store?.defense;
+    this.#transport.onAside((source, bytes) => {
+      const receive = (): void => {
+        store?.overhear(source, bytes);
+        this.#node.receiveAside(source, bytes);
+      };
+      // The witness answers at once, which a paused process must not do. The bootstrap only queues the message.
+      if (defense === undefined) receive();
+      else this.gate.pass(receive);
     });
-    return holds;
+    const readmits = letsForgottenIn(definition);
+    // As an operator would, the run passes --join until the new disk holds the cluster ID.
+    const joins = start === 'full' && readmits && this.#past.isReplacement && store?.hasClusterId === false;
+    const storage = store?.mount({
+      after: this.#time.after,
+      onViolation: (found, record) => onViolation(me, found, record),
+    });
+    const mayRejoin = joins || (readmits && store === undefined);
+    const holdVersion = upgrades?.starts(me);
+    this.#time.busyWith('judge', () =>
+      this.#node.start({ storage, joins, hasLostState: joins, mayRejoin, holdVersion }),
+    );
   }
 
-  /** Makes host, judge and loop: they go on from `state`, if there is one. */
-  #make(state: T['state'] | undefined): Check {
-    const { definition, constants, me } = this.#parts;
-    this.#busy = 'host';
-    const host = this.#firstActor(state);
-    this.#host = host;
-    this.#busy = 'judge';
-    // Where nobody goes on in a host's place, the checks of the whole cluster say what the spec does.
-    const service = this.#parts.understudies ? definition.service?.(constants) : undefined;
-    const thoroughness = this.#parts.comparesAll ? 'full' : 'changed';
-    const judge = new HostJudge(definition.refinement, constants, me, thoroughness, service);
-    if (state !== undefined) judge.resume(state);
-    this.#judge = judge;
-    this.#conduct = this.#parts.conductOf(host);
-    this.#loop = this.#loopOf(host, judge);
-    const init = this.#protocolActs ? holds : judge.compareAll(host);
-    this.#busy = undefined;
-    return init;
-  }
-
-  /**
-   * The process ended, and another one is started in its place, which remembers nothing. This one takes no further
-   * step; `start` is to be called on the other.
-   */
+  /** Kills the process. The result, which is not started yet, takes its place on an empty machine. */
   forgotten(): SimulatedNode<T> {
     return this.#successor();
   }
 
-  /**
-   * As `forgotten`, but the other one goes on from what is on this one's disk; where the power fails, that is less.
-   * `undefined`, and nothing happens, where the node has none.
-   */
+  /** Kills the process. The result will continue from its disk. `undefined`, and nothing happens, if it has no disk. */
   restarted(losesPower: boolean): SimulatedNode<T> | undefined {
-    const store = this.#store;
-    if (store === undefined) return undefined;
-    const next = this.#successor({ clock: this.clock, machine: this.machine, store });
-    if (losesPower) store.losePower();
+    if (this.store === undefined) return undefined;
+    const next = this.#successor(this.#past);
+    if (losesPower) this.store.losePower();
+    if (losesPower && this.#parts.start === 'full') this.machine.reboot(this.#parts.random.fork());
     return next;
   }
 
-  /** What it keeps on its disk, if it has one. */
-  get store(): SimulatedStore<T> | undefined {
-    return this.#store;
+  /** Shuts a running node down cleanly. The caller must restart it at once. */
+  shutDown(): void {
+    if (this.#isRunning && !this.gate.crashed) this.#report(this.#node.halt());
   }
 
   /** Whether it has stopped for good: it crashed, or its disk is damaged. */
   get isGone(): boolean {
-    return this.gate.crashed && (!this.#diskFailed || this.#store?.isSpoiled === true);
+    return this.gate.crashed && (!this.#diskFailed || this.store?.isSpoiled === true);
   }
 
-  /** Whether the process ended since its disk had failed: another one may be started. */
+  /** Whether the process ended because its disk failed. Another one may be started. */
   get diskFailed(): boolean {
     return this.#diskFailed;
   }
 
-  #successor(past?: Past<T>): SimulatedNode<T> {
-    this.#store?.end();
-    this.gate.crash();
-    this.#loop?.stop();
-    this.#participation?.stop();
-    const gate = new HostGate();
-    const { time, random } = this.#parts;
-    // Ids of large messages do not recur.
-    const transport = this.#transport.successor({
-      messageIdBase: random.int(1, 2 ** 47),
-      after: (delayMs, callback) => time.after(delayMs, () => gate.pass(callback)),
-    });
-    return new SimulatedNode(this.#parts, transport, gate, past);
-  }
-
-  /** The state that a durable node finds on its disk, if any. */
-  #resumed(): E.Either<Violation, T['state'] | undefined> {
-    if (this.#store === undefined) return E.right(undefined);
-    try {
-      return this.#store.begin(this.#processParts());
-    } catch (error) {
-      if (!(error instanceof JournalWriteError)) throw error;
-      this.#endByDisk();
-      return E.right(undefined);
-    }
-  }
-
-  #processParts(): ProcessParts<T['state']> {
-    const { time, me, onViolation } = this.#parts;
-    return {
-      after: (delayMs, callback) => {
-        time.after(delayMs, () => this.gate.pass(callback));
-      },
-      state: () => this.#judge?.state,
-      onFailure: () => this.#endByDisk(),
-      onViolation: (violation, record) => onViolation(me, violation, record as StepRecord<T['action']> | undefined),
-    };
-  }
-
-  #endByDisk(): void {
-    this.#diskFailed = true;
-    this.gate.crash();
-    this.#loop?.stop();
-    this.#participation?.stop();
-  }
-
-  /** Host code, or the protocol where that cannot go on from the state of a life before. */
-  #firstActor(state: T['state'] | undefined): HostOf<T> {
-    const { definition, constants, me } = this.#parts;
-    if (state === undefined) return definition.createHost(constants, me);
-    if (definition.restore === undefined) {
-      this.#protocolActs = true;
-      return definition.understudy?.(me, state) as HostOf<T>;
-    }
-    const host = definition.createHost(constants, me);
-    definition.restore(host, state);
-    return host;
-  }
-
-  /** The life that the node drew; 0 where the cluster is born already. */
+  /** The incarnation ID; 0 for a node that has neither a disk nor a bootstrap. */
   get life(): number {
-    return this.#participation?.life ?? this.#store?.life ?? 0;
+    return this.#node.life ?? this.store?.life ?? 0;
   }
 
   /** Whether the host runs, or would if nothing held it up. */
   get begun(): boolean {
-    if (this.#isUnchecked) return false;
-    return this.#parts.members === undefined || this.#participation?.begun === true;
+    return this.#isRunning || (this.#parts.start === 'at once' && this.store?.defense === undefined);
   }
 
   /** Whose code of this node runs at the moment, if any does. */
   get busy(): 'host' | 'judge' | undefined {
-    return this.#busy;
+    return this.#time.busy;
   }
 
   /** Steps that were begun. */
   get steps(): number {
-    return this.#loop?.steps ?? 0;
+    return this.#node.steps;
   }
 
-  /** The protocol's state after the last step that the judge passed; `undefined` before the host is made. */
+  /** The protocol's state after the last step that the judge passed; `undefined` before the host can step. */
   get state(): T['state'] | undefined {
-    return this.#judge?.state;
+    return this.#hasLoop ? this.#node.judge.state : undefined;
+  }
+
+  /** The members as this node knows them. */
+  get members(): readonly EndPoint[] {
+    return this.#node.members;
   }
 
   /** Steps that the judge passed. */
   get stepsChecked(): number {
-    return this.#judge?.stepsChecked ?? 0;
+    return this.#node.judge.stepsChecked;
+  }
+
+  /** Whether the protocol acts in the host's place. */
+  get protocolActs(): boolean {
+    return !this.#node.judge.hostActs;
   }
 
   /** Compares all of a running host's state with the protocol's, unless every step has done so. */
   compareAll(): Check {
-    if (this.#parts.comparesAll || this.#protocolActs || this.gate.crashed || this.#host === undefined) return holds;
-    return this.#judge?.compareAll(this.#host) ?? holds;
+    return this.#parts.comparesAll || this.gate.crashed || !this.#hasLoop ? holds : this.#node.judge.compareAll();
   }
 
   /** Packets that wait in the inbox. */
@@ -319,170 +238,231 @@ export class SimulatedNode<T extends HostTypes> {
 
   /** The last steps, oldest first. */
   window(): readonly StepRecord<T['action']>[] {
-    return this.#journal.window();
+    return this.#node.lastSteps;
   }
 
-  /** Opens a door for `client`, an end point on which nobody else listens (`RunningNode.openDoor`). */
+  /** Connects a client in the node's process. */
   openDoor(client: EndPoint, listener: DoorListener): LocalDoor<T['message']> {
-    return this.#doors.open(client, listener, () => this.#loop?.wake());
+    return this.#node.openDoor(client, listener);
   }
 
   /** Receives a packet from the node's own runtime, if its host runs. */
   receiveLocally(packet: Packet<T['message']>): void {
-    if (!this.begun || this.#loop === undefined) return;
-    const bytes = this.#parts.definition.refinement.codec.encode(packet.message);
-    if (this.#transport.inbox.push({ packet, bytes })) this.#loop.wake();
+    this.#node.receiveInput(packet);
   }
 
   /** Stops the node and frees its end point. */
   async close(): Promise<void> {
-    this.#loop?.stop();
+    this.#node.close();
     await this.#transport.close();
   }
 
-  #loopOf(host: HostOf<T>, judge: HostJudge<T>): MainLoop<T['message'], T['action']> {
-    const { definition, me, onViolation } = this.#parts;
-    const { codec } = definition.refinement;
-    const { nowMs, soon, at } = this.#loopTime();
-    return new MainLoop({
-      host,
-      io: new PhasedStepIo<T['message'], T['action']>({ me, inbox: this.#transport.inbox, codec, nowMs, ghost: true }),
-      transport: this.#releases.transport(this.#doors, this.#store && ((target, bytes) => this.#leaves(target, bytes))),
-      journal: this.#journal,
+  #successor(past?: Past<T>): SimulatedNode<T> {
+    this.gate.crash();
+    this.#node.close();
+    this.store?.end();
+    const gate = new HostGate();
+    const { time, random } = this.#parts;
+    // Ids of large messages do not recur.
+    const transport = this.#transport.successor({
+      messageIdBase: random.int(1, 2 ** 47),
+      after: (delayMs, callback) => time.after(delayMs, () => gate.pass(callback)),
+    });
+    return new SimulatedNode(this.#parts, transport, gate, past ?? newMachine(this.#parts, true));
+  }
+
+  #newNode(): Node<T> {
+    const { definition, constants, me, hosts, understudies, comparesAll } = this.#parts;
+    const { createHost, restore } = definition;
+    const judge = new NodeJudge<T>({
+      definition: {
+        ...definition,
+        createHost: (...given) => this.#time.busyWith('host', () => createHost(...given)),
+        restore: restore && ((...given) => this.#time.busyWith('host', () => restore(...given))),
+      },
+      me,
+      constants,
+      hostConstants: constants,
+      thoroughness: comparesAll ? 'full' : 'changed',
+      // Without understudies, the cluster-wide checks cover the spec.
+      service: understudies ? definition.service?.(constants) : undefined,
+      rechecksUnderstudy: true,
+    });
+    const cluster = {
+      nodes: hosts.map((address) => ({ id: address, address })),
+      application: undefined,
+      parameters: {},
+    };
+    const setup = { definition, cluster, terms: [], judge, allowsUnderstudy: understudies };
+    return new Node(setup, this.#environment(), this.#listener());
+  }
+
+  #environment(): Environment<T> {
+    const { time, random, start } = this.#parts;
+    const { clock, machine } = this;
+    const shortStart = {
+      bootstraps: start === 'bootstrap',
+      guardedAs: this.store?.defense && presetBirth,
+      time: (kept: KeptNode<T> | undefined) =>
+        this.#time.loopAt(kept === undefined ? clock.nowMs() : machine.resume(kept.store.life, kept.recoveredClock)),
+    };
+    return {
+      transport: this.#transport,
+      // The number is stored on the simulated disk, so a new wire version would change the runs of saved seeds.
+      wireVersion: 1,
+      machine: {
+        read: () => machine.read(this.life, this.#recovered?.recoveredClock.mayLeap === true),
+        monotonicMs: clock.nowMs,
+        timeAt: (nowMs) => this.#time.loopAt(nowMs),
+        random: () => random.next(),
+      },
+      timers: timersOf(this.#time),
+      askPeriodMs,
+      afterStep: (callback) => time.after(0, callback),
+      draw: () => random.int(1, Number.MAX_SAFE_INTEGER),
+      drawSeed: () => random.int(0, seedMax),
+      trace: { stepsMax: limits.journalSteps },
+      shortStart: start === 'full' ? undefined : shortStart,
+      probes: this.#probes(),
+    };
+  }
+
+  #probes(): Probes<T> {
+    const { me, store } = this;
+    const { upgrades, onInput } = this.#parts;
+    return {
+      onChecking: ({ run }) => store?.defense?.checks(run),
+      onRecovered: (recovered) => this.#judgeRecovery(recovered),
+      onRejoin: (state) => {
+        if (store === undefined) this.#rejoinState = state;
+        else store.rejoinsIn(state);
+      },
+      onWalBegun: (kept) => this.#report(store?.begins(kept) ?? holds),
+      aroundLoop: (loop) => this.#checked(loop),
+      onInput,
+      onAgreed: (version) => this.#report(upgrades?.agrees(me, version) ?? holds),
+      onRunning: (birth) => this.#runs(birth),
+    };
+  }
+
+  #listener(): NodeListener {
+    const { me, onExcluded, onViolation } = this.#parts;
+    const ignore = (): void => undefined;
+    const expelled = (evidence: Readonly<Record<string, unknown>>): void =>
+      this.#report(violated('INVARIANT', 'a node of the right cluster and version is not turned away', evidence));
+    return {
+      onRefused: ({ violation, goesOn }) => {
+        if (violation.code === 'JOURNAL_NOT_WRITTEN') this.#endByDisk();
+        else if (!goesOn) onViolation(me, violation, this.#refusedStep);
+      },
+      onCannotStart: (why) => {
+        this.#report(this.store?.mayRefuse(why) ?? violated('NOT_RECOVERED', 'a node in memory starts', { why }));
+        this.#endByDisk();
+      },
+      onStorageRolledBack: (why) => this.store?.reportBlame(why),
+      onHostThrew: (message) =>
+        this.#report(violated('HOST_THREW', 'a host answers its node without an exception', { message })),
+      onExcluded: () => onExcluded(me),
+      onOtherBirth: (members) => expelled({ members }),
+      onTooOld: expelled,
+      onBirth: ignore,
+      onReturning: ignore,
+      onWaiting: ignore,
+    };
+  }
+
+  #report(check: Check): void {
+    if (E.isLeft(check)) this.#parts.onViolation(this.me, check.left, undefined);
+  }
+
+  #endByDisk(): void {
+    this.#diskFailed = true;
+    this.gate.crash();
+    this.#node.close();
+  }
+
+  #judgeRecovery(recovered: Recovered<T>): void {
+    const verdict = this.store?.recovers(recovered);
+    if (verdict === 'stay down') this.#endByDisk();
+    else if (verdict === 'start again') {
+      this.#node.close();
+      this.#node = this.#newNode();
+      this.start();
+    } else if (E.isRight(recovered.kept)) this.#recovered = recovered.kept.right;
+  }
+
+  #runs(birth: Birth | undefined): void {
+    const { me, onBegin, onReturn, handsOver } = this.#parts;
+    this.#isRunning = true;
+    if (birth !== undefined) this.#report(onBegin(me, birth));
+    if (this.#rejoinState !== undefined) onReturn(me, this.#rejoinState);
+    if (handsOver()) this.#handOverLater();
+  }
+
+  #handOverLater(): void {
+    this.#time.after(handOverMs, () => {
+      if (!this.#parts.handsOver() || this.#node.isStopped) return;
+      if (this.#conduct !== undefined) this.#conduct.isToStop = true;
+      this.#node.handOver();
+      this.#handOverLater();
+    });
+  }
+
+  get #conduct(): ConductJudge<T> | undefined {
+    this.#conductJudge ??= this.#parts.conductOf(this.#node.judge.actor as HostOf<T>);
+    return this.#conductJudge;
+  }
+
+  /** Adds the simulator's own checks to the node's main loop. */
+  #checked(loop: Loop<T>): Loop<T> {
+    const { me, store } = this;
+    const { start, onStep } = this.#parts;
+    const { judge } = this.#node;
+    this.#hasLoop = true;
+    if (start === 'full') this.#report(this.machine.resumed(this.life, loop.time.nowMs(), store?.lastReadingMs ?? 0));
+    let transitions: readonly Transition<T>[] = [];
+    return {
+      ...loop,
+      transport: this.#releases.transport(
+        loop.transport,
+        store && ((target, bytes) => this.#report(store.leaves(target, bytes))),
+      ),
+      gate: loop.gate && this.#releases.gate(loop.gate),
       time: {
-        nowMs,
-        at,
+        ...loop.time,
         soon: (step) =>
-          soon(() => {
+          loop.time.soon(() => {
             this.#releases.count = 0;
             step();
           }),
       },
-      judge: (record) => {
-        this.#busy = 'judge';
-        const verdict = this.#judged(record, host, judge);
-        this.#busy = 'host';
-        return verdict;
-      },
-      keep: (record) => this.#store?.keep(record, this.#judgedNow, judge.state),
-      understudy: (violation) => this.#understudyFor(violation, judge),
-      gate: this.#store && this.#releases.gate(this.#store.gate),
+      judge: (record) =>
+        this.#time.busyWith('judge', () => {
+          onStep(me, record);
+          const verdict = loop.judge(record);
+          if (E.isLeft(verdict)) return verdict;
+          transitions = verdict.right as readonly Transition<T>[];
+          return this.#judgeFurther(record, transitions);
+        }),
+      keep:
+        store === undefined
+          ? loop.keep
+          : (record) => store.keep({ record, transitions, after: judge.state }, () => loop.keep?.(record)),
       onViolation: (violation, record) => {
-        if (violation.code === 'JOURNAL_NOT_WRITTEN') this.#endByDisk();
-        else if (this.#loop?.stopped !== false) onViolation(me, violation, record);
+        this.#refusedStep = record;
+        loop.onViolation(violation, record);
+        this.#refusedStep = undefined;
       },
-    });
-  }
-
-  #leaves(target: EndPoint, bytes: Uint8Array): void {
-    const check = this.#store?.leaves(target, bytes) ?? holds;
-    if (E.isLeft(check)) this.#parts.onViolation(this.me, check.left, undefined);
-  }
-
-  #understudyFor(violation: Violation, judge: HostJudge<T>): HostOf<T> | undefined {
-    const { definition, me, understudies } = this.#parts;
-    if (!understudies || this.#protocolActs || !stopsNode(reported(violation).check)) return undefined;
-    const understudy = definition.understudy?.(me, judge.state);
-    this.#protocolActs = understudy !== undefined;
-    return understudy as HostOf<T> | undefined;
-  }
-
-  /** Whether the protocol acts in the host's place. */
-  get protocolActs(): boolean {
-    return this.#protocolActs;
-  }
-
-  #begin(): void {
-    const loop = this.#loop as MainLoop<T['message'], T['action']>;
-    this.#boot();
-    this.#transport.onMessages(loop.wake);
-    loop.wake();
-    if (this.#parts.handsOver()) this.#handOverLater(loop);
-  }
-
-  #boot(): void {
-    const { definition, random, onBoot } = this.#parts;
-    const { protocol, codec } = definition.refinement;
-    if (protocol.boot === undefined) return;
-    const packet = { source: bootSource, target: this.me, message: protocol.boot(random.int(0, seedMax)) };
-    onBoot(packet);
-    this.#transport.inbox.putBack({ packet, bytes: codec.encode(packet.message) });
-  }
-
-  #handOverLater(loop: MainLoop<T['message'], T['action']>): void {
-    const { time, definition, handsOver } = this.#parts;
-    const handOver = (): void => {
-      if (!handsOver() || loop.stopped) return;
-      if (this.#conduct !== undefined) this.#conduct.isToStop = true;
-      if (!this.#protocolActs && definition.handOver?.(this.#host as T['host']) === true) loop.wake();
-      this.#handOverLater(loop);
-    };
-    time.after(handOverMs, () => this.gate.pass(handOver));
-  }
-
-  /** The node takes part without its memory, in its new life. */
-  #comeBack(): Check {
-    const { definition, constants, me, onReturn } = this.#parts;
-    const { returning, refinement } = definition;
-    const state = returning?.from(refinement.protocol.init(constants, me), this.life);
-    onReturn(me, state);
-    return this.#make(state);
-  }
-
-  #askWhoTakesPart(members: readonly EndPoint[]): void {
-    const { me, random, definition, onBegin, onExcluded, onViolation } = this.#parts;
-    const onRefusedStep = (violation: Violation): void => {
-      if (violation.code === 'JOURNAL_NOT_WRITTEN') this.#endByDisk();
-      else onViolation(me, violation, undefined);
-    };
-    this.#participation = participationIn({
-      ...{ members, random, transport: this.#transport, time: this.#loopTime(), store: this.#store?.kept.store },
-      letsIn: letsForgottenIn(definition),
-      onBegin: (birth) => {
-        const first = onBegin(me, birth);
-        const check = E.isRight(first) && this.#participation?.returns === true ? this.#comeBack() : first;
-        if (E.isLeft(check)) onRefusedStep(check.left);
-        else this.#begin();
-      },
-      onRefused: () => onExcluded(me),
-      onViolation: onRefusedStep,
-    });
-    this.#participation.start();
-  }
-
-  /** The node's clock and timers, which stand still while it does. */
-  #loopTime(): LoopTime {
-    const { time, random } = this.#parts;
-    const kept = this.#store?.kept;
-    // As of a durable node of `serve`: it begins at 0 with the node's life, and goes on from what the records say.
-    const fromMs =
-      kept === undefined ? 0 : this.machine.resume(kept.store.life, kept.recoveredClock) - this.clock.nowMs();
-    const whenItRuns = (callback: () => void) => () =>
-      this.gate.pass(() => {
-        this.#busy = 'host';
-        callback();
-        this.#busy = undefined;
-      });
-    return {
-      nowMs: () => fromMs + this.clock.nowMs(),
-      soon: (callback) => {
-        time.after(random.between(0, schedulingMsMax), whenItRuns(callback));
-      },
-      at: (timeMs, callback) => this.clock.at(timeMs - fromMs, whenItRuns(callback)),
     };
   }
 
-  #judged(record: StepRecord<T['action']>, host: HostOf<T>, judge: HostJudge<T>): E.Either<Violation, unknown> {
-    const { onStep, onTransition } = this.#parts;
-    onStep(this.me, record);
-    const verdict = judge.judge(record, this.#protocolActs ? undefined : host);
-    if (E.isLeft(verdict)) return verdict;
-    if (this.#store !== undefined) this.#judgedNow = verdict.right;
-    else
-      for (const transition of verdict.right) {
-        const check = onTransition(transition);
+  /** The step of a durable node reaches the cluster's judge later, once it is on disk. */
+  #judgeFurther(record: StepRecord<T['action']>, transitions: readonly Transition<T>[]): Check {
+    if (this.store === undefined)
+      for (const transition of transitions) {
+        const check = this.#parts.onTransition(transition);
         if (E.isLeft(check)) return check;
       }
-    return this.#conduct?.judge(record, verdict.right, judge.state) ?? holds;
+    return this.#conduct?.judge(record, transitions, this.#node.judge.state) ?? holds;
   }
 }

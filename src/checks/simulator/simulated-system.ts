@@ -135,7 +135,7 @@ export interface DrawOptions extends WithSystemOptions {
   readonly holdVersion?: number | undefined;
   /** Whether nodes lose their memory in this run. */
   readonly forgets?: boolean | undefined;
-  /** Whether the `date` fault is on in this run. */
+  /** Whether the `date` or the `reboot` fault is on in this run. */
   readonly wrongDates?: boolean | undefined;
   /** A plant's choices for cluster parameters, which replace those that the seed draws; see `drawNumbers`. */
   readonly parameters?: ParameterChoices | undefined;

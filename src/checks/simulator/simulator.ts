@@ -9,6 +9,7 @@ import { ClusterJudge } from '../../refinement/cluster/cluster-judge.js';
 import { letsForgottenIn } from '../../refinement/definition.js';
 import type { Transition } from '../../refinement/host/transition.js';
 import type { HostOf, SystemTypes } from '../../refinement/system-types.js';
+import { baseVersion } from '../../refinement/versions.js';
 import { type Check, holds, type Violation, violated } from '../../spec/check.js';
 import type { EndPoint } from '../../spec/endpoint.js';
 import type { Packet } from '../../spec/packet.js';
@@ -21,7 +22,14 @@ import { DetoursOfRun } from './detours.js';
 import { checksOf, type ExpensiveCheck } from './drawn-checks.js';
 import { endless, whereItWas } from './endless.js';
 import { Environment, stranger } from './environment.js';
-import { drawStrengths, type FaultName, Faults, steerStrengths, storageFaults } from './faults/faults.js';
+import {
+  allFaultNames,
+  drawStrengths,
+  Faults,
+  selectedFaults,
+  steerStrengths,
+  storageFaults,
+} from './faults/faults.js';
 import { claimsLiveness } from './faults/faults-of-network.js';
 import {
   goalOf,
@@ -50,7 +58,8 @@ import { faultsBeside, StorageLosses, withoutCompetingLosses } from './storage/s
 import { systemOptionsOf } from './system-options.js';
 import { TraceHash } from './trace-hash.js';
 import { drawTransportSizes } from './transport-sizes.js';
-import { VersionOffers } from './version-offers.js';
+import { Upgrades } from './upgrades.js';
+import { highestVersion, VersionOffers } from './version-offers.js';
 import { VirtualTime } from './virtual-time.js';
 import { type Pace, Watchdog } from './watchdog.js';
 
@@ -116,6 +125,8 @@ class Run<T extends SystemTypes> {
   readonly #watchdog: Watchdog;
   readonly #detours: DetoursOfRun<T> | undefined;
   readonly #versions: VersionOffers<T> | undefined;
+  /** Present in runs with a full start, where it replaces the offers of `#versions`. */
+  readonly #upgrades: Upgrades | undefined;
   readonly #reached: Record<string, number> = {};
   /** Nodes that were handed something of a stranger which no finished step has consumed. */
   readonly #fromStranger = new Set<EndPoint>();
@@ -140,15 +151,16 @@ class Run<T extends SystemTypes> {
     this.#watchdog = new Watchdog(options);
     this.#random = new Random(options.seed);
     const ofCluster = this.#random.fork();
-    const drawn = drawStrengths(this.#random.fork(), options.faults);
-    const strengths = { ...steerStrengths(drawn, options.faults, this.#steering), ...options.strengths };
+    const allowed = selectedFaults(options);
+    const drawn = drawStrengths(this.#random.fork(), allowed);
+    const strengths = { ...steerStrengths(drawn, allowed, this.#steering), ...options.strengths };
     this.#triggerList = triggersOf(system, options);
     // Two sources of crashes could together stop a majority.
     if (this.#crashesByTrigger) strengths.crash = 0;
     this.#cluster = system.draw(ofCluster, {
       ...options,
       forgets: strengths.forget > 0,
-      wrongDates: strengths.date > 0,
+      wrongDates: strengths.date > 0 || strengths.reboot > 0,
     });
     const { constants, hosts } = this.#cluster;
     this.#roles = new RoleBudget(this.#cluster.roles);
@@ -191,7 +203,7 @@ class Run<T extends SystemTypes> {
         ...controlOf(this.#nodes),
         crash: (host) => this.#crash(host),
         forget: (host) => this.#forget(host),
-        restart: (host, losesPower) => this.#restart(host, losesPower),
+        restart: (host, losesPower, isClean) => this.#restart(host, losesPower, isClean),
         spoil: (host, fault) => this.#spoil(host, fault),
         damage: (host) => this.#damage(host),
         copyDisk: (host) => this.#storageLosses?.copyDisk(host),
@@ -200,6 +212,7 @@ class Run<T extends SystemTypes> {
       deliver: (datagram) => this.#deliver(datagram),
     });
     this.#versions = VersionOffers.of(system.definition, options, this.#random, (packet) => this.#offer(packet));
+    this.#upgrades = this.#upgradesOfRun();
     this.#storageLosses = this.#storageLossesOfRun();
     this.#triggers = this.#triggersOfRun();
     this.#guided = this.#guidedRun();
@@ -217,8 +230,26 @@ class Run<T extends SystemTypes> {
     return [...this.#cluster.hosts, ...(this.#cluster.libraries ?? [])];
   }
 
+  /** How the members start. Only runs with reboots pay for the whole start of a real node. */
+  get #start(): 'full' | 'bootstrap' | 'at once' {
+    const { reboot, forget } = this.#faults.strengths;
+    if (reboot > 0 && this.#isDurable) return 'full';
+    return forget > 0 ? 'bootstrap' : 'at once';
+  }
+
+  /** In a full start, no state is lost before the bootstrap is complete: an operator would start it over. */
+  get #isBootstrapping(): boolean {
+    return this.#start === 'full' && !this.#births.isComplete;
+  }
+
   get #crashesByTrigger(): boolean {
     return this.#triggerList.some(({ fault }) => fault === 'crash');
+  }
+
+  #upgradesOfRun(): Upgrades | undefined {
+    if (this.#start !== 'full') return undefined;
+    const target = this.#versions === undefined ? baseVersion : highestVersion(this.#system.definition, this.#options);
+    return new Upgrades(target, this.#cluster.hosts, this.#nodes, this.#random.fork());
   }
 
   #triggersOfRun(): Triggers | undefined {
@@ -265,10 +296,13 @@ class Run<T extends SystemTypes> {
       groups: this.#cluster.groups,
       random: this.#random.fork(),
       stateOf: (host) => this.#judge.cluster.hosts.get(host) as T['state'],
-      canEnd: (host) => this.#endable(host) !== undefined,
+      canEnd: (host) => !this.#isBootstrapping && this.#endable(host) !== undefined,
       canLose: (host) => this.#canStayDown(host),
       onLost: (host) => this.#lose(host),
-      restart: (host) => this.#restart(host, false),
+      restart: (host) => {
+        this.#upgrades?.losesDisk(host);
+        return this.#restart(host, false);
+      },
     });
   }
 
@@ -284,6 +318,9 @@ class Run<T extends SystemTypes> {
   async open(): Promise<void> {
     const sizes = drawTransportSizes(this.#options.seed);
     const { handOvers } = { ...this.#steering.systemOptions, ...systemOptionsOf(this.#options) };
+    const isGuarded = this.#storageLosses !== undefined || this.#start === 'full';
+    // If the run changes the members, its operator replaces a damaged node.
+    const mayRejoin = letsForgottenIn(this.#system.definition) && this.#cluster.losses === undefined;
     for (const me of this.#participants) {
       const isMember = this.#cluster.hosts.includes(me);
       const node = await SimulatedNode.open<T>({
@@ -294,16 +331,21 @@ class Run<T extends SystemTypes> {
         time: this.#time,
         random: this.#random.fork(),
         sizes,
-        members: isMember && this.#faults.strengths.forget > 0 ? this.#cluster.hosts : undefined,
+        hosts: this.#cluster.hosts,
+        start: isMember ? this.#start : 'at once',
+        upgrades: this.#upgrades,
         steering: this.#steering,
         durable: isMember && this.#isDurable,
-        guarded: this.#storageLosses && { hosts: this.#cluster.hosts, onGoal: (goal) => this.#count(goal) },
+        guarded: isGuarded ? { mayRejoin, onGoal: (goal) => this.#count(goal) } : undefined,
         crashPoints: this.#crashPoints,
         comparesAll: this.#checks.includes('fullComparison'),
-        agreedVersion: this.#versions?.agreedVersion,
+        agreedVersion: this.#upgrades ? undefined : this.#versions?.agreedVersion,
         onBegin: (host, birth) => this.#births.begins(host, birth),
-        onReturn: (host, state) => this.#judge.returns(host, state),
-        onBoot: (packet) => {
+        onReturn: (host, state) => {
+          if (this.#start === 'full') this.#births.forgets(host);
+          this.#judge.returns(host, state);
+        },
+        onInput: (packet) => {
           const check = this.#judge.environmentSends(packet);
           if (E.isLeft(check)) this.#onViolation(me, check.left, undefined);
         },
@@ -339,10 +381,7 @@ class Run<T extends SystemTypes> {
 
   /** The safety phase, then, once the faults have healed, the liveness phase. */
   *#phases(): Generator<Pace, void> {
-    for (const [me, node] of this.#nodes) {
-      const init = node.start();
-      if (E.isLeft(init)) this.#onViolation(me, init.left, undefined);
-    }
+    for (const node of this.#nodes.values()) node.start();
     this.#judgeAll();
     const { steps, simulatedMs = Infinity } = this.#options;
     yield* this.#runWhile(() => this.#steps < steps && this.#time.nowMs < simulatedMs && !this.#idle);
@@ -381,6 +420,7 @@ class Run<T extends SystemTypes> {
       await node.close();
     }
     await this.#environment.close();
+    const { reboot: reboots, ...faultsFired } = this.#faults.fired;
     return {
       seed: this.#options.seed,
       steps: this.#steps,
@@ -389,7 +429,8 @@ class Run<T extends SystemTypes> {
       simulatedMs: Math.round(this.#time.nowMs),
       livenessSteps: this.#liveness.steps,
       livenessMs: Math.round(this.#liveness.ms),
-      faultsFired: this.#faults.fired,
+      faultsFired,
+      ...((this.#options.reboots === true || reboots > 0) && { reboots }),
       crashPoints: [...this.#nodes.values()].reduce((sum, { store }) => sum + (store?.crashPoints ?? 0), 0),
       checks: {
         fullComparison: this.#checks.includes('fullComparison'),
@@ -451,15 +492,19 @@ class Run<T extends SystemTypes> {
   }
 
   *#demandProgress(): Generator<Pace, void> {
-    if (this.#storageLosses !== undefined) yield* this.#awaitProgress(this.#storageLosses.checked());
-    const fired = (Object.keys(this.#faults.fired) as FaultName[]).filter((name) => this.#faults.fired[name] > 0);
+    if (this.#storageLosses !== undefined && this.#start !== 'full')
+      yield* this.#awaitProgress(this.#storageLosses.checked());
+    const fired = allFaultNames.filter((name) => this.#faults.fired[name] > 0);
+    // A switchover drops packets even if no machine has rebooted.
+    if (this.#start === 'full') fired.push('reboot');
     // Whose disk was damaged may stay away for good.
     if ([...this.#nodes.values()].some(({ isGone }) => isGone)) fired.push('crash');
     if (this.#found !== undefined || !claimsLiveness(this.#system.claims, fired)) return;
-    if (this.#faults.strengths.forget > 0) {
+    if (this.#start !== 'at once') {
       yield* this.#awaitProgress(this.#births.settled());
       if (this.#found !== undefined || !this.#births.served || this.#births.isHopeless) return;
     }
+    if (this.#upgrades !== undefined) yield* this.#awaitProgress(this.#upgrades.settled());
     const progress = this.#cluster.progress?.(this.#running);
     if (progress !== undefined) yield* this.#awaitProgress(progress);
   }
@@ -500,7 +545,7 @@ class Run<T extends SystemTypes> {
 
   #crash(host: EndPoint): boolean {
     // A cluster that is not born yet would never be.
-    const isBorn = this.#faults.strengths.forget === 0 || (this.#births.served && this.#births.canSpare(host));
+    const isBorn = this.#start === 'at once' || (this.#births.served && this.#births.canSpare(host));
     if (!isBorn || !this.#canSpare(host)) return false;
     this.#nodes.get(host)?.gate.crash();
     this.#lose(host);
@@ -513,7 +558,7 @@ class Run<T extends SystemTypes> {
   }
 
   #canSpare(host: EndPoint): boolean {
-    if (!this.#roles.canLose(host)) return false;
+    if (this.#isBootstrapping || !this.#roles.canLose(host)) return false;
     if (this.#storageLosses?.hasIntactMajorityWithout(host) === false) return false;
     // The cluster's judge is told a step once that is on its disk.
     const stateOf = (other: EndPoint) => this.#judge.cluster.hosts.get(other) as T['state'];
@@ -523,6 +568,8 @@ class Run<T extends SystemTypes> {
   #forget(host: EndPoint): (() => void) | undefined {
     const node = this.#endable(host);
     if (node === undefined || !this.#births.canSpare(host) || !this.#roles.canLose(host)) return undefined;
+    if (this.#isBootstrapping) return undefined;
+    this.#upgrades?.losesDisk(host);
     this.#births.forgets(host);
     this.#roles.lose(host);
     return this.#replaced(node, node.forgotten());
@@ -535,8 +582,9 @@ class Run<T extends SystemTypes> {
     return isNeeded && (restore ?? understudy) !== undefined;
   }
 
-  #restart(host: EndPoint, losesPower: boolean): (() => void) | undefined {
+  #restart(host: EndPoint, losesPower: boolean, isClean = false): (() => void) | undefined {
     const node = this.#endable(host);
+    if (isClean && node?.store !== undefined) node.shutDown();
     const next = node?.restarted(losesPower);
     if (node === undefined || next === undefined) return undefined;
     this.#births.restarts(host);
@@ -562,9 +610,12 @@ class Run<T extends SystemTypes> {
   }
 
   #damage(host: EndPoint): boolean {
-    const isDamaged = this.#canStayDown(host) && this.#endable(host)?.store?.damage() === true;
-    if (isDamaged) this.#lose(host);
-    return isDamaged;
+    const store = this.#endable(host)?.store;
+    if (this.#start === 'full' && store?.hasBegun !== true) return false;
+    if (!this.#canStayDown(host) || store?.damage() !== true) return false;
+    this.#upgrades?.losesDisk(host);
+    this.#lose(host);
+    return true;
   }
 
   /** The node of a host whose process may end: clients that are beside it would end with it. */
@@ -580,8 +631,7 @@ class Run<T extends SystemTypes> {
     this.#endedSteps += node.stepsChecked;
     this.#nodes.set(node.me, next);
     return () => {
-      const init = next.gate.crashed ? holds : next.start();
-      if (E.isLeft(init)) this.#onViolation(node.me, init.left, undefined);
+      if (!next.gate.crashed) next.start();
     };
   }
 
@@ -629,7 +679,11 @@ class Run<T extends SystemTypes> {
     if (this.#nodes.get(transition.host)?.pending === 0) this.#fromStranger.delete(transition.host);
     const version = this.#versions?.reached(transition);
     if (version !== undefined) this.#reached[version] = (this.#reached[version] ?? 0) + 1;
-    const ofVersions = this.#versions?.observe(transition) ?? holds;
+    const active = this.#system.definition.versions?.switchover?.active;
+    const ofVersions =
+      this.#upgrades?.uses(transition.host, active?.(transition.after) ?? baseVersion) ??
+      this.#versions?.observe(transition) ??
+      holds;
     const check = E.isLeft(ofVersions) ? ofVersions : this.#judge.observe(transition);
     if (E.isLeft(check)) return check;
     if (this.#births.returned(transition.host) && this.#system.definition.returning?.isIn(transition.after) === true) {

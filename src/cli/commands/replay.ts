@@ -1,7 +1,7 @@
 /** `ironkeel replay`: a counterexample once more, from its file or from its seed. */
 import type { Command } from 'commander';
 import { isCounterexample } from '../../checks/counterexamples/counterexample.js';
-import { faultNames } from '../../checks/simulator/faults/faults.js';
+import { allFaultNames } from '../../checks/simulator/faults/faults.js';
 import { isNodeTrace, type NodeTrace, readNodeTrace } from '../../refinement/host/node-trace.js';
 import type { Violation } from '../../spec/check.js';
 import { E } from '../../spec/prelude.js';
@@ -122,7 +122,7 @@ export const registerReplay = (program: Command): void => {
         ...flags,
         runs: 1,
         thorough: true,
-        faults: faultNames,
+        faults: allFaultNames,
         nodes: undefined,
         plant: undefined,
         out: undefined,

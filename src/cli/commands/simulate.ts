@@ -7,7 +7,7 @@ import {
   SilentCanaries,
 } from '../../checks/simulator/campaign/campaign.js';
 import { tuneEngineForSimulation } from '../../checks/simulator/engine.js';
-import type { FaultName } from '../../checks/simulator/faults/faults.js';
+import { type AnyFaultName, selectedFaults, selectFaults } from '../../checks/simulator/faults/faults.js';
 import type { Claims } from '../../checks/simulator/simulated-system.js';
 import type { RunOptions } from '../../checks/simulator/simulator.js';
 import { PlantNeeded } from '../../harness/processes/planted-process.js';
@@ -109,7 +109,7 @@ export const tell = (system: string, result: CampaignResult, seed: number, repla
     return;
   }
   const where = found.step > 0 ? `step ${found.step} of ${found.node}` : found.node;
-  const faults = result.foundIn?.faults.length === 0 ? ', without faults' : '';
+  const faults = result.foundIn && selectedFaults(result.foundIn).length === 0 ? ', without faults' : '';
   const mutated = result.foundIn?.mutations === undefined ? '' : ' (mutated)';
   say(`VIOLATION ${found.check} in seed ${found.seed}${mutated}${faults}, ${where}: ${violationWords(found)}`);
   for (const line of found.trace.at(-1)?.events ?? []) say(`  ${line}`);
@@ -124,7 +124,7 @@ const save = async (system: string, flags: SimulateFlags, run: RunOptions | unde
     : saveCounterexample({ system, application, run, plant, path, shrinkSeconds: shrink ? shrinkLimit : undefined });
 };
 
-const campaignOf = (flags: SimulateFlags, seed: number, faults: readonly FaultName[]): CampaignOptions => {
+const campaignOf = (flags: SimulateFlags, seed: number, faults: readonly AnyFaultName[]): CampaignOptions => {
   const { runs, simulatedMs, nodes, rate, shard, timeLimit, stepLimit, everyCrashPoint } = flags;
   const { checkDeterminism: twice } = flags;
   const ms = (seconds: number | undefined): number | undefined => (seconds === undefined ? undefined : seconds * 1000);
@@ -141,7 +141,7 @@ const campaignOf = (flags: SimulateFlags, seed: number, faults: readonly FaultNa
     shard,
     ...limits,
     twice,
-    faults,
+    ...selectFaults(faults),
     everyCrashPoint,
     holdVersion: flags.holdVersion,
     drawChecks: flags.thorough !== true,

@@ -42,7 +42,7 @@ export const runsOf = (
 ): readonly RunOptions[] => {
   if (silent.length > 0) throw new SilentCanaries(silent);
   const { steps, simulatedMs, faults, strengths, nodes, rate, clients, requests } = options;
-  const { everyCrashPoint, holdVersion, triggers, drawChecks, mutations } = options;
+  const { everyCrashPoint, holdVersion, triggers, drawChecks, mutations, reboots } = options;
   const ofCluster = { nodes, rate, clients, requests, ...withAliases(options) };
   const same = { steps, simulatedMs, faults, strengths, triggers, everyCrashPoint, holdVersion, ...ofCluster };
   const seeds = seedsOf(options);
@@ -50,6 +50,7 @@ export const runsOf = (
   return wanted.map((seed) => ({
     seed,
     ...same,
+    ...(reboots === true && { reboots }),
     ...(drawChecks === true && { drawChecks }),
     ...(mutations && { mutations }),
   }));

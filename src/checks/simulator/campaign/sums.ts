@@ -153,6 +153,7 @@ export class CampaignSums {
     this.#max.livenessStepsMax = Math.max(this.#max.livenessStepsMax, result.livenessSteps);
     this.#max.livenessMsMax = Math.max(this.#max.livenessMsMax, result.livenessMs);
     addTo(this.#faultsFired, result.faultsFired);
+    if (result.reboots !== undefined) addTo(this.#faultsFired, { reboot: result.reboots });
     addTo(this.#reached, result.reached);
     addTo(this.#actions, result.actions ?? {});
     for (const [check, wasMade] of Object.entries(result.checks ?? {}))

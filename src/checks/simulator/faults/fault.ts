@@ -26,9 +26,9 @@ export interface HostControl {
   forget(host: EndPoint): (() => void) | undefined;
   /**
    * Ends the process of a durable host, and its power where `losesPower`; the result starts one that goes on from what
-   * is on the disk. `undefined` where that is not possible.
+   * is on the disk. `undefined` where that is not possible. With `isClean`, the node shuts down first.
    */
-  restart(host: EndPoint, losesPower: boolean): (() => void) | undefined;
+  restart(host: EndPoint, losesPower: boolean, isClean?: boolean): (() => void) | undefined;
   /**
    * Something is wrong with a host's disk from now on; the result mends it, and starts the host again if it had ended.
    * `undefined` where that is not possible.

@@ -1,7 +1,7 @@
 /** Which faults a network of `src/protocol/network.ts` has, and whether a system's claims cover a run. */
 import type { NetworkSemantics } from '../../../protocol/network.js';
 import type { Claims } from '../simulated-system.js';
-import type { FaultName } from './faults.js';
+import type { AnyFaultName, FaultName } from './faults.js';
 
 /**
  * How fast hosts and clocks run is free in every network, and so is what strangers say. A clogged link keeps the order.
@@ -22,15 +22,21 @@ export const faultsOf = (network: NetworkSemantics): readonly FaultName[] => [
   ...(network.crashes ? (['crash', 'forget'] as const) : []),
 ];
 
-const coveredBy = (networks: readonly NetworkSemantics[], faults: readonly FaultName[]): boolean => {
-  const covered = new Set(networks.flatMap(faultsOf));
+/** As `faultsOf`, with reboots wherever the power may fail. */
+export const allFaultsOf = (network: NetworkSemantics): readonly AnyFaultName[] => {
+  const faults = faultsOf(network);
+  return faults.includes('power') ? [...faults, 'reboot'] : faults;
+};
+
+const coveredBy = (networks: readonly NetworkSemantics[], faults: readonly AnyFaultName[]): boolean => {
+  const covered = new Set(networks.flatMap(allFaultsOf));
   return faults.every((fault) => covered.has(fault));
 };
 
 /** Whether a system claims to be live once `fired` have healed; the faults of several networks may come together. */
-export const claimsLiveness = ({ liveUnder }: Claims, fired: readonly FaultName[]): boolean =>
+export const claimsLiveness = ({ liveUnder }: Claims, fired: readonly AnyFaultName[]): boolean =>
   coveredBy(liveUnder, fired);
 
 /** Those of `faults` under which a system claims to be safe. */
-export const safeFaults = ({ safeUnder }: Claims, faults: readonly FaultName[]): readonly FaultName[] =>
+export const safeFaults = <F extends AnyFaultName>({ safeUnder }: Claims, faults: readonly F[]): readonly F[] =>
   faults.filter((fault) => coveredBy(safeUnder, [fault]));

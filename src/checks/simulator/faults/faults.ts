@@ -14,8 +14,9 @@ import { rollback, truncate } from './disk-losses.js';
 import type { ActiveFault, Fault, FaultWorld, Flight, HostControl } from './fault.js';
 import { crash, disk, forget, jump, jumpMsMax, pause, power, restart, skew } from './hosts.js';
 import { clog, oneWay, partition } from './links.js';
+import { reboot } from './reboots.js';
 
-/** The faults that a run can be asked for, by name. */
+/** The values of `RunOptions.faults`. Programs enumerate them, so a new fault goes into `allFaultNames`. */
 export const faultNames = [
   'loss',
   'duplicate',
@@ -42,8 +43,42 @@ export const faultNames = [
 /** One of `faultNames`. */
 export type FaultName = (typeof faultNames)[number];
 
+/** `faultNames` and the faults that were added later. This list grows at its end, so do not enumerate it in types. */
+export const allFaultNames = [...faultNames, 'reboot'] as const;
+
+/** One of `allFaultNames`. */
+export type AnyFaultName = (typeof allFaultNames)[number];
+
+/** A number for every fault. */
+export type PerFault = Record<AnyFaultName, number>;
+
+/** The faults that a run may draw. */
+export interface FaultSelection {
+  readonly faults: readonly FaultName[];
+  /** Whether it may also draw the `reboot` fault. The nodes of a run that does so start exactly as real nodes do. */
+  readonly reboots?: boolean | undefined;
+}
+
+/** The run options that select these faults. */
+export const selectFaults = (names: readonly AnyFaultName[]): FaultSelection => ({
+  faults: names.filter((name) => name !== 'reboot'),
+  ...(names.includes('reboot') && { reboots: true }),
+});
+
+/** The inverse of `selectFaults`. */
+export const selectedFaults = ({ faults, reboots }: FaultSelection): readonly AnyFaultName[] =>
+  reboots === true ? [...faults, 'reboot'] : faults;
+
 /** Those in which something happens to a disk, or is read from it again: with any of them hosts are durable. */
-export const storageFaults: readonly FaultName[] = ['restart', 'power', 'disk', 'date', 'rollback', 'truncate'];
+export const storageFaults: readonly AnyFaultName[] = [
+  'restart',
+  'power',
+  'disk',
+  'date',
+  'rollback',
+  'truncate',
+  'reboot',
+];
 
 /** How many times each fault really happened. */
 export type FaultsFired = Record<FaultName, number>;
@@ -55,7 +90,7 @@ export type FaultStrengths = Readonly<Record<FaultName, number>>;
 const strangerShare = 2 / 3;
 
 /** Those that act on datagrams, links, hosts and clocks. A datagram meets them in this order. */
-const faults: Readonly<Record<Exclude<FaultName, 'stranger'>, Fault>> = {
+const faults: Readonly<Record<Exclude<AnyFaultName, 'stranger'>, Fault>> = {
   partition,
   'one-way': oneWay,
   clog,
@@ -75,16 +110,17 @@ const faults: Readonly<Record<Exclude<FaultName, 'stranger'>, Fault>> = {
   date,
   rollback,
   truncate,
+  reboot,
 };
 
 /** Nothing of each. */
-export const noFaults = (): FaultsFired =>
-  Object.fromEntries(faultNames.map((name) => [name, 0])) as Record<FaultName, number>;
+export const noFaults = (): PerFault =>
+  Object.fromEntries(allFaultNames.map((name) => [name, 0])) as Record<AnyFaultName, number>;
 
 /** Draws strengths for `allowed` faults, each of them off in some of the seeds. */
-export const drawStrengths = (random: Random, allowed: readonly FaultName[]): FaultStrengths => {
+export const drawStrengths = (random: Random, allowed: readonly AnyFaultName[]): PerFault => {
   const strengths = noFaults();
-  for (const name of faultNames) {
+  for (const name of allFaultNames) {
     // Drawn for every fault, so that switching one off does not shift the others.
     const on = random.chance(name === 'stranger' ? strangerShare : faults[name].share);
     const strength = random.between(0.1, 1);
@@ -99,19 +135,19 @@ export interface FaultSteering {
    * Fault strengths for every run: one number for all faults, or one per fault. Seeds draw 0 (off) or 0.1 to 1; more
    * than 1 is allowed. A fault that the run does not allow stays off.
    */
-  readonly strengths?: number | Partial<FaultStrengths>;
+  readonly strengths?: number | Readonly<Partial<PerFault>>;
   /** Factors for the strengths that the seed draws. A fault that the seed turned off stays off. */
-  readonly strengthFactors?: Partial<FaultStrengths>;
+  readonly strengthFactors?: Readonly<Partial<PerFault>>;
   /** Every `disk` fault corrupts stored data. By default one in ten does, and the others fail or stall calls. */
   readonly alwaysCorruptsDisks?: boolean;
 }
 
 /** The drawn strengths as the steering changes them. Faults that are not `allowed` stay off. */
 export const steerStrengths = (
-  drawn: FaultStrengths,
-  allowed: readonly FaultName[],
+  drawn: PerFault,
+  allowed: readonly AnyFaultName[],
   { strengths, strengthFactors }: FaultSteering,
-): FaultStrengths => {
+): PerFault => {
   const steered = { ...drawn };
   for (const name of allowed) {
     const fixed = typeof strengths === 'number' ? strengths : strengths?.[name];
@@ -123,7 +159,7 @@ export const steerStrengths = (
 /** What the faults of a run act on. */
 export interface FaultParts {
   readonly alwaysCorruptsDisks?: boolean | undefined;
-  readonly strengths: FaultStrengths;
+  readonly strengths: PerFault;
   readonly random: Random;
   readonly time: VirtualTime;
   readonly hosts: readonly EndPoint[];
@@ -132,7 +168,7 @@ export interface FaultParts {
 }
 
 /** The faults that `calm` ends: those that keep a connected majority from making progress. */
-const disruptive: readonly FaultName[] = [
+const disruptive: readonly AnyFaultName[] = [
   'partition',
   'one-way',
   'clog',
@@ -142,6 +178,7 @@ const disruptive: readonly FaultName[] = [
   'jump',
   'restart',
   'power',
+  'reboot',
 ];
 
 const baseDelayMs = 1;
@@ -150,8 +187,8 @@ const present = <T>(value: T | undefined): value is T => value !== undefined;
 
 /** The network and the hosts of a run, with the faults that its seed drew. Decides what happens to each datagram. */
 export class Faults {
-  readonly fired: FaultsFired = noFaults();
-  readonly strengths: FaultStrengths;
+  readonly fired: PerFault = noFaults();
+  readonly strengths: PerFault;
   readonly #time: VirtualTime;
   readonly #deliver: (datagram: SimulatedDatagram) => void;
   #active: readonly ActiveFault[] = [];

@@ -3,11 +3,10 @@
  * of. A step takes place when its records are on the disk; what a crash takes away never happened (docs/reduction.md,
  * "Durability").
  */
-import { JournalWriteError } from '../../../host/journal/index.js';
-import type { ReleaseGate } from '../../../host/main-loop.js';
+
 import type { StepRecord } from '../../../host/step/step-io.js';
-import { wireVersion } from '../../../network/frame.js';
 import { firstConfiguration } from '../../../network/membership.js';
+import type { NodeStorage, Recovered } from '../../../node/environment.js';
 import { letsForgottenIn, type SystemDefinition } from '../../../refinement/definition.js';
 import type { Transition } from '../../../refinement/host/transition.js';
 import type { HostTypes } from '../../../refinement/system-types.js';
@@ -16,22 +15,26 @@ import { type Check, holds, type Violation, violated } from '../../../spec/check
 import type { EndPoint } from '../../../spec/endpoint.js';
 import type { Packet } from '../../../spec/packet.js';
 import { E } from '../../../spec/prelude.js';
-import { identityFiles } from '../../../storage/identity.js';
-import { KeptNode, type KeptParts } from '../../../storage/kept-node.js';
+import {
+  type Identity,
+  identityFiles,
+  readIdentity,
+  type StoredVersions,
+  versionsIn,
+} from '../../../storage/identity.js';
+import type { KeptNode, KeptParts } from '../../../storage/kept-node.js';
 import { isMissing } from '../../../storage/node-records.js';
 import { NodeStore } from '../../../storage/node-store.js';
 import { currentReplay } from '../../../storage/replay.js';
-import type { StorageGuard } from '../../../storage/storage-guard.js';
 import { messageOf, type StorageProblem } from '../../../storage/storage-problem.js';
 import type { OptionalCheck } from '../optional-check.js';
 import type { Random } from '../random.js';
 import {
-  type DefenseProcess,
   type DiskCopy,
-  type Examination,
   guardOn,
   recoverGuarded,
   SimulatedDefense,
+  syncDelayMs,
   type Witnesses,
 } from './simulated-defense.js';
 import { type DiskManners, SimulatedDisk } from './simulated-disk.js';
@@ -50,6 +53,8 @@ export interface SimulatedStoreParts<T extends HostTypes> {
   readonly definition: SystemDefinition<T>;
   readonly constants: T['constants'];
   readonly me: EndPoint;
+  readonly hosts: readonly EndPoint[];
+  readonly start: 'full' | 'bootstrap' | 'at once';
   readonly random: Random;
   /** Of the node's clock, which goes on while no process runs. */
   readonly wallMs: () => number;
@@ -61,12 +66,13 @@ export interface SimulatedStoreParts<T extends HostTypes> {
   /** The protocol version that the members have agreed on by now; absent where it stays 1. */
   readonly agreedVersion?: (() => number) | undefined;
   readonly withoutChecks: readonly OptionalCheck[];
-  /** Present in runs in which disks lose durable data. Only there does the node guard its storage. */
+  /** Present if the node guards its storage against data loss. */
   readonly guarded?: GuardedStoreParts<T['state']> | undefined;
 }
 
 /** What a store that is guarded reports. */
 export interface GuardedStoreParts<S> {
+  readonly mayRejoin: boolean;
   readonly onGoal: (goal: string) => void;
   /** The node is about to begin in `state`, as a new incarnation. */
   readonly onRejoin: (state: S) => void;
@@ -77,21 +83,11 @@ type Loss =
   | { readonly fault: 'truncate' }
   | { readonly fault: 'rollback'; readonly witnesses: Witnesses; readonly original: SimulatedDisk };
 
-/** What a guarded process has found, before it begins. */
-interface Examined<T extends HostTypes> {
-  readonly guard: StorageGuard<T>;
-  readonly kept: E.Either<string, KeptNode<T>>;
-  readonly state: T['state'] | undefined;
-}
-
 /** What one process lends to its store. */
-export interface ProcessParts<S> {
+export interface ProcessParts<W> {
   /** Calls back after a while, unless the process has ended. */
   readonly after: (delayMs: number, callback: () => void) => void;
-  readonly state: () => S | undefined;
-  /** The disk failed: the process is to end. */
-  readonly onFailure: (error: Error) => void;
-  readonly onViolation: (violation: Violation, record: StepRecord<unknown> | undefined) => void;
+  readonly onViolation: (violation: Violation, record: StepRecord<W> | undefined) => void;
 }
 
 /** How a disk may fail its node: its syncs or its writes are refused, or a sync takes long. */
@@ -104,9 +100,6 @@ const syncMs = { good: { from: 0.05, to: 3 }, stalled: { from: 50, to: 800 } } a
 const sampledCalls = 1 / 100;
 
 const folder = '/node';
-
-/** Guarded runs skip the bootstrap. */
-const guardedBirth = { id: 1, lives: [], wire: wireVersion };
 
 /**
  * Bytes of records after which a state is written; steps that may wait for the disk, and bytes of them that are not
@@ -121,6 +114,8 @@ const limits = [
 export class SimulatedStore<T extends HostTypes> {
   /** The node's, which stands on the disk while no process runs, too; 0 before the first one. */
   life = 0;
+  /** The last clock reading in a durable step of this incarnation. */
+  lastReadingMs = 0;
   /** Crashes that were tried. */
   crashPoints = 0;
   /** What is wrong with the disk at the moment. */
@@ -128,11 +123,14 @@ export class SimulatedStore<T extends HostTypes> {
   /** Whether what it holds was damaged: the node may refuse to come back. */
   isSpoiled = false;
   /** Absent unless the store is guarded. */
-  readonly defense: SimulatedDefense<T> | undefined;
+  readonly defense: SimulatedDefense | undefined;
   #disk = new SimulatedDisk();
   #loss: Loss | undefined;
   #countedLoss: Loss | undefined;
-  #examined: Examined<T> | undefined;
+  /** What the running process has recovered. */
+  #resumed: T['state'] | undefined;
+  /** The first state that a node with `--join` has tried to store. */
+  #rejoinState: T['state'] | undefined;
   /** The incarnations in which the node has begun. */
   readonly #lives = new Set<number>();
   /** The last steps of the running process that were appended, and that took place. */
@@ -146,7 +144,7 @@ export class SimulatedStore<T extends HostTypes> {
   #state: T['state'];
   #waiting: Waiting<T>[] = [];
   #kept: KeptNode<T> | undefined;
-  #onViolation: ProcessParts<T['state']>['onViolation'] = () => undefined;
+  #onViolation: ProcessParts<T['action']>['onViolation'] = () => undefined;
 
   constructor(parts: SimulatedStoreParts<T>) {
     this.#parts = parts;
@@ -161,47 +159,47 @@ export class SimulatedStore<T extends HostTypes> {
     return this.#kept;
   }
 
-  get gate(): ReleaseGate {
-    return this.kept.gate;
+  /** Whether a process has begun its WAL here. */
+  get hasBegun(): boolean {
+    return this.#lives.size > 0;
   }
 
-  /**
-   * A process begins with what is on the disk: the state from which it goes on, `undefined` where nothing is. `Left`:
-   * that is none of the states in which the node may come back. Throws a `JournalWriteError` where the disk fails.
-   */
-  begin(process: ProcessParts<T['state']>): E.Either<Violation, T['state'] | undefined> {
-    if (this.#examined !== undefined) return this.#beginGuarded(this.#examined);
-    this.#onViolation = process.onViolation;
-    this.#disk.manners = this.#manners(process.after);
-    let resumed: T['state'] | undefined;
-    const keeper = {
-      resume: (found: T['state']): void => {
-        resumed = found;
-      },
-      get state() {
-        return process.state();
-      },
+  get hasClusterId(): boolean {
+    return this.hasBegun || this.#identity?.birth != null;
+  }
+
+  /** The protocol versions on the disk; `undefined` if it has no readable identity. */
+  get versions(): StoredVersions | undefined {
+    const identity = this.#identity;
+    return identity && versionsIn(identity);
+  }
+
+  get #identity(): Identity | undefined {
+    const identity = readIdentity(this.#disk, folder);
+    return E.isRight(identity) ? identity.right : undefined;
+  }
+
+  /** The disk as a new process gets it. */
+  mount({ after, onViolation }: ProcessParts<T['action']>): NodeStorage<T> {
+    const { definition, constants, guarded } = this.#parts;
+    const disk = this.#disk;
+    this.#onViolation = onViolation;
+    disk.manners = this.#manners(after);
+    if (this.defense !== undefined) this.defense.wasTold = false;
+    return {
+      parts: this.#partsOn(disk, after),
+      hasPast: this.hasBegun,
+      mayRejoin: guarded?.mayRejoin === true,
+      overwrite: (file, bytes, position) => disk.overwrite(file, bytes, position),
+      syncDelayMs,
+      loadReplay: (_, done) => done(E.right(currentReplay(definition, constants))),
+      proceed: (callback) => callback(),
     };
-    const parts = this.#partsOn(this.#disk, { ...process, keeper });
-    const store = opened(parts);
-    const found = E.isLeft(store)
-      ? store
-      : KeptNode.resume(store.right, parts, currentReplay(parts.definition, parts.constants));
-    if (E.isLeft(found)) return this.#notBegun(messageOf(found.left));
-    this.#cut = undefined;
-    const kept = found.right.begin();
-    if (E.isRight(kept)) {
-      this.#kept = kept.right;
-      this.life = kept.right.store.life;
-      const check = this.#comeBack(resumed);
-      return E.isLeft(check) ? check : E.right(resumed);
-    }
-    return this.#notBegun(messageOf(kept.left));
   }
 
-  #notBegun(why: string): E.Either<Violation, never> {
-    if (this.fault !== undefined || this.isSpoiled) throw new JournalWriteError(why);
-    return this.#refusal(why, this.#cut);
+  /** The node refuses to start. That is right only if a fault has hit its disk. */
+  mayRefuse(why: string): Check {
+    return this.fault !== undefined || this.isSpoiled ? holds : this.#refusal(why, this.#cut);
   }
 
   /** Whether no fault has damaged what the disk holds. */
@@ -209,52 +207,36 @@ export class SimulatedStore<T extends HostTypes> {
     return !this.isSpoiled && this.#loss === undefined;
   }
 
-  /** A process of a guarded node checks its storage, and calls `done` when it is time for `begin`. */
-  examine(process: ProcessParts<T['state']> & DefenseProcess, done: () => void): void {
-    this.#onViolation = process.onViolation;
-    this.#disk.manners = this.#manners(process.after);
-    let state: T['state'] | undefined;
-    const keeper = {
-      resume: (found: T['state']): void => {
-        state = found;
-      },
-      get state() {
-        return process.state();
-      },
-    };
-    const parts = this.#partsOn(this.#disk, { ...process, keeper });
-    const guard = guardOn(this.#disk, parts, process, letsForgottenIn(parts.definition));
-    const loss = this.#loss;
-    const given = {
-      guard,
-      parts,
-      process,
-      hasPast: this.#lives.size > 0,
-      witnesses: loss?.fault === 'rollback' ? loss.witnesses : undefined,
-      isRecording: () => this.#kept !== undefined && this.fault === undefined && this.isIntact,
-      onLateEvidence: (why: string) => this.#reportBlame(why),
-    };
-    this.defense?.examine(given, (examination) => {
-      if (loss?.fault === 'rollback' && this.#wasUndetectable(examination)) {
-        if (this.isSpoiled) return process.onFailure(new Error('no witness of the rollback was reachable'));
-        // That is the documented limit. The node has done nothing yet, so the fault can be taken back.
-        this.#disk = loss.original;
-        this.#loss = undefined;
-        return this.examine(process, done);
-      }
-      this.#countDetection(examination.problem);
-      this.#examined = { guard, kept: examination.kept, state };
-      done();
-    });
+  /** An aside message is about to reach the node. */
+  overhear(source: EndPoint, bytes: Uint8Array): void {
+    const isFromWitness = this.#loss?.fault === 'rollback' && this.#loss.witnesses.get(source)?.() === true;
+    this.defense?.overhear(bytes, isFromWitness, this.#kept !== undefined && this.fault === undefined && this.isIntact);
   }
 
-  #wasUndetectable({ kept, wasTold }: Examination<T>): boolean {
-    return !wasTold && E.isRight(kept) && this.#lives.has(kept.right.store.life);
+  /** Compares what recovery found with the faults that were injected, and says what the process is to do. */
+  recovers({ kept, state, problem }: Recovered<T>): 'go on' | 'stay down' | 'start again' {
+    const loss = this.#loss;
+    const isKnown = E.isRight(kept) && this.#lives.has(kept.right.store.life);
+    if (loss?.fault === 'rollback' && isKnown && this.defense?.wasTold === false) {
+      if (this.isSpoiled) return 'stay down';
+      // No witness was reachable, which is a documented limit. The node has done nothing yet, so the fault is undone.
+      this.#disk = loss.original;
+      this.#loss = undefined;
+      return 'start again';
+    }
+    this.#countDetection(problem);
+    if (E.isLeft(kept)) return 'go on';
+    const { life } = kept.right.store;
+    this.#cut = undefined;
+    this.#resumed = state;
+    if (this.#parts.start === 'full') this.life = life;
+    if (this.hasBegun && !isKnown) this.#renew(life);
+    return 'go on';
   }
 
   #countDetection(problem: StorageProblem | undefined): void {
     if (typeof problem !== 'object') return;
-    if (this.isIntact) this.#reportBlame(problem.finding);
+    if (this.isIntact) this.reportBlame(problem.finding);
     // A node that refuses to start finds the same loss at every later attempt.
     else if (this.#loss !== undefined && this.#loss !== this.#countedLoss) {
       this.#countedLoss = this.#loss;
@@ -262,40 +244,51 @@ export class SimulatedStore<T extends HostTypes> {
     }
   }
 
-  #reportBlame(why: string): void {
+  /** The node has rejected storage that no fault had touched. */
+  reportBlame(why: string): void {
     const check = violated('NOT_RECOVERED', 'a node whose storage is intact keeps it', { why });
     if (E.isLeft(check)) this.#onViolation(check.left, undefined);
   }
 
-  #beginGuarded({ guard, kept: found, state }: Examined<T>): E.Either<Violation, T['state'] | undefined> {
+  /** The node has set its files aside, and is the incarnation `life` now. */
+  #renew(life: number): void {
     const { definition, constants, me, guarded } = this.#parts;
-    this.#examined = undefined;
-    if (E.isLeft(found)) return this.#notBegun(found.left);
-    this.#cut = undefined;
-    const { store } = found.right;
-    if (this.#lives.size > 0 && !this.#lives.has(store.life) && definition.returning !== undefined) {
-      this.#state = definition.returning.from(definition.refinement.protocol.init(constants, me), store.life);
-      this.#waiting = [];
-      this.#loss = undefined;
-      this.isSpoiled = false;
-      this.#lives.add(store.life);
-      guarded?.onGoal(storageGoals.rejoin);
-      guarded?.onRejoin(this.#state);
-    }
-    const opened = found.right.begin();
-    if (E.isRight(opened) && store.birth === null) store.take(guardedBirth);
-    const kept = E.isLeft(opened) ? opened : guard.begin(opened.right);
-    if (E.isLeft(kept)) return this.#notBegun(kept.left);
-    this.#kept = kept.right;
-    this.life = store.life;
-    this.#lives.add(store.life);
+    if (guarded === undefined || definition.returning === undefined) return;
+    this.#state = definition.returning.from(definition.refinement.protocol.init(constants, me), life);
+    this.#waiting = [];
+    this.#loss = undefined;
+    this.isSpoiled = false;
+    this.lastReadingMs = 0;
+    this.#lives.add(life);
+    guarded.onGoal(storageGoals.rejoin);
+    guarded.onRejoin(this.#state);
+  }
+
+  /** The node joins with an empty disk, and is about to store `state`. Until it begins, a crash may lose that. */
+  rejoinsIn(state: T['state']): void {
+    this.#rejoinState = state;
+    this.#resumed = state;
+  }
+
+  /** The process has begun its WAL. `Left`: it continues from a state in which the node may not come back. */
+  begins(kept: KeptNode<T>): Check {
+    const { me, hosts, start, guarded } = this.#parts;
+    const { life, birth } = kept.store;
+    const hasJoined = start === 'full' && !this.hasBegun && birth?.lives[hosts.indexOf(me)] !== life;
+    this.#kept = kept;
+    this.life = life;
+    this.#lives.add(life);
     this.#loss = undefined;
     this.#appendedStep = 0;
     this.#durableStep = 0;
-    const check = this.#comeBack(state);
-    if (E.isLeft(check)) return check;
-    this.defense?.report();
-    return E.right(state);
+    if (hasJoined) {
+      if (this.#rejoinState === undefined)
+        return violated('NOT_RECOVERED', 'a node that lost its state rejoins as a new incarnation', { life });
+      this.#state = this.#rejoinState;
+      this.#rejoinState = undefined;
+      guarded?.onRejoin(this.#state);
+    }
+    return this.#comeBack(this.#resumed);
   }
 
   /** A copy of the disk of the running node. */
@@ -325,14 +318,11 @@ export class SimulatedStore<T extends HostTypes> {
     this.defense?.forgetReports();
   }
 
-  #partsOn(
-    disk: SimulatedDisk,
-    { keeper, after, onFailure }: Pick<ProcessParts<T['state']>, 'after' | 'onFailure'> & Pick<KeptParts<T>, 'keeper'>,
-  ): KeptParts<T> {
+  #partsOn(disk: SimulatedDisk, after: ProcessParts<unknown>['after']): NodeStorage<T>['parts'] {
     const { definition, constants, me, random, wallMs } = this.#parts;
     const owner = { system: definition.name, cluster: 'simulation', node: 'node' };
     return {
-      ...{ definition, constants, me, wallMs, keeper, onFailure, owner, disk, directory: folder, terms: [] },
+      ...{ definition, constants, me, wallMs, owner, disk, directory: folder, terms: [] },
       identity: {
         ...{ ...owner, configuration: firstConfiguration, application: null, parameters: {} },
         nodes: [{ id: 'node', address: me }],
@@ -347,7 +337,7 @@ export class SimulatedStore<T extends HostTypes> {
     };
   }
 
-  #manners(after: ProcessParts<T['state']>['after']): DiskManners {
+  #manners(after: ProcessParts<T['action']>['after']): DiskManners {
     const { random, crashPoints, withoutChecks } = this.#parts;
     const afterPowerLoss = (): SimulatedDisk =>
       withoutChecks.includes('torn writes') ? cleared(this.#disk) : this.#disk.afterPowerLoss(random);
@@ -385,10 +375,10 @@ export class SimulatedStore<T extends HostTypes> {
     const resume = (state: T['state']): void => {
       resumed = state;
     };
-    const nobody = { keeper: { resume, state: undefined }, after: () => undefined };
-    const parts = this.#partsOn(disk, { ...nobody, onFailure: () => undefined });
+    const never = (): void => undefined;
+    const parts = { ...this.#partsOn(disk, never), keeper: { resume, state: undefined }, onFailure: never };
     if (this.defense !== undefined) {
-      const kept = recoverGuarded(guardOn(disk, parts, nobody, false), parts);
+      const kept = recoverGuarded(guardOn(disk, parts, { after: never }, false), parts);
       return E.isLeft(kept) ? E.left(messageOf(kept.left)) : E.right(resumed);
     }
     const store = opened(parts);
@@ -411,18 +401,20 @@ export class SimulatedStore<T extends HostTypes> {
       : notRecovered({ why });
   }
 
-  /** A step passed. Throws where the disk fails. */
-  keep(record: StepRecord<T['action']>, transitions: readonly Transition<T>[], after: T['state']): void {
+  /** A step passed, and `write` appends it to the WAL. Throws if the disk fails. */
+  keep(step: Waiting<T>, write: () => void): void {
+    const { record } = step;
     // A real node has pinned its data directory before any step under a new version.
     const agreed = this.#parts.agreedVersion?.() ?? 0;
     if (agreed > this.kept.store.versions.agreed) this.kept.store.raiseVersions({ pinned: agreed, agreed });
     // Also a step whose keeping fails may be on the disk.
-    this.#waiting.push({ record, transitions, after });
+    this.#waiting.push(step);
     this.#appendedStep = record.step;
-    this.kept.keep(record);
-    this.gate.hold(() => {
+    write();
+    this.kept.gate.hold(() => {
       const next = this.#waiting.shift();
       this.#durableStep = record.step;
+      for (const event of record.events) if (event.tag === 'clock') this.lastReadingMs = event.timeMs;
       const check = next === undefined ? holds : this.#takesPlace(next);
       if (next !== undefined && E.isLeft(check)) this.#onViolation(check.left, next.record);
     });
@@ -448,9 +440,8 @@ export class SimulatedStore<T extends HostTypes> {
 
   /** The process has ended. */
   end(): void {
-    this.#kept?.gate.close();
     this.#kept = undefined;
-    this.#examined = undefined;
+    this.#resumed = undefined;
   }
 
   /** Damages what is on the disk, which a later process finds; whether there was anything. */
@@ -494,6 +485,7 @@ export class SimulatedStore<T extends HostTypes> {
     const { strip } = definition.refinement.trace;
     const now = strip(resumed ?? definition.refinement.protocol.init(constants, me));
     const states = [this.#state, ...this.#waiting.map(({ after }) => after)];
+    if (this.#rejoinState !== undefined) states.push(this.#rejoinState);
     return states.findLastIndex((state) => equalValues(strip(state), now));
   }
 

@@ -6,7 +6,7 @@ import { letsForgottenIn, type SystemDefinition } from '../../../refinement/defi
 import type { HostTypes } from '../../../refinement/system-types.js';
 import type { EndPoint } from '../../../spec/endpoint.js';
 import type { HostControl } from '../faults/fault.js';
-import type { FaultName, FaultStrengths } from '../faults/faults.js';
+import type { FaultName, PerFault } from '../faults/faults.js';
 import type { Progress } from '../progress.js';
 import type { Random } from '../random.js';
 import type { SimulatedNode } from '../simulated-node.js';
@@ -22,7 +22,7 @@ const checkMsMax = 2_000;
  * Turns the two faults off where another part of the run decides which members can be spared: the `forget` fault, or
  * the membership changes of a system that readmits nodes.
  */
-export const withoutCompetingLosses = (strengths: FaultStrengths, hasMembershipChanges: boolean): FaultStrengths =>
+export const withoutCompetingLosses = (strengths: PerFault, hasMembershipChanges: boolean): PerFault =>
   strengths.forget > 0 || hasMembershipChanges ? { ...strengths, rollback: 0, truncate: 0 } : strengths;
 
 /** The selected faults that a run can inject, given whether its members change. It owes only their goals. */

@@ -1,5 +1,5 @@
 /** `--strength` and `--trigger`: how hard faults strike, and after which events. */
-import type { FaultName } from '../../../checks/simulator/faults/faults.js';
+import type { AnyFaultName } from '../../../checks/simulator/faults/faults.js';
 import { type Trigger, triggeredFaults } from '../../../checks/simulator/faults/triggers.js';
 import type { RunOptions } from '../../../checks/simulator/run-result.js';
 import { UsageError } from '../../../system/tools/outcome.js';
@@ -17,7 +17,7 @@ const strengthMax = 10;
 const decimalUpTo = (text: string, max: number): number | undefined =>
   /^\d*\.?\d+$/.test(text) && Number(text) <= max ? Number(text) : undefined;
 
-const strengthsIn = (text: string, faults: readonly FaultName[]): readonly (readonly [FaultName, number])[] => {
+const strengthsIn = (text: string, faults: readonly AnyFaultName[]): readonly (readonly [AnyFaultName, number])[] => {
   const [, name, number = ''] = /^(?:([^=]*)=)?(.*)$/s.exec(text) ?? [];
   const strength = decimalUpTo(number, strengthMax);
   if (strength === undefined)
@@ -47,7 +47,7 @@ const triggerIn = (text: string, events: readonly string[]): Trigger => {
 /** The options of runs with `faults`, in a system with `events`. A later strength replaces an earlier one. */
 export const faultOptionsFor = (
   { strength, trigger }: FaultFlags,
-  faults: readonly FaultName[],
+  faults: readonly AnyFaultName[],
   events: readonly string[],
 ): FaultOptions => ({
   ...(strength && {

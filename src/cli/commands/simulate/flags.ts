@@ -1,8 +1,8 @@
 /** The flags that say what a campaign runs, for every command that runs one. */
 import type { Command } from 'commander';
 import type { Shard } from '../../../checks/simulator/campaign/campaign.js';
-import { type FaultName, faultNames } from '../../../checks/simulator/faults/faults.js';
-import { faultsOf, safeFaults } from '../../../checks/simulator/faults/faults-of-network.js';
+import { type AnyFaultName, allFaultNames, selectedFaults } from '../../../checks/simulator/faults/faults.js';
+import { allFaultsOf, safeFaults } from '../../../checks/simulator/faults/faults-of-network.js';
 import type { Mutation } from '../../../checks/simulator/guidance/mutation.js';
 import type { RunOptions } from '../../../checks/simulator/run-result.js';
 import type { Claims } from '../../../checks/simulator/simulated-system.js';
@@ -20,8 +20,8 @@ export interface CampaignFlags extends SystemOptionFlags, FaultFlags {
   /** 1,000 unless given; without a bound where simulated time has one. */
   readonly steps?: number | undefined;
   /** All under which the system claims to be safe, unless given. */
-  readonly faults?: readonly FaultName[] | undefined;
-  readonly network?: readonly FaultName[] | undefined;
+  readonly faults?: readonly AnyFaultName[] | undefined;
+  readonly network?: readonly AnyFaultName[] | undefined;
   readonly nodes: number | undefined;
   readonly simulatedMs?: number | undefined;
   readonly rate?: number | undefined;
@@ -38,21 +38,21 @@ export interface CampaignFlags extends SystemOptionFlags, FaultFlags {
   readonly holdVersion?: number | undefined;
 }
 
-const faultList = (text: string): readonly FaultName[] => {
-  if (text === 'all') return faultNames;
+const faultList = (text: string): readonly AnyFaultName[] => {
+  if (text === 'all') return allFaultNames;
   if (text === 'none') return [];
-  const isFault = (name: string): name is FaultName => (faultNames as readonly string[]).includes(name);
+  const isFault = (name: string): name is AnyFaultName => (allFaultNames as readonly string[]).includes(name);
   return text.split(',').map((name) => {
     if (isFault(name)) return name;
     throw new UsageError(
-      `Unknown fault "${name}" in --faults. Choose from ${faultNames.join(', ')}, or use all or none.`,
+      `Unknown fault "${name}" in --faults. Choose from ${allFaultNames.join(', ')}, or use all or none.`,
     );
   });
 };
 
-const networkFaults = (text: string): readonly FaultName[] => {
+const networkFaults = (text: string): readonly AnyFaultName[] => {
   const network = networks.find(({ name }) => name === text);
-  if (network !== undefined) return faultsOf(network);
+  if (network !== undefined) return allFaultsOf(network);
   throw new UsageError(`Unknown network "${text}" in --network. Choose from ${networkNames.join(', ')}.`);
 };
 
@@ -73,16 +73,17 @@ export const isGuided = ({ guidance, thorough, shard, mutations }: CampaignFlags
   guidance !== false && thorough !== true && shard === undefined && mutations === undefined;
 
 /** The faults of a campaign. */
-export const faultsFor = ({ faults, network }: CampaignFlags, claims: Claims): readonly FaultName[] => {
+export const faultsFor = ({ faults, network }: CampaignFlags, claims: Claims): readonly AnyFaultName[] => {
   if (faults !== undefined && network !== undefined)
     throw new UsageError('--faults cannot be combined with --network, which also selects the faults.');
-  return faults ?? network ?? safeFaults(claims, faultNames);
+  return faults ?? network ?? safeFaults(claims, allFaultNames);
 };
 
 /** The flags of a command line that asks for that run again, without the faults where they are the usual ones. */
 export const sameRun = (run: RunOptions, claims: Claims): string => {
-  const { seed, steps, simulatedMs, faults, nodes, rate, holdVersion } = run;
-  const usual = faults.join() === safeFaults(claims, faultNames).join();
+  const { seed, steps, simulatedMs, nodes, rate, holdVersion } = run;
+  const faults = selectedFaults(run);
+  const usual = faults.join() === safeFaults(claims, allFaultNames).join();
   return [
     `--seed ${seed} --runs 1 --steps ${steps}`,
     ...(usual ? [] : [`--faults ${faults.join(',') || 'none'}`]),
@@ -112,7 +113,7 @@ export const withCampaignFlags = (command: Command): Command =>
     )
     .option(
       '--faults <list>',
-      `comma-separated faults to inject: ${faultNames.join(', ')}; or all, or none (default: those that the system claims to tolerate)`,
+      `comma-separated faults to inject: ${allFaultNames.join(', ')}; or all, or none (default: those that the system claims to tolerate)`,
       faultList,
     )
     .option('--network <name>', `inject the faults of a network model: ${networkNames.join(', ')}`, networkFaults)

@@ -3,6 +3,7 @@
  * and its judge must stop it; INV, REF, LIN and LIVE bugs are in protocol and host alike, so that the host refinement
  * stays silent.
  */
+
 import type { ExplorationPlant, Plant } from '../../../../src/checks/plants/plant.js';
 import { crashPlants } from '../../../../src/checks/plants/storage.js';
 import { agePlants } from './age-exploration.js';
@@ -17,6 +18,7 @@ import { diskLossPlants } from './disk-losses.js';
 import { executionPlants } from './execution.js';
 import { ironrsmExplorationPlants } from './exploration.js';
 import { handOverPlants } from './hand-overs.js';
+import { lifecyclePlants } from './lifecycle.js';
 import { logPlants } from './log.js';
 import { memberPlants } from './members.js';
 import { membersExplorationPlants } from './members-exploration.js';
@@ -46,6 +48,7 @@ export const plants: readonly Plant[] = [
   ...churnPlants,
   ...storagePlants,
   ...diskLossPlants,
+  ...lifecyclePlants,
   ...changePlants,
   ...handOverPlants,
   ...controlPlants,
