@@ -66,7 +66,7 @@ export class Upgrades {
 
   /** `host` took a step under `active`. */
   uses(host: EndPoint, active: number): Check {
-    // A process can store the agreement and then lose its disk's acknowledgment, before it reports anything.
+    // A failed sync can leave the agreement on a disk although the process never reported it.
     const agreed =
       active <= this.#agreed ? active : Math.max(...this.#hosts.map((other) => this.#stored(other).agreed));
     const rule = 'a node uses a protocol version only after all members support it';
