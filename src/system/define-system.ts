@@ -519,7 +519,11 @@ class DefinedSystem<T extends ActionTypes & SystemTypes> implements TypedSystem<
     };
     const mistake = exceptionsMistake(simulated.exceptions ?? {}, actions);
     if (mistake !== undefined) throw new ModuleFault(`in the exceptions of ${this.name}, ${mistake}`);
-    return simulated;
+    // A user's application is only ever given pieces of its own states, so it need not survive altered ones.
+    if (!this.hosted || application !== undefined || simulated.exceptions?.differentialTests !== undefined)
+      return simulated;
+    const { defaultDetours } = await import('../checks/simulator/default-detours.js');
+    return { ...simulated, detours: simulated.detours ?? defaultDetours(simulated.definition) };
   }
 }
 

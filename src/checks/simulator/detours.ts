@@ -3,28 +3,20 @@
  * compares it with its protocol, and then it is thrown away. So the guards of both against wrong peers meet, which no
  * run reaches (differential testing: McKeeman, 1998). Nothing is claimed of a cluster that believes such packets.
  */
-import { StopNode } from '../../host/host.js';
-import { PhasedStepIo } from '../../host/step/phased-step-io.js';
-import type { Codec } from '../../network/codec/codec.js';
-import { Inbox } from '../../network/inbox.js';
 import type { SystemDefinition } from '../../refinement/definition.js';
-import { HostJudge } from '../../refinement/host/host-judge.js';
 import type { Transition } from '../../refinement/host/transition.js';
 import type { HostTypes } from '../../refinement/system-types.js';
 import { showValue } from '../../refinement/values/index.js';
 import { type Check, holds, violated } from '../../spec/check.js';
-import { UnsafeInteger } from '../../spec/nat.js';
+import type { EndPoint } from '../../spec/endpoint.js';
 import type { Packet } from '../../spec/packet.js';
 import { E } from '../../spec/prelude.js';
 import { Bender } from './bender.js';
-import { type Conduct, ConductJudge, type PassedStep } from './conduct.js';
+import type { Conduct, PassedStep } from './conduct.js';
+import { DifferentialTest, type Leg, type Start } from './differential-test.js';
 import { Random } from './random.js';
 
-/** A part of a detour: time passes, and the host takes these packets, or a step without any. */
-export interface Leg<M> {
-  readonly afterMs?: number;
-  readonly packets: readonly Omit<Packet<M>, 'target'>[];
-}
+export { encodedIfValid, type Leg } from './differential-test.js';
 
 /** Where a detour leaves the run, and what it is drawn with. */
 export interface Fork<T extends HostTypes> {
@@ -44,6 +36,11 @@ export interface Detours<T extends HostTypes> {
   readonly kindOf: (step: T['step']) => string;
   /** Messages that their schema does not allow are left out. */
   readonly draw: (fork: Fork<T>) => readonly Leg<T['message']>[];
+  /**
+   * Set by the default tests, which assume less. They start only between host steps, need no `restore`, skip the
+   * system's own `conduct`, and accept an exception on input that makes the protocol throw too.
+   */
+  readonly generic?: boolean;
 }
 
 /** Above all seeds of campaigns: detours come from a source of their own, and shift no other choice. */
@@ -56,24 +53,20 @@ const keptMax = 8;
 const stepsPerDetour = 8;
 const detoursMax = 200;
 
-/** Packets of one leg, at most, and characters of a detour in evidence. */
-const packetsMax = 256;
+/** A host without `restore` reaches a test's start by repeating its input, so only its first steps are sampled. */
+const replayedStepsMax = 48;
+
+const advice =
+  "give host and protocol the same guard, or state a reason in the simulation's exceptions.differentialTests";
+
+/** Characters of a test's input in evidence. */
 const shownMax = 2_000;
 
-/** A protocol step of the run, and its host's clock then. */
+/** A protocol step of the run, and how a host gets there. */
 interface Kept<T extends HostTypes> {
   readonly transition: Transition<T>;
-  readonly nowMs: number;
+  readonly start: Start<T>;
 }
-
-/** The bytes of a value; `undefined` where its schema does not allow it. */
-export const encodedIfValid = <V>({ encode }: Codec<V>, value: V): Uint8Array | undefined => {
-  try {
-    return encode(value);
-  } catch {
-    return undefined;
-  }
-};
 
 /** The detours of one run. */
 export class DetoursOfRun<T extends HostTypes> {
@@ -82,9 +75,19 @@ export class DetoursOfRun<T extends HostTypes> {
   readonly #constants: T['constants'];
   readonly #random: Random;
   readonly #kinds = new Map<string, { count: number; readonly kept: Kept<T>[] }>();
+  readonly #libraries: readonly EndPoint[];
+  /** The input so far of each host that cannot be restored, and its last clock reading. */
+  readonly #inputs = new Map<EndPoint, { readonly legs: readonly Leg<T['message']>[]; readonly atMs: number }>();
   #steps = 0;
 
-  constructor(detours: Detours<T>, conduct: Conduct<T> | undefined, constants: T['constants'], seed: number) {
+  constructor(
+    detours: Detours<T>,
+    conduct: Conduct<T> | undefined,
+    constants: T['constants'],
+    seed: number,
+    libraries: readonly EndPoint[] = [],
+  ) {
+    this.#libraries = libraries;
     this.#detours = detours;
     this.#conduct = conduct;
     this.#constants = constants;
@@ -92,22 +95,29 @@ export class DetoursOfRun<T extends HostTypes> {
   }
 
   /** A step of host code was passed: of each kind of protocol step a uniform sample is kept. */
-  note({ transitions, nowMs }: PassedStep<T>): void {
+  note(step: PassedStep<T>): void {
+    const { transitions, nowMs } = step;
+    const { generic = false } = this.#detours;
+    const startAt = generic ? this.#startsIn(step) : undefined;
+    if (generic && startAt === undefined) return;
     this.#steps++;
-    for (const transition of transitions) {
+    for (const [index, transition] of transitions.entries()) {
       const name = this.#detours.kindOf(transition.step);
       const kind = this.#kinds.get(name) ?? { count: 0, kept: [] };
       this.#kinds.set(name, kind);
       const at = kind.count < keptMax ? kind.count : this.#random.int(0, kind.count);
       kind.count++;
-      if (at < keptMax) kind.kept[at] = { transition, nowMs };
+      if (at >= keptMax) continue;
+      const start = startAt?.(index) ?? { me: transition.host, state: transition.before, nowMs, lead: [], along: [] };
+      kind.kept[at] = { transition, start };
     }
   }
 
   /** Takes them one by one, and yields the verdict on each. */
   *verdicts(): Generator<Check, void> {
     const random = this.#random;
-    const { protocol } = this.#detours.definition.refinement;
+    const { definition, generic = false } = this.#detours;
+    const { protocol } = definition.refinement;
     const kinds = [...this.#kinds.values()].map(({ kept }) => kept);
     const bender = new Bender(random);
     for (const { transition } of kinds.flat()) bender.see(protocol.consumes(transition.step));
@@ -117,55 +127,40 @@ export class DetoursOfRun<T extends HostTypes> {
       const { host, before: state, step } = from.transition;
       const packet = protocol.consumes(step);
       const legs = this.#detours.draw({ state, packet, random, bent: (value) => bender.bent(value) });
-      const check = this.#guarded(from, legs);
+      const test = new DifferentialTest(definition, this.#constants, from.start, legs);
+      const check = test.verdict(generic ? undefined : this.#conduct);
       if (E.isRight(check)) yield check;
+      else if (generic && test.protocolThrows()) yield holds;
       else {
         const { code, evidence } = check.left;
-        const detour = { of: host, atMs: from.nowMs, detour: showValue(legs, shownMax), reportedAs: code };
-        yield violated('DETOUR_DIFFERS', 'a host follows its protocol whatever it is sent', { ...detour, ...evidence });
+        const detour = { of: host, atMs: from.start.nowMs, detour: showValue(legs, shownMax), reportedAs: code };
+        yield violated('DETOUR_DIFFERS', 'a host follows its protocol whatever it is sent', {
+          ...detour,
+          ...evidence,
+          ...(generic && { advice }),
+        });
       }
     }
   }
 
-  #guarded(from: Kept<T>, legs: readonly Leg<T['message']>[]): Check {
-    try {
-      return this.#take(from, legs);
-    } catch (error) {
-      // A host may stop on purpose where it finds that it and its peers differ, or that a number leaves its bounds.
-      if (error instanceof StopNode || error instanceof UnsafeInteger) return holds;
-      const stack = error instanceof Error ? error.stack : undefined;
-      return violated('HOST_THREW', 'a host step ends without an exception', { message: String(error), stack });
-    }
-  }
-
-  #take({ transition: { host: me, before }, nowMs: fromMs }: Kept<T>, legs: readonly Leg<T['message']>[]): Check {
-    const { definition } = this.#detours;
-    const { codec } = definition.refinement;
-    const host = definition.createHost(this.#constants, me);
-    definition.restore?.(host, before);
-    // Invariants rest on peers that are right.
-    const judge = new HostJudge({ ...definition.refinement, stepInvariants: [] }, this.#constants, me);
-    judge.resume(before);
-    const conduct = new ConductJudge(definition, host, this.#conduct);
-    const inbox = new Inbox<T['message']>(packetsMax);
-    let nowMs = fromMs;
-    const io = new PhasedStepIo<T['message'], T['action']>({ me, inbox, codec, nowMs: () => nowMs, ghost: true });
-    for (const { afterMs = 0, packets } of legs) {
-      nowMs += afterMs;
-      for (const { source, message } of packets) {
-        const bytes = encodedIfValid(codec, message);
-        if (bytes === undefined) continue;
-        const own = codec.decode(new Uint8Array(bytes));
-        if (E.isRight(own)) inbox.push({ packet: { source, target: me, message: own.right }, bytes });
-      }
-      do {
-        host.next(io.begin(judge.stepsChecked + 1));
-        const record = io.finish();
-        const verdict = judge.judge(record, host);
-        const check = E.isLeft(verdict) ? verdict : conduct.judge(record, verdict.right, judge.state);
-        if (E.isLeft(check)) return check;
-      } while (inbox.size > 0);
-    }
-    return judge.compareAll(host);
+  /** The start of a generic test that leaves the run at each transition of `step`; none if it would cost too much. */
+  #startsIn({ transitions, nowMs }: PassedStep<T>): ((index: number) => Start<T>) | undefined {
+    const [first] = transitions;
+    if (first === undefined) return undefined;
+    const { restore, refinement } = this.#detours.definition;
+    const me = first.host;
+    const received = (count: number): readonly Packet<T['message']>[] =>
+      transitions
+        .slice(0, count)
+        .flatMap(({ step }) => refinement.protocol.consumes(step) ?? [])
+        .filter(({ source }) => source !== me);
+    // A library never restarts, so `restore` need not work for it.
+    if (restore !== undefined && !this.#libraries.includes(me))
+      return (index) => ({ me, state: first.before, nowMs, lead: [], along: received(index) });
+    const { legs: lead, atMs } = this.#inputs.get(me) ?? { legs: [], atMs: 0 };
+    if (lead.length >= replayedStepsMax) return undefined;
+    const leg = { afterMs: Math.max(0, nowMs - atMs), packets: received(transitions.length) };
+    this.#inputs.set(me, { legs: [...lead, leg], atMs: atMs + leg.afterMs });
+    return (index) => ({ me, state: undefined, nowMs, lead, along: received(index) });
   }
 }

@@ -18,6 +18,7 @@ import { actionNamesOf } from './action-names.js';
 import { Births, type LivingNode } from './births.js';
 import { blamed, tookWithoutRight } from './blame.js';
 import { ConductJudge } from './conduct.js';
+import { DefaultObligations } from './default-obligations.js';
 import { DetoursOfRun } from './detours.js';
 import { checksOf, type ExpensiveCheck } from './drawn-checks.js';
 import { endless, whereItWas } from './endless.js';
@@ -124,6 +125,8 @@ class Run<T extends SystemTypes> {
   readonly #storageLosses: StorageLosses<T> | undefined;
   readonly #watchdog: Watchdog;
   readonly #detours: DetoursOfRun<T> | undefined;
+  /** The first broken default obligation. It is reported last, so that it never hides a graver violation. */
+  #brokenObligation: Violation | undefined;
   readonly #versions: VersionOffers<T> | undefined;
   /** Present in runs with a full start, where it replaces the offers of `#versions`. */
   readonly #upgrades: Upgrades | undefined;
@@ -167,7 +170,8 @@ class Run<T extends SystemTypes> {
     const { protocol, codec } = system.definition.refinement;
     this.#judge = new ClusterJudge(system.model(constants), protocol, constants, this.#participants, codec.encode);
     const detours = this.#checks.includes('differentialTests') ? system.detours : undefined;
-    this.#detours = detours && new DetoursOfRun(detours, system.conduct, constants, ownSeedOf(options));
+    this.#detours =
+      detours && new DetoursOfRun(detours, system.conduct, constants, ownSeedOf(options), this.#cluster.libraries);
     this.#network = new SimulatedNetwork((datagram) => {
       if (this.#triggers?.takes(datagram) !== true && this.#guided?.takes(datagram) !== true)
         this.#faults.send(datagram);
@@ -352,7 +356,7 @@ class Run<T extends SystemTypes> {
         onExcluded: (host) => this.#births.excludes(host),
         onStep: (host, record) => this.#onStep(host, record),
         onTransition: (transition) => this.#onTransition(transition),
-        conductOf: (host) => this.#conductOf(host),
+        conductOf: (host) => this.#conductOf(me, host),
         isJustified: (packet) => this.#isJustified(packet),
         understudies: this.#options.understudies === true,
         handsOver: () => handOvers === true && !this.#faults.healed,
@@ -396,6 +400,7 @@ class Run<T extends SystemTypes> {
     this.#judgeHistory();
     yield 'steps';
     if (this.#found === undefined) yield* this.#takeDetours();
+    if (this.#brokenObligation !== undefined) this.#onViolation(wholeCluster, this.#brokenObligation, undefined);
   }
 
   *#takeDetours(): Generator<Pace, void> {
@@ -405,12 +410,19 @@ class Run<T extends SystemTypes> {
     }
   }
 
-  #conductOf(host: HostOf<T>): ConductJudge<T> | undefined {
+  #conductOf(me: EndPoint, host: HostOf<T>): ConductJudge<T> | undefined {
     // Such a run shows what real nodes make of a wrong host, and they have their judges alone.
     if (this.#options.understudies === true) return undefined;
-    const { definition, conduct } = this.#system;
-    const detours = this.#detours;
-    return new ConductJudge(definition, host, conduct, detours && ((step) => detours.note(step)));
+    const { definition, conduct, exceptions, steering } = this.#system;
+    const defaults = steering?.withoutChecks?.includes('conduct')
+      ? undefined
+      : new DefaultObligations(definition, host, exceptions);
+    return new ConductJudge(definition, host, conduct, (step) => {
+      this.#detours?.note(step);
+      const check = defaults?.judge(step);
+      if (check !== undefined && E.isLeft(check))
+        this.#brokenObligation ??= { ...check.left, evidence: { of: me, atMs: step.nowMs, ...check.left.evidence } };
+    });
   }
 
   async close(): Promise<RunResult> {
