@@ -75,8 +75,9 @@ it('the only first replica, without its folder, begins no second cluster, and is
   expect(await run('client', 'get', 'k')).toBe('v');
 });
 
-if (isCampaign)
-  it('hosts of IronKV start again and join when the first ones have left, and none without its folder', async () => {
+it.runIf(isCampaign)(
+  'hosts of IronKV start again and join when the first ones have left, and none without its folder',
+  async () => {
     const { add, remove, kill, wipe, start, run } = await clusterOf('ironkv', ['a', 'b']);
     await remove('a');
     await kill('b');
@@ -89,13 +90,16 @@ if (isCampaign)
     await wipe('c');
     const { code, stderr } = await start('c', '--join').ended;
     expect([code, stderr]).toEqual([2, expect.stringContaining('it is already a member of cluster "test"')]);
-  });
+  },
+);
 
-if (isCampaign)
-  it('a first replica without its folder is refused by others that have started again since', async () => {
+it.runIf(isCampaign)(
+  'a first replica without its folder is refused by others that have started again since',
+  async () => {
     const { kill, wipe, start } = await clusterOf('ironrsm\napplication: kv', ['a', 'b', 'c']);
     await Promise.all([kill('a'), kill('b'), wipe('c')]);
     await Promise.all(['a', 'b'].map((id) => start(id).printed(ready)));
     const { code, stderr } = await start('c').ended;
     expect([code, stderr]).toEqual([2, expect.stringContaining('Restart it with --join')]);
-  });
+  },
+);

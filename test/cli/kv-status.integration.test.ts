@@ -56,8 +56,9 @@ describe('the status of a cluster of IronKV', () => {
     expect(shown.stdout).toMatch(/unavailable from +to\s+d +m\n/);
   });
 
-  if (isCampaign)
-    it('is in order where the silent host has no keys, and an order to it is refused by name', async () => {
+  it.runIf(isCampaign)(
+    'is in order where the silent host has no keys, and an order to it is refused by name',
+    async () => {
       const config = await cluster(2);
       const [, b] = await start(config, 'a', 'b');
       await kill(b);
@@ -75,7 +76,8 @@ describe('the status of a cluster of IronKV', () => {
         code: 0,
         told: { moves: [], ranges: [{ lo: '', hi: null, host: 'a' }] },
       });
-    });
+    },
+  );
 
   it('names keys that two hosts claim since they began apart from each other', async () => {
     const config = await cluster(2);

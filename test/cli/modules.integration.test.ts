@@ -20,14 +20,13 @@ beforeEach(() => {
 afterEach(() => bench.clean());
 
 describe('a system in a module', () => {
-  if (isCampaign)
-    it('is simulated, with one thread and with two alike', async () => {
-      const flags = ['--runs', '6', '--steps', '300', '--seed', '1', '--json'];
-      const one = lastJson((await bench.run('simulate', system, ...flags, '--jobs', '1')).stdout);
-      const two = lastJson((await bench.run('simulate', system, ...flags, '--jobs', '2')).stdout);
-      expect(one).toMatchObject({ ok: true, system, runs: 6, violations: 0 });
-      expect(two).toEqual(one);
-    });
+  it.runIf(isCampaign)('is simulated, with one thread and with two alike', async () => {
+    const flags = ['--runs', '6', '--steps', '300', '--seed', '1', '--json'];
+    const one = lastJson((await bench.run('simulate', system, ...flags, '--jobs', '1')).stdout);
+    const two = lastJson((await bench.run('simulate', system, ...flags, '--jobs', '2')).stdout);
+    expect(one).toMatchObject({ ok: true, system, runs: 6, violations: 0 });
+    expect(two).toEqual(one);
+  });
 
   it('is explored', async () => {
     for (const workers of ['1', ...campaignOnly('2')]) {

@@ -42,10 +42,9 @@ describe('a host of which a step never ends', () => {
     expect(stdout).toMatch(/^inconclusive: out of time in seed 1, where step \d+ of 10\.0\.0\.\d:7000 had run for/m);
   });
 
-  if (isCampaign)
-    it('is told by a replay, within the limit that is there without a flag', async () => {
-      const { code, json } = await ended('replay', 'lock', '--seed', '5');
-      expect(code).toBe(1);
-      expect(json.found).toMatchObject([{ code: 'HOST_ENDLESS' }]);
-    });
+  it.runIf(isCampaign)('is told by a replay, within the limit that is there without a flag', async () => {
+    const { code, json } = await ended('replay', 'lock', '--seed', '5');
+    expect(code).toBe(1);
+    expect(json.found).toMatchObject([{ code: 'HOST_ENDLESS' }]);
+  });
 });

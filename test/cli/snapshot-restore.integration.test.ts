@@ -73,58 +73,57 @@ describe('a cluster of IronRSM that begins from snapshots', () => {
   });
 });
 
-if (isCampaign)
-  describe('a cluster of IronKV that begins from snapshots', () => {
-    it('has the keys of all hosts, whoever had them', async () => {
-      await clusters.add('old', 3, ironkv);
-      const old = await clusters.serve('old', 'abc');
-      const move = async (cluster: string, ...words: readonly string[]): Promise<void> => {
-        const config = clusters.configOf(cluster);
-        const moved = await bench.run('client', '--config', config, ...patient, 'shard', ...words);
-        expect(moved).toMatchObject({ stdout: 'done\n' });
-      };
-      await move('old', 'key-030', 'key-060', 'b');
-      await move('old', 'key-060', '', 'c');
-      const open = async (cluster: string): Promise<KvStoreClient> => {
-        const opened = await KvStoreClient.open({ cluster, hosts: addressesIn(clusters.configOf(cluster)) });
-        if (E.isLeft(opened)) throw new Error(opened.left);
-        return opened.right;
-      };
-      const client = await open('old');
-      const answered = new Map<string, number>();
-      let isLoaded = true;
-      const asking = Array.from({ length: 10 }, async (_, worker) => {
-        for (let n = worker; isLoaded; n = (n + 10) % 100) {
-          const count = await client.increment(Buffer.from(keyNamed(n)), 1, { timeoutMs: 60_000 });
-          if (E.isLeft(count)) throw new Error(count.left.message);
-          answered.set(keyNamed(n), Number(count.right));
-        }
-      });
-      await expect.poll(() => answered.get(keyNamed(99)) ?? 0, { timeout: 30_000 }).toBeGreaterThan(3);
-      const before = new Map(answered);
-      const files = await clusters.save('old', 'abc');
-      isLoaded = false;
-      await Promise.all(asking);
-      await client.close();
-      await end(old, 'SIGTERM');
-
-      await clusters.add('new', 2, ironkv);
-      await clusters.restoreAll('new', 'ab', files);
-      let nodes = await clusters.serve('new', 'ab');
-      const next = await open('new');
-      const found = new Map<string, number>();
-      for (const [key, count] of before) {
-        const value = await next.get(Buffer.from(key), { timeoutMs: 60_000 });
-        found.set(key, E.isRight(value) ? Number(Buffer.from(value.right ?? []).toString()) : 0);
-        expect(found.get(key)).toBeGreaterThanOrEqual(count);
+describe.runIf(isCampaign)('a cluster of IronKV that begins from snapshots', () => {
+  it('has the keys of all hosts, whoever had them', async () => {
+    await clusters.add('old', 3, ironkv);
+    const old = await clusters.serve('old', 'abc');
+    const move = async (cluster: string, ...words: readonly string[]): Promise<void> => {
+      const config = clusters.configOf(cluster);
+      const moved = await bench.run('client', '--config', config, ...patient, 'shard', ...words);
+      expect(moved).toMatchObject({ stdout: 'done\n' });
+    };
+    await move('old', 'key-030', 'key-060', 'b');
+    await move('old', 'key-060', '', 'c');
+    const open = async (cluster: string): Promise<KvStoreClient> => {
+      const opened = await KvStoreClient.open({ cluster, hosts: addressesIn(clusters.configOf(cluster)) });
+      if (E.isLeft(opened)) throw new Error(opened.left);
+      return opened.right;
+    };
+    const client = await open('old');
+    const answered = new Map<string, number>();
+    let isLoaded = true;
+    const asking = Array.from({ length: 10 }, async (_, worker) => {
+      for (let n = worker; isLoaded; n = (n + 10) % 100) {
+        const count = await client.increment(Buffer.from(keyNamed(n)), 1, { timeoutMs: 60_000 });
+        if (E.isLeft(count)) throw new Error(count.left.message);
+        answered.set(keyNamed(n), Number(count.right));
       }
-      await move('new', 'key-050', '', 'b');
-      await end(nodes, 'SIGKILL');
-      nodes = await clusters.serve('new', 'ab');
-      for (const [key, count] of found)
-        expect(await next.increment(Buffer.from(key), 1, { timeoutMs: 60_000 })).toEqual(E.right(count + 1));
-      await next.close();
-      expect(await end(nodes, 'SIGTERM')).toEqual([0, 0]);
-      expect(nodes.map((node) => counted(node, 'keys'))).toEqual([50, 50]);
     });
+    await expect.poll(() => answered.get(keyNamed(99)) ?? 0, { timeout: 30_000 }).toBeGreaterThan(3);
+    const before = new Map(answered);
+    const files = await clusters.save('old', 'abc');
+    isLoaded = false;
+    await Promise.all(asking);
+    await client.close();
+    await end(old, 'SIGTERM');
+
+    await clusters.add('new', 2, ironkv);
+    await clusters.restoreAll('new', 'ab', files);
+    let nodes = await clusters.serve('new', 'ab');
+    const next = await open('new');
+    const found = new Map<string, number>();
+    for (const [key, count] of before) {
+      const value = await next.get(Buffer.from(key), { timeoutMs: 60_000 });
+      found.set(key, E.isRight(value) ? Number(Buffer.from(value.right ?? []).toString()) : 0);
+      expect(found.get(key)).toBeGreaterThanOrEqual(count);
+    }
+    await move('new', 'key-050', '', 'b');
+    await end(nodes, 'SIGKILL');
+    nodes = await clusters.serve('new', 'ab');
+    for (const [key, count] of found)
+      expect(await next.increment(Buffer.from(key), 1, { timeoutMs: 60_000 })).toEqual(E.right(count + 1));
+    await next.close();
+    expect(await end(nodes, 'SIGTERM')).toEqual([0, 0]);
+    expect(nodes.map((node) => counted(node, 'keys'))).toEqual([50, 50]);
   });
+});

@@ -54,8 +54,9 @@ describe('hosts of IronKV', () => {
     expect(cluster.hostAt(1).counters.delegatesRefused).toBe(0);
   });
 
-  if (isCampaign)
-    it('move many values of 16 MB one after the other: none is dropped below for being too much', async () => {
+  it.runIf(isCampaign)(
+    'move many values of 16 MB one after the other: none is dropped below for being too much',
+    async () => {
       cluster = await LoopbackCluster.start(2);
       const client = await cluster.client();
       const count = 6;
@@ -68,7 +69,9 @@ describe('hosts of IronKV', () => {
       expect({ chunkedNotTaken, chunkedPushedOut, chunkedGivenUp }).toEqual({
         ...{ chunkedNotTaken: 0, chunkedPushedOut: 0, chunkedGivenUp: 0 },
       });
-    }, 120_000);
+    },
+    120_000,
+  );
 
   it('answer many reads of a large value that are asked at once, a few in each step', async () => {
     cluster = await LoopbackCluster.start(1);

@@ -38,10 +38,9 @@ const failuresWith = async (name: string, file: string, find: string, replace: s
 };
 
 describe('the suite of a new system', () => {
-  if (isCampaign)
-    it('has nothing to say of it as it is', async () => {
-      expect([...(await failuresWith('whole', 'protocol.ts', '', ''))]).toEqual([]);
-    });
+  it.runIf(isCampaign)('has nothing to say of it as it is', async () => {
+    expect([...(await failuresWith('whole', 'protocol.ts', '', ''))]).toEqual([]);
+  });
 
   it('finds a component that was forgotten', async () => {
     const given = "  table(\n    'given',\n    (h) => h.given,\n    (s) => s.given,\n  ),\n";

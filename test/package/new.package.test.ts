@@ -59,56 +59,52 @@ describe('a new project', () => {
     });
   });
 
-  if (isCampaign)
-    it('runs on three processes by its host code, and is simulated', async () => {
-      const [simulated] = await follow('The host', async () => {
-        expect(await take()).toEqual({ code: 0, said: '3\n' });
-      });
-      expect(simulated).toMatchObject({ code: 0, said: expect.stringContaining('100 runs') });
-      expect(simulated?.said).toContain('\n0 violations');
+  it.runIf(isCampaign)('runs on three processes by its host code, and is simulated', async () => {
+    const [simulated] = await follow('The host', async () => {
+      expect(await take()).toEqual({ code: 0, said: '3\n' });
     });
+    expect(simulated).toMatchObject({ code: 0, said: expect.stringContaining('100 runs') });
+    expect(simulated?.said).toContain('\n0 violations');
+  });
 
-  if (isCampaign)
-    it('has its judge catch a bug in the host, on nodes too, which go on by the protocol', async () => {
-      const [planted] = await follow('A bug in the host');
-      expect(planted).toMatchObject({ code: 1, said: expect.stringContaining('VIOLATION RC') });
-      const undo = applyDiff(project(), under('A bug in the host', 'diff')[0] ?? '');
-      try {
-        await follow('The host', async () => {
-          expect((await take()).said + (await take()).said).toBe('4\n5\n');
-        });
-      } finally {
-        undo();
-      }
-    });
-
-  if (isCampaign)
-    it('has an invariant find a bug in both, whose counterexample is small', async () => {
-      const [found, replayed, exported] = await follow('A bug in both');
-      expect(found).toMatchObject({ code: 1, said: expect.stringContaining('VIOLATION INV') });
-      const [, steps, recorded] = /: (\d+) steps of .*; (\d+) steps were recorded/.exec(found?.said ?? '') ?? [];
-      expect(Number(steps)).toBeLessThanOrEqual(Number(recorded));
-      expect(Number(steps)).toBeLessThan(8);
-      expect(replayed).toMatchObject({ code: 1, said: expect.stringContaining('reproduced with the same steps') });
-      expect(exported?.code).toBe(0);
-      const undo = under('A bug in both', 'diff').map((diff) => applyDiff(project(), diff));
-      const simulated = await outside.run('npx ironkeel simulate ./system.ts --runs 20', 'queue');
-      for (const one of undo) one();
-      expect(simulated).toMatchObject({ code: 1, said: expect.stringContaining('VIOLATION INV') });
-    });
-
-  if (isCampaign)
-    it('takes the first change, which the judge asks for in the host', async () => {
-      const [messages = '', protocol = '', ...others] = under('The first change', 'diff');
-      for (const diff of [messages, protocol]) applyDiff(project(), diff);
-      const half = await outside.run('npm test', 'queue');
-      expect(half).toMatchObject({ code: 1, said: expect.stringContaining('answer') });
-      for (const diff of others) applyDiff(project(), diff);
-      expect(await outside.run('npm test', 'queue')).toMatchObject({ code: 0 });
+  it.runIf(isCampaign)('has its judge catch a bug in the host, on nodes too, which go on by the protocol', async () => {
+    const [planted] = await follow('A bug in the host');
+    expect(planted).toMatchObject({ code: 1, said: expect.stringContaining('VIOLATION RC') });
+    const undo = applyDiff(project(), under('A bug in the host', 'diff')[0] ?? '');
+    try {
       await follow('The host', async () => {
-        await take();
-        const asked = await outside.run('npx ironkeel client --config cluster.yaml ask', 'queue');
-        expect(asked).toEqual({ code: 0, said: '6\n' });
+        expect((await take()).said + (await take()).said).toBe('4\n5\n');
       });
+    } finally {
+      undo();
+    }
+  });
+
+  it.runIf(isCampaign)('has an invariant find a bug in both, whose counterexample is small', async () => {
+    const [found, replayed, exported] = await follow('A bug in both');
+    expect(found).toMatchObject({ code: 1, said: expect.stringContaining('VIOLATION INV') });
+    const [, steps, recorded] = /: (\d+) steps of .*; (\d+) steps were recorded/.exec(found?.said ?? '') ?? [];
+    expect(Number(steps)).toBeLessThanOrEqual(Number(recorded));
+    expect(Number(steps)).toBeLessThan(8);
+    expect(replayed).toMatchObject({ code: 1, said: expect.stringContaining('reproduced with the same steps') });
+    expect(exported?.code).toBe(0);
+    const undo = under('A bug in both', 'diff').map((diff) => applyDiff(project(), diff));
+    const simulated = await outside.run('npx ironkeel simulate ./system.ts --runs 20', 'queue');
+    for (const one of undo) one();
+    expect(simulated).toMatchObject({ code: 1, said: expect.stringContaining('VIOLATION INV') });
+  });
+
+  it.runIf(isCampaign)('takes the first change, which the judge asks for in the host', async () => {
+    const [messages = '', protocol = '', ...others] = under('The first change', 'diff');
+    for (const diff of [messages, protocol]) applyDiff(project(), diff);
+    const half = await outside.run('npm test', 'queue');
+    expect(half).toMatchObject({ code: 1, said: expect.stringContaining('answer') });
+    for (const diff of others) applyDiff(project(), diff);
+    expect(await outside.run('npm test', 'queue')).toMatchObject({ code: 0 });
+    await follow('The host', async () => {
+      await take();
+      const asked = await outside.run('npx ironkeel client --config cluster.yaml ask', 'queue');
+      expect(asked).toEqual({ code: 0, said: '6\n' });
     });
+  });
 });

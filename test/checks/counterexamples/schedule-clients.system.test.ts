@@ -112,8 +112,9 @@ describe('a history that is not linearizable', () => {
     expect(file.violation).toMatchObject({ check: 'LIN', code: 'NOT_LINEARIZABLE' });
   });
 
-  if (isCampaign)
-    it('runs again to the same hash and violation, also as it was recorded and after it was read from its file', async () => {
+  it.runIf(isCampaign)(
+    'runs again to the same hash and violation, also as it was recorded and after it was read from its file',
+    async () => {
       const whole = made(await forgetfulCounterexamples.make(run(seed), unshrunk)).counterexample;
       expect(whole.schedule?.length).toBeGreaterThan(file.schedule?.length ?? 0);
       for (const saved of [whole, file]) {
@@ -122,7 +123,8 @@ describe('a history that is not linearizable', () => {
         const replayed = await forgetfulCounterexamples.replay(read.right);
         expect(replayed).toMatchObject(E.right({ same: true, traceHash: saved.traceHash, partedAt: undefined }));
       }
-    });
+    },
+  );
 
   it('does not show any more with an application that remembers', async () => {
     const replayed = await rsmCounterexamples.replay(file);
@@ -281,8 +283,9 @@ describe('a run without progress', () => {
     expect(states.length).toBe(shown.steps.length + 1);
   });
 
-  if (isCampaign)
-    it('shows no more than its last steps, which begin in the states that they really begin in', async () => {
+  it.runIf(isCampaign)(
+    'shows no more than its last steps, which begin in the states that they really begin in',
+    async () => {
       const longer = made(await rsmWithoutAgreement.make(run(5, 400, []), unshrunk)).counterexample;
       const shown = shownOf(await rsmWithoutAgreement.show(longer));
       expect(shown.steps.length).toBe(200);
@@ -302,7 +305,8 @@ describe('a run without progress', () => {
         ({ source, origin }) => shown.hosts.includes(source) && (origin?.step ?? firstId) < firstId,
       );
       expect(earlier.length).toBe(onTheirWay.length);
-    });
+    },
+  );
 });
 
 /** IronRSM, of which more is demanded than it can do. */

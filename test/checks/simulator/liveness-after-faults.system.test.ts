@@ -16,8 +16,9 @@ const options = (seed: number, more: Partial<RunOptions> = {}): RunOptions => ({
 });
 
 describe('once the faults have healed', () => {
-  if (isCampaign)
-    it('the lock goes round the whole ring, and IronRSM answers and agrees, also without the minority that crashed', async () => {
+  it.runIf(isCampaign)(
+    'the lock goes round the whole ring, and IronRSM answers and agrees, also without the minority that crashed',
+    async () => {
       let crashed = 0;
       for (let seed = 1; seed <= 12; seed++) {
         const lock = await simulate(lockSimulation, options(seed));
@@ -28,7 +29,8 @@ describe('once the faults have healed', () => {
         crashed += rsm.faultsFired.crash;
       }
       expect(crashed).toBeGreaterThan(0);
-    });
+    },
+  );
 
   it('an order to change the members must be carried out', async () => {
     const deaf: typeof ironrsmSimulation = {

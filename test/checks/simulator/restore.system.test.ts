@@ -36,11 +36,10 @@ const cases = [
   ['IronKV', async () => restoredIn(await ironkv.simulated(), seeds, strengths)],
 ] as const;
 
-if (isCampaign)
-  describe('a host goes on from a state of its protocol, whatever the network does', () => {
-    it.each(cases)('%s', { timeout: 300_000 }, async (_, runs) => {
-      const { restored, restarts } = await runs();
-      expect(restored).toBeGreaterThan(2_000);
-      expect(restarts).toBeGreaterThan(40);
-    });
+describe.runIf(isCampaign)('a host goes on from a state of its protocol, whatever the network does', () => {
+  it.each(cases)('%s', { timeout: 300_000 }, async (_, runs) => {
+    const { restored, restarts } = await runs();
+    expect(restored).toBeGreaterThan(2_000);
+    expect(restarts).toBeGreaterThan(40);
   });
+});

@@ -38,13 +38,12 @@ describe('a step without an end', () => {
     expect(found[0]?.step).toBe((found[0]?.trace.at(-1)?.step ?? 0) + 1);
   });
 
-  if (isCampaign)
-    it('does not outlast the time limit of the campaign, which says where it was', async () => {
-      const patient = { ...run, runs: 3, stepMsMax: 600_000, timeLimitMs: 2_500 };
-      const { complete, givenUpIn } = await campaign(simulationOf(stuck), patient);
-      expect(complete).toBe(false);
-      expect(givenUpIn).toEqual([expect.stringMatching(/^seed \d+, where step \d+ of 10\.0\.0\.1:7000 had run for/)]);
-    });
+  it.runIf(isCampaign)('does not outlast the time limit of the campaign, which says where it was', async () => {
+    const patient = { ...run, runs: 3, stepMsMax: 600_000, timeLimitMs: 2_500 };
+    const { complete, givenUpIn } = await campaign(simulationOf(stuck), patient);
+    expect(complete).toBe(false);
+    expect(givenUpIn).toEqual([expect.stringMatching(/^seed \d+, where step \d+ of 10\.0\.0\.1:7000 had run for/)]);
+  });
 
   it('is not believed at once: a machine that slept looks the same', async () => {
     let slept = false;
@@ -109,31 +108,29 @@ describe('a step without an end', () => {
     expect(happened).toHaveLength(3);
   });
 
-  if (isCampaign)
-    it('fails a suite whose codec or hosts are not even done with nothing', async () => {
-      const { codec } = stuck.definition.refinement;
-      const refinement = { ...stuck.definition.refinement, codec: { ...codec, decode: forever } };
-      const system = { ...stuck, definition: { ...stuck.definition, refinement, createHost: forever } };
-      const { cases } = suiteOf(system, { codecRuns: 10, stepMsMax: 1_000 });
-      const failure = (name: string) => Promise.resolve().then(cases.find((one) => one.name.startsWith(name))?.run);
-      await expect(failure('every host starts')).rejects.toThrow(
-        '10.0.0.1:7000 of cluster 1 has not reached its initial state',
-      );
-      await expect(failure('every message')).rejects.toThrow('the codec of counter is still running after 1 s');
-    });
+  it.runIf(isCampaign)('fails a suite whose codec or hosts are not even done with nothing', async () => {
+    const { codec } = stuck.definition.refinement;
+    const refinement = { ...stuck.definition.refinement, codec: { ...codec, decode: forever } };
+    const system = { ...stuck, definition: { ...stuck.definition, refinement, createHost: forever } };
+    const { cases } = suiteOf(system, { codecRuns: 10, stepMsMax: 1_000 });
+    const failure = (name: string) => Promise.resolve().then(cases.find((one) => one.name.startsWith(name))?.run);
+    await expect(failure('every host starts')).rejects.toThrow(
+      '10.0.0.1:7000 of cluster 1 has not reached its initial state',
+    );
+    await expect(failure('every message')).rejects.toThrow('the codec of counter is still running after 1 s');
+  });
 
-  if (isCampaign)
-    it('fails the cases of a suite, and does not keep the others waiting', async () => {
-      const { cases } = suiteOf(stuck, { runs: 1_000, steps: 300, codecRuns: 10, scheduleRuns: 2, stepMsMax: 1_000 });
-      const failures = new Map<string, string>();
-      for (const { name, run: runCase } of cases) {
-        await Promise.resolve()
-          .then(runCase)
-          .catch((error: Error) => failures.set(name, error.message));
-      }
-      const told = /^HOST HOST_ENDLESS in seed 1, step \d+ of 10\.0\.0\.1:7000/;
-      expect(failures.get('the checks pass their self-tests')).toMatch(told);
-      const steps = 'every host step is allowed by the protocol and meets the reduction obligation';
-      expect(failures.get(steps)).toMatch(told);
-    });
+  it.runIf(isCampaign)('fails the cases of a suite, and does not keep the others waiting', async () => {
+    const { cases } = suiteOf(stuck, { runs: 1_000, steps: 300, codecRuns: 10, scheduleRuns: 2, stepMsMax: 1_000 });
+    const failures = new Map<string, string>();
+    for (const { name, run: runCase } of cases) {
+      await Promise.resolve()
+        .then(runCase)
+        .catch((error: Error) => failures.set(name, error.message));
+    }
+    const told = /^HOST HOST_ENDLESS in seed 1, step \d+ of 10\.0\.0\.1:7000/;
+    expect(failures.get('the checks pass their self-tests')).toMatch(told);
+    const steps = 'every host step is allowed by the protocol and meets the reduction obligation';
+    expect(failures.get(steps)).toMatch(told);
+  });
 });

@@ -78,13 +78,12 @@ describe('a bug that every host has', () => {
     expect(understudies).toBeGreaterThan(sized(0, 5));
   });
 
-  if (isCampaign)
-    it.each([
-      ['IronRSM', (seed: number) => simulate(ironrsmSimulation, run(seed))],
-      ['IronKV', (seed: number) => simulate(ironkvSimulation, run(seed))],
-    ])('is none of %s, whose every step the spec allows', async (_, simulated) => {
-      for (let seed = 1; seed <= 12; seed++) expect((await simulated(seed)).found).toBeUndefined();
-    });
+  it.runIf(isCampaign).each([
+    ['IronRSM', (seed: number) => simulate(ironrsmSimulation, run(seed))],
+    ['IronKV', (seed: number) => simulate(ironkvSimulation, run(seed))],
+  ])('is none of %s, whose every step the spec allows', async (_, simulated) => {
+    for (let seed = 1; seed <= 12; seed++) expect((await simulated(seed)).found).toBeUndefined();
+  });
 
   it('ends a run where nobody goes on in their place', async () => {
     const [[, system]] = cases;

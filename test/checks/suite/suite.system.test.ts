@@ -57,10 +57,9 @@ describe('the refinement suite', () => {
     expect(suiteOf(lockSimulation, { seed: 42 }).title).toContain('seed 42');
   });
 
-  if (isCampaign)
-    it('passes the lock', async () => {
-      expect([...(await failuresOf(lockSimulation, { runs: 20, steps: 500 })).keys()]).toEqual([]);
-    });
+  it.runIf(isCampaign)('passes the lock', async () => {
+    expect([...(await failuresOf(lockSimulation, { runs: 20, steps: 500 })).keys()]).toEqual([]);
+  });
 
   it('fails on a broken host, and says which seed and command show it again', async () => {
     const failures = await failuresOf(neverGrants);

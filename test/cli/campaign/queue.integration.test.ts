@@ -12,8 +12,6 @@ import { surviveFailures } from './survive-failures.js';
 import { wrappedLock } from './wrapped-lock.js';
 
 const walks = 'walks two-phase-commit --seed 1 --random 2 --steps 10';
-/** Tests that start many processes run only with `npm run test:campaigns`. */
-const inFullRun = isCampaign ? it : () => undefined;
 const patience = { timeout: 300_000 };
 
 describeWithNats('a campaign on NATS', () => {
@@ -99,7 +97,7 @@ describeWithNats('a campaign on NATS', () => {
     expect([code, json.crashed]).toMatchObject([3, [{ job: 'seed 1', why: 'no worker finished it in 3 deliveries' }]]);
   });
 
-  inFullRun('goes on after a seed has killed three whole workers, and one has hung', async () => {
+  it.runIf(isCampaign)('goes on after a seed has killed three whole workers, and one has hung', async () => {
     const beforeRun = `if (seed === 2) { process.kill(process.ppid, 'SIGKILL'); process.exit(1); } while (seed === 3);`;
     const module = wrappedLock(bench, 'lock.mjs', { beforeRun });
     await server.succeed(`submit simulate ${module} --seed 1 --runs 4 --steps 5 --ack-wait 4 --job-limit 15 --name c`);
@@ -112,7 +110,7 @@ describeWithNats('a campaign on NATS', () => {
     });
   });
 
-  inFullRun('hands a job back on SIGTERM without using up a delivery, and aborts it on cancel', async () => {
+  it.runIf(isCampaign)('hands a job back on SIGTERM without using up a delivery, and aborts it on cancel', async () => {
     const started = join(bench.folder, 'started');
     const beforeRun = `if (seed === 2) { fs.appendFileSync('${started}', 'x'); await new Promise(() => {}); }`;
     const module = wrappedLock(bench, 'lock.mjs', { beforeRun });
@@ -154,7 +152,7 @@ describeWithNats('a campaign on NATS', () => {
     });
   });
 
-  inFullRun('queues the jobs again that the server has lost, and adds up random walks', async () => {
+  it.runIf(isCampaign)('queues the jobs again that the server has lost, and adds up random walks', async () => {
     await server.succeed(`submit ${walks} --runs 3 --name c`);
     await onQueue((queue, campaign) => queue.end(campaign, 'finished'));
     const watcher = bench.start(...server.words('watch c --json'));
@@ -188,7 +186,7 @@ describeWithNats('a campaign on NATS', () => {
     expect({ code, ...json }).toMatchObject({ code: 0, planted: 1, caught: 1, rows: [{ id: 'L1', replay: 'caught' }] });
   });
 
-  inFullRun('judges mutants', async () => {
+  it.runIf(isCampaign)('judges mutants', async () => {
     const { code, json } = await complete('mutants lock --count 1 --runs 1 --steps 50');
     const mutants = [{ place: expect.stringMatching(/^systems\/lock\//), by: expect.stringMatching(/./) }];
     expect({ code, ...json }).toMatchObject({ code: 0, caught: 1, survived: 0, mutants });
@@ -236,7 +234,7 @@ describeWithNats('a campaign on NATS', () => {
     expect(ended.stderr).toContain(`it names ${unlisted}, which this worker was not started with.`);
   });
 
-  inFullRun('records nothing from code that has changed since the worker started', async () => {
+  it.runIf(isCampaign)('records nothing from code that has changed since the worker started', async () => {
     const module = wrappedLock(bench, 'lock.mjs');
     const text = readFileSync(module, 'utf8');
     await server.succeed(`submit simulate ${module} --runs 1 --name c`);
