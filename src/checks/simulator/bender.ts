@@ -11,8 +11,11 @@ const isRecord = (value: unknown): value is Readonly<Record<string, unknown>> =>
 export class Bender {
   readonly #random: Random;
   readonly #seen = new Map<string, unknown[]>();
+  readonly #leap: number;
 
-  constructor(random: Random) {
+  /** `leap` is the most that it adds to a number. */
+  constructor(random: Random, leap = 1000) {
+    this.#leap = leap;
     this.#random = random;
   }
 
@@ -37,7 +40,7 @@ export class Bender {
   #changed(value: unknown): unknown {
     const random = this.#random;
     if (typeof value === 'boolean') return !value;
-    if (typeof value === 'number') return Math.max(0, value + random.pick([-value, -1, 1, 1, 2, 1000]));
+    if (typeof value === 'number') return Math.max(0, value + random.pick([-value, -1, 1, 1, 2, this.#leap]));
     if (value instanceof Uint8Array) return this.#bytes(value);
     if (Array.isArray(value)) return this.#list(value);
     if (!isRecord(value)) return value;

@@ -13,7 +13,8 @@ import type { Packet } from '../../spec/packet.js';
 import { E } from '../../spec/prelude.js';
 import { Bender } from './bender.js';
 import type { Conduct, PassedStep } from './conduct.js';
-import { DifferentialTest, type Leg, type Start } from './differential-test.js';
+import { DifferentialTest, type Leg } from './differential-test.js';
+import { HostInputs, type Starts } from './host-inputs.js';
 import { Random } from './random.js';
 
 export { encodedIfValid, type Leg } from './differential-test.js';
@@ -53,8 +54,8 @@ const keptMax = 8;
 const stepsPerDetour = 8;
 const detoursMax = 200;
 
-/** A host without `restore` reaches a test's start by repeating its input, so only its first steps are sampled. */
-const replayedStepsMax = 48;
+/** How far a generic test raises a number. A host's work may grow with it, and must not look like an endless step. */
+const genericLeap = 32;
 
 const advice =
   "give host and protocol the same guard, or state a reason in the simulation's exceptions.differentialTests";
@@ -63,9 +64,8 @@ const advice =
 const shownMax = 2_000;
 
 /** A protocol step of the run, and how a host gets there. */
-interface Kept<T extends HostTypes> {
+interface Kept<T extends HostTypes> extends Starts<T> {
   readonly transition: Transition<T>;
-  readonly start: Start<T>;
 }
 
 /** The detours of one run. */
@@ -75,9 +75,7 @@ export class DetoursOfRun<T extends HostTypes> {
   readonly #constants: T['constants'];
   readonly #random: Random;
   readonly #kinds = new Map<string, { count: number; readonly kept: Kept<T>[] }>();
-  readonly #libraries: readonly EndPoint[];
-  /** The input so far of each host that cannot be restored, and its last clock reading. */
-  readonly #inputs = new Map<EndPoint, { readonly legs: readonly Leg<T['message']>[]; readonly atMs: number }>();
+  readonly #inputs: HostInputs<T> | undefined;
   #steps = 0;
 
   constructor(
@@ -87,7 +85,7 @@ export class DetoursOfRun<T extends HostTypes> {
     seed: number,
     libraries: readonly EndPoint[] = [],
   ) {
-    this.#libraries = libraries;
+    this.#inputs = detours.generic === true ? new HostInputs(detours.definition, libraries) : undefined;
     this.#detours = detours;
     this.#conduct = conduct;
     this.#constants = constants;
@@ -97,9 +95,8 @@ export class DetoursOfRun<T extends HostTypes> {
   /** A step of host code was passed: of each kind of protocol step a uniform sample is kept. */
   note(step: PassedStep<T>): void {
     const { transitions, nowMs } = step;
-    const { generic = false } = this.#detours;
-    const startAt = generic ? this.#startsIn(step) : undefined;
-    if (generic && startAt === undefined) return;
+    const startAt = this.#inputs?.note(step);
+    if (this.#inputs !== undefined && startAt === undefined) return;
     this.#steps++;
     for (const [index, transition] of transitions.entries()) {
       const name = this.#detours.kindOf(transition.step);
@@ -108,8 +105,8 @@ export class DetoursOfRun<T extends HostTypes> {
       const at = kind.count < keptMax ? kind.count : this.#random.int(0, kind.count);
       kind.count++;
       if (at >= keptMax) continue;
-      const start = startAt?.(index) ?? { me: transition.host, state: transition.before, nowMs, lead: [], along: [] };
-      kind.kept[at] = { transition, start };
+      const start = { me: transition.host, state: transition.before, nowMs, lead: [], along: [] };
+      kind.kept[at] = { transition, start, ...startAt?.(index) };
     }
   }
 
@@ -119,7 +116,7 @@ export class DetoursOfRun<T extends HostTypes> {
     const { definition, generic = false } = this.#detours;
     const { protocol } = definition.refinement;
     const kinds = [...this.#kinds.values()].map(({ kept }) => kept);
-    const bender = new Bender(random);
+    const bender = new Bender(random, generic ? genericLeap : undefined);
     for (const { transition } of kinds.flat()) bender.see(protocol.consumes(transition.step));
     const count = kinds.length === 0 ? 0 : Math.min(detoursMax, this.#steps / stepsPerDetour);
     for (let i = 0; i < count; i++) {
@@ -130,7 +127,7 @@ export class DetoursOfRun<T extends HostTypes> {
       const test = new DifferentialTest(definition, this.#constants, from.start, legs);
       const check = test.verdict(generic ? undefined : this.#conduct);
       if (E.isRight(check)) yield check;
-      else if (generic && test.protocolThrows()) yield holds;
+      else if (generic && (test.protocolThrows() || this.#passesReplayed(from, legs))) yield holds;
       else {
         const { code, evidence } = check.left;
         const detour = { of: host, atMs: from.start.nowMs, detour: showValue(legs, shownMax), reportedAs: code };
@@ -143,24 +140,10 @@ export class DetoursOfRun<T extends HostTypes> {
     }
   }
 
-  /** The start of a generic test that leaves the run at each transition of `step`; none if it would cost too much. */
-  #startsIn({ transitions, nowMs }: PassedStep<T>): ((index: number) => Start<T>) | undefined {
-    const [first] = transitions;
-    if (first === undefined) return undefined;
-    const { restore, refinement } = this.#detours.definition;
-    const me = first.host;
-    const received = (count: number): readonly Packet<T['message']>[] =>
-      transitions
-        .slice(0, count)
-        .flatMap(({ step }) => refinement.protocol.consumes(step) ?? [])
-        .filter(({ source }) => source !== me);
-    // A library never restarts, so `restore` need not work for it.
-    if (restore !== undefined && !this.#libraries.includes(me))
-      return (index) => ({ me, state: first.before, nowMs, lead: [], along: received(index) });
-    const { legs: lead, atMs } = this.#inputs.get(me) ?? { legs: [], atMs: 0 };
-    if (lead.length >= replayedStepsMax) return undefined;
-    const leg = { afterMs: Math.max(0, nowMs - atMs), packets: received(transitions.length) };
-    this.#inputs.set(me, { legs: [...lead, leg], atMs: atMs + leg.afterMs });
-    return (index) => ({ me, state: undefined, nowMs, lead, along: received(index) });
+  #passesReplayed({ replayed }: Kept<T>, legs: readonly Leg<T['message']>[]): boolean {
+    if (replayed === undefined) return false;
+    return E.isRight(
+      new DifferentialTest(this.#detours.definition, this.#constants, replayed(), legs).verdict(undefined),
+    );
   }
 }

@@ -6,7 +6,7 @@ import type { KvHost, PastState } from './host.js';
 import { lowerBound } from './ordered-table.js';
 
 /** The keys of a host at one moment. It shares the values, which the host replaces and never modifies. */
-interface FrozenKeys {
+export interface FrozenKeys {
   readonly keys: readonly string[];
   readonly values: readonly Uint8Array[];
   readonly ends: ReadonlyMap<string, number>;

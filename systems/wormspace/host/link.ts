@@ -49,8 +49,10 @@ export class ChainLink {
 
   /** This and the other handlers return false if they ignore the message. */
   order(library: EndPoint, request: Message<'request'>): boolean {
-    const { chain, sealedMs } = this.state;
+    const { chain, synced, sealedMs } = this.state;
     if (this.position !== 0 || sealedMs !== null) return false;
+    // Only a faulty peer can name a head that is out of sync. That head may lack committed values.
+    if (synced !== chain.epoch) return false;
     const { nonce, key } = request;
     const { epoch } = chain;
     const askers = [{ library, nonce }];

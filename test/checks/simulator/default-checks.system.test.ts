@@ -1,6 +1,7 @@
 /** The host obligations and differential tests that a system gets without declaring any. */
 import { afterEach, describe, expect, it, vi } from 'vitest';
 import { type CheckExceptions, type FaultName, simulate } from '../../../src/checks/index.js';
+import { defaultDetours } from '../../../src/checks/simulator/default-detours.js';
 import { type Hosted, O, systemOf } from '../../../src/index.js';
 import { reliable } from '../../../src/transformers/index.js';
 import { LockHost } from '../../../systems/lock/host.js';
@@ -10,6 +11,8 @@ import { lock } from '../../../systems/lock/system.js';
 import { memberConduct } from '../../../systems/raft/checks/groups/conduct.js';
 import { Requests } from '../../../systems/raft/host/requests.js';
 import { raftSystem } from '../../../systems/raft/index.js';
+import { wormlog } from '../../../systems/wormlog/index.js';
+import { ChainLink } from '../../../systems/wormspace/host/link.js';
 import type { LockTypes } from '../../lock/lock.js';
 import { firstFound, goodRuns, runOf } from '../../transformers/runs.js';
 
@@ -84,7 +87,7 @@ describe('the default host obligations', () => {
 
 describe('the default differential tests', () => {
   /** No correct peer skips this many epochs. */
-  const gap = 500;
+  const gap = 20;
   const createHost: Hosted<LockTypes>['createHost'] = (constants, me) => {
     const host = new LockHost(constants, me);
     const next: LockHost['next'] = (io) => {
@@ -114,6 +117,30 @@ describe('the default differential tests', () => {
       5,
       [],
     );
+  });
+
+  it('report a WormSpace head that orders a request before it is in sync', async () => {
+    const { order } = ChainLink.prototype;
+    vi.spyOn(ChainLink.prototype, 'order').mockImplementation(function (this: ChainLink, ...request) {
+      const { synced } = this.state;
+      this.state.synced = this.state.chain.epoch;
+      const isOrdered = order.apply(this, request);
+      this.state.synced = synced;
+      return isOrdered;
+    });
+    const options = { steps: 600, systemOptions: { registers: 'chain' } };
+    expect(await firstFound(await wormlog.simulated(), ['loss', 'partition'], options)).toMatchObject({
+      code: 'DETOUR_DIFFERS',
+    });
+  });
+
+  it('accept a restored host that works only after its boot', async () => {
+    const system = await wormlog.simulated();
+    const { definition } = system;
+    const unready = (host: unknown): void => {
+      Object.assign(host as object, { next: () => expect.unreachable('not booted') });
+    };
+    await goodRuns({ ...system, detours: defaultDetours({ ...definition, restore: unready }) }, 1, [], { steps: 30 });
   });
 
   it('apply inside a transformer, unless the inner system states an exception', async () => {

@@ -5,7 +5,9 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
 import { type SuiteOptions, suiteOf } from '../../../src/checks/suite/suite.js';
+import { violated } from '../../../src/spec/check.js';
 import { LockHost } from '../../../systems/lock/index.js';
+import { raftSystem } from '../../../systems/raft/index.js';
 import { isCampaign } from '../../campaign-size.js';
 import { lockSimulation } from '../../lock/lock.js';
 
@@ -14,7 +16,7 @@ afterAll(() => rmSync(folder, { recursive: true, force: true }));
 
 type LockSimulation = typeof lockSimulation;
 
-const budget: SuiteOptions = { seed: 7, runs: 4, steps: 200, codecRuns: 50, scheduleRuns: 3 };
+const budget: SuiteOptions = { seed: 7, runs: 4, steps: 200, codecRuns: 50, scheduleRuns: 3, drawChecks: true };
 
 /**
  * Runs the suite as a test runner would: the message of each case that failed, by name.
@@ -120,6 +122,27 @@ describe('the refinement suite', () => {
       definition: { ...lockSimulation.definition, refinement: { ...refinement, components } },
     });
     expect(failures.get('the judge compares every part of the protocol state')).toContain('epoch: another value');
+  });
+
+  it('fails on an action that can discard a useful packet, unless the system states a reason', async () => {
+    const raft = await raftSystem.simulated();
+    const discardsIn = (system: typeof raft) =>
+      suiteOf(system, { seed: 4, runs: 1, steps: 100, drawChecks: true })
+        .cases.find(({ name }) => /discarded/.test(name))
+        ?.run();
+    await expect(discardsIn({ ...raft, exceptions: {} })).rejects.toThrow('dropRetry can discard');
+    await expect(discardsIn(raft)).resolves.toBeUndefined();
+  });
+
+  it('fails on a violation of durability', async () => {
+    const judgeTiming = () => violated('NOT_RECOVERED', 'a node recovers its state', {});
+    const forgetful: LockSimulation = {
+      ...lockSimulation,
+      draw: (...args) => ({ ...lockSimulation.draw(...args), judgeTiming }),
+    };
+    expect([...(await failuresOf(forgetful, { runs: 1, steps: 10 }, /recovers it/)).values()]).toEqual([
+      expect.stringContaining('DUR NOT_RECOVERED'),
+    ]);
   });
 
   it('fails on a goal that no run reached', async () => {

@@ -20,6 +20,8 @@ export interface HostedMachine<C, S, M, H> {
   /** The abstraction function, as in `Hosted`. Names must not start with `raft` or `group`. */
   readonly components: readonly Component<H, S>[];
   readonly restore: (machine: H, state: S) => void;
+  /** Converts the `app` of a protocol's state image, if the machine keeps images in another form. */
+  readonly restoreImage?: (app: unknown) => unknown;
   readonly health?: (machine: H) => NodeHealth | undefined;
   readonly counters?: (machine: H) => Readonly<Record<string, number>>;
 }
@@ -113,7 +115,7 @@ const healthOf = (host: GroupHost, inner: NodeHealth | undefined): NodeHealth =>
 
 /** The `host` part of the system that replicates `inner` with `machine`. */
 export const hostedGroups = (inner: Inner, machine: AnyMachine): Hosted<ReplicatedTypes> => {
-  const { create, components, restore, health, counters } = machine;
+  const { create, components, restore, restoreImage, health, counters } = machine;
   const machineOf = (host: GroupHost): unknown => host.machine;
   const innerOf = (s: Member): unknown => s.machine.inner;
   const hosted: Hosted<ReplicatedTypes<never, GroupHost> & { readonly state: Member }> = {
@@ -121,6 +123,8 @@ export const hostedGroups = (inner: Inner, machine: AnyMachine): Hosted<Replicat
     components: [...ownComponents, ...components.map((one) => projectedComponent(one, machineOf, innerOf))],
     restore: (host, s) => {
       restoreOwn(host, s);
+      const { outbound } = s.raft;
+      if (outbound && restoreImage) host.consensus.server.outbound = { ...outbound, app: restoreImage(outbound.app) };
       restore(host.machine, s.machine.inner);
     },
     members: standingBy(viewOf),
