@@ -13,6 +13,7 @@ import { Requests } from '../../../systems/raft/host/requests.js';
 import { raftSystem } from '../../../systems/raft/index.js';
 import { wormlog } from '../../../systems/wormlog/index.js';
 import { ChainLink } from '../../../systems/wormspace/host/link.js';
+import { wormspace } from '../../../systems/wormspace/system.js';
 import type { LockTypes } from '../../lock/lock.js';
 import { firstFound, goodRuns, runOf } from '../../transformers/runs.js';
 
@@ -120,6 +121,20 @@ describe('the default differential tests', () => {
   });
 
   it('report a WormSpace head that orders a request before it is in sync', async () => {
+    const simulated = await wormspace.simulated();
+    const detours = defaultDetours(simulated.definition);
+    // A peer announces an epoch whose base the head has never copied.
+    const draw: typeof detours.draw = ({ state: { constants, link }, packet }) => {
+      const chain = { ...link.chain, epoch: link.chain.epoch + 2, base: link.chain.epoch + 1 };
+      const heartbeats = constants.nodes.map((source) => ({
+        source,
+        message: { tag: 'heartbeat', chain, joins: false } as const,
+      }));
+      return packet?.message.tag === 'request' ? [{ packets: [...heartbeats, packet] }] : [];
+    };
+    const system = { ...simulated, detours: { ...detours, draw } };
+    const run = runOf(1, [], { steps: 500, systemOptions: { registers: 'chain' } });
+    expect((await simulate(system, run)).found).toBeUndefined();
     const { order } = ChainLink.prototype;
     vi.spyOn(ChainLink.prototype, 'order').mockImplementation(function (this: ChainLink, ...request) {
       const { synced } = this.state;
@@ -128,10 +143,7 @@ describe('the default differential tests', () => {
       this.state.synced = synced;
       return isOrdered;
     });
-    const options = { steps: 600, systemOptions: { registers: 'chain' } };
-    expect(await firstFound(await wormlog.simulated(), ['loss', 'partition'], options)).toMatchObject({
-      code: 'DETOUR_DIFFERS',
-    });
+    expect((await simulate(system, run)).found).toMatchObject({ evidence: { reportedAs: 'STEP_NOT_ENABLED' } });
   });
 
   it('accept a restored host that works only after its boot', async () => {
