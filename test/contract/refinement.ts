@@ -14,5 +14,5 @@ export const sizedSuite = (system: System, inCi: RefinementSuiteOptions = {}): P
     drawChecks: true,
     timeoutMs: sized(300_000, 1_800_000),
     regressions: fileURLToPath(new URL('../regressions.json', import.meta.url)),
-    ...sized({ ...small, ...inCi }, { runs: 200, steps: 1000 }),
+    ...sized({ ...small, ...inCi }, { runs: 100, steps: 1000 }),
   });

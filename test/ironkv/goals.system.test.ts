@@ -11,7 +11,13 @@ test('clusters keep every check while ranges move, and reach every goal', async 
   const reached = new Map<string, number>();
   const allReached = (): boolean => ironkvSimulation.goals.every((goal) => (reached.get(goal) ?? 0) > 0);
   for (let seed = 500; seed < 524 && (isCampaign || !allReached()); seed++) {
-    const result = await simulate(ironkvSimulation, { seed, steps: 300, faults, nodes: undefined });
+    const result = await simulate(ironkvSimulation, {
+      seed,
+      steps: 300,
+      faults,
+      nodes: undefined,
+      drawChecks: !isCampaign,
+    });
     expect(result.found, `seed ${seed}`).toBeUndefined();
     expect(result.inconclusive, `seed ${seed}`).toBeUndefined();
     expect(result.stepsChecked).toBe(result.steps);

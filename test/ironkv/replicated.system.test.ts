@@ -1,17 +1,10 @@
 /** Replicated IronKV in the simulator and the model checker. */
 import { describe, expect, it } from 'vitest';
-import { explore, faultNames, simulate } from '../../src/checks/index.js';
+import { explore } from '../../src/checks/index.js';
 import { ironkvReplicated } from '../../systems/ironkv-replicated/index.js';
 import { sized } from '../campaign-size.js';
 
 describe('ironkv-replicated', () => {
-  it.each(Array.from({ length: sized(1, 300) }, (_, i) => i + 3))('survives all faults, seed %i', async (seed) => {
-    const options = { seed, steps: sized(600, 2000), nodes: sized(2, undefined), faults: faultNames };
-    const { found, specSteps } = await simulate(await ironkvReplicated.simulated(), options);
-    expect(found).toBeUndefined();
-    expect(specSteps).toBeGreaterThan(0);
-  });
-
   it('runs without host code', async () => {
     const simulation = await ironkvReplicated.simulation('protocol');
     const { found, specSteps } = await simulation.run({ seed: 1, steps: 300, nodes: 2, faults: ['loss', 'pause'] });

@@ -13,12 +13,12 @@ test.each([
   expect(ironrsmGoals.filter((goal) => !(goal in reached))).toEqual(spared);
 });
 
-// The seeds of refinement.system.test.ts reach these goals only with these faults and at protocol version 1.
+// These seeds reach the goals only with these faults and at protocol version 1.
 test('five runs reach the rare session and failover goals without a violation', async () => {
   const faults = faultNames.slice(0, faultNames.indexOf('disk') + 1);
   const goals: string[] = [];
   for (let seed = 341; seed <= 345; seed++) {
-    const run = { seed, steps: 600, faults, nodes: undefined, holdVersion: 1 };
+    const run = { seed, steps: 600, faults, nodes: undefined, holdVersion: 1, drawChecks: true };
     const { found, reached } = await simulate(ironrsmSimulation, run);
     expect(found).toBeUndefined();
     goals.push(...Object.keys(reached).filter((goal) => (reached[goal] ?? 0) > 0));

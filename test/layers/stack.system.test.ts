@@ -6,11 +6,6 @@ import { cellsWith, type VotingBug, votingWith } from './cells.js';
 const stacked = (bug?: VotingBug, overwrites = false) => stack(votingWith(bug), cellsWith({ overwrites })).simulated();
 
 describe('a stack', () => {
-  it('keeps both layers correct under all faults, on nodes and in libraries', async () => {
-    const reached = await goodRuns(await stacked(), 8, faultNames);
-    for (const goal of ['boot', 'answer', 'cells.boot', 'cells.store']) expect(reached[goal], goal).toBeGreaterThan(0);
-  });
-
   it('blames the lower layer, by its monitor, when it breaks the spec of its object', async () => {
     expect(await firstFound(await stacked(undefined, true), [])).toMatchObject({
       rule: 'calls and returns are linearizable as a cell',

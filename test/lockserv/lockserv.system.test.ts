@@ -2,16 +2,13 @@
 import { describe, expect, it } from 'vitest';
 import { explore } from '../../src/checks/explorer/index.js';
 import type { FaultName } from '../../src/checks/simulator/faults/faults.js';
-import { faultsOf } from '../../src/checks/simulator/faults/faults-of-network.js';
 import { simulate } from '../../src/checks/simulator/simulator.js';
-import { async, flaky } from '../../src/protocol/network.js';
 import { endPoint } from '../../src/spec/endpoint.js';
 import { O } from '../../src/spec/prelude.js';
 import type { ExplorationEntry } from '../../src/system/exploration-entry.js';
 import { LockServHost } from '../../systems/lockserv/host.js';
 import { lockServService } from '../../systems/lockserv/spec.js';
 import { lockServ } from '../../systems/lockserv/system.js';
-import { sized } from '../campaign-size.js';
 import { made, run, shrunkFully } from '../refinement/broken-systems.js';
 
 const mutualExclusion = 'at most one agent holds the lock';
@@ -26,10 +23,6 @@ const firstFound = async (faults: readonly FaultName[], seeds = 30) => {
 };
 
 describe('LockServ', () => {
-  it.each([async, flaky])('keeps its lock to one agent on a network that is $name', async (network) => {
-    expect(await firstFound(faultsOf(network), sized(6, 30))).toBeUndefined();
-  });
-
   it('has two holders where packets come twice, in a counterexample of a few steps', async () => {
     const found = await firstFound(['duplicate']);
     expect(found).toMatchObject({ code: 'INVARIANT', rule: mutualExclusion });

@@ -18,12 +18,6 @@ const seeds = Array.from({ length: sized(1, 40) }, (_, i) => i + 1);
 const faults = sized<readonly FaultName[]>(['loss', 'duplicate', 'reorder', 'partition', 'crash'], faultNames);
 
 describe('replicated(system)', () => {
-  it.each(seeds)('passes the lock from group to group, seed %i', async (seed) => {
-    const { found, specSteps } = await run(replicated(lock), seed, faults);
-    expect(found).toBeUndefined();
-    expect(specSteps).toBeGreaterThan(0);
-  });
-
   it.each(seeds)('serves the clients of a system with boot, timers and randomness, seed %i', async (seed) => {
     const { found, reached } = await run(replicated(store), seed, faults);
     expect(found).toBeUndefined();

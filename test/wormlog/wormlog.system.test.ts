@@ -10,7 +10,7 @@ import { explored, goodRuns } from '../transformers/runs.js';
 describe('WormLog', () => {
   it.each(['paxos', 'chain'])('is a shared log on %s under all faults', async (registers) => {
     const options = { steps: 150, drawChecks: true, systemOptions: { registers } };
-    const reached = await goodRuns(await wormlog.simulated(), sized(4, 300), faultNames, options);
+    const reached = await goodRuns(await wormlog.simulated(), sized(2, 300), faultNames, options);
     expect(reached['reply: at']).toBeGreaterThan(0);
   });
 

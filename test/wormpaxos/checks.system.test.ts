@@ -12,7 +12,7 @@ it.each([
 ])(
   'serves its clients under all faults on %s registers, with %s leadership',
   async (registers, leadership) => {
-    const options = { steps: 200, nodes: 3, systemOptions: { registers, leadership } };
+    const options = { steps: 200, nodes: 3, drawChecks: true, systemOptions: { registers, leadership } };
     const reached = await goodRuns(await wormpaxos.simulated(), 2, faultNames, options);
     expect(reached['executed request']).toBeGreaterThan(0);
     expect(reached.trim).toBeGreaterThan(0);

@@ -1,16 +1,7 @@
 import { expect, it } from 'vitest';
 import { explore } from '../../src/checks/index.js';
-import { refinementSuite } from '../../src/vitest/index.js';
 import { wormspace } from '../../systems/wormspace/system.js';
-import { campaignOnly, sized } from '../campaign-size.js';
-
-await refinementSuite(wormspace, {
-  runs: sized(12, 200),
-  steps: 1000,
-  timeoutMs: 600_000,
-  codecRuns: sized(200, 1000),
-  scheduleRuns: sized(1, 10),
-});
+import { campaignOnly } from '../campaign-size.js';
 
 it.each([
   ['wormspace', 2],

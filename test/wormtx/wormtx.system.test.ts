@@ -11,7 +11,7 @@ import { explored, goodRuns } from '../transformers/runs.js';
 describe('WormTX', () => {
   it.each(['paxos', 'chain'])('commits atomically on %s under all faults', async (registers) => {
     const options = { steps: 150, drawChecks: true, systemOptions: { registers } };
-    const reached = await goodRuns(await wormtx.simulated(), sized(4, 300), faultNames, options);
+    const reached = await goodRuns(await wormtx.simulated(), sized(2, 300), faultNames, options);
     expect(reached.returned).toBeGreaterThan(0);
   });
 

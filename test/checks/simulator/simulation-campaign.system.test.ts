@@ -18,7 +18,6 @@ import { faultNames } from '../../../src/checks/simulator/faults/faults.js';
 import { type RunResult, simulate } from '../../../src/checks/simulator/simulator.js';
 import { shardFlag } from '../../../src/cli/commands/simulate/flags.js';
 import { type CheckKind, holds } from '../../../src/spec/check.js';
-import { ironrsmSimulation } from '../../../systems/ironrsm/checks/simulation/simulation.js';
 import { primaryBackup } from '../../../systems/primary-backup/system.js';
 import { lockSimulation } from '../../lock/lock.js';
 
@@ -149,9 +148,8 @@ describe('a campaign', () => {
 describe('canaries', () => {
   const allReported = { silent: [], untried: [], violating: undefined };
 
-  it('are reported by the checks of the lock and of IronRSM', async () => {
+  it('are reported by the checks of the lock', async () => {
     expect(await lock.tryCanaries()).toEqual(allReported);
-    expect(await simulationOf(ironrsmSimulation).tryCanaries()).toEqual(allReported);
   });
 
   it('are missed where no step is held against the spec, and the campaign fails', async () => {

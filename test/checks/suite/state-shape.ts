@@ -60,7 +60,13 @@ export const expectSeenWhole = async <T extends ActionTypes & SystemTypes>(
   };
   for (const [i, seed] of seeds.entries()) {
     if (i >= seedsMin && missing().length === 0) break;
-    const { found } = await simulate(parts.watched, { seed, steps: 600, faults: faultNames, nodes: undefined });
+    const { found } = await simulate(parts.watched, {
+      seed,
+      steps: 600,
+      faults: faultNames,
+      nodes: undefined,
+      drawChecks: true,
+    });
     expect(found).toBeUndefined();
   }
   expect(parts.unseen).toEqual([]);

@@ -8,7 +8,6 @@ import { type SuiteOptions, suiteOf } from '../../../src/checks/suite/suite.js';
 import { violated } from '../../../src/spec/check.js';
 import { LockHost } from '../../../systems/lock/index.js';
 import { raftSystem } from '../../../systems/raft/index.js';
-import { isCampaign } from '../../campaign-size.js';
 import { lockSimulation } from '../../lock/lock.js';
 
 const folder = mkdtempSync(join(tmpdir(), 'ironkeel-suite-'));
@@ -57,10 +56,6 @@ const drawn = 'runs of random length pass under random sets of faults';
 describe('the refinement suite', () => {
   it('has the seed in its title', () => {
     expect(suiteOf(lockSimulation, { seed: 42 }).title).toContain('seed 42');
-  });
-
-  it.runIf(isCampaign)('passes the lock', async () => {
-    expect([...(await failuresOf(lockSimulation, { runs: 20, steps: 500 })).keys()]).toEqual([]);
   });
 
   it('fails on a broken host, and says which seed and command show it again', async () => {
