@@ -16,6 +16,8 @@ import { type Expected, pack } from './fixtures/expected.js';
 import { writeJournals, writeNodeTraces } from './fixtures/recordings.js';
 import { Release } from './fixtures/release.js';
 import { writeTextFiles } from './fixtures/text-files.js';
+import { writeSavedRuns } from './fixtures/saved-runs.js';
+import { writeTlaCheckpoints } from './fixtures/tla-checkpoints.js';
 import { writeDatagrams } from './fixtures/wire.js';
 
 /** `systems` limits the data directories to those of the named systems. */
@@ -28,6 +30,8 @@ const parts: Readonly<Record<string, Part>> = {
   traces: writeNodeTraces,
   counterexamples: writeCounterexamples,
   checkpoints: writeCheckpoints,
+  tla: writeTlaCheckpoints,
+  runs: writeSavedRuns,
   text: writeTextFiles,
   wire: writeDatagrams,
 };
