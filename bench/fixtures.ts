@@ -15,8 +15,8 @@ import { writeDataDirectories } from './fixtures/data-directories.js';
 import { type Expected, pack } from './fixtures/expected.js';
 import { writeJournals, writeNodeTraces } from './fixtures/recordings.js';
 import { Release } from './fixtures/release.js';
-import { writeTextFiles } from './fixtures/text-files.js';
 import { writeSavedRuns } from './fixtures/saved-runs.js';
+import { writeTextFiles } from './fixtures/text-files.js';
 import { writeTlaCheckpoints } from './fixtures/tla-checkpoints.js';
 import { writeDatagrams } from './fixtures/wire.js';
 

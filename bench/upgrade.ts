@@ -1,11 +1,11 @@
 /**
  * The campaign of a rolling upgrade under load. It exits with 1 if an acknowledged increment was lost, the history is
- * not linearizable, or a judge refused a step: `npm run campaign:upgrade -- --from COMMIT --system ironrsm|ironkv
+ * not linearizable, or a judge refused a step: `npm run campaign:upgrade -- --from COMMIT --system SYSTEM
  * --operations 20000`.
  */
 import { parseArgs } from 'node:util';
 import { lastRelease } from './upgrade/earlier-build.js';
-import { rollingUpgrade } from './upgrade/rolling-upgrade.js';
+import { rollingUpgrade, upgradedSystems } from './upgrade/rolling-upgrade.js';
 
 const { values } = parseArgs({
   options: {
@@ -14,8 +14,9 @@ const { values } = parseArgs({
     operations: { type: 'string', default: '20000' },
   },
 });
-const { from, system } = values;
-if (system !== 'ironrsm' && system !== 'ironkv') throw new Error(`--system takes ironrsm or ironkv, not "${system}"`);
+const { from } = values;
+const system = upgradedSystems.find((name) => name === values.system);
+if (system === undefined) throw new Error(`--system takes ${upgradedSystems.join(', ')}, not "${values.system}"`);
 const report = await rollingUpgrade({ from, system, operations: Number(values.operations), inFlight: 96 });
 process.stdout.write(`${JSON.stringify({ system, from, ...report })}\n`);
 process.exitCode = report.mistake === null && report.violations === 0 ? 0 : 1;

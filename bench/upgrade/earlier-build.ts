@@ -5,8 +5,14 @@ import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { packageRoot } from '../../src/harness/package-root.js';
 
-/** The commit of the last release, from which rolling upgrades must work. */
-export const lastRelease = '4e1366efe7ca9f9e20ba4fb657dac6a05fdd458c';
+/** The commits of the releases from which rolling upgrades must work. */
+export const releases = {
+  '4e1366ef': '4e1366efe7ca9f9e20ba4fb657dac6a05fdd458c',
+  '0.2.0': '56eb85f8a40637872276b657f796e62176ce5283',
+} as const;
+
+/** The commit of the latest of them. */
+export const lastRelease = releases['0.2.0'];
 
 /** A build in a directory of its own. */
 export interface EarlierBuild {

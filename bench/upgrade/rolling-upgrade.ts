@@ -2,7 +2,7 @@
  * A rolling upgrade under load. Three nodes of an earlier build are replaced one at a time by nodes of this build,
  * while clients of both builds increment one counter. The first node is killed with SIGKILL, so this build must replay
  * its WAL; it is also the first leader of IronRSM, and the first owner of the counter in IronKV. After
- * the last one the cluster switches to the new protocol version, and both clients go on.
+ * the last one the cluster switches to the new protocol version, if any, and both clients go on.
  */
 import { packageRoot } from '../../src/harness/package-root.js';
 import { ProcessCluster } from '../../src/harness/processes/process-cluster.js';
@@ -18,11 +18,21 @@ import { awaitKeyVersions, noticesSameValue } from './watch-probe.js';
 /** Keys of IronKV wait for their host, which can take a minute to start on a busy machine. */
 const patience = { timeoutMs: 600_000 };
 
+const settingsOf = {
+  ironrsm: { application: 'kv' },
+  ironkv: { administrators: 1 },
+  raft: { application: 'kv' },
+  'ironkv-replicated': { groups: ['g1', 'g1', 'g1'] },
+} as const;
+
+/** The systems that `rollingUpgrade` can drive. */
+export const upgradedSystems = Object.keys(settingsOf) as readonly (keyof typeof settingsOf)[];
+
 /** What to upgrade. */
 export interface UpgradeOptions {
   /** The commit of the earlier build. */
   readonly from: string;
-  readonly system: 'ironrsm' | 'ironkv';
+  readonly system: keyof typeof settingsOf;
   /** The least number of increments. */
   readonly operations: number;
   /** Increments in flight, for the client of each build. */
@@ -66,8 +76,9 @@ const openClient = async (
   system: UpgradeOptions['system'],
   { name: cluster, replicas }: ProcessCluster,
 ): Promise<readonly [{ close(): Promise<void> }, Increment]> => {
-  if (system === 'ironkv') {
-    const store = opened(await libraries.ironkv.KvStoreClient.open({ cluster, hosts: replicas }));
+  if (system === 'ironkv' || system === 'ironkv-replicated') {
+    const nodes = system === 'ironkv' ? { hosts: replicas } : { groups: { g1: replicas } };
+    const store = opened(await libraries.ironkv.KvStoreClient.open({ cluster, ...nodes }));
     return [store, () => store.increment(Buffer.from('counter'), 1, patience)];
   }
   const client = opened(await libraries.ironrsm.RsmClient.open({ cluster, replicas }));
@@ -117,7 +128,7 @@ const replaceAll = async (cluster: ProcessCluster, before: Libraries, options: U
     load.until = load.answered.length + share;
     await node.end(i === 0 ? 'SIGKILL' : 'SIGTERM');
     // A majority keeps answering meanwhile. A host of IronKV is the only one with its keys.
-    if (system === 'ironrsm') await load.freshAnswer();
+    if (system !== 'ironkv') await load.freshAnswer();
     const { pid = 0, respPort = 0 } = await cluster.restart(node, { bin: undefined });
     upgradedMs.push(Math.round(performance.now() - fromMs));
     waitedMs.push(processorWaitMs(pid) ?? null);
@@ -141,6 +152,8 @@ export const rollingUpgrade = async (options: UpgradeOptions): Promise<UpgradeRe
     ironrsm: await loadModule('systems/ironrsm/index.js'),
     ironkv: await loadModule('systems/ironkv/index.js'),
   };
+  // Key versions came in the same release as protocol versions.
+  const hadKeyVersions = 'rulesOf' in (await loadModule<object>('src/index.js'));
   const cluster = await ProcessCluster.start({
     name: 'upgrade',
     nodes: 3,
@@ -150,7 +163,7 @@ export const rollingUpgrade = async (options: UpgradeOptions): Promise<UpgradeRe
     resp: true,
     within: `${packageRoot}/.ironkeel`,
     bin,
-    ...(system === 'ironrsm' ? { application: 'kv' } : { administrators: 1 }),
+    ...settingsOf[system],
   });
   const [killed] = cluster.nodes;
   const { load, ...timings } = await replaceAll(cluster, before, options).catch(async (error: unknown) => {
@@ -163,7 +176,9 @@ export const rollingUpgrade = async (options: UpgradeOptions): Promise<UpgradeRe
   const failed = reports.find(({ exit }) => exit !== killedExit && exit.code !== 0);
   const { mixed, upgraded } = timings.keyVersions;
   const ofSwitch =
-    mixed || upgraded.includes(false) ? 'key versions did not begin with the last replacement' : undefined;
+    mixed !== hadKeyVersions || upgraded.includes(false)
+      ? 'key versions were not in use exactly while all nodes supported them'
+      : undefined;
   const mistake =
     load.failures[0] ?? mistakeIn(load.answered) ?? ofSwitch ?? (failed && `${failed.id}: ${failed.lastWords}`) ?? null;
   const { answered, failures } = load;

@@ -149,6 +149,13 @@ describe('explore --resume', () => {
     expect([code, lastJson(stdout)]).toMatchObject([0, row.resumed]);
   });
 
+  it.each(rowsOf(({ tlaCheckpoints }) => tlaCheckpoints))('ends as in the release: $release, $file', async (row) => {
+    const at = (file: string): string => pathOf(row.release, file);
+    const files = [at(row.module), '--config', at(row.config), '--resume', at(row.file)];
+    const { code, stdout } = await bench.run('explore', ...files, '--json');
+    expect([code, lastJson(stdout)]).toMatchObject([0, row.resumed]);
+  });
+
   it('says what still works if the model has changed', async () => {
     const { code, stderr } = await bench.run('explore', 'ironkv', '--resume', first('checkpoints/ironkv.checkpoint'));
     expect(code).not.toBe(0);

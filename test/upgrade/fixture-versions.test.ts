@@ -3,15 +3,10 @@ import { readdirSync, readFileSync, statSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import type { AnySystem, SentMessage } from '../../bench/fixtures/expected.js';
-import {
-  counterexampleVersion,
-  counterexampleVersionWithOptions,
-} from '../../src/checks/counterexamples/counterexample.js';
+import { counterexampleVersion } from '../../src/checks/counterexamples/counterexample.js';
 import { checkpointVersion } from '../../src/checks/explorer/checkpoint.js';
-import { writeJsonHistory } from '../../src/checks/linearizability/json.js';
 import { saveRegression } from '../../src/checks/suite/regressions.js';
 import { systemNamed, systemNames } from '../../src/cli/systems/systems.js';
-import { nodeTraceVersion } from '../../src/refinement/host/node-trace.js';
 import type { Identity } from '../../src/storage/identity.js';
 import { applications } from '../../systems/ironrsm/index.js';
 import { jsonIn, unpackedFixtures } from './fixtures.js';
@@ -30,12 +25,14 @@ const formatsOf = (path: string): readonly string[] => {
   if (name.endsWith('.snapshot')) return [`snapshot ${firstLineIn(path).head.version}`];
   if (name.endsWith('.checkpoint')) return [`checkpoint ${/"version":(\d+)/.exec(readFileSync(path, 'latin1'))?.[1]}`];
   if (name === 'high-water') return [`progress-marks ${Number(readFileSync(path, 'latin1').slice(6, 8))}`];
+  if (name === 'plant-seeds.json') return [`plant-seeds ${jsonIn(path).version}`];
   if (name.endsWith('.key')) return ['key file'];
   if (name.endsWith('.life')) return ['.life file'];
   if (name.endsWith('.yaml')) return ['cluster configuration'];
   if (name.endsWith('.txt')) return ['scenario'];
   if (/^state\.\d/.test(name)) {
-    const { system } = jsonIn<Identity>(join(path, '..', 'node.json'));
+    const identity = jsonIn<Identity>(join(path, '..', 'node.json'));
+    const system = identity.terms.some((term) => term.name.startsWith('spec:')) ? 'deployed-spec' : identity.system;
     const { version = 1, protocolVersion = 1 } = firstLineIn(path).head;
     return [`${system}-state ${version}`, `${system} protocol ${protocolVersion}`];
   }
@@ -70,17 +67,14 @@ const writtenByThisBuild = async (): Promise<readonly string[]> => {
   saveRegression({ path: regressions, system: 'lock', runs: [] }, { seed: 1, steps: 1, faults: [], nodes: null });
   const systems = (await Promise.all(systemNames().map(systemNamed))) as AnySystem[];
   return [
-    ...describedFormats(),
+    // A campaign is not a file: its records are on a NATS server.
+    ...describedFormats().filter((format) => !format.startsWith('campaign ')),
     ...systems.flatMap(({ name, parts }) => [
       `${name}-state ${parts.stateVersion ?? 1}`,
       `${name} protocol ${parts.versions?.current ?? 1}`,
     ]),
     ...Object.values(applications).map(({ name, version }) => `${name}-application ${version ?? 1}`),
-    `trace ${nodeTraceVersion}`,
     `counterexample ${counterexampleVersion}`,
-    `counterexample ${counterexampleVersionWithOptions}`,
-    `checkpoint ${checkpointVersion}`,
-    `history ${JSON.parse(writeJsonHistory(undefined, [], {})).version}`,
     `regressions ${jsonIn(regressions).version}`,
     'key file',
     '.life file',

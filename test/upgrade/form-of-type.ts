@@ -10,6 +10,9 @@ export const inBraces = (parts: readonly string[]): string => {
 
 const maps = ['PersistentMap', 'OrderedMap'];
 
+/** States hold the cluster's constants in fields of these names, which are not stored. */
+const fixedFields = ['constants', 'place'];
+
 /** Writes types out, down to what JSON has. Aliases and names of interfaces are none of the form. */
 class TypeWriter {
   readonly #checker: ts.TypeChecker;
@@ -34,13 +37,18 @@ class TypeWriter {
       return `${name}<${this.#all(checker.getTypeArguments(type as ts.TypeReference)).join(', ')}>`;
     if (this.#within.includes(type)) return name;
     this.#within.push(type);
-    const fields = type.getProperties().map((field) => {
+    const stored = type.getProperties().filter((field) => !(fixedFields.includes(field.name) && this.#isObject(field)));
+    const fields = stored.map((field) => {
       const isOptional = field.flags & ts.SymbolFlags.Optional;
       return `${field.name}${isOptional ? '?' : ''}: ${this.formOf(checker.getTypeOfSymbol(field))}`;
     });
     const ofAnyName = checker.getIndexInfosOfType(type).map((info) => `...: ${this.formOf(info.type)}`);
     this.#within.pop();
     return inBraces([...fields.sort(), ...ofAnyName]);
+  }
+
+  #isObject(field: ts.Symbol): boolean {
+    return (this.#checker.getTypeOfSymbol(field).flags & (ts.TypeFlags.Object | ts.TypeFlags.Intersection)) !== 0;
   }
 
   #all(types: readonly ts.Type[]): string[] {

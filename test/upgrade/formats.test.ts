@@ -12,7 +12,7 @@ const fileOf = (name: string): string => fileURLToPath(new URL(`./formats/${name
 
 describe('what nodes send and keep', () => {
   it('has the format that its version says', async () => {
-    for (const format of formatsOfThisBuild()) {
+    for (const format of await formatsOfThisBuild()) {
       const file = fileOf(format.name);
       // Not even `-u` writes another format under the same version.
       if (existsSync(file)) expect(unnoticedChange(format, readFileSync(file, 'utf8'))).toBeUndefined();

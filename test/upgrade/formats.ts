@@ -3,21 +3,28 @@
  * changes unnoticed.
  */
 import { fileURLToPath } from 'node:url';
+import type { AnySystem } from '../../bench/fixtures/expected.js';
 import { birthSchema } from '../../src/birth/messages.js';
 import { witnessSchema } from '../../src/birth/witness.js';
+import { campaignFormat } from '../../src/campaign/records.js';
+import { counterexampleVersionWithOptions } from '../../src/checks/counterexamples/counterexample.js';
+import { checkpointMagic, checkpointVersion } from '../../src/checks/explorer/checkpoint.js';
+import { systemNamed, systemNames } from '../../src/cli/systems/systems.js';
 import * as journal from '../../src/host/journal/format.js';
 import { type IronSchemable1, interpret } from '../../src/network/codec/schema.js';
 import * as frame from '../../src/network/frame.js';
+import { envelopeOf, tagOf } from '../../src/network/names/envelope.js';
 import * as sealed from '../../src/network/sealed/datagrams.js';
+import { nodeTraceVersion } from '../../src/refinement/host/node-trace.js';
 import { kv } from '../../src/replication/shared/applications/kv.js';
 import { kvOperation, kvOperationReply } from '../../src/replication/shared/applications/kv-commands.js';
 import { version as identityVersion } from '../../src/storage/identity.js';
 import { markFormat } from '../../src/storage/mark-file.js';
 import { version as snapshotVersion } from '../../src/system/snapshots/snapshot-file.js';
 import { ironkvNodes } from '../../systems/ironkv/refinement/nodes.js';
-import { kvSchema } from '../../systems/ironkv/shared/messages.js';
 import { ironrsmNodes } from '../../systems/ironrsm/nodes.js';
-import { requestsSchema, rsmSchema, sessionsSchema } from '../../systems/ironrsm/shared/messages.js';
+import { requestsSchema, sessionsSchema } from '../../systems/ironrsm/shared/messages.js';
+import { sampledFormats } from './file-formats.js';
 import { formsOfFields, inBraces } from './form-of-type.js';
 
 declare module 'fp-ts/HKT.js' {
@@ -56,6 +63,7 @@ const frames = (): Readonly<Record<string, string>> => {
     chunk: frame.writeChunk(chunk, head).toString('hex'),
     ack: frame.writeAck(ack, head).toString('hex'),
     aside: frame.writeAside(bytes, head).toString('hex'),
+    envelope: envelopeOf(tagOf('source'), tagOf('target')).toString('hex'),
     sealed: JSON.stringify([sealed.kinds, sealed.statuses, sealed.lengthOf, sealed.sealedOverheadBytes]),
   };
 };
@@ -78,10 +86,50 @@ const raisedVersions = [ironrsmNodes, ironkvNodes].flatMap(({ protocol, versions
 const withProtocol = (version: number, { versions }: { readonly versions?: { readonly current: number } }): string =>
   `${version}, protocol ${versions?.current ?? 1}`;
 
-/** Every format that another build may meet. */
-export const formatsOfThisBuild = (): readonly Format[] => {
-  const stored = formsOfFields(fileURLToPath(new URL('./stored.ts', import.meta.url)), 'Stored');
-  const { replica = '', host = '', keyValue = '', identity = '', stateHead = '', journalHeader = '' } = stored;
+type Forms = Readonly<Record<string, string>>;
+
+/** A system's state and messages. Its WAL holds both. */
+const formatOfSystem = (name: string, { parts }: AnySystem, state: string | undefined): Format => {
+  if (state === undefined) throw new Error(`Add the state of the system "${name}" to test/upgrade/stored.ts`);
+  return {
+    name: `${name}-state`,
+    version: withProtocol(parts.stateVersion ?? 1, parts),
+    versionIn: `versions.current of ${name}`,
+    parts: { state, messages: formOf(parts.schema) },
+  };
+};
+
+const systemFormats = async (stored: Forms): Promise<readonly Format[]> => {
+  const formats: Format[] = [];
+  for (const name of systemNames())
+    formats.push(formatOfSystem(name, (await systemNamed(name)) as AnySystem, stored[name]));
+  // All deployed specs have the same messages and the same type of state.
+  const example = fileURLToPath(new URL('../../examples/mpcal/resources/cron.yaml', import.meta.url));
+  return [...formats, formatOfSystem('deployed-spec', (await systemNamed(example)) as AnySystem, stored.deployedSpec)];
+};
+
+const checkerFormats = (stored: Forms): readonly Format[] => {
+  const { trace = '', counterexample = '', checkpoint = '', campaign = '', jobResult = '' } = stored;
+  return [
+    { name: 'trace', version: nodeTraceVersion, versionIn: 'nodeTraceVersion', parts: { trace } },
+    {
+      name: 'counterexample',
+      version: counterexampleVersionWithOptions,
+      versionIn: 'src/checks/counterexamples/counterexample.ts',
+      parts: { counterexample },
+    },
+    {
+      name: 'checkpoint',
+      version: checkpointVersion,
+      versionIn: 'checkpointVersion',
+      parts: { magic: checkpointMagic, header: checkpoint },
+    },
+    { name: 'campaign', version: campaignFormat, versionIn: 'campaignFormat', parts: { campaign, jobResult } },
+  ];
+};
+
+const nodeFormats = (stored: Forms): readonly Format[] => {
+  const { life = '', keyValue = '', identity = '', stateHead = '', journalHeader = '' } = stored;
   const { blockKinds, recordKinds, blockHeaderBytes, recordHeaderBytes } = journal;
   return [
     {
@@ -91,23 +139,9 @@ export const formatsOfThisBuild = (): readonly Format[] => {
       parts: {
         ...frames(),
         birth: formOf(birthSchema),
-        ironrsm: formOf(rsmSchema),
         'requests of a batch': formOf(requestsSchema),
         'sessions of a state': formOf(sessionsSchema),
-        ironkv: formOf(kvSchema),
       },
-    },
-    {
-      name: 'ironrsm-state',
-      version: withProtocol(ironrsmNodes.stateVersion ?? 1, ironrsmNodes),
-      versionIn: 'versions.current, systems/ironrsm/nodes.ts',
-      parts: { replica },
-    },
-    {
-      name: 'ironkv-state',
-      version: withProtocol(ironkvNodes.stateVersion ?? 1, ironkvNodes),
-      versionIn: 'versions.current, systems/ironkv/refinement/nodes.ts',
-      parts: { host },
     },
     {
       name: 'kv-application',
@@ -117,7 +151,7 @@ export const formatsOfThisBuild = (): readonly Format[] => {
     },
     {
       ...{ name: 'folder', version: identityVersion, versionIn: 'version, src/storage/identity.ts' },
-      parts: { identity, stateHead },
+      parts: { identity, stateHead, life },
     },
     {
       ...{ name: 'journal', version: journal.version, versionIn: 'version, src/host/journal/format.ts' },
@@ -137,6 +171,12 @@ export const formatsOfThisBuild = (): readonly Format[] => {
       parts: { facts: stored.snapshot ?? '' },
     },
   ];
+};
+
+/** Every format that another build may meet. */
+export const formatsOfThisBuild = async (): Promise<readonly Format[]> => {
+  const stored = formsOfFields(fileURLToPath(new URL('./stored.ts', import.meta.url)), 'Stored');
+  return [...nodeFormats(stored), ...(await systemFormats(stored)), ...checkerFormats(stored), ...sampledFormats()];
 };
 
 /** The text that the repository keeps of a format. */

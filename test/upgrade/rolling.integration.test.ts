@@ -1,3 +1,3 @@
 import { itUpgrades } from './rolling.js';
 
-itUpgrades(400, 8);
+itUpgrades(200, 8);

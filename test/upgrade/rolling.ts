@@ -1,18 +1,24 @@
-/** The test of a rolling upgrade from the last release, in any size. */
+/** The tests of rolling upgrades from earlier releases, in any size. */
 import { expect, it } from 'vitest';
-import { lastRelease, whyNoBuild } from '../../bench/upgrade/earlier-build.js';
-import { rollingUpgrade } from '../../bench/upgrade/rolling-upgrade.js';
+import { releases, whyNoBuild } from '../../bench/upgrade/earlier-build.js';
+import { rollingUpgrade, upgradedSystems } from '../../bench/upgrade/rolling-upgrade.js';
+
+const upgrades = [
+  { release: '4e1366ef', system: 'ironrsm' },
+  { release: '4e1366ef', system: 'ironkv' },
+  ...upgradedSystems.map((system) => ({ release: '0.2.0', system }) as const),
+] as const;
 
 export const itUpgrades = (operations: number, inFlight: number): void =>
-  it.for(['ironrsm', 'ironkv'] as const)(
-    '%s is upgraded from the last release, with a killed node and clients of both builds, loses nothing, and then has key versions',
-    async (system, { skip }) => {
-      const missing = whyNoBuild(lastRelease);
+  it.for(upgrades)(
+    '$system is upgraded from $release, with a killed node and clients of both builds, loses nothing, and then has key versions',
+    async ({ release, system }, { skip }) => {
+      const missing = whyNoBuild(releases[release]);
       skip(missing !== undefined, missing);
-      const report = await rollingUpgrade({ from: lastRelease, system, operations, inFlight });
+      const report = await rollingUpgrade({ from: releases[release], system, operations, inFlight });
       expect(report).toMatchObject({ lost: 0, violations: 0, mistake: null });
       expect(report.answered).toBeGreaterThanOrEqual(operations);
       expect(report.stages.map((stage) => stage.old > 0 && stage.new > 0)).toEqual([true, true, true, true, true]);
-      expect(report.keyVersions).toEqual({ mixed: false, upgraded: [true, true, true] });
+      expect(report.keyVersions).toEqual({ mixed: release !== '4e1366ef', upgraded: [true, true, true] });
     },
   );

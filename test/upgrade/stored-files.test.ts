@@ -2,20 +2,27 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
 import { parse } from 'yaml';
-import { digestOfSteps, type SentMessage } from '../../bench/fixtures/expected.js';
+import { type AnySystem, digestOfSteps, type SentMessage } from '../../bench/fixtures/expected.js';
 import { birthCodec } from '../../src/birth/messages.js';
+import { readSeeds } from '../../src/campaign/plants/seeds.js';
 import { readRegressions } from '../../src/checks/suite/regressions.js';
 import { loadCluster } from '../../src/cli/cluster-config.js';
 import { systemNamed } from '../../src/cli/systems/systems.js';
-import { E, exportLines, findJournals, inspectFile, readHistory, readKeyFile, toPlain } from '../../src/index.js';
+import {
+  codecOf,
+  E,
+  exportLines,
+  findJournals,
+  inspectFile,
+  readHistory,
+  readKeyFile,
+  toPlain,
+} from '../../src/index.js';
 import type { Codec } from '../../src/network/codec/codec.js';
 import { clusterIdOf, readFrame } from '../../src/network/frame.js';
 import { readNodeTrace } from '../../src/refinement/host/node-trace.js';
 import { decoderFor } from '../../src/system/earlier-files.js';
 import { readLife } from '../../src/system/life-file.js';
-import { kvCodec } from '../../systems/ironkv/index.js';
-import { rsmCodec } from '../../systems/ironrsm/index.js';
-import { lockCodec } from '../../systems/lock/index.js';
 import { expectedOf, firstRelease, jsonIn, must, rowsOf, unpackedFixtures } from './fixtures.js';
 
 const pathOf = unpackedFixtures();
@@ -128,9 +135,15 @@ describe('the other files of an earlier release', () => {
   });
 
   it.each(rowsOf(({ regressions }) => regressions && [regressions]))('regressions: $release', (row) => {
-    // These releases had only protocol version 1, so their runs must not switch.
+    // These runs were saved at protocol version 1, so they must not switch.
     const runs = row.runs.map((run) => ({ ...run, holdVersion: 1 }));
     expect(readRegressions(pathOf(row.release, row.file), row.system).runs).toEqual(runs);
+  });
+
+  it.each(rowsOf(({ plantSeeds: file }) => (file === undefined ? [] : [{ file }])))('plant seeds: $release', (row) => {
+    const path = pathOf(row.release, row.file);
+    const read = Array.from(readSeeds(path), ([id, { scope, ...seed }]) => [id, { ...seed, ...scope }]);
+    expect(Object.fromEntries(read)).toMatchObject(jsonIn(path).plants as object);
   });
 
   it.each(rowsOf(({ keyFiles }) => keyFiles))('a key file: $release, $file', ({ release, file, publicKey }) => {
@@ -151,24 +164,28 @@ describe('the other files of an earlier release', () => {
 });
 
 describe('the messages of an earlier release', () => {
-  const codecs = { birth: birthCodec, lock: lockCodec, ironrsm: rsmCodec, ironkv: kvCodec } as Readonly<
-    Record<string, Codec<unknown>>
-  >;
+  const codecFor = async (name: string): Promise<Codec<unknown>> =>
+    (name === 'birth' ? birthCodec : codecOf(((await systemNamed(name)) as AnySystem).parts.schema)) as Codec<unknown>;
   const sentBy = (release: string): readonly SentMessage[] =>
     jsonIn(pathOf(release, expectedOf[release]?.datagrams as string));
   const releases = Object.keys(expectedOf).filter((release) => expectedOf[release]?.datagrams !== undefined);
 
-  it.each(releases.filter((release) => release !== firstRelease))('mean the same, byte for byte: %s', (release) => {
-    expect(sentBy(release).length).toBeGreaterThan(30);
-    for (const { system, datagram, message } of sentBy(release)) {
-      const frame = must(readFrame(Buffer.from(datagram, 'base64'), clusterIdOf(system), 1));
-      const [bytes = new Uint8Array()] = frame.tag === 'bundle' ? frame.messages : [];
-      const codec = codecs[system] as Codec<unknown>;
-      const read = must(codec.decode(new Uint8Array(bytes)));
-      expect(toPlain(read)).toEqual(message);
-      expect(Buffer.from(codec.encode(read)).equals(bytes)).toBe(true);
-    }
-  });
+  it.each(releases.filter((release) => release !== firstRelease))(
+    'mean the same, byte for byte: %s',
+    async (release) => {
+      const codecs: Record<string, Codec<unknown>> = {};
+      expect(sentBy(release).length).toBeGreaterThan(30);
+      for (const { system, datagram, message } of sentBy(release)) {
+        const frame = must(readFrame(Buffer.from(datagram, 'base64'), clusterIdOf(system), 1));
+        const [bytes = new Uint8Array()] = frame.tag === 'bundle' ? frame.messages : [];
+        codecs[system] ??= await codecFor(system);
+        const codec = codecs[system];
+        const read = must(codec.decode(new Uint8Array(bytes)));
+        expect(toPlain(read)).toEqual(message);
+        expect(Buffer.from(codec.encode(read)).equals(bytes)).toBe(true);
+      }
+    },
+  );
 
   it('of wire version 2 are decoded for listings', async () => {
     // A frame of that version has 12 bytes of header, and 4 of length before each message.

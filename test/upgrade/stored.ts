@@ -1,19 +1,58 @@
-/** What nodes keep on disk as JSON, by its types: formats.ts tells their form. */
+/** The types of everything that is stored as JSON. formats.ts writes them out. */
+
+import type { Campaign, JobResult } from '../../src/campaign/records.js';
+import type { Counterexample } from '../../src/checks/counterexamples/counterexample.js';
+import type { Header } from '../../src/checks/explorer/checkpoint.js';
 import type { JournalHeader } from '../../src/host/journal/format.js';
+import type { NodeState } from '../../src/mpcal/protocol/state.js';
+import type { NodeTrace } from '../../src/refinement/host/node-trace.js';
 import type { KvState } from '../../src/replication/shared/applications/kv.js';
 import type { Identity } from '../../src/storage/identity.js';
 import type { StateHead } from '../../src/storage/node-records.js';
+import type { TypesOf } from '../../src/system/define-system.js';
+import type { LifeRecord } from '../../src/system/life-file.js';
 import type { SnapshotFacts } from '../../src/system/snapshots/snapshot-file.js';
 import type { HostState } from '../../systems/ironkv/protocol/state.js';
+import type { ironkvReplicated } from '../../systems/ironkv/replicated/system.js';
 import type { Replica } from '../../systems/ironrsm/protocol/state.js';
+import type { lock } from '../../systems/lock/system.js';
+import type { lockServ, lockServReliable, lockServSeqNum } from '../../systems/lockserv/system.js';
+import type { primaryBackup } from '../../systems/primary-backup/system.js';
+import type { raftSystem } from '../../systems/raft/system.js';
+import type { vard } from '../../systems/vard/system.js';
+import type { wormlog } from '../../systems/wormlog/system.js';
+import type { wormpaxos } from '../../systems/wormpaxos/system.js';
+import type { wormspace } from '../../systems/wormspace/system.js';
+import type { wormtx } from '../../systems/wormtx/system.js';
 
-/** By name; of states what constants do not give. */
+type StateOf<S> = TypesOf<S>['state'];
+
+/** Every registered system needs a field of its name, with its state. */
 export interface Stored {
-  readonly replica: Omit<Replica, 'constants'>;
-  readonly host: Omit<HostState, 'constants'>;
+  readonly ironrsm: Replica;
+  readonly ironkv: HostState;
   readonly keyValue: KvState;
   readonly identity: Identity;
   readonly stateHead: StateHead;
   readonly journalHeader: JournalHeader;
   readonly snapshot: SnapshotFacts;
+  readonly life: LifeRecord;
+  readonly trace: NodeTrace;
+  readonly counterexample: Counterexample;
+  readonly checkpoint: Header;
+  readonly campaign: Campaign;
+  readonly jobResult: JobResult;
+  readonly deployedSpec: NodeState;
+  readonly 'ironkv-replicated': StateOf<typeof ironkvReplicated>;
+  readonly lock: StateOf<typeof lock>;
+  readonly lockserv: StateOf<typeof lockServ>;
+  readonly 'lockserv-seqnum': StateOf<typeof lockServSeqNum>;
+  readonly 'lockserv-reliable': StateOf<typeof lockServReliable>;
+  readonly 'primary-backup': StateOf<typeof primaryBackup>;
+  readonly raft: StateOf<typeof raftSystem>;
+  readonly vard: StateOf<typeof vard>;
+  readonly wormpaxos: StateOf<typeof wormpaxos>;
+  readonly wormspace: StateOf<typeof wormspace>;
+  readonly wormlog: StateOf<typeof wormlog>;
+  readonly wormtx: StateOf<typeof wormtx>;
 }

@@ -3,7 +3,7 @@ import { cpSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } f
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
-import { earlierBuild, lastRelease, whyNoBuild } from '../../bench/upgrade/earlier-build.js';
+import { earlierBuild, releases, whyNoBuild } from '../../bench/upgrade/earlier-build.js';
 import { Bench, lastJson, logLines, type Running } from '../cli/command-line.js';
 
 const modules = {
@@ -173,11 +173,11 @@ describe('a rolling upgrade to a version with new semantics', () => {
   });
 });
 
-describe('a member that runs the last release', () => {
+describe('a member that runs a release without protocol versions', () => {
   it('holds the cluster on version 1, and is refused after the switch', async ({ skip }) => {
-    const missing = whyNoBuild(lastRelease);
+    const missing = whyNoBuild(releases['4e1366ef']);
     skip(missing !== undefined, missing);
-    const { bin: program } = earlierBuild(lastRelease);
+    const { bin: program } = earlierBuild(releases['4e1366ef']);
     const released = (): Running =>
       bench.startWith({ program }, ['serve', '--config', config('v1'), '--node', 'a', '--data-dir', dataDir('a')]);
     await clusterOf(2);

@@ -1,0 +1,28 @@
+/**
+ * A regression is only a seed. If the simulator drew another run from it, the user's test would still pass, but would
+ * no longer test the failure that it was saved for.
+ */
+import { describe, expect, it } from 'vitest';
+import { outcomeOf } from '../../bench/fixtures/expected.js';
+import { readRegressions } from '../../src/checks/suite/regressions.js';
+import { systemNamed } from '../../src/cli/systems/systems.js';
+import { rowsOf, unpackedFixtures } from './fixtures.js';
+
+const pathOf = unpackedFixtures();
+
+describe('the regressions of an earlier release', () => {
+  const rows = rowsOf(({ savedRuns }) => savedRuns);
+
+  it.each(rows)('replay as the same runs: $release, $system', async ({ release, file, system, outcomes }) => {
+    const simulation = await (await systemNamed(system)).simulation('host');
+    const replayed = [];
+    for (const run of readRegressions(pathOf(release, file), system).runs)
+      replayed.push(outcomeOf(await simulation.run(run)));
+    expect(replayed).toEqual(outcomes);
+  });
+
+  it('include restarts, power failures and nodes that lose their state', () => {
+    const fired = rows.flatMap(({ outcomes }) => outcomes.flatMap((outcome) => Object.keys(outcome.fired as object)));
+    expect(fired).toEqual(expect.arrayContaining(['restart', 'power', 'forget']));
+  });
+});
