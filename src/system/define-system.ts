@@ -426,6 +426,7 @@ class DefinedSystem<T extends ActionTypes & SystemTypes> implements TypedSystem<
     return tellScenario<T>(
       {
         system,
+        parts: this.parts,
         constants: plain?.restore ?? this.parts.constants,
         said: (constants, words, seqno) =>
           isAsk(this.parts, words) ? clients?.(constants).request(words, seqno) : said?.(words),

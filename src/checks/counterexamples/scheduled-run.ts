@@ -101,6 +101,16 @@ export const execute = <T extends SystemTypes>(
   options: ExecutionOptions<T> = {},
 ): Execution => new Run(system, cluster, options).go(schedule);
 
+/** Like `execute`, for a schedule that is not known in advance: each call of the result continues the same run. */
+export const executeInParts = <T extends SystemTypes>(
+  system: SimulatedSystem<T>,
+  cluster: DrawnCluster<T['constants']>,
+  options: ExecutionOptions<T>,
+): ((steps: Schedule) => Execution) => {
+  const run = new Run(system, cluster, options);
+  return (steps) => run.go(steps);
+};
+
 class Run<T extends SystemTypes> {
   readonly #system: SimulatedSystem<T>;
   readonly #constants: T['constants'];
@@ -122,6 +132,7 @@ class Run<T extends SystemTypes> {
   #released = 0;
   #transitions: Transition<T>[] = [];
   #judged = 0;
+  #isStarted = false;
   #found: Omit<FoundInSchedule, 'stoppedBeforeRelease'> | undefined;
 
   constructor(
@@ -171,8 +182,11 @@ class Run<T extends SystemTypes> {
   }
 
   *#phases(schedule: Schedule): Generator<Pace, void> {
-    for (const [me, node] of this.#nodes) this.#check(me, node.init());
-    this.#check('cluster', this.#judge?.full() ?? holds);
+    if (!this.#isStarted) {
+      this.#isStarted = true;
+      for (const [me, node] of this.#nodes) this.#check(me, node.init());
+      this.#check('cluster', this.#judge?.full() ?? holds);
+    }
     for (const step of schedule) {
       if (this.#found !== undefined) break;
       this.#take(step);

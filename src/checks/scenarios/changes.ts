@@ -9,21 +9,24 @@ const valueMax = 160;
 /** Deeper values are shown as a whole. */
 const depthMax = 3;
 
-/** One line `path: value` for each part of `after` that `before` had not, or had otherwise. */
-export const changesBetween = (before: unknown, after: unknown): readonly string[] => [
-  ...changes(before, after, '', 0),
+type Expands = (path: string) => boolean;
+
+/** One line `path: value` for each part of `after` that is new or changed. A path that `expands` is always split up. */
+export const changesBetween = (before: unknown, after: unknown, expands: Expands = () => false): readonly string[] => [
+  ...changes(before, after, '', 0, expands),
 ];
 
-function* changes(before: unknown, after: unknown, path: string, depth: number): Iterable<string> {
+function* changes(before: unknown, after: unknown, path: string, depth: number, expands: Expands): Iterable<string> {
   if (before === after || equalValues(before, after)) return;
   const [was, is] = [partsOf(before), partsOf(after)];
   const isAnother = was?.get('tag') !== is?.get('tag');
-  if (was === undefined || is === undefined || isAnother || depth === depthMax) {
+  const isWhole = was === undefined || isAnother || depth >= depthMax;
+  if (is === undefined || (isWhole && !expands(path))) {
     yield `${path === '' ? '' : `${path}: `}${showValue(after, valueMax)}`;
     return;
   }
-  for (const [key, value] of is) yield* changes(was.get(key), value, joined(path, key), depth + 1);
-  for (const key of was.keys()) if (!is.has(key)) yield `${joined(path, key)}: gone`;
+  for (const [key, value] of is) yield* changes(was?.get(key), value, joined(path, key), depth + 1, expands);
+  for (const key of was?.keys() ?? []) if (!is.has(key)) yield `${joined(path, key)}: gone`;
 }
 
 const joined = (path: string, key: string): string => (path === '' ? key : `${path}.${key}`);

@@ -17,13 +17,15 @@ export interface Way {
 export type Order =
   | { readonly do: 'cluster'; readonly nodes: number; readonly settings: Readonly<Record<string, string>> }
   | { readonly do: 'tick'; readonly ms: number }
+  | { readonly do: 'wait'; readonly ms: number; readonly everyMs: number }
+  | { readonly do: 'partition'; readonly nodes: readonly string[] }
   | { readonly do: 'run'; readonly node: string; readonly steps: number }
   | { readonly do: 'deliver' | 'drop' | 'repeat'; readonly way: Way | undefined }
   | { readonly do: 'crash' | 'forget'; readonly node: string }
   | { readonly do: 'reboot'; readonly node: string; readonly seed: number }
   | { readonly do: 'send'; readonly from: string; readonly to: string; readonly message: string }
   | { readonly do: 'show'; readonly node: string | undefined }
-  | { readonly do: 'hide'; readonly names: readonly string[] };
+  | { readonly do: 'hide' | 'only'; readonly names: readonly string[] };
 
 /** A line of a scenario: a remark, or an order with its text. `line` counts from 1. */
 export interface Line {
@@ -44,20 +46,24 @@ export const commands = [
   'cluster N [parameter=value ...]',
   'tick MS',
   'run NODE [STEPS]',
+  'wait MS [EVERY]',
   'deliver [FROM -> TO [KIND]]',
   'drop FROM -> TO [KIND]',
   'repeat FROM -> TO [KIND]',
   'send CLIENT -> NODE MESSAGE',
+  'partition NODE ...',
+  'heal',
   'crash NODE',
   'forget NODE',
   'reboot NODE [SEED]',
   'show [NODE]',
   'hide NAME ...',
+  'only [NAME ...]',
 ] as const;
 
 const patterns: readonly (readonly [RegExp, (match: readonly (string | undefined)[]) => Order])[] = [
   [
-    /^cluster (\d+)((?: \w+=\S+)*)$/,
+    /^cluster (\d+)((?: [\w.-]+=\S+)*)$/,
     ([, nodes, settings = '']) => ({
       do: 'cluster',
       nodes: Number(nodes),
@@ -72,22 +78,26 @@ const patterns: readonly (readonly [RegExp, (match: readonly (string | undefined
   ],
   [/^tick (\d+)$/, ([, ms]) => ({ do: 'tick', ms: Number(ms) })],
   [/^run (\w+)(?: (\d+))?$/, ([, node = '', steps = '1']) => ({ do: 'run', node, steps: Number(steps) })],
+  [/^wait (\d+)(?: ([1-9]\d*))?$/, ([, ms, every = '50']) => ({ do: 'wait', ms: Number(ms), everyMs: Number(every) })],
+  [/^partition((?: \w+)+)$/, ([, nodes = '']) => ({ do: 'partition', nodes: nodes.trim().split(' ') })],
+  [/^heal$/, () => ({ do: 'partition', nodes: [] })],
   [/^deliver$/, () => ({ do: 'deliver', way: undefined })],
   [
-    /^(deliver|drop|repeat) (\w+) -> (\w+)(?: (\w+))?$/,
+    /^(deliver|drop|repeat) (\w+) -> (\w+)(?: ([\w.]+))?$/,
     ([, verb, from = '', to = '', tag]) => ({ do: verb as 'deliver' | 'drop' | 'repeat', way: { from, to, tag } }),
   ],
   [/^(crash|forget) (\w+)$/, ([, verb, node = '']) => ({ do: verb as 'crash' | 'forget', node })],
   [/^reboot (\w+)(?: (\d{1,9}))?$/, ([, node = '', seed = '0']) => ({ do: 'reboot', node, seed: Number(seed) })],
   [/^send (\w+) -> (\w+) (.+)$/, ([, from = '', to = '', message = '']) => ({ do: 'send', from, to, message })],
   [/^show(?: (\w+))?$/, ([, node]) => ({ do: 'show', node })],
+  [/^only((?: [\w.]+)*)$/, ([, names = '']) => ({ do: 'only', names: names.split(' ').slice(1) })],
   [/^hide((?: [\w.]+)+)$/, ([, names = '']) => ({ do: 'hide', names: names.trim().split(' ') })],
 ];
 
 /** Nodes get the addresses 10.0.0.1 and up. */
 const nodesMax = 250;
 
-/** The schedule is executed again after every step, so the cost of `run` grows with the square of its steps. */
+/** The whole cluster is judged after every step, so long runs are slow. */
 const runStepsMax = 10_000;
 
 /** About 30 years: sums of times stay exact. */
@@ -99,7 +109,8 @@ const checkLimits = (order: Order, line: number): void => {
   };
   if (order.do === 'cluster') check(order.nodes, nodesMax, 'nodes');
   if (order.do === 'run') check(order.steps, runStepsMax, 'steps');
-  if (order.do === 'tick') check(order.ms, tickMsMax, 'milliseconds');
+  if (order.do === 'wait') check(Math.ceil(order.ms / order.everyMs), runStepsMax, 'rounds');
+  if (order.do === 'tick' || order.do === 'wait') check(order.ms, tickMsMax, 'milliseconds');
 };
 
 /** Single blanks between the words. The message of `send` stays as typed, because it may hold text. */

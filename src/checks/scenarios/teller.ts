@@ -1,6 +1,5 @@
 /**
- * Acts a scenario out: the real hosts, judged in each step as in a simulated run, with every choice in the hands of the
- * text. Each order makes the schedule longer, and the whole of it is executed again: a scenario is short.
+ * Runs a scenario on real hosts. Each step is judged as in a simulation, but the text makes every choice.
  */
 import type { ClusterDescription } from '../../refinement/definition.js';
 import type { SystemTypes } from '../../refinement/system-types.js';
@@ -10,15 +9,26 @@ import { type EndPoint, endPoint } from '../../spec/endpoint.js';
 import { E } from '../../spec/prelude.js';
 import { parseYaml } from '../../text/yaml.js';
 import type { DrawnCluster } from '../counterexamples/recorder.js';
-import type { Received, ScheduledStep } from '../counterexamples/schedule.js';
-import { type ExecutedStep, execute } from '../counterexamples/scheduled-run.js';
+import type { Received, Schedule } from '../counterexamples/schedule.js';
+import { type ExecutedStep, type Execution, executeInParts } from '../counterexamples/scheduled-run.js';
 import type { SimulatedSystem } from '../simulator/simulated-system.js';
+import type { Schema } from '../../network/codec/schema.js';
+import type { ParameterTable } from '../../spec/constants.js';
+import { libraryCaller } from '../../spec/library.js';
+import { OutputFilter } from './filter.js';
+import { scenarioCluster } from './settings.js';
+import { textAsBytes } from './text-as-bytes.js';
 import { changesBetween } from './changes.js';
 import { type Line, type Order, readScenario, ScenarioFault, type Way } from './script.js';
 
 /** A system whose stories are told. */
 export interface ToldSystem<T extends SystemTypes> {
   readonly system: SimulatedSystem<T>;
+  readonly parts: {
+    readonly schema: Schema<T['message']>;
+    readonly parameters: ParameterTable;
+    readonly libraries?: unknown;
+  };
   /** `Left`: what is wrong with the cluster. */
   readonly constants: (cluster: ClusterDescription) => E.Either<readonly string[], T['constants']>;
   /**
@@ -42,30 +52,35 @@ const stepsMax = 200;
 /** Characters of a message. */
 const messageMax = 160;
 
-/** A byte string that is text reads like any other text, and of others the beginning or the length is enough. */
-const readable = (line: string): string =>
+/** Prints a byte string as text if it is text, and by its length if it is long. `abbreviates` cuts the others. */
+const readable = (line: string, abbreviates: boolean): string =>
   line
     .replaceAll('bytes "', '"')
     .replace(/\b0x([0-9a-f]{33,})(?=[,}\]]|$)/g, (_, hex: string) => `(${hex.length / 2} bytes)`)
-    .replace(/\b(0x[0-9a-f]{8})[0-9a-f]{9,}/g, '$1...');
+    .replace(/\b(0x[0-9a-f]{8})[0-9a-f]{9,}/g, abbreviates ? '$1...' : '$&');
 
 const violation = 'VIOLATION';
+
+const isFilter = (order: Order | undefined): order is Extract<Order, { readonly names: unknown }> =>
+  order?.do === 'hide' || order?.do === 'only';
 
 class Teller<T extends SystemTypes> {
   readonly #told: ToldSystem<T>;
   readonly #addresses = new Map<string, EndPoint>();
   readonly #crashed = new Set<string>();
   readonly #lives = new Map<string, number>();
-  readonly #schedule: ScheduledStep[] = [];
+  readonly #states = new Map<EndPoint, T['state'] | undefined>();
   readonly #delivered: Sent[] = [];
   /** Requests that each client made in words. */
   readonly #requests = new Map<string, number>();
-  /** Parts of the state, kinds of packets and of steps that are not told. */
-  readonly #hidden = new Set<string>();
+  readonly #filter = new OutputFilter();
+  /** One side of the partition; empty if there is none. */
+  #side: readonly EndPoint[] = [];
+  #continue: ((steps: Schedule) => Execution) | undefined;
   #lines: string[] = [];
   #cluster: DrawnCluster<T['constants']> | undefined;
   #way: Sent[] = [];
-  #steps: ExecutedStep<T>[] = [];
+  #steps = 0;
   #spec: T['spec'] | undefined;
   #nowMs = 0;
   #forgotten = 0;
@@ -79,13 +94,13 @@ class Teller<T extends SystemTypes> {
     this.#lines = [];
     if (order !== undefined) this.#obey(order);
     const told = isTold ? this.#lines : this.#lines.filter((line) => line.startsWith(violation));
-    const isShort = order === undefined || order.do === 'hide' || (!isTold && told.length === 0);
-    return [text, ...told.map((line) => readable(this.#named(line))), ...(isShort ? [] : [''])];
+    const isShort = order === undefined || isFilter(order) || (!isTold && told.length === 0);
+    return [text, ...told.map((line) => readable(this.#named(line), !this.#filter.isRestricted)), ...(isShort ? [] : [''])];
   }
 
   #obey(order: Order): void {
-    if (order.do === 'hide') {
-      for (const name of order.names) this.#hidden.add(name);
+    if (isFilter(order)) {
+      this.#filter[order.do](order.names);
       return;
     }
     if (order.do === 'cluster') {
@@ -100,6 +115,13 @@ class Teller<T extends SystemTypes> {
         return;
       case 'run':
         for (let i = 0; i < order.steps && !this.#isOver; i++) this.#step(this.#node(order.node), []);
+        return;
+      case 'wait':
+        this.#wait(order.ms, order.everyMs);
+        return;
+      case 'partition':
+        this.#side = order.nodes.map((name) => this.#node(name));
+        this.#way = this.#way.filter((sent) => this.#connects(sent));
         return;
       case 'crash':
         this.#node(order.node);
@@ -124,25 +146,46 @@ class Teller<T extends SystemTypes> {
 
   #begin(count: number, settings: Readonly<Record<string, string>>): void {
     if (this.#cluster !== undefined) throw new ScenarioFault('a scenario can have only one cluster');
-    const { application, administrators, ...numbers } = settings;
-    const nodes = Array.from({ length: count }, (_, i) => {
-      const id = String.fromCharCode('a'.charCodeAt(0) + i);
-      const address = endPoint(`10.0.0.${i + 1}:7000`);
-      this.#addresses.set(id, address);
-      return { id, address };
-    });
-    const parameters = Object.fromEntries(Object.entries(numbers).map(([name, value]) => [name, Number(value)]));
-    const clients = administrators?.split(',').map((name) => this.#client(name));
-    const constants = this.#told.constants({
-      ...{ nodes, application, parameters },
-      ...(clients && { administrators: clients }),
-    });
+    const { system, parts } = this.#told;
+    const { administrators, libraries, ...described } = scenarioCluster(count, settings, parts.parameters);
+    for (const { id, address } of described.nodes) this.#addresses.set(id, address);
+    const clients = administrators?.map((name) => this.#client(name));
+    const constants = this.#told.constants({ ...described, ...(clients && { administrators: clients }) });
     if (E.isLeft(constants)) throw new ScenarioFault(constants.left.join('; '));
-    this.#cluster = { constants: constants.right, hosts: nodes.map(({ address }) => address) };
-    this.#spec = this.#told.system.model(constants.right).refinement.service.init;
-    this.#execute();
-    if (this.#told.system.definition.refinement.protocol.boot === undefined) return;
-    for (const [i, { address }] of nodes.entries()) if (!this.#isOver) this.#boot(address, i);
+    if (libraries.length > 0) {
+      if (parts.libraries === undefined)
+        throw new ScenarioFault(`${system.definition.name} has no libraries: remove the setting`);
+      this.#addresses.set('program', libraryCaller);
+    }
+    const hosts = [...described.nodes.map(({ address }) => address), ...libraries.map((name) => this.#client(name))];
+    this.#cluster = { constants: constants.right, hosts };
+    this.#spec = system.model(constants.right).refinement.service.init;
+    this.#continue = executeInParts(system, this.#cluster, { onStep: (step) => this.#describe(step) });
+    this.#execute([]);
+    // A node that joins later starts like one that has lost its state.
+    if (system.definition.returning !== undefined)
+      for (const { id, joined } of described.nodes) if (joined === true) this.#forget(id);
+    if (system.definition.refinement.protocol.boot === undefined) return;
+    for (const [i, address] of hosts.entries()) if (!this.#isOver) this.#boot(address, i);
+  }
+
+  /** In each round, every node that has not crashed takes a step, and the packets of that step arrive at once. */
+  #wait(ms: number, everyMs: number): void {
+    const endMs = this.#nowMs + ms;
+    const running = this.#cluster?.hosts.filter((host) => !this.#crashed.has(this.#named(host))) ?? [];
+    this.#deliverAll();
+    while (this.#nowMs < endMs) {
+      this.#nowMs = Math.min(endMs, this.#nowMs + everyMs);
+      for (const host of running) {
+        if (this.#isOver) return;
+        this.#step(host, []);
+        this.#deliverAll();
+      }
+    }
+  }
+
+  #connects({ source, target }: Sent): boolean {
+    return this.#side.includes(source) === this.#side.includes(target);
   }
 
   #boot(node: EndPoint, seed: number): void {
@@ -187,9 +230,10 @@ class Teller<T extends SystemTypes> {
     const said = this.#told.said?.(constants, this.#addressed(words), seqno);
     if (said !== undefined) this.#requests.set(from, seqno);
     const { codec } = this.#told.system.definition.refinement;
+    const convert = textAsBytes(this.#told.parts.schema);
     let bytes: Uint8Array | undefined;
     try {
-      bytes = codec.encode(said ?? (parseYaml(this.#addressed(words)).value as T['message']));
+      bytes = codec.encode(said ?? (convert(parseYaml(this.#addressed(words)).value) as T['message']));
     } catch {
       // What is no message cannot be read, or not be written down.
     }
@@ -205,9 +249,8 @@ class Teller<T extends SystemTypes> {
       return;
     }
     const address = this.#node(name);
-    const last = this.#steps.findLast(({ scheduled }) => scheduled.node === address);
     const { protocol } = this.#told.system.definition.refinement;
-    const state = last?.after ?? protocol.init((this.#cluster as DrawnCluster<T['constants']>).constants, address);
+    const state = this.#states.get(address) ?? protocol.init((this.#cluster as DrawnCluster<T['constants']>).constants, address);
     for (const line of this.#changes({}, this.#own(state))) this.#lines.push(`  ${line}`);
   }
 
@@ -255,24 +298,19 @@ class Teller<T extends SystemTypes> {
     const name = this.#named(node);
     const life = this.#lives.get(name);
     this.#lives.delete(name);
-    const id = this.#schedule.length;
-    this.#schedule.push({ id, node, timeMs: this.#nowMs, receives, ...(life !== undefined && { life }) });
-    this.#execute();
+    this.#execute([{ id: this.#steps++, node, timeMs: this.#nowMs, receives, ...(life !== undefined && { life }) }]);
   }
 
-  #execute(): void {
-    const steps: ExecutedStep<T>[] = [];
-    const cluster = this.#cluster as DrawnCluster<T['constants']>;
-    const { found } = execute(this.#told.system, cluster, this.#schedule, { onStep: (step) => steps.push(step) });
-    for (const step of steps.slice(this.#steps.length)) this.#describe(step);
-    this.#steps = steps;
+  #execute(steps: Schedule): void {
+    const found = this.#continue?.(steps).found;
     if (found === undefined) return;
     this.#isOver = true;
     this.#lines.push(`${violation} ${found.check} at ${found.node}: ${found.code}: ${found.rule}`);
   }
 
   #describe({ scheduled, before, after, spec, transitions, watched }: ExecutedStep<T>): void {
-    const isTold = (name: string): boolean => !this.#hidden.has(name);
+    this.#states.set(scheduled.node, after);
+    const isTold = (name: string): boolean => this.#filter.showsName(name);
     const taken = transitions.map(({ step }) => step.tag).filter(isTold);
     const came = scheduled.receives
       .map(({ source, bytes }) => ({ source, tag: this.#tagOf(bytes) }))
@@ -282,22 +320,23 @@ class Teller<T extends SystemTypes> {
       if (event.tag !== 'send') continue;
       const sent = { source: scheduled.node, ...event, tag: this.#tagOf(event.bytes) };
       if (isTold(sent.tag)) led.push(this.#packet(sent));
-      if (this.#cluster?.hosts.includes(event.target) === true) this.#way.push(sent);
+      if (this.#cluster?.hosts.includes(event.target) === true && this.#connects(sent)) this.#way.push(sent);
     }
     for (const line of this.#changes(this.#spec, spec)) led.push(`the service: ${line}`);
     this.#spec = spec;
-    if (came.length === 0 && led.length === 0 && scheduled.receives.length > 0) return;
+    const { isRestricted } = this.#filter;
+    const isQuiet = isRestricted ? taken.length === 0 : came.length === 0 && scheduled.receives.length > 0;
+    if (isQuiet && led.length === 0) return;
     const from = came.map(({ source, tag }) => ` <- ${source} ${tag}`).join('');
-    this.#lines.push(`${scheduled.node}${from}: ${taken.length === 0 ? 'nothing' : taken.join(', ')}`);
+    const steps = taken.length === 0 && !isRestricted ? 'nothing' : taken.join(', ');
+    this.#lines.push(`${scheduled.node}${from}: ${steps}`.trimEnd());
     for (const line of led) this.#lines.push(`  ${line}`);
   }
 
   /** What changed, of what is told. */
   #changes(before: unknown, after: unknown): string[] {
-    const hidden = [...this.#hidden];
-    const isHidden = (line: string): boolean =>
-      hidden.some((name) => /^[.:]/.test(line.slice(name.length)) && line.startsWith(name));
-    return changesBetween(before, after).filter((line) => !isHidden(line));
+    const filter = this.#filter;
+    return changesBetween(before, after, (path) => filter.looksInside(path)).filter((line) => filter.showsField(line));
   }
 
   /** A node's state without what never changes. */
@@ -339,7 +378,7 @@ export const tellScenario = <T extends SystemTypes>(system: ToldSystem<T>, text:
     throw new ScenarioFault('found no commands; expected lines that start with "> ", first "> cluster N"');
   for (const line of lines) {
     // After orders of which nothing is told, a remark or another order begins a paragraph.
-    const isPlain = line.isTold && line.order?.do !== 'hide';
+    const isPlain = line.isTold && !isFilter(line.order);
     if (isPlain && /^>/.test(told.at(-1) ?? '')) told.push('');
     try {
       told.push(...teller.tell(line));
