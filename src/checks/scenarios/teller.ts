@@ -1,25 +1,26 @@
 /**
  * Runs a scenario on real hosts. Each step is judged as in a simulation, but the text makes every choice.
  */
+
+import type { Schema } from '../../network/codec/schema.js';
 import type { ClusterDescription } from '../../refinement/definition.js';
 import type { SystemTypes } from '../../refinement/system-types.js';
 import { showValue } from '../../refinement/values/index.js';
 import { bootSource } from '../../spec/boot.js';
+import type { ParameterTable } from '../../spec/constants.js';
 import { type EndPoint, endPoint } from '../../spec/endpoint.js';
+import { libraryCaller } from '../../spec/library.js';
 import { E } from '../../spec/prelude.js';
 import { parseYaml } from '../../text/yaml.js';
 import type { DrawnCluster } from '../counterexamples/recorder.js';
 import type { Received, Schedule } from '../counterexamples/schedule.js';
 import { type ExecutedStep, type Execution, executeInParts } from '../counterexamples/scheduled-run.js';
 import type { SimulatedSystem } from '../simulator/simulated-system.js';
-import type { Schema } from '../../network/codec/schema.js';
-import type { ParameterTable } from '../../spec/constants.js';
-import { libraryCaller } from '../../spec/library.js';
+import { changesBetween } from './changes.js';
 import { OutputFilter } from './filter.js';
+import { type Line, type Order, readScenario, ScenarioFault, type Way } from './script.js';
 import { scenarioCluster } from './settings.js';
 import { textAsBytes } from './text-as-bytes.js';
-import { changesBetween } from './changes.js';
-import { type Line, type Order, readScenario, ScenarioFault, type Way } from './script.js';
 
 /** A system whose stories are told. */
 export interface ToldSystem<T extends SystemTypes> {
@@ -95,7 +96,11 @@ class Teller<T extends SystemTypes> {
     if (order !== undefined) this.#obey(order);
     const told = isTold ? this.#lines : this.#lines.filter((line) => line.startsWith(violation));
     const isShort = order === undefined || isFilter(order) || (!isTold && told.length === 0);
-    return [text, ...told.map((line) => readable(this.#named(line), !this.#filter.isRestricted)), ...(isShort ? [] : [''])];
+    return [
+      text,
+      ...told.map((line) => readable(this.#named(line), !this.#filter.isRestricted)),
+      ...(isShort ? [] : ['']),
+    ];
   }
 
   #obey(order: Order): void {
@@ -250,7 +255,8 @@ class Teller<T extends SystemTypes> {
     }
     const address = this.#node(name);
     const { protocol } = this.#told.system.definition.refinement;
-    const state = this.#states.get(address) ?? protocol.init((this.#cluster as DrawnCluster<T['constants']>).constants, address);
+    const state =
+      this.#states.get(address) ?? protocol.init((this.#cluster as DrawnCluster<T['constants']>).constants, address);
     for (const line of this.#changes({}, this.#own(state))) this.#lines.push(`  ${line}`);
   }
 
