@@ -23,6 +23,14 @@ class TypeWriter {
   }
 
   formOf(type: ts.Type): string {
+    if (this.#within.includes(type)) return 'recursive';
+    this.#within.push(type);
+    const form = this.#expanded(type);
+    this.#within.pop();
+    return form;
+  }
+
+  #expanded(type: ts.Type): string {
     const checker = this.#checker;
     if (type.flags & ts.TypeFlags.Boolean) return 'boolean';
     if (type.isUnion()) return this.#all(type.types).sort().join(' | ');
@@ -35,15 +43,12 @@ class TypeWriter {
     if (name === 'Uint8Array') return 'bytes';
     if (checker.isArrayType(type) || checker.isTupleType(type) || maps.includes(name))
       return `${name}<${this.#all(checker.getTypeArguments(type as ts.TypeReference)).join(', ')}>`;
-    if (this.#within.includes(type)) return name;
-    this.#within.push(type);
     const stored = type.getProperties().filter((field) => !(fixedFields.includes(field.name) && this.#isObject(field)));
     const fields = stored.map((field) => {
       const isOptional = field.flags & ts.SymbolFlags.Optional;
       return `${field.name}${isOptional ? '?' : ''}: ${this.formOf(checker.getTypeOfSymbol(field))}`;
     });
     const ofAnyName = checker.getIndexInfosOfType(type).map((info) => `...: ${this.formOf(info.type)}`);
-    this.#within.pop();
     return inBraces([...fields.sort(), ...ofAnyName]);
   }
 
