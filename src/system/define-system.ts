@@ -427,7 +427,8 @@ class DefinedSystem<T extends ActionTypes & SystemTypes> implements TypedSystem<
       {
         system,
         parts: this.parts,
-        constants: plain?.restore ?? this.parts.constants,
+        // The plain form of groups describes only clusters that the simulator generates.
+        constants: (this.parts.groups ? undefined : plain?.restore) ?? this.parts.constants,
         said: (constants, words, seqno) =>
           isAsk(this.parts, words) ? clients?.(constants).request(words, seqno) : said?.(words),
       },

@@ -1,19 +1,15 @@
-/** The stories that teach how each system works are what happens; and what is wrong with one is said. */
-import { readFileSync } from 'node:fs';
+/** Runs the scenarios of every system, and tests the commands and their errors. */
+import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
+import { systemNamed } from '../../src/cli/systems/systems.js';
 import { scenarioSuite } from '../../src/vitest/index.js';
-import { ironkv } from '../../systems/ironkv/system.js';
-import { ironrsm } from '../../systems/ironrsm/system.js';
 import { lock } from '../../systems/lock/system.js';
 import { lockServ } from '../../systems/lockserv/system.js';
-import { primaryBackup } from '../../systems/primary-backup/system.js';
-import { vard } from '../../systems/vard/system.js';
 
 const systems = new URL('../../systems/', import.meta.url).pathname;
 
-for (const system of [ironkv, ironrsm, lock, lockServ, primaryBackup, vard])
-  scenarioSuite(system, join(systems, system.name, 'scenarios'));
+for (const name of readdirSync(systems)) scenarioSuite(await systemNamed(name), join(systems, name, 'scenarios'));
 
 describe('a scenario', () => {
   it('is the same text again, whatever stood below its commands', async () => {
@@ -27,6 +23,22 @@ describe('a scenario', () => {
     expect(told).toMatch(/^> hide transfer\n>> cluster 2\n>> run a\n\n> deliver\nb: /);
     expect(told).not.toContain('<- a transfer');
     expect(await lock.scenario(told)).toBe(told);
+  });
+
+  it('prints only what the last "only" names', async () => {
+    const told = await lock.scenario('> only grant\n>> cluster 2\n> run a\n> only\n> deliver');
+    expect(told).toMatch(/> run a\na: grant\n\n> only\n\n> deliver\nb <- a transfer: /);
+  });
+
+  it('loses the packets that cross a partition, until it heals', async () => {
+    const cut = '> only accept\n>> cluster 2\n>> run a\n>> partition b\n> wait 1000 500';
+    expect(await lock.scenario(cut)).not.toContain('b: accept');
+    expect(await lock.scenario(`${cut}\n>> heal\n> wait 1000 500`)).toContain('b: accept');
+  });
+
+  it('lists the choices of a parameter that has another value', async () => {
+    const told = (await systemNamed('wormspace')).scenario('> cluster 3 registers=ring');
+    await expect(told).rejects.toThrow('line 1: registers must be one of paxos, chain, but is ring');
   });
 
   it('tells of a violation, wherever it happens', async () => {
@@ -46,6 +58,12 @@ describe('a scenario', () => {
     ['> cluster 2\n> repeat a -> b locked', /^line 2: no locked from a to b was delivered$/],
     ['> cluster 2\n> send x -> a {tag: hello}', /^line 2: \{tag: hello\} is not a valid message$/],
     ['> cluster 2\n> send x -> a {tag: [}', /^line 2: \{tag: \[\} is not a valid message$/],
+    ['> cluster 2 joined=c', /^line 1: joined: there is no node "c"$/],
+    ['> cluster 2 group.g=a group.h=a', /^line 1: a is in the groups g and h: choose one$/],
+    ['> cluster 2 libraries=a', /^line 1: a library cannot be called "a"/],
+    ['> cluster 2 libraries=x', /^line 1: lock has no libraries/],
+    ['> cluster 2\n> partition c', /^line 2: there is no node "c"$/],
+    ['> cluster 2\n> wait 20000 1', /^line 2: found 20000 rounds; the limit is 10000$/],
     ['> cluster 2\n> dance', /^line 2: unknown command: dance; the commands are cluster N/],
   ])('is refused in one sentence: %j', async (text, words) => {
     await expect(lock.scenario(text)).rejects.toThrow(words);
