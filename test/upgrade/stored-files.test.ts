@@ -21,6 +21,7 @@ import {
 import type { Codec } from '../../src/network/codec/codec.js';
 import { clusterIdOf, readFrame } from '../../src/network/frame.js';
 import { readNodeTrace } from '../../src/refinement/host/node-trace.js';
+import { choicesOf } from '../../src/spec/constants.js';
 import { decoderFor } from '../../src/system/earlier-files.js';
 import { readLife } from '../../src/system/life-file.js';
 import { expectedOf, firstRelease, jsonIn, must, rowsOf, unpackedFixtures } from './fixtures.js';
@@ -157,9 +158,19 @@ describe('the other files of an earlier release', () => {
   const configurations = rowsOf(({ configurations }) => configurations?.map((file) => ({ file })));
 
   it.each(configurations)('a cluster configuration: $release, $file', async ({ release, file }) => {
-    const { config } = await loadCluster(pathOf(release, file));
+    const { config, system } = await loadCluster(pathOf(release, file));
     const users = Object.fromEntries(config.users ?? []);
-    expect({ ...config, users }).toMatchObject(parse(readFileSync(pathOf(release, file), 'utf8')));
+    // Loading turns a choice into its index, and a system with groups into its replicated form.
+    const table = (system as AnySystem).parts.parameters;
+    const parameters = Object.fromEntries(
+      Object.entries(config.parameters).map(([name, value]) => [
+        name,
+        (table[name] && choicesOf(table[name])?.[value]) ?? value,
+      ]),
+    );
+    const written = parse(readFileSync(pathOf(release, file), 'utf8'));
+    if (written.nodes[0].group !== undefined) written.system += '-replicated';
+    expect({ ...config, users, parameters }).toMatchObject(written);
   });
 });
 
