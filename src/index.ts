@@ -55,6 +55,7 @@ export { PhasedStepIo, type StepIoParts } from './host/step/phased-step-io.js';
 export * from './key-value/index.js';
 export { callOf as keyCommandCall, resultOf as keyReplyResult } from './key-value/recorded.js';
 export { type Library, type LibraryOptions, openLibrary } from './layers/library.js';
+export { type LibraryClient, openLibraryClient } from './layers/library-client.js';
 export { onSpec } from './layers/spec-layer.js';
 export type { Stacked } from './layers/stack/layer.js';
 export type { Layers, LowerMessage } from './layers/stack/routes.js';

@@ -30,6 +30,7 @@ export {
 } from './gateway-sessions.js';
 export { type GroupMembers, GroupRouter, type GroupRouterEffects } from './group-router.js';
 export { openGroupSocket } from './group-transport.js';
+export { type InFlight, InFlightCore } from './in-flight-core.js';
 export { type Ended, type Request, RequestCore } from './request-core.js';
 export { type Retry, RetryClock, type RetryOptions } from './retry-clock.js';
 export { type Opening, SessionOpener } from './session-opener.js';

@@ -5,6 +5,9 @@
 import { monotonicNowMs } from '../host/real-time.js';
 import { UnderWay } from './under-way.js';
 
+/** `setTimeout` replaces a longer delay with 1 ms. */
+const timerMsMax = 2 ** 31 - 1;
+
 /** A port as its timer needs it; `SessionPort` is one. */
 export interface TimedPort<A, O> {
   readonly wakeAtMs: number;
@@ -55,7 +58,7 @@ export class TimedClient<A, O> {
     if (wakeAtMs >= this.#timerAtMs || this.#closed) return;
     clearTimeout(this.#timer);
     this.#timerAtMs = wakeAtMs;
-    this.#timer = setTimeout(this.#onTimer, Math.max(wakeAtMs - monotonicNowMs(), 1));
+    this.#timer = setTimeout(this.#onTimer, Math.min(Math.max(wakeAtMs - monotonicNowMs(), 1), timerMsMax));
   };
 
   readonly #onTimer = (): void => {

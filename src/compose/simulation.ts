@@ -101,6 +101,7 @@ export const liftedSimulation = <T extends SystemTypes, OS extends Wrapped<T['st
   const innerTransition = innerTransitions(layer);
   return {
     draw: (random, options) => liftedDraw(draw(random, options), layer, retryKey),
+    workloadVersion: inner.workloadVersion,
     claims: layer.claims(claims),
     exceptions: inheritedExceptions([inner.exceptions, renamed, 'inner']),
     goals: [...goals.map(renamed), ...own],

@@ -90,6 +90,7 @@ export type SimulationParts<T extends SystemTypes> = Pick<SimulatedSystem<T>, 'd
       | 'conduct'
       | 'detours'
       | 'exceptions'
+      | 'workloadVersion'
     >
   > & {
     /** Where it is another than that of the system. */

@@ -307,7 +307,13 @@ export const replicated = <T extends ActionTypes & SystemTypes, H = unknown>(
       simulation: async (application) => {
         const { groupSimulation } = await import('./checks/groups/simulation.js');
         const simulated = await wrapped.simulated(application);
-        return groupSimulation(inner, simulated, claimsFrom(system.name, simulated.claims), options.simulation);
+        const ofGroups = groupSimulation(
+          inner,
+          simulated,
+          claimsFrom(system.name, simulated.claims),
+          options.simulation,
+        );
+        return { ...ofGroups, workloadVersion: simulated.workloadVersion };
       },
       ...(parts.plain && { plain: plainGroups(parts.plain) }),
       simulationOptions: { ...parts.simulationOptions, handOvers: handOversOption, changes: changesOption },

@@ -1,34 +1,20 @@
 /** The typed client of WormLog. It runs a judged library in the caller's process (README.md, "Client"). */
+
 import {
   type ClusterConfig,
   E,
   isInt,
-  type Known,
-  type Library,
-  openLibrary,
+  type LibraryClient,
+  openLibraryClient,
   stack,
   type TypesOf,
 } from '../../src/index.js';
 import { wormspace } from '../wormspace/public/system.js';
+import { failed, LogCore, type LogFailure, type LogResult } from './client-core.js';
 import { logLayer } from './layer.js';
-import { type Outcome, positionMax, type Request } from './shared.js';
+import { positionMax, type Request } from './shared.js';
 
 const library = stack(logLayer, wormspace);
-
-/** Why a request failed. `known` says whether it took effect. */
-export interface LogFailure {
-  readonly tag:
-    | 'BadArgument'
-    | 'ValueTooLarge'
-    | 'BeyondTail'
-    | 'Trimmed'
-    | 'Timeout'
-    | 'Overloaded'
-    | 'Closed'
-    | 'Violation';
-  readonly known: Known;
-  readonly message: string;
-}
 
 /** The result of a request, or why there is none. The promise never rejects. */
 export type LogReply<A> = Promise<E.Either<LogFailure, A>>;
@@ -47,50 +33,20 @@ export interface LogClientOptions {
   readonly batchEntriesMax?: number;
 }
 
-type Settings = Readonly<Record<keyof LogClientOptions, number>>;
-type Settle<A> = (reply: E.Either<LogFailure, A>) => void;
+type Connection = LibraryClient<Request, LogFailure, LogResult>;
 
-/** A batch is closed once it has this size. */
-const batchBytesMax = 32 * 1024;
-
-/** A request that timed out is still retried, so a dead cluster would otherwise make the library grow for ever. */
-const requestsOpenMax = 2048;
-
-const failed = (tag: LogFailure['tag'], known: Known, message: string) => E.left({ tag, known, message });
-
-const packed = (entries: readonly Uint8Array[]): Uint8Array => {
-  const bytes = Buffer.alloc(entries.reduce((sum, { length }) => sum + 4 + length, 0));
-  let at = 0;
-  for (const entry of entries) {
-    at = bytes.writeUInt32BE(entry.length, at);
-    bytes.set(entry, at);
-    at += entry.length;
-  }
-  return bytes;
-};
-
-const unpacked = (value: Uint8Array): readonly Uint8Array[] => {
-  const bytes = Buffer.from(value);
-  const entries: Uint8Array[] = [];
-  for (let at = 0; at + 4 <= bytes.length; at += 4 + bytes.readUInt32BE(at))
-    entries.push(bytes.subarray(at + 4, at + 4 + bytes.readUInt32BE(at)));
-  return entries;
-};
+const timeoutAdvice = 'check that a sequencer and a majority of the servers are running';
 
 /** A client of a WormLog cluster. Requests may overlap. */
 export class LogClient {
-  readonly #options: Settings;
+  readonly #connection: Connection;
+  readonly #timeoutMs: number;
   /** The most bytes of a batch that a register can hold. */
   readonly #capacity: number;
-  readonly #open = new Map<number, Settle<Outcome>>();
-  #library: Library<TypesOf<typeof library>['message']> | undefined;
-  #stopped: LogFailure | undefined;
-  #nextId = 0;
-  #batch: { readonly entry: Uint8Array; readonly settle: Settle<LogPlace> }[] = [];
-  #batchBytes = 0;
 
-  private constructor(options: Settings, capacity: number) {
-    this.#options = options;
+  private constructor(connection: Connection, timeoutMs: number, capacity: number) {
+    this.#connection = connection;
+    this.#timeoutMs = timeoutMs;
     this.#capacity = capacity;
   }
 
@@ -103,18 +59,13 @@ export class LogClient {
     if (!isInt(batchEntriesMax, 1, 65_536))
       return E.left(`batchEntriesMax must be from 1 to 65536, but is ${batchEntriesMax}`);
     const registerBytesMax = config.parameters.registerBytesMax ?? wormspace.parameters.registerBytesMax?.[0] ?? 0;
-    const client = new LogClient({ timeoutMs, batchEntriesMax }, registerBytesMax - 1);
-    const opened = await openLibrary(library, config, {
-      onMessage: (message) => {
-        if (message.tag !== 'reply') return;
-        client.#open.get(message.id)?.(E.right(message.outcome));
-        client.#open.delete(message.id);
-      },
-      onViolation: ({ code, rule }) => client.#stop('Violation', `the library stopped after ${code} (${rule})`),
-    });
-    if (E.isLeft(opened)) return opened;
-    client.#library = opened.right;
-    return E.right(client);
+    const capacity = registerBytesMax - 1;
+    const opened = await openLibraryClient<TypesOf<typeof library>, Request, LogFailure, LogResult>(
+      library,
+      config,
+      (effects, address) => new LogCore(effects, { library: address, batchEntriesMax, capacity }),
+    );
+    return E.isLeft(opened) ? opened : E.right(new LogClient(opened.right, timeoutMs, capacity));
   }
 
   /** Appends an entry. An append that begins after another has ended gets a higher position. */
@@ -125,62 +76,35 @@ export class LogClient {
       const message = `the entry has ${entry.length} bytes, but at most ${this.#capacity - 4} fit; raise registerBytesMax`;
       return failed('ValueTooLarge', 'not executed', message);
     }
-    if (this.#batchBytes + bytes > Math.min(batchBytesMax, this.#capacity)) this.#flush();
-    return new Promise((settle) => {
-      if (this.#batch.push({ entry, settle }) === 1) setImmediate(() => this.#flush());
-      this.#batchBytes += bytes;
-      if (this.#batch.length === this.#options.batchEntriesMax) this.#flush();
-    });
+    return this.#ask({ op: 'append', value: entry }, ({ position, index }) => ({ position, index }));
   }
 
   /** The entries at a position: none for a filled hole, and `null` if nothing is written there yet. */
   async read(position: number): LogReply<readonly Uint8Array[] | null> {
-    const reply = await this.#send({ op: 'read', position });
-    if (E.isLeft(reply)) return reply.left.tag === 'BeyondTail' ? E.right(null) : reply;
-    return E.right(reply.right.is === 'empty' ? null : this.#entriesIn(reply.right));
+    return this.#ask({ op: 'read', position }, ({ entries }) => entries);
   }
 
   /** Like `read`, but closes the position if nothing is written there. Its appender then takes another one. */
   async fill(position: number): LogReply<readonly Uint8Array[]> {
-    return E.map((outcome: Outcome) => this.#entriesIn(outcome))(await this.#send({ op: 'fill', position }));
+    return this.#ask({ op: 'fill', position }, ({ entries }) => entries ?? []);
   }
 
   /** A position above those of all appends that have ended, and not above that of any append that begins later. */
   async tail(): LogReply<number> {
-    return E.map((outcome: Outcome) => this.#positionIn(outcome))(await this.#send({ op: 'tail' }));
+    return this.#ask({ op: 'tail' }, (result) => result.position);
   }
 
   /** Removes the whole segments below `position`. Returns the first position that this trim keeps. */
   async trim(position: number): LogReply<number> {
-    return E.map((outcome: Outcome) => this.#positionIn(outcome))(await this.#send({ op: 'trim', position }));
+    return this.#ask({ op: 'trim', position }, (result) => result.position);
   }
 
   /** Fails the open requests and closes the socket. May be called again. */
   async close(): Promise<void> {
-    this.#stop('Closed', 'the client was closed');
-    await this.#library?.close();
+    await this.#connection.close();
   }
 
-  #entriesIn(outcome: Outcome): readonly Uint8Array[] {
-    return outcome.is === 'entry' ? unpacked(outcome.value) : [];
-  }
-
-  #positionIn(outcome: Outcome): number {
-    return (outcome as Extract<Outcome, { is: 'at' }>).position;
-  }
-
-  #flush(): void {
-    const batch = this.#batch;
-    if (batch.length === 0) return;
-    this.#batch = [];
-    this.#batchBytes = 0;
-    void this.#send({ op: 'append', value: packed(batch.map(({ entry }) => entry)) }).then((reply) => {
-      for (const [index, { settle }] of batch.entries())
-        settle(E.isLeft(reply) ? reply : E.right({ position: this.#positionIn(reply.right), index }));
-    });
-  }
-
-  async #send(request: Request): LogReply<Outcome> {
+  async #ask<A>(request: Request, pick: (result: LogResult) => A): LogReply<A> {
     const position = 'position' in request ? request.position : 0;
     if (!isInt(position, 0, positionMax))
       return failed(
@@ -188,33 +112,14 @@ export class LogClient {
         'not executed',
         `a position must be a whole number from 0 to ${positionMax}, but is ${position}`,
       );
-    if (this.#stopped !== undefined) return E.left({ ...this.#stopped, known: 'not executed' });
-    const id = this.#nextId++;
-    if (this.#open.size >= requestsOpenMax || this.#library?.send({ tag: 'request', id, request }) !== true)
-      return failed('Overloaded', 'not executed', `${this.#open.size} requests are open; wait until some have ended`);
-    const { timeoutMs } = this.#options;
-    let timer: NodeJS.Timeout | undefined;
-    const reply = await new Promise<E.Either<LogFailure, Outcome>>((settle) => {
-      this.#open.set(id, settle);
-      const message = `no reply within ${timeoutMs} ms; check that a sequencer and a majority of the servers are running`;
-      if (timeoutMs < 2 ** 31) timer = setTimeout(() => settle(failed('Timeout', 'unknown', message)), timeoutMs);
-    });
-    clearTimeout(timer);
-    if (E.isLeft(reply)) return reply;
-    const { is } = reply.right;
-    if (is === 'beyondTail')
-      return failed('BeyondTail', 'not executed', `position ${position} is beyond the tail of the log`);
-    if (is === 'tooLarge')
-      return failed('ValueTooLarge', 'not executed', 'the entry is too large; raise registerBytesMax');
-    if (is !== 'trimmed') return reply;
-    if (request.op === 'append')
-      return failed('Trimmed', 'unknown', 'the position of the append was trimmed before it ended');
-    return failed('Trimmed', 'not executed', `position ${position} was trimmed; read a later one`);
-  }
-
-  #stop(tag: LogFailure['tag'], message: string): void {
-    this.#stopped ??= { tag, known: 'unknown', message };
-    for (const settle of this.#open.values()) settle(E.left(this.#stopped));
-    this.#open.clear();
+    const wasStopped = this.#connection.stopped;
+    const reply = await this.#connection.ask(request, this.#timeoutMs);
+    if (E.isRight(reply)) return E.right(pick(reply.right));
+    const { tag, known, message } = reply.left;
+    return failed(
+      tag,
+      wasStopped ? 'not executed' : known,
+      tag === 'Timeout' ? `${message}; ${timeoutAdvice}` : message,
+    );
   }
 }

@@ -17,6 +17,21 @@ export const plants: readonly Plant[] = [
     patches: [{ file: hostFile, find: 'if (writer !== null) { q.next++;', replace: 'if (writer !== null) {' }],
     hunt,
   },
+  {
+    id: 'WL4',
+    title: 'the client gives all entries of a batch the first index',
+    seenIn: 'folklore: one result for a whole batch',
+    planted: 'client',
+    checks: ['LIN'],
+    patches: [
+      {
+        file: 'systems/wormlog/client-core.js',
+        find: 'resultOf(pending.asked, index,',
+        replace: 'resultOf(pending.asked, 0,',
+      },
+    ],
+    hunt,
+  },
 ];
 
 export const explorationPlants: Readonly<Record<string, readonly ExplorationPlant[]>> = {

@@ -47,6 +47,7 @@ export const core = defineSystem({
   explorations: () => explorations,
   simulation: async () => {
     const { draw, claims, goals, reached } = await import('./checks/simulation.js');
-    return { draw, claims, goals, reached };
+    // Version 2 runs the real client.
+    return { workloadVersion: 2, draw, claims, goals, reached };
   },
 });

@@ -196,6 +196,21 @@ export const plants: readonly Plant[] = [
     patches: [host.host('const receiveMax = 256;', 'const receiveMax = 8;')],
     hunt: { runs: 10, steps: 1000 },
   },
+  {
+    id: 'W12',
+    title: 'the client reports a call that timed out in the library as not executed',
+    seenIn: 'folklore: a timeout that is taken for a failure',
+    planted: 'client',
+    checks: ['LIN'],
+    patches: [
+      {
+        file: 'systems/wormspace/client/core.js',
+        find: 'request.state.isOpen || request.state.wasUnknown',
+        replace: 'request.state.wasUnknown',
+      },
+    ],
+    hunt: { runs: 40, steps: 600 },
+  },
 ];
 
 const explored: Record<string, ExplorationPlant[]> = {};

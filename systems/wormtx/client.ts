@@ -1,11 +1,11 @@
 /** The typed client of WormTX (README.md, "Client"). */
+
 import { randomInt } from 'node:crypto';
+import { SessionPort, TimedClient } from '../../src/client/index.js';
 import {
   type ClusterConfig,
   clientSocketFor,
   E,
-  type EndPoint,
-  equalValues,
   isInt,
   isText,
   type Known,
@@ -13,6 +13,7 @@ import {
   openClientSocket,
   type Transport,
 } from '../../src/index.js';
+import { TxCore, type TxFailure, type TxOutcome, type TxRequest } from './client-core.js';
 import { accountLengthMax, amountMax, changesMax, type Message, txCodec, variants } from './shared.js';
 
 /** An account. `store` is the ID of a node with the role `manager`. */
@@ -26,13 +27,6 @@ export interface AccountChange extends Account {
   readonly amount: number;
 }
 
-/** Why a request failed. `known` says whether it took effect. */
-export interface TxFailure {
-  readonly tag: 'BadArgument' | 'Timeout' | 'Forgotten' | 'Closed';
-  readonly known: Known;
-  readonly message: string;
-}
-
 /** The result of a request, or why there is none. The promise never rejects. */
 export type TxReply<A> = Promise<E.Either<TxFailure, A>>;
 
@@ -44,31 +38,29 @@ export interface TxClientOptions {
 
 const retryMs = 200;
 
+const timeoutAdvice = 'check that all managers and a majority of the servers are running';
+
 const failed = (tag: TxFailure['tag'], known: Known, message: string) => E.left({ tag, known, message });
 
 /** A client of a WormTX cluster. Requests may overlap. */
 export class TxClient {
-  readonly #transport: Transport<Message>;
+  readonly #timed: TimedClient<TxRequest, TxOutcome>;
   readonly #stores: readonly string[];
-  readonly #managers: readonly EndPoint[];
-  /** Whether a transaction goes to all managers at once, as in variant F. */
-  readonly #tellsAll: boolean;
   readonly #timeoutMs: number;
-  /** Each gets every reply, or `undefined` when the client closes. */
-  readonly #waiting = new Set<(reply: Message | undefined) => void>();
-  #nonce = randomInt(2 ** 47);
-  #isClosed = false;
 
   private constructor(transport: Transport<Message>, config: ClusterConfig, timeoutMs: number) {
-    this.#transport = transport;
-    this.#managers = nodesWithRole(config, 'manager');
-    this.#stores = config.nodes.filter(({ address }) => this.#managers.includes(address)).map(({ id }) => id);
-    this.#tellsAll = config.parameters.variant === variants.indexOf('F');
+    const managers = nodesWithRole(config, 'manager');
+    const tellsAll = config.parameters.variant === variants.indexOf('F');
+    const settings = { managers, tellsAll, nonceBase: randomInt(2 ** 47), retryMs };
+    this.#timed = new TimedClient(
+      new SessionPort<Message, TxRequest, TxOutcome, TxCore>(
+        transport,
+        txCodec,
+        (effects) => new TxCore(effects, settings),
+      ),
+    );
+    this.#stores = config.nodes.filter(({ address }) => managers.includes(address)).map(({ id }) => id);
     this.#timeoutMs = timeoutMs;
-    transport.onMessages(() => {
-      for (let datum = transport.inbox.shift(); datum !== undefined; datum = transport.inbox.shift())
-        if (this.#managers.includes(datum.packet.source)) for (const take of this.#waiting) take(datum.packet.message);
-    });
   }
 
   /** Opens a client on a new UDP port. `Left`: why it cannot be opened, in one sentence. */
@@ -98,26 +90,7 @@ export class TxClient {
       account,
       amount: amount + 0,
     }));
-    const nonce = this.#nonce++;
-    const first = this.#managers.slice(0, 1);
-    const begun = await this.#ask({ tag: 'begin', nonce }, first, first, (m) =>
-      m.tag === 'begun' && m.nonce === nonce ? m.tx : undefined,
-    );
-    if (E.isLeft(begun)) return begun;
-    const tx = begun.right;
-    const outcome = await this.#ask(
-      { tag: 'commit', tx, changes },
-      this.#tellsAll ? this.#managers : first,
-      this.#managers,
-      (m) => (m.tag === 'outcome' && m.tx === tx && equalValues(m.changes, changes) ? m.is : undefined),
-    );
-    if (E.isLeft(outcome)) return E.left({ ...outcome.left, known: 'unknown' });
-    if (outcome.right !== 'forgotten') return E.right(outcome.right);
-    return failed(
-      'Forgotten',
-      'unknown',
-      `the managers no longer remember transaction ${tx}; raise the parameter retained`,
-    );
+    return this.#ask({ op: 'transact', changes });
   }
 
   /** Moves `amount`, which must be above 0, from one account to another. */
@@ -134,17 +107,12 @@ export class TxClient {
   async balance({ store, account }: Account): TxReply<number> {
     const problem = this.#problemOf({ store, account, amount: 0 });
     if (problem !== undefined) return failed('BadArgument', 'not executed', problem);
-    const [nonce, targets] = [this.#nonce++, this.#managers.filter((_, i) => this.#stores[i] === store)];
-    return this.#ask({ tag: 'query', nonce, account }, targets, targets, (m) =>
-      m.tag === 'balance' && m.nonce === nonce ? m.amount : undefined,
-    );
+    return this.#ask({ op: 'balance', store: this.#stores.indexOf(store), account });
   }
 
   /** Fails the open requests and closes the socket. May be called again. */
   async close(): Promise<void> {
-    this.#isClosed = true;
-    for (const take of this.#waiting) take(undefined);
-    await this.#transport.close();
+    await this.#timed.close();
   }
 
   #problemOf({ store, account, amount }: AccountChange): string | undefined {
@@ -157,39 +125,12 @@ export class TxClient {
       : `an amount must be a whole number from -${amountMax} to ${amountMax}, but is ${amount}`;
   }
 
-  #ask<A>(
-    request: Message,
-    first: readonly EndPoint[],
-    later: readonly EndPoint[],
-    answerIn: (reply: Message) => A | undefined,
-  ): TxReply<A> {
-    const closed = failed('Closed', 'not executed', 'the client was closed');
-    if (this.#isClosed) return Promise.resolve(closed);
-    const bytes = txCodec.encode(request);
-    const sendTo = (targets: readonly EndPoint[]): void => {
-      for (const target of targets) this.#transport.send(target, bytes);
-      this.#transport.flush();
-    };
-    return new Promise((resolve) => {
-      const timedOut = failed(
-        'Timeout',
-        'not executed',
-        `no reply within ${this.#timeoutMs} ms; check that all managers and a majority of the servers are running`,
-      );
-      const retries = setInterval(() => sendTo(later), retryMs);
-      const timer = this.#timeoutMs < 2 ** 31 ? setTimeout(() => end(timedOut), this.#timeoutMs) : undefined;
-      const take = (reply: Message | undefined): void => {
-        const answer = reply && answerIn(reply);
-        if (reply === undefined || answer !== undefined) end(answer === undefined ? closed : E.right(answer));
-      };
-      const end = (result: E.Either<TxFailure, A>): void => {
-        clearInterval(retries);
-        clearTimeout(timer);
-        this.#waiting.delete(take);
-        resolve(result);
-      };
-      this.#waiting.add(take);
-      sendTo(first);
-    });
+  /** `A` is the result that the core gives to this kind of request. */
+  async #ask<A>(request: TxRequest): TxReply<A> {
+    if (this.#timed.closed) return failed('Closed', 'not executed', 'the client was closed');
+    const outcome = await new Promise<TxOutcome>((settle) => this.#timed.ask(request, this.#timeoutMs, settle));
+    if (E.isRight(outcome)) return E.right(outcome.right as A);
+    const { tag, known, message } = outcome.left;
+    return failed(tag, known, tag === 'Timeout' ? `${message}; ${timeoutAdvice}` : message);
   }
 }

@@ -4,7 +4,7 @@ export {
   type AccountChange,
   TxClient,
   type TxClientOptions,
-  type TxFailure,
   type TxReply,
 } from './client.js';
+export type { TxFailure } from './client-core.js';
 export { txLayer, wormtx } from './system.js';

@@ -78,6 +78,15 @@ export const plants: readonly Plant[] = [
     ],
     hunt: onPaxos,
   },
+  {
+    id: 'WT5',
+    title: 'the client commits again when a second number arrives',
+    seenIn: 'folklore: a retry under a new transaction ID',
+    planted: 'client',
+    checks: ['LIN'],
+    patches: [{ file: 'systems/wormtx/client-core.js', find: '&& pending.state === undefined', replace: '' }],
+    hunt: { runs: 40, steps: 400 },
+  },
 ];
 
 export const explorationPlants: Readonly<Record<string, readonly ExplorationPlant[]>> = {

@@ -31,7 +31,10 @@ type Entry = Omit<RecordedSeed, 'scope'> & SeedScope;
 const numberFields = ['seed', 'steps', 'faultKinds', 'protocolVersion'] as const;
 
 const isEntry = (value: unknown): value is Entry =>
-  isObject(value) && numberFields.every((field) => isNatural(value[field])) && typeof value.digest === 'string';
+  isObject(value) &&
+  numberFields.every((field) => isNatural(value[field])) &&
+  isNatural(value.workloadVersion ?? 1) &&
+  typeof value.digest === 'string';
 
 /** The seeds in the file, by plant id; none if there is no such file. Throws a `UsageError` if it is malformed. */
 export const readSeeds = (file: string): Map<string, RecordedSeed> => {
@@ -46,11 +49,14 @@ export const readSeeds = (file: string): Map<string, RecordedSeed> => {
   if (!isObject(parsed.plants)) throw malformed('has no "plants" object');
   for (const [id, entry] of Object.entries(parsed.plants)) {
     if (!isEntry(entry)) throw malformed(`has no valid ${numberFields.join(', ')} and digest for the plant "${id}"`);
-    const { seed, steps, faultKinds, protocolVersion, digest } = entry;
-    seeds.set(id, { seed, steps, scope: { faultKinds, protocolVersion }, digest });
+    const { seed, steps, faultKinds, protocolVersion, workloadVersion, digest } = entry;
+    seeds.set(id, { seed, steps, scope: { faultKinds, protocolVersion, workloadVersion }, digest });
   }
   return seeds;
 };
+
+const workloadField = ({ workloadVersion = 1 }: SeedScope): string =>
+  workloadVersion > 1 ? `"workloadVersion": ${workloadVersion}, ` : '';
 
 /** Replaces the file. Each plant has one line, in the order of the ids, so that changes merge well. */
 export const writeSeeds = (file: string, seeds: ReadonlyMap<string, RecordedSeed>): void => {
@@ -58,7 +64,7 @@ export const writeSeeds = (file: string, seeds: ReadonlyMap<string, RecordedSeed
     .sort(([a], [b]) => (a < b ? -1 : 1))
     .map(
       ([id, { seed, steps, scope, digest }]) =>
-        `    ${JSON.stringify(id)}: { "seed": ${seed}, "steps": ${steps}, "faultKinds": ${scope.faultKinds}, "protocolVersion": ${scope.protocolVersion}, "digest": ${JSON.stringify(digest)} }`,
+        `    ${JSON.stringify(id)}: { "seed": ${seed}, "steps": ${steps}, "faultKinds": ${scope.faultKinds}, "protocolVersion": ${scope.protocolVersion}, ${workloadField(scope)}"digest": ${JSON.stringify(digest)} }`,
     );
   try {
     writeFileSync(`${file}.new`, `{\n  "version": ${version},\n  "plants": {\n${lines.join(',\n')}\n  }\n}\n`);

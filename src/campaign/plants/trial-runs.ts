@@ -29,6 +29,7 @@ const runOf = (hunt: Hunt, { claims }: Simulation, scope: SeedScope): Omit<RunOp
       (fault) => allFaultNames.indexOf(fault) < scope.faultKinds,
     ),
   ),
+  workloadVersion: scope.workloadVersion ?? 1,
   holdVersion: scope.protocolVersion,
   ...withAliases(hunt),
 });
@@ -103,6 +104,7 @@ export const runTrial = async (trial: Trial): Promise<TrialResult> => {
   const scope = trial.scope ?? {
     faultKinds: allFaultNames.length,
     protocolVersion: simulation.protocolVersion ?? baseVersion,
+    workloadVersion: simulation.workloadVersion,
   };
   const before = trial.selfTests === 'first' ? await runSelfTests(simulation, scope) : undefined;
   if (before?.selfTestFailed === true) return { runs: 0, steps: 0, ...before };

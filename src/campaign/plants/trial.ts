@@ -15,6 +15,8 @@ export interface SeedScope {
   readonly faultKinds: number;
   /** The system's protocol version. */
   readonly protocolVersion: number;
+  /** The version of the system's simulated workload; 1 if absent. */
+  readonly workloadVersion?: number | undefined;
 }
 
 /** Finds systems by name. A trial imports it in its own process, after the patches are registered. */

@@ -99,7 +99,13 @@ class Maker<T extends SystemTypes> implements Counterexamples {
     const { cluster: kept, execution: last, schedule: steps } = small ?? start;
     return E.right({
       counterexample: {
-        ...headOf(this.#system.definition.name, run, options.plant, highestVersion(this.#system.definition, run)),
+        ...headOf(
+          this.#system.definition.name,
+          run,
+          options.plant,
+          highestVersion(this.#system.definition, run),
+          this.#system.workloadVersion,
+        ),
         cluster: clusterOf(this.#plain?.describe(kept.constants)),
         schedule: plainSchedule(last.happened, this.#system.definition.refinement.codec),
         violation: violationOf(last.found as FoundInSchedule),

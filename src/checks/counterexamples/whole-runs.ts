@@ -50,7 +50,13 @@ export class WholeRuns<T extends SystemTypes> {
     const recorder = new Recorder<T>();
     const again = await simulate(recorder.watch(this.#system), small);
     const twice = await simulate(this.#system, small);
-    const head = headOf(this.#system.definition.name, small, plant, highestVersion(this.#system.definition, small));
+    const head = headOf(
+      this.#system.definition.name,
+      small,
+      plant,
+      highestVersion(this.#system.definition, small),
+      this.#system.workloadVersion,
+    );
     // Only a disk can hold a send back, and a file that does not need the field stays readable by earlier releases.
     const hasDisks = again.checks?.crashPoints !== undefined;
     return {

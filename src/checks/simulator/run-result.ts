@@ -33,6 +33,8 @@ export interface RunOptions extends FaultSelection, Patience, WithSystemOptions 
   readonly recordCoverage?: boolean | undefined;
   /** The highest protocol version that the cluster may switch to. By default, the system's current version. */
   readonly holdVersion?: number | undefined;
+  /** Set for a stored run: the simulation's `workloadVersion` when it was saved. By default, the current one. */
+  readonly workloadVersion?: number | undefined;
   /** Requests of all clients together in a simulated second; the system's own choice unless given. */
   readonly rate?: number | undefined;
   /** Clients, and requests of each before the heal, at most; the system's own choice unless given. */

@@ -133,6 +133,8 @@ export interface DrawOptions extends WithSystemOptions {
   readonly requests?: number | undefined;
   /** The highest protocol version that the cluster may switch to. By default, the system's current version. */
   readonly holdVersion?: number | undefined;
+  /** Set for a stored run: the simulation's `workloadVersion` when it was saved. By default, the current one. */
+  readonly workloadVersion?: number | undefined;
   /** Whether nodes lose their memory in this run. */
   readonly forgets?: boolean | undefined;
   /** Whether the `date` or the `reboot` fault is on in this run. */
@@ -157,6 +159,11 @@ export interface SimulatedSystem<T extends SystemTypes> {
   readonly definition: SystemDefinition<T>;
   readonly draw: (random: Random, options: DrawOptions) => SimulatedCluster<T>;
   readonly claims: Claims;
+  /**
+   * Raise it when `draw` makes another run from the same seed, and keep the earlier runs for `options.workloadVersion`.
+   * Saved counterexamples, regressions and plant seeds then replay as they were. Default 1.
+   */
+  readonly workloadVersion?: number | undefined;
   /** Whether the packet is from someone without the right to send it, so that it must change nothing. */
   readonly withoutRight?: (packet: Packet<T['message']>, constants: T['constants']) => boolean;
   /** Clients of schedules; without them a history that is not linearizable is kept as a whole run. */

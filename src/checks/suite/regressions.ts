@@ -17,6 +17,8 @@ export interface Regressions {
   readonly system: string;
   /** The system's current protocol version. A saved run never switches to a later one, which would change it. */
   readonly protocolVersion?: number | undefined;
+  /** The current version of the system's simulated workload. A saved run keeps the one that it had. */
+  readonly workloadVersion?: number | undefined;
   readonly runs: readonly Regression[];
 }
 
@@ -32,11 +34,13 @@ const saved = t.intersection([
   }),
   // Added in version 2: the highest protocol version of the run, if that is above 1.
   t.partial({ protocolVersion: t.number }),
+  // Added in version 3, and also written only if it is above 1.
+  t.partial({ workloadVersion: t.number }),
 ]);
 
 const fileForm = t.type({
   format: t.literal('ironkeel-regressions'),
-  version: t.union([t.literal(1), t.literal(2)]),
+  version: t.union([t.literal(1), t.literal(2), t.literal(3)]),
   runs: t.array(saved),
 });
 
@@ -54,7 +58,7 @@ const readFile = (path: string): File => {
   }
   const file = fileForm.decode(parsed);
   if (E.isRight(file)) return file.right;
-  throw new Error(`${path} is not a version 1 or 2 regressions file: each run needs seed, steps, faults and nodes`);
+  throw new Error(`${path} is not a version 1, 2 or 3 regressions file: each run needs seed, steps, faults and nodes`);
 };
 
 /**
@@ -69,6 +73,7 @@ export const readRegressions = (path: string, system: string): Regressions => {
     runs: runs.map(({ protocolVersion = baseVersion, ...run }) => ({
       ...run,
       nodes: run.nodes ?? undefined,
+      workloadVersion: run.workloadVersion ?? 1,
       holdVersion: protocolVersion,
     })),
   };
@@ -76,12 +81,18 @@ export const readRegressions = (path: string, system: string): Regressions => {
 
 /** Adds a run to the file, unless it is there. */
 export const saveRegression = (
-  { path, system, protocolVersion = baseVersion }: Regressions,
+  { path, system, protocolVersion = baseVersion, workloadVersion = 1 }: Regressions,
   run: Omit<File['runs'][number], 'system' | 'faults'> & { readonly faults: readonly FaultName[] },
 ): void => {
   const file = readFile(path);
-  const entry = { system, ...run, faults: [...run.faults], ...(protocolVersion > baseVersion && { protocolVersion }) };
+  const entry = {
+    system,
+    ...run,
+    faults: [...run.faults],
+    ...(protocolVersion > baseVersion && { protocolVersion }),
+    ...(workloadVersion > 1 && { workloadVersion }),
+  };
   if (file.runs.some((known) => JSON.stringify(known) === JSON.stringify(entry))) return;
-  const version = protocolVersion > baseVersion ? 2 : file.version;
+  const version = Math.max(file.version, protocolVersion > baseVersion ? 2 : 1, workloadVersion > 1 ? 3 : 1);
   writeFileSync(path, `${JSON.stringify({ ...file, version, runs: [...file.runs, entry] }, undefined, 2)}\n`);
 };

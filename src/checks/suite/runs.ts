@@ -122,7 +122,8 @@ export class Runs {
     const { seed, steps, faults, nodes = null } = options;
     if (this.#saved !== undefined) {
       const protocolVersion = options.holdVersion ?? this.#saved.protocolVersion;
-      saveRegression({ ...this.#saved, protocolVersion }, { seed, steps, faults, nodes });
+      const { workloadVersion = this.#saved.workloadVersion } = options;
+      saveRegression({ ...this.#saved, protocolVersion, workloadVersion }, { seed, steps, faults, nodes });
     }
     return this.failure(options, found);
   }

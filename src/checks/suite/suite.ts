@@ -73,7 +73,11 @@ export const suiteOf = <T extends SystemTypes>(system: SimulatedSystem<T>, optio
     options.regressions === undefined ? undefined : readRegressions(options.regressions, name);
   const saved =
     options.saveRegressions === true && regressions !== undefined
-      ? { ...regressions, protocolVersion: system.definition.versions?.current }
+      ? {
+          ...regressions,
+          protocolVersion: system.definition.versions?.current,
+          workloadVersion: system.workloadVersion,
+        }
       : undefined;
   const parts = new SeenParts(system);
   const idle = new IdleActions(parts.watched);

@@ -136,6 +136,7 @@ export const stackedSimulation = async (stack: Stack, application?: string): Pro
   const { goals, goalsOfFaults, triggers, withoutRight, scheduledClients } = upper;
   return {
     draw: (random, options) => drawStack(stack, { upper, lower }, random, options),
+    workloadVersion: upper.workloadVersion,
     claims: commonClaims(upper.claims, lower.claims),
     plain: stackedPlain(stack, { upper: upper.plain, lower: lower.plain }),
     exceptions: inheritedExceptions(

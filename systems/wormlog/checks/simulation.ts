@@ -1,4 +1,5 @@
 /** The clusters that the simulator generates: sequencers, and libraries whose programs use the log at random. */
+
 import {
   type ClientIo,
   type ClientProgram,
@@ -16,6 +17,7 @@ import {
 import { networks } from '../../../src/protocol/index.js';
 import type { Node } from '../protocol.js';
 import { type Configuration, type Message, type Request, roleTable } from '../shared.js';
+import { EntryHistory, throughClient } from './clients.js';
 
 /** A program with two requests in flight. Once the faults have healed, it only appends. */
 class User implements ClientProgram<Message> {
@@ -86,8 +88,14 @@ export const draw = (random: Random, options: DrawOptions) => {
     roleTable,
     hosts.map((address) => ({ address })),
   );
-  return { constants, hosts, roles, libraries, clients, progress };
+  const cluster = { constants, hosts, roles, libraries, clients, progress };
+  if (options.workloadVersion === 1) return cluster;
+  const history = new EntryHistory();
+  return { ...cluster, clients: clients.map((user) => throughClient(user, user.beside, history)), history };
 };
+
+/** Version 2 runs the real client. */
+export const workloadVersion = 2;
 
 export const claims = { safeUnder: networks, liveUnder: networks };
 

@@ -1,4 +1,5 @@
 /** The clusters that the simulator generates, and what they must do once the faults have healed. */
+
 import {
   type DrawOptions,
   drawNumbers,
@@ -15,6 +16,7 @@ import type { Node } from '../protocol/state.js';
 import { segmentMax } from '../shared/addresses.js';
 import { type Configuration, implementations, parameterTable, roleTable, usesChain } from '../shared/configuration.js';
 import type { WormMessage } from '../shared/messages.js';
+import { RegisterHistory, throughClient } from './clients.js';
 import { User, type Workload } from './users.js';
 
 const drawParameters = (random: Random, options: DrawOptions): Configuration['parameters'] => {
@@ -67,17 +69,20 @@ export const draw = (random: Random, options: DrawOptions) => {
     tokens: [],
     taken: new Set(),
   };
-  const clients = libraries.map((library, number) => new User(library, number, workload));
+  const history = new RegisterHistory();
+  const users = libraries.map((library, number) => new User(library, number, workload));
   return {
     constants,
     hosts,
     libraries,
-    clients,
+    ...(options.workloadVersion === 1
+      ? { clients: users }
+      : { clients: users.map((user) => throughClient(user, history)), history }),
     roles: roleGroups(
       roleTable,
       hosts.map((address) => ({ address })),
     ),
-    progress: (healed: Healed<Node>) => progressOf(constants, clients, healed),
+    progress: (healed: Healed<Node>) => progressOf(constants, users, healed),
   };
 };
 

@@ -1,15 +1,20 @@
 /** The typed client of WormSpace. It runs a judged library in the caller's process (README.md, "Client"). */
 import { badArgument, timeoutProblem } from '../../../src/client/index.js';
 import { E, type EndPoint, guardOf, isInt } from '../../../src/host/index.js';
-import { type ClusterConfig, type Library, openLibrary, readClusterConfig } from '../../../src/index.js';
+import {
+  type ClusterConfig,
+  type LibraryClient,
+  openLibraryClient,
+  readClusterConfig,
+  type TypesOf,
+} from '../../../src/index.js';
 import { core } from '../core.js';
 import { addressMax, segmentMax } from '../shared/addresses.js';
 import type { Call } from '../shared/calls.js';
 import { parameterTable } from '../shared/configuration.js';
-import type { WormMessage } from '../shared/messages.js';
 import { type Token, tokenSchema, unsafeToken } from '../shared/tokens.js';
-import type { RegisterFailure } from './failures.js';
-import { type Answer, Requests } from './requests.js';
+import { type Answer, RegisterCore, valueBytesOf } from './core.js';
+import { type RegisterFailure, tooLarge } from './failures.js';
 
 /** The result of a call, or why there is none. The promise never rejects. */
 export type RegisterReply<A> = Promise<E.Either<RegisterFailure, A>>;
@@ -32,6 +37,11 @@ export interface WriteOptions extends CallOptions {
 /** What `capture` found. A token does not promise that the register is empty. */
 export type Captured = Extract<Answer, { readonly is: 'captured' | 'written' }>;
 
+type Connection = LibraryClient<Call, RegisterFailure, Answer>;
+
+/** A larger burst would overflow the servers' socket buffers. */
+const callsMax = 256;
+
 const tokenGuard = guardOf(tokenSchema);
 
 const argumentProblem = (call: Call): string | undefined => {
@@ -49,13 +59,13 @@ const valueOrNull = (answer: Answer): Uint8Array | null => (answer.is === 'writt
 
 /** A client of a WormSpace cluster. Calls may overlap. Do not modify a value until its call has ended. */
 export class WormSpaceClient {
-  readonly #library: Library<WormMessage>;
-  readonly #requests: Requests;
+  readonly #connection: Connection;
+  readonly #bytesMax: number;
   readonly #timeoutMs: number;
 
-  private constructor(library: Library<WormMessage>, requests: Requests, timeoutMs: number) {
-    this.#library = library;
-    this.#requests = requests;
+  private constructor(connection: Connection, bytesMax: number, timeoutMs: number) {
+    this.#connection = connection;
+    this.#bytesMax = bytesMax;
     this.#timeoutMs = timeoutMs;
   }
 
@@ -71,30 +81,22 @@ export class WormSpaceClient {
     if (E.isLeft(read)) return read;
     const config = read.right;
     const bytesMax = config.parameters.registerBytesMax ?? parameterTable.registerBytesMax[0];
-    const requests = new Requests(
-      (id, call) => E.isRight(opened) && opened.right.send({ tag: 'registerCall', id, call }),
-      bytesMax,
+    const opened = await openLibraryClient<TypesOf<typeof core>, Call, RegisterFailure, Answer>(
+      core,
+      config,
+      (effects, library) => new RegisterCore(effects, { library, bytesMax, callsMax }),
     );
-    const opened: E.Either<string, Library<WormMessage>> = await openLibrary(core, config, {
-      onMessage: (message) => {
-        if (message.tag === 'registerReturn') requests.returned(message.id, message.result);
-      },
-      onViolation: ({ code, rule }) => {
-        const message = `VIOLATION: the library stopped after ${code} (${rule}); report this bug, and open a new client`;
-        requests.stop(() => ({ tag: 'Violation', known: 'unknown', message }));
-      },
-    });
-    return E.isLeft(opened) ? opened : E.right(new WormSpaceClient(opened.right, requests, timeoutMs));
+    return E.isLeft(opened) ? opened : E.right(new WormSpaceClient(opened.right, bytesMax, timeoutMs));
   }
 
   /** The address to which another client hands a token over. */
   get address(): EndPoint {
-    return this.#library.me;
+    return this.#connection.library.me;
   }
 
   /** The steps of the library that the judge has checked. */
   get stepsChecked(): number {
-    return this.#library.stepsChecked;
+    return this.#connection.library.stepsChecked;
   }
 
   /** Allocates a segment, and returns its owner: `owner`, or that of an earlier allocation. */
@@ -154,15 +156,15 @@ export class WormSpaceClient {
 
   /** Fails all open calls with `Closed`, and closes the socket. */
   async close(): Promise<void> {
-    this.#requests.stop();
-    await this.#library.close();
+    await this.#connection.close();
   }
 
   async #run<A>(call: Call, options: CallOptions | undefined, pick: (answer: Answer) => A): RegisterReply<A> {
     const timeoutMs = options?.timeoutMs ?? this.#timeoutMs;
     const problem = argumentProblem(call) ?? timeoutProblem(timeoutMs);
     if (problem !== undefined) return E.left(badArgument(problem));
-    const outcome = await this.#requests.run(call, timeoutMs);
+    if (valueBytesOf(call) > this.#bytesMax) return E.left(tooLarge(valueBytesOf(call), this.#bytesMax));
+    const outcome = await this.#connection.ask(call, timeoutMs);
     return E.isLeft(outcome) ? outcome : E.right(pick(outcome.right));
   }
 }

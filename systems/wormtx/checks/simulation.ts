@@ -1,4 +1,5 @@
 /** The clusters that the simulator generates: managers, a coordinator, and clients that move money at random. */
+
 import {
   type ClientIo,
   type ClientProgram,
@@ -15,9 +16,8 @@ import {
 } from '../../../src/checks/index.js';
 import { networks } from '../../../src/protocol/index.js';
 import { type Node, storeOf } from '../protocol.js';
-import { type Changes, type Configuration, type Message, roleTable, variantOf, variants } from '../shared.js';
-
-const retryMs = 80;
+import { type Configuration, type Message, roleTable, variantOf, variants } from '../shared.js';
+import { ClientUser, drawChanges, retryMs, TxHistory } from './clients.js';
 
 /** Runs one transaction after the other. Now and then it abandons one, or sends different changes to each manager. */
 class User implements ClientProgram<Message> {
@@ -55,26 +55,20 @@ class User implements ClientProgram<Message> {
     if (m.tag !== 'begun' || m.nonce !== this.#nonce) return;
     this.#nonce++;
     if (random.chance(0.05)) return;
-    this.#commit = { tag: 'commit', tx: m.tx, changes: this.#drawChanges() };
+    this.#commit = { tag: 'commit', tx: m.tx, changes: drawChanges(random, this.#constants) };
     for (const target of variantOf(this.#constants) === 'F' ? managers : [random.pick(managers)])
       this.#io.send(target, this.#commit);
-    if (random.chance(0.1)) this.#io.send(random.pick(managers), { ...this.#commit, changes: this.#drawChanges() });
-  }
-
-  #drawChanges(): Changes {
-    const { random } = this.#io;
-    const change = (amount: number) => ({
-      store: random.int(0, this.#constants.roles.manager.length - 1),
-      account: random.pick(['a', 'b']),
-      amount,
-    });
-    const amount = random.int(1, 5);
-    return random.chance(0.4) ? [change(2 * amount)] : [change(-amount), change(amount)];
+    if (random.chance(0.1))
+      this.#io.send(random.pick(managers), { ...this.#commit, changes: drawChanges(random, this.#constants) });
   }
 }
 
 /** Every live manager decides all that it has heard of. If all managers are alive, every client gets an outcome. */
-const progressOf = ({ roles }: Configuration, users: readonly User[], { running, stateOf }: Healed<Node>): Progress => {
+const progressOf = (
+  { roles }: Configuration,
+  users: readonly (User | ClientUser)[],
+  { running, stateOf }: Healed<Node>,
+): Progress => {
   const live = roles.manager.filter((manager) => running.includes(manager));
   const top = Math.max(...live.map((manager) => stateOf(manager).top));
   const before = users.map(({ answered }) => answered);
@@ -108,11 +102,18 @@ export const draw = (random: Random, options: DrawOptions) => {
     parameters.variant > 3 ? [] : [random.chance(0.7) ? endPoint('10.0.3.1:7000') : random.pick(manager)];
   const hosts = [...new Set([...manager, ...coordinator])];
   const constants: Configuration = { nodes: hosts, roles: { manager, coordinator }, parameters };
-  const clients = Array.from({ length: options.clients ?? 2 }, () => new User(constants));
+  const history = options.workloadVersion === 1 ? undefined : new TxHistory();
+  // Every second program breaks the rules that the real client keeps.
+  const clients = Array.from({ length: options.clients ?? 2 }, (_, i) =>
+    history && i % 2 === 0 ? new ClientUser(constants, history) : new User(constants),
+  );
   const managers = manager.map((address) => ({ address, roles: ['manager'] }));
   const progress = (healed: Healed<Node>): Progress => progressOf(constants, clients, healed);
-  return { constants, hosts, roles: roleGroups(roleTable, managers), clients, progress };
+  return { constants, hosts, roles: roleGroups(roleTable, managers), clients, progress, ...(history && { history }) };
 };
+
+/** Version 2 runs the real client. */
+export const workloadVersion = 2;
 
 export const claims = { safeUnder: networks, liveUnder: networks };
 

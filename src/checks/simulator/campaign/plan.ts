@@ -42,9 +42,19 @@ export const runsOf = (
 ): readonly RunOptions[] => {
   if (silent.length > 0) throw new SilentCanaries(silent);
   const { steps, simulatedMs, faults, strengths, nodes, rate, clients, requests } = options;
-  const { everyCrashPoint, holdVersion, triggers, drawChecks, mutations, reboots } = options;
+  const { everyCrashPoint, holdVersion, workloadVersion, triggers, drawChecks, mutations, reboots } = options;
   const ofCluster = { nodes, rate, clients, requests, ...withAliases(options) };
-  const same = { steps, simulatedMs, faults, strengths, triggers, everyCrashPoint, holdVersion, ...ofCluster };
+  const same = {
+    steps,
+    simulatedMs,
+    faults,
+    strengths,
+    triggers,
+    everyCrashPoint,
+    holdVersion,
+    workloadVersion,
+    ...ofCluster,
+  };
   const seeds = seedsOf(options);
   const wanted = violating === undefined ? seeds : seeds.slice(0, violating.result.endless === true ? 0 : 1);
   return wanted.map((seed) => ({

@@ -18,6 +18,8 @@ export interface Simulation {
   readonly events?: readonly string[];
   /** The system's current protocol version; 1 if absent. */
   readonly protocolVersion?: number | undefined;
+  /** The current version of its workload; 1 if absent. */
+  readonly workloadVersion?: number | undefined;
 }
 
 /** The simulation of `system`. */
@@ -26,5 +28,6 @@ export const simulationOf = <T extends SystemTypes>(system: SimulatedSystem<T>):
   tryCanaries: (patience) => tryCanaries(system, simulate, patience),
   claims: system.claims,
   events: eventsOf(system),
+  workloadVersion: system.workloadVersion,
   protocolVersion: system.definition.versions?.current,
 });
