@@ -48,7 +48,7 @@ export class WormHost implements Host<WormMessage, ActionRecord> {
       const { source, message } = packets[index] as (typeof packets)[number];
       this.#record({ action: this.#handle(source, message), index });
     }
-    if (context.nowMs >= (this.library.retryAtMs ?? Infinity)) {
+    if (context.nowMs >= this.#retryAtMs) {
       this.library.retry();
       this.#record({ action: 'retry' });
     }
@@ -56,7 +56,7 @@ export class WormHost implements Host<WormMessage, ActionRecord> {
   }
 
   wakeAtMs(): number {
-    return Math.min(this.library.retryAtMs ?? Infinity, this.#reconfigurer.dueMs);
+    return Math.min(this.#retryAtMs, this.#reconfigurer.dueMs);
   }
 
   /** This node's job, as `ironkeel status` shows it. */
@@ -70,6 +70,10 @@ export class WormHost implements Host<WormMessage, ActionRecord> {
     if (state.sealedMs !== null) return 'sealed';
     if (position === 0) return 'head';
     return position + 1 < state.chain.members.length ? 'middle' : 'tail';
+  }
+
+  get #retryAtMs(): number {
+    return (this.library.retryAtMs ?? Infinity) + this.#reconfigurer.retryDelayMs;
   }
 
   #maintainChain(): void {

@@ -1,7 +1,9 @@
 /** Heartbeats, seals and new chains, written from README.md, "Reconfiguration". */
+
 import { add } from '../../../src/host/index.js';
-import { configurationSegmentOf } from '../shared/addresses.js';
-import { type Chain, encodeChain, type Message } from '../shared/messages.js';
+import { configurationSegmentOf, ownerKeyOf } from '../shared/addresses.js';
+import { backoffPeriodsMax, promptRoundsMax } from '../shared/configuration.js';
+import { ballotsPerRound, type Chain, encodeChain, type Message } from '../shared/messages.js';
 import type { Context } from './context.js';
 import type { RegisterLibrary } from './library.js';
 import type { ChainLink } from './link.js';
@@ -24,6 +26,26 @@ export class Reconfigurer {
   get dueMs(): number {
     const { usesChain, index, servers } = this.#context;
     return usesChain && index >= 0 && servers.length > 1 ? this.#link.state.heartbeatAtMs : Infinity;
+  }
+
+  /** How much later than usual the library retries: the backoff, while this server's proposal is open. */
+  get retryDelayMs(): number {
+    const backoffMs = this.#backoffMs;
+    if (backoffMs > 0)
+      for (const { caller } of this.#library.operations.open.values()) if (caller === null) return backoffMs;
+    return 0;
+  }
+
+  get #backoffMs(): number {
+    const { chain, sealedMs } = this.#link.state;
+    if (sealedMs === null) return 0;
+    const promised = this.#store.cells.get(ownerKeyOf(configurationSegmentOf(chain.epoch + 1)))?.promised ?? 0;
+    const round = Math.floor(promised / ballotsPerRound);
+    if (round <= promptRoundsMax) return 0;
+    const { index, parameters, servers } = this.#context;
+    const doubledMs = parameters.registerResendMs * 2 ** (round - promptRoundsMax);
+    const cappedMs = Math.min(doubledMs, parameters.registerSuspectMs * backoffPeriodsMax);
+    return Math.ceil((cappedMs * (servers.length + index + 1)) / (2 * servers.length));
   }
 
   boot(): void {
@@ -62,7 +84,7 @@ export class Reconfigurer {
     const isNeeded =
       state.sealedMs === null
         ? this.#link.position >= 0 && (state.joining || !this.#membersAreLive())
-        : nowMs - state.sealedMs > parameters.registerSuspectMs;
+        : nowMs - state.sealedMs > parameters.registerSuspectMs + this.#backoffMs && this.retryDelayMs === 0;
     if (!isNeeded || servers.filter((_, index) => this.#isLive(index)).length < quorum) return false;
     state.sealedMs = nowMs;
     state.seals = servers.map(() => null);

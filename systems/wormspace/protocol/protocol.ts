@@ -15,6 +15,7 @@ import {
   preferredMembers,
   propose,
   reconfigure,
+  retryDueMs,
   seal,
   wantsNewChain,
 } from './reconfiguration.js';
@@ -52,7 +53,8 @@ export const wormProtocol = protocolOf('wormspace', initialNode, {
   spreadTrim: on('gone', spreadTrim),
   preempted: on('nack', preempted),
   chainReplied: on('reply', chainReplied),
-  retry: at((s) => s.library.retryAtMs ?? Infinity, retry),
+  // The backoff only schedules the action. Its guard allows an earlier retry, which older WALs contain.
+  retry: { ...at((s) => s.library.retryAtMs ?? Infinity, retry), dueMs: retryDueMs },
 
   acceptor: on(paxosRequests, acceptor),
 

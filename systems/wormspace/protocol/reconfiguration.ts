@@ -3,9 +3,9 @@
  * "Reconfiguration"). After Vertical Paxos (Lamport, Malkhi and Zhou, 2009) and CORFU (Balakrishnan et al., 2012).
  */
 import { add, type Packet } from '../../../src/protocol/index.js';
-import { configurationSegmentOf } from '../shared/addresses.js';
-import { quorumOf } from '../shared/configuration.js';
-import { type Chain, encodeChain, type Message, type WormMessage } from '../shared/messages.js';
+import { configurationSegmentOf, ownerKeyOf } from '../shared/addresses.js';
+import { backoffPeriodsMax, promptRoundsMax, quorumOf } from '../shared/configuration.js';
+import { ballotsPerRound, type Chain, encodeChain, type Message, type WormMessage } from '../shared/messages.js';
 import { fetchOf, isChainServer, positionOf } from './chain.js';
 import { begin } from './library.js';
 import { type Link, type Node, type Step, serverIndex, silently, to, toServers } from './state.js';
@@ -69,13 +69,39 @@ export const observe = (s: Node, packet: Packet<Message<'heartbeat'>>, nowMs: nu
   return adopt(withLink(s, { heardMs, joining }), chain);
 };
 
+/**
+ * The extra wait of a sealed server. Every proposal that fails raises the round of the next chain's register, so that
+ * round counts the failures of all servers. Servers wait for different times, so that one of them can finish.
+ */
+const backoffMs = (s: Node): number => {
+  if (s.link.sealedMs === null) return 0;
+  const { registerResendMs, registerSuspectMs } = s.constants.parameters;
+  const register = s.store.cells.get(ownerKeyOf(configurationSegmentOf(s.link.chain.epoch + 1)));
+  const failures = Math.floor((register?.promised ?? 0) / ballotsPerRound) - promptRoundsMax;
+  if (failures <= 0) return 0;
+  const longestMs = Math.min(registerResendMs * 2 ** failures, backoffPeriodsMax * registerSuspectMs);
+  const servers = s.constants.roles.server.length;
+  return Math.ceil((longestMs * (servers + serverIndex(s, s.me) + 1)) / (2 * servers));
+};
+
+const isProposing = (s: Node): boolean => [...s.library.operations.values()].some(({ caller }) => caller === null);
+
+/** The policy for `retry`. Without the backoff, a proposal would use up its attempts before slow replies arrive. */
+export const retryDueMs = (s: Node): number => {
+  const waitMs = backoffMs(s);
+  return (s.library.retryAtMs ?? Infinity) + (waitMs > 0 && isProposing(s) ? waitMs : 0);
+};
+
 /** The policy for `reconfigure`. Safety does not depend on it. */
 export const wantsNewChain = (s: Node, nowMs: number): boolean => {
   if (!isChainServer(s)) return false;
   const { chain, sealedMs, joining } = s.link;
   const live = liveServers(s, nowMs);
   if (live.length < quorumOf(s.constants)) return false;
-  if (sealedMs !== null) return nowMs - sealedMs > s.constants.parameters.registerSuspectMs;
+  const waitMs = backoffMs(s);
+  // A second proposal would preempt this server's own.
+  if (waitMs > 0 && isProposing(s)) return false;
+  if (sealedMs !== null) return nowMs - sealedMs > s.constants.parameters.registerSuspectMs + waitMs;
   return positionOf(s) >= 0 && (joining || chain.members.some((member) => !live.includes(member)));
 };
 

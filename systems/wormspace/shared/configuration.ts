@@ -22,6 +22,12 @@ export const spentSlots = 4096;
 /** The number of listeners that a server keeps for a register. Others learn the value when they ask again. */
 export const watchersMax = 32;
 
+/** An ordinary failover chooses the next chain within this many Paxos rounds. Later rounds back off. */
+export const promptRoundsMax = 6;
+
+/** The longest backoff of a reconfiguration, in multiples of `registerSuspectMs`. */
+export const backoffPeriodsMax = 16;
+
 export const parameterTable = {
   registers: choice(implementations, 'how the servers replicate the registers'),
   registerBytesMax: [2 * 1024 * 1024, 1, valueBytesLimit, 'the largest value of a register'],
