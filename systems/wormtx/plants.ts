@@ -85,7 +85,7 @@ export const plants: readonly Plant[] = [
     planted: 'client',
     checks: ['LIN'],
     patches: [{ file: 'systems/wormtx/client-core.js', find: '&& pending.state === undefined', replace: '' }],
-    hunt: { runs: 40, steps: 400 },
+    hunt: { runs: 40, steps: 200, faults: ['duplicate', 'delay'], strengths: 1 },
   },
 ];
 

@@ -137,7 +137,7 @@ describe('the other files of an earlier release', () => {
 
   it.each(rowsOf(({ regressions }) => regressions && [regressions]))('regressions: $release', (row) => {
     // These runs were saved at protocol version 1, so they must not switch.
-    const runs = row.runs.map((run) => ({ ...run, holdVersion: 1 }));
+    const runs = row.runs.map((run) => ({ ...run, holdVersion: 1, workloadVersion: 1 }));
     expect(readRegressions(pathOf(row.release, row.file), row.system).runs).toEqual(runs);
   });
 

@@ -182,7 +182,7 @@ describe('the file of regressions', () => {
   it('must be one', () => {
     const path = join(folder, 'other.json');
     writeFileSync(path, '{"format":"ironkeel-regressions","version":9,"runs":[]}');
-    expect(() => suiteOf(lockSimulation, { regressions: path })).toThrow(/not a version 1 or 2 regressions file/);
+    expect(() => suiteOf(lockSimulation, { regressions: path })).toThrow(/not a version 1, 2 or 3 regressions file/);
     writeFileSync(path, '{"format');
     expect(() => suiteOf(lockSimulation, { regressions: path })).toThrow(/not a valid regressions file/);
   });
