@@ -30,7 +30,7 @@ export const plants: readonly Plant[] = [
         replace: 'resultOf(pending.asked, 0,',
       },
     ],
-    hunt,
+    hunt: { runs: 40, steps: 300, faults: ['reorder'] },
   },
 ];
 

@@ -62,7 +62,6 @@ const body = t.type({
       settledSends: t.boolean,
       systemOptions: t.UnknownRecord,
       protocolVersion: wholeNumber(1),
-      workloadVersion: wholeNumber(1),
       strengths: t.record(t.string, t.number),
       mutations: t.array(t.type({ at: wholeNumber(0), seed: wholeNumber(0) })),
       triggers: t.array(

@@ -27,12 +27,13 @@ export const headOf = (
 ): Pick<Counterexample, 'format' | 'version' | 'system' | 'plant' | 'run'> => {
   const { seed, steps, simulatedMs = null, nodes = null, rate = null, clients = null, requests = null } = run;
   const { workloadVersion = currentWorkload } = run;
-  const { aliases, others } = splitAliases(run);
+  const { aliases, others: declared } = splitAliases(run);
+  // Only the system's `draw` reads the workload version, so it is stored with the system's options.
+  const others = { ...declared, ...(workloadVersion > 1 && { workloadVersion }) };
   const hasOthers = Object.keys(others).length > 0;
   // The digest is computed over what JSON keeps of the values.
   const added = {
     ...(hasOthers && { systemOptions: JSON.parse(JSON.stringify(others)) as Record<string, unknown> }),
-    ...(workloadVersion > 1 && { workloadVersion }),
     ...(protocolVersion > baseVersion && { protocolVersion }),
     ...(run.strengths && { strengths: { ...run.strengths } }),
     ...(run.triggers && { triggers: [...run.triggers] }),
@@ -143,7 +144,7 @@ export const runOptionsOf = (run: Counterexample['run']): E.Either<string, RunOp
     ...(run.mutations && { mutations: run.mutations }),
     // A later release of the system may have a higher version, which the recorded run did not switch to.
     holdVersion: run.protocolVersion ?? baseVersion,
-    workloadVersion: run.workloadVersion ?? 1,
+    workloadVersion: Number(run.systemOptions?.workloadVersion ?? 1),
     ...splitAliases({ ...run, systemOptions: undefined }).aliases,
     // Whatever was parsed from a file is a JSON value.
     ...(run.systemOptions !== undefined && { systemOptions: run.systemOptions as SystemOptions }),
