@@ -109,7 +109,7 @@ const logEventsOf = (flow, checker) => {
 
 /** The labels of each metric that is added to the class `Figures`, or that a system lists under `figures`. */
 const metricsOf = (flow, checker) => {
-  const keysOf = (node) => (node === undefined ? [] : flow.collect(node, '', new Map()).flatMap((keys) => [...keys]));
+  const keysOf = (node) => (node === undefined ? [] : flow.fieldNamesOf(node));
   const isAdded = ({ expression, arguments: [name, , value] }) =>
     ts.isPropertyAccessExpression(expression) &&
     value !== undefined &&

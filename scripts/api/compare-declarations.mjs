@@ -6,8 +6,10 @@
  * flow. An output (the package gives it to the program) must not widen. An input must not narrow. The direction flips
  * at each parameter, so the result of a callback is an input.
  */
+
 import { join } from 'node:path';
 import { isOwn, isValue, membersOf, programOf, resolved, sorted, ts } from './compiler.mjs';
+import { unchangedBetween } from './unchanged.mjs';
 
 const { ObjectFlags, SignatureKind, SymbolFlags, TypeFlags } = ts;
 
@@ -63,13 +65,15 @@ const positionOf = (type) => {
 class Comparison {
   findings = new Set();
   #checker;
+  #unchanged;
   #seen = new Set();
   /** The old declarations that some value's type reaches, so that their direction is known. */
   #reached = new Set();
   #ids = new Map();
   #keys = new Map();
 
-  constructor(checker) {
+  constructor(checker, unchanged) {
+    this.#unchanged = unchanged;
     this.#checker = checker;
   }
 
@@ -102,7 +106,7 @@ class Comparison {
         this.findings.add(`${specifier}: export ${name} removed`);
       } else if (was !== is && was.flags & SymbolFlags.Module) {
         this.#module(`${specifier} ${name}`, was, is, types);
-      } else if (was !== is) {
+      } else if (!this.#isSameSymbol(was, is)) {
         if (was.flags & SymbolFlags.Type) types.push([was, is]);
         const at = { path: was.name, isInput: false };
         if (isValue(checker, before)) this.#types(checker.getTypeOfSymbol(was), checker.getTypeOfSymbol(is), at);
@@ -155,6 +159,32 @@ class Comparison {
     return `${this.#idOf(head)}<${parts.map((part) => this.#keyOf(part, depth + 1))}>`;
   }
 
+  #isSameSymbol(was, is) {
+    const isUnchanged = (symbol) => this.#unchanged.has(symbol?.declarations?.[0]);
+    return was === is || (isUnchanged(was) && isUnchanged(is) && was.name === is.name);
+  }
+
+  /** Whether both are one unchanged declaration with the same type arguments. False if in doubt. */
+  #isSameType(old, now, depth = 0) {
+    if (old === now) return true;
+    if (old.flags !== now.flags || depth > 5) return false;
+    const areSame = (before, after) =>
+      before.length === after.length && before.every((type, i) => this.#isSameType(type, after[i], depth + 1));
+    if (old.aliasSymbol || now.aliasSymbol)
+      return (
+        this.#isSameSymbol(old.aliasSymbol, now.aliasSymbol) &&
+        areSame(old.aliasTypeArguments ?? [], now.aliasTypeArguments ?? [])
+      );
+    if (old.isTypeParameter()) return this.#isSameGeneric(old, now);
+    if (old.flags & TypeFlags.IndexedAccess)
+      return areSame([old.objectType, old.indexType], [now.objectType, now.indexType]);
+    if (old.isUnionOrIntersection()) return areSame(old.types, now.types);
+    const [was, is] = [old, now].map((type) => (isReference(type) ? type.target : type));
+    const isSameTarget =
+      was === is || (was.isClassOrInterface() && is.isClassOrInterface() && this.#isSameSymbol(was.symbol, is.symbol));
+    return isSameTarget && areSame(this.#argumentsOf(old), this.#argumentsOf(now));
+  }
+
   #shown(type) {
     const tag = nameOf(type) === undefined && isObject(type) && [...this.#tagsOf(type)][0];
     if (tag) return `{ ${tag[0]}: ${tag[1].map((value) => JSON.stringify(value)).join(' | ')} }`;
@@ -168,7 +198,7 @@ class Comparison {
   }
 
   #types(old, now, from) {
-    if (old === now || (old.flags | now.flags) & TypeFlags.Any) return;
+    if ((old.flags | now.flags) & TypeFlags.Any || this.#isSameType(old, now)) return;
     let at = from;
     const name = nameOf(old);
     if (name !== undefined && !at.namesOnly) this.#reached.add(name);
@@ -406,7 +436,7 @@ class Comparison {
     const same = overloads.find((signature) => textOf(signature) === textOf(old));
     if (same !== undefined) return same;
     const breaks = overloads.map((signature) => {
-      const trial = new Comparison(this.#checker);
+      const trial = new Comparison(this.#checker, this.#unchanged);
       trial.#seen = new Set(this.#seen);
       trial.#signatures(old, signature, at);
       return trial.findings.size;
@@ -472,7 +502,7 @@ export const declarationBreaks = (root, earlier, current) => {
   const checker = program.getTypeChecker();
   const [now, ...olds] = [...texts.keys()].map((path) => checker.getSymbolAtLocation(program.getSourceFile(path)));
   return olds.map((old) => {
-    const comparison = new Comparison(checker);
+    const comparison = new Comparison(checker, unchangedBetween(old.valueDeclaration, now.valueDeclaration));
     comparison.reports(old, now);
     const isRepeat = (finding) =>
       / variant /.test(finding) &&

@@ -59,3 +59,12 @@ export const isValue = (checker, symbol) =>
 
 /** Distinct strings in an order that does not depend on the locale. */
 export const sorted = (strings) => [...new Set(strings)].sort();
+
+/** `compute`, called at most once for each argument. */
+export const memoized = (compute) => {
+  const results = new Map();
+  return (key) => {
+    if (!results.has(key)) results.set(key, compute(key));
+    return results.get(key);
+  };
+};

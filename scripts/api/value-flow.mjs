@@ -3,7 +3,7 @@
  * `Record<string, unknown>`, the value is followed back through variables, calls and fields to the object literals that
  * make it. The analysis ignores control flow: it finds everything that may be there.
  */
-import { isOwn, membersOf, resolved, ts } from './compiler.mjs';
+import { isOwn, membersOf, memoized, resolved, ts } from './compiler.mjs';
 
 const { SyntaxKind, TypeFlags } = ts;
 
@@ -167,6 +167,26 @@ export class ValueFlow {
     );
   }
 
+  /**
+   * The top-level fields that a value may have. This visits each expression once. `collect` also finds which fields
+   * occur together, and that takes exponential time for objects that are spread into each other.
+   */
+  fieldNamesOf(node, seen = new Set()) {
+    if (seen.has(node)) return [];
+    seen.add(node);
+    if (ts.isObjectLiteralExpression(node)) {
+      const isPrinted = (value) => membersOf(this.#typeOf(value)).some((type) => this.#kindOf(type) !== undefined);
+      return node.properties.flatMap((member) => {
+        if (ts.isSpreadAssignment(member)) return this.fieldNamesOf(member.expression, seen);
+        return this.#declared(member).some(isPrinted) ? [member.name.text ?? '*'] : [];
+      });
+    }
+    const type = this.#typeOf(node);
+    const origins = this.#isPrecise(type) ? [] : this.originsOf(node).filter((origin) => origin !== node);
+    if (origins.length === 0) return this.#collectType(type, '', new Map()).flatMap((names) => [...names]);
+    return origins.flatMap((origin) => this.fieldNamesOf(origin, seen));
+  }
+
   #collectOrigin(node, path, fields, stack) {
     if (ts.isObjectLiteralExpression(node)) {
       note(fields, path, 'object');
@@ -229,31 +249,34 @@ export class ValueFlow {
     );
   }
 
-  #membersOf(type) {
+  #membersOf = memoized((type) => {
     const named = this.#checker.getPropertiesOfType(type).map((one) => [one.name, this.#checker.getTypeOfSymbol(one)]);
     const rest = type.getStringIndexType();
     return rest === undefined ? named : [...named, ['*', rest]];
-  }
+  });
 
   /** The kind of JSON that a type becomes; undefined if `JSON.stringify` leaves it out. */
-  #kindOf(type) {
+  #kindOf = memoized((type) => {
     if (type.flags & TypeFlags.VoidLike || type.getCallSignatures().length > 0) return undefined;
     const primitive = (type.isIntersection() ? type.types : [type]).map(primitiveKindOf).find(Boolean);
     if (primitive !== undefined) return primitive;
     if (this.#checker.isArrayType(type) || this.#checker.isTupleType(type)) return 'array';
     return type.flags & (TypeFlags.Object | TypeFlags.Intersection) ? 'object' : 'unknown';
-  }
+  });
 
-  #isPrecise(type) {
+  #isPrecise = memoized((type) => {
     const fields = new Map();
     this.#collectType(type, '', fields);
     return ![...fields].some(([path, kinds]) => kinds.has('unknown') || path.endsWith('*'));
-  }
+  });
 
-  #typeOf(node) {
+  /** The checker does not cache the answers to its public queries, and may check a whole expression again for each. */
+  #contextOf = memoized((node) => this.#checker.getContextualType(node) ?? this.#checker.getNeverType());
+
+  #typeOf = memoized((node) => {
     const type = this.#checker.getTypeAtLocation(node);
     return this.#checker.getAwaitedType(type) ?? type;
-  }
+  });
 
   /** The expressions whose value this one passes on; undefined if it makes its value itself. */
   #before(node) {
@@ -279,12 +302,12 @@ export class ValueFlow {
     return this.#valuesOf(this.#symbolOf(node));
   }
 
-  #symbolOf(node) {
+  #symbolOf = memoized((node) => {
     const isShorthand = ts.isShorthandPropertyAssignment(node.parent) && node.parent.name === node;
     return isShorthand
       ? this.#checker.getShorthandAssignmentValueSymbol(node.parent)
       : this.#checker.getSymbolAtLocation(node);
-  }
+  });
 
   #valuesOf(symbol) {
     return (resolved(this.#checker, symbol)?.declarations ?? []).filter(isOwn).flatMap((node) => this.#declared(node));
@@ -313,17 +336,17 @@ export class ValueFlow {
   }
 
   /** What the object literals and the imported modules that are used as a type give to one of its members. */
-  #implementationsOf(signature) {
+  #implementationsOf = memoized((signature) => {
     const checker = this.#checker;
     const name = signature.name.text;
     const isUsedAsOwner = (node) =>
-      membersOf(checker.getContextualType(node) ?? checker.getNeverType()).some((type) =>
+      membersOf(this.#contextOf(node)).some((type) =>
         checker.getPropertyOfType(checker.getAwaitedType(type) ?? type, name)?.declarations?.includes(signature),
       );
     const literals = (this.#members.get(name) ?? []).filter((member) => isUsedAsOwner(member.parent));
     const exported = this.#imports.filter(isUsedAsOwner).map((call) => this.#typeOf(call).getProperty(name));
     return [...literals.flatMap((member) => this.#declared(member)), ...exported.flatMap((one) => this.#valuesOf(one))];
-  }
+  });
 
   /** The values of a member of one of the project's interfaces. */
   valuesOfMember(owner, name) {
@@ -332,7 +355,7 @@ export class ValueFlow {
   }
 
   /** What direct calls of a named function pass for one of its parameters. */
-  #argumentsFor(parameter) {
+  #argumentsFor = memoized((parameter) => {
     const fn = parameter.parent;
     const name = (fn.name ?? fn.parent.name)?.text;
     const calls = this.calls.filter(
@@ -341,7 +364,7 @@ export class ValueFlow {
     return calls
       .filter((call) => this.#checker.getResolvedSignature(call)?.declaration === fn)
       .flatMap((call) => call.arguments[fn.parameters.indexOf(parameter)] ?? []);
-  }
+  });
 }
 
 /** Like `flatMap`, but undefined if any part is. */

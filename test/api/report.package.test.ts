@@ -18,6 +18,11 @@ const released: Readonly<Record<string, string>> = {
   'tsconfig.build.json': '{ "include": ["src"] }',
   'api/known-breaks.txt': '',
   'dist/index.d.ts': `export { Client, connect, type Options } from './client.js';
+    interface Leaf { size: number }
+    interface Box<T> { item: T }
+    type Tree = { leaves: Box<Leaf>[]; next?: Tree };
+    export declare const tree: () => Tree;
+    export declare const boxed: Box<'a'>;
     export declare const version: string;
     export declare const spare: number;`,
   'dist/client.d.ts': `type Reply = { tag: 'value'; value: string } | { tag: 'none' };
@@ -69,6 +74,9 @@ const additions: readonly Edit[] = [
 /** Each breaking change, and the finding that names it. */
 const breaks: readonly (readonly [finding: string, ...Edit])[] = [
   ['ironkeel: export spare removed', 'dist/index.d.ts', 'export declare const spare: number;', ''],
+  // These two are reached only through declarations whose own text is unchanged.
+  ['Leaf.size: may now be null', 'dist/index.d.ts', 'size: number', 'size: number | null'],
+  ['boxed: may now be "b"', 'dist/index.d.ts', "Box<'a'>", "Box<'a' | 'b'>"],
   ['version: may now be undefined', 'dist/index.d.ts', 'version: string', 'version: string | undefined'],
   [
     'connect(timeoutMs): now required',
