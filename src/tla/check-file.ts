@@ -19,6 +19,8 @@ export interface TlaCheckOptions {
   readonly property?: string;
   /** Receives the output of `Print`, `PrintT` and `print`, which is dropped by default. */
   readonly print?: (line: string) => void;
+  /** False turns the deadlock check off, whatever the configuration says. */
+  readonly deadlock?: boolean;
   /** The number of threads; 1 by default. */
   readonly workers?: number;
   /** Stops after this many distinct states. */
@@ -56,6 +58,8 @@ export interface TlaCheckResult {
   /** False if a violation or a limit stopped the search. */
   readonly complete: boolean;
   readonly violations: readonly TlaViolation[];
+  /** Sentences about results that may mislead, such as a property that holds vacuously. Absent if there are none. */
+  readonly warnings?: readonly string[];
 }
 
 const plainViolation = (violation: SpecViolation): TlaViolation => ({
@@ -71,7 +75,8 @@ const plainViolation = (violation: SpecViolation): TlaViolation => ({
 
 /** Visits every state of the TLA+ or PlusCal spec in the file `path`. Throws a `TlaError` for a mistake in its text. */
 export const checkTla = async (path: string, options: TlaCheckOptions = {}): Promise<TlaCheckResult> => {
-  const { distinct, generated, depth, complete, found, fault } = await checkSpec(path, options);
+  const { distinct, generated, depth, complete, found, fault, warnings, diskFailure } = await checkSpec(path, options);
   if (fault !== undefined) throw new TlaError(undefined, `the spec cannot be explored: ${fault}`);
-  return { distinct, generated, depth, complete, violations: found.map(plainViolation) };
+  if (diskFailure !== undefined) throw new TlaError(undefined, diskFailure);
+  return { distinct, generated, depth, complete, violations: found.map(plainViolation), ...(warnings && { warnings }) };
 };

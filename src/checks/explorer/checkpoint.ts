@@ -17,8 +17,8 @@ import type { ActionCount, Totals } from './totals.js';
 export const checkpointMagic = 'IKEXPLOR';
 const magic = Buffer.from(checkpointMagic);
 
-/** The version that this build writes. It also reads version 1. */
-export const checkpointVersion = 2;
+/** The version that this build writes. It also reads the earlier ones. Version 3 changed only how keys are computed. */
+export const checkpointVersion = 3;
 
 /** A resting exploration. States below `head` are explored; those from there to `levelEnd` are of the level `level`. */
 export interface Checkpoint {
@@ -125,7 +125,7 @@ export const readCheckpointFile = (path: string): CheckpointFile => {
   if (sum !== bytes.readUInt32LE(bytes.length - 4)) return refuse(path, 'is a truncated or damaged checkpoint');
   const end = 12 + bytes.readUInt32LE(8);
   const header = JSON.parse(bytes.toString('utf8', 12, end)) as CheckpointFile['header'];
-  if (header.format !== format || (header.version !== checkpointVersion && header.version !== 1))
+  if (header.format !== format || ![1, 2, checkpointVersion].includes(header.version))
     return refuse(
       path,
       `is a version ${header.version} checkpoint, but this release reads versions 1 to ${checkpointVersion}: open it with the release that wrote it`,
@@ -142,16 +142,25 @@ export const readCheckpointFile = (path: string): CheckpointFile => {
   return { header, memory };
 };
 
-/** The exploration that `path` holds; throws `ExploreRefusal` where it is none of `model`. */
+/** The warning for a checkpoint for which `loadCheckpoint` returns nothing. */
+export const outdatedCheckpoint =
+  'the checkpoint is from a release whose fingerprints could hide states of this model, so its states were searched again';
+
+/**
+ * The exploration that `path` holds. Throws an `ExploreRefusal` if it is not one of `model`. Returns `undefined` if the
+ * file may lack states: the search must then start again, which takes no longer than computing the saved states.
+ */
 export const loadCheckpoint = <S, A extends ActionValue>(
   path: string,
   model: StateModel<S, A>,
   symmetry: boolean,
-): Checkpoint => {
+): Checkpoint | undefined => {
   const { header, memory } = readCheckpointFile(path);
   if (header.model !== model.name) return refuse(path, `is a checkpoint of ${header.model}, not of ${model.name}`);
   if (header.symmetry !== symmetry)
     return refuse(path, `was explored ${header.symmetry ? 'with' : 'without'} symmetry: resume with the same setting`);
+  // Before version 3, a state beyond the bounds could take another state's key, and TLA+ symmetry had weak hashes.
+  if (header.version < 3 && model.key !== undefined && model.within !== undefined) return undefined;
   const { head, levelEnd, level, depth, seconds } = header;
   fillSlots(memory);
   if (header.version === 1) markAllAsFinal(memory, head);

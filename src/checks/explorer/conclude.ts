@@ -1,6 +1,15 @@
 /** From a table of explored states to an answer: traces, vacuity, leads-to, coverage. */
 
-import type { Exploration, FoundViolation, OpenProperty, ShownStep, StopReason } from './exploration.js';
+import { outdatedCheckpoint } from './checkpoint.js';
+import { dumpGraph } from './dot.js';
+import type {
+  Exploration,
+  ExploreOptions,
+  FoundViolation,
+  OpenProperty,
+  ShownStep,
+  StopReason,
+} from './exploration.js';
 import { isOutOfMemory, ModelFault } from './fault.js';
 import { collisionProbability } from './fingerprint.js';
 import { type FoundAt, Judge } from './judge.js';
@@ -11,17 +20,21 @@ import { shownAction, shownState } from './shown.js';
 import { inSlices, rest } from './slices.js';
 import { type StateGraph, stateGraph } from './state-graph.js';
 import type { StateTable } from './state-table.js';
-import { AtomFault, behaviorGraph } from './temporal/behavior-graph.js';
-import { prepareSearch } from './temporal/counterexample.js';
-import { conjunctsOf } from './temporal/formula.js';
+import { AtomFault, type BehaviorGraph, behaviorGraph } from './temporal/behavior-graph.js';
+import type { Behavior } from './temporal/counterexample.js';
+import { Verdicts } from './temporal/verdicts.js';
 import type { Totals } from './totals.js';
 import { Retrace, type TraceStep } from './trace.js';
-import type { Watch } from './watch.js';
+import { running, type Watch } from './watch.js';
 import { type WayOut, wayOut } from './way-out.js';
 
 /** Everything that was explored, however. */
 export interface Explored<S, A extends ActionValue> {
   readonly model: StateModel<S, A>;
+  readonly options: ExploreOptions;
+  /** Whether the search continued from the states of a checkpoint. */
+  readonly isResumed: boolean;
+  readonly diskFailure: string | undefined;
   readonly watch: Watch;
   readonly table: StateTable;
   readonly totals: Totals;
@@ -44,6 +57,7 @@ class Conclusion<S, A extends ActionValue> {
   readonly found: FoundViolation<S, A>[] = [];
   readonly open: OpenProperty<S, A>[] = [];
   readonly witnesses: Record<string, readonly ShownStep<S, A>[]> = {};
+  readonly warnings: string[] = [];
   /** Leads-to was not judged to its end. */
   stopped: StopReason | undefined;
   fault: Exploration<S, A>['fault'];
@@ -56,7 +70,8 @@ class Conclusion<S, A extends ActionValue> {
   }
 
   async run(): Promise<void> {
-    const { found, fault, stopped, totals } = this.#explored;
+    const { found, fault, stopped, totals, options, isResumed, watch } = this.#explored;
+    if (options.resume !== undefined && !isResumed) this.warnings.push(outdatedCheckpoint);
     await this.#guarded(async () => {
       if (fault !== undefined) {
         this.#report(fault.error, fault.at);
@@ -66,6 +81,12 @@ class Conclusion<S, A extends ActionValue> {
       for (const [name, id] of totals.witnesses) this.witnesses[name] = this.#shown(this.#retrace.to(id));
       if (stopped === undefined) await this.#judgeAll();
       if ((stopped ?? this.stopped) === undefined) await this.#judgeTemporal();
+      if (options.dot === undefined) return;
+      // A graph is most useful with --max-states, so only an interrupt ends this pass.
+      await inSlices(watch, dumpGraph(this.#explored, stopped === undefined, options.dot), () => {
+        if (options.signal?.aborted === true) this.stopped = 'interrupted';
+        return this.stopped === 'interrupted';
+      });
     });
   }
 
@@ -108,29 +129,38 @@ class Conclusion<S, A extends ActionValue> {
   }
 
   readonly #mustStop = (): boolean => {
-    this.stopped = this.#explored.stop();
+    this.stopped ??= this.#explored.stop();
     return this.stopped !== undefined;
   };
 
   async #judgeTemporal(): Promise<void> {
-    const { model, table, watch } = this.#explored;
+    const { model, table, totals, watch } = this.#explored;
     const { temporal } = model;
     if (temporal === undefined || temporal.properties.length === 0) return;
     const graph = await inSlices(watch, behaviorGraph(model, temporal, table), this.#mustStop);
     if (graph === undefined) return;
+    const verdicts = new Verdicts(graph, temporal, table, async (work) => {
+      await rest();
+      return this.#mustStop() ? undefined : inSlices(watch, work, this.#mustStop);
+    });
     for (const { name, formula } of temporal.properties) {
-      for (const conjunct of conjunctsOf(formula)) {
-        await rest();
-        if (this.#mustStop()) return;
-        const search = await inSlices(watch, prepareSearch(graph, temporal, conjunct, table), this.#mustStop);
-        if (search === undefined) return;
-        const behavior = search();
-        if (behavior === undefined) continue;
-        const trace = this.#shown(this.#retrace.along(behavior.states));
-        this.found.push({ code: 'TEMPORAL_PROPERTY', rule: name, evidence: {}, trace, loopFrom: behavior.loopFrom });
-        break;
-      }
+      const behavior = await verdicts.counterexample(formula);
+      if (behavior !== undefined) this.#refuted(name, graph, behavior);
+      const warning = behavior === undefined ? await verdicts.vacuity(name, formula, totals.cut > 0) : undefined;
+      if (this.stopped !== undefined) return;
+      if (warning !== undefined) this.warnings.push(warning);
     }
+  }
+
+  #refuted(rule: string, { letters, letterOf }: BehaviorGraph<S>, { first, steps, loopFrom }: Behavior): void {
+    const path = [...this.#retrace.along([first])];
+    for (const [i, { id, label }] of steps.entries()) {
+      const source = steps[i - 1]?.id ?? first;
+      running.depth = i;
+      const { state } = path[i] as TraceStep<S, A>;
+      path.push(this.#retrace.step(state, id, (_, from, next) => letterOf(source, from, next) === letters[label]));
+    }
+    this.found.push({ code: 'TEMPORAL_PROPERTY', rule, evidence: {}, trace: this.#shown(path), loopFrom });
   }
 
   async #judgeAll(): Promise<void> {
@@ -214,10 +244,10 @@ class Conclusion<S, A extends ActionValue> {
 
 /** The answer. Explores all states again where a leads-to property asks for it. */
 export const conclude = async <S, A extends ActionValue>(explored: Explored<S, A>): Promise<Exploration<S, A>> => {
-  const { model, totals, depth, exact, stopped } = explored;
+  const { model, totals, depth, exact, stopped, diskFailure } = explored;
   const conclusion = new Conclusion(explored);
   await conclusion.run();
-  const { found, open, fault, witnesses } = conclusion;
+  const { found, open, fault, witnesses, warnings } = conclusion;
   const ended = fault !== undefined ? 'fault' : (stopped ?? conclusion.stopped);
   return {
     model: model.name,
@@ -226,6 +256,8 @@ export const conclude = async <S, A extends ActionValue>(explored: Explored<S, A
     depth,
     complete: ended === undefined && open.length === 0,
     stopped: ended,
+    ...(diskFailure !== undefined && { diskFailure }),
+    ...(warnings.length > 0 && { warnings }),
     cut: totals.cut,
     ends: totals.ends,
     seconds: explored.seconds(),

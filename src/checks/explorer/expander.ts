@@ -38,6 +38,7 @@ export class Expander<S, A extends ActionValue> {
   #stuck = false;
   #changed = false;
   #expansions = 0;
+  #initialEntered = 0;
 
   constructor(model: StateModel<S, A>, table: StateTable, symmetry: boolean, onNew: (id: number, state: S) => void) {
     this.#model = model;
@@ -49,17 +50,19 @@ export class Expander<S, A extends ActionValue> {
     this.judge = new Judge(model);
   }
 
-  /** Enters the initial states; `false` where memory ran out. */
+  /** Enters the initial states. Returns false if the table is full; call it again once the table has grown. */
   begin(): boolean {
-    let index = 0;
-    for (const state of initialStatesOf(this.#model)) {
+    const states = initialStatesOf(this.#model);
+    for (; this.#initialEntered < states.length; this.#initialEntered++) {
+      const state = states[this.#initialEntered] as S;
       this.key.of(state);
-      this.judge.totals.generated++;
-      const id = this.#table.add(this.key.hi, this.key.lo, noParent, index++);
+      const id = this.#table.add(this.key.hi, this.key.lo, noParent, this.#initialEntered);
       if (id === full) return false;
+      this.judge.totals.generated++;
       if (id !== known) this.#enter(id, state);
     }
-    if (index === 0) throw new ModelFault('no-initial-state', `the model ${this.#model.name} has no initial state`);
+    if (states.length === 0)
+      throw new ModelFault('no-initial-state', `the model ${this.#model.name} has no initial state`);
     return true;
   }
 

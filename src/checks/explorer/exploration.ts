@@ -41,6 +41,10 @@ export interface ExploreOptions {
   readonly checkpointEveryMs?: number;
   /** A file written by `checkpoint`, from which to go on. What stands there is judged again. */
   readonly resume?: string;
+  /** A file that receives the graph of the explored states, in Graphviz's DOT language. */
+  readonly dot?: string;
+  /** About how many states of a queue may stay in the heap. By default they stay until the heap begins to fill. */
+  readonly queuedInHeapMax?: number;
   /** A monotonic clock. */
   readonly nowMs?: () => number;
 }
@@ -99,6 +103,10 @@ export interface Exploration<S = unknown, A = unknown> {
   /** Every reachable state within the bounds was explored, and every property has an answer. */
   readonly complete: boolean;
   readonly stopped: StopReason | undefined;
+  /** If `stopped` is `memory` because the queue could not use the disk: a sentence that says why. */
+  readonly diskFailure?: string;
+  /** Sentences about results that may mislead, such as a property that holds vacuously. Absent if there are none. */
+  readonly warnings?: readonly string[];
   /** Different states beyond the bounds, neither judged nor explored; 0: the answer holds without bounds. */
   readonly cut: number;
   /** States that no step changes. */

@@ -20,6 +20,9 @@ export class ModelFault extends Error {
   }
 }
 
+/** The sentence for a step that cannot be repeated. */
+export const elsewhere = 'the model is not deterministic: a step led to a different state when it was repeated';
+
 /** Whether the runtime says that an array or a map can be no larger. */
 export const isOutOfMemory = (error: unknown): boolean =>
   error instanceof RangeError && /allocation|array length|maximum size/i.test(error.message);

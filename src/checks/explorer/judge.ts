@@ -42,6 +42,29 @@ const shownEvidence = ({ evidence }: Violation): Violation['evidence'] =>
     Object.entries(evidence).map(([name, value]) => [name, typeof value === 'object' ? showValue(value) : value]),
   );
 
+const guarded = <S, A extends ActionValue, T>(
+  model: StateModel<S, A>,
+  what: string,
+  state: S,
+  judge: (state: S) => T,
+): T => {
+  try {
+    running.question = what;
+    running.judged = state;
+    const answer = judge(state);
+    running.question = undefined;
+    if (typeof answer === 'object' && answer instanceof Promise) throw new Error('it returned a promise; remove async');
+    return answer;
+  } catch (error) {
+    const where = shownState(model, state, stateMax);
+    throw new ModelFault('threw', `${what} threw ${errorWords(error)} in the state ${where}`);
+  }
+};
+
+/** Whether `state` is within the model's bounds. Throws a `ModelFault`. */
+export const isWithin = <S, A extends ActionValue>(model: StateModel<S, A>, state: S): boolean =>
+  model.within === undefined || guarded(model, 'the bounds', state, model.within);
+
 /** Throws `ModelFault` where a predicate throws. */
 export class Judge<S, A extends ActionValue> {
   readonly totals: Totals = emptyTotals();
@@ -67,7 +90,7 @@ export class Judge<S, A extends ActionValue> {
 
   /** Judges the state `id`, once; `false` for one beyond the bounds, which is only counted. */
   enter(id: number, state: S): boolean {
-    if (!this.#isWithin(state)) {
+    if (!isWithin(this.#model, state)) {
       this.totals.cut++;
       if (this.#model.checksBeyondBounds === true) this.#checkInvariants(id, state);
       return false;
@@ -75,14 +98,14 @@ export class Judge<S, A extends ActionValue> {
     this.totals.distinct++;
     this.#checkInvariants(id, state);
     for (const { name, what, holds } of this.#sometimes) {
-      if (this.#guarded(what, state, holds)) {
+      if (guarded(this.#model, what, state, holds)) {
         const before = this.totals.reached.get(name) ?? 0;
         if (before === 0) this.totals.witnesses.set(name, id);
         this.totals.reached.set(name, before + 1);
       }
     }
     if (this.#model.stateClass !== undefined) {
-      const kind = this.#guarded('the class', state, this.#model.stateClass);
+      const kind = guarded(this.#model, 'the class', state, this.#model.stateClass);
       this.totals.classes.set(kind, (this.totals.classes.get(kind) ?? 0) + 1);
     }
     return true;
@@ -90,9 +113,9 @@ export class Judge<S, A extends ActionValue> {
 
   /** Judges a step from `before`, the state `id`. */
   step(id: number, before: S, action: A, after: S): void {
-    if (this.#model.checksBeyondBounds !== true && !this.#isWithin(after)) return;
+    if (this.#model.checksBeyondBounds !== true && !isWithin(this.#model, after)) return;
     for (const { name, holds } of this.#steps) {
-      const verdict = this.#guarded(`the step property "${name}"`, after, () => holds(before, action, after));
+      const verdict = guarded(this.#model, `the step property "${name}"`, after, () => holds(before, action, after));
       if (verdict !== true) this.#judged(id, true, 'STEP_INVARIANT', name, verdict);
     }
   }
@@ -102,18 +125,15 @@ export class Judge<S, A extends ActionValue> {
     this.totals.ends++;
     if (this.#noDeadlock === undefined) return;
     const { name, mayEnd } = this.#noDeadlock;
-    if (!this.#guarded(`the property "${name}"`, state, mayEnd)) this.#judged(id, false, 'DEADLOCK', name, false);
+    if (!guarded(this.#model, `the property "${name}"`, state, mayEnd))
+      this.#judged(id, false, 'DEADLOCK', name, false);
   }
 
   #checkInvariants(id: number, state: S): void {
     for (const property of this.#always) {
-      const verdict = this.#guarded(property.what, state, property.holds);
+      const verdict = guarded(this.#model, property.what, state, property.holds);
       if (verdict !== true) this.#judged(id, false, 'INVARIANT', property.name, verdict);
     }
-  }
-
-  #isWithin(state: S): boolean {
-    return this.#model.within === undefined || this.#guarded('the bounds', state, this.#model.within);
   }
 
   #judged(id: number, inStep: boolean, code: string, name: string, verdict: Verdict): void {
@@ -121,20 +141,5 @@ export class Judge<S, A extends ActionValue> {
     if (E.isRight(check) || this.found.some(({ property }) => property === name)) return;
     const violation = { ...check.left, evidence: shownEvidence(check.left) };
     this.found.push({ id, inStep, property: name, violation });
-  }
-
-  #guarded<T>(what: string, state: S, judge: (state: S) => T): T {
-    try {
-      running.question = what;
-      running.judged = state;
-      const answer = judge(state);
-      running.question = undefined;
-      if (typeof answer === 'object' && answer instanceof Promise)
-        throw new Error('it returned a promise; remove async');
-      return answer;
-    } catch (error) {
-      const where = shownState(this.#model, state, stateMax);
-      throw new ModelFault('threw', `${what} threw ${errorWords(error)} in the state ${where}`);
-    }
   }
 }

@@ -1,14 +1,8 @@
 /** When to stop, to report and to write a checkpoint: common to one thread and several. */
-import { getHeapStatistics } from 'node:v8';
-import type { ExploreOptions, Progress, StopReason } from './exploration.js';
 
-/**
- * Of the heap's limit; above it an exploration stops before the runtime would end the process, which it does when a
- * large map doubles.
- */
-const heapShareMax = 0.75;
-/** What the limit allows for objects that are young: they do not help the old ones, which fill up first. */
-const youngBytes = 48 * 2 ** 20;
+import type { ExploreOptions, Progress, StopReason } from './exploration.js';
+import { isHeapFull } from './heap.js';
+
 const progressEveryMs = 1_000;
 const checkpointEveryMs = 60_000;
 
@@ -41,8 +35,7 @@ export class Limits {
     if (signal?.aborted === true) return 'interrupted';
     if (statesMax !== undefined && distinct > statesMax) return 'states';
     if (timeLimitMs !== undefined && this.#nowMs() - this.#startMs >= timeLimitMs) return 'time';
-    const { used_heap_size: used, heap_size_limit: limit } = getHeapStatistics();
-    return used > heapShareMax * Math.max(limit - youngBytes, limit / 2) ? 'memory' : undefined;
+    return isHeapFull() ? 'memory' : undefined;
   }
 
   report(progress: () => Omit<Progress, 'seconds'>): void {

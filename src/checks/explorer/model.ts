@@ -106,11 +106,24 @@ interface ModelParts<S, A> {
   /** Converts states that are not plain data, so that they can be sent to another thread. */
   readonly transfer?: { readonly pack: (state: S) => unknown; readonly unpack: (packed: unknown) => S };
   /**
+   * Converts blocks of states to bytes and back, in one thread. With it, a queue that outgrows the heap moves to disk.
+   * Without it, such states are dropped and computed again.
+   */
+  readonly codec?: {
+    readonly encode: (states: readonly S[]) => Uint8Array;
+    readonly decode: (bytes: Uint8Array) => readonly S[];
+  };
+  /**
    * Tells states apart. By default a state that is a natural number up to 2^53 - 1 is its own key, and any other state
    * is known by 64 bits of a hash over its value (primitives, bytes, arrays, plain objects, `PersistentMap`). A key
    * that is a natural number is exact; any other is hashed.
    */
   readonly key?: (state: S) => number | bigint | string | Uint8Array | Int32Array;
+  /**
+   * Replaces `key` for states beyond the bounds, and must differ from the key of every state within them. By default
+   * the model checker keeps the two apart. Pass `key` itself if it does that already, which saves calls of `within`.
+   */
+  readonly keyBeyondBounds?: (state: S) => number | bigint | string | Uint8Array | Int32Array;
   /**
    * Symmetry: the one state that stands for all that are equal up to a permutation. Used only where symmetry is asked
    * for.
@@ -118,6 +131,11 @@ interface ModelParts<S, A> {
   readonly canonical?: (state: S) => S;
   /** The name of an action, shared by its instances; by default the text up to `(`, or the tag. */
   readonly actionName?: (action: A) => string;
+  /**
+   * How random walks group the step that is being emitted: by its action, and by the action's instance. By default the
+   * action is known by its name, and every step is an instance.
+   */
+  readonly groupsOf?: (action: A) => readonly [action: string | number, instance: string | number];
   /** The fairness of an action instance; weak by default. What only a fault does is not fair. */
   readonly fair?: (action: A) => Fairness;
   /** A kind of state, counted as coverage. */

@@ -6,10 +6,10 @@ import { type Checkpoint, loadCheckpoint, saveCheckpoint } from './checkpoint.js
 import { conclude } from './conclude.js';
 import { type Exploration, type ExploreOptions, ExploreRefusal, type StopReason } from './exploration.js';
 import { isOutOfMemory, ModelFault } from './fault.js';
-import { hasNumericStates } from './frontier.js';
 import { Judge } from './judge.js';
 import { canGoOn, Limits } from './limits.js';
 import type { ActionValue, StateModel } from './model.js';
+import { hasNumericStates } from './numeric-states.js';
 import type { WaitingState } from './packed-states.js';
 import { refuseMisfits } from './refuse.js';
 import { judgeAgain } from './resume.js';
@@ -26,6 +26,9 @@ import { type Command, controlWords, loadModel, type ModelSource, type Rest, wor
 const capacityFirst = 2 ** 20;
 const pollMs = 50;
 
+/** States that move between threads at a time. They are all in the heap on their way. */
+const movedMax = 2_048;
+
 class ParallelSearch {
   readonly #model: StateModel<unknown, ActionValue>;
   readonly #options: ExploreOptions;
@@ -35,6 +38,7 @@ class ParallelSearch {
   readonly #symmetry: boolean;
   readonly #control = new Int32Array(new SharedArrayBuffer(4 * controlWords.count));
   readonly #progress: Float64Array;
+  readonly #share: Share;
   readonly #others: readonly OtherThread[];
   /** Who explores: this thread from the start, and others as soon as they have loaded the model. */
   readonly #crew: Explorer[];
@@ -55,6 +59,7 @@ class ParallelSearch {
   #depth = 0;
   #stopped: StopReason | undefined;
   #fault: ModelFault | undefined;
+  #diskFailure: string | undefined;
 
   constructor(model: StateModel<unknown, ActionValue>, source: ModelSource, workers: number, options: ExploreOptions) {
     this.#model = model;
@@ -79,13 +84,15 @@ class ParallelSearch {
       symmetry: this.#symmetry,
       all: options.all === true,
       stepMsMax: options.stepMsMax,
+      queuedInHeapMax: options.queuedInHeapMax,
       memory: this.#memory,
       control: this.#control,
       progress: this.#progress,
     };
     this.#others = Array.from({ length: workers - 1 }, (_, i) => new OtherThread({ ...shared, source, index: i + 1 }));
     for (const thread of this.#others) void this.#joins(thread);
-    this.#crew = [new OwnThread(new Share({ ...shared, index: 0 }, model))];
+    this.#share = new Share({ ...shared, index: 0 }, model);
+    this.#crew = [new OwnThread(this.#share)];
   }
 
   /** Lets a thread take part once it is ready: who explores already rests, and gives it some of the level. */
@@ -114,6 +121,7 @@ class ParallelSearch {
       else throw error;
     } finally {
       clearInterval(poll);
+      this.#share.close();
       await Promise.all(this.#others.map((thread) => thread.end()));
     }
     const result = await this.#conclude();
@@ -125,7 +133,10 @@ class ParallelSearch {
   async #explore(): Promise<void> {
     let level: 'next' | 'given' = 'next';
     if (this.#resumed === undefined) {
-      this.#rests = [await (this.#crew[0] as Explorer).rest({ tag: 'begin' })];
+      do this.#rests = [await (this.#crew[0] as Explorer).rest({ tag: 'begin', memory: this.#memory })];
+      while (this.#rests[0]?.why === 'full' && this.#grow());
+      // A checkpoint without all of the initial states could not be resumed.
+      if (this.#rests[0]?.why === 'full') return;
       this.#to = this.#known = this.#size;
       this.#noteStops();
     } else if (await this.#goOn(this.#resumed.head)) level = 'given';
@@ -166,10 +177,11 @@ class ParallelSearch {
       if (level === 'next')
         for (const [i, { index }] of this.#crew.entries())
           this.#progress[words.count * index + words.left] = this.#rests[i]?.held ?? 0;
-      this.#rests = await this.#all({ tag: 'explore', to: this.#to, level, memory: this.#memory });
+      this.#rests = await this.#all({ tag: 'explore', to: this.#to, depth: this.#level, level, memory: this.#memory });
       if (this.#noteStops() || this.#rests.every(({ why }) => why === 'done')) return;
       if (this.#rests.some(({ why }) => why === 'full') && !this.#grow()) return;
       if (!this.#numeric) await this.#evenOut();
+      if (this.#noteStops()) return;
     }
   }
 
@@ -192,6 +204,8 @@ class ParallelSearch {
   }
 
   #noteStops(): boolean {
+    this.#diskFailure ??= this.#rests.find(({ diskFailure }) => diskFailure !== undefined)?.diskFailure;
+    if (this.#diskFailure !== undefined) this.#stopped = 'memory';
     if (this.#rests.some(({ fault }) => fault !== undefined)) this.#stopped = 'fault';
     else if (this.#options.all !== true && this.#rests.some(({ found }) => found.length > 0))
       this.#stopped = 'violation';
@@ -203,17 +217,19 @@ class ParallelSearch {
     const crew = [...this.#crew];
     const left = crew.map((_, i) => this.#rests[i]?.left ?? 0);
     const share = Math.ceil(left.reduce((sum, n) => sum + n, 0) / left.length);
+    const surplus = left.reduce((sum, n) => sum + Math.max(0, n - share), 0);
+    const scale = Math.min(1, movedMax / surplus);
     const moved: WaitingState[] = [];
     for (const [i, thread] of crew.entries()) {
-      const count = (left[i] as number) - share;
+      const count = Math.floor(scale * ((left[i] as number) - share));
       if (count <= 0) continue;
       const reply = await thread.ask({ tag: 'give', count });
       if (reply.tag === 'given') moved.push(...reply.states);
+      else this.#rests = this.#rests.with(i, reply.rest);
     }
     for (const [i, thread] of crew.entries()) {
-      const count = share - (left[i] as number);
-      if (count > 0 && moved.length > 0)
-        await thread.rest({ tag: 'take', states: moved.splice(0, count), next: false });
+      const count = Math.ceil(scale * (share - (left[i] as number)));
+      if (count > 0 && moved.length > 0) await thread.rest({ tag: 'take', states: moved.splice(0, count) });
     }
   }
 
@@ -222,25 +238,17 @@ class ParallelSearch {
    * stand in the table.
    */
   async #goOn(head: number): Promise<boolean> {
-    const current: WaitingState[] = [];
-    const next: WaitingState[] = [];
-    const waits = (id: number, state: unknown): void => {
-      if (!this.#numeric)
-        (id < this.#to ? current : next).push({ id, state: this.#model.transfer?.pack(state) ?? state });
-    };
     const [model, judge, key, symmetry] = [this.#model, this.#earlier, this.#key, this.#symmetry];
     const table = new StateTable(this.#memory, false);
     const all = this.#options.all === true;
     await inSlices(
       this.#watch,
-      judgeAgain({ model, table, symmetry, key, head, judge, all, waits }),
+      judgeAgain({ model, table, symmetry, key, head, judge, all }),
       () => this.#stopped !== undefined,
     );
     if (!all && judge.found.length > 0) this.#stopped = 'violation';
     if (this.#stopped !== undefined || this.#numeric) return false;
-    const own = this.#crew[0] as Explorer;
-    await own.rest({ tag: 'take', states: current, next: false });
-    await own.rest({ tag: 'take', states: next, next: true });
+    await (this.#crew[0] as Explorer).rest({ tag: 'restore', from: head, to: this.#to });
     return true;
   }
 
@@ -299,6 +307,9 @@ class ParallelSearch {
     const found = all.filter(({ property }, i) => all.findIndex((other) => other.property === property) === i);
     return conclude({
       model: this.#model,
+      options: this.#options,
+      isResumed: this.#resumed !== undefined,
+      diskFailure: this.#diskFailure,
       watch: this.#watch,
       table: new StateTable(this.#memory, false),
       totals: this.#totals(),

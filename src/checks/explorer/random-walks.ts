@@ -7,13 +7,13 @@ import { Random } from '../simulator/random.js';
 import type { FoundViolation, ShownStep } from './exploration.js';
 import { ModelFault } from './fault.js';
 import { follow } from './follow.js';
-import { Judge } from './judge.js';
+import { isWithin, Judge } from './judge.js';
 import type { ActionValue, StateModel } from './model.js';
-import { shownAction, shownState } from './shown.js';
+import { nameOfAction, shownAction, shownState } from './shown.js';
 import { inSlices } from './slices.js';
 import { StateKey } from './state-key.js';
-import { type Emission, initialStatesOf, listedStepsOf } from './steps.js';
-import { watchOver } from './watch.js';
+import { type Emission, initialStatesOf, stepsOf } from './steps.js';
+import { running, watchOver } from './watch.js';
 
 /** How far to look; every field may be left out. */
 export interface WalkOptions {
@@ -46,9 +46,31 @@ export interface Walked<S = unknown, A = unknown> {
 /** Characters of a state in a trace. */
 const stateMax = 2_000;
 
+/** A step, with the action and the action instance that it belongs to. */
+interface Choice<S, A> extends Emission<S, A> {
+  readonly groups: readonly (string | number)[];
+}
+
+const choicesOf = <S, A extends ActionValue>(model: StateModel<S, A>): ((state: S) => Choice<S, A>[]) => {
+  const successors = stepsOf(model);
+  return (state) => {
+    const choices: Choice<S, A>[] = [];
+    successors(state, (action, next) => {
+      choices.push({ action, next, groups: model.groupsOf?.(action) ?? [nameOfAction(model, action), choices.length] });
+    });
+    return choices;
+  };
+};
+
+/** Chooses one of the groups at `level`, each with the same chance whatever its size. */
+const oneGroup = <S, A>(random: Random, choices: readonly Choice<S, A>[], level: number): Choice<S, A>[] => {
+  const group = random.pick([...new Set(choices.map(({ groups }) => groups[level]))]);
+  return choices.filter(({ groups }) => groups[level] === group);
+};
+
 class Walks<S, A extends ActionValue> {
   readonly #model: StateModel<S, A>;
-  readonly #stepsFrom: (state: S) => readonly Emission<S, A>[];
+  readonly #stepsFrom: (state: S) => Choice<S, A>[];
   readonly #initial: readonly S[];
   readonly #judge: Judge<S, A>;
   readonly #key: StateKey<S, A>;
@@ -59,7 +81,7 @@ class Walks<S, A extends ActionValue> {
 
   constructor(model: StateModel<S, A>) {
     this.#model = model;
-    this.#stepsFrom = listedStepsOf(model);
+    this.#stepsFrom = choicesOf(model);
     this.#initial = initialStatesOf(model);
     this.#judge = new Judge(model);
     this.#key = new StateKey(model, false);
@@ -98,8 +120,10 @@ class Walks<S, A extends ActionValue> {
     this.#first = random.pick(this.#initial);
     let state = this.#first;
     const taken: A[] = [];
+    running.depth = -1;
     if (!this.#judge.enter(0, state) && this.#judge.found.length === 0) return undefined;
     while (this.#judge.found.length === 0 && taken.length < stepsMax && goesOn()) {
+      running.depth = taken.length;
       const next = this.#next(random, state);
       if (next === undefined) break;
       taken.push(next.action);
@@ -112,15 +136,19 @@ class Walks<S, A extends ActionValue> {
 
   /** A step within the bounds, judged; none where the behavior ends. */
   #next(random: Random, state: S): Emission<S, A> | undefined {
-    const left = [...this.#stepsFrom(state)];
+    const left = this.#stepsFrom(state);
     if (this.#isEnd(state, left)) this.#judge.end(0, state);
     while (left.length > 0) {
-      const [emission] = left.splice(random.int(0, left.length - 1), 1) as [Emission<S, A>];
+      // Every other walk chooses the action first, so that one with many instances does not starve the others. The
+      // remaining walks choose among all instances, as TLC does, so that a single action such as a reset stays rare.
+      const instances = this.#walks % 2 === 1 ? oneGroup(random, left, 0) : left;
+      const emission = random.pick(oneGroup(random, instances, 1));
+      left.splice(left.indexOf(emission), 1);
       const { action, next } = emission;
       const known = this.#judge.found.length;
-      const isWithin = this.#judge.enter(0, next);
+      const isInside = this.#judge.enter(0, next);
       this.#judge.step(0, state, action, next);
-      if (isWithin || this.#judge.found.length > known) return emission;
+      if (isInside || this.#judge.found.length > known) return emission;
     }
     return undefined;
   }
@@ -155,12 +183,17 @@ class Walks<S, A extends ActionValue> {
   #breaks(actions: readonly A[], property: string | undefined): boolean {
     const states = follow(this.#model, actions, [this.#first]);
     if (states === undefined) return false;
+    for (const [i, state] of states.entries()) {
+      running.depth = i - 1;
+      if (i < actions.length && !isWithin(this.#model, state)) return false;
+    }
     const judge = new Judge(this.#model);
     const last = states.at(-1) as S;
-    const isWithin = judge.enter(0, last);
+    const isInside = judge.enter(0, last);
     const [before, action] = [states.at(-2), actions.at(-1)];
     if (before !== undefined && action !== undefined) judge.step(0, before, action, last);
-    if (isWithin && this.#isEnd(last, this.#stepsFrom(last))) judge.end(0, last);
+    running.depth = actions.length;
+    if (isInside && this.#isEnd(last, this.#stepsFrom(last))) judge.end(0, last);
     return judge.found.some((found) => found.property === property);
   }
 }

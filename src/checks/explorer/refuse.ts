@@ -1,4 +1,5 @@
 /** Options that do not fit a model are refused before anything is explored. */
+import { writeDot } from './dot.js';
 import { type ExploreOptions, ExploreRefusal } from './exploration.js';
 import type { ActionValue, StateModel } from './model.js';
 
@@ -8,6 +9,7 @@ export const refuseMisfits = <S, A extends ActionValue>(model: StateModel<S, A>,
   const twice = names.find((name, i) => names.indexOf(name) !== i);
   if (twice !== undefined)
     throw new ExploreRefusal(`Two properties of ${model.name} are named "${twice}": give each a unique name.`);
+  if (options.dot !== undefined) writeDot(options.dot, '', 'a');
   if (options.symmetry !== true) return;
   if (model.canonical === undefined)
     throw new ExploreRefusal(`The model ${model.name} declares no symmetry: explore it without symmetry reduction.`);

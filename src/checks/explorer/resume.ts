@@ -3,14 +3,14 @@
  * true of them: the model's properties may have changed since, under the same names. So all of them are judged again.
  */
 import { ExploreRefusal } from './exploration.js';
-import { ModelFault } from './fault.js';
-import { hasNumericStates } from './frontier.js';
+import { elsewhere, ModelFault } from './fault.js';
 import type { Judge } from './judge.js';
 import type { ActionValue, StateModel } from './model.js';
+import { hasNumericStates } from './numeric-states.js';
 import type { StateKey } from './state-key.js';
 import { hole, type StateTable } from './state-table.js';
 import { type Emission, initialStatesOf, listedStepsOf } from './steps.js';
-import { elsewhere, type Visitor, walking } from './walk.js';
+import { type Visitor, walking } from './walk.js';
 
 /**
  * Where states are numbers, no step need be taken to make them again. The steps of as many are compared with the table
@@ -30,8 +30,6 @@ export interface Resumed<S, A extends ActionValue> {
   readonly judge: Judge<S, A>;
   /** Whether to go on after a violation. */
   readonly all: boolean;
-  /** Told of each state that is still to be explored. */
-  readonly waits: (id: number, state: S) => void;
 }
 
 /**
@@ -39,7 +37,7 @@ export interface Resumed<S, A extends ActionValue> {
  * Throws `ExploreRefusal` where the bounds have changed, and `ModelFault` where a step leads elsewhere.
  */
 export function* judgeAgain<S, A extends ActionValue>(resumed: Resumed<S, A>): Generator<void, void> {
-  const { model, table, symmetry, key, head, judge, all, waits } = resumed;
+  const { model, table, symmetry, key, head, judge, all } = resumed;
 
   const compare = (state: S): void => {
     key.of(state);
@@ -52,7 +50,6 @@ export function* judgeAgain<S, A extends ActionValue>(resumed: Resumed<S, A>): G
       throw new ExploreRefusal(
         `The checkpoint was made with different bounds than ${model.name} has now: start a new search.`,
       );
-    if (isWithin && id >= head) waits(id, state);
   };
 
   const visit = (id: number, state: S, emissions: readonly Emission<S, A>[]): void => {

@@ -5,15 +5,17 @@ import { conclude } from './conclude.js';
 import { Expander } from './expander.js';
 import type { Exploration, ExploreOptions, StopReason } from './exploration.js';
 import { isOutOfMemory, ModelFault } from './fault.js';
-import { Frontier, hasNumericStates } from './frontier.js';
 import { canGoOn, Limits } from './limits.js';
 import type { ActionValue, StateModel } from './model.js';
+import { hasNumericStates } from './numeric-states.js';
+import { SpillFailure } from './queue/spill-file.js';
+import { StateQueue } from './queue/state-queue.js';
 import { refuseMisfits } from './refuse.js';
 import { judgeAgain } from './resume.js';
 import { inSlices, rest } from './slices.js';
 import { StateTable, type TableMemory, tableMemory } from './state-table.js';
 import { addTotals, emptyTotals } from './totals.js';
-import { sliceMs, statesPerLook, type Watch, watchOver } from './watch.js';
+import { running, sliceMs, statesPerLook, type Watch, watchOver } from './watch.js';
 
 /** States of the first table. */
 const capacityFirst = 2 ** 16;
@@ -28,7 +30,8 @@ class Search<S, A extends ActionValue> {
   readonly #table: StateTable;
   readonly #expander: Expander<S, A>;
   readonly #numeric: boolean;
-  readonly #frontier: Frontier<S>;
+  readonly #queue: StateQueue<S, A>;
+  #diskFailure: string | undefined;
   /** The next state to explore, and the first of the next level. */
   #head = 0;
   #levelEnd = 0;
@@ -47,18 +50,25 @@ class Search<S, A extends ActionValue> {
     this.#table = new StateTable(resumed?.memory ?? tableMemory(capacityFirst, false), false);
     this.#watch = watchOver(model, options.stepMsMax);
     this.#numeric = hasNumericStates(model, this.#watch);
-    this.#frontier = new Frontier(this.#table, this.#numeric);
-    this.#expander = new Expander(model, this.#table, this.#symmetry, (id, state) => this.#frontier.add(id, state));
+    this.#queue = new StateQueue(model, this.#table, options);
+    this.#expander = new Expander(model, this.#table, this.#symmetry, (id, state) => {
+      if (!this.#numeric) this.#queue.push(id, state);
+    });
     if (resumed === undefined) return;
     ({ head: this.#head, levelEnd: this.#levelEnd, level: this.#level, depth: this.#depth } = resumed);
+    if (!this.#numeric) this.#queue.restore(this.#head, this.#table.size);
     addTotals(this.#expander.judge.totals, { ...emptyTotals(), ...resumed.counts });
   }
 
   async run(): Promise<Exploration<S, A>> {
     await this.#guarded(() => (this.#resumed === undefined ? this.#begin() : this.#judgeAgain(this.#resumed.head)));
-    while (this.#stopped === undefined && this.#head < this.#table.size) {
-      await this.#guarded(() => this.#slice());
-      await rest();
+    try {
+      while (this.#stopped === undefined && this.#head < this.#table.size) {
+        await this.#guarded(() => this.#slice());
+        await rest();
+      }
+    } finally {
+      this.#queue.close();
     }
     if (canGoOn(this.#stopped)) this.#save();
     const result = await this.#conclude();
@@ -75,9 +85,8 @@ class Search<S, A extends ActionValue> {
 
   async #judgeAgain(head: number): Promise<void> {
     const { judge, key } = this.#expander;
-    const waits = (id: number, state: S): void => this.#frontier.add(id, state);
     const [model, table, symmetry, all] = [this.#model, this.#table, this.#symmetry, this.#options.all === true];
-    await inSlices(this.#watch, judgeAgain({ model, table, symmetry, key, head, judge, all, waits }), () => {
+    await inSlices(this.#watch, judgeAgain({ model, table, symmetry, key, head, judge, all }), () => {
       this.#stopped = this.#limits.stop(judge.totals.distinct);
       this.#limits.report(() => this.#progress());
       return this.#stopped !== undefined;
@@ -111,7 +120,9 @@ class Search<S, A extends ActionValue> {
     const id = this.#head;
     if (this.#table.isInner(id)) {
       this.#depth = this.#level;
-      const state = this.#frontier.take(id);
+      this.#queue.trim();
+      const state = this.#numeric ? (this.#table.numberOf(id) as S) : this.#queue.shift().state;
+      running.depth = this.#level;
       if (this.#expander.expand(id, state) >= 0) {
         this.#stopped = 'memory';
         this.#noteViolation();
@@ -128,7 +139,8 @@ class Search<S, A extends ActionValue> {
     try {
       await work();
     } catch (error) {
-      if (isOutOfMemory(error)) {
+      if (error instanceof SpillFailure) this.#diskFailure = error.message;
+      if (error instanceof SpillFailure || isOutOfMemory(error)) {
         this.#stopped = 'memory';
         return;
       }
@@ -169,6 +181,9 @@ class Search<S, A extends ActionValue> {
     const { totals, found } = judge;
     return conclude({
       model: this.#model,
+      options: this.#options,
+      isResumed: this.#resumed !== undefined,
+      diskFailure: this.#diskFailure,
       watch: this.#watch,
       table: this.#table,
       totals,

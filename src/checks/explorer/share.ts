@@ -2,11 +2,13 @@
 
 import { Expander } from './expander.js';
 import { ModelFault } from './fault.js';
-import { Frontier, hasNumericStates } from './frontier.js';
 import type { ActionValue, StateModel } from './model.js';
+import { hasNumericStates } from './numeric-states.js';
 import type { WaitingState } from './packed-states.js';
+import { SpillFailure } from './queue/spill-file.js';
+import { StateQueue } from './queue/state-queue.js';
 import { StateTable } from './state-table.js';
-import { sliceMs, statesPerLook, type Watch, watchOver } from './watch.js';
+import { running, sliceMs, statesPerLook, type Watch, watchOver } from './watch.js';
 import { type Command, controlWords, type Reply, type Rest, type ShareData, words } from './worker-protocol.js';
 
 /** States taken at a time where they are numbers, and states between two reports of progress. */
@@ -24,14 +26,17 @@ export class Share {
   readonly #data: ShareData;
   readonly #table: StateTable;
   readonly #expander: Expander<unknown, ActionValue>;
-  readonly #frontier: Frontier<unknown>;
   readonly #numeric: boolean;
   readonly #watch: Watch;
   readonly #transfer: StateModel<unknown, ActionValue>['transfer'];
-  /** The states of this level and the next that this worker holds, by number. */
-  #current: number[] = [];
-  #next: number[] = [];
-  /** Of the chunk or the list under way. */
+  /** The states of this level and the next that this worker holds. */
+  #current: StateQueue<unknown, ActionValue>;
+  #next: StateQueue<unknown, ActionValue>;
+  /** The state that is being explored. It stays here while the table grows. */
+  #taken: WaitingState | undefined;
+  #depth = 0;
+  #diskFailure: string | undefined;
+  /** The position in the current chunk, if states are numbers. */
   #at = 0;
   #end = 0;
   #levelEnd = 0;
@@ -45,57 +50,68 @@ export class Share {
     this.#watch = watchOver(model, data.stepMsMax);
     this.#numeric = hasNumericStates(model, this.#watch);
     this.#table = new StateTable(data.memory, true);
-    this.#frontier = new Frontier(this.#table, this.#numeric);
+    this.#current = new StateQueue(model, this.#table, data);
+    this.#next = new StateQueue(model, this.#table, data);
     this.#expander = new Expander(model, this.#table, data.symmetry, (id, state) => {
-      if (this.#numeric) return;
-      this.#frontier.add(id, state);
-      this.#next.push(id);
+      if (!this.#numeric) this.#next.push(id, state);
     });
   }
 
   /** `untilMs`: the time on `performance.now()` at which the thread is needed elsewhere; the reply says so. */
   obey(command: Command, untilMs = Number.POSITIVE_INFINITY): Reply {
     switch (command.tag) {
+      case 'restore':
+        this.#current.restore(command.from, command.to);
+        this.#next.restore(command.to, this.#table.size);
+        return this.#rest('done', undefined);
       case 'begin':
+        this.#table.memory = command.memory;
         return this.#guarded(() => (this.#watch(() => this.#expander.begin()) ? 'done' : 'full'));
       case 'explore':
         this.#table.memory = command.memory;
         this.#levelEnd = command.to;
+        this.#depth = command.depth;
         if (command.level !== 'same') {
           this.#explored = 0;
-          if (command.level === 'next') this.#advance();
+          if (command.level === 'next') [this.#current, this.#next] = [this.#next, this.#current];
           [this.#at, this.#end] = [0, 0];
         }
         return this.#guarded(() => this.#level(untilMs));
       case 'goOn':
         return this.#guarded(() => this.#level(untilMs));
       case 'give':
-        return { tag: 'given', states: this.#give(command.count) };
+        return this.#give(command.count);
       case 'take':
-        for (const { id, state } of command.states) {
-          this.#frontier.add(id, this.#transfer === undefined ? state : this.#transfer.unpack(state));
-          (command.next ? this.#next : this.#current).push(id);
-        }
+        for (const { id, state } of command.states)
+          this.#current.push(id, this.#transfer === undefined ? state : this.#transfer.unpack(state));
         return this.#rest('done', undefined);
     }
   }
 
-  #advance(): void {
-    this.#current = this.#next;
-    this.#next = [];
+  /** Frees the queues. */
+  close(): void {
+    this.#current.close();
+    this.#next.close();
   }
 
-  /** Of the states of this level; the one under way stays. */
-  #give(count: number): readonly WaitingState[] {
-    const ids = this.#current.splice(Math.max(this.#at + 1, this.#current.length - count));
+  /** Hands over states of this level, or reports why they cannot be read. */
+  #give(count: number): Reply {
+    const states: WaitingState[] = [];
+    try {
+      while (states.length < count && this.#current.length > 0) {
+        const { id, state } = this.#current.shift();
+        states.push({ id, state: this.#transfer === undefined ? state : this.#transfer.pack(state) });
+      }
+    } catch (error) {
+      return this.#failed(error);
+    }
     this.#report();
-    const pack = this.#transfer?.pack ?? ((state: unknown) => state);
-    return ids.map((id) => ({ id, state: pack(this.#frontier.take(id)) }));
+    return { tag: 'given', states };
   }
 
   /** States of this level that this share holds and has not explored. */
   get #left(): number {
-    return this.#numeric ? 0 : this.#current.length - this.#at;
+    return this.#current.length + (this.#taken === undefined ? 0 : 1);
   }
 
   /** Explores until the level is done, or it must rest. */
@@ -112,8 +128,7 @@ export class Share {
       if (this.#numeric ? this.#at === this.#end && !this.#draw() : this.#left === 0) return this.#idle();
       if (Atomics.load(control, controlWords.stop) !== 0) return 'stopped';
       if (Atomics.load(control, controlWords.pause) !== 0) return 'paused';
-      const id = this.#numeric ? this.#at : (this.#current[this.#at] as number);
-      if (!this.#one(id)) {
+      if (!(this.#numeric ? this.#nextNumber() : this.#nextQueued())) {
         Atomics.store(control, controlWords.pause, 1);
         return 'full';
       }
@@ -135,13 +150,23 @@ export class Share {
     return 'done';
   }
 
-  #one(id: number): boolean {
-    if (!this.#table.isInner(id)) return true;
-    const state = this.#frontier.take(id);
+  #nextNumber(): boolean {
+    return !this.#table.isInner(this.#at) || this.#expand(this.#at, this.#table.numberOf(this.#at));
+  }
+
+  #nextQueued(): boolean {
+    this.#next.trim();
+    this.#taken ??= this.#current.shift();
+    if (!this.#expand(this.#taken.id, this.#taken.state)) return false;
+    this.#taken = undefined;
+    return true;
+  }
+
+  /** Returns false if the table must grow before the state can be finished. */
+  #expand(id: number, state: unknown): boolean {
+    running.depth = this.#depth;
     this.#place = this.#expander.expand(id, state, Math.max(this.#place, 0));
-    if (this.#place < 0) return true;
-    this.#frontier.add(id, state);
-    return false;
+    return this.#place < 0;
   }
 
   /** Takes the next states of the level where all share them. */
@@ -166,10 +191,17 @@ export class Share {
     try {
       return this.#rest(work(), undefined);
     } catch (error) {
-      if (!(error instanceof ModelFault)) throw error;
-      Atomics.store(this.#data.control, controlWords.stop, 1);
-      return this.#rest('stopped', { kind: error.kind, sentence: error.message, at: this.#expander.at });
+      return this.#failed(error);
     }
+  }
+
+  #failed(error: unknown): Reply {
+    if (!(error instanceof ModelFault || error instanceof SpillFailure)) throw error;
+    Atomics.store(this.#data.control, controlWords.stop, 1);
+    if (error instanceof ModelFault)
+      return this.#rest('stopped', { kind: error.kind, sentence: error.message, at: this.#expander.at });
+    this.#diskFailure = error.message;
+    return this.#rest('stopped', undefined);
   }
 
   #rest(why: Rest['why'], fault: Rest['fault']): Reply {
@@ -178,6 +210,9 @@ export class Share {
     const { judge, key } = this.#expander;
     const { totals, found } = judge;
     const [explored, held, left] = [this.#explored, this.#next.length, this.#left];
-    return { tag: 'rest', rest: { why, totals, exact: key.exact, explored, held, left, found, fault } };
+    return {
+      tag: 'rest',
+      rest: { why, totals, exact: key.exact, explored, held, left, found, fault, diskFailure: this.#diskFailure },
+    };
   }
 }

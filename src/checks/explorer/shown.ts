@@ -1,4 +1,5 @@
 /** How people see the states and actions of a model. What stands here decides nothing, not even where it throws. */
+import { isPlainObject } from '../../protocol/values/kind.js';
 import { showValue } from '../../refinement/values/index.js';
 import { errorWords } from './fault.js';
 import type { ActionValue, StateModel } from './model.js';
@@ -14,6 +15,16 @@ const shown = (show: () => string): string => {
 /** `state` as text of at most `budget` characters. */
 export const shownState = <S, A extends ActionValue>({ show }: StateModel<S, A>, state: S, budget: number): string =>
   shown(() => showValue(show === undefined ? state : show(state), budget));
+
+/** `state` with a line for each field. Strings are not quoted, because `show` may have formatted them. */
+export const shownFields = <S, A extends ActionValue>({ show }: StateModel<S, A>, state: S, budget: number): string[] =>
+  shown(() => {
+    const value = show === undefined ? state : show(state);
+    if (typeof value !== 'object' || value === null || !isPlainObject(value)) return showValue(value, budget);
+    return Object.entries(value)
+      .map(([name, field]) => `${name} = ${typeof field === 'string' ? field : showValue(field, budget)}`)
+      .join('\n');
+  }).split('\n');
 
 /** `action` with its fields. */
 export const shownAction = <S, A extends ActionValue>({ showAction }: StateModel<S, A>, action: A): string =>

@@ -1,7 +1,7 @@
 /** The graph of the states within the bounds: every step that changes the state, by its action instance. */
 
 import type { Graph } from './components.js';
-import { errorWords, ModelFault } from './fault.js';
+import { elsewhere, errorWords, ModelFault } from './fault.js';
 import { IntList } from './int-list.js';
 import type { ActionValue, Fairness, Property, StateModel } from './model.js';
 import { PartPool } from './part-pool.js';
@@ -9,7 +9,7 @@ import { shownAction, shownState } from './shown.js';
 import { StateKey } from './state-key.js';
 import type { StateTable } from './state-table.js';
 import type { Emission } from './steps.js';
-import { elsewhere, walking } from './walk.js';
+import { walking } from './walk.js';
 import { running } from './watch.js';
 
 /** The label of steps without fairness. */

@@ -1,7 +1,9 @@
 /** The key of a state in the table of states: 64 bits, exact for natural numbers, a fingerprint for anything else. */
+
 import { UnsupportedValue } from '../../refinement/values/index.js';
 import { errorWords, ModelFault } from './fault.js';
 import { Fingerprint } from './fingerprint.js';
+import { isWithin } from './judge.js';
 import type { ActionValue, StateModel } from './model.js';
 
 const guarded = <T>(what: string, compute: () => T): T => {
@@ -12,6 +14,9 @@ const guarded = <T>(what: string, compute: () => T): T => {
   }
 };
 
+/** Flipped in the key of a state beyond the bounds. No exact key has this bit. */
+const beyondBit = 0x8000_0000;
+
 /** Computes keys; `hi` and `lo` (unsigned) are those of the last state. */
 export class StateKey<S, A extends ActionValue> {
   hi = 0;
@@ -19,10 +24,15 @@ export class StateKey<S, A extends ActionValue> {
   readonly #fingerprint = new Fingerprint();
   readonly #key: ((state: S) => unknown) | undefined;
   readonly #canonical: ((state: S) => S) | undefined;
+  readonly #model: StateModel<S, A>;
+  /** Whether the model's key may ignore something that its bounds depend on. */
+  readonly #mayHideBounds: boolean;
   #exact: boolean | undefined;
 
   constructor(model: StateModel<S, A>, symmetry: boolean) {
     this.#key = model.key;
+    this.#model = model;
+    this.#mayHideBounds = model.key !== undefined && model.within !== undefined && model.keyBeyondBounds !== model.key;
     this.#canonical = symmetry ? model.canonical : undefined;
   }
 
@@ -33,10 +43,10 @@ export class StateKey<S, A extends ActionValue> {
 
   /** The key of the state that stands for `state`; throws `ModelFault` where it has none. */
   of(state: S): void {
-    this.#of(this.#representative(state), false);
+    this.#bounded(state, this.#representative(state));
   }
 
-  /** The key of `state` itself, from scratch. */
+  /** The key of `state` from scratch, as if it were within the bounds. */
   freshOf(state: S): void {
     this.#of(this.#representative(state), true);
   }
@@ -48,11 +58,11 @@ export class StateKey<S, A extends ActionValue> {
       this.#fingerprint.nearTo(state);
   }
 
-  /** Whether both are one state, whatever stands for them. */
+  /** Whether `b` is the same state as `a`, which is within the bounds. Symmetry is ignored. */
   isOne(a: S, b: S): boolean {
     this.#of(a, false);
     const { hi, lo } = this;
-    this.#of(b, false);
+    this.#bounded(b, b);
     return this.hi === hi && this.lo === lo;
   }
 
@@ -61,8 +71,15 @@ export class StateKey<S, A extends ActionValue> {
     return canonical === undefined ? state : guarded('computing its canonical form', () => canonical(state));
   }
 
-  #of(state: S, fresh: boolean): void {
-    const key = this.#key;
+  /** A state beyond the bounds is not explored. If it took the key of a state within them, that one would be lost. */
+  #bounded(state: S, representative: S): void {
+    const { keyBeyondBounds } = this.#model;
+    const isBeyond = this.#mayHideBounds && !isWithin(this.#model, state);
+    this.#of(representative, false, isBeyond ? keyBeyondBounds : this.#key);
+    if (isBeyond && keyBeyondBounds === undefined) this.hi = (this.hi ^ beyondBit) >>> 0;
+  }
+
+  #of(state: S, fresh: boolean, key = this.#key): void {
     const value: unknown = key === undefined ? state : guarded('its key', () => key(state));
     if (typeof value === 'number') this.#number(value);
     else this.#hash(value, fresh);

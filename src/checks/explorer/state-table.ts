@@ -3,6 +3,7 @@
  * the order of discovery. One thread uses it alone; several share it, each with a table of its own over the same memory
  * (lock-free insertion by compare-and-swap, as in Laarman, van de Pol and Weber, FMCAD 2010).
  */
+import { totalmem } from 'node:os';
 import { spread } from './fingerprint.js';
 
 /** In place of a parent: an initial state. */
@@ -35,6 +36,11 @@ export interface TableMemory {
   readonly next: Int32Array;
 }
 
+const bytesPerState = 24;
+
+/** Slots are addressed by signed 32-bit integers. */
+const capacityMax = 2 ** 30;
+
 /** Zeroed memory; throws `RangeError` where there is none. `capacity` is a power of two. */
 export const tableMemory = (capacity: number, shared: boolean): TableMemory => {
   const buffer = (bytes: number): ArrayBuffer | SharedArrayBuffer =>
@@ -51,6 +57,10 @@ export const tableMemory = (capacity: number, shared: boolean): TableMemory => {
 
 /** `memory` with twice its capacity: copies it, and builds the slots anew. */
 export const grown = (memory: TableMemory, shared: boolean): TableMemory => {
+  // The system grants more memory than it has, and kills the process when the pages are used.
+  const bytesMax = 0.75 * Math.min(totalmem(), process.constrainedMemory() || Number.POSITIVE_INFINITY);
+  if (3 * memory.capacity * bytesPerState > bytesMax || memory.capacity >= capacityMax)
+    throw new RangeError('the allocation of a larger state table would exhaust the memory');
   const larger = tableMemory(memory.capacity * 2, shared);
   larger.keys.set(memory.keys);
   larger.parents.set(memory.parents);

@@ -17,6 +17,7 @@ export interface Emission<S, A> {
 /** The initial states; throws `ModelFault`. */
 export const initialStatesOf = <S, A extends ActionValue>({ name, init }: StateModel<S, A>): readonly S[] => {
   running.from = undefined;
+  running.depth = -1;
   try {
     return [...init()];
   } catch (error) {

@@ -1,9 +1,12 @@
 /** Executes a path of the table again, from an initial state: the table holds only keys, and a trace needs states. */
+
 import { ModelFault } from './fault.js';
 import type { ActionValue, StateModel } from './model.js';
+import { Rebuilder } from './queue/rebuilder.js';
 import { StateKey } from './state-key.js';
 import type { StateTable } from './state-table.js';
 import { initialStatesOf, stepsOf } from './steps.js';
+import { running } from './watch.js';
 
 /** A state of a trace, and the action that led to it; none for the initial state. */
 export interface TraceStep<S, A> {
@@ -16,12 +19,14 @@ export class Retrace<S, A extends ActionValue> {
   readonly #model: StateModel<S, A>;
   readonly #table: StateTable;
   readonly #key: StateKey<S, A>;
+  readonly #rebuilder: Rebuilder<S, A>;
   readonly #successors: (state: S, emit: (action: A, next: S) => void) => void;
 
   constructor(model: StateModel<S, A>, table: StateTable, symmetry: boolean) {
     this.#model = model;
     this.#table = table;
     this.#key = new StateKey(model, symmetry);
+    this.#rebuilder = new Rebuilder(model, table, symmetry);
     this.#successors = stepsOf(model);
   }
 
@@ -37,7 +42,11 @@ export class Retrace<S, A extends ActionValue> {
   along(path: readonly number[]): readonly TraceStep<S, A>[] {
     const [first, ...rest] = path;
     const steps: TraceStep<S, A>[] = [this.#initial(first as number)];
-    for (const id of rest) steps.push(this.step((steps.at(-1) as TraceStep<S, A>).state, id));
+    running.depth = 0;
+    for (const id of rest) {
+      steps.push(this.step((steps.at(-1) as TraceStep<S, A>).state, id));
+      running.depth = steps.length - 1;
+    }
     return steps;
   }
 
@@ -55,16 +64,33 @@ export class Retrace<S, A extends ActionValue> {
   }
 
   /** A step from `state` to the state `id`, by an action that `isMeant`. */
-  step(state: S, id: number, isMeant: (action: A) => boolean = () => true): TraceStep<S, A> {
-    return this.first(state, (action, next) => this.#isAt(id, next) && isMeant(action));
+  step(state: S, id: number, isMeant: (action: A, from: S, next: S) => boolean = () => true): TraceStep<S, A> {
+    const fits =
+      (from: S) =>
+      (action: A, next: S): boolean =>
+        this.#isAt(id, next) && isMeant(action, from, next);
+    const direct = this.#find(state, fits(state));
+    if (direct !== undefined) return direct;
+    // A lasso can reach a key with other hidden parts than the search did, such as a counter that is now at its bound.
+    // The step then starts from the state that was explored.
+    this.#key.freshOf(state);
+    const source = this.#table.find(this.#key.hi, this.#key.lo);
+    const explored = source < 0 || this.#model.key === undefined ? state : this.#rebuilder.stateOf(source);
+    running.depth++;
+    return this.first(explored, fits(explored));
   }
 
-  /** The first step from `state` that `isMeant`. */
-  first(state: S, isMeant: (action: A, next: S) => boolean): TraceStep<S, A> {
+  #find(state: S, isMeant: (action: A, next: S) => boolean): TraceStep<S, A> | undefined {
     let found: TraceStep<S, A> | undefined;
     this.#successors(state, (action, next) => {
       if (found === undefined && isMeant(action, next)) found = { action, state: next };
     });
+    return found;
+  }
+
+  /** The first step from `state` that `isMeant`. */
+  first(state: S, isMeant: (action: A, next: S) => boolean): TraceStep<S, A> {
+    const found = this.#find(state, isMeant);
     if (found === undefined)
       throw new ModelFault(
         'not-deterministic',

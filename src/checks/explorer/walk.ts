@@ -1,12 +1,17 @@
 /** Makes all states of a table again, in the order of discovery: for liveness, and to go on from a checkpoint. */
-import { ModelFault } from './fault.js';
+
+import { elsewhere, ModelFault } from './fault.js';
+import { heapShare } from './heap.js';
 import type { ActionValue, StateModel } from './model.js';
+import { Rebuilder } from './queue/rebuilder.js';
+import { heapShares } from './queue/state-queue.js';
 import { StateKey } from './state-key.js';
 import { noParent, type StateTable } from './state-table.js';
 import { type Emission, initialStatesOf, listedStepsOf } from './steps.js';
+import { running } from './watch.js';
 
-/** What is wrong where a step does not do the same again. */
-export const elsewhere = 'the model is not deterministic: a step led to a different state when it was repeated';
+/** States that are found between two looks at the heap. */
+const heapLookPeriod = 256;
 
 /** The children of every state, in the order of their numbers. */
 class Children {
@@ -47,8 +52,8 @@ export interface Visitor<S, A> {
 
 /**
  * Makes every state of `table` again, and explores those below `end`. Executes every step that first reached a state,
- * and throws `ModelFault` where one leads elsewhere. Holds as many states as are found and not explored; rests after
- * each state.
+ * and throws `ModelFault` where one leads elsewhere. It yields after each state. When the heap fills, it drops
+ * waiting states, and computes them again when their turn comes.
  */
 export function* walking<S, A extends ActionValue>(
   model: StateModel<S, A>,
@@ -61,17 +66,24 @@ export function* walking<S, A extends ActionValue>(
   const stepsFrom = listedStepsOf(model);
   const children = new Children(table);
   const waiting = new Map<number, S>();
+  const rebuilder = new Rebuilder(model, table, symmetry);
+  const depths = new Int32Array(table.size);
+  let entered = 0;
+  let hasRoom = true;
   const enter = (id: number, state: S | undefined): void => {
     if (state !== undefined) key.of(state);
     if (state === undefined || !table.hasKey(id, key.hi, key.lo)) throw new ModelFault('not-deterministic', elsewhere);
     found?.(id, state);
-    if (id < end && !table.isCut(id)) waiting.set(id, state);
+    depths[id] = (depths[table.parentOf(id)] ?? -1) + 1;
+    if (++entered % heapLookPeriod === 0) hasRoom = waiting.size < heapLookPeriod || heapShare() < heapShares.drop;
+    if (hasRoom && id < end && !table.isCut(id)) waiting.set(id, state);
   };
   const initial = initialStatesOf(model);
   for (let id = 0; id < table.size && table.parentOf(id) === noParent; id++) enter(id, initial[table.viaOf(id)]);
   for (let id = 0; id < end; id++) {
-    const state = waiting.get(id);
-    if (state === undefined) continue;
+    if (!table.isInner(id)) continue;
+    const state = waiting.get(id) ?? rebuilder.stateOf(id);
+    running.depth = depths[id] as number;
     waiting.delete(id);
     const emissions = stepsFrom(state);
     for (const child of children.of(id)) enter(child, emissions[table.viaOf(child)]?.next);

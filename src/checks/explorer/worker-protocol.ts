@@ -26,6 +26,7 @@ export interface ShareData {
   /** Whether to go on after a violation. */
   readonly all: boolean;
   readonly stepMsMax?: number | undefined;
+  readonly queuedInHeapMax?: number | undefined;
   readonly memory: TableMemory;
   readonly control: Int32Array;
   /** `words.count` numbers a thread. */
@@ -40,7 +41,9 @@ export interface ThreadData extends ShareData {
 
 type CommandOf<S> =
   /** Enter the initial states. */
-  | { readonly tag: 'begin' }
+  | { readonly tag: 'begin'; readonly memory: TableMemory }
+  /** Queue the states of a checkpoint: those of this level from `from` up to `to`, and the later ones for the next. */
+  | { readonly tag: 'restore'; readonly from: number; readonly to: number }
   /**
    * Explore the states of a level, which end before `to`: where they are no numbers those that this share holds, which
    * are the `next` ones, those `given` to it, or what is left of the `same` level.
@@ -48,6 +51,7 @@ type CommandOf<S> =
   | {
       readonly tag: 'explore';
       readonly to: number;
+      readonly depth: number;
       readonly level: 'next' | 'given' | 'same';
       readonly memory: TableMemory;
     }
@@ -55,7 +59,7 @@ type CommandOf<S> =
   | { readonly tag: 'goOn' }
   /** Hand over up to `count` of the states left in this level. */
   | { readonly tag: 'give'; readonly count: number }
-  | { readonly tag: 'take'; readonly states: readonly S[]; readonly next: boolean };
+  | { readonly tag: 'take'; readonly states: readonly S[] };
 
 /** What a share is told. */
 export type Command = CommandOf<WaitingState>;
@@ -73,6 +77,7 @@ export interface Rest {
   readonly explored: number;
   readonly held: number;
   readonly left: number;
+  readonly diskFailure: string | undefined;
   readonly found: readonly FoundAt[];
   readonly fault: { readonly kind: FaultKind; readonly sentence: string; readonly at: number } | undefined;
 }

@@ -19,7 +19,7 @@ import {
   modelNamed,
   modelsCalled,
 } from '../systems/explorations.js';
-import { type ExploreFlags, optionsOf, stopWords } from './explore/flags.js';
+import { type ExploreFlags, optionsOf, stopWords, workersFlag } from './explore/flags.js';
 import { runInduction } from './explore/induction.js';
 import { runRandom } from './explore/random.js';
 import { plainTrace, tellTrace, tellViolations, writeTraces } from './explore/traces.js';
@@ -103,6 +103,7 @@ export const again = (model: string, request: ModelRequest, entry: ExplorationEn
     flags.network === undefined ? '' : `--network ${flags.network}`,
     property === '' ? '' : `--property ${JSON.stringify(property)}`,
     flags.plant === undefined ? '' : `--plant ${flags.plant}`,
+    flags.deadlock === false ? '--no-deadlock' : '',
     flags.symmetry === true ? '--symmetry' : '',
     (flags.workers ?? 1) === 1 ? '' : `--workers ${flags.workers}`,
   ]
@@ -131,6 +132,7 @@ const tell = (result: Exploration, replay: string): void => {
       ? 'state keys are exact: no state was missed'
       : `probability that a hash collision hid a state: at most ${chance.toExponential(1)}`,
   );
+  for (const warning of result.warnings ?? []) process.stderr.write(`ironkeel: warning: ${warning}\n`);
   tellViolations(result.found, replay);
   if (result.fault !== undefined) {
     process.stderr.write(`ironkeel: the model cannot be explored: ${result.fault.sentence}\n`);
@@ -145,7 +147,7 @@ const tell = (result: Exploration, replay: string): void => {
   if (result.found.length === 0 && result.complete) say(`0 violations; complete${cut === 0 ? '' : ' within bounds'}`);
   else if (result.found.length === 0 && result.open.length > 0)
     say(`0 violations; properties undecided within these bounds: ${result.open.length}`);
-  else if (result.stopped !== undefined) say(`incomplete: ${stopWords[result.stopped]}`);
+  else if (result.stopped !== undefined) say(`incomplete: ${result.diskFailure ?? stopWords[result.stopped]}`);
 };
 
 const exitCodeOf = ({ found, fault, complete, stopped }: Exploration): ExitCode => {
@@ -195,7 +197,10 @@ const runExplore = async (explorations: Explorations, name: string, flags: Explo
       throw new UsageError(`The model ${name} has no plant "${flags.plant}".`);
     throw new PlantNeeded(`explore/${await fullModelName(name)}/${flags.plant}`);
   }
-  const request = await requestOf(name, entry, flags);
+  const request: ModelRequest = {
+    ...(await requestOf(name, entry, flags)),
+    ...(flags.deadlock === false && { deadlock: false }),
+  };
   const { size, bound, operations, hosts } = request;
   if (flags.inductive === true) return runInduction(name, entry, size, bound, flags.json === true);
   const replay = again(name, request, entry, flags);
@@ -251,6 +256,16 @@ const isTlaFile = (name: string): boolean => /\.tla$/i.test(name);
 
 const appended = (item: string, earlier: readonly string[] = []): readonly string[] => [...earlier, item];
 
+const addTlcOptions = (command: Command): Command =>
+  command
+    .option('--no-deadlock', "do not report deadlocks, like TLC's -deadlock")
+    .addOption(
+      new Option('--dot <file>', 'write the graph of the explored states to this file, for Graphviz').conflicts([
+        'random',
+        'inductive',
+      ]),
+    );
+
 const addWeakeningOptions = (command: Command): Command =>
   command
     .option(
@@ -294,7 +309,7 @@ export const registerExplore = async (program: Command, argv: readonly string[] 
     .option('--library <dir>', 'for FILE.tla: a directory with other modules (repeatable)', appended)
     .option('--translate', 'for FILE.tla: translate its PlusCal algorithm, and ignore the translation in the file')
     .option('--plant <bug>', 'inject a known protocol bug, and use bounds large enough to find it')
-    .option('--workers <n>', 'worker threads', wholeFlag('--workers', 1, 64), 1)
+    .option('--workers <n>', 'worker threads, or auto for one per core', workersFlag, 1)
     .option('--symmetry', 'merge states that differ only in the names of interchangeable parts')
     .option(
       '--inductive',
@@ -332,6 +347,7 @@ export const registerExplore = async (program: Command, argv: readonly string[] 
       const { runTla } = await import('./explore/tla/run.js');
       return runTla(name, flags, command.getOptionValueSource('stepLimit') !== 'default');
     });
+  addTlcOptions(command);
   addWeakeningOptions(command);
   withJunit(command);
 };

@@ -132,6 +132,8 @@ export interface ModelRequest {
   readonly hosts: boolean;
   /** Only properties whose names contain this text are judged; all for an empty one. */
   readonly property: string;
+  /** False leaves out the model's `noDeadlock` property. */
+  readonly deadlock?: false;
   /** By default, the network that the model states. */
   readonly network?: NetworkName | undefined;
 }
@@ -140,13 +142,17 @@ export interface ModelRequest {
 export const modelNamed = async (name: string, request: string): Promise<StateModel<never, ActionValue>> => {
   const known = await explorationNamed(name);
   if (known === undefined) throw new Error(`no model ${name}`);
-  const { size, bound, operations, hosts: ofHosts, property, network } = JSON.parse(request) as ModelRequest;
+  const { size, bound, operations, hosts: ofHosts, property, network, deadlock } = JSON.parse(request) as ModelRequest;
+  const selected = (model: StateModel<never, ActionValue>): StateModel<never, ActionValue> => {
+    const properties = model.properties.filter(({ kind }) => kind !== 'noDeadlock');
+    return judging(deadlock === false ? { ...model, properties } : model, property);
+  };
   const semantics = networks.find((one) => one.name === network);
   if (semantics !== undefined) {
     const model = await known.under?.(semantics, size, bound, operations);
     if (model === undefined) throw new UsageError(`The model ${name} has a network of its own. Remove --network.`);
-    return judging(model, property);
+    return selected(model);
   }
   const hosted = ofHosts ? known.hosts?.make(size, bound) : undefined;
-  return judging(await (hosted ?? known.make(size, bound, operations)), property);
+  return selected(await (hosted ?? known.make(size, bound, operations)));
 };

@@ -159,6 +159,7 @@ const announce = ({ code, actions, probe }: Emitter, { name, span, args }: StepN
   const known = actions.findIndex((action) => action.span === span && action.name === name);
   const index = known >= 0 ? known : actions.push({ name, span }) - 1;
   const target = code.use(probe);
+  code.line(`${target}.disjunct = '${code.fresh('d')}'; ${target}.instance = (${target}.instance + 1) & 0x3fffffff;`);
   code.line(`${target}.index = ${index}; if (${target}.isTracing) ${target}.args = [${args.join(', ')}];`);
 };
 

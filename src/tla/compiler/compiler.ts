@@ -57,7 +57,7 @@ export class Compiler {
 
   constructor(analysis: Analysis, runtime: Runtime, variables: readonly Variable[], slotCount: number) {
     this.#variables = variables;
-    const probe = { index: 0, isTracing: false, args: [] };
+    const probe = { index: 0, disjunct: '', instance: 0, isTracing: false, args: [] };
     this.shared = {
       analysis,
       runtime,

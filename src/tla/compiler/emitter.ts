@@ -66,6 +66,9 @@ export interface StepName {
 /** The generated code reports here which action it is trying. */
 export interface ActionProbe {
   index: number;
+  /** The disjunct, which may share its name with others, and a count that rises with each instance of a disjunct. */
+  disjunct: string;
+  instance: number;
   isTracing: boolean;
   args: readonly (Value | (() => Value))[];
 }

@@ -46,18 +46,32 @@ export const componentsOf = (emitter: Emitter, term: Term, state: StateName): Te
   return inner.kind === 'tuple' ? inner.args.flatMap((arg) => componentsOf(emitter, arg, state)) : [term];
 };
 
-/** Writes the test `UNCHANGED term`. If `mayBeOpen`, a variable that is not assigned counts as changed. */
+/**
+ * Writes the test `UNCHANGED term`. If `mayBeOpen`, a variable without a value is an error only if nothing else changes.
+ * Counting it as changed would keep a fair action enabled forever, and every property would hold for lack of behaviors.
+ */
 export const testUnchanged = (emitter: Emitter, term: Term, place: Place, mayBeOpen: boolean): string => {
   const { code } = emitter;
   const { next } = place.frame;
   const [result, label] = [code.fresh('v'), code.fresh('b')];
   code.nest(`let ${result} = false; ${label}: {`, () => {
+    const failures: string[] = [];
     for (const component of componentsOf(emitter, term, next)) {
+      const writeComparison = (): void => {
+        const [before, after] = [emitter.value(component, place), emitter.value(component, primedPlace(place))];
+        code.line(`if (!${code.call(component.span, isSame, before, after)}) break ${label};`);
+      };
       const variable = mayBeOpen ? variableOf(emitter, component, next) : undefined;
-      if (variable !== undefined) code.line(`if (${next.name}[${variable.slot}] === undefined) break ${label};`);
-      const [before, after] = [emitter.value(component, place), emitter.value(component, primedPlace(place))];
-      code.line(`if (!${code.call(component.span, isSame, before, after)}) break ${label};`);
+      if (variable === undefined) {
+        writeComparison();
+        continue;
+      }
+      const cell = `${next.name}[${variable.slot}]`;
+      const sentence = `the action gives ${variable.name} no value, but its subscript depends on it; add UNCHANGED ${variable.name} to the action, or remove ${variable.name} from the subscript`;
+      code.nest(`if (${cell} !== undefined) {`, writeComparison);
+      failures.push(`if (${cell} === undefined) ${code.at(term.span, `${code.use(fail)}(${code.use(sentence)})`)};`);
     }
+    for (const line of failures) code.line(line);
     code.line(`${result} = true;`);
   });
   return result;

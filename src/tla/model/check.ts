@@ -166,8 +166,15 @@ export class PreparedSpec {
 
 /** Checks every state of the spec in the file `path`. Throws a `TlaError` for a mistake in the text. */
 export const checkSpec = async (path: string, options: PrepareOptions & SearchOptions = {}): Promise<SpecResult> => {
-  const { config, configText, libraries, translate, weakenings, print, property, ...search } = options;
-  return new PreparedSpec(path, { config, configText, libraries, translate, weakenings, print, property }).explore(
-    search,
-  );
+  const { config, configText, libraries, translate, weakenings, print, property, deadlock, ...search } = options;
+  return new PreparedSpec(path, {
+    config,
+    configText,
+    libraries,
+    translate,
+    weakenings,
+    print,
+    property,
+    deadlock,
+  }).explore(search);
 };

@@ -1,12 +1,14 @@
 /** The fingerprints that tell states apart, as SYMMETRY and VIEW define them. */
+
 import type { State } from '../compiler/emitter.js';
 import { levels } from '../modules/facts.js';
 import { hashA, hashB, mixA, mixB } from '../values/hash.js';
 import type { Value } from '../values/value.js';
 import { type Failures, marks } from './failures.js';
+import { Orbits } from './orbits.js';
 import { PermutedHashes } from './permuted-hashes.js';
 import { type Spec, termNamed } from './spec.js';
-import { leastPermuted, symmetryGroup } from './symmetry.js';
+import { symmetryGroup } from './symmetry.js';
 import { constantAs } from './temporal.js';
 
 const words = new Int32Array(2);
@@ -24,8 +26,14 @@ const fingerprintOf = (values: readonly Value[]): Int32Array => {
   return words;
 };
 
-/** The result of the returned function is valid until the next call. Throws a `TlaError`. */
-export const keyOf = (spec: Spec, failures: Failures): ((state: State) => Int32Array) => {
+/** Its result is valid until the next call. */
+type Key = (state: State) => Int32Array;
+
+/**
+ * The keys of states within the constraints and outside them. As in TLC, the VIEW applies only within them, so the
+ * invariants are checked on every state outside. Throws a `TlaError`.
+ */
+export const keysOf = (spec: Spec, failures: Failures): { readonly key: Key; readonly keyBeyondBounds: Key } => {
   const {
     SYMMETRY: [symmetry],
     VIEW: [viewName],
@@ -33,22 +41,24 @@ export const keyOf = (spec: Spec, failures: Failures): ((state: State) => Int32A
   const group =
     symmetry === undefined ? [] : constantAs(spec, termNamed(spec, symmetry, levels.constant), symmetryGroup);
   if (viewName === undefined) {
-    if (group.length <= 1) return fingerprintOf;
+    if (group.length <= 1) return { key: fingerprintOf, keyBeyondBounds: fingerprintOf };
     const hashes = new PermutedHashes(group);
-    return (state) => {
+    const key: Key = (state) => {
       hashes.fingerprint(state, words);
       return words;
     };
+    return { key, keyBeyondBounds: key };
   }
   const view = spec.compiler.value(termNamed(spec, viewName, levels.state), [], true);
-  const { length } = spec.modules.variables;
-  return (state) => {
+  const orbits = group.length <= 1 ? undefined : new Orbits(group);
+  const key: Key = (state) => {
     try {
       // TLC takes the view of the least permuted state, and the number of states depends on that choice.
-      return fingerprintOf([view(leastPermuted(group, state)), ...state.slice(length)]);
+      return fingerprintOf([view(orbits?.least(state) ?? state)]);
     } catch (error) {
       failures.add(state, error);
       return fingerprintOf([...state, marks.failed]);
     }
   };
+  return { key, keyBeyondBounds: (state) => fingerprintOf([...state, false]) };
 };

@@ -1,4 +1,5 @@
 /** A spec as a model for the model checker. */
+
 import { noDeadlock, type SuccessorModel } from '../../checks/explorer/model.js';
 import type { State } from '../compiler/emitter.js';
 import { levels } from '../modules/facts.js';
@@ -9,9 +10,10 @@ import { show } from '../values/show.js';
 import type { Value } from '../values/value.js';
 import type { Behavior } from './behavior.js';
 import { Failures } from './failures.js';
-import { keyOf } from './key.js';
+import { keysOf } from './key.js';
 import { Properties } from './properties.js';
 import { type Spec, termNamed } from './spec.js';
+import { StateCodec } from './state-codec.js';
 import { Steps } from './steps.js';
 
 export interface CompiledModel {
@@ -67,7 +69,9 @@ export const compileModel = (spec: Spec, behavior: Behavior, filter = ''): Compi
     temporal,
     within: boundsOf(spec, failures),
     checksBeyondBounds: true,
-    key: keyOf(spec, failures),
+    ...keysOf(spec, failures),
+    codec: new StateCodec(),
+    groupsOf: () => [compiler.shared.probe.disjunct, compiler.shared.probe.instance],
     transfer: {
       pack: (state) => state.map(pack),
       unpack: (packed) => (packed as Packed[]).map((value) => settled(unpack(value, modules.atoms))),

@@ -2,6 +2,7 @@
  * The hashes that a value would have under every permutation of a group, computed without building the permuted values.
  * The same parts recur in many states, so their hashes are cached.
  */
+import { heapBytesMax } from '../../checks/explorer/heap.js';
 import { asFunction } from '../values/expect.js';
 import { hashA, hashB, keyAt, mixA, mixB } from '../values/hash.js';
 import { Atom, itemsOf, SetValue, type Value } from '../values/value.js';
@@ -9,7 +10,7 @@ import { Atom, itemsOf, SetValue, type Value } from '../values/value.js';
 export type Permutation = ReadonlyMap<Value, Value>;
 
 /** The cache is emptied when it holds this many 32-bit words, counting each entry's overhead. */
-const cachedWordsMax = 2 ** 24;
+const cachedWordsMax = Math.min(2 ** 24, heapBytesMax() / 64);
 const entryWords = 64;
 
 export class PermutedHashes {
@@ -21,22 +22,28 @@ export class PermutedHashes {
     this.#group = group;
   }
 
-  /** Writes into `result` a fingerprint of the list that no permutation changes: the sum over the whole group. */
+  /** Writes into `result` a fingerprint of the list that no permutation changes: the sum over its distinct images. */
   fingerprint(values: readonly Value[], result: Int32Array): void {
     const sums = this.#zeros();
     for (const value of values) {
       const words = this.#of(value);
-      for (let i = 0; i < sums.length; i++)
-        sums[i] = (Math.imul(sums[i] as number, 0x9e3779b1) + (words[i] as number)) | 0;
+      // Without mixing after each value the hash would be a polynomial, in which certain changes cancel in both lanes.
+      for (let i = 0; i < sums.length; i += 2) {
+        sums[i] = mixA((Math.imul(sums[i] as number, 0x9e3779b1) + (words[i] as number)) | 0);
+        sums[i + 1] = mixB((Math.imul(sums[i + 1] as number, 0x27d4eb2f) + (words[i + 1] as number)) | 0);
+      }
     }
     let a = 0;
     let b = 0;
+    let repeats = 0;
     for (let i = 0; i < sums.length; i += 2) {
-      a = (a + mixA(sums[i] as number)) | 0;
-      b = (b + mixB(sums[i + 1] as number)) | 0;
+      a += sums[i] as number;
+      b += sums[i + 1] as number;
+      if (sums[i] === sums[0] && sums[i + 1] === sums[1]) repeats++;
     }
-    result[0] = a;
-    result[1] = b;
+    // Every image occurs equally often. An even factor would clear the low bits of a symmetric state's fingerprint.
+    result[0] = a / repeats;
+    result[1] = b / repeats;
   }
 
   #zeros(): number[] {

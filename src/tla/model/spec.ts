@@ -18,6 +18,8 @@ export interface SpecOptions {
   readonly config?: string | undefined;
   /** The text of the configuration, instead of a file. */
   readonly configText?: string | undefined;
+  /** False turns the deadlock check off, whatever the configuration says. */
+  readonly deadlock?: boolean | undefined;
   /** Directories in which to look for other modules. */
   readonly libraries?: readonly string[] | undefined;
   /** Translates each PlusCal algorithm, even if its file holds a translation. */
@@ -75,7 +77,7 @@ const link = (source: Source, options: SpecOptions, given: GivenConstants): Spec
   const compiler = new Compiler(analysis, runtime, variables, variables.length + substitutedVariables.length);
   return {
     name: files.root.name.text,
-    config,
+    config: options.deadlock === false ? { ...config, checksDeadlock: false } : config,
     modules,
     analysis,
     compiler,

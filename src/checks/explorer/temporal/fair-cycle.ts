@@ -19,8 +19,9 @@ export interface Demands {
   readonly strong: readonly { readonly enabled: EdgeTest; readonly taken: EdgeTest }[];
 }
 
-/** Nodes of the product. The cycle starts after the last node of the prefix, and ends in that node. */
+/** A node of the product, and the edges that follow. The cycle starts and ends where the prefix ends. */
 export interface Lasso {
+  readonly start: number;
   readonly prefix: readonly number[];
   readonly cycle: readonly number[];
 }
@@ -49,8 +50,11 @@ export class FairCycles {
     if (this.#best === undefined) return undefined;
     const { entry, nodes } = this.#best;
     const prefix: number[] = [];
-    for (let node = entry; node !== noParent; node = this.#product.parents[node] as number) prefix.push(node);
-    return { prefix: prefix.reverse(), cycle: this.#cycle(entry, this.#edgesWithin(nodes)) };
+    const { parents, starts, targets } = this.#product;
+    let start = entry;
+    for (; parents[start] !== noParent; start = parents[start] as number)
+      prefix.push(targets.indexOf(start, starts[parents[start] as number]));
+    return { start, prefix: prefix.reverse(), cycle: this.#cycle(entry, this.#edgesWithin(nodes)) };
   }
 
   #edgesWithin(nodes: readonly number[]): number[] {
@@ -89,7 +93,7 @@ export class FairCycles {
     for (const test of [...recurring, ...strong.filter(({ enabled }) => edges.some(enabled)).map(({ taken }) => taken)])
       if (!cycle.some(test)) extend(test);
     if (cycle.length === 0 || end() !== entry) extend((edge) => targetOf(edge) === entry);
-    return cycle.map(targetOf);
+    return cycle;
   }
 
   /** The edges of a shortest path within the marked component that ends with an edge that passes `test`. */

@@ -45,6 +45,14 @@ export const atomsOf = <S>(formula: Formula<S>): Atom<S>[] => {
   return 'operand' in formula ? atomsOf(formula.operand) : formula.operands.flatMap(atomsOf);
 };
 
+/** Whether the formula speaks of more than one step. */
+export const isTemporal = <S>(formula: Formula<S>): boolean => {
+  if ('holds' in formula) return false;
+  return 'operands' in formula
+    ? formula.operands.some(isTemporal)
+    : formula.kind !== 'not' || isTemporal(formula.operand);
+};
+
 /** Formulas whose conjunction is `formula`. They are checked one by one, which keeps each automaton small. */
 export const conjunctsOf = <S>(formula: Formula<S>): Formula<S>[] => {
   if (formula.kind === 'and') return formula.operands.flatMap(conjunctsOf);

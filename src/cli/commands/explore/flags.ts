@@ -1,6 +1,8 @@
 /** The flags of `ironkeel explore`, and the search options that they mean for any model. */
+import { availableParallelism } from 'node:os';
 import type { Exploration, ExploreOptions, Progress } from '../../../checks/explorer/exploration.js';
 import type { NetworkName } from '../../../protocol/network.js';
+import { UsageError } from '../../../system/tools/outcome.js';
 import { onInterrupt } from '../../output/interrupt.js';
 import type { ProgressLine } from '../../output/progress.js';
 
@@ -32,8 +34,19 @@ export interface ExploreFlags {
   readonly weaken?: string | undefined;
   readonly assumption?: readonly string[] | undefined;
   readonly inFlight?: number | undefined;
+  readonly deadlock?: boolean | undefined;
+  readonly dot?: string | undefined;
   readonly json: boolean | undefined;
 }
+
+const workersMax = 64;
+
+/** Parses `--workers`. */
+export const workersFlag = (text: string): number => {
+  if (text === 'auto') return Math.min(availableParallelism(), workersMax);
+  if (/^\d+$/.test(text) && Number(text) >= 1 && Number(text) <= workersMax) return Number(text);
+  throw new UsageError(`--workers takes a whole number from 1 to ${workersMax}, or auto, not "${text}".`);
+};
 
 const progressText = ({ generated, distinct, queue, depth, seconds }: Progress): string =>
   `${distinct} states, ${queue} in the queue, depth ${depth}, ${Math.round(generated / seconds)} states/s generated`;
@@ -61,6 +74,7 @@ export const optionsOf = (flags: ExploreFlags, line?: ProgressLine): ExploreOpti
     ...(flags.maxStates === undefined ? {} : { statesMax: flags.maxStates }),
     ...(flags.timeLimit === undefined ? {} : { timeLimitMs: flags.timeLimit * 1_000 }),
     ...(flags.checkpoint === undefined ? {} : { checkpoint: flags.checkpoint }),
+    ...(flags.dot === undefined ? {} : { dot: flags.dot }),
     ...(flags.resume === undefined ? {} : { resume: flags.resume }),
   };
 };

@@ -50,6 +50,7 @@ const replayOf = (
     weaken,
     assumption = [],
     inFlight,
+    deadlock,
     property,
     random,
     seed = 1,
@@ -64,6 +65,7 @@ const replayOf = (
     weaken === undefined ? [] : ['--weaken', weaken],
     assumption.flatMap((name) => ['--assumption', name]),
     inFlight === undefined ? [] : ['--in-flight', `${inFlight}`],
+    deadlock === false ? ['--no-deadlock'] : [],
     property === undefined ? [] : ['--property', property],
     random === undefined ? [] : ['--random', `${random}`, '--seed', `${seed}`, '--steps', `${steps}`],
   ]
@@ -73,9 +75,9 @@ const replayOf = (
 
 /** Assumptions and initial states are computed in one piece, so V8 itself must watch for Ctrl-C and the time limit. */
 const prepare = ({ path, flags, weakenings }: Request): PreparedSpec | 'time' | 'interrupted' => {
-  const { config, library: libraries, translate, property, timeLimit } = flags;
+  const { config, library: libraries, translate, property, deadlock, timeLimit } = flags;
   const work = (): PreparedSpec =>
-    new PreparedSpec(path, { config, libraries, translate, weakenings, property, print: say });
+    new PreparedSpec(path, { config, libraries, translate, weakenings, property, deadlock, print: say });
   const limit = timeLimit === undefined ? {} : { timeout: Math.min(timeLimit * 1_000, 2 ** 31 - 1) };
   try {
     return runInNewContext('work()', { work }, { breakOnSigint: true, displayErrors: false, ...limit }) as PreparedSpec;
@@ -96,6 +98,7 @@ const search = async (prepared: PreparedSpec, { flags, stepMsMax, endMs, replay 
   const { found, fault, actions, ...counts } = result;
   const { complete, stopped, cut, generated, model } = counts;
   printCounts(result);
+  for (const warning of result.warnings ?? []) complain(`warning: ${warning}`);
   printViolations(found, replay);
   if (traces !== undefined) writeItfFiles(model, found, traces);
   if (fault !== undefined) complain(`the spec cannot be explored: ${fault}`);
@@ -105,7 +108,7 @@ const search = async (prepared: PreparedSpec, { flags, stepMsMax, endMs, replay 
         ? `${model}: the assumptions hold; the configuration names no behavior`
         : `0 violations; complete${cut === 0 ? '' : ' within the constraints'}`,
     );
-  else if (found.length === 0 && stopped !== undefined) say(`incomplete: ${stopWords[stopped]}`);
+  else if (found.length === 0 && stopped !== undefined) say(`incomplete: ${result.diskFailure ?? stopWords[stopped]}`);
   const unfinished = stopped === 'interrupted' ? exitCodes.interrupted : exitCodes.inconclusive;
   const symmetry = prepared.spec.config.sections.SYMMETRY.length > 0;
   const fields = {

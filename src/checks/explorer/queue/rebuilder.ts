@@ -1,0 +1,82 @@
+/** Computes a state again from the table, which records the step that first reached it. */
+import { elsewhere, ModelFault } from '../fault.js';
+import type { ActionValue, StateModel } from '../model.js';
+import { StateKey } from '../state-key.js';
+import { noParent, type StateTable } from '../state-table.js';
+import { type Emission, initialStatesOf, listedStepsOf } from '../steps.js';
+import { running } from '../watch.js';
+
+/** States in each of the cache's two generations. */
+const cachedStatesMax = 2_048;
+
+/** The successors of a state at `depth`. */
+interface Successors<S> {
+  readonly states: readonly S[];
+  readonly depth: number;
+}
+
+/** Neighbors in a breadth-first queue share most of their ancestors, so recent successors are cached. */
+export class Rebuilder<S, A extends ActionValue> {
+  readonly #model: StateModel<S, A>;
+  readonly #table: StateTable;
+  readonly #key: StateKey<S, A>;
+  readonly #stepsFrom: (state: S) => readonly Emission<S, A>[];
+  #initial: Successors<S> | undefined;
+  #recent = new Map<number, Successors<S>>();
+  #older = new Map<number, Successors<S>>();
+  #recentStates = 0;
+
+  constructor(model: StateModel<S, A>, table: StateTable, symmetry: boolean) {
+    this.#model = model;
+    this.#table = table;
+    this.#key = new StateKey(model, symmetry);
+    this.#stepsFrom = listedStepsOf(model);
+  }
+
+  /** The state numbered `id`. Throws a `ModelFault` if the recorded steps lead elsewhere. */
+  stateOf(id: number): S {
+    const path: number[] = [];
+    let known: Successors<S> | undefined;
+    for (let at = id; known === undefined; known = this.#cached(at)) {
+      path.push(at);
+      at = this.#table.parentOf(at);
+    }
+    for (const ancestor of path.slice(1).reverse()) {
+      const depth: number = known.depth + 1;
+      running.depth = depth;
+      known = { states: this.#stepsFrom(this.#among(known, ancestor)).map(({ next }) => next), depth };
+      this.#remember(ancestor, known);
+    }
+    const state = this.#among(known, id);
+    running.depth = known.depth;
+    this.#key.of(state);
+    if (!this.#table.hasKey(id, this.#key.hi, this.#key.lo)) throw new ModelFault('not-deterministic', elsewhere);
+    return state;
+  }
+
+  #among({ states }: Successors<S>, id: number): S {
+    const state = states[this.#table.viaOf(id)];
+    if (state === undefined) throw new ModelFault('not-deterministic', elsewhere);
+    return state;
+  }
+
+  #cached(id: number): Successors<S> | undefined {
+    if (id === noParent) {
+      this.#initial ??= { states: initialStatesOf(this.#model), depth: -1 };
+      return this.#initial;
+    }
+    const older = this.#recent.has(id) ? undefined : this.#older.get(id);
+    if (older !== undefined) this.#remember(id, older);
+    return this.#recent.get(id);
+  }
+
+  #remember(id: number, successors: Successors<S>): void {
+    if (this.#recentStates >= cachedStatesMax) {
+      this.#older = this.#recent;
+      this.#recent = new Map();
+      this.#recentStates = 0;
+    }
+    this.#recent.set(id, successors);
+    this.#recentStates += successors.states.length;
+  }
+}

@@ -1,0 +1,123 @@
+/**
+ * The states that wait to be explored, first in, first out. When the heap fills, new blocks of states leave it. They go
+ * to disk if the model has a codec. Otherwise they are dropped and computed again, because a generic copy would lose
+ * classes and object identities on which the model's steps may depend.
+ */
+import { errorWords, ModelFault } from '../fault.js';
+import { heapShare } from '../heap.js';
+import type { ActionValue, StateModel } from '../model.js';
+import type { StateTable } from '../state-table.js';
+import { Rebuilder } from './rebuilder.js';
+import { type Extent, SpillFile } from './spill-file.js';
+
+const blockStates = 256;
+
+/** States leave the heap above these shares of it. Reading a state back is cheaper than computing it again. */
+export const heapShares = { spill: 0.25, drop: 0.45 } as const;
+
+/** Without `states` and `extent`, the states must be computed again. */
+interface Block<S> {
+  readonly ids: ArrayLike<number>;
+  readonly states?: readonly S[];
+  readonly extent?: Extent;
+}
+
+/** The options of a search that concern its queue. */
+export interface QueueOptions {
+  readonly symmetry?: boolean;
+  readonly queuedInHeapMax?: number | undefined;
+}
+
+const byCodec = <T>(convert: () => T): T => {
+  try {
+    return convert();
+  } catch (error) {
+    throw new ModelFault('threw', `the model's codec threw ${errorWords(error)}`);
+  }
+};
+
+/** `trim` and `shift` throw a `SpillFailure` or a `ModelFault`. Call them only between the model's steps. */
+export class StateQueue<S, A extends ActionValue> {
+  length = 0;
+  readonly #codec: StateModel<S, A>['codec'];
+  readonly #table: StateTable;
+  readonly #rebuilder: Rebuilder<S, A>;
+  readonly #inHeapMax: number;
+  readonly #file = new SpillFile();
+  /** The block that is being read, and the position in it. */
+  #head: Block<S> = { ids: [] };
+  #at = 0;
+  readonly #blocks: Block<S>[] = [];
+  /** The number of states that `#blocks` hold in the heap. */
+  #inHeap = 0;
+  #tail: { readonly ids: number[]; readonly states: S[] } = { ids: [], states: [] };
+
+  constructor(model: StateModel<S, A>, table: StateTable, { symmetry = false, queuedInHeapMax }: QueueOptions) {
+    this.#codec = model.codec;
+    this.#table = table;
+    this.#rebuilder = new Rebuilder(model, table, symmetry);
+    this.#inHeapMax = queuedInHeapMax ?? Number.POSITIVE_INFINITY;
+  }
+
+  push(id: number, state: S): void {
+    this.#tail.ids.push(id);
+    this.#tail.states.push(state);
+    this.length++;
+  }
+
+  /** Fills an empty queue with the table's states from `from` up to `to` that are within the bounds. */
+  restore(from: number, to: number): void {
+    const ids = new Int32Array(to - from);
+    for (let id = from; id < to; id++) if (this.#table.isInner(id)) ids[this.length++] = id;
+    if (this.length > 0) this.#blocks.push({ ids: ids.subarray(0, this.length) });
+  }
+
+  /** Moves the newest states out of the heap, if there are enough of them and the heap is filling. */
+  trim(): void {
+    const { states } = this.#tail;
+    if (states.length < blockStates && states.length <= this.#inHeapMax) return;
+    const ids = Int32Array.from(this.#takeTail().ids);
+    const codec = this.#codec;
+    const shareMax = codec === undefined ? heapShares.drop : heapShares.spill;
+    if (this.#inHeap + ids.length <= this.#inHeapMax && heapShare() < shareMax) {
+      this.#inHeap += ids.length;
+      this.#blocks.push({ ids, states });
+    } else if (codec === undefined) this.#blocks.push({ ids });
+    else this.#blocks.push({ ids, extent: this.#file.write(byCodec(() => codec.encode(states))) });
+  }
+
+  /** Removes the oldest state. The queue must not be empty. */
+  shift(): { readonly id: number; readonly state: S } {
+    if (this.#at === this.#head.ids.length) {
+      this.#head = this.#nextBlock();
+      this.#at = 0;
+    }
+    const { ids, states } = this.#head;
+    const at = this.#at++;
+    const id = ids[at] as number;
+    this.length--;
+    return { id, state: states === undefined ? this.#rebuilder.stateOf(id) : (states[at] as S) };
+  }
+
+  /** Frees memory and disk space. The queue cannot be used afterwards. */
+  close(): void {
+    this.#blocks.length = 0;
+    this.#file.close();
+  }
+
+  #takeTail(): Block<S> {
+    const tail = this.#tail;
+    this.#tail = { ids: [], states: [] };
+    return tail;
+  }
+
+  #nextBlock(): Block<S> {
+    const block = this.#blocks.shift();
+    if (block === undefined) return this.#takeTail();
+    this.#inHeap -= block.states?.length ?? 0;
+    const codec = this.#codec;
+    if (block.extent === undefined || codec === undefined) return block;
+    const bytes = this.#file.take(block.extent);
+    return { ids: block.ids, states: byCodec(() => codec.decode(bytes)) };
+  }
+}
