@@ -4,7 +4,7 @@ import { expect, it } from 'vitest';
 import { type ActionModel, always, explore, type Formula } from '../../src/checks/explorer/index.js';
 import { Random } from '../../src/checks/simulator/random.js';
 import { checkSpec } from '../../src/tla/model/check.js';
-import { sized } from '../campaign-size.ts test/contract/refinement.js';
+import { sized } from '../campaign-size.js';
 import {
   initialOf,
   instancesOf,
