@@ -19,6 +19,7 @@ import { chunkAt, chunkableBytesMax } from './large-messages/chunk.js';
 import type { Sent } from './large-messages/flight.js';
 import type { Lane, PacingLimits } from './large-messages/lane.js';
 import { Outgoing } from './large-messages/outgoing.js';
+import { orderedBytesMax, SendOrder } from './large-messages/send-order.js';
 import { type TransportSizes, transportSizes } from './sizes.js';
 import type { TransportTime } from './transport-time.js';
 
@@ -51,8 +52,8 @@ interface Outbox {
 }
 
 /**
- * Collects messages until `flush`, then writes each small one once, into datagrams of its destination. Large ones leave
- * after all small ones, as fast as they are acknowledged.
+ * Collects messages until `flush`, then bundles the small ones and chunks the large ones. They leave in order, within the
+ * limits of `SendOrder`.
  */
 export class Sender {
   readonly #parts: SenderParts;
@@ -64,6 +65,8 @@ export class Sender {
   #waiting: Outbox[] = [];
   readonly #large: (readonly [target: EndPoint, message: Uint8Array])[] = [];
   readonly #outgoing: Outgoing;
+  readonly #order: SendOrder;
+  readonly #orderMsMax: number;
 
   constructor(parts: SenderParts) {
     const { datagramBytesMax, messageIdBase, messageBytesMax, pacing } = parts;
@@ -82,6 +85,11 @@ export class Sender {
     this.#head = frameHeadOf(this.#clusterId);
     this.#bodyBytesMax = datagramBytesMax - frameHeaderBytes;
     this.#outgoing = new Outgoing({ ...parts, limits: pacing, emit: this.#emitChunk });
+    this.#orderMsMax = pacing.orderMsMax ?? 0;
+    this.#order = new SendOrder(parts.time, (target, messages, untilMs) => {
+      this.#flush(this.#outboxTo(target), messages, untilMs);
+      this.#flushUnordered();
+    });
   }
 
   /** Bytes of the longest message that leaves in one datagram. */
@@ -91,7 +99,7 @@ export class Sender {
 
   /** Bytes of large messages held until they have arrived, bookkeeping included. */
   get heldBytes(): number {
-    return this.#outgoing.heldBytes;
+    return this.#outgoing.heldBytes + this.#order.heldBytes;
   }
 
   /** Bytes in flight to a destination, and how many may be. */
@@ -120,19 +128,20 @@ export class Sender {
   /** Emits all that was collected. */
   flush(): void {
     for (const outbox of this.#waiting) {
-      this.#flush(outbox, outbox.messages ?? []);
+      const { messages = [] } = outbox;
+      this.#parts.counters.messagesSent += messages.length;
+      this.#flush(outbox, messages);
       outbox.messages = undefined;
     }
     this.#waiting = [];
-    if (this.#large.length > 0)
-      for (const [target, message] of this.#large.splice(0))
-        this.#outgoing.send(target, message, this.#bodyBytesMax + frameHeaderBytes);
+    if (this.#large.length > 0) this.#flushUnordered();
     if (this.#outboxes.size > (this.#parts.sizes ?? transportSizes).outboxesMax) this.#outboxes.clear();
   }
 
   /** Takes an ack that came from `source`; may send chunks. */
   acknowledge(source: EndPoint, ack: Ack): void {
     this.#outgoing.acknowledge(source, ack);
+    this.#order.advance(source);
   }
 
   /** Sends an ack at once. */
@@ -155,6 +164,7 @@ export class Sender {
   abandon(): void {
     for (const outbox of this.#waiting) outbox.messages = undefined;
     this.#waiting = [];
+    this.#order.abandon();
     this.#outgoing.abandon();
   }
 
@@ -166,7 +176,9 @@ export class Sender {
     return outbox;
   }
 
-  #flush(outbox: Outbox, messages: readonly Uint8Array[]): void {
+  /** `untilMs` is set for messages that have waited already, so that their delays do not add up. */
+  #flush(outbox: Outbox, messages: readonly Uint8Array[], untilMs?: number): void {
+    if (this.#holds(outbox, messages, 0, untilMs)) return;
     const { bundleMessagesMax } = this.#parts;
     let from = 0;
     let bodyBytes = 0;
@@ -180,14 +192,27 @@ export class Sender {
         bodyBytes = 0;
       }
       if (cost > this.#bodyBytesMax) {
-        this.#emitChunks(outbox, message);
+        this.#emitChunks(outbox, message, untilMs);
         from = i + 1;
+        if (this.#holds(outbox, messages, from, untilMs)) return;
       } else {
         bodyBytes += cost;
       }
     }
     this.#emitBundle(outbox, messages, from, messages.length, bodyBytes);
-    this.#parts.counters.messagesSent += messages.length;
+  }
+
+  get #orderEndsMs(): number {
+    return this.#parts.time.nowMs() + this.#orderMsMax;
+  }
+
+  #holds({ target }: Outbox, messages: readonly Uint8Array[], from: number, untilMs: number | undefined): boolean {
+    return this.#order.blocks(target) && this.#order.hold(target, messages.slice(from), untilMs ?? this.#orderEndsMs);
+  }
+
+  #flushUnordered(): void {
+    for (const [target, message] of this.#large.splice(0))
+      this.#outgoing.send(target, message, this.#bodyBytesMax + frameHeaderBytes);
   }
 
   #emitBundle(outbox: Outbox, messages: readonly Uint8Array[], from: number, to: number, bodyBytes: number): void {
@@ -195,8 +220,13 @@ export class Sender {
     this.#emit(outbox, writeBundle(messages, from, to, bodyBytes, this.#head));
   }
 
-  #emitChunks({ target }: Outbox, message: Uint8Array): void {
-    this.#large.push([target, message]);
+  #emitChunks({ target }: Outbox, message: Uint8Array, untilMs = this.#orderEndsMs): void {
+    if (this.#orderMsMax === 0 || message.length > orderedBytesMax) {
+      this.#large.push([target, message]);
+      return;
+    }
+    const flight = this.#outgoing.send(target, message, this.#bodyBytesMax + frameHeaderBytes);
+    if (flight !== undefined) this.#order.waitFor(flight, untilMs);
   }
 
   readonly #emitChunk = ({ flight, index, ackWanted }: Sent): void => {

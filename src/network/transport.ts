@@ -117,6 +117,7 @@ export const pacingDefaults: PacingLimits = {
   queuedBytesMax: 32 * mebibyte,
   unacknowledgedBytesMax: 1040 * mebibyte,
   giveUpMs: 10_000,
+  orderMsMax: 50,
 };
 
 /** What a message says that is sent for its header's sake. An empty one is none. */

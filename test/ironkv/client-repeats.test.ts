@@ -1,5 +1,6 @@
 /** What a client repeats at once where no answer comes (README.md, "What clients add"). */
 import { expect, test } from 'vitest';
+import { groupAddress } from '../../src/spec/groups.js';
 import { ClientCore } from '../../systems/ironkv/client/client.js';
 import { Repeats } from '../../systems/ironkv/client/repeats.js';
 import type { Command } from '../../systems/ironkv/shared/commands.js';
@@ -15,10 +16,10 @@ class Dialogue {
   readonly core: ClientCore;
   #asked: number[] = [];
 
-  constructor() {
+  constructor(readonly host = hostAt(0)) {
     this.core = new ClientCore(
       {
-        ...{ hosts: [hostAt(0)], ordered: false, window: 64, renewMs: 60_000 },
+        ...{ hosts: [host], ordered: false, window: 64, renewMs: 60_000 },
         ...{ retryMs: 100, retryMsMax: 400, random: () => 0.5, nonce: () => 7 },
       },
       {
@@ -35,7 +36,7 @@ class Dialogue {
   ask(command: Command, count: number): void {
     for (let n = 0; n < count; n++) this.core.request(this.nowMs, command, Infinity);
     // Heeded by the first of them only.
-    this.core.onPacket(hostAt(0), { tag: 'opened', session, time: this.nowMs }, this.nowMs);
+    this.core.onPacket(this.host, { tag: 'opened', session, time: this.nowMs }, this.nowMs);
   }
 
   /** The seqnos asked since the last look. */
@@ -55,7 +56,7 @@ class Dialogue {
     this.asked();
     const outcome = { tag: 'value', value: new Uint8Array(length) } as const;
     const reply: Message<'reply'> = { tag: 'reply', session, seqno, time: this.nowMs, outcome };
-    this.core.onPacket(hostAt(0), reply, this.nowMs);
+    this.core.onPacket(this.host, reply, this.nowMs);
     return this.asked();
   }
 }
@@ -186,4 +187,14 @@ test('ordered clients that share a socket repeat together what one would, and an
   asked.length = 0;
   for (let ms = 0; ms < 2000; ms++) for (const core of cores) core.onTime(nowMs + ms);
   expect(asked).toEqual([]);
+});
+
+test('gives a group time to replicate a large value before it sends the value again', () => {
+  const retriedAtMs = (length: number): number => {
+    const dialogue = new Dialogue(groupAddress('g1'));
+    dialogue.ask({ tag: 'append', key: bytes('k'), value: new Uint8Array(length) }, 1);
+    dialogue.round();
+    return dialogue.nowMs;
+  };
+  expect([retriedAtMs(1000), retriedAtMs(4 << 20)]).toEqual([100, 1124]);
 });

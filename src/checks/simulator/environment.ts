@@ -134,6 +134,7 @@ export class Environment<M> {
       datagramBytesMax: 1400,
       inboxMessagesMax: 64,
       messageIdBase: 0,
+      pacing: { orderMsMax: 0 },
       nowMs: () => time.nowMs,
       after: (delayMs, callback) => time.after(delayMs, callback),
       dgram: network.dgram,

@@ -114,6 +114,8 @@ export class SimulatedNode<T extends HostTypes> {
       datagramBytesMax: parts.steering.datagramBytesMax ?? limits.datagramBytesMax,
       inboxMessagesMax: limits.inboxMessagesMax,
       messageIdBase: 0,
+      // Runs that were saved before the transport kept the order of messages have no full start, and must not change.
+      ...(parts.start !== 'full' && { pacing: { orderMsMax: 0 } }),
       sizes: parts.sizes,
       nowMs: () => parts.time.nowMs,
       after: (delayMs, callback) => parts.time.after(delayMs, () => gate.pass(callback)),

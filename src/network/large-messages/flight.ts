@@ -86,6 +86,11 @@ export class Flight {
     return this.cut.message.length + flightOverheadBytes;
   }
 
+  /** Whether every chunk has been sent at least once. */
+  get isSentOnce(): boolean {
+    return this.#sentEnd >= this.cut.count;
+  }
+
   /** The chunk to send next; `undefined` while all that may be sent is in flight. */
   get nextIndex(): number | undefined {
     for (const index of this.#lost) return index;

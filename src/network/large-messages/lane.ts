@@ -25,6 +25,8 @@ export interface PacingLimits {
   readonly unacknowledgedBytesMax: number;
   /** A message is given up after this time without a chunk that arrived, in milliseconds. */
   readonly giveUpMs: number;
+  /** How long a message may wait for the chunks of an earlier one. With 0, small messages always leave first. */
+  readonly orderMsMax?: number;
 }
 
 /** How a message ended. */

@@ -52,10 +52,10 @@ export class Outgoing {
   }
 
   /**
-   * Takes over a message that is larger than a datagram, and at most `unacknowledgedBytesMax` long; nobody may write to
-   * it any more.
+   * Takes ownership of a message that is larger than a datagram, and at most `unacknowledgedBytesMax` long. Returns its
+   * flight, unless it was dropped.
    */
-  send(target: EndPoint, message: Uint8Array, datagramBytesMax = this.#parts.datagramBytesMax): void {
+  send(target: EndPoint, message: Uint8Array, datagramBytesMax = this.#parts.datagramBytesMax): Flight | undefined {
     const { counters, time, limits } = this.#parts;
     // A broadcast is cut once.
     const last = this.#flights.get(this.#nextId - 1)?.cut;
@@ -65,12 +65,12 @@ export class Outgoing {
     const equal = this.#byContent.get(contentOf(flight));
     if (equal !== undefined && Buffer.compare(equal.cut.message, message) === 0) {
       counters.chunkedAlready++;
-      return;
+      return undefined;
     }
     const lane = this.#laneTo(target);
     if (lane.heldBytes > 0 && lane.heldBytes + flight.heldBytes > limits.queuedBytesMax) {
       counters.chunkedNotTaken++;
-      return;
+      return undefined;
     }
     counters.messagesChunked++;
     this.#nextId = (this.#nextId + 1) % messageIdSpan;
@@ -79,6 +79,7 @@ export class Outgoing {
     this.#byContent.set(contentOf(flight), flight);
     this.#heldBytes += flight.heldBytes;
     lane.add(flight);
+    return flight;
   }
 
   /** Takes an ack from `source`; one for no message to it is counted and ignored. */

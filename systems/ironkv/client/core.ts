@@ -6,6 +6,7 @@
 import { closedError, keyTooLong, overloaded, sessionExpired, valueTooLarge } from '../../../src/client/failure.js';
 import { type Ended, RequestCore } from '../../../src/client/request-core.js';
 import type { EndPoint } from '../../../src/spec/endpoint.js';
+import { groupNameOf } from '../../../src/spec/groups.js';
 import { type Command, isRead, longestIn, type Outcome, textOfKey } from '../shared/commands.js';
 import type { KvMessage, Message } from '../shared/messages.js';
 import { Backlogs, charge } from './backlogs.js';
@@ -21,6 +22,10 @@ import { Repeats } from './repeats.js';
 import { fits, fitsMessages, problemOf } from './requests.js';
 import { Retries } from './retries.js';
 import { Sessions } from './sessions.js';
+
+const largeValueBytes = 256 * 1024;
+/** A low estimate of how fast a group receives, stores and replicates a value. */
+const replicatedBytesPerMs = 4096;
 
 /** Redirects that are followed at once, one after the other. */
 const redirectsAtOnce = 4;
@@ -40,6 +45,8 @@ export class ClientCore extends RequestCore<KvMessage, Command, Settlement> {
   readonly #retries: Retries;
   /** Absent where the client keeps no pace, or an order. */
   readonly #backlogs: Backlogs | undefined;
+  /** Until then, a group may still be replicating a large value of this client. */
+  #replicatingUntilMs = 0;
   protected readonly failed = failed;
 
   constructor(options: ClientCoreOptions, effects: ClientEffects) {
@@ -178,6 +185,7 @@ export class ClientCore extends RequestCore<KvMessage, Command, Settlement> {
     window.remove(pending);
     charge(pending, undefined);
     this.#repeats.forget(pending);
+    if (window.size === 0) this.#replicatingUntilMs = 0;
     this.#sessions.settledIn(window);
   }
 
@@ -302,8 +310,16 @@ export class ClientCore extends RequestCore<KvMessage, Command, Settlement> {
     this.#repeats.forget(pending);
     pending.sentAtMs ??= nowMs;
     if (host !== reliableHost) pending.maybeUnheard = true;
-    pending.retryAtMs = host === reliableHost ? Infinity : this.clock.after(nowMs, pending.waitMs);
+    pending.retryAtMs = host === reliableHost ? Infinity : this.clock.after(this.#waitsFromMs(command, host, nowMs), pending.waitMs);
     return true;
+  }
+
+  /** A group logs every copy of a request, so an early retry of a large value would only delay the first copy. */
+  #waitsFromMs(command: Command, host: number, nowMs: number): number {
+    const { valueBytes } = longestIn(command);
+    if (valueBytes >= largeValueBytes && groupNameOf(this.#directory.at(host)) !== undefined)
+      this.#replicatingUntilMs = Math.max(this.#replicatingUntilMs, nowMs + Math.ceil(valueBytes / replicatedBytesPerMs));
+    return Math.max(nowMs, this.#replicatingUntilMs);
   }
 
   /** The time of the host from which on it is not to execute the request. */
