@@ -25,7 +25,7 @@ import type { Behavior } from './temporal/counterexample.js';
 import { Verdicts } from './temporal/verdicts.js';
 import type { Totals } from './totals.js';
 import { Retrace, type TraceStep } from './trace.js';
-import { running, type Watch } from './watch.js';
+import type { Watch } from './watch.js';
 import { type WayOut, wayOut } from './way-out.js';
 
 /** Everything that was explored, however. */
@@ -156,7 +156,6 @@ class Conclusion<S, A extends ActionValue> {
     const path = [...this.#retrace.along([first])];
     for (const [i, { id, label }] of steps.entries()) {
       const source = steps[i - 1]?.id ?? first;
-      running.depth = i;
       const { state } = path[i] as TraceStep<S, A>;
       path.push(this.#retrace.step(state, id, (_, from, next) => letterOf(source, from, next) === letters[label]));
     }

@@ -3,7 +3,6 @@
 import { equalValues } from '../../refinement/values/index.js';
 import type { ActionValue, StateModel } from './model.js';
 import { initialStatesOf, listedStepsOf } from './steps.js';
-import { running } from './watch.js';
 
 /**
  * The states on the way along `actions`, the initial one first; `undefined` where one of them is not possible. Where
@@ -18,7 +17,6 @@ export const follow = <S, A extends ActionValue>(
   for (const first of initial) {
     const states = [first];
     for (const action of actions) {
-      running.depth = states.length - 1;
       const step = stepsFrom(states.at(-1) as S).find((emission) => equalValues(emission.action, action));
       if (step === undefined) break;
       states.push(step.next);

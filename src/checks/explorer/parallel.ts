@@ -177,7 +177,7 @@ class ParallelSearch {
       if (level === 'next')
         for (const [i, { index }] of this.#crew.entries())
           this.#progress[words.count * index + words.left] = this.#rests[i]?.held ?? 0;
-      this.#rests = await this.#all({ tag: 'explore', to: this.#to, depth: this.#level, level, memory: this.#memory });
+      this.#rests = await this.#all({ tag: 'explore', to: this.#to, level, memory: this.#memory });
       if (this.#noteStops() || this.#rests.every(({ why }) => why === 'done')) return;
       if (this.#rests.some(({ why }) => why === 'full') && !this.#grow()) return;
       if (!this.#numeric) await this.#evenOut();

@@ -13,7 +13,7 @@ import { nameOfAction, shownAction, shownState } from './shown.js';
 import { inSlices } from './slices.js';
 import { StateKey } from './state-key.js';
 import { type Emission, initialStatesOf, stepsOf } from './steps.js';
-import { running, watchOver } from './watch.js';
+import { watchOver } from './watch.js';
 
 /** How far to look; every field may be left out. */
 export interface WalkOptions {
@@ -120,10 +120,8 @@ class Walks<S, A extends ActionValue> {
     this.#first = random.pick(this.#initial);
     let state = this.#first;
     const taken: A[] = [];
-    running.depth = -1;
     if (!this.#judge.enter(0, state) && this.#judge.found.length === 0) return undefined;
     while (this.#judge.found.length === 0 && taken.length < stepsMax && goesOn()) {
-      running.depth = taken.length;
       const next = this.#next(random, state);
       if (next === undefined) break;
       taken.push(next.action);
@@ -183,16 +181,12 @@ class Walks<S, A extends ActionValue> {
   #breaks(actions: readonly A[], property: string | undefined): boolean {
     const states = follow(this.#model, actions, [this.#first]);
     if (states === undefined) return false;
-    for (const [i, state] of states.entries()) {
-      running.depth = i - 1;
-      if (i < actions.length && !isWithin(this.#model, state)) return false;
-    }
+    if (!states.slice(0, -1).every((state) => isWithin(this.#model, state))) return false;
     const judge = new Judge(this.#model);
     const last = states.at(-1) as S;
     const isInside = judge.enter(0, last);
     const [before, action] = [states.at(-2), actions.at(-1)];
     if (before !== undefined && action !== undefined) judge.step(0, before, action, last);
-    running.depth = actions.length;
     if (isInside && this.#isEnd(last, this.#stepsFrom(last))) judge.end(0, last);
     return judge.found.some((found) => found.property === property);
   }

@@ -15,7 +15,7 @@ import { judgeAgain } from './resume.js';
 import { inSlices, rest } from './slices.js';
 import { StateTable, type TableMemory, tableMemory } from './state-table.js';
 import { addTotals, emptyTotals } from './totals.js';
-import { running, sliceMs, statesPerLook, type Watch, watchOver } from './watch.js';
+import { sliceMs, statesPerLook, type Watch, watchOver } from './watch.js';
 
 /** States of the first table. */
 const capacityFirst = 2 ** 16;
@@ -122,7 +122,6 @@ class Search<S, A extends ActionValue> {
       this.#depth = this.#level;
       this.#queue.trim();
       const state = this.#numeric ? (this.#table.numberOf(id) as S) : this.#queue.shift().state;
-      running.depth = this.#level;
       if (this.#expander.expand(id, state) >= 0) {
         this.#stopped = 'memory';
         this.#noteViolation();

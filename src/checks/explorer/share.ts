@@ -8,7 +8,7 @@ import type { WaitingState } from './packed-states.js';
 import { SpillFailure } from './queue/spill-file.js';
 import { StateQueue } from './queue/state-queue.js';
 import { StateTable } from './state-table.js';
-import { running, sliceMs, statesPerLook, type Watch, watchOver } from './watch.js';
+import { sliceMs, statesPerLook, type Watch, watchOver } from './watch.js';
 import { type Command, controlWords, type Reply, type Rest, type ShareData, words } from './worker-protocol.js';
 
 /** States taken at a time where they are numbers, and states between two reports of progress. */
@@ -34,7 +34,6 @@ export class Share {
   #next: StateQueue<unknown, ActionValue>;
   /** The state that is being explored. It stays here while the table grows. */
   #taken: WaitingState | undefined;
-  #depth = 0;
   #diskFailure: string | undefined;
   /** The position in the current chunk, if states are numbers. */
   #at = 0;
@@ -70,7 +69,6 @@ export class Share {
       case 'explore':
         this.#table.memory = command.memory;
         this.#levelEnd = command.to;
-        this.#depth = command.depth;
         if (command.level !== 'same') {
           this.#explored = 0;
           if (command.level === 'next') [this.#current, this.#next] = [this.#next, this.#current];
@@ -164,7 +162,6 @@ export class Share {
 
   /** Returns false if the table must grow before the state can be finished. */
   #expand(id: number, state: unknown): boolean {
-    running.depth = this.#depth;
     this.#place = this.#expander.expand(id, state, Math.max(this.#place, 0));
     return this.#place < 0;
   }

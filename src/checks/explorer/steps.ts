@@ -17,7 +17,6 @@ export interface Emission<S, A> {
 /** The initial states; throws `ModelFault`. */
 export const initialStatesOf = <S, A extends ActionValue>({ name, init }: StateModel<S, A>): readonly S[] => {
   running.from = undefined;
-  running.depth = -1;
   try {
     return [...init()];
   } catch (error) {

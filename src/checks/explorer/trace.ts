@@ -6,7 +6,6 @@ import { Rebuilder } from './queue/rebuilder.js';
 import { StateKey } from './state-key.js';
 import type { StateTable } from './state-table.js';
 import { initialStatesOf, stepsOf } from './steps.js';
-import { running } from './watch.js';
 
 /** A state of a trace, and the action that led to it; none for the initial state. */
 export interface TraceStep<S, A> {
@@ -42,11 +41,7 @@ export class Retrace<S, A extends ActionValue> {
   along(path: readonly number[]): readonly TraceStep<S, A>[] {
     const [first, ...rest] = path;
     const steps: TraceStep<S, A>[] = [this.#initial(first as number)];
-    running.depth = 0;
-    for (const id of rest) {
-      steps.push(this.step((steps.at(-1) as TraceStep<S, A>).state, id));
-      running.depth = steps.length - 1;
-    }
+    for (const id of rest) steps.push(this.step((steps.at(-1) as TraceStep<S, A>).state, id));
     return steps;
   }
 
@@ -76,7 +71,6 @@ export class Retrace<S, A extends ActionValue> {
     this.#key.freshOf(state);
     const source = this.#table.find(this.#key.hi, this.#key.lo);
     const explored = source < 0 || this.#model.key === undefined ? state : this.#rebuilder.stateOf(source);
-    running.depth++;
     return this.first(explored, fits(explored));
   }
 

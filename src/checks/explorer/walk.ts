@@ -8,7 +8,6 @@ import { heapShares } from './queue/state-queue.js';
 import { StateKey } from './state-key.js';
 import { noParent, type StateTable } from './state-table.js';
 import { type Emission, initialStatesOf, listedStepsOf } from './steps.js';
-import { running } from './watch.js';
 
 /** States that are found between two looks at the heap. */
 const heapLookPeriod = 256;
@@ -67,14 +66,12 @@ export function* walking<S, A extends ActionValue>(
   const children = new Children(table);
   const waiting = new Map<number, S>();
   const rebuilder = new Rebuilder(model, table, symmetry);
-  const depths = new Int32Array(table.size);
   let entered = 0;
   let hasRoom = true;
   const enter = (id: number, state: S | undefined): void => {
     if (state !== undefined) key.of(state);
     if (state === undefined || !table.hasKey(id, key.hi, key.lo)) throw new ModelFault('not-deterministic', elsewhere);
     found?.(id, state);
-    depths[id] = (depths[table.parentOf(id)] ?? -1) + 1;
     if (++entered % heapLookPeriod === 0) hasRoom = waiting.size < heapLookPeriod || heapShare() < heapShares.drop;
     if (hasRoom && id < end && !table.isCut(id)) waiting.set(id, state);
   };
@@ -83,7 +80,6 @@ export function* walking<S, A extends ActionValue>(
   for (let id = 0; id < end; id++) {
     if (!table.isInner(id)) continue;
     const state = waiting.get(id) ?? rebuilder.stateOf(id);
-    running.depth = depths[id] as number;
     waiting.delete(id);
     const emissions = stepsFrom(state);
     for (const child of children.of(id)) enter(child, emissions[table.viaOf(child)]?.next);

@@ -8,8 +8,6 @@ import { shownAction, shownState } from './shown.js';
 interface Running {
   /** The state whose steps are taken; none while the initial states are made. */
   from: unknown;
-  /** The number of steps from an initial state to `from`; -1 while the initial states are made and checked. */
-  depth: number;
   /** The action that is taken from it, where the model names it beforehand. */
   action: ActionValue | undefined;
   /** What is being asked of the state `judged`, in words, if anything is. */
@@ -18,13 +16,7 @@ interface Running {
 }
 
 /** Of this thread; whoever calls a model writes it. Code that was stopped leaves no stack that could tell. */
-export const running: Running = {
-  from: undefined,
-  depth: -1,
-  action: undefined,
-  question: undefined,
-  judged: undefined,
-};
+export const running: Running = { from: undefined, action: undefined, question: undefined, judged: undefined };
 
 /** States between two looks at the clock. Few: together they have the time of one step. */
 export const statesPerLook = 8;

@@ -51,7 +51,6 @@ type CommandOf<S> =
   | {
       readonly tag: 'explore';
       readonly to: number;
-      readonly depth: number;
       readonly level: 'next' | 'given' | 'same';
       readonly memory: TableMemory;
     }

@@ -62,7 +62,7 @@ describe('two shares of an exploration', () => {
     let given = 0;
     let rests: readonly Rest[] = [];
     for (let [from, to] = [0, 1]; from < to; [from, to] = [to, memory.next[0] as number]) {
-      const next: Command = { tag: 'explore', to, depth: 0, level: 'next', memory };
+      const next: Command = { tag: 'explore', to, level: 'next', memory };
       let [one, other] = [rest(first, next, 0), rest(second, next)];
       while (one.why === 'needed') {
         given += giveHalf(one);
@@ -84,7 +84,7 @@ describe('two shares of an exploration', () => {
 
   it('let all rest where one has nothing left and the other much', () => {
     progress[words.left] = 1_000;
-    expect(rest(second, { tag: 'explore', to: 0, depth: 0, level: 'same', memory }).why).toBe('done');
+    expect(rest(second, { tag: 'explore', to: 0, level: 'same', memory }).why).toBe('done');
     expect(Atomics.load(control, controlWords.pause)).toBe(1);
   });
 });

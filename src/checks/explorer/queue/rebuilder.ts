@@ -4,16 +4,11 @@ import type { ActionValue, StateModel } from '../model.js';
 import { StateKey } from '../state-key.js';
 import { noParent, type StateTable } from '../state-table.js';
 import { type Emission, initialStatesOf, listedStepsOf } from '../steps.js';
-import { running } from '../watch.js';
 
 /** States in each of the cache's two generations. */
 const cachedStatesMax = 2_048;
 
-/** The successors of a state at `depth`. */
-interface Successors<S> {
-  readonly states: readonly S[];
-  readonly depth: number;
-}
+type Successors<S> = readonly S[];
 
 /** Neighbors in a breadth-first queue share most of their ancestors, so recent successors are cached. */
 export class Rebuilder<S, A extends ActionValue> {
@@ -42,19 +37,16 @@ export class Rebuilder<S, A extends ActionValue> {
       at = this.#table.parentOf(at);
     }
     for (const ancestor of path.slice(1).reverse()) {
-      const depth: number = known.depth + 1;
-      running.depth = depth;
-      known = { states: this.#stepsFrom(this.#among(known, ancestor)).map(({ next }) => next), depth };
+      known = this.#stepsFrom(this.#among(known, ancestor)).map(({ next }) => next);
       this.#remember(ancestor, known);
     }
     const state = this.#among(known, id);
-    running.depth = known.depth;
     this.#key.of(state);
     if (!this.#table.hasKey(id, this.#key.hi, this.#key.lo)) throw new ModelFault('not-deterministic', elsewhere);
     return state;
   }
 
-  #among({ states }: Successors<S>, id: number): S {
+  #among(states: Successors<S>, id: number): S {
     const state = states[this.#table.viaOf(id)];
     if (state === undefined) throw new ModelFault('not-deterministic', elsewhere);
     return state;
@@ -62,7 +54,7 @@ export class Rebuilder<S, A extends ActionValue> {
 
   #cached(id: number): Successors<S> | undefined {
     if (id === noParent) {
-      this.#initial ??= { states: initialStatesOf(this.#model), depth: -1 };
+      this.#initial ??= initialStatesOf(this.#model);
       return this.#initial;
     }
     const older = this.#recent.has(id) ? undefined : this.#older.get(id);
@@ -77,6 +69,6 @@ export class Rebuilder<S, A extends ActionValue> {
       this.#recentStates = 0;
     }
     this.#recent.set(id, successors);
-    this.#recentStates += successors.states.length;
+    this.#recentStates += successors.length;
   }
 }
