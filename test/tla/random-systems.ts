@@ -44,7 +44,7 @@ export const randomSystem = (random: Random, hasFaults: boolean, excludes: boole
     const effect = (): Pick<Rule, 'to' | 'toggles'> => ({ to: random.int(0, 2), toggles: random.int(0, 1) });
     const first = { ...effect(), to: (from + random.int(1, 2)) % 3 };
     for (const own of [first, random.pick([first, effect()])]) {
-      const fairness = random.pick(['WF', 'SF', undefined] as const);
+      const fairness = (['WF', 'SF', undefined] as const)[random.int(0, 2)];
       rules.push({ from, ...own, flags: random.pick([[0], [1], [0, 1], [0, 1]]), faults: faults(), fairness });
     }
   }
