@@ -4,6 +4,7 @@ import { codecOf } from '../network/codec/message-codec.js';
 import type { Tagged } from '../refinement/cluster/cluster.js';
 import type { ActionTypes } from '../refinement/definition.js';
 import type { SystemTypes } from '../refinement/system-types.js';
+import { unchangedVersions } from '../refinement/versions.js';
 import type { Packet } from '../spec/packet.js';
 import { clusterModelOf, type TypedSystem } from '../system/define-system.js';
 import { liftedCluster } from './cluster.js';
@@ -112,8 +113,8 @@ export const lift = <
         // A layer that declines a packet which it could deliver returns the very state that it had.
         delivered: (before, packet, after) => before !== after && layer.delivers(before, packet),
       }),
-    // Migrations and the switchover are written for the inner state. The number alone makes old files fail clearly.
-    ...(versions && { versions: { current: versions.current } }),
+    // Migrations and the switchover are written for the inner state. Files that need a migration fail clearly.
+    ...(versions && { versions: { current: versions.current, earlier: unchangedVersions(versions) } }),
     ...(service && {
       service: (constants) => {
         const check = service(constants);

@@ -197,6 +197,11 @@ export class Node<T extends HostTypes> {
     return this.#health?.members ?? this.#contacts;
   }
 
+  /** The nodes that agree on protocol versions. In a cluster with groups, these are the members of all groups. */
+  get versionMembers(): readonly EndPoint[] {
+    return this.#health?.clusterNodes ?? this.members;
+  }
+
   /** The other members' answers to `askPeers`. */
   get peers(): readonly Peer[] {
     return this.#peers?.peers ?? [];
@@ -391,7 +396,7 @@ export class Node<T extends HostTypes> {
       holdVersion,
       listener,
       contacts: this.#contacts,
-      members: () => this.members,
+      members: () => this.versionMembers,
       active: () => (judge.state === undefined ? activeInHost() : definition.versions?.switchover?.active(judge.state)),
       offer: (message) => {
         const packet = { source: versionSource, target: this.#me, message };

@@ -149,6 +149,16 @@ export interface Switchover<S, M> {
 export interface Versions<C, S, M> extends VersionHistory<C> {
   /** Omit it if all changes are local to a node, so that nodes of any two versions work together. */
   readonly switchover?: Switchover<S, M>;
+  /** How `replicated` runs the versions. Without it, groups start at `current` and have no rolling upgrade. */
+  readonly inGroups?: {
+    /** The version at which a group starts. It must never change. Later versions are switched to through the log. */
+    readonly startVersion: number;
+    /**
+     * An action that the host takes whenever its time may have jumped, from the version `since` on. Its witness is the
+     * number of milliseconds that are known to have passed since the previous entry.
+     */
+    readonly clockChange?: { readonly action: string; readonly since: number };
+  };
 }
 
 /** The nodes of a system, without host code. */

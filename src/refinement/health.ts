@@ -16,6 +16,8 @@ export interface NodeHealth {
   readonly configuration?: number;
   /** For a member of a group, whose other fields describe that group: the cluster's groups, by their addresses. */
   readonly groups?: Pick<NodeHealth, 'members' | 'removed' | 'configuration'>;
+  /** For a member of a group: the nodes of all groups, which agree on protocol versions together. */
+  readonly clusterNodes?: readonly EndPoint[];
   /** How many of the members must run so that anybody is served; absent where each serves by itself. */
   readonly quorum?: number;
   /** The view that the node believes in, and who leads it. */

@@ -36,6 +36,14 @@ export const rulesOf = <C, S, M extends Tagged, Step extends Tagged>(parts: Rule
 /** The version of the protocol in this build. */
 export const currentVersion = ({ versions }: Versioned): number => versions?.current ?? baseVersion;
 
+/** The entries of `earlier` that need no migration and no rules. They also hold for a system that wraps this one. */
+export const unchangedVersions = (versions: VersionHistory | undefined): Record<number, Record<string, never>> =>
+  Object.fromEntries(
+    Object.entries(versions?.earlier ?? {})
+      .filter(([, { migrate, rules }]) => migrate === undefined && rules === undefined)
+      .map(([version]) => [version, {}]),
+  );
+
 const isVersion = (value: number): boolean => Number.isInteger(value) && value >= baseVersion && value < 2 ** 32;
 
 /** What is wrong with a system's declaration; `undefined` if nothing is. */

@@ -18,6 +18,7 @@ import {
   type ServiceParameters,
 } from './shared/configuration.js';
 import {
+  type Batch,
   batchGapMsMax,
   type Message,
   type ServiceMessage,
@@ -84,8 +85,8 @@ export interface RsmSpec {
 /** One atomic step. */
 export type RsmStep =
   | { readonly tag: 'advance'; readonly time: number }
-  /** The log's time moves past an outage, and the application's stands still. */
-  | { readonly tag: 'skip'; readonly time: number }
+  /** The log's time moves past an outage, or a gap that nobody measured. The application's stands still. */
+  | { readonly tag: 'skip'; readonly time: number; readonly unmeasured?: boolean }
   /** The application removes expired entries. */
   | { readonly tag: 'tick' }
   /** An administrator sets other bounds: of those who are served nobody is told, and what is live stays. */
@@ -312,8 +313,26 @@ const upgraded = (s: RsmSpec, { version }: RsmStep & { tag: 'upgrade' }, c: Conf
   return { ...s, app, version: s.version + 1, apps: s.apps.set(s.version + 1, app) };
 };
 
-const skipped = (s: RsmSpec, { time }: RsmStep & { tag: 'skip' }): RsmSpec | undefined =>
-  time - s.time > batchGapMsMax ? { ...s, time, pausedMs: time - timeOfApplication(s) } : undefined;
+/** The steps that take the log's time from `time` to the stamp of a batch, under a protocol version. */
+export const timeSteps = (
+  time: number,
+  { stamp, measured }: Batch,
+  version: number,
+): readonly (RsmStep & { tag: 'advance' | 'skip' })[] => {
+  if (stamp <= time) return [];
+  if (measured === undefined)
+    return [{ tag: version >= 2 && stamp > time + batchGapMsMax ? 'skip' : 'advance', time: stamp }];
+  const { after, elapsedMs, concurrent } = measured;
+  const until = after > time || (after < time && !concurrent) ? time : after + elapsedMs;
+  if (until >= stamp) return [{ tag: 'advance', time: stamp }];
+  const skip = { tag: 'skip', time: stamp, unmeasured: true } as const;
+  return until > time ? [{ tag: 'advance', time: until }, skip] : [skip];
+};
+
+const skipped = (s: RsmSpec, { time, unmeasured }: RsmStep & { tag: 'skip' }): RsmSpec | undefined =>
+  time - s.time > (unmeasured === true ? 0 : batchGapMsMax)
+    ? { ...s, time, pausedMs: time - timeOfApplication(s) }
+    : undefined;
 
 const ticked = (s: RsmSpec, c: Configuration): RsmSpec => {
   const app = c.app.expiry?.sweep(s.app, timeOfApplication(s)) ?? s.app;

@@ -29,6 +29,7 @@ import type { HostedMachine } from './refinement/groups/host.js';
 import { type MemberView, memberHealth, standingBy } from './refinement/groups/reports.js';
 import { groupSnapshots } from './refinement/groups/snapshots.js';
 import type { ReplicatedTypes } from './refinement/groups/types.js';
+import { groupVersions, innerVersions, startVersionOf } from './refinement/groups/versions.js';
 import { wholeImage } from './refinement/groups/whole-image.js';
 import { raftStepInvariants } from './refinement/invariants.js';
 import { groupConstants, innerCluster, parametersWith } from './shared/groups/configuration.js';
@@ -99,6 +100,7 @@ const table: Required<PartTable> = {
   stepInvariants: 'derived',
   stored: 'derived',
   varying: 'derived',
+  versions: 'derived',
   capabilities: 'dropped',
   acceptsByteViews: 'dropped',
   answersFirst: 'dropped',
@@ -114,7 +116,6 @@ const table: Required<PartTable> = {
   toleratesRetries: 'dropped',
   tools: 'dropped',
   uses: 'dropped',
-  versions: 'dropped',
   wire2: 'dropped',
   wireName: 'dropped',
 };
@@ -169,9 +170,10 @@ const storedMember = (inner: Stored): NonNullable<Parts['stored']> => ({
 
 const innerOf = (parts: InnerParts, options: ReplicatedOptions<SystemTypes>): Inner => {
   const { protocol, schema, versions, returning } = parts;
-  const upgrades = versions?.switchover === undefined ? [] : [versions.switchover.message(versions.current)];
+  const upgrades = versions?.switchover === undefined ? [] : [versions.switchover.message(startVersionOf(versions))];
   return {
     protocol: protocol as Inner['protocol'],
+    ...innerVersions(versions),
     envelope: envelopeOf(schema),
     inputs: inputCodecOf(schema),
     isRead: options.isRead ?? (() => false),
@@ -223,16 +225,18 @@ const configurationParts = (parts: InnerParts): Partial<Parts> => {
       constantsFor: async (cluster, side) =>
         groupConstants(cluster, parameters, await constantsFor(innerCluster(cluster, parts.parameters), side)),
     }),
-    // Members that run different versions of the inner protocol would apply an entry differently.
-    agreed: ({ inner }) => ({ ...agreed?.(inner), [`version of ${protocol.name}`]: String(versions?.current ?? 1) }),
+    // Members that start at different versions of the inner protocol would apply an entry differently.
+    agreed: ({ inner }) => ({ ...agreed?.(inner), [`version of ${protocol.name}`]: String(startVersionOf(versions)) }),
   };
 };
 
 const nodeParts = (parts: InnerParts, inner: Inner) => {
   const { health } = parts;
-  const viewOf = ({ me, life, raft, machine }: GroupMemberState): MemberView => ({
+  const viewOf = ({ me, life, constants, group, raft, machine }: GroupMemberState): MemberView => ({
     me,
     life,
+    constants,
+    group,
     server: raft,
     configs: raft.configs,
     directory: machine.directory,
@@ -241,7 +245,7 @@ const nodeParts = (parts: InnerParts, inner: Inner) => {
   return {
     fixed: [],
     stored: storedMember(storedInner(parts)),
-    varying: ['inner'],
+    varying: ['inner', 'lastBatch'],
     returning: { ...standingBy(viewOf), from: (initial, life) => ({ ...initial, life }) },
     stepInvariants: raftStepInvariants,
     service: entryCheck(inner, parts),
@@ -278,6 +282,7 @@ export const replicated = <T extends ActionTypes & SystemTypes, H = unknown>(
   const { stepInvariants = [], cluster: model } = parts;
   const inner = innerOf(parts, options);
   const checked = { inner, model, stepInvariants, encode: codecOf(parts.schema).encode };
+  const versions = groupVersions(parts.versions, inner);
   const snapshots = groupSnapshots(inner, parts.snapshots);
   const view = {
     ...inner.envelope,
@@ -298,10 +303,11 @@ export const replicated = <T extends ActionTypes & SystemTypes, H = unknown>(
       administrators: true,
       host: async () => {
         const { hostedGroups, hostedProtocol } = await import('./refinement/groups/host.js');
-        return hostedGroups(inner, (await options.machine?.()) ?? hostedProtocol(inner, parts.health));
+        return hostedGroups(inner, (await options.machine?.()) ?? hostedProtocol(inner, parts.health), parts.versions);
       },
       cluster: (constants) => groupsCluster(checked, constants),
       ...(snapshots && { snapshots }),
+      ...(versions && { versions }),
       ...(clients && { clients: (constants) => groupClients(clients(constants), constants) }),
       ...(claims && { claims: claimsFrom(system.name, claims) }),
       simulation: async (application) => {

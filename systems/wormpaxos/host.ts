@@ -25,7 +25,11 @@ import {
 import {
   type AdmittedMessage,
   batchCodec,
+  measuredSince,
+  measuredVersion,
+  measurementBytes,
   type Request,
+  type SeenBatch,
   stampOf,
   tickPeriodMs,
   type View,
@@ -58,7 +62,7 @@ export class PaxosHost implements Host<PaxosMessage, ActionRecord> {
     epoch: 0,
     peers: [] as Peer[],
     next: 0,
-    clock: { stamp: 0, atMs: 0 },
+    clock: { stamp: 0, atMs: 0 } as { stamp: number; atMs: number; lastBatch?: SeenBatch },
     nextCall: 0,
     prepared: -1,
     trimmed: -1,
@@ -298,12 +302,31 @@ export class PaxosHost implements Host<PaxosMessage, ActionRecord> {
     if (opn < opsComplete || opn >= opsComplete + this.#parameters.logLengthMax) return;
     if (this.slots.get(opn)?.status === 'written') return;
     this.#setSlot(opn, { status, batch: ownBytes(batch, this.#service.cluster.sizes) });
-    this.#observe(opn + 1, stampOf(batch));
+    const stamp = stampOf(batch);
+    const { next, clock } = this.control;
+    if (!rotates(this.#parameters) && opn >= next - 1 && stamp !== clock.lastBatch?.stamp) this.#measureFrom(stamp);
+    this.#observe(opn + 1, stamp);
+  }
+
+  get #measuresTime(): boolean {
+    return this.members.version >= measuredVersion;
+  }
+
+  #measureFrom(stamp: number): void {
+    if (this.#measuresTime) this.control.clock = { ...this.control.clock, lastBatch: { stamp, atMs: this.#nowMs } };
+  }
+
+  #newBatch(count: number): Uint8Array {
+    const stamp = this.#time;
+    const { lastBatch } = this.control.clock;
+    const measured = this.#measuresTime ? measuredSince(lastBatch, this.#nowMs, rotates(this.#parameters)) : undefined;
+    this.#measureFrom(stamp);
+    return batchCodec.encode({ stamp, measured, requests: this.#dequeue(count) });
   }
 
   #observe(next: number, stamp: number): void {
     if (next > this.control.next) this.control.next = next;
-    if (stamp > this.#time) this.control.clock = { stamp, atMs: this.#nowMs };
+    if (stamp > this.#time) this.control.clock = { ...this.control.clock, stamp, atMs: this.#nowMs };
   }
 
   #onHeartbeat(source: EndPoint, { epoch, executed, next, time }: Heartbeat): void {
@@ -371,15 +394,12 @@ export class PaxosHost implements Host<PaxosMessage, ActionRecord> {
     let opn = this.frontier;
     while (this.slots.has(opn) || (rotates(p) && this.#firstUnsuspected(opn) % peers.length !== this.#me)) opn++;
     const isMyTurn = rotates(p) && opn % peers.length === this.#me;
-    const count = isMyTurn || (!rotates(p) && opn >= next) ? fittingCount(this.queue, p) : 0;
+    const reservedBytes = this.#measuresTime ? measurementBytes : 0;
+    const count = isMyTurn || (!rotates(p) && opn >= next) ? fittingCount(this.queue, p, reservedBytes) : 0;
     if (opn >= this.executor.opsComplete + p.logLengthMax || (opn >= next && this.queue.length === 0)) return false;
     this.#io.record({ action: 'write', witness: count });
     const captured = tokens.find(({ segment }) => segment === segmentAt(opn, p))?.token ?? null;
-    this.#write(
-      opn,
-      batchCodec.encode({ stamp: this.#time, requests: this.#dequeue(count) }),
-      isMyTurn ? unsafeToken : captured,
-    );
+    this.#write(opn, this.#newBatch(count), isMyTurn ? unsafeToken : captured);
     if (opn < next) return true;
     this.control.next = opn + 1;
     if (rotates(p)) this.#announce();

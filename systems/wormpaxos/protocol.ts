@@ -20,10 +20,14 @@ import {
   type AdmittedMessage,
   applicationTime,
   batchCodec,
+  measuredSince,
+  measuredVersion,
+  measurementBytes,
   type Request,
   stampOf,
   tickPeriodMs,
   type View,
+  versionOf,
   viewOf,
 } from '../../src/replication/shared/index.js';
 import { type Call, type Result, type Token, unsafeToken } from '../wormspace/public/shared.js';
@@ -163,10 +167,16 @@ const admitted = (s: Replica, source: EndPoint, m: AdmittedMessage): Step => {
   return { state: s, sends: 'client' in request ? [packetTo(s, source, { tag: 'redirect', view: viewIn(s) })] : [] };
 };
 
+const measuresTime = ({ executor }: Replica): boolean => versionOf(executor.machine.membership) >= measuredVersion;
+
 const learned = (s: Replica, opn: number, slot: Slot, nowMs: number): Replica => {
   const ahead = opn - s.executor.opsComplete;
   if (ahead < 0 || ahead >= parametersOf(s).logLengthMax || s.slots.get(opn)?.status === 'written') return s;
-  const clock = service.clockAfter(s.control.clock, stampOf(slot.batch), nowMs);
+  const stamp = stampOf(slot.batch);
+  const observed = service.clockAfter(s.control.clock, stamp, nowMs);
+  // With rotating leadership, a replica measures from its own last batch. Otherwise each batch would lose a round trip.
+  const isLatest = !rotates(parametersOf(s)) && opn + 1 >= s.control.next && stamp !== observed.lastBatch?.stamp;
+  const clock = isLatest && measuresTime(s) ? { ...observed, lastBatch: { stamp, atMs: nowMs } } : observed;
   return { ...withControl(s, { clock, next: Math.max(s.control.next, opn + 1) }), slots: s.slots.set(opn, slot) };
 };
 
@@ -260,11 +270,14 @@ const written = (s: Replica, nowMs: number, count: number): Step | undefined => 
   if (count === 0 && opn >= next && s.queued.size === 0) return undefined;
   const p = parametersOf(s);
   const [state, requests] = dequeued(s, count);
-  const batch = batchCodec.encode({ stamp: service.clockAt(clock, nowMs), requests });
+  const stamp = service.clockAt(clock, nowMs);
+  const measured = measuresTime(s) ? measuredSince(clock.lastBatch, nowMs, rotates(p)) : undefined;
+  const batch = batchCodec.encode({ stamp, measured, requests });
+  const timed = measured === undefined ? clock : { ...clock, lastBatch: { stamp, atMs: nowMs } };
   const captured = tokens.find(({ segment }) => segment === segmentAt(opn, p))?.token ?? null;
   // Ballot 0 of a register belongs to the replica whose turn it is.
   const token = rotates(p) && opn % peers.length === indexOf(s) ? unsafeToken : captured;
-  const step = writing(withControl(state, { next: Math.max(next, opn + 1) }), opn, batch, token);
+  const step = writing(withControl(state, { next: Math.max(next, opn + 1), clock: timed }), opn, batch, token);
   // The others must hear of a new position at once, so that they skip their turns below it.
   return rotates(p) && opn >= next ? followedBy(step, (later) => announced(later, nowMs)) : step;
 };
@@ -285,7 +298,7 @@ const batchCounts = (s: Replica): readonly number[] => {
   const opn = freePosition(s);
   if (opn === undefined) return [];
   const isOwn = rotates(parametersOf(s)) ? opn % s.control.peers.length === indexOf(s) : opn >= s.control.next;
-  return [isOwn ? service.fittingCount(s.queue, parametersOf(s)) : 0];
+  return [isOwn ? service.fittingCount(s.queue, parametersOf(s), measuresTime(s) ? measurementBytes : 0) : 0];
 };
 
 const prepared = (s: Replica): Step | undefined => {

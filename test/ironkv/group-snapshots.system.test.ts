@@ -85,11 +85,11 @@ it("counts TTLs by the log's clock up to the save, but not its leap after a rebo
   const timed = {
     ...held,
     machine: { ...held.machine, time: 5000 },
-    raft: { ...held.raft, clock: { stamp: 5000, atMs: 100 } },
+    raft: { ...held.raft, clock: { stamp: 5000, atMs: 100 }, lastBatch: { stamp: 5000, atMs: 100 } },
   };
   const savedAt = (lastMs: number): Member => snapshots.rebased?.(timed, { lastMs, elapsedMs: 300 }) as Member;
   expect(restored({ a: savedAt(300), b, d })).toMatchObject({ keys: ['live'], ends: { live: 3500 } });
   expect(restored({ a: savedAt(2 * clockLeapMsMin), b, d })).toMatchObject({
-    ends: { live: 4000, over: 300 },
+    ends: { live: 3700 },
   });
 });

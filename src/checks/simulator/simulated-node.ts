@@ -210,7 +210,7 @@ export class SimulatedNode<T extends HostTypes> {
 
   /** The members as this node knows them. */
   get members(): readonly EndPoint[] {
-    return this.#node.members;
+    return this.#node.versionMembers;
   }
 
   /** Steps that the judge passed. */

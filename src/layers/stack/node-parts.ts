@@ -1,7 +1,7 @@
 /** The optional parts of a stack that read a node's state or its steps. */
 import type { EarlierVersion, KnownMembers, WrittenCluster } from '../../refinement/definition.js';
 import type { NodeHealth } from '../../refinement/health.js';
-import { currentVersion } from '../../refinement/versions.js';
+import { currentVersion, unchangedVersions } from '../../refinement/versions.js';
 import { holds } from '../../spec/check.js';
 import { E } from '../../spec/prelude.js';
 import type { SystemParts } from '../../system/define-system.js';
@@ -58,6 +58,8 @@ const returningOf = ({ systems }: Stack): Parts => {
 const versionsOf = ({ systems }: Stack): Parts => {
   const { versions } = systems.upper.parts;
   const lowerVersion = currentVersion({ name: systems.lower.name, versions: systems.lower.parts.versions });
+  if (lowerVersion > 1 && versions === undefined)
+    return { versions: { current: lowerVersion, earlier: unchangedVersions(systems.lower.parts.versions) } };
   if (lowerVersion > 1) return { versions: { current: (versions?.current ?? 1) + lowerVersion - 1 } };
   if (versions === undefined) return {};
   const converting =

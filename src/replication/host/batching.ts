@@ -24,13 +24,14 @@ const keyExtraBytes = (request: Request): number => {
   return request.tag === 'change' && request.add !== null ? Buffer.byteLength(request.add.key) : 0;
 };
 
-/** How many of the oldest requests surely fit into one batch. One alone may be larger. */
+/** How many of the oldest requests surely fit into one batch. One alone may be larger. `reservedBytes` stay free. */
 export const fittingCount = (
   queue: PositionQueue<Request>,
   { batchRequestsMax, batchBytesMax }: ServiceParameters,
+  reservedBytes = 0,
 ): number => {
   const countMax = Math.min(queue.length, batchRequestsMax, wireMax.batchRequests);
-  let bytes = listBytesMax;
+  let bytes = listBytesMax + reservedBytes;
   for (let count = 0; count < countMax; count++) {
     const request = queue.at(queue.first + count) as Request;
     bytes += requestBytesMax + bytesOfRequest(request) + addressExtraBytes(request) + keyExtraBytes(request);

@@ -7,6 +7,7 @@ import type { EndPoint } from '../../spec/endpoint.js';
 import { successor } from '../../spec/nat.js';
 import { E } from '../../spec/prelude.js';
 import type { AnyApplication } from '../shared/application.js';
+import type { Measurement } from '../shared/measured-time.js';
 import {
   type Ballot,
   batchCodec,
@@ -218,8 +219,8 @@ export class Executor {
   #applyBatch(batch: Uint8Array, answering: boolean): readonly Request[] {
     const decoded = batchCodec.decode(batch);
     if (E.isLeft(decoded)) return [];
-    const { stamp, requests } = decoded.right;
-    if (stamp > this.time) this.#advance(stamp);
+    const { stamp, measured, requests } = decoded.right;
+    if (stamp > this.time) this.#advance(stamp, measured);
     for (let i = 0; i < requests.length; i++) {
       const request = requests[i] as Request;
       if (request.tag === 'execute') this.#execute(request, answering);
@@ -233,12 +234,16 @@ export class Executor {
     return requests;
   }
 
-  // A replica's clock leaps after a reboot, and takes the log's time along. That must not expire any key.
-  #advance(stamp: number): void {
-    const { members } = this;
-    const gapMs = stamp - this.time;
-    if (gapMs > batchGapMsMax && members.version >= 2)
-      members.current = { ...members.current, pausedMs: (members.current.pausedMs ?? 0) + gapMs };
+  // The log's time jumps at reboots and failovers. That must not expire any key.
+  #advance(stamp: number, measured: Measurement | undefined): void {
+    const { members, time } = this;
+    let countedUntil = time;
+    if (measured === undefined) {
+      if (stamp - time <= batchGapMsMax || members.version < 2) countedUntil = stamp;
+    } else if (measured.after === time || (measured.concurrent && measured.after < time))
+      countedUntil = Math.max(time, measured.after + measured.elapsedMs);
+    if (countedUntil < stamp)
+      members.current = { ...members.current, pausedMs: (members.current.pausedMs ?? 0) + stamp - countedUntil };
     this.time = stamp;
   }
 

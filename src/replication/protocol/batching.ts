@@ -21,10 +21,14 @@ const keyBytesIn = (r: Request | undefined): number => {
   return r?.tag === 'open' ? Math.max(0, Buffer.byteLength(r.opener) - 32) : 0;
 };
 
-/** How many of the oldest requests surely fit into one batch; one alone may be larger. */
-export const fittingCount = (q: Queue<Request>, { batchRequestsMax, batchBytesMax }: ServiceParameters): number => {
+/** How many of the oldest requests surely fit into one batch; one alone may be larger. `reservedBytes` stay free. */
+export const fittingCount = (
+  q: Queue<Request>,
+  { batchRequestsMax, batchBytesMax }: ServiceParameters,
+  reservedBytes = 0,
+): number => {
   const countMax = Math.min(q.next - q.first, batchRequestsMax);
-  let bytes = emptyBatchBytesMax;
+  let bytes = emptyBatchBytesMax + reservedBytes;
   for (let count = 0; count < countMax; count++) {
     const r = q.items.get(q.first + count);
     bytes += emptyRequestBytesMax + (r?.tag === 'execute' ? r.value.length : 0) + keyBytesIn(r);

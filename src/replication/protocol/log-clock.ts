@@ -1,10 +1,13 @@
 /** A replica's estimate of the log's time, which keeps running while no batch is proposed. */
 import { add } from '../../spec/nat.js';
+import type { SeenBatch } from '../shared/measured-time.js';
 
 /** A time of the log, and when it was heard of, by the replica's clock. */
 export interface LogClock {
   readonly stamp: number;
   readonly atMs: number;
+  /** From protocol version 3 on: where the measurement of the replica's next proposal starts. */
+  readonly lastBatch?: SeenBatch;
 }
 
 /** A clock that counts a little less, so that the leader's is the one that all follow. */
@@ -15,4 +18,4 @@ export const clockAt = ({ stamp, atMs }: LogClock, nowMs: number): number => add
 
 /** The clock after the replica has seen `stamp`. It never goes back. */
 export const clockAfter = (clock: LogClock, stamp: number, nowMs: number): LogClock =>
-  stamp > clockAt(clock, nowMs) ? { stamp, atMs: nowMs } : clock;
+  stamp > clockAt(clock, nowMs) ? { ...clock, stamp, atMs: nowMs } : clock;

@@ -8,6 +8,7 @@ import { successor } from '../../spec/nat.js';
 import { E } from '../../spec/prelude.js';
 import type { AnyApplication } from '../shared/application.js';
 import type { Configuration, Limits } from '../shared/configuration.js';
+import type { Measurement } from '../shared/measured-time.js';
 import {
   applicationTime,
   type Batch,
@@ -306,12 +307,20 @@ const noBatch: Batch = { stamp: 0, requests: [] };
 /** The batch in these bytes; an empty one in bytes that are none. */
 export const batchIn = (bytes: Uint8Array): Batch => E.getOrElse(() => noBatch)(batchCodec.decode(bytes));
 
-/** `m` just before its time moves to `stamp`: a long gap does not count for the application. */
-const pausedUntil = (m: Machine, stamp: number): Machine => {
+/** The part of the gap between the machine's time and `stamp` that does not count for the application. */
+const skippedMs = ({ time, membership }: Machine, stamp: number, measured: Measurement | undefined): number => {
+  const gapMs = stamp - time;
+  if (measured === undefined) return gapMs > batchGapMsMax && versionOf(membership) >= 2 ? gapMs : 0;
+  // A proposer that missed the previous batch measured from before it, and would shorten the TTLs that it set.
+  const applies = measured.concurrent ? measured.after <= time : measured.after === time;
+  return applies ? Math.min(gapMs, stamp - measured.after - measured.elapsedMs) : gapMs;
+};
+
+/** `m` just before its time moves to `stamp`. */
+const pausedUntil = (m: Machine, stamp: number, measured: Measurement | undefined): Machine => {
   const { membership } = m;
-  const gapMs = stamp - m.time;
-  if (gapMs <= batchGapMsMax || versionOf(membership) < 2) return m;
-  return { ...m, membership: { ...membership, pausedMs: (membership.pausedMs ?? 0) + gapMs } };
+  const pauseMs = skippedMs(m, stamp, measured);
+  return pauseMs <= 0 ? m : { ...m, membership: { ...membership, pausedMs: (membership.pausedMs ?? 0) + pauseMs } };
 };
 
 /** The machine after the batch, which is operation `opn`, and the answers in order. */
@@ -319,9 +328,9 @@ export const ran = (
   c: Configuration,
   before: Machine,
   opn: number,
-  { stamp, requests }: Batch,
+  { stamp, measured, requests }: Batch,
 ): { readonly machine: Machine; readonly answers: readonly Answer[] } => {
-  const from = pausedUntil(before, stamp);
+  const from = pausedUntil(before, stamp, measured);
   const time = Math.max(from.time, stamp);
   if (requests.length === 0) return { machine: { ...from, time }, answers: [] };
   let run: BatchRun | undefined;

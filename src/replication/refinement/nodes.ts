@@ -121,13 +121,14 @@ export const serviceNodes = <T extends EngineTypes>(engineNodes: EngineNodes<T>)
       parameters: ({ executor }) => executor.machine.membership.limits,
     },
     fixed: ['constants'],
-    varying: ['app', 'version', 'pausedMs'],
+    varying: ['app', 'version', 'pausedMs', 'lastBatch'],
     acceptsByteViews: ({ app }) => Object.hasOwn(applications, app.name),
     toleratesClockLeap: ({ executor }) => versionOf(executor.machine.membership) >= 2,
     versions: {
       current: protocolVersion,
-      // What version 2 adds to the state is absent until the switch, so there is nothing to migrate or revert.
-      earlier: { 1: {} },
+      // What later versions add to the state is absent until the switch, so there is nothing to migrate or revert.
+      earlier: { 1: {}, 2: {} },
+      inGroups: { startVersion: 2 },
       switchover: {
         message: (version) => ({ tag: 'upgrade', version }),
         active: ({ executor }) => versionOf(executor.machine.membership),

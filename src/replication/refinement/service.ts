@@ -34,6 +34,7 @@ import {
   rsmService,
   type SpecSession,
   timeOfApplication,
+  timeSteps,
 } from '../spec.js';
 import type { ServiceTypes } from './types.js';
 
@@ -73,12 +74,7 @@ const serviceBefore = (machine: Machine, init: RsmSpec, window: number, batch: B
 };
 
 /** The service after the batch, of which each request does what the spec allows; and the replies, by request. */
-const served = (
-  service: ReturnType<typeof rsmService>,
-  before: RsmSpec,
-  { stamp, requests }: Batch,
-  version: number,
-) => {
+const served = (service: ReturnType<typeof rsmService>, before: RsmSpec, batch: Batch, version: number) => {
   const executions: Execution[] = [];
   const replies = new Map<string, Uint8Array>();
   let s = before;
@@ -87,8 +83,8 @@ const served = (
     if (O.isSome(after)) s = after.value;
     return O.isSome(after);
   };
-  if (version < 2 || !next({ tag: 'skip', time: stamp })) next({ tag: 'advance', time: stamp });
-  for (const r of requests) {
+  for (const step of timeSteps(s.time, batch, version)) next(step);
+  for (const r of batch.requests) {
     if (r.tag === 'upgrade' || r.tag === 'tick') next(r);
     if (r.tag === 'open' || !isOfClient(r)) continue;
     const token = s.sessions.get(r.session)?.token;

@@ -1,11 +1,13 @@
 /** How a new cluster, of any engine, begins from snapshots of an old one (docs/guides/backup-and-restore.md). */
 import type { WrittenCluster } from '../../refinement/definition.js';
+import { clockLeapMsMin } from '../../spec/clock-leap.js';
 import { E } from '../../spec/prelude.js';
 import type { Beginning, ClockAtSave, NodeThen, SnapshotParts } from '../../system/snapshots/snapshot-parts.js';
 import type { LogClock } from '../protocol/log-clock.js';
 import type { Machine } from '../protocol/machine.js';
 import { quorumSize, type ServiceReplica } from '../protocol/state.js';
 import { type Configuration, defaultServiceParameters } from '../shared/configuration.js';
+import { measuredSince } from '../shared/measured-time.js';
 import { applicationTime, batchGapMsMax, versionOf } from '../shared/messages.js';
 
 /** What `serviceSnapshots` needs to know of an engine. */
@@ -27,14 +29,37 @@ interface Carried {
   readonly time: number;
 }
 
+/** The time between a replica's last executed batch and its last step, as far as the replica knows. */
+const idleMs = (machine: Machine, clock: LogClock, lastMs: number): number => {
+  if (clock.lastBatch !== undefined)
+    return clock.lastBatch.stamp === machine.time ? measuredSince(clock.lastBatch, lastMs).elapsedMs : 0;
+  const sinceMs = lastMs - clock.atMs;
+  const gapMs = clock.stamp + sinceMs - machine.time;
+  const isSkipped = (gapMs > batchGapMsMax || sinceMs >= clockLeapMsMin) && versionOf(machine.membership) >= 2;
+  return isSkipped ? 0 : Math.max(0, gapMs);
+};
+
 /**
- * The log's time stands still between batches, so a key can expire after the last one. The saved clock therefore
- * records the application's time at which the snapshot is saved.
+ * The log's time stands still between batches, so a key can expire after the last one. The saved clock reads 0 at the
+ * save, and its stamp is the time of this replica's application then.
  */
-const savedAt = (machine: Machine, { stamp, atMs }: LogClock, { lastMs, elapsedMs }: ClockAtSave): LogClock => {
-  const gapMs = stamp + (lastMs - atMs) - machine.time;
-  const isSkipped = gapMs > batchGapMsMax && versionOf(machine.membership) >= 2;
-  return { stamp: applicationTime(machine) + (isSkipped ? 0 : Math.max(0, gapMs)) + elapsedMs, atMs: 0 };
+const savedAt = (machine: Machine, clock: LogClock, { lastMs, elapsedMs }: ClockAtSave): LogClock => {
+  const { after, elapsedMs: seenMs } = measuredSince(clock.lastBatch, lastMs);
+  return {
+    stamp: applicationTime(machine) + idleMs(machine, clock, lastMs) + elapsedMs,
+    atMs: 0,
+    ...(clock.lastBatch && { lastBatch: { stamp: after, atMs: 0 - seenMs - elapsedMs } }),
+  };
+};
+
+/**
+ * The time between the batch with the stamp `time` and the save of a replica. A replica that stopped earlier missed the
+ * pauses since, so its application's time can be far ahead of the others'.
+ */
+const savedAfterMs = (time: number, own: Machine, { stamp, lastBatch }: LogClock): number => {
+  if (lastBatch?.stamp === time) return -lastBatch.atMs;
+  if (lastBatch !== undefined && own.time !== time) return 0;
+  return stamp - applicationTime(own) - (time - own.time);
 };
 
 const carriedFrom = <S extends ServiceReplica>(
@@ -59,7 +84,8 @@ const carriedFrom = <S extends ServiceReplica>(
   const machine = isQuorum ? recovered(voters, was, ahead.state) : E.right(ahead.state.executor.machine);
   const lacks = `whatever replica ${nodes[ahead.index]?.id} had not yet executed when it was saved. To recover every acknowledged write, pass snapshots of ${quorum} of the ${members.length} replicas${voters.length < then.length ? '. Snapshots of nodes that were not members at the time do not count' : ''}`;
   if (E.isLeft(machine)) return machine;
-  const time = Math.max(applicationTime(machine.right), ...then.map(({ state }) => clockOf(state).stamp));
+  const elapsed = then.map(({ state }) => savedAfterMs(machine.right.time, state.executor.machine, clockOf(state)));
+  const time = applicationTime(machine.right) + Math.max(0, ...elapsed);
   return E.right({ state: { app: machine.right.app, time }, ...(!isQuorum && { lacks }) });
 };
 

@@ -9,6 +9,7 @@ export {
   type ServiceParameters,
   serviceParameterTable,
 } from './configuration.js';
+export { type Measurement, measuredSince, measuredVersion, measurementBytes, type SeenBatch } from './measured-time.js';
 export {
   type AdmittedMessage,
   type Cursor,

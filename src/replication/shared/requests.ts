@@ -11,6 +11,7 @@ import type { EndPoint } from '../../spec/endpoint.js';
 import { natMax } from '../../spec/nat.js';
 import { E } from '../../spec/prelude.js';
 import { type Limits, serviceParameterTable } from './configuration.js';
+import { type Measurement, measurementBytes } from './measured-time.js';
 
 /** A client asks for a session, which will answer to `token` alone. */
 export interface OpenRequest {
@@ -135,12 +136,12 @@ export interface Membership {
 }
 
 /** The protocol version of this build. */
-export const protocolVersion = 2;
+export const protocolVersion = 3;
 
 /** The protocol version under which the next request executes. */
 export const versionOf = ({ version }: Pick<Membership, 'version'>): number => version ?? 1;
 
-/** From version 2 on, a longer gap between two batches is an outage or a leap, and the application's time skips it. */
+/** From version 2 on, the application's time skips a longer gap before a batch that has no measurement. */
 export const batchGapMsMax = 60_000;
 
 /** Between two ticks of a leader whose application waits for some time to come. */
@@ -197,6 +198,8 @@ export const replyFields = <S>(S: IronSchemable<S>) => ({ value: S.bytes(wireMax
 export interface Batch {
   /** The log's time when it was proposed. */
   readonly stamp: number;
+  /** From version 3 on: how much of the gap before this batch counts for the application. */
+  readonly measured?: Measurement | undefined;
   readonly requests: readonly Request[];
 }
 
@@ -257,35 +260,64 @@ export const requestsSchema: Schema<readonly Request[]> = schema((S) =>
 
 const requestsCodec = codecOf(requestsSchema);
 
-/** A stamp comes first, big-endian, so that it is read without the requests. */
-const stampBytes = 8;
+/** The first byte of a batch. The stamp follows, then the measurement if there is one, and then the requests. */
+const batchKinds = { unmeasured: 0, measured: 1, concurrent: 2 } as const;
+
+const stampEnd = 8;
+const afterEnd = 16;
+const measurementEnd = stampEnd + measurementBytes;
 
 const batchPool = new BytePool();
 
+/** Big-endian. A number that is rounded on the way lies beyond `natMax`, and stays there. */
+const numberIn = (bytes: Uint8Array, from: number, end: number): number => {
+  let value = 0;
+  for (let i = from; i < end; i++) value = value * 256 + (bytes[i] as number);
+  return value;
+};
+
+const putNumber = (bytes: Uint8Array, from: number, end: number, value: number): void => {
+  for (let i = end - 1, rest = value; i >= from; i--, rest = Math.floor(rest / 256)) bytes[i] = rest;
+};
+
+/** Above `natMax` if the bytes do not begin like a batch. */
+const stampIn = (bytes: Uint8Array): number =>
+  bytes.length < stampEnd || (bytes[0] as number) > batchKinds.concurrent ? Infinity : numberIn(bytes, 1, stampEnd);
+
 /** The stamp of a batch; 0 in bytes that are none. */
 export const stampOf = (batch: Uint8Array): number => {
-  if (batch.length < stampBytes) return 0;
-  // What is rounded on the way lies beyond `natMax`, and stays there.
-  let stamp = 0;
-  for (let i = 0; i < stampBytes; i++) stamp = stamp * 256 + (batch[i] as number);
+  const stamp = stampIn(batch);
   return stamp <= natMax ? stamp : 0;
 };
 
 /** A batch as bytes and back. Equal batches have equal bytes. */
 export const batchCodec: Codec<Batch> = {
-  encode: ({ stamp, requests }) => {
+  encode: ({ stamp, measured, requests }) => {
     const list = requestsCodec.encode(requests);
-    const bytes = batchPool.take(stampBytes + list.length);
-    for (let i = stampBytes - 1, rest = stamp; i >= 0; i--, rest = Math.floor(rest / 256)) bytes[i] = rest;
-    bytes.set(list, stampBytes);
+    const listAt = measured === undefined ? stampEnd : measurementEnd;
+    const bytes = batchPool.take(listAt + list.length);
+    putNumber(bytes, 0, stampEnd, stamp);
+    if (measured !== undefined) {
+      bytes[0] = measured.concurrent ? batchKinds.concurrent : batchKinds.measured;
+      putNumber(bytes, stampEnd, afterEnd, measured.after);
+      putNumber(bytes, afterEnd, measurementEnd, measured.elapsedMs);
+    }
+    bytes.set(list, listAt);
     return bytes;
   },
   decode: (bytes) => {
-    const stamp = stampOf(bytes);
-    const isNone = stamp === 0 && bytes.subarray(0, stampBytes).some((byte) => byte !== 0);
-    if (isNone || bytes.length < stampBytes) return E.left('no stamp');
-    const requests = requestsCodec.decode(bytes.subarray(stampBytes));
-    return E.isLeft(requests) ? requests : E.right({ stamp, requests: requests.right });
+    const stamp = stampIn(bytes);
+    if (stamp > natMax) return E.left('no stamp');
+    const isMeasured = bytes[0] !== batchKinds.unmeasured;
+    const requests = requestsCodec.decode(bytes.subarray(isMeasured ? measurementEnd : stampEnd));
+    if (E.isLeft(requests)) return requests;
+    if (!isMeasured) return E.right({ stamp, requests: requests.right });
+    const measured = {
+      after: numberIn(bytes, stampEnd, afterEnd),
+      elapsedMs: numberIn(bytes, afterEnd, measurementEnd),
+      concurrent: bytes[0] === batchKinds.concurrent,
+    };
+    return measured.after > natMax ? E.left('no measurement') : E.right({ stamp, measured, requests: requests.right });
   },
 };
 

@@ -24,14 +24,14 @@ export class ExpirySweep {
   }
 
   /** Some keys that have expired at `nowMs`; none if no sweep is due. */
-  expired(nowMs: number): readonly string[] {
+  expired(nowMs: number, pausedMs: number): readonly string[] {
     const found: string[] = [];
     if (nowMs < this.dueMs) return found;
     const foundMax = sweepFactors.found * this.#lookedAtMax;
     const inspected = Math.min(this.#ends.size, sweepFactors.inspected * this.#lookedAtMax);
     for (let n = 0; n < inspected && found.length < foundMax; n++) {
       const [key, endsAtMs] = this.#next();
-      if (endsAtMs <= nowMs) found.push(key);
+      if (endsAtMs + pausedMs <= nowMs) found.push(key);
     }
     this.#nextMs = found.length === foundMax ? nowMs : nowMs + sweepPeriodMs;
     return found;

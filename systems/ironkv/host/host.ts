@@ -62,6 +62,7 @@ export interface PastState extends KnownSessions {
   readonly shards: Iterable<readonly [EndPoint, ShardOrder]>;
   readonly protocolVersion?: number;
   readonly seenMs?: number | undefined;
+  readonly pausedMs?: number | undefined;
   readonly watched?: { readonly versions: Iterable<readonly [string, number]>; readonly issued: number };
 }
 
@@ -160,6 +161,7 @@ export class KvHost implements Host<KvMessage, KvAction> {
     for (const [administrator, order] of shards) this.#mover.shards.set(administrator, order);
     this.#sessions.resume(held);
     this.#ttls.seenMs = held.seenMs;
+    this.#ttls.pausedMs = held.pausedMs ?? 0;
     this.#protocolVersion = held.protocolVersion ?? 1;
     if (held.watched !== undefined) this.#versions.resume(held.watched.versions, held.watched.issued);
   }
@@ -172,6 +174,11 @@ export class KvHost implements Host<KvMessage, KvAction> {
   /** The clock reading of the last `tick`, while any key has a TTL. */
   get seenMs(): number | undefined {
     return this.#ttls.seenMs;
+  }
+
+  /** How far the time in `ends` is behind the host's clock. */
+  get pausedMs(): number {
+    return this.#ttls.pausedMs;
   }
 
   /** All hosts that this one has heard of. */
@@ -211,7 +218,7 @@ export class KvHost implements Host<KvMessage, KvAction> {
   next(io: KvIo): void {
     const packets = this.#intake.take(io);
     this.#scope.begin(io, io.clock());
-    this.#ttls.skipLeap();
+    this.#ttls.skipLeap(this.#protocolVersion);
     this.#loads.begin(this.#scope.now);
     for (let i = 0; i < packets.length; i++) {
       const { source, message } = packets[i] as (typeof packets)[number];

@@ -24,6 +24,7 @@ export const imageOf = (host: KvHost): Image => {
     stamp,
     opened,
     seenMs,
+    ...(host.pausedMs > 0 && { pausedMs: host.pausedMs }),
     protocolVersion,
     sessions: sorted(host.sessions),
     peers: sorted(host.peers),

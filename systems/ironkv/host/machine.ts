@@ -90,6 +90,10 @@ export class KvMachine implements HostMachine<KvMessage> {
     return this.host.hasLeft;
   }
 
+  get version(): number {
+    return this.host.protocolVersion;
+  }
+
   begin(timeMs: number): void {
     this.#parts.scope.begin(this.#io, timeMs);
     if (timeMs > this.#latestMs) this.#latestMs = timeMs;
@@ -191,7 +195,7 @@ export class KvMachine implements HostMachine<KvMessage> {
 
   /** The actions whose witnesses the leader takes from its applied state. */
   #choices(timeMs: number): LoggedAction[] {
-    const choices = this.#sweep.expired(timeMs).map((key) => chosen('bury', key));
+    const choices = this.#sweep.expired(timeMs, this.host.pausedMs).map((key) => chosen('bury', key));
     const excess = this.#excessVersions;
     if (excess > 0) {
       const oldest: string[] = [];
@@ -210,7 +214,7 @@ export class KvMachine implements HostMachine<KvMessage> {
       case 'tick':
       case 'wake':
         if (this.host.protocolVersion < 2 || (name === 'wake' && scope.now < this.#tickDueMs)) return;
-        ttls.skipLeap();
+        ttls.skipLeap(this.version);
         ttls.tick();
         return;
       case 'expire':
@@ -240,6 +244,9 @@ export class KvMachine implements HostMachine<KvMessage> {
   #performWith(name: string, witness: unknown): void {
     const { ttls, versions, mover } = this.#parts;
     switch (name) {
+      case 'tick':
+        ttls.countAtMost(witness as number);
+        return;
       case 'bury':
         if (!this.#hasLeaped) ttls.settle(witness as string);
         return;

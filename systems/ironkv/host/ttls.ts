@@ -16,10 +16,12 @@ const sweepPeriodMs = 100;
 
 /** When keys end, by the host's clock. */
 export class Ttls {
-  /** In milliseconds of the host's time, by key text. */
+  /** By key text, on the clock of `time`. */
   readonly ends = new Map<string, number>();
   /** The clock reading of the last `tick`; `undefined` at version 1, and while no key has a TTL. */
   seenMs: number | undefined;
+  /** How much of the host's time has not counted toward TTLs, from version 3 on. */
+  pausedMs = 0;
   readonly #table: OrderedTable;
   readonly #versions: KeyVersions;
   readonly #scope: StepScope;
@@ -39,15 +41,20 @@ export class Ttls {
     this.#scope = scope;
   }
 
+  /** The time by which keys expire. */
+  get time(): number {
+    return this.#scope.now - this.pausedMs;
+  }
+
   /** What is left of the key's TTL; null: no end. */
   leftMs(key: string): number | null {
     const endsAtMs = this.ends.get(key);
-    return endsAtMs === undefined ? null : Math.max(0, endsAtMs - this.#scope.now);
+    return endsAtMs === undefined ? null : Math.max(0, endsAtMs - this.time);
   }
 
   /** From now on the key lives so long; null: for ever. */
   give(key: string, ttlMs: number | null): void {
-    if (ttlMs !== null) this.#expireAt(key, add(this.#scope.now, ttlMs));
+    if (ttlMs !== null) this.#expireAt(key, add(this.time, ttlMs));
     else if (this.ends.size === 0 || !this.ends.delete(key)) return;
     this.#scope.touchAt('ends', key);
   }
@@ -71,7 +78,7 @@ export class Ttls {
   }
 
   isOver(key: string): boolean {
-    return (this.ends.get(key) ?? Number.POSITIVE_INFINITY) <= this.#scope.now;
+    return (this.ends.get(key) ?? Number.POSITIVE_INFINITY) <= this.time;
   }
 
   /**
@@ -85,7 +92,7 @@ export class Ttls {
   /** As `bury`, for many keys, if a sweep is due. */
   sweep(): void {
     const { now } = this.#scope;
-    if (now < Math.max(this.#earliestMs, this.#nextSweepMs)) return;
+    if (now < Math.max(this.#earliestMs + this.pausedMs, this.#nextSweepMs)) return;
     const removedMax = sweepFactors.removed * this.#lookedAtMax;
     const removed = this.#buryAmong(sweepFactors.inspected * this.#lookedAtMax, removedMax);
     this.#nextSweepMs = removed === removedMax ? now : now + sweepPeriodMs;
@@ -103,7 +110,7 @@ export class Ttls {
         if (next.done === true) break;
       }
       const [key, endsAtMs] = next.value;
-      if (endsAtMs > this.#scope.now) {
+      if (endsAtMs > this.time) {
         this.#roundEarliestMs = Math.min(this.#roundEarliestMs, endsAtMs);
         continue;
       }
@@ -115,13 +122,24 @@ export class Ttls {
   }
 
   /** Action, first in a step: after a leap of the clock, every key gets back the TTL that it had in the last step. */
-  skipLeap(): void {
+  skipLeap(version = 2): void {
     const gapMs = this.#scope.now - (this.seenMs ?? Infinity);
     if (gapMs < clockLeapMsMin) return;
+    if (version >= 3) {
+      this.countAtMost(0);
+      return;
+    }
     for (const [key, endsAtMs] of this.ends) {
       this.ends.set(key, add(endsAtMs, gapMs));
       this.#scope.touchAt('ends', key);
     }
+    this.tick();
+  }
+
+  /** Action `tick` after a change of clocks: only `measuredMs` of the time since the last one are known to have passed. */
+  countAtMost(measuredMs: number): void {
+    const pauseMs = this.#scope.now - (this.seenMs ?? Infinity) - measuredMs;
+    if (pauseMs > 0 && this.ends.size > 0) this.pausedMs = add(this.pausedMs, pauseMs);
     this.tick();
   }
 
@@ -138,6 +156,6 @@ export class Ttls {
   /** When the next sweep or tick is due. */
   wakeAtMs(): number {
     if (this.seenMs === undefined) return Infinity;
-    return Math.min(this.seenMs + tickPeriodMs, Math.max(this.#earliestMs, this.#nextSweepMs));
+    return Math.min(this.seenMs + tickPeriodMs, Math.max(this.#earliestMs + this.pausedMs, this.#nextSweepMs));
   }
 }

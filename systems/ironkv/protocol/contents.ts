@@ -14,7 +14,7 @@ import {
   versionsIn,
 } from '../shared/commands.js';
 import { isAbove, type KeyRange, ownerOf } from './delegation-map.js';
-import type { HostState } from './state.js';
+import { type HostState, ttlTime } from './state.js';
 import { ownCopy } from './values.js';
 import { watchedIn, withoutVersions, withVersion } from './versions.js';
 
@@ -158,8 +158,9 @@ const keysIn = (s: HostState, { lo, hi }: KeyRange, count: number, timeMs: numbe
   return { state: withoutVersions(s, over), contents: over.length === 0 ? s : withoutKeys(s, over), outcome };
 };
 
-/** Executes a command whose key lies in `range`, which is mine, when the host's clock reads `timeMs`. */
-export const resultOf = (s: HostState, command: Command, range: KeyRange, timeMs: number): Result => {
+/** Executes a command whose key lies in `range`, which is mine, when the host's clock reads `nowMs`. */
+export const resultOf = (s: HostState, command: Command, range: KeyRange, nowMs: number): Result => {
+  const timeMs = ttlTime(s, nowMs);
   switch (command.tag) {
     case 'keys':
       return keysIn(s, { lo: textOfKey(command.key), hi: range.hi }, command.count, timeMs);
@@ -175,7 +176,7 @@ export const resultOf = (s: HostState, command: Command, range: KeyRange, timeMs
 
 /** `undefined` unless this key has ended. */
 export const buried = (s: HostState, now: number, key: string) =>
-  isOver({ endsAtMs: endOf(s, key) }, now)
+  isOver({ endsAtMs: endOf(s, key) }, ttlTime(s, now))
     ? { state: { ...withoutVersions(s, [key]), ...withoutKeys(s, [key]) }, sends: [] }
     : undefined;
 
@@ -183,8 +184,9 @@ export const buried = (s: HostState, now: number, key: string) =>
  * The expired keys that a host without host code removes. It inspects another few keys after each write, after each
  * removal and in each second, so it goes on for as long as it finds some.
  */
-export const perhapsOver = ({ ends, counts }: HostState, _: unknown, nowMs: number): readonly string[] => {
+export const perhapsOver = (s: HostState, _: unknown, nowMs: number): readonly string[] => {
+  const { ends, counts } = s;
   if (ends.size === 0) return [];
   const turn = counts.stamp + ends.size + Math.floor(nowMs / 1000);
-  return [...ends.part(turn, 32)].flatMap(([key, endsAtMs]) => (isOver({ endsAtMs }, nowMs) ? [key] : []));
+  return [...ends.part(turn, 32)].flatMap(([key, endsAtMs]) => (isOver({ endsAtMs }, ttlTime(s, nowMs)) ? [key] : []));
 };

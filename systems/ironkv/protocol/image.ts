@@ -14,7 +14,7 @@ import { watchedIn } from './versions.js';
 
 type Entries<K, V> = readonly (readonly [K, V])[];
 
-interface Head extends Pick<HostState, 'roster' | 'map' | 'horizons' | 'bounds' | 'moves' | 'seenMs'> {
+interface Head extends Pick<HostState, 'roster' | 'map' | 'horizons' | 'bounds' | 'moves' | 'seenMs' | 'pausedMs'> {
   readonly stamp: number;
   readonly opened: number;
   readonly protocolVersion: number;
@@ -26,7 +26,7 @@ interface Head extends Pick<HostState, 'roster' | 'map' | 'horizons' | 'bounds' 
 }
 
 const capture = (s: HostState): Image => {
-  const { roster, map, horizons, bounds, moves, seenMs, counts, table, ends } = s;
+  const { roster, map, horizons, bounds, moves, seenMs, pausedMs, counts, table, ends } = s;
   const unackedOf = (index: number, { acked, sent }: Peer): readonly Body[] =>
     Array.from({ length: sent - acked }, (_, i) => s.unacked.get(unackedKey(index, acked + 1 + i)) as Body);
   const head: Head = {
@@ -37,6 +37,7 @@ const capture = (s: HostState): Image => {
     moves,
     ...counts,
     ...(seenMs !== undefined && { seenMs }),
+    ...(pausedMs !== undefined && { pausedMs }),
     protocolVersion: versionOf(s),
     sessions: sorted(s.sessions),
     peers: sorted(s.peers).map(([index, peer]) => [index, { ...peer, unacked: unackedOf(index, peer) }]),
@@ -55,7 +56,7 @@ const restore = ({ constants }: HostState, bytes: Uint8Array, pieces: readonly U
   const head = stateIn(bytes) as Head | undefined;
   const keys = keysIn(pieces);
   if (head === undefined || keys === undefined) return undefined;
-  const { roster, map, horizons, bounds, moves, stamp, opened, protocolVersion, seenMs, watched } = head;
+  const { roster, map, horizons, bounds, moves, stamp, opened, protocolVersion, seenMs, pausedMs, watched } = head;
   const unacked = head.peers.flatMap(([index, { acked, unacked: bodies }]) =>
     bodies.map((body, i) => [unackedKey(index, acked + 1 + i), body] as const),
   );
@@ -77,6 +78,7 @@ const restore = ({ constants }: HostState, bytes: Uint8Array, pieces: readonly U
     shards: PersistentMap.of(head.shards),
     ...(protocolVersion > 1 && { protocolVersion }),
     ...(seenMs !== undefined && { seenMs }),
+    ...(pausedMs !== undefined && { pausedMs }),
     ...(watched.issued > 0 && { watched: { versions: OrderedMap.of(watched.versions), issued: watched.issued } }),
   };
 };

@@ -10,7 +10,7 @@ import { type Delegate, digestOf } from '../shared/delegate.js';
 import type { Body, Pair, Ttl } from '../shared/messages.js';
 import { withoutKeys } from './contents.js';
 import { given, isAbove, type KeyRange, meet, ownsSome } from './delegation-map.js';
-import { type HostState, type Peer, placeOf, unackedKey } from './state.js';
+import { type HostState, type Peer, placeOf, ttlTime, unackedKey } from './state.js';
 
 /** What a pair takes of a delegate besides its key and value. */
 export const pairBytes = 16;
@@ -53,8 +53,9 @@ const withPairs = (s: HostState, pairs: readonly Pair[]): HostState => {
 export const withoutPairs = (s: HostState, texts: readonly string[]): HostState => ({ ...s, ...withoutKeys(s, texts) });
 
 /** TTLs go on from now on: on the way they stood still. */
-const withTtls = (s: HostState, { pairs, ttls }: Delegate, now: number): HostState => {
+const withTtls = (s: HostState, { pairs, ttls }: Delegate, clockMs: number): HostState => {
   if (ttls.length === 0) return s;
+  const now = ttlTime(s, clockMs);
   const ends = s.ends.withMutations((draft) => {
     for (const { pair, leftMs } of ttls) draft.set(textOfKey((pairs[pair] as Pair).key), add(now, leftMs));
   });
@@ -62,8 +63,9 @@ const withTtls = (s: HostState, { pairs, ttls }: Delegate, now: number): HostSta
 };
 
 /** What is left of the TTLs of the keys with these texts that do not live for ever. */
-export const ttlsOf = (s: HostState, texts: readonly string[], now: number): readonly Ttl[] => {
+export const ttlsOf = (s: HostState, texts: readonly string[], clockMs: number): readonly Ttl[] => {
   if (s.ends.size === 0) return [];
+  const now = ttlTime(s, clockMs);
   return texts.flatMap((text, pair) => {
     const endsAtMs = s.ends.get(text);
     return endsAtMs === undefined ? [] : [{ pair, leftMs: Math.max(0, endsAtMs - now) }];

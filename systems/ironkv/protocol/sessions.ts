@@ -42,6 +42,7 @@ export const stored = (
     shards: s.shards,
   };
   if (s.seenMs !== undefined) state.seenMs = s.seenMs;
+  if (s.pausedMs !== undefined) state.pausedMs = s.pausedMs;
   if (s.protocolVersion !== undefined) state.protocolVersion = s.protocolVersion;
   if (s.watched !== undefined) state.watched = s.watched;
   return state;

@@ -109,12 +109,17 @@ export interface HostState {
   readonly protocolVersion?: number;
   /** The clock reading of the last `tick`. Absent at version 1, and while no key has a TTL. */
   readonly seenMs?: number;
+  /** From version 3 on: how far the time in `ends` is behind the host's clock. Absent while it is 0. */
+  readonly pausedMs?: number;
   /** Absent until the host issues its first key version. */
   readonly watched?: Watched;
 }
 
 /** The protocol version whose semantics the host uses. */
 export const versionOf = ({ protocolVersion }: HostState): number => protocolVersion ?? 1;
+
+/** The time by which keys expire when the host's clock reads `nowMs`. */
+export const ttlTime = ({ pausedMs = 0 }: HostState, nowMs: number): number => nowMs - pausedMs;
 
 /** The place of body `seqno` of the stream to a peer. */
 export const unackedKey = (peer: number, seqno: number): string => `${peer}/${seqno}`;

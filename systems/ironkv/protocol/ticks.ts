@@ -1,22 +1,27 @@
-/** How a host keeps a leap of its clock out of its TTLs (README.md, "tick"). */
+/** How a host keeps time that nobody measured out of its TTLs (README.md, "tick"). */
 import { clockLeapMsMin } from '../../../src/spec/clock-leap.js';
 import { add } from '../../../src/spec/nat.js';
 import { tickPeriodMs } from '../shared/configuration.js';
 import { type Effect, type HostState, versionOf } from './state.js';
 
-/** While this holds, every action that reads or sets expiry times is disabled, until `tick` has moved them. */
+/** While this holds, every action that reads or sets expiry times is disabled, until the next `tick`. */
 export const hasLeaped = ({ seenMs }: HostState, now: number): boolean =>
   seenMs !== undefined && now - seenMs >= clockLeapMsMin;
 
-/** `undefined` before version 2, and if `seenMs` is up to date. */
-export const ticked = (s: HostState, now: number): Effect | undefined => {
+/**
+ * `undefined` before version 2, and if `seenMs` is up to date. A group passes `measuredMs` when another clock has taken
+ * over: no more of the time since `seenMs` counts.
+ */
+export const ticked = (s: HostState, now: number, measuredMs?: number): Effect | undefined => {
   if (versionOf(s) < 2 || s.seenMs === (s.ends.size === 0 ? undefined : now)) return undefined;
   if (s.ends.size === 0) {
     const { seenMs: _dropped, ...state } = s;
     return { state, sends: [] };
   }
-  if (!hasLeaped(s, now)) return { state: { ...s, seenMs: now }, sends: [] };
   const gapMs = now - (s.seenMs ?? now);
+  const pauseMs = gapMs - (measuredMs ?? (hasLeaped(s, now) ? 0 : gapMs));
+  if (pauseMs <= 0) return { state: { ...s, seenMs: now }, sends: [] };
+  if (versionOf(s) >= 3) return { state: { ...s, pausedMs: add(s.pausedMs ?? 0, pauseMs), seenMs: now }, sends: [] };
   const ends = s.ends.withMutations((draft) => {
     for (const [key, endsAtMs] of s.ends) draft.set(key, add(endsAtMs, gapMs));
   });

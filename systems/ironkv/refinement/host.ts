@@ -77,7 +77,12 @@ export const components: readonly Component<KvHost, HostState>[] = [
   ),
   { kind: 'whole', name: 'versionsIssued', host: (h) => h.versions.issued, protocol: (s) => watchedIn(s).issued },
   { kind: 'whole', name: 'protocolVersion', host: (h) => h.protocolVersion, protocol: versionOf },
-  { kind: 'whole', name: 'seenMs', host: (h) => h.seenMs ?? null, protocol: (s) => s.seenMs ?? null },
+  {
+    kind: 'whole',
+    name: 'seenMs',
+    host: (h) => [h.seenMs ?? null, h.pausedMs],
+    protocol: (s) => [s.seenMs ?? null, s.pausedMs ?? 0],
+  },
   { kind: 'whole', name: 'map', host: (h) => h.map.entries(), protocol: (s) => s.map },
   table(
     'sessions',

@@ -78,11 +78,12 @@ export const ironkvNodes: NodeDefinition<KvTypes> = {
   fixed: ['constants'],
   acceptsByteViews: () => true,
   toleratesClockLeap: (s) => versionOf(s) >= 2,
-  varying: ['protocolVersion', 'seenMs', 'watched'],
+  varying: ['protocolVersion', 'seenMs', 'pausedMs', 'watched'],
   versions: {
     current: protocolVersion,
-    // What version 2 adds to the state is absent until the switch, so there is nothing to migrate or revert.
-    earlier: { 1: {} },
+    // What later versions add to the state is absent until the switch, so there is nothing to migrate or revert.
+    earlier: { 1: {}, 2: {} },
+    inGroups: { startVersion: 2, clockChange: { action: 'tick', since: 3 } },
     switchover: { message: (version) => ({ tag: 'upgrade', version }), active: versionOf },
   },
   stepInvariants,

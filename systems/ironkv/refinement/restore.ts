@@ -38,6 +38,7 @@ export const restore = (host: KvHost, s: HostState): void => {
     sessions: sessionsOf(s),
     protocolVersion: versionOf(s),
     seenMs: s.seenMs,
+    pausedMs: s.pausedMs,
     watched: watchedIn(s),
   });
 };

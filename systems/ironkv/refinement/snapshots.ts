@@ -14,7 +14,8 @@ import {
   type SnapshotParts,
 } from '../../../src/system/snapshots/snapshot-parts.js';
 import { withoutKeys } from '../protocol/contents.js';
-import { type HostState, type KeyRange, ownerOf, rangeAt } from '../protocol/protocol.js';
+import { type HostState, type KeyRange, ownerOf, rangeAt, ttlTime } from '../protocol/protocol.js';
+import { hasLeaped } from '../protocol/ticks.js';
 
 /** Hosts go by their own indices: these follow the order in which they joined, and not that of any file. */
 type Then = readonly HostState[];
@@ -95,7 +96,8 @@ const oversize = (then: Carried, { constants }: HostState): string | undefined =
 
 /** Drops the expired keys, and replaces the expiry time of each other key with its remaining TTL. */
 const rebased = (s: HostState, { lastMs, elapsedMs }: ClockAtSave): HostState => {
-  const nowMs = lastMs + elapsedMs;
+  // The last step may have read a leap without a `tick`, as the first entry of a group's leader does at version 2.
+  const nowMs = ttlTime(s, hasLeaped(s, lastMs) ? (s.seenMs ?? lastMs) : lastMs) + elapsedMs;
   const expired: string[] = [];
   const ends = s.ends.withMutations((draft) => {
     for (const [key, endsAtMs] of s.ends) {

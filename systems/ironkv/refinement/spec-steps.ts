@@ -20,7 +20,9 @@ const concerned = ({ before }: Changed, { packet, next }: ExecuteRequest): reado
 };
 
 /** What a host executes, with the keys that had ended by then; the keys that it concerns. */
-const ofRequest = (change: Changed, packet: ExecuteRequest['packet'], { outcome, time }: Message<'reply'>) => {
+const ofRequest = (change: Changed, packet: ExecuteRequest['packet'], reply: Message<'reply'>) => {
+  const { outcome } = reply;
+  const time = reply.time - (change.before?.pausedMs ?? 0);
   const apart = outcome.tag === 'failed' && outcome.error === 'KEYS_APART';
   const next = outcome.tag === 'keys' && outcome.next !== null ? textOfKey(outcome.next) : null;
   const keys = concerned(change, { packet, next });

@@ -491,7 +491,7 @@ export const firstKvSchema: Schema<KvMessage> = schema((S) =>
 );
 
 /** The protocol version of this build. */
-export const protocolVersion = 2;
+export const protocolVersion = 3;
 
 /** The one description of every message. */
 export const kvSchema: Schema<KvMessage> = schema((S) =>

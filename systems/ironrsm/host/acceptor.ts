@@ -1,6 +1,12 @@
 /** The acceptor: what this replica promised and voted for (IronFleet, SOSP 2015, section 5.1.2). */
 
 import type { Members } from '../../../src/replication/host/members.js';
+import {
+  type Measurement,
+  measuredSince,
+  measuredVersion,
+  type SeenBatch,
+} from '../../../src/replication/shared/measured-time.js';
 import type { EndPoint } from '../../../src/spec/endpoint.js';
 import { add } from '../../../src/spec/nat.js';
 import { type Ballot, ballotOrd, digestOf, type Message, type ReportedVote, stampOf } from '../shared/messages.js';
@@ -26,7 +32,7 @@ export class Acceptor {
   /** By operation number; none below the truncation point. */
   readonly votes = new Map<number, Vote>();
   /** A time of the log, and this replica's clock when it heard of it (README.md, "The log's clock"). */
-  clock = { stamp: 0, atMs: 0 };
+  clock: { stamp: number; atMs: number; lastBatch?: SeenBatch } = { stamp: 0, atMs: 0 };
   /** The lengths of all batches in `votes` together. */
   voteBytes = 0;
   /** The fewest operations that any replica is known to have executed, and the most. */
@@ -52,6 +58,19 @@ export class Acceptor {
   logTime(): number {
     const elapsedMs = this.#scope.now - this.clock.atMs;
     return add(this.clock.stamp, elapsedMs - Math.floor(elapsedMs / lagPeriodMs));
+  }
+
+  /** The measurement for a batch that this replica proposes now; `undefined` before version 3. Starts the next one. */
+  measure(stamp: number): Measurement | undefined {
+    if (this.#members.version < measuredVersion) return undefined;
+    const measured = measuredSince(this.clock.lastBatch, this.#scope.now);
+    this.#measureFrom(stamp);
+    return measured;
+  }
+
+  #measureFrom(stamp: number): void {
+    this.clock = { stamp: this.clock.stamp, atMs: this.clock.atMs, lastBatch: { stamp, atMs: this.#scope.now } };
+    this.#scope.touch('acceptor');
   }
 
   /** A proposer asks for a promise. */
@@ -89,7 +108,9 @@ export class Acceptor {
     this.#scope.touch('acceptor.votes', opn);
     // A proposal that took long says less than this replica has counted since the one before.
     const stamp = stampOf(batch);
-    if (stamp > this.logTime()) this.clock = { stamp, atMs: this.#scope.now };
+    if (stamp > this.logTime()) this.clock = { ...this.clock, stamp, atMs: this.#scope.now };
+    if (this.#members.version >= measuredVersion && sender !== this.#cluster.myIndex && before?.digest !== digest)
+      this.#measureFrom(stamp);
     this.#scope.touch('acceptor');
     this.#tell({ tag: '2b', ballot, opn, digest });
   }

@@ -204,7 +204,8 @@ export class Proposer {
   }
 
   #newBatch(count: number): Uint8Array {
-    return batchCodec.encode({ stamp: add(this.#scope.now, this.ahead), requests: this.#takeFromQueue(count) });
+    const stamp = add(this.#scope.now, this.ahead);
+    return batchCodec.encode({ stamp, measured: this.#acceptor.measure(stamp), requests: this.#takeFromQueue(count) });
   }
 
   #takeFromQueue(count: number): Request[] {

@@ -4,9 +4,18 @@
  */
 
 import { clockAfter, clockAt } from '../../../src/replication/protocol/log-clock.js';
+import { measuredVersion } from '../../../src/replication/shared/measured-time.js';
 import type { EndPoint } from '../../../src/spec/endpoint.js';
 import { Ord } from '../../../src/spec/prelude.js';
-import { type Ballot, ballotOrd, digestOf, type Message, type ReportedVote, stampOf } from '../shared/messages.js';
+import {
+  type Ballot,
+  ballotOrd,
+  digestOf,
+  type Message,
+  type ReportedVote,
+  stampOf,
+  versionOf,
+} from '../shared/messages.js';
 import { isCurrent, isMember } from './configurations.js';
 import {
   type Acceptor,
@@ -14,6 +23,8 @@ import {
   addressOf,
   type Effect,
   indexOf,
+  type LogClock,
+  membershipOf,
   nothing,
   packetTo,
   quorumOf,
@@ -46,6 +57,16 @@ export const truncatedTo = (a: Acceptor, point: number): Acceptor => {
 
 /** What the log's time is at `now`, as this replica knows it. */
 export const estimated = ({ clock }: Acceptor, now: number): number => clockAt(clock, now);
+
+/** Whether the replica's proposals carry measurements. */
+export const measuresTime = (s: Replica): boolean => versionOf(membershipOf(s)) >= measuredVersion;
+
+/** `clock`, from which the replica measures the time since `batch`. */
+export const withLastBatch = ({ stamp, atMs }: LogClock, batch: Uint8Array, now: number): LogClock => ({
+  stamp,
+  atMs,
+  lastBatch: { stamp: stampOf(batch), atMs: now },
+});
 
 const reported = (a: Acceptor): readonly ReportedVote[] =>
   [...a.votes].map(([opn, vote]) => ({ opn, ballot: vote.ballot, batch: vote.batch })).sort((x, y) => x.opn - y.opn);
@@ -90,7 +111,10 @@ export const process2a = (s: Replica, sender: number, m: Message<'2a'>, now: num
   const vote: Vote = { ballot, batch, digest: digestOf(batch) };
   const voteBytes = room.voteBytes + batch.length - (room.votes.get(opn)?.batch.length ?? 0);
   const maxBal = equals(ballot, a.maxBal) ? a.maxBal : ballot;
-  const clock = clockAfter(a.clock, stampOf(batch), now);
+  const observed = clockAfter(a.clock, stampOf(batch), now);
+  // A leader notes its own batches when it proposes them, and a repeated proposal must not restart the measurement.
+  const isNew = measuresTime(s) && sender !== indexOf(s) && a.votes.get(opn)?.digest !== vote.digest;
+  const clock = isNew ? withLastBatch(observed, batch, now) : observed;
   const { truncationPoint, checkpoints } = room;
   const acceptor = { maxBal, votes: room.votes.set(opn, vote), voteBytes, truncationPoint, checkpoints, clock };
   return { state: withRoles(s, { acceptor }), sends: toHearers(s, { tag: '2b', ballot, opn, digest: vote.digest }) };

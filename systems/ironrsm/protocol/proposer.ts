@@ -3,6 +3,7 @@
 import { PersistentMap } from '../../../src/protocol/maps/persistent-map.js';
 import { admit } from '../../../src/replication/protocol/admission.js';
 import { appended, dropped, type Queue, queueOf } from '../../../src/replication/protocol/queue.js';
+import { measuredSince, measurementBytes } from '../../../src/replication/shared/measured-time.js';
 import type { EndPoint } from '../../../src/spec/endpoint.js';
 import { add, successor } from '../../../src/spec/nat.js';
 import type { Packet } from '../../../src/spec/packet.js';
@@ -15,11 +16,12 @@ import {
   type Request,
   type RsmMessage,
 } from '../shared/messages.js';
-import { truncatedTo } from './acceptor.js';
+import { measuresTime, truncatedTo, withLastBatch } from './acceptor.js';
 import { isMember } from './configurations.js';
 import { ballotBefore, heldOrFull, keyOf, merged, withHeld } from './election.js';
 import { isQueueFull } from './room.js';
 import {
+  acceptorWith,
   type Effect,
   type Election,
   indexOf,
@@ -163,8 +165,9 @@ const batchOf = (s: Replica, count: number, now: number): Uint8Array | undefined
   if (count > 0 && s.acceptor.voteBytes >= voteBytesMax) return undefined;
   const requests: Request[] = [];
   for (let i = q.first; i < q.first + count; i++) requests.push(q.items.get(i) as Request);
-  const batch = batchCodec.encode({ stamp: add(now, s.proposer.ahead), requests });
-  return count > 1 && batch.length > batchBytesMax ? undefined : batch;
+  const measured = measuresTime(s) ? measuredSince(s.acceptor.clock.lastBatch, now) : undefined;
+  const batch = batchCodec.encode({ stamp: add(now, s.proposer.ahead), measured, requests });
+  return count > 1 && batch.length > batchBytesMax + (measured ? measurementBytes : 0) ? undefined : batch;
 };
 
 /** The operation number of the next proposal: a quorum has executed what lies below the truncation point. */
@@ -182,5 +185,8 @@ export const nominated = (s: Replica, now: number, count: number): Effect | unde
   const batch = vote === undefined ? batchOf(s, count, now) : vote.batch;
   if (batch === undefined) return undefined;
   const proposer = withQueue(p, dropped(p.queue, count), successor(opn));
-  return { state: withRoles(s, { proposer }), sends: toAll(s, { tag: '2a', ballot: p.ballot, opn, batch }) };
+  const a = s.acceptor;
+  const acceptor =
+    vote === undefined && measuresTime(s) ? acceptorWith(a, { clock: withLastBatch(a.clock, batch, now) }) : a;
+  return { state: withRoles(s, { proposer, acceptor }), sends: toAll(s, { tag: '2a', ballot: p.ballot, opn, batch }) };
 };

@@ -34,7 +34,7 @@ export const acceptAppend = (s: Server, leader: EndPoint, m: Peered<'append'>): 
     if (log.matches(++match, entry.term)) continue;
     if (match <= log.last) log.truncateFrom(match);
     log.push(owned(entry));
-    s.observeStamp(entry.stamp);
+    s.observeEntry(entry);
   }
   const known = Math.min(m.commit, match);
   if (known > s.commit) s.commit = known;

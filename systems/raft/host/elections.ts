@@ -154,7 +154,7 @@ export class Elections {
     s.roundSent = false;
     s.lead = { start: s.log.last + 1, firstRound: s.round, peers: [], handover: null };
     this.#replication.trackMembers(s.lead.start);
-    this.#replication.append(new Uint8Array(), null);
+    this.#replication.append(s.front.firstEntry?.() ?? new Uint8Array(), null);
   }
 
   #isUpToDate({ lastIndex, lastTerm }: Peered<'preVote' | 'requestVote'>): boolean {

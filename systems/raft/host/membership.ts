@@ -33,7 +33,7 @@ export class Membership {
   /** Appends a change that adds no voter, unless it would remove the last one. It requires `mayChange`. */
   change(change: MemberChange, removed: EndPoint | null): void {
     const voters = this.#votersWithout(removed);
-    if (voters.length > 0) this.#append(voters, change, change.data(this.#replication.stamp));
+    if (voters.length > 0) this.#append(voters, change, change.data(this.#replication.stamp, this.#server.measured));
   }
 
   /** Whether `peer` has caught up and does not vote. */
@@ -53,7 +53,7 @@ export class Membership {
       return;
     }
     voters.push({ address, key: change.peers.find((peer) => peer.address === address)?.key ?? '', life });
-    this.#append(voters, change, change.data(this.#replication.stamp));
+    this.#append(voters, change, change.data(this.#replication.stamp, this.#server.measured));
   }
 
   /** A node without a leader has asked for one. */

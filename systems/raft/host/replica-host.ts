@@ -20,6 +20,7 @@ import {
 import {
   type AdmittedMessage,
   type MembersRequest,
+  measuredVersion,
   type Request,
   sessionsCodec,
   viewOf,
@@ -205,6 +206,7 @@ export class ReplicaHost implements Host<RaftMessage, ActionRecord>, ServiceRole
     }
     const requests = executor.execute(Infinity, consensus.isSettled) as readonly Request[];
     consensus.applied();
+    if (this.members.version >= measuredVersion) consensus.server.startMeasuring();
     this.#ticker.executed(requests);
     this.requests.executed(requests);
     return true;

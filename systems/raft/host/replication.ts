@@ -43,9 +43,9 @@ export class Replication {
 
   append(data: Uint8Array, members: Members | null): void {
     const s = this.#server;
-    const { stamp } = this;
-    s.log.push({ term: s.term, stamp, data, members });
-    s.observeStamp(stamp);
+    const entry = { term: s.term, stamp: this.stamp, data, members };
+    s.log.push(entry);
+    s.observeEntry(entry);
   }
 
   /** Starts to probe, at `next`, the members that the leader does not track yet. */

@@ -9,7 +9,15 @@ import {
   PositionQueue,
   type ServiceHost,
 } from '../../../src/replication/host/index.js';
-import { batchCodec, isOfClient, type Request, type View, viewOf } from '../../../src/replication/shared/index.js';
+import {
+  batchCodec,
+  isOfClient,
+  measuredSince,
+  measuredVersion,
+  type Request,
+  type View,
+  viewOf,
+} from '../../../src/replication/shared/index.js';
 import type { Parameters, RaftMessage } from '../shared/replica.js';
 import type { Consensus } from './consensus.js';
 
@@ -102,7 +110,9 @@ export class Requests {
     const isPartial = count === this.queue.length && count < parameters.batchRequestsMax;
     if (isPartial && uncommitted > 0 && this.#inFlight.size > 2 * count + parameters.pipelineMax) return false;
     this.#service.scope.record({ action: 'propose', witness: count });
-    replication.append(batchCodec.encode({ stamp: replication.stamp, requests: this.#take(count) }), null);
+    const measured =
+      this.#service.members.version >= measuredVersion ? measuredSince(server.lastBatch, server.now) : undefined;
+    replication.append(batchCodec.encode({ stamp: replication.stamp, measured, requests: this.#take(count) }), null);
     return true;
   }
 

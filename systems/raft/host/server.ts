@@ -1,7 +1,8 @@
 /** The mutable state of a Raft server, which the parts of its host share (README.md, "State"). */
 import { type ActionRecord, drawInt, type EndPoint, type StepIo } from '../../../src/host/index.js';
+import { type Measurement, measuredSince, type SeenBatch } from '../../../src/replication/shared/index.js';
 import { type CoreParameters, clockLagPeriodMs, type Image, type Pieces } from '../shared/core.js';
-import type { Config, Cursor, Peer, PeerMessage, ServerId } from '../shared/messages.js';
+import type { Config, Cursor, Entry, Peer, PeerMessage, ServerId } from '../shared/messages.js';
 import { Log } from './log.js';
 
 /** What the core does with the I/O of a step. */
@@ -24,6 +25,8 @@ export interface HostFront {
   capture(): Image;
   /** Takes over the state after `index` entries. Returns false, and changes nothing, if the image is malformed. */
   install(index: number, image: Image): boolean;
+  /** The data of a new leader's first entry; by default empty. */
+  firstEntry?(): Uint8Array;
 }
 
 /** What a leader knows of one follower. */
@@ -82,6 +85,8 @@ export class Server {
   stable = 0;
   clockStamp = 0;
   clockAtMs = 0;
+  /** The last appended entry that has data; `undefined` before `startMeasuring`. */
+  lastBatch: SeenBatch | undefined;
   ahead = 0;
   seed = 0;
   heardMs = 0;
@@ -166,7 +171,23 @@ export class Server {
     this.io?.record(action);
   }
 
-  /** An entry with this stamp has arrived. */
+  /** From now on, the server measures the time between entries. */
+  startMeasuring(): void {
+    this.lastBatch ??= { stamp: 0, atMs: 0 };
+  }
+
+  /** The measurement for an entry that is appended now. */
+  get measured(): Measurement | undefined {
+    return this.lastBatch && measuredSince(this.lastBatch, this.now);
+  }
+
+  /** An entry was appended. */
+  observeEntry({ stamp, data }: Entry): void {
+    this.observeStamp(stamp);
+    if (this.lastBatch !== undefined && data.length > 0) this.lastBatch = { stamp, atMs: this.now };
+  }
+
+  /** The log's time has reached `stamp`. */
   observeStamp(stamp: number): void {
     if (stamp <= this.logTime) return;
     this.clockStamp = stamp;

@@ -97,7 +97,7 @@ export const campaigning = (c: Context, r: Raft, forced: boolean, nowMs: number)
 export const campaignBegun = (c: Context, r: Raft, nowMs: number): Effect | undefined =>
   r.role === 'preCandidate' && r.votes.length >= quorumOf(r) ? silent(campaigning(c, r, false, nowMs)) : undefined;
 
-/** A candidate with a quorum leads. Its empty first entry lets it commit the entries of earlier terms. */
+/** A candidate with a quorum leads. Its first entry lets it commit the entries of earlier terms. */
 export const elected = (c: Context, r: Raft, nowMs: number): Effect | undefined => {
   if (r.role !== 'candidate' || r.votes.length < quorumOf(r)) return undefined;
   const start = r.log.last + 1;
@@ -114,7 +114,8 @@ export const elected = (c: Context, r: Raft, nowMs: number): Effect | undefined 
     roundSent: false,
     lead: { start, firstRound: round, peers: [], handover: null },
   };
-  return silent(appendedByLeader(withAllMembers(c, leader, start), new Uint8Array(), null, nowMs));
+  const data = c.firstEntry?.(r, nowMs) ?? new Uint8Array();
+  return silent(appendedByLeader(withAllMembers(c, leader, start), data, null, nowMs));
 };
 
 /**

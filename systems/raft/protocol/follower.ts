@@ -3,7 +3,7 @@ import type { EndPoint } from '../../../src/protocol/index.js';
 import type { Entry, Peered } from '../shared/messages.js';
 import { steppedDown, withNewTimer } from './election.js';
 import { termAt, truncatedAfter, withEntry } from './log.js';
-import { type Context, clockAfter, type Effect, type Raft, replying } from './state.js';
+import { type Context, clockAfter, type Effect, measuringFrom, type Raft, replying } from './state.js';
 
 /** A message from the leader of the current term restarts the election timer. */
 export const following = (c: Context, r: Raft, leader: EndPoint, nowMs: number): Raft =>
@@ -26,6 +26,7 @@ export const onAppend = (c: Context, r: Raft, source: EndPoint, m: Peered<'appen
   const match = m.prevIndex + m.entries.length;
   // Only a conflict truncates the log. A delayed append must not remove entries that were acknowledged since.
   const firstNew = m.entries.findIndex((entry, i) => !hasEntry(r, m.prevIndex + 1 + i, entry.term));
+  const added = firstNew < 0 ? [] : m.entries.slice(firstNew);
   let { log, configs, clock } = r;
   if (firstNew >= 0) {
     const kept = m.prevIndex + firstNew;
@@ -33,7 +34,7 @@ export const onAppend = (c: Context, r: Raft, source: EndPoint, m: Peered<'appen
       log = truncatedAfter(log, kept);
       configs = configs.filter(({ index }) => index <= kept);
     }
-    for (const entry of m.entries.slice(firstNew)) {
+    for (const entry of added) {
       log = withEntry(log, entry);
       if (entry.members !== null) configs = [...configs, { index: log.last, members: entry.members }];
       clock = clockAfter(clock, entry.stamp, nowMs);
@@ -41,7 +42,7 @@ export const onAppend = (c: Context, r: Raft, source: EndPoint, m: Peered<'appen
   }
   // Entries after `match` may be from an earlier leader, so the commit index must not pass it.
   const commit = Math.max(r.commit, Math.min(m.commit, match));
-  const state = { ...r, log, configs, clock, commit, stable: m.stable };
+  const state = measuringFrom({ ...r, log, configs, clock, commit, stable: m.stable }, added, nowMs);
   return replying(c, state, source, { tag: 'appended', term: r.term, life: c.life, match, round: m.round });
 };
 

@@ -9,6 +9,7 @@ import {
   type Effect,
   isLeader,
   type Leader,
+  measuringFrom,
   type Progress,
   packetTo,
   type Raft,
@@ -22,9 +23,10 @@ export const stampAt = (r: Leader, nowMs: number): number => add(nowMs, r.ahead)
 /** The leader with one more entry. */
 export const appendedByLeader = (r: Leader, data: Uint8Array, members: Members | null, nowMs: number): Leader => {
   const stamp = stampAt(r, nowMs);
-  const log = withEntry(r.log, { term: r.term, stamp, data, members });
+  const entry = { term: r.term, stamp, data, members };
+  const log = withEntry(r.log, entry);
   const configs = members === null ? r.configs : [...r.configs, { index: log.last, members }];
-  return { ...r, log, configs, clock: clockAfter(r.clock, stamp, nowMs) };
+  return measuringFrom({ ...r, log, configs, clock: clockAfter(r.clock, stamp, nowMs) }, [entry], nowMs);
 };
 
 /** A leader that is leaving appends nothing, so that its successor can have the whole log. */

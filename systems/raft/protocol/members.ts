@@ -10,6 +10,7 @@ import {
   type Effect,
   isLeader,
   type Leader,
+  measuredBy,
   type Progress,
   packetTo,
   type Raft,
@@ -29,7 +30,8 @@ const reconfigured = (c: Context, r: Leader, voters: readonly Voter[], change: M
     .filter((peer) => voters.every(({ address }) => address !== peer.address))
     .map(({ address, key }) => ({ address, key }));
   const members: Members = { voters, learners, former: change.former };
-  return withAllMembers(c, appendedByLeader(r, change.data(stampAt(r, nowMs)), members, nowMs), r.log.last + 1);
+  const data = change.data(stampAt(r, nowMs), measuredBy(r, nowMs));
+  return withAllMembers(c, appendedByLeader(r, data, members, nowMs), r.log.last + 1);
 };
 
 const votersWithout = (r: Raft, removed: EndPoint | null): readonly Voter[] =>

@@ -23,6 +23,9 @@ import {
   type ChangeRequest,
   isOfClient,
   type MembersRequest,
+  measuredSince,
+  measuredVersion,
+  measurementBytes,
   type Request,
   tickPeriodMs,
   versionOf,
@@ -32,7 +35,7 @@ import { appliedOne, nextCommitted } from './follower.js';
 import { appendedByLeader, mayPropose, stampAt } from './leader.js';
 import { caughtUp, changeProposed, mayReconfigure, promotionProposed } from './members.js';
 import { contextOf, type Effect, emptied, hasRoom, type Replica, redirects, viewIn, withParts } from './replica.js';
-import { isLeader } from './state.js';
+import { isLeader, measuring } from './state.js';
 
 const bytesOf = (request: Request): number => (request.tag === 'execute' ? request.value.length : 0);
 
@@ -93,8 +96,10 @@ export const proposed = (s: Replica, nowMs: number, count: number): Effect | und
     requests.push(request);
     bytes -= bytesOf(request);
   }
-  const batch = batchCodec.encode({ stamp: stampAt(r, nowMs), requests });
-  if (count > 1 && batch.length > batchBytesMax) return undefined;
+  const measured =
+    versionOf(s.executor.machine.membership) >= measuredVersion ? measuredSince(r.lastBatch, nowMs) : undefined;
+  const batch = batchCodec.encode({ stamp: stampAt(r, nowMs), measured, requests });
+  if (count > 1 && batch.length > batchBytesMax + (measured ? measurementBytes : 0)) return undefined;
   const raft = appendedByLeader(r, batch, null, nowMs);
   return nothing(withParts(s, { raft, requests: { queue: dropped(queue, count), bytes } }));
 };
@@ -142,8 +147,9 @@ export const executed = (s: Replica): Effect | undefined => {
   const execution = execute(s, Infinity);
   if (execution === undefined) return undefined;
   const { executor, transfer, answers } = execution;
+  const raft = versionOf(executor.machine.membership) >= measuredVersion ? measuring(s.raft) : s.raft;
   return {
-    state: withParts(s, { executor, transfer, raft: appliedOne(s.raft) }),
+    state: withParts(s, { executor, transfer, raft: appliedOne(raft) }),
     sends: answers.map(({ client, message }) => packetTo(s, client, message)),
   };
 };

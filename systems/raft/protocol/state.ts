@@ -1,7 +1,8 @@
 /** The state of a Raft server, without its state machine (README.md, "State"; Ongaro and Ousterhout, 2014). */
 import { type EndPoint, type Packet, SequenceMap, type Successor } from '../../../src/protocol/index.js';
+import { type Measurement, measuredSince, type SeenBatch } from '../../../src/replication/shared/index.js';
 import { type CoreParameters, clockLagPeriodMs, type Image } from '../shared/core.js';
-import type { Config, Cursor, Peer, PeerMessage, ServerId } from '../shared/messages.js';
+import type { Config, Cursor, Entry, Peer, PeerMessage, ServerId } from '../shared/messages.js';
 import type { Log } from './log.js';
 
 /** What a server knows from its cluster configuration and its runtime. */
@@ -11,6 +12,8 @@ export interface Context {
   /** The nodes that the cluster configuration names. */
   readonly contacts: readonly EndPoint[];
   readonly parameters: CoreParameters;
+  /** The data of a new leader's first entry; by default empty. */
+  readonly firstEntry?: (r: Raft, nowMs: number) => Uint8Array;
 }
 
 /** What a leader knows of one follower. */
@@ -88,6 +91,8 @@ export interface Raft {
   /** The leader's last report of the index that all its followers have. */
   readonly stable: number;
   readonly clock: LogClock;
+  /** The last appended entry that has data. Absent until the state machine asks for measurements. */
+  readonly lastBatch?: SeenBatch;
   /** For a candidate and a leader: the log's time minus its own clock. */
   readonly ahead: number;
   readonly seed: number;
@@ -168,3 +173,17 @@ export const estimatedTime = ({ stamp, atMs }: LogClock, nowMs: number): number 
 /** The clock after an entry with this stamp has arrived. */
 export const clockAfter = (clock: LogClock, stamp: number, nowMs: number): LogClock =>
   stamp > estimatedTime(clock, nowMs) ? { stamp, atMs: nowMs } : clock;
+
+/** `r`, which measures the time between entries from now on. */
+export const measuring = (r: Raft): Raft =>
+  r.lastBatch === undefined ? { ...r, lastBatch: { stamp: 0, atMs: 0 } } : r;
+
+/** `r` after it has appended `entries`. */
+export const measuringFrom = <R extends Raft>(r: R, entries: readonly Entry[], nowMs: number): R => {
+  const last = r.lastBatch && entries.findLast(({ data }) => data.length > 0);
+  return last === undefined ? r : { ...r, lastBatch: { stamp: last.stamp, atMs: nowMs } };
+};
+
+/** The measurement for an entry that is appended now; `undefined` unless the server is `measuring`. */
+export const measuredBy = ({ lastBatch }: Raft, nowMs: number): Measurement | undefined =>
+  lastBatch && measuredSince(lastBatch, nowMs);

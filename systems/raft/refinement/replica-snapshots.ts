@@ -26,6 +26,6 @@ const recovered = (
 
 export const replicaSnapshots: SnapshotParts<Replica> = serviceSnapshots<Replica>({
   recovered,
-  clockOf: ({ raft }) => raft.clock,
-  withClock: (s, clock) => ({ ...s, raft: { ...s.raft, clock } }),
+  clockOf: ({ raft: { clock, lastBatch } }) => ({ ...clock, ...(lastBatch && { lastBatch }) }),
+  withClock: (s, { lastBatch, ...clock }) => ({ ...s, raft: { ...s.raft, clock, ...(lastBatch && { lastBatch }) } }),
 });

@@ -1,5 +1,6 @@
 /** What the Raft core needs from the system around it, in the host and in the protocol alike. */
 import type { E, EndPoint, ParametersIn, ParameterTable } from '../../../src/host/index.js';
+import type { Measurement } from '../../../src/replication/shared/index.js';
 import type { Peer } from './messages.js';
 
 const messageBytes = 16 * 1024 * 1024;
@@ -62,7 +63,7 @@ export interface Pieces {
 /** A membership change that a state machine asks for. */
 export interface MemberChange {
   /** The input that tells the state machine of the change, for an entry with this stamp. */
-  readonly data: (stamp: number) => Uint8Array;
+  readonly data: (stamp: number, measured?: Measurement) => Uint8Array;
   /** All nodes that receive the log afterwards. Those that do not vote are learners. */
   readonly peers: readonly Peer[];
   readonly former: readonly EndPoint[];

@@ -68,7 +68,7 @@ export const changeOf = (
   request: MembersRequest,
   { members, awaited, former }: Pick<Membership, 'members' | 'awaited' | 'former'>,
 ): MemberChange => ({
-  data: (stamp) => batchCodec.encode({ stamp, requests: [request] }),
+  data: (stamp, measured) => batchCodec.encode({ stamp, measured, requests: [request] }),
   peers: awaited === null ? members : [...members, awaited],
   former: former.map(({ address }) => address),
 });

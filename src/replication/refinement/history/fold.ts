@@ -7,8 +7,8 @@ import { equalValues } from '../../../refinement/values/index.js';
 import { E } from '../../../spec/prelude.js';
 import { type Configuration, firstLimits, type ServiceParameters } from '../../shared/configuration.js';
 import {
+  type Batch,
   batchCodec,
-  batchGapMsMax,
   type CloseRequest,
   configurationsMax,
   type DoneRecord,
@@ -25,7 +25,7 @@ import {
   sessionsCodec,
   wireMax,
 } from '../../shared/messages.js';
-import { operationsIn, type RsmStep, replyOf } from '../../spec.js';
+import { operationsIn, type RsmStep, replyOf, timeSteps } from '../../spec.js';
 
 /** A live session, as README.md's executor has it. */
 export interface FoldedSession {
@@ -135,14 +135,14 @@ class Operation {
     return this.#fold;
   }
 
-  /** The log's time is `stamp` from now on, or later. */
-  advance(stamp: number): void {
-    if (stamp <= this.#fold.time) return;
-    const { time, membership: m } = this.#fold;
-    const skips = (m.version ?? 1) >= 2 && stamp > time + batchGapMsMax;
-    const membership = skips ? { ...m, pausedMs: stamp - this.#applicationTime } : m;
-    this.#fold = { ...this.#fold, time: stamp, membership };
-    this.#took({ tag: skips ? 'skip' : 'advance', time: stamp });
+  /** The log's time is the batch's stamp from now on, or later. */
+  advance(batch: Batch): void {
+    for (const step of timeSteps(this.#fold.time, batch, this.#fold.membership.version ?? 1)) {
+      const { membership: m } = this.#fold;
+      const membership = step.tag === 'skip' ? { ...m, pausedMs: step.time - this.#applicationTime } : m;
+      this.#fold = { ...this.#fold, time: step.time, membership };
+      this.#took(step);
+    }
   }
 
   get #applicationTime(): number {
@@ -366,7 +366,7 @@ export const folded = (
   const decoded = batchCodec.decode(batch);
   if (E.isLeft(decoded)) return { fold, taken: [] };
   const operation = new Operation(c, fold);
-  operation.advance(decoded.right.stamp);
+  operation.advance(decoded.right);
   for (const r of decoded.right.requests) {
     if (r.tag === 'open') operation.open(r);
     else if (r.tag === 'close') operation.close(r);

@@ -156,7 +156,7 @@ const outcomeOf = (before: HostState, { command }: Message<'request'>, change: K
     return { tag: 'failed', error: 'KEYS_APART' };
   const { valueBytesMax } = constants.configuration.parameters;
   const heldAt = (key: string) => ({ value: table.get(key), endsAtMs: ends.get(key) ?? Infinity });
-  const timeMs = replyIn(change)?.time ?? 0;
+  const timeMs = (replyIn(change)?.time ?? 0) - (before.pausedMs ?? 0);
   const versionAt = (key: string) => (heldAt(key).endsAtMs > timeMs ? before.watched?.versions.get(key) : undefined);
   return executedOn(heldAt, command, { timeMs, valueBytesMax }, versionAt).outcome as WriteOutcome;
 };

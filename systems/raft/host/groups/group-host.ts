@@ -1,7 +1,7 @@
 /** The host code of a member of a group: the Raft core around one replicated host (groups/README.md, "Host code"). */
 import type { ActionRecord, EndPoint, Host, Packet, StepIo } from '../../../../src/host/index.js';
 import { type Group, type GroupConstants, groupOf } from '../../shared/groups/constants.js';
-import { collecting } from '../../shared/groups/entries.js';
+import { clockEntry, collecting } from '../../shared/groups/entries.js';
 import type { HostMachine, InnerMessages, MachineIo } from '../../shared/groups/machine.js';
 import type { InnerMessage, Relay, ReplicatedMessage, TimedAppend } from '../../shared/groups/messages.js';
 import type { Peered, PeerMessage } from '../../shared/messages.js';
@@ -37,6 +37,7 @@ export class GroupHost<H extends HostMachine<InnerMessage> = HostMachine<InnerMe
   implements Host<ReplicatedMessage, ActionRecord>
 {
   life = 0;
+  readonly constants: GroupConstants;
   readonly group: Group;
   readonly consensus: Consensus;
   readonly replica: Replica<H>;
@@ -78,8 +79,10 @@ export class GroupHost<H extends HostMachine<InnerMessage> = HostMachine<InnerMe
         life: () => this.life,
         capture: () => replica.capture(),
         install: (_, image) => replica.install(image),
+        firstEntry: () => this.#firstEntry(),
       },
     );
+    this.constants = constants;
     this.group = group;
     this.replica = replica;
     this.consensus = consensus;
@@ -150,7 +153,15 @@ export class GroupHost<H extends HostMachine<InnerMessage> = HostMachine<InnerMe
     io.record(applying);
     this.replica.apply(entry, consensus.server.lead !== null, consensus.isSettled);
     consensus.applied();
+    if (this.replica.clockAction !== undefined) consensus.server.startMeasuring();
     return true;
+  }
+
+  #firstEntry(): Uint8Array {
+    const { measured, log } = this.consensus.server;
+    const { clockAction, time } = this.replica;
+    if (clockAction === undefined || measured?.after !== (log.at(log.last)?.stamp ?? time)) return new Uint8Array();
+    return clockEntry(clockAction, measured.elapsedMs);
   }
 
   #process(io: Io, packet: Packet<ReplicatedMessage>, index: number): void {

@@ -47,6 +47,11 @@ export class Replica<H extends HostMachine<InnerMessage>> {
     return routesOf(this.#constants, this.directory);
   }
 
+  /** The action that tells the inner host of a change of clocks; `undefined` if it has none. */
+  get clockAction(): string | undefined {
+    return this.#inner.clockAction?.(this.machine.version ?? 1);
+  }
+
   /** Applies a committed entry. Only a leader sends what the inner host sends. */
   apply({ data, stamp }: Entry, leads: boolean, isSettled: boolean): void {
     const { machine } = this;
@@ -59,6 +64,7 @@ export class Replica<H extends HostMachine<InnerMessage>> {
       for (const message of this.#inner.firstInputs(seed)) machine.take(versionSource, message);
       this.started = true;
     }
+    if (data.length === 0 && this.clockAction !== undefined) machine.perform({ name: this.clockAction, witness: '0' });
     const batch = batchCodec.decode(data);
     if (E.isLeft(batch)) return;
     const { before, inputs, after } = batch.right;

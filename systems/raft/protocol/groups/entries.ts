@@ -11,7 +11,14 @@ import {
 import { fromPlain, toPlain } from '../../../../src/refinement/index.js';
 import type { Image, Pieces } from '../../shared/core.js';
 import { type Directory, withRoster } from '../../shared/groups/directory.js';
-import { actionRepeatsMax, batchCodec, bootSeedOf, type LoggedAction, type Plan } from '../../shared/groups/entries.js';
+import {
+  actionRepeatsMax,
+  batchCodec,
+  bootSeedOf,
+  clockEntry,
+  type LoggedAction,
+  type Plan,
+} from '../../shared/groups/entries.js';
 import type { InnerMessages } from '../../shared/groups/machine.js';
 import type { InnerMessage } from '../../shared/groups/messages.js';
 
@@ -33,7 +40,12 @@ export interface Inner extends InnerMessages {
   /** Actions whose witnesses the leader chooses and logs. */
   readonly chosen: readonly string[];
   readonly hasLeft: (state: unknown) => boolean;
+  readonly versionOf?: (state: unknown) => number;
 }
+
+/** The action that tells an inner host in `state` of a change of clocks; `undefined` if it has none. */
+export const clockActionIn = (inner: Inner, state: unknown): string | undefined =>
+  inner.clockAction?.(inner.versionOf?.(state) ?? 1);
 
 /** What the applied entries of a group have led to. `S` is the state of the inner host. */
 export interface GroupMachine<S = unknown> {
@@ -125,7 +137,9 @@ export const entryApplied = (
   const run = new InnerRun(inner, me, machine.inner, time, onStep);
   let { directory } = machine;
   if (!machine.started) for (const message of inner.firstInputs(bootSeedOf(me, time))) run.take(versionSource, message);
-  const batch = batchCodec.decode(data);
+  // An entry without data may be the first of a leader that had measured nothing.
+  const clockAction = data.length === 0 ? clockActionIn(inner, run.state) : undefined;
+  const batch = batchCodec.decode(clockAction === undefined ? data : clockEntry(clockAction, 0));
   if (E.isRight(batch)) {
     const { before, inputs, after } = batch.right;
     for (const action of before) run.perform(action);

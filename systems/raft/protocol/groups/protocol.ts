@@ -9,21 +9,35 @@ import {
   protocolOf,
 } from '../../../../src/protocol/index.js';
 import { type GroupConstants, groupOf } from '../../shared/groups/constants.js';
-import { collecting, headCodec } from '../../shared/groups/entries.js';
+import { clockEntry, collecting, headCodec } from '../../shared/groups/entries.js';
 import type { ReplicatedMessage, TimedAppend } from '../../shared/groups/messages.js';
 import { coreActions, type Front } from '../core.js';
-import { clockAfter, initRaft } from '../state.js';
-import type { Inner } from './entries.js';
+import { clockAfter, initRaft, measuredBy, measuring, type Raft } from '../state.js';
+import { clockActionIn, type Inner } from './entries.js';
 import { emptied, frontActions, initFront } from './front.js';
 import { contextOf, type GroupMemberState as Member, raftEngine, withRaft } from './member.js';
 import { membershipActions } from './membership.js';
 
 type MemberAction = Action<Member, ReplicatedMessage>;
 
-const frontOf = ({ image }: Inner): Front<Member> => {
+/** A term is one clock in one boot, so only its first entry has to say how much of the gap before it was measured. */
+const firstEntry = (inner: Inner, { machine }: Member, r: Raft, nowMs: number): Uint8Array => {
+  const action = clockActionIn(inner, machine.inner);
+  const measured = measuredBy(r, nowMs);
+  const previous = r.log.entries.get(r.log.last)?.stamp ?? machine.time;
+  return action === undefined || measured?.after !== previous
+    ? new Uint8Array()
+    : clockEntry(action, measured.elapsedMs);
+};
+
+const frontOf = (system: Inner): Front<Member> => {
+  const { image } = system;
   const pieces = collecting(image.piece);
   return {
-    contextOf,
+    contextOf: (s) => {
+      const c = contextOf(s);
+      return s.raft.role === 'candidate' ? { ...c, firstEntry: (r, nowMs) => firstEntry(system, s, r, nowMs) } : c;
+    },
     withRaft,
     piecesOf: () => pieces,
     capture: ({ machine: { inner, time, started, directory } }) => {
@@ -69,6 +83,18 @@ const observingTime = (receive: MemberAction): MemberAction => ({
   },
 });
 
+/** `apply`, after which a member measures time if its inner host has use for that. */
+const startingToMeasure = (inner: Inner, apply: MemberAction): MemberAction => ({
+  ...apply,
+  act: (s, packet, nowMs, witness) => {
+    const next = apply.act(s, packet, nowMs, witness);
+    if (next === undefined || s.raft.lastBatch !== undefined) return next;
+    const { state, sends } = next;
+    if (clockActionIn(inner, state.machine.inner) === undefined) return next;
+    return { state: withRaft(state, measuring(state.raft)), sends };
+  },
+});
+
 /** The protocol called `name`, whose groups replicate the hosts of `inner`. */
 export const groupProtocol = (
   name: string,
@@ -84,10 +110,12 @@ export const groupProtocol = (
       introductions: { configuration: 0, acknowledged: [], tries: 0, dueMs: 0 },
     };
   };
+  const front = frontActions(inner, raftEngine);
   const table: Readonly<Record<string, MemberAction>> = {
     ...deciding,
     receive: sendingTime(observingTime(deciding.receive as MemberAction)),
-    ...frontActions(inner, raftEngine),
+    ...front,
+    apply: startingToMeasure(inner, front.apply as MemberAction),
     ...membershipActions(inner),
     ...sending,
     abdicate: sendingTime(sending.abdicate as MemberAction),

@@ -13,6 +13,7 @@ import { coreComponents, restoreCore } from '../components.js';
 import { ProtocolMachine } from './protocol-machine.js';
 import { type MemberView, memberHealth, standingBy } from './reports.js';
 import type { ReplicatedTypes } from './types.js';
+import { type InnerVersions, memberVersion } from './versions.js';
 
 /** The code `H` of an inner host with constants `C`, state `S` and messages `M`, and what ties it to its protocol. */
 export interface HostedMachine<C, S, M, H> {
@@ -97,9 +98,11 @@ const restoreOwn = (host: GroupHost, s: Member): void => {
   membership.dueMs = s.introductions.dueMs;
 };
 
-const viewOf = ({ life, consensus: { server }, replica }: GroupHost): MemberView => ({
+const viewOf = ({ life, constants, group, consensus: { server }, replica }: GroupHost): MemberView => ({
   me: server.me,
   life,
+  constants,
+  group,
   server,
   configs: server.log.configs,
   directory: replica.directory,
@@ -114,7 +117,7 @@ const healthOf = (host: GroupHost, inner: NodeHealth | undefined): NodeHealth =>
 };
 
 /** The `host` part of the system that replicates `inner` with `machine`. */
-export const hostedGroups = (inner: Inner, machine: AnyMachine): Hosted<ReplicatedTypes> => {
+export const hostedGroups = (inner: Inner, machine: AnyMachine, versions?: InnerVersions): Hosted<ReplicatedTypes> => {
   const { create, components, restore, restoreImage, health, counters } = machine;
   const machineOf = (host: GroupHost): unknown => host.machine;
   const innerOf = (s: Member): unknown => s.machine.inner;
@@ -130,6 +133,7 @@ export const hostedGroups = (inner: Inner, machine: AnyMachine): Hosted<Replicat
     members: standingBy(viewOf),
     health: (host) => healthOf(host, health?.(host.machine)),
     ...(counters && { counters: (host: GroupHost) => counters(host.machine) }),
+    activeVersion: (host) => memberVersion(versions, host.machine.version),
     handOver: (host) => host.consensus.handOver(),
   };
   return hosted as unknown as Hosted<ReplicatedTypes>;

@@ -32,6 +32,10 @@ export class ProtocolMachine implements HostMachine<InnerMessage> {
     return this.#inner.hasLeft(this.state);
   }
 
+  get version(): number | undefined {
+    return this.#inner.versionOf?.(this.state);
+  }
+
   begin(timeMs: number): void {
     this.#timeMs = timeMs;
   }

@@ -1,7 +1,8 @@
 /** What a node asks of a member of a group, whether its host or its protocol acts: health, standing and keys. */
 import type { EndPoint } from '../../../../src/protocol/index.js';
 import type { KnownMembers, NodeHealth } from '../../../../src/refinement/index.js';
-import type { Directory } from '../../shared/groups/directory.js';
+import type { Group, GroupConstants } from '../../shared/groups/constants.js';
+import { type Directory, routesOf } from '../../shared/groups/directory.js';
 import type { Config, Peer } from '../../shared/messages.js';
 import { coreHealth, owedBy, type ServerView } from '../health.js';
 
@@ -9,6 +10,8 @@ import { coreHealth, owedBy, type ServerView } from '../health.js';
 export interface MemberView {
   readonly me: EndPoint;
   readonly life: number;
+  readonly constants: GroupConstants;
+  readonly group: Group;
   readonly server: ServerView & {
     readonly introduced: readonly Peer[];
     readonly lead: { readonly peers: readonly { readonly mode: string; readonly sentCommit: number }[] } | null;
@@ -60,13 +63,27 @@ const groupsIn = ({ members, removed, configuration }: NodeHealth): NonNullable<
   ...(configuration !== undefined && { configuration }),
 });
 
+/** Every member must arrive at the same list, so a node that only its own configuration names does not count. */
+const clusterNodesIn = (view: MemberView, inner: NodeHealth | undefined): readonly EndPoint[] => {
+  const { constants, group, directory, configs } = view;
+  const { byAddress } = routesOf(constants, directory);
+  const { voters, learners } = (configs[0] as Config).members;
+  return (inner?.members ?? [...byAddress.keys()]).flatMap((host) => {
+    const name = byAddress.get(host)?.roster.group;
+    const peers =
+      host === group.address ? [...voters, ...learners] : directory.find((roster) => roster.group === name)?.members;
+    return peers?.map(({ address }) => address) ?? constants.groups.find((one) => one.name === name)?.founders ?? [];
+  });
+};
+
 /** A member's health: that of its group, with the size, requests and metrics of the inner host. */
 export const memberHealth = (
-  { server, configs }: MemberView,
+  view: MemberView,
   queued: number,
   inner: NodeHealth | undefined,
   leaderCommit = 0,
 ): NodeHealth => {
+  const { server, configs } = view;
   const applied = configs[0] as Config;
   const health = coreHealth(server, applied);
   const behind = server.lead === null ? leaderCommit - server.log.last : 0;
@@ -74,6 +91,7 @@ export const memberHealth = (
     ...(behind > 0 && { behind: leaderCommit - server.applied }),
     ...health,
     joining: applied.members.learners.map(({ address }) => address),
+    clusterNodes: clusterNodesIn(view, inner),
     removed: applied.members.former,
     configuration: applied.index,
     owed: server.lead === null ? 0 : queued + owedBy(server),

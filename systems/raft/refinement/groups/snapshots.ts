@@ -10,6 +10,7 @@ import {
   type SnapshotNode,
   type SnapshotParts,
 } from '../../../../src/index.js';
+import { measuredSince } from '../../../../src/replication/shared/index.js';
 import { entryApplied, type GroupMachine, type Inner } from '../../protocol/groups/entries.js';
 import type { GroupMemberState as Member } from '../../protocol/groups/member.js';
 import { entriesToRecover } from '../../protocol/recovery.js';
@@ -22,10 +23,32 @@ type OldGroup = ReturnType<typeof groupsOf<Cluster['nodes'][number]>>[number];
 
 interface Recovered {
   readonly machine: GroupMachine;
-  /** The log's time between the machine's last entry and the save. */
+  /** The time between the machine's last entry and the save. */
   readonly elapsedMs: number;
   readonly lacks: readonly string[];
 }
+
+/** The time between the machine's last entry and the save, as measured by the members that had this entry. */
+const savedAfterMs = ({ time }: GroupMachine, saved: readonly SnapshotNode<Member>[]): number => {
+  const seen = saved.flatMap(({ state }) => state.raft.lastBatch ?? []);
+  if (seen.length > 0) return Math.max(0, ...seen.map(({ stamp, atMs }) => (stamp === time ? -atMs : 0)));
+  // Release 0.2.0 saved only estimates of the log's time, which may contain leaps. A larger one cannot be trusted.
+  const gapMs = Math.min(...saved.map(({ state }) => state.raft.clock.stamp - time));
+  return gapMs < clockLeapMsMin ? Math.max(0, gapMs) : 0;
+};
+
+/** Entries may still have to be applied, so the machine keeps its times. The member's clock reads 0 at the save. */
+const rebasedMember: NonNullable<SnapshotParts<Member>['rebased']> = (s, { lastMs, elapsedMs }) => {
+  const { log, clock, lastBatch } = s.raft;
+  const stamp = log.entries.get(log.last)?.stamp ?? s.machine.time;
+  const idleMs = lastBatch?.stamp === stamp ? measuredSince(lastBatch, lastMs).elapsedMs : 0;
+  const raft = {
+    ...s.raft,
+    clock: { stamp: estimatedTime(clock, lastMs) + elapsedMs, atMs: 0 },
+    lastBatch: { stamp, atMs: 0 - idleMs - elapsedMs },
+  };
+  return { ...s, raft };
+};
 
 const recovered = (inner: Inner, group: OldGroup, saved: readonly SnapshotNode<Member>[], was: Cluster): Recovered => {
   const ahead = saved.reduce((a, b) => (b.state.raft.applied > a.state.raft.applied ? b : a)).state;
@@ -41,10 +64,8 @@ const recovered = (inner: Inner, group: OldGroup, saved: readonly SnapshotNode<M
     (before, entry) => entryApplied(inner, group.address, before, entry).machine,
     ahead.machine,
   );
-  // After a reboot, the log's clock leaps ahead. That time has not passed.
-  const gaps = saved.map(({ state }) => state.raft.clock.stamp - machine.time).filter((ms) => ms < clockLeapMsMin);
   const lacks = `the latest writes to group ${group.name}, because that takes snapshots of ${quorum} of its ${voters.length} members`;
-  return { machine, elapsedMs: Math.max(0, ...gaps), lacks: isQuorum ? [] : [lacks] };
+  return { machine, elapsedMs: savedAfterMs(machine, saved), lacks: isQuorum ? [] : [lacks] };
 };
 
 /** The snapshots of a replicated system; `undefined` unless those of the inner system are portable. */
@@ -78,11 +99,7 @@ export const groupSnapshots = (
   };
   return {
     holds: ({ machine }) => holds(machine.inner),
-    // Entries of the log may still have to be applied, so the machine keeps its times. Only the clock is converted.
-    rebased: (s, { lastMs, elapsedMs }) => ({
-      ...s,
-      raft: { ...s.raft, clock: { stamp: estimatedTime(s.raft.clock, lastMs) + elapsedMs, atMs: 0 } },
-    }),
+    rebased: rebasedMember,
     restored: restoredBy(ofMembers),
     portable: ofMembers,
   };

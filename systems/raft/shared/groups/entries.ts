@@ -100,3 +100,7 @@ export const collecting = (piece: Pieces['piece']): Pieces => ({
 /** The seed of the inner host's `boot`: the same for all members of a group, and different for each group. */
 export const bootSeedOf = (group: EndPoint, timeMs: number): number =>
   [...group].reduce((seed, character) => drawInt(seed ^ character.charCodeAt(0), 0, 2 ** 31 - 1).value, timeMs >>> 0);
+
+/** The data of an entry that reports a change of clocks, `measuredMs` or more after the previous entry. */
+export const clockEntry = (name: string, measuredMs: number): Uint8Array =>
+  batchCodec.encode({ before: [{ name, witness: String(measuredMs) }], inputs: [], after: [] });

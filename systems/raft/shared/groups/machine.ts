@@ -12,6 +12,8 @@ export interface InnerMessages {
   readonly isRead: (message: InnerMessage) => boolean;
   /** The inputs that the inner host gets from its runtime before all others. */
   readonly firstInputs: (seed: number) => readonly InnerMessage[];
+  /** The action that tells the inner host of a change of clocks, under this version of its protocol, if any. */
+  readonly clockAction?: (version: number) => string | undefined;
 }
 
 /** The effects of a `HostMachine`. */
@@ -55,4 +57,6 @@ export interface HostMachine<M> {
   install(head: Uint8Array, pieces: readonly Uint8Array[]): boolean;
   /** Whether the replicated host has left its cluster. */
   readonly hasLeft: boolean;
+  /** The active version of its protocol. A system that declares `versions.inGroups` must report it. */
+  readonly version?: number | undefined;
 }
