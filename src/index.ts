@@ -86,6 +86,12 @@ export { wireName } from './network/wire-name.js';
 export type { HostGuard } from './node/host-guard.js';
 export * from './protocol/index.js';
 export * from './refinement/index.js';
+export type {
+  Beginning as RestoredState,
+  NodeThen as SnapshotNode,
+  SnapshotParts,
+} from './storage/snapshot-parts.js';
+export { restoredBy } from './storage/snapshot-parts.js';
 export { type AskArguments, askedOf, wordsOf } from './system/ask-words.js';
 export type { ClientParts, Told as AskResult } from './system/asked-system.js';
 export { readClusterConfig } from './system/cluster-file/client-config.js';
@@ -124,12 +130,6 @@ export { ModuleFault } from './system/modules.js';
 export type { GatewayParts, RespStoreParts } from './system/serve.js';
 export type { ShortExploration } from './system/short-exploration.js';
 export type { ShortSimulation } from './system/short-simulation.js';
-export type {
-  Beginning as RestoredState,
-  NodeThen as SnapshotNode,
-  SnapshotParts,
-} from './system/snapshots/snapshot-parts.js';
-export { restoredBy } from './system/snapshots/snapshot-parts.js';
 export type { StatusFields, StatusWords as StatusMessages } from './system/status.js';
 export type { SystemTools } from './system/tools/tools.js';
 export type { SeqNumTypes } from './transformers/seq-num.js';

@@ -37,6 +37,7 @@ const kinds: Readonly<Record<string, CheckKind>> = {
   NOT_AS_SPECIFIED: 'REF',
   APPLICATION_DIFFERS: 'REF',
   TTL_WRONG: 'REF',
+  RESTORE_WRONG: 'REF',
   LEFT_TOO_EARLY: 'DUR',
   NOT_RECOVERED: 'DUR',
   NOT_LINEARIZABLE: 'LIN',

@@ -42,6 +42,7 @@ import {
   versionsMistake,
 } from '../refinement/versions.js';
 import { E } from '../spec/prelude.js';
+import type { SnapshotParts } from '../storage/snapshot-parts.js';
 import { type AskArguments, isAsk } from './ask-words.js';
 import { askOnceOf, type ClientParts, type Told } from './asked-system.js';
 import { type Capabilities, capabilitiesOf } from './capabilities.js';
@@ -55,7 +56,6 @@ import { ModuleFault, whyOf } from './modules.js';
 import { type GatewayParts, type ServedNode, type ServeOptions, serveNode } from './serve.js';
 import { type ShortExploration, shortExploration } from './short-exploration.js';
 import type { ShortSimulation } from './short-simulation.js';
-import type { SnapshotParts } from './snapshots/snapshot-parts.js';
 import type { Snapshots } from './snapshots/snapshots.js';
 import { askStatus, type StatusFields, type StatusWords } from './status.js';
 import type { SystemTools } from './tools/tools.js';
@@ -511,6 +511,7 @@ class DefinedSystem<T extends ActionTypes & SystemTypes> implements TypedSystem<
     const actions = protocol.names.filter((name) => name !== ignoring);
     const simulated: SimulatedSystem<T> = {
       ...{ definition: await this.definition(), model, strangers: arbitraryOf(schema) },
+      snapshots: this.parts.snapshots,
       ...(libraries && { libraryMessages: libraries.messages }),
       ...shortGoals<T>(actions, typeof simulation === 'function' ? {} : simulation),
       ...(typeof simulation === 'function'

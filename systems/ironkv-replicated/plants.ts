@@ -121,6 +121,15 @@ export const plants: readonly Plant[] = [
     },
   },
   {
+    id: 'G5',
+    title: "a group tells a jump of its log's time from elapsed time by its size, so a failover ends TTLs early",
+    seenIn: 'Ironkeel 0.2.0',
+    planted: 'protocol and host',
+    checks: ['REF'],
+    patches: [{ file: 'systems/ironkv/refinement/nodes.js', find: 'since: 3', replace: 'since: Infinity' }],
+    hunt: { runs: 100, steps: 1000 },
+  },
+  {
     id: 'GH1',
     title: 'the host code of a follower sends what the replicated host sends',
     seenIn: 'folklore: side effects in a replicated state machine',

@@ -68,7 +68,7 @@ class Node {
   }
 
   async switched(): Promise<this> {
-    await expect.poll(() => this.metric('protocol_version', 'kind="active"'), patiently).toBe(2);
+    await expect.poll(() => this.metric('protocol_version', 'kind="active"'), patiently).toBe(3);
     return this;
   }
 
@@ -88,7 +88,7 @@ const takeLock = async (node: Node): Promise<(later: Node) => Promise<void>> => 
   let lastMs = 600_000;
   return async (later) => {
     const leftMs = await later.leftMs('lock');
-    // An election may count the time of its messages twice.
+    // Before version 3, an election may count the time of its messages twice.
     expect(leftMs).toBeGreaterThan(600_000 - 2 * (performance.now() - sinceMs));
     expect(leftMs).toBeLessThanOrEqual(lastMs);
     expect(await later.ask('SET', 'lock', 'second', 'NX')).toBe('$-1');

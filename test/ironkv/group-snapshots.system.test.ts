@@ -3,7 +3,7 @@ import { expect, it } from 'vitest';
 import { clockLeapMsMin } from '../../src/spec/clock-leap.js';
 import { endPoint } from '../../src/spec/endpoint.js';
 import { E } from '../../src/spec/prelude.js';
-import type { SnapshotParts } from '../../src/system/snapshots/snapshot-parts.js';
+import type { SnapshotParts } from '../../src/storage/snapshot-parts.js';
 import { given } from '../../systems/ironkv/protocol/protocol.js';
 import { ironkvReplicated } from '../../systems/ironkv/replicated/system.js';
 import type { ReplicatedKvTypes } from '../../systems/ironkv/replicated/types.js';
@@ -58,7 +58,7 @@ it('applies the entries of the most up-to-date log of a majority, which may have
 
 it('warns if the snapshots of a group are a minority, and does not count a node that lost its state', () => {
   const lacks = 'the latest writes to group g1, because that takes snapshots of 2 of its 3 members';
-  expect(restored({ a: logged(a, 1, 'k'), d })).toMatchObject({ keys: [], lacks });
+  expect(restored({ a: logged(a, 1, 'k'), d })).toMatchObject({ keys: ['k'], lacks });
   expect(restored({ a, b: { ...b, life: 7 }, d })).toMatchObject({ lacks });
 });
 
@@ -92,4 +92,16 @@ it("counts TTLs by the log's clock up to the save, but not its leap after a rebo
   expect(restored({ a: savedAt(2 * clockLeapMsMin), b, d })).toMatchObject({
     ends: { live: 3700 },
   });
+});
+
+it('does not take the difference of two leaps for elapsed time, also in snapshots of release 0.2.0', () => {
+  const { table, ends } = a.machine.inner;
+  const estimating = (s: Member, stamp: number): Member => {
+    const held = withInner(s, { table: table.set('lock', new Uint8Array(1)), ends: ends.set('lock', 9000) });
+    return { ...held, machine: { ...held.machine, time: 5000 }, raft: { ...held.raft, clock: { stamp, atMs: 0 } } };
+  };
+  const rebooted = estimating(b, clockLeapMsMin / 2);
+  expect(restored({ a: estimating(a, 5100), b: rebooted, d })).toMatchObject({ ends: { lock: 3900 } });
+  const survivor = snapshots.rebased?.(rebooted, { lastMs: 0, elapsedMs: 100 }) as Member;
+  expect(restored({ b: survivor, d })).toMatchObject({ ends: { lock: 3900 } });
 });

@@ -3,10 +3,11 @@ import { describe, expect, it } from 'vitest';
 import { OrderedMap } from '../../src/protocol/maps/ordered-map.js';
 import { type EndPoint, endPoint } from '../../src/spec/endpoint.js';
 import { E } from '../../src/spec/prelude.js';
-import type { Beginning, NodeThen } from '../../src/system/snapshots/snapshot-parts.js';
-import { given, type HostState, initHost } from '../../systems/ironkv/protocol/protocol.js';
+import type { Beginning, NodeThen } from '../../src/storage/snapshot-parts.js';
+import { given, type HostState, initHost, type Peer, unackedKey } from '../../systems/ironkv/protocol/protocol.js';
 import { ironkvSnapshots } from '../../systems/ironkv/refinement/snapshots.js';
 import { type Configuration, kvConfiguration } from '../../systems/ironkv/shared/configuration.js';
+import { delegateOf } from '../../systems/ironkv/shared/delegate.js';
 import type { Roster } from '../../systems/ironkv/shared/messages.js';
 
 const hosts = [1, 2, 3].map((port) => endPoint(`127.0.0.1:${port}`));
@@ -66,7 +67,7 @@ describe('hosts of a new cluster', () => {
     const { table, ...rest } = made.right.state;
     expect([...table.keys()].join('')).toBe('abnoxyz');
     expect(rest).toEqual({ ...hostAt(0), table: undefined });
-    expect(ironkvSnapshots.restored(hostAt(1), then, was, [])).toEqual(E.right({ state: hostAt(1) }));
+    expect(ironkvSnapshots.restored(hostAt(1), then, was, [])).toEqual(E.right({ state: hostAt(1), staleRanges: [] }));
   });
 });
 
@@ -75,12 +76,10 @@ describe('snapshots of hosts', () => {
     expect(refusal(hostWith(1, ''))).toMatch(/the snapshots of a, c are needed too/);
   });
 
-  it('are refused where a range moved between them, so that two have it, or none', () => {
+  it('are refused where a range moved between them, so that none has it', () => {
     const none = hostWith(2, '');
-    const before = hostWith(0, 'amn');
     const after = hostWith(0, 'a', ['m', 'p', 1]);
     const taker = hostWith(1, 'mn', ['m', 'p', 1]);
-    expect(refusal(before, taker, none)).toMatch(/two snapshots contain the key "m".*Save all hosts again/);
     expect(refusal(after, hostWith(1, ''), none)).toMatch(/no snapshot contains the key "m".*Save all hosts again/);
     const all = hostWith(0, '', ['', null, 1]);
     expect(refusal(all, hostWith(1, ''), none)).toMatch(/no snapshot contains the key ""/);
@@ -141,5 +140,53 @@ describe('snapshots of hosts', () => {
     expect(ironkvSnapshots.restored(small, [large as (typeof then)[0], ...then.slice(1)], was, [])).toEqual(
       E.left(expect.stringMatching(/the value of "long" has 2000 bytes: raise valueBytesMax/)),
     );
+  });
+});
+
+describe('a range that moved', () => {
+  type Saved = NodeThen<HostState>;
+  const moved = ['m', 'p', 1] as const;
+  const piece = delegateOf({
+    lo: Buffer.from('m'),
+    hi: Buffer.from('p'),
+    pairs: [{ key: Buffer.from('o'), value: Uint8Array.of(9) }],
+    horizons: [],
+    sessions: [],
+  });
+  const survivor = (host: Saved): Saved => ({ ...host, incomplete: true });
+  const withStream = ({ index, state }: Saved, stream: Partial<Peer>, pieceIn?: 'held' | 'unacked'): Saved => {
+    const peer = 1 - index;
+    const peers = state.peers.set(peer, { ...(state.peers.get(peer) as Peer), ...stream });
+    return {
+      index,
+      state: { ...state, peers, ...(pieceIn && { [pieceIn]: state.held.set(unackedKey(peer, 1), piece) }) },
+    };
+  };
+  const pieces = [{ seqno: 1, takenBack: false }];
+  const [owner, idle] = [hostWith(0, 'amn'), hostWith(1, '')];
+  const sending = withStream(hostWith(0, 'a', moved), { sent: 1, pieces }, 'unacked');
+  const acked = withStream(hostWith(0, 'a', moved), { sent: 1, acked: 1, pieces });
+  const done = withStream(hostWith(0, 'a', moved), { sent: 2, acked: 2 });
+  const tookBack = withStream(owner, { sent: 1, pieces: [{ seqno: 1, takenBack: true }] }, 'unacked');
+  const holding = withStream(idle, { received: 1 }, 'held');
+  const taker = withStream(hostWith(1, 'm', moved), { received: 2 });
+
+  // Each key is followed by the host whose value it has, or by 9 for the piece's. A missing range ends with "!".
+  it.each<[string, Saved, Saved, string, string]>([
+    ['its new owner, without the keys that it deleted', owner, taker, 'a0 m1', ''],
+    ['its new owner, if a survivor missed the move', survivor(owner), taker, 'a0 m1', '-m p-'],
+    ['the later of two survivors', survivor(owner), survivor(taker), 'a0 m1', '-'],
+    ['a piece that has not arrived', sending, survivor(idle), 'a0 o9', ''],
+    ['a piece that was acknowledged', survivor(acked), holding, 'a0 o9', '-m p-'],
+    ['a piece that a survivor does not know', survivor(owner), holding, 'a0 o9', '-'],
+    ['a piece that a survivor still holds', done, survivor(holding), 'a0 o9', 'm-p'],
+    ['the host that took it back', survivor(tookBack), holding, 'a0 m0 n0', '-'],
+    ['nowhere, if a survivor missed its arrival', done, survivor(idle), 'a0', 'm-p!'],
+  ])('is restored from %s', (_, sender, recipient, keys, stale) => {
+    const made = ironkvSnapshots.restored(hostAt(0), [sender, recipient, hostWith(2, '')], was, []);
+    if (E.isLeft(made)) throw new Error(made.left);
+    const { state, staleRanges = [] } = made.right;
+    expect([...state.table].map(([key, value]) => `${key}${value[0]}`).join(' ')).toBe(keys);
+    expect(staleRanges.map(({ lo, hi, missing }) => `${lo}-${hi ?? ''}${missing ? '!' : ''}`).join(' ')).toBe(stale);
   });
 });

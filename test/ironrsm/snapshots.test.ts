@@ -5,7 +5,7 @@ import { applications } from '../../src/replication/applications.js';
 import { batchIn, ran } from '../../src/replication/protocol/machine.js';
 import type { AnyApplication } from '../../src/replication/shared/application.js';
 import { E } from '../../src/spec/prelude.js';
-import type { NodeThen } from '../../src/system/snapshots/snapshot-parts.js';
+import type { NodeThen } from '../../src/storage/snapshot-parts.js';
 import { initReplica, type Replica, type Vote } from '../../systems/ironrsm/protocol/protocol.js';
 import { ironrsmSnapshots } from '../../systems/ironrsm/refinement/snapshots.js';
 import { defaultParameters } from '../../systems/ironrsm/shared/configuration.js';
@@ -143,5 +143,28 @@ describe('snapshots of a majority', () => {
     });
     const result = ironrsmSnapshots.restored(initial, [between, replicaThat(1, { executed: 3 })], was, []);
     expect(result).toEqual(E.left(expect.stringMatching(/the leader changed/)));
+  });
+});
+
+describe.each([2, 3])('the time of a cluster that is restored from protocol version %i', (version) => {
+  /** A replica whose last step executed a batch at `time`, saved `elapsedMs` later. */
+  const saved = (index: number, executed: number, time: number, pausedMs: number, elapsedMs: number) => {
+    const { state } = replicaThat(index, { executed });
+    const { executor, acceptor } = state;
+    const machine = { ...executor.machine, time, membership: { ...executor.machine.membership, version, pausedMs } };
+    const seen = { stamp: time, atMs: 5 };
+    const clock = version === 2 ? seen : { ...seen, lastBatch: seen };
+    const last = { ...state, executor: { ...executor, machine }, acceptor: { ...acceptor, clock } };
+    return { index, state: ironrsmSnapshots.rebased?.(last, { lastMs: 5, elapsedMs }) as Replica };
+  };
+
+  it('leaves out a pause that a stopped replica has missed', () => {
+    const then = [saved(0, 3, 71_000, 70_000, 400), saved(2, 2, 1000, 0, 70_400)];
+    expect(restored(...then).executor.machine.time).toBe(1400);
+    expect(ironrsmSnapshots.restored(initial, then, was, [])).toMatchObject({ right: { revised: true } });
+  });
+
+  it('includes the time since the whole cluster stopped', () => {
+    expect(restored(saved(0, 2, 1000, 0, 70_000), saved(2, 2, 1000, 0, 70_000)).executor.machine.time).toBe(71_000);
   });
 });

@@ -5,10 +5,18 @@ import { initMachine, type Machine, ran } from '../../src/replication/protocol/m
 import type { AnyApplication } from '../../src/replication/shared/application.js';
 import { type KvState, kv } from '../../src/replication/shared/applications/kv.js';
 import { nothingWatched, withVersion } from '../../src/replication/shared/applications/kv-versions.js';
+import { measuredSince } from '../../src/replication/shared/measured-time.js';
 import { E } from '../../src/spec/prelude.js';
 import { encodeSessions } from '../../systems/ironrsm/protocol/protocol.js';
 import { defaultParameters } from '../../systems/ironrsm/shared/configuration.js';
-import { applicationTime, batchGapMsMax, type Request, sessionsCodec } from '../../systems/ironrsm/shared/messages.js';
+import {
+  applicationTime,
+  batchCodec,
+  batchGapMsMax,
+  type Request,
+  sessionsCodec,
+  stampOf,
+} from '../../systems/ironrsm/shared/messages.js';
 import { replicaAt } from './recorder.js';
 
 const configuration = { replicas: [replicaAt(0)], app: kv as AnyApplication, parameters: defaultParameters };
@@ -50,6 +58,29 @@ describe("the application's time", () => {
     if (E.isLeft(record)) throw new Error(record.left);
     expect(applicationTime(record.right)).toBe(1000);
     expect(E.isLeft(sessionsCodec.decode(sessionsCodec.encode({ ...record.right, time: 5 })))).toBe(true);
+  });
+});
+
+describe('a measured batch', () => {
+  it.each([
+    ['all of a gap that was measured, however long', 1000, 500_000, false, 500_000],
+    ['only the measured part of a gap', 1000, 30, false, 30],
+    ['no more than the gap', 1000, 900_000, false, 500_000],
+    ['nothing if its proposer missed the previous batch', 900, 500_000, false, 0],
+    ['the part after the batches of concurrent proposers', 900, 130, true, 30],
+    ['nothing after a batch that is not in the log', 2000, 30, true, 0],
+  ])('counts %s', (_, after, elapsedMs, concurrent, countedMs) => {
+    const batch = { stamp: 501_000, measured: { after, elapsedMs, concurrent }, requests: [tick] };
+    const bytes = batchCodec.encode(batch);
+    expect([stampOf(bytes), batchCodec.decode(bytes)]).toEqual([501_000, E.right(batch)]);
+    expect(E.isLeft(batchCodec.decode(bytes.subarray(0, 15)))).toBe(true);
+    const { machine } = ran(configuration, switched, 0, batch);
+    expect([machine.time, applicationTime(machine)]).toEqual([501_000, 1000 + countedMs]);
+  });
+
+  it('claims no time across a reboot', () => {
+    const seen = { stamp: 1000, atMs: 70 };
+    expect([100, 70 + 2 ** 31].map((nowMs) => measuredSince(seen, nowMs).elapsedMs)).toEqual([30, 0]);
   });
 });
 

@@ -25,6 +25,9 @@ const advice =
 /** Engines share the versions of the replication library. No build had these engines at an earlier one. */
 const firstVersions: Readonly<Record<string, number>> = { raft: 2, wormpaxos: 2 };
 
+/** Groups went from version 1 to the version of the host that they replicate. */
+const skippedVersions: Readonly<Record<string, number>> = { 'ironkv-replicated': 2 };
+
 describe.each(systemNames())('the protocol of %s', (name) => {
   it('does what each of its versions did', async () => {
     const system = (await loadSystem(name)) as AnySystem;
@@ -32,6 +35,7 @@ describe.each(systemNames())('the protocol of %s', (name) => {
     if (!existsSync(fileOf(name, current)) && process.env.RECORD_BEHAVIOR === '1')
       writeFileSync(fileOf(name, current), brotliCompressSync(JSON.stringify(await record(system, 16))));
     for (let version = firstVersions[name] ?? 1; version <= current; version++) {
+      if (version === skippedVersions[name]) continue;
       const missing = `Run this test with RECORD_BEHAVIOR=1 to record version ${version}`;
       expect(existsSync(fileOf(name, version)), missing).toBe(true);
       const recording = recordingOf(name, version);

@@ -1,8 +1,11 @@
 /** Adds the TTL probe to a simulated cluster of a key-value store. */
 import type { HostTypes } from '../../refinement/system-types.js';
+import { AcknowledgedKeys } from './acknowledged-keys.js';
 import { followedBy, type Healed, type Progress } from './progress.js';
-import type { SimulatedCluster } from './simulated-system.js';
+import type { Random } from './random.js';
+import type { DrawOptions, SimulatedCluster } from './simulated-system.js';
 import { answersTo, SimulatedUsers, type UsedClient, type UsersParts } from './simulated-users.js';
+import { exactTtlVersion, type StoreUnderTest } from './store-checks.js';
 import { abandonedKey, type ProbeReply, type ProbeRequest, TtlProbe } from './ttl-probe.js';
 
 /** How the probe talks to a store. `A` is a request of its client `C`, and `O` an outcome. */
@@ -15,7 +18,17 @@ export interface ProbedStore<T extends HostTypes, A, O, C extends UsedClient<T['
   readonly toleranceMs: (runMs: number) => number;
   /** Whether a host stores the key, and would have to remove it in the background once it has expired. */
   readonly stores: (state: T['state'], key: string) => boolean;
+  readonly checked: Omit<StoreUnderTest, 'acknowledged'>;
 }
+
+const reachesExactTtls = ({ holdVersion = Infinity }: DrawOptions): boolean => holdVersion >= exactTtlVersion;
+
+/** The share of the runs without wrong dates that have the probe. It makes a run about a simulated second longer. */
+const probedShare = 0.25;
+
+/** Whether a run has the probe. Call it after the cluster's other draws. */
+export const drawsProbe = (random: Random, options: DrawOptions): boolean =>
+  options.wrongDates === true || (reachesExactTtls(options) && random.chance(probedShare));
 
 const probingUser = <T extends HostTypes, A, O, C extends UsedClient<T['message'], A>>(
   probe: TtlProbe,
@@ -54,12 +67,15 @@ const removal = <S>({ running, stateOf }: Healed<S>, stores: (state: S, key: str
 export const withTtlProbe = <T extends HostTypes, A, O, C extends UsedClient<T['message'], A>>(
   cluster: SimulatedCluster<T>,
   store: ProbedStore<T, A, O, C>,
+  options: DrawOptions,
 ): SimulatedCluster<T> => {
-  const probe = new TtlProbe();
+  const acknowledged = reachesExactTtls(options) ? new AcknowledgedKeys() : undefined;
+  const probe = new TtlProbe(acknowledged);
   const machine = new SimulatedUsers(store.users.map((user) => probingUser(probe, user, store)));
   return {
     ...cluster,
     clients: [...cluster.clients, machine],
+    store: acknowledged && { ...store.checked, acknowledged },
     judgeTiming: (clockGainMs, runMs) => probe.judge(clockGainMs + store.toleranceMs(runMs)),
     progress: (healed) => {
       const expiry = followedBy(answersTo([machine, probe]), () => removal(healed, store.stores));

@@ -13,6 +13,7 @@ import type { Check } from '../../spec/check.js';
 import { type EndPoint, endPoint } from '../../spec/endpoint.js';
 import type { Packet } from '../../spec/packet.js';
 import type { RoleGroup } from '../../spec/roles.js';
+import type { SnapshotParts } from '../../storage/snapshot-parts.js';
 import type { HistoryVerdict } from '../linearizability/index.js';
 import type { Conduct } from './conduct.js';
 import type { Detours } from './detours.js';
@@ -22,6 +23,7 @@ import type { Trigger } from './faults/triggers.js';
 import type { Healed, Progress } from './progress.js';
 import type { Random } from './random.js';
 import type { ParameterChoices, Steering } from './steering.js';
+import type { StoreUnderTest } from './store-checks.js';
 import type { WithSystemOptions } from './system-options.js';
 
 /** What a client of the simulation may do. */
@@ -120,6 +122,8 @@ export interface SimulatedCluster<T extends HostTypes> {
    * time that the hosts' clocks gained through `skew` and `jump`.
    */
   readonly judgeTiming?: ((clockGainMs: number, runMs: number) => Check) | undefined;
+  /** Present if the run checks a key-value store's TTLs against real time, and restores it. */
+  readonly store?: StoreUnderTest | undefined;
 }
 
 /** Options of a system's own, such as the number of nodes. */
@@ -164,6 +168,8 @@ export interface SimulatedSystem<T extends SystemTypes> {
    * Saved counterexamples, regressions and plant seeds then replay as they were. Default 1.
    */
   readonly workloadVersion?: number | undefined;
+  /** The system's own, for runs that have a `store`. */
+  readonly snapshots?: SnapshotParts<T['state']> | undefined;
   /** Whether the packet is from someone without the right to send it, so that it must change nothing. */
   readonly withoutRight?: (packet: Packet<T['message']>, constants: T['constants']) => boolean;
   /** Clients of schedules; without them a history that is not linearizable is kept as a whole run. */

@@ -56,6 +56,7 @@ import type { SimulatedCluster, SimulatedSystem } from './simulated-system.js';
 import type { Steering } from './steering.js';
 import type { DiskFault } from './storage/simulated-store.js';
 import { faultsBeside, StorageLosses, withoutCompetingLosses } from './storage/storage-losses.js';
+import { StoreChecks } from './store-checks.js';
 import { systemOptionsOf } from './system-options.js';
 import { TraceHash } from './trace-hash.js';
 import { drawTransportSizes } from './transport-sizes.js';
@@ -130,6 +131,7 @@ class Run<T extends SystemTypes> {
   readonly #versions: VersionOffers<T> | undefined;
   /** Present in runs with a full start, where it replaces the offers of `#versions`. */
   readonly #upgrades: Upgrades | undefined;
+  readonly #store: StoreChecks<T> | undefined;
   readonly #reached: Record<string, number> = {};
   /** Nodes that were handed something of a stranger which no finished step has consumed. */
   readonly #fromStranger = new Set<EndPoint>();
@@ -220,6 +222,7 @@ class Run<T extends SystemTypes> {
     this.#storageLosses = this.#storageLossesOfRun();
     this.#triggers = this.#triggersOfRun();
     this.#guided = this.#guidedRun();
+    this.#store = this.#storeChecks();
     this.#actions = new Map(actionNamesOf(system.definition).map((name) => [name, 0]));
     for (const goal of this.#versions?.goals ?? []) this.#reached[goal] = 0;
     const possibleFaults = faultsBeside(options.faults, hasMembershipChanges);
@@ -269,6 +272,22 @@ class Run<T extends SystemTypes> {
         this.#faults.fired[triggeredFaults[trigger.fault]]++;
         this.#count(goalOf(trigger));
       },
+    });
+  }
+
+  #storeChecks(): StoreChecks<T> | undefined {
+    const { store, constants, hosts } = this.#cluster;
+    if (store === undefined) return undefined;
+    return new StoreChecks(store, {
+      definition: this.#system.definition,
+      snapshots: this.#system.snapshots,
+      constants,
+      hosts,
+      seed: this.#options.seed,
+      stateOf: (host) => this.#judge.cluster.hosts.get(host) as T['state'],
+      isGone: (host) => this.#nodes.get(host)?.isGone === true,
+      nowMs: () => this.#time.nowMs,
+      clockGainMs: () => this.#faults.clockGainMs,
     });
   }
 
@@ -449,7 +468,7 @@ class Run<T extends SystemTypes> {
         ...(this.#isDurable && { crashPoints: this.#crashPoints !== 'none' }),
         ...(this.#system.detours && { differentialTests: this.#detours !== undefined }),
       },
-      reached: { ...this.#reached, ...this.#cluster.tally?.counts() },
+      reached: { ...this.#reached, ...this.#cluster.tally?.counts(), ...this.#store?.counts },
       actions: Object.fromEntries(this.#actions),
       ...(this.#options.recordCoverage === true && { coverage: this.#guided?.coverage() }),
       traceHash: this.#hash.digest(),
@@ -491,8 +510,9 @@ class Run<T extends SystemTypes> {
   }
 
   #judgeTiming(): void {
-    const check = this.#cluster.judgeTiming?.(this.#faults.clockGainMs, this.#time.nowMs) ?? holds;
-    if (E.isLeft(check)) this.#onViolation(wholeCluster, check.left, undefined);
+    const timing = this.#cluster.judgeTiming?.(this.#faults.clockGainMs, this.#time.nowMs);
+    for (const check of [this.#store?.judge() ?? holds, timing ?? holds])
+      if (E.isLeft(check)) this.#onViolation(wholeCluster, check.left, undefined);
   }
 
   /** What clients were told, once nothing else is wrong. */
@@ -702,6 +722,8 @@ class Run<T extends SystemTypes> {
       this.#births.letsIn(transition.host);
       this.#roles.regain(transition.host);
     }
+    const ofStore = this.#store?.observe(transition) ?? holds;
+    if (E.isLeft(ofStore)) return ofStore;
     this.#transitions++;
     if (this.#transitions < this.#nextFullJudgement) return check;
     this.#nextFullJudgement = Math.floor(this.#transitions * (1 + fullJudgementGrowth)) + fullJudgementPeriod;

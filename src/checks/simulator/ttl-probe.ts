@@ -3,6 +3,7 @@
  * keys that nobody else writes, and keeps reading their remaining TTL (docs/clocks.md).
  */
 import { type Check, holds, violated } from '../../spec/check.js';
+import type { AcknowledgedKeys } from './acknowledged-keys.js';
 import type { Random } from './random.js';
 import type { Ending, UserHabits } from './simulated-users.js';
 
@@ -45,6 +46,9 @@ interface Reading {
 /** The probe's last request sets this key and abandons it, so only background removal can free it. */
 export const abandonedKey = 'b-';
 
+/** Keys that the probe writes once each, spread among those of the other clients, for restores to find. */
+const markers = Array.from({ length: 16 }, (_, i) => `k${String((i * 7) % 16).padStart(2, '0')}*`);
+
 /** Chooses the requests of one user, and judges the replies. */
 export class TtlProbe {
   readonly #long: ProbedKey = { key: 'a+', ttlMs: 600_000, sinceMs: 0, isSet: false };
@@ -52,9 +56,20 @@ export class TtlProbe {
   readonly #readings: Reading[] = [];
   #phase: 'probing' | 'awaiting expiry' | 'last reading' | 'abandoning' | 'done' = 'probing';
 
+  readonly #acknowledged: AcknowledgedKeys | undefined;
+  #markersSent = 0;
+
+  /** With `acknowledged`, the probe reports its replies there, and writes further keys. */
+  constructor(acknowledged?: AcknowledgedKeys) {
+    this.#acknowledged = acknowledged;
+  }
+
   /** The next request. */
   next(random: Random): ProbeRequest {
     if (this.#phase === 'abandoning' || this.#phase === 'done') return { key: abandonedKey, ttlMs: 200 };
+    const mayMark = this.#acknowledged?.isExact && this.#phase === 'probing' && this.#markersSent < markers.length;
+    if (mayMark && (this.#markersSent === 0 || random.chance(0.3)))
+      return { key: markers[this.#markersSent++] as string, ttlMs: this.#long.ttlMs };
     const isLong = this.#phase === 'last reading' || (this.#phase === 'probing' && random.chance(0.5));
     const { key, ttlMs, isSet } = isLong ? this.#long : this.#short;
     return isSet ? { key } : { key, ttlMs };
@@ -63,6 +78,10 @@ export class TtlProbe {
   /** Records the reply to a request. The user asks on until the result is `answered`. */
   settled({ key }: ProbeRequest, reply: ProbeReply, askedMs: number, nowMs: number): Ending {
     if (reply === undefined) return 'not executed';
+    if (markers.includes(key)) {
+      this.#acknowledged?.saw(key, this.#long.ttlMs, askedMs, nowMs);
+      return 'not executed';
+    }
     const probed = [this.#long, this.#short].find((one) => one.key === key);
     if (probed === undefined) this.#phase = 'done';
     else if (reply === 'set') probed.isSet = true;
@@ -72,6 +91,7 @@ export class TtlProbe {
 
   #read(probed: ProbedKey, leftMs: number | null, askedMs: number, nowMs: number): void {
     const { key, ttlMs, sinceMs } = probed;
+    this.#acknowledged?.saw(key, leftMs, askedMs, nowMs);
     this.#readings.push({ key, ttlMs, leftMs: leftMs ?? 0, elapsedMs: nowMs - sinceMs });
     if (this.#phase === 'last reading' && probed === this.#long) this.#phase = 'abandoning';
     if (leftMs !== null) return;

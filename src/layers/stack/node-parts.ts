@@ -4,9 +4,9 @@ import type { NodeHealth } from '../../refinement/health.js';
 import { currentVersion, unchangedVersions } from '../../refinement/versions.js';
 import { holds } from '../../spec/check.js';
 import { E } from '../../spec/prelude.js';
+import type { Beginning, NodeThen, PortableSnapshots, SnapshotParts } from '../../storage/snapshot-parts.js';
 import type { SystemParts } from '../../system/define-system.js';
 import type { GatewayParts } from '../../system/serve.js';
-import type { Beginning, NodeThen, PortableSnapshots, SnapshotParts } from '../../system/snapshots/snapshot-parts.js';
 import { layerCluster } from './configuration.js';
 import { type AnyLayer, type AnyStack, inLayer, layerTransition, type Stack } from './layer.js';
 import { type Layers, type Side, sides } from './routes.js';
@@ -140,7 +140,11 @@ const snapshotsOf = (stack: Stack, upper: SnapshotParts<unknown>): SnapshotParts
       if (E.isLeft(above)) return above;
       if (E.isLeft(below)) return below;
       const lacks = above.right.lacks ?? below.right.lacks;
-      return E.right({ state: { upper: above.right.state, lower: below.right.state }, ...(lacks && { lacks }) });
+      return E.right({
+        ...above.right,
+        state: { upper: above.right.state, lower: below.right.state },
+        ...(lacks && { lacks }),
+      });
     },
   };
 };

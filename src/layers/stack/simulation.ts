@@ -118,6 +118,7 @@ const drawStack = (
     libraries: above.libraries,
     clients: above.clients,
     judgeTiming: above.judgeTiming,
+    store: above.store,
     ...observers(stack, above),
   };
 };

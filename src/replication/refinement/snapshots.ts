@@ -2,7 +2,7 @@
 import type { WrittenCluster } from '../../refinement/definition.js';
 import { clockLeapMsMin } from '../../spec/clock-leap.js';
 import { E } from '../../spec/prelude.js';
-import type { Beginning, ClockAtSave, NodeThen, SnapshotParts } from '../../system/snapshots/snapshot-parts.js';
+import type { Beginning, ClockAtSave, NodeThen, SnapshotParts } from '../../storage/snapshot-parts.js';
 import type { LogClock } from '../protocol/log-clock.js';
 import type { Machine } from '../protocol/machine.js';
 import { quorumSize, type ServiceReplica } from '../protocol/state.js';
@@ -24,7 +24,7 @@ export interface EngineSnapshots<S> {
 }
 
 /** What a new cluster takes over. Sessions, members and the log belonged to the old one. */
-interface Carried {
+export interface Carried {
   readonly app: unknown;
   readonly time: number;
 }
@@ -74,19 +74,24 @@ const carriedFrom = <S extends ServiceReplica>(
     return E.left(`--lose does not apply, because the snapshots of ${enough} are enough. Remove ${lost.join(', ')}`);
   const ahead = then.reduce((a, b) => (b.state.executor.opsComplete > a.state.executor.opsComplete ? b : a));
   const was = { ...initial.constants.configuration, parameters: { ...defaultServiceParameters, ...parameters } };
-  const { members } = ahead.state.executor.machine.membership;
   // Those that were removed, or had not caught up yet, have no votes that count.
-  const voters = then.filter(({ index, state: { life } }) =>
-    members.some((member) => member.address === nodes[index]?.address && member.life === life),
-  );
-  const quorum = needed(members.length);
-  const isQuorum = voters.length >= quorum;
-  const machine = isQuorum ? recovered(voters, was, ahead.state) : E.right(ahead.state.executor.machine);
-  const lacks = `whatever replica ${nodes[ahead.index]?.id} had not yet executed when it was saved. To recover every acknowledged write, pass snapshots of ${quorum} of the ${members.length} replicas${voters.length < then.length ? '. Snapshots of nodes that were not members at the time do not count' : ''}`;
+  const votersOf = ({ membership: { members } }: Machine, saved: readonly NodeThen<S>[]) =>
+    saved.filter(({ index, state: { life } }) =>
+      members.some((member) => member.address === nodes[index]?.address && member.life === life),
+    );
+  const executed = ahead.state.executor.machine;
+  const voters = votersOf(executed, then);
+  const haveQuorum = (of: Machine): boolean => votersOf(of, voters).length >= needed(of.membership.members.length);
+  const machine = haveQuorum(executed) ? recovered(voters, was, ahead.state) : E.right(executed);
   if (E.isLeft(machine)) return machine;
+  // The recovered batches may change the members, who may then have gone on without the saved replicas.
+  const isQuorum = haveQuorum(machine.right);
+  const { length } = machine.right.membership.members;
+  const lacks = `whatever replica ${nodes[ahead.index]?.id} had not yet executed when it was saved. To recover every acknowledged write, pass snapshots of ${needed(length)} of the ${length} replicas${voters.length < then.length ? '. Snapshots of nodes that were not members at the time do not count' : ''}`;
   const elapsed = then.map(({ state }) => savedAfterMs(machine.right.time, state.executor.machine, clockOf(state)));
   const time = applicationTime(machine.right) + Math.max(0, ...elapsed);
-  return E.right({ state: { app: machine.right.app, time }, ...(!isQuorum && { lacks }) });
+  const revised = time !== Math.max(applicationTime(machine.right), ...then.map(({ state }) => clockOf(state).stamp));
+  return E.right({ state: { app: machine.right.app, time }, ...(!isQuorum && { lacks }), ...(revised && { revised }) });
 };
 
 /** The `snapshots` part of an engine. Its snapshots restore into every other engine too. */

@@ -24,16 +24,16 @@ import type { EndPoint } from '../../spec/endpoint.js';
 import { groupsOf } from '../../spec/groups.js';
 import { E } from '../../spec/prelude.js';
 import { makeNodeFolder } from '../../storage/new-folder.js';
-import type { ClusterConfig, SystemShape } from '../cluster-file/cluster-file.js';
-import { termsOf } from '../terms.js';
-import type { SnapshotFile } from './snapshot-file.js';
 import {
   type Beginning,
   importedBy,
   type NodeThen,
   type PortableSnapshots,
   type SnapshotParts,
-} from './snapshot-parts.js';
+} from '../../storage/snapshot-parts.js';
+import type { ClusterConfig, SystemShape } from '../cluster-file/cluster-file.js';
+import { termsOf } from '../terms.js';
+import type { SnapshotFile } from './snapshot-file.js';
 
 /** A node that is to begin from snapshots. */
 export interface NewNode {
@@ -148,8 +148,9 @@ const migratedAll = (
 };
 
 /** One digest for all, in whatever order they are given. */
-const digestOf = (snapshots: readonly SnapshotFile[]): string => {
+const digestOf = (snapshots: readonly SnapshotFile[], revised = false): string => {
   const digests = snapshots.map(({ digest }) => digest).sort();
+  if (revised) digests.push('revised');
   return createHash('sha256').update(digests.join()).digest('hex');
 };
 
@@ -199,7 +200,7 @@ export const makeNode = async <T extends HostTypes>(
   { restored, portable }: SnapshotParts<T['state']>,
   config: ClusterConfig,
   node: NewNode,
-): Promise<E.Either<string, Pick<Beginning<unknown>, 'lacks'>>> => {
+): Promise<E.Either<string, Pick<Beginning<unknown>, 'lacks' | 'staleRanges'>>> => {
   const { directory, snapshots, lost, source } = node;
   const { id, address } = node.node;
   const [first] = snapshots as readonly [SnapshotFile];
@@ -219,12 +220,12 @@ export const makeNode = async <T extends HostTypes>(
       ? readWith(definition, constants.right, initial, node, restored)
       : importedBy(portable, initial, await source.exported(config, node));
   if (E.isLeft(beginning)) return beginning;
+  const { state, revised, ...told } = beginning.right;
   const { system, cluster } = config;
   const identity = {
     ...{ system, cluster, node: id, life: drawNumber(), clockSinceMs: Date.now() },
-    terms: termsOf(config, shape, agreed, digestOf(snapshots)),
+    terms: termsOf(config, shape, agreed, digestOf(snapshots, revised)),
   };
-  const { state, ...told } = beginning.right;
   const version = writtenVersion(definition, Math.max(...snapshots.map(versionOf)));
   const stored = reverted(definition, constants.right, trace.strip(state), version);
   const folder = makeNodeFolder(

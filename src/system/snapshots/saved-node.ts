@@ -16,10 +16,10 @@ import { elapsedSinceLastStep } from '../../storage/node-clock.js';
 import { headerIn, pinProblem, recoveredFrom } from '../../storage/node-records.js';
 import { replayFor } from '../../storage/replay.js';
 import { writeSnapshot } from '../../storage/snapshot.js';
+import type { ClockAtSave, SnapshotParts } from '../../storage/snapshot-parts.js';
 import { readSteadily } from '../../storage/steady-read.js';
 import { messageOf } from '../../storage/storage-problem.js';
 import { headWith, type SnapshotFacts } from './snapshot-file.js';
-import type { ClockAtSave, SnapshotParts } from './snapshot-parts.js';
 
 /** What was saved. */
 export interface Saved {

@@ -4,10 +4,10 @@ import type { SystemDefinition } from '../../refinement/definition.js';
 import type { HostTypes } from '../../refinement/system-types.js';
 import { E } from '../../spec/prelude.js';
 import { readIdentity } from '../../storage/identity.js';
+import type { Beginning, SnapshotParts } from '../../storage/snapshot-parts.js';
 import type { ClusterConfig, SystemShape } from '../cluster-file/cluster-file.js';
 import { makeNode, type NewNode, type SnapshotSource, sourceOf } from './new-node.js';
 import { type Saved, saveNode } from './saved-node.js';
-import type { Beginning, SnapshotParts } from './snapshot-parts.js';
 
 export type { NewNode } from './new-node.js';
 export type { Saved } from './saved-node.js';
@@ -18,7 +18,10 @@ export interface Snapshots {
   /** Writes what is in the folder of a node, which may run, into a file that must not exist. Changes nothing else. */
   save(directory: string, path: string): Promise<E.Either<string, Saved>>;
   /** Makes the folder of a node of a new cluster, which passed the system's `check`; what the node may lack. */
-  restore(config: ClusterConfig, node: NewNode): Promise<E.Either<string, Pick<Beginning<unknown>, 'lacks'>>>;
+  restore(
+    config: ClusterConfig,
+    node: NewNode,
+  ): Promise<E.Either<string, Pick<Beginning<unknown>, 'lacks' | 'staleRanges'>>>;
   /** Present if other systems of the same service can restore these snapshots. */
   readonly source?: SnapshotSource;
 }

@@ -1,56 +1,42 @@
 /**
- * How a new cluster begins from snapshots of an old one's hosts (docs/guides/backup-and-restore.md). Each host had keys
- * of its own, and may have handed some over between two snapshots. Whoever claims a range in its snapshot had it then,
- * with all that was written before: the snapshots add up where each key is claimed once.
+ * How a new cluster begins from snapshots of an old one's hosts (docs/guides/backup-and-restore.md). Ranges may have
+ * moved between the snapshots, so each range is taken from the newest copy of it.
  */
+
+import { OrderedMap } from '../../../src/protocol/maps/ordered-map.js';
+import { PersistentMap } from '../../../src/protocol/maps/persistent-map.js';
 import type { WrittenCluster } from '../../../src/refinement/definition.js';
 import { groupNameOf } from '../../../src/spec/groups.js';
 import { E } from '../../../src/spec/prelude.js';
 import {
   type Beginning,
   type ClockAtSave,
+  type NodeThen,
   type PortableSnapshots,
   restoredBy,
   type SnapshotParts,
-} from '../../../src/system/snapshots/snapshot-parts.js';
+  type StaleRange,
+} from '../../../src/storage/snapshot-parts.js';
 import { withoutKeys } from '../protocol/contents.js';
-import { type HostState, type KeyRange, ownerOf, rangeAt, ttlTime } from '../protocol/protocol.js';
+import { type HostState, type KeyRange, ownerOf, ttlTime } from '../protocol/protocol.js';
 import { hasLeaped } from '../protocol/ticks.js';
+import { keysOf, type Segment, segmentsOf } from './range-copies.js';
 
 /** Hosts go by their own indices: these follow the order in which they joined, and not that of any file. */
 type Then = readonly HostState[];
 
-/** What a new cluster takes over from each old host. */
-type Carried = readonly Pick<HostState, 'table' | 'ends'>[];
+/** What a new cluster takes over. `ends` are remaining TTLs. */
+export type Carried = readonly Pick<HostState, 'table' | 'ends'>[];
 
-/** Those that had not left, by the newest list; under their ids where a file names them. */
+/** The hosts in the newest roster, with their IDs if a configuration names them. */
 const hostsOf = (then: Then, { nodes }: WrittenCluster) => {
   const { roster } = then.reduce((a, b) => (b.roster.version > a.roster.version ? b : a));
-  return roster.hosts.flatMap(({ address, standing }, index) =>
-    standing === 'left'
-      ? []
-      : [{ index, address, id: nodes.find((node) => node.address === address)?.id ?? groupNameOf(address) ?? address }],
-  );
-};
-
-const claimedBy = ({ index, map }: HostState): readonly KeyRange[] =>
-  map.flatMap(({ host }, position) => (host === index ? [rangeAt(map, position)] : []));
-
-const saveAgain = 'ranges moved between the snapshots. Save all hosts again';
-
-/** The ranges that no host has, ascending. `Left`: why some key has two owners. */
-const unclaimed = (then: Then): E.Either<string, readonly KeyRange[]> => {
-  const claims = then.flatMap(claimedBy).sort((a, b) => (a.lo < b.lo ? -1 : 1));
-  const gaps: KeyRange[] = [];
-  let end: string | null = '';
-  for (const { lo, hi } of claims) {
-    if (end === null || lo < end)
-      return E.left(`two snapshots contain the key ${JSON.stringify(lo)}, because ${saveAgain}`);
-    if (lo > end) gaps.push({ lo: end, hi: lo });
-    end = hi;
-  }
-  if (end !== null) gaps.push({ lo: end, hi: null });
-  return E.right(gaps);
+  return roster.hosts.map(({ address, standing }, index) => ({
+    index,
+    address,
+    id: nodes.find((node) => node.address === address)?.id ?? groupNameOf(address) ?? address,
+    hasLeft: standing === 'left',
+  }));
 };
 
 /**
@@ -70,12 +56,6 @@ const wentToLost = (then: Then, lost: ReadonlySet<number>, key: string): boolean
     }
     return true;
   });
-
-/** The first keys of the parts of `range` that some host tells apart. */
-const partsOf = (then: Then, { lo, hi }: KeyRange): readonly string[] => {
-  const cuts = then.flatMap(({ map }) => map.map((entry) => entry.lo));
-  return [lo, ...cuts.filter((cut) => cut > lo && (hi === null || cut < hi))];
-};
 
 const shownRange = ({ lo, hi }: KeyRange): string =>
   hi === null ? `from ${JSON.stringify(lo)} on` : `from ${JSON.stringify(lo)} up to ${JSON.stringify(hi)}`;
@@ -108,28 +88,82 @@ const rebased = (s: HostState, { lastMs, elapsedMs }: ClockAtSave): HostState =>
   return { ...s, ...withoutKeys({ ...s, ends }, expired) };
 };
 
-/** The keys that the snapshots hold, if each key is claimed once. `ends` are on a clock that reads 0 at the save. */
+const contentsOf = (segments: readonly Segment[]): Carried[number] => {
+  const ends = new Map<string, number>();
+  const table = OrderedMap.empty<Uint8Array>().withMutations((draft) => {
+    for (const segment of segments)
+      for (const copy of segment.copies)
+        for (const [key, value, leftMs] of keysOf(copy, segment)) {
+          draft.set(key, value);
+          if (leftMs === undefined) ends.delete(key);
+          else ends.set(key, leftMs);
+        }
+  });
+  return { table, ends: PersistentMap.of(ends) };
+};
+
+/** The segments as ranges, with neighbors of one kind joined. */
+const joinedRanges = (segments: readonly Segment[]): readonly StaleRange[] => {
+  const ranges: StaleRange[] = [];
+  for (const { lo, hi, copies } of segments) {
+    const missing = copies.length === 0;
+    const last = ranges.at(-1);
+    if (last?.hi === lo && last.missing === missing) ranges[ranges.length - 1] = { ...last, hi };
+    else ranges.push({ lo, hi, missing });
+  }
+  return ranges;
+};
+
+/** What the stale segments lack, apart from the latest writes of incomplete hosts, which their groups report. */
+const lacksOf = (stale: readonly Segment[], owners: readonly string[]): string => {
+  const shown = (segments: readonly Segment[]): string => joinedRanges(segments).map(shownRange).join(', and ');
+  const missing = shown(stale.filter(({ copies }) => copies.length === 0));
+  const moving = shown(stale.filter(({ copies }) => copies.some(({ mayBeVoid }) => mayBeVoid)));
+  return [
+    ...(missing === '' ? [] : [`every key ${missing}, which only ${owners.join(', ')} had`]),
+    ...(moving === '' ? [] : [`the latest writes to the keys ${moving}, which were being moved`]),
+  ].join(', and ');
+};
+
+/** The keys that the snapshots hold. It refuses to lose a range that another round of saves would find. */
 const exported = (
-  saved: readonly HostState[],
+  saved: readonly NodeThen<HostState>[],
   was: WrittenCluster,
   lost: readonly string[],
 ): E.Either<string, Beginning<Carried>> => {
-  const then = saved.filter(({ index }) => index >= 0);
+  const joined = saved.filter(({ state }) => state.index >= 0);
+  const then = joined.map(({ state }) => state);
   if (then.length === 0)
     return E.left('none of these nodes had joined its cluster. Pass the snapshots of its member hosts');
-  const unsaved = hostsOf(then, was).filter(({ index }) => then.every((host) => host.index !== index));
-  const gone = new Set(unsaved.flatMap((h) => (lost.includes(h.id) || lost.includes(h.address) ? [h.index] : [])));
-  const missing = unsaved.flatMap(({ id, index }) => (gone.has(index) ? [] : [id]));
-  if (missing.length > 0)
+  const hosts = hostsOf(then, was).map((host) => ({
+    ...host,
+    isLost: lost.includes(host.id) || lost.includes(host.address),
+    // A host that was saved before it joined does not know its index.
+    snapshot: saved.find(({ index, state }) =>
+      state.index < 0 ? was.nodes[index]?.address === host.address : state.index === host.index,
+    ),
+  }));
+  const needed = hosts.filter(({ snapshot, isLost, hasLeft }) => snapshot === undefined && !isLost && !hasLeft);
+  if (needed.length > 0)
     return E.left(
-      `each host has its own keys, so the snapshots of ${missing.join(', ')} are needed too. List hosts that are permanently lost in --lose`,
+      `each host has its own keys, so the snapshots of ${needed.map(({ id }) => id).join(', ')} are needed too. List hosts that are permanently lost in --lose`,
     );
-  const gaps = unclaimed(then);
-  if (E.isLeft(gaps)) return gaps;
-  const moved = gaps.right.flatMap((gap) => partsOf(then, gap)).find((key) => !wentToLost(then, gone, key));
-  if (moved !== undefined) return E.left(`no snapshot contains the key ${JSON.stringify(moved)}, because ${saveAgain}`);
-  const lacks = `every key ${gaps.right.map(shownRange).join(', and ')}, which only ${lost.join(', ')} had`;
-  return E.right({ state: then, ...(gaps.right.length > 0 && { lacks }) });
+  const damaged = hosts.filter(({ snapshot, isLost }) => (snapshot === undefined ? isLost : snapshot.incomplete));
+  const indices = new Set(damaged.map(({ index }) => index));
+  const segments = segmentsOf(joined);
+  const moved = segments.find(({ lo, copies }) => copies.length === 0 && !wentToLost(then, indices, lo));
+  if (moved !== undefined)
+    return E.left(
+      `no snapshot contains the key ${JSON.stringify(moved.lo)}, because ranges moved between the snapshots. Save all hosts again`,
+    );
+  const stale = segments.filter(({ isComplete }) => !isComplete);
+  const lacks = lacksOf(
+    stale,
+    damaged.map(({ id }) => id),
+  );
+  const revised = segments.some(({ copies }) => copies.some(({ piece }) => piece !== undefined));
+  const report = { staleRanges: joinedRanges(stale), ...(lacks !== '' && { lacks }), ...(revised && { revised }) };
+  return E.right({ state: [contentsOf(segments)], ...report });
 };
 
 /** Sessions, streams and moves were the old cluster's; the keys go to whoever owns them at any beginning. */
@@ -149,12 +183,7 @@ const imported = (initial: HostState, then: Carried): HostState => {
 /** Snapshots of replicated and unreplicated IronKV restore into each other. */
 const portable: PortableSnapshots<HostState> = {
   service: 'ironkv',
-  exported: (_initial, saved, was, lost) =>
-    exported(
-      saved.map(({ state }) => state),
-      was,
-      lost,
-    ),
+  exported: (_initial, saved, was, lost) => exported(saved, was, lost),
   objection: (initial, carried) => oversize(carried as Carried, initial),
   imported: (initial, carried) => imported(initial, carried as Carried),
 };

@@ -5,6 +5,7 @@ import { entry } from '../../../src/system/exploration-entry.js';
 import { replicated } from '../../raft/public/transformer.js';
 import { hostImage } from '../protocol/image.js';
 import { isRead } from '../shared/commands.js';
+import { kvSchemaOf } from '../shared/messages.js';
 import { ironkv } from '../system.js';
 import type { ReplicatedKvTypes } from './types.js';
 
@@ -39,6 +40,7 @@ export const replicatedKv = replicated(ofGroups, {
         gatewayShare: 0,
       },
     }),
+    strangers: kvSchemaOf(2),
     joined: ({ joined = [] }) => joined,
     goals: [
       'executed write',

@@ -493,13 +493,17 @@ export const firstKvSchema: Schema<KvMessage> = schema((S) =>
 /** The protocol version of this build. */
 export const protocolVersion = 3;
 
+/** The messages of a protocol version from 2 on. */
+export const kvSchemaOf = (version: number): Schema<KvMessage> =>
+  schema((S) =>
+    S.sum('tag')({
+      ...firstMessages(S, commands.commandSchema),
+      upgrade: S.struct({ tag: S.literal('upgrade'), version: S.int(2, version) }),
+    }),
+  );
+
 /** The one description of every message. */
-export const kvSchema: Schema<KvMessage> = schema((S) =>
-  S.sum('tag')({
-    ...firstMessages(S, commands.commandSchema),
-    upgrade: S.struct({ tag: S.literal('upgrade'), version: S.int(2, protocolVersion) }),
-  }),
-);
+export const kvSchema: Schema<KvMessage> = kvSchemaOf(protocolVersion);
 
 /** Messages to bytes and back. */
 export const kvCodec = codecOf(kvSchema);

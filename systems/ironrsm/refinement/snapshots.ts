@@ -8,7 +8,7 @@ import { batchIn, type Machine, ran } from '../../../src/replication/protocol/ma
 import { serviceSnapshots } from '../../../src/replication/refinement/snapshots.js';
 import type { Configuration } from '../../../src/replication/shared/configuration.js';
 import { E } from '../../../src/spec/prelude.js';
-import type { NodeThen, SnapshotParts } from '../../../src/system/snapshots/snapshot-parts.js';
+import type { NodeThen, SnapshotParts } from '../../../src/storage/snapshot-parts.js';
 import type { Replica, Vote } from '../protocol/protocol.js';
 import { ballotOrder, configurationIn } from './history/history.js';
 

@@ -30,6 +30,7 @@ const reached = (t: Transition<ReplicaTypes>): readonly string[] => {
 export const replicaSimulation = serviceSimulation<ReplicaTypes>({
   schema: raftSchemaOf(1),
   defaultParameters,
+  hasExactTtls: true,
   drawParameters: (random) => ({
     ...drawServiceParameters(random),
     ...withinCapacity(drawCoreParameters(random)),

@@ -4,12 +4,16 @@ import { hasEntry } from './follower.js';
 import { entriesFrom, lastTermOf, termAt } from './log.js';
 import type { Raft } from './state.js';
 
+/** The server with the most up-to-date log, as an election compares them. */
+export const mostUpToDate = (servers: readonly Raft[]): Raft | undefined =>
+  servers.toSorted((a, b) => lastTermOf(b.log) - lastTermOf(a.log) || b.log.last - a.log.last)[0];
+
 /**
  * The entries after those that `ahead` has applied. If `voters` are a majority, their most up-to-date log has every
  * committed entry, which is why it could win an election.
  */
 export const entriesToRecover = (ahead: Raft, voters: readonly Raft[]): readonly Entry[] => {
-  const [best] = [...voters].sort((a, b) => lastTermOf(b.log) - lastTermOf(a.log) || b.log.last - a.log.last);
+  const best = mostUpToDate(voters);
   const { applied, log } = ahead;
   // If `ahead` was saved so much later that this log does not continue its state, then that state has everything.
   const continues = best !== undefined && hasEntry(best, applied, termAt(log, applied) as number);

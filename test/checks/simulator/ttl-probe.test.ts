@@ -1,5 +1,6 @@
 /** The TTL probe against stores whose clock is right, early, set back or stopped. */
 import { describe, expect, it } from 'vitest';
+import { AcknowledgedKeys } from '../../../src/checks/simulator/acknowledged-keys.js';
 import { Random } from '../../../src/checks/simulator/random.js';
 import { abandonedKey, TtlProbe } from '../../../src/checks/simulator/ttl-probe.js';
 import { holds } from '../../../src/spec/check.js';
@@ -40,4 +41,18 @@ describe('the TTL probe', () => {
     const { probe } = probed((nowMs) => Math.min(nowMs, 1000));
     expect([probe.rests, String(probe)]).toEqual([false, 'a TTL of 300 ms to end']);
   });
+});
+
+it.each([
+  ['runs with real time', true, 900, 'Right'],
+  ['pauses', true, 1000, 'Right'],
+  ['loses more than the tolerance', true, 870, 'Left'],
+  ['ends early', true, null, 'Left'],
+  ['ends early before the switch to version 3', false, null, 'Right'],
+] as const)('a TTL that %s is judged by the earlier reply', (_, isExact, leftMs, verdict) => {
+  const keys = new AcknowledgedKeys();
+  keys.setExact(isExact, 0);
+  keys.saw('lock', 1000, 10, 15);
+  keys.saw('lock', leftMs, 105, 110);
+  expect(keys.judge(20)._tag).toBe(verdict);
 });

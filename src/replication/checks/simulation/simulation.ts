@@ -2,6 +2,7 @@
 
 import type { PlainConstants } from '../../../checks/counterexamples/plain-constants.js';
 import { arbitraryOf } from '../../../checks/simulator/arbitrary.js';
+import { drawsProbe } from '../../../checks/simulator/probed-cluster.js';
 import type { Healed, Progress } from '../../../checks/simulator/progress.js';
 import type { Random } from '../../../checks/simulator/random.js';
 import type { DrawOptions, SimulatedCluster, SimulatedSystem } from '../../../checks/simulator/simulated-system.js';
@@ -135,6 +136,8 @@ export interface SimulatedEngine<T extends EngineTypes>
   /** The messages that unauthorized senders draw from. Pass the schema of version 1, so that none can upgrade. */
   readonly schema: Schema<T['message']>;
   readonly defaultParameters: T['constants']['parameters'];
+  /** Whether a failover never shortens a TTL. If not, a TTL may lose as much time as messages are delayed. */
+  readonly hasExactTtls?: boolean;
   /** Usually `drawServiceParameters`, and the engine's own. */
   readonly drawParameters: (random: Random) => T['constants']['parameters'];
   /** It helps the linearizability check to guess when a request took effect. */
@@ -232,7 +235,9 @@ const drawCluster = (
       counts: () => ({ ...operator?.book.counts, ...versions?.counts }),
     },
   };
-  return options.wrongDates === true && application === kv ? probed(cluster, parts) : cluster;
+  return application === kv && drawsProbe(random, options)
+    ? probed(cluster, parts, options, engine.hasExactTtls)
+    : cluster;
 };
 
 /** The parts of an engine's simulation. It also has the fields that the engine passed. */

@@ -1,12 +1,13 @@
 /** The TTL probe as a client of the key-value application. */
 import { withTtlProbe } from '../../../checks/simulator/probed-cluster.js';
-import type { SimulatedCluster } from '../../../checks/simulator/simulated-system.js';
+import type { DrawOptions, SimulatedCluster } from '../../../checks/simulator/simulated-system.js';
 import { type ProbeReply, type ProbeRequest, probeHabits } from '../../../checks/simulator/ttl-probe.js';
 import { E } from '../../../spec/prelude.js';
 import type { Outcome } from '../../client/outcome.js';
 import type { Asked } from '../../client/pending.js';
 import { isMember } from '../../protocol/members.js';
 import { membershipOf } from '../../protocol/state.js';
+import type { Carried } from '../../refinement/snapshots.js';
 import type { ServiceTypes } from '../../refinement/types.js';
 import { decodeReply, encodeCommand, type KvState } from '../../shared/applications/kv.js';
 import { versionOf } from '../../shared/messages.js';
@@ -27,19 +28,37 @@ const replyOf = (outcome: Outcome): ProbeReply => {
   return { leftMs: reply.present ? (reply.endsInMs ?? Infinity) : null };
 };
 
+const leftMsIn = (exported: unknown, key: string): number | undefined => {
+  const { app, time } = exported as Carried;
+  const endsAtMs = (app as KvState).ends.get(key);
+  return endsAtMs === undefined ? undefined : Math.max(0, endsAtMs - time);
+};
+
 /** `cluster` with the probe. */
 export const probed = (
   cluster: SimulatedCluster<ServiceTypes>,
   parts: MachineParts,
+  options: DrawOptions,
+  hasExactTtls = false,
 ): SimulatedCluster<ServiceTypes> => {
   const habits = { ...probeHabits, ordered: false, window: 1, retryMs: 60, retryMsMax: 200 };
-  return withTtlProbe(cluster, {
-    users: usersOf(parts, [habits]),
-    askedOf,
-    replyOf,
-    // A new leader counts the time from its 1a to each 1b twice, and elections may fill the whole run.
-    toleranceMs: (runMs) => runMs,
-    stores: (s, key) =>
-      versionOf(membershipOf(s)) >= 2 && isMember(s) && (s.executor.machine.app as KvState).values.has(key),
-  });
+  return withTtlProbe(
+    cluster,
+    {
+      users: usersOf(parts, [habits]),
+      askedOf,
+      replyOf,
+      // Before version 3, a new leader counts the time from its 1a to each 1b twice, and elections may fill the whole run.
+      toleranceMs: (runMs) => runMs,
+      stores: (s, key) =>
+        versionOf(membershipOf(s)) >= 2 && isMember(s) && (s.executor.machine.app as KvState).values.has(key),
+      checked: {
+        leftMsIn,
+        parameters: cluster.constants.parameters,
+        isSharded: false,
+        slackMs: (runMs) => (hasExactTtls ? 0 : runMs),
+      },
+    },
+    options,
+  );
 };

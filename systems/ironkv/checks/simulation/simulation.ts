@@ -4,6 +4,7 @@
  */
 
 import { arbitraryOf } from '../../../../src/checks/simulator/arbitrary.js';
+import { drawsProbe } from '../../../../src/checks/simulator/probed-cluster.js';
 import type { Healed, Progress } from '../../../../src/checks/simulator/progress.js';
 import type { Random } from '../../../../src/checks/simulator/random.js';
 import type {
@@ -264,7 +265,7 @@ const draw = (random: Random, options: DrawOptions): SimulatedCluster<KvTypes> =
     history,
     tally: versions,
   };
-  return options.wrongDates === true ? probed(cluster, parts) : cluster;
+  return drawsProbe(random, options) ? probed(cluster, parts, options) : cluster;
 };
 
 /**

@@ -1,9 +1,10 @@
 /** The TTL probe as a client of IronKV. Its keys lie among those of the other clients, so they move between hosts. */
 import { withTtlProbe } from '../../../../src/checks/simulator/probed-cluster.js';
-import type { SimulatedCluster } from '../../../../src/checks/simulator/simulated-system.js';
+import type { DrawOptions, SimulatedCluster } from '../../../../src/checks/simulator/simulated-system.js';
 import { type ProbeReply, type ProbeRequest, probeHabits } from '../../../../src/checks/simulator/ttl-probe.js';
 import type { Settlement } from '../../client/outcome.js';
 import { versionOf } from '../../protocol/protocol.js';
+import type { Carried } from '../../refinement/snapshots.js';
 import type { KvTypes } from '../../refinement/types.js';
 import { bytesOfKey, type Command } from '../../shared/commands.js';
 import { type MachineParts, usersOf } from './client.js';
@@ -23,14 +24,26 @@ const replyOf = (settlement: Settlement): ProbeReply => {
   return { leftMs: outcome.present ? (outcome.endsInMs ?? Infinity) : null };
 };
 
+const leftMsIn = (exported: unknown, key: string): number | undefined =>
+  (exported as Carried).find(({ table }) => table.has(key))?.ends.get(key);
+
 /** `cluster` with the probe. */
-export const probed = (cluster: SimulatedCluster<KvTypes>, parts: MachineParts): SimulatedCluster<KvTypes> => {
+export const probed = (
+  cluster: SimulatedCluster<KvTypes>,
+  parts: MachineParts,
+  options: DrawOptions,
+): SimulatedCluster<KvTypes> => {
   const habits = { ...probeHabits, ordered: false, window: 1, retryMs: 40, retryMsMax: 200, renewMs: 60_000 };
-  return withTtlProbe(cluster, {
-    users: usersOf(parts, [habits]),
-    askedOf: commandOf,
-    replyOf,
-    toleranceMs: () => roundingMsMax,
-    stores: (s, key) => versionOf(s) >= 2 && s.table.has(key),
-  });
+  return withTtlProbe(
+    cluster,
+    {
+      users: usersOf(parts, [habits]),
+      askedOf: commandOf,
+      replyOf,
+      toleranceMs: () => roundingMsMax,
+      stores: (s, key) => versionOf(s) >= 2 && s.table.has(key),
+      checked: { leftMsIn, parameters: cluster.constants.parameters, isSharded: true },
+    },
+    options,
+  );
 };

@@ -32,6 +32,7 @@ const engine: SimulatedEngine<RsmTypes> = {
   ...parts,
   schema: firstRsmSchema,
   defaultParameters,
+  hasExactTtls: true,
   drawParameters,
   proposedIn: (message) => (message.tag === '2a' ? [message] : []),
   progress: answersAndAgreement,

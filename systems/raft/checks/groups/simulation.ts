@@ -1,6 +1,7 @@
 /** The simulation of `replicated(system)`, from that of its inner system. */
 
 import {
+  arbitraryOf,
   type ClientHistory,
   type DrawOptions,
   drawNumbers,
@@ -10,7 +11,7 @@ import {
   storageGoals,
   systemOptionsOf,
 } from '../../../../src/checks/index.js';
-import type { SimulationParts } from '../../../../src/index.js';
+import type { Schema, SimulationParts } from '../../../../src/index.js';
 import { type EndPoint, endPoint } from '../../../../src/protocol/index.js';
 import type { ActionTypes, Change, SystemTypes, Transition } from '../../../../src/refinement/index.js';
 import { entryApplied, type Inner, InnerRun, type InnerStep } from '../../protocol/groups/entries.js';
@@ -18,7 +19,7 @@ import type { GroupMemberState as Member } from '../../protocol/groups/member.js
 import type { ReplicatedTypes } from '../../refinement/groups/types.js';
 import { votersIn } from '../../refinement/history.js';
 import type { Group, GroupParameters } from '../../shared/groups/constants.js';
-import type { InnerMessage, ReplicatedMessage } from '../../shared/groups/messages.js';
+import { envelopeOf, type InnerMessage, type ReplicatedMessage } from '../../shared/groups/messages.js';
 import type { Entry } from '../../shared/messages.js';
 import { drawCoreParameters } from '../draw.js';
 import { reachedBy } from '../goals.js';
@@ -35,6 +36,8 @@ export interface GroupSimulationOptions<C = unknown> {
   readonly joined?: (constants: C) => readonly EndPoint[];
   /** The goals of the inner system that a campaign must reach; by default all. */
   readonly goals?: readonly string[];
+  /** The inner messages that unauthorized senders draw from; by default all. A change alters every recorded run. */
+  readonly strangers?: Schema<InnerMessage>;
 }
 
 type InnerSimulation = Pick<
@@ -170,7 +173,9 @@ const drawCluster = (
       operator,
     ],
     ...(drawn.history && { history: replicatedHistory(inner, groups, drawn.history) }),
-    judgeTiming: drawn.judgeTiming,
+    // Before the switch to version 3, a group's failover can shorten TTLs. `store` checks the time after it.
+    judgeTiming: drawn.store === undefined ? drawn.judgeTiming : undefined,
+    store: drawn.store && { ...drawn.store, groupOf: (host) => groups.find(({ nodes }) => nodes.includes(host))?.name },
     tally: { observe: () => undefined, counts: () => counts },
     progress: (healed) => {
       if (groups.every(({ nodes }) => nodes.some((node) => !healed.running.includes(node)))) counts[everyGroupLost] = 1;
@@ -218,6 +223,7 @@ export const groupSimulation = (
     claims,
     conduct: memberConduct,
     exceptions: exceptionsAround(simulated),
+    ...(steering.strangers && { strangers: arbitraryOf(envelopeOf(steering.strangers).schema) }),
     draw: (random, options) => drawCluster(inner, simulated, steering, [random, options]),
     goals: [
       'apply',

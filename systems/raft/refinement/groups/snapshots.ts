@@ -13,8 +13,8 @@ import {
 import { measuredSince } from '../../../../src/replication/shared/index.js';
 import { entryApplied, type GroupMachine, type Inner } from '../../protocol/groups/entries.js';
 import type { GroupMemberState as Member } from '../../protocol/groups/member.js';
-import { entriesToRecover } from '../../protocol/recovery.js';
-import { estimatedTime } from '../../protocol/state.js';
+import { entriesToRecover, mostUpToDate } from '../../protocol/recovery.js';
+import { estimatedTime, type Raft } from '../../protocol/state.js';
 import type { Config } from '../../shared/messages.js';
 
 type Portable = NonNullable<SnapshotParts<Member>['portable']>;
@@ -25,16 +25,25 @@ interface Recovered {
   readonly machine: GroupMachine;
   /** The time between the machine's last entry and the save. */
   readonly elapsedMs: number;
-  readonly lacks: readonly string[];
+  /** Absent if the machine has every acknowledged write. */
+  readonly lacks?: string;
+  readonly revised: boolean;
 }
 
+/** The saves of one backup are taken to be at most this far apart, if their files do not say. */
+const savesApartMsMax = 600_000;
+
+/** Release 0.2.0 saved only estimates of the log's time. These are their distances from the machine's last entry. */
+const estimatedGaps = ({ time }: GroupMachine, saved: readonly Raft[]): readonly number[] =>
+  saved.map(({ clock }) => clock.stamp - time).filter((ms) => ms >= 0 && ms < clockLeapMsMin);
+
 /** The time between the machine's last entry and the save, as measured by the members that had this entry. */
-const savedAfterMs = ({ time }: GroupMachine, saved: readonly SnapshotNode<Member>[]): number => {
-  const seen = saved.flatMap(({ state }) => state.raft.lastBatch ?? []);
-  if (seen.length > 0) return Math.max(0, ...seen.map(({ stamp, atMs }) => (stamp === time ? -atMs : 0)));
-  // Release 0.2.0 saved only estimates of the log's time, which may contain leaps. A larger one cannot be trusted.
-  const gapMs = Math.min(...saved.map(({ state }) => state.raft.clock.stamp - time));
-  return gapMs < clockLeapMsMin ? Math.max(0, gapMs) : 0;
+const savedAfterMs = (machine: GroupMachine, saved: readonly Raft[]): number => {
+  const seen = saved.flatMap(({ lastBatch }) => lastBatch ?? []);
+  if (seen.length > 0) return Math.max(0, ...seen.map(({ stamp, atMs }) => (stamp === machine.time ? -atMs : 0)));
+  // An estimate that is far ahead of another contains the difference of two leaps.
+  const gaps = estimatedGaps(machine, saved);
+  return Math.max(0, ...gaps.filter((ms) => ms <= Math.min(...gaps) + savesApartMsMax));
 };
 
 /** Entries may still have to be applied, so the machine keeps its times. The member's clock reads 0 at the save. */
@@ -52,20 +61,30 @@ const rebasedMember: NonNullable<SnapshotParts<Member>['rebased']> = (s, { lastM
 
 const recovered = (inner: Inner, group: OldGroup, saved: readonly SnapshotNode<Member>[], was: Cluster): Recovered => {
   const ahead = saved.reduce((a, b) => (b.state.raft.applied > a.state.raft.applied ? b : a)).state;
-  const { voters } = (ahead.raft.configs[0] as Config).members;
+  const logs = saved.map(({ state }) => state.raft);
   // A node that was removed, or has lost its state since, may lack entries that were committed with its vote.
-  const voting = saved.filter(({ index, state }) =>
-    voters.some(({ address, life }) => address === was.nodes[index]?.address && life === state.life),
-  );
-  const quorum = voters.length === 0 ? 0 : Math.floor(voters.length / 2) + 1;
-  const isQuorum = voting.length >= quorum;
-  const logs = isQuorum ? voting.map(({ state }) => state.raft) : [];
-  const machine = entriesToRecover(ahead.raft, logs).reduce(
+  const quorumOf = ({ members: { voters } }: Config): readonly Raft[] => {
+    const voting = saved.filter(({ index, state }) =>
+      voters.some(({ address, life }) => address === was.nodes[index]?.address && life === state.life),
+    );
+    return 2 * voting.length > voters.length ? voting.map(({ state }) => state.raft) : [];
+  };
+  // Also of a minority: a follower learns only later that its last entries were committed and acknowledged.
+  const entries = entriesToRecover(ahead.raft, logs);
+  const machine = entries.reduce(
     (before, entry) => entryApplied(inner, group.address, before, entry).machine,
     ahead.machine,
   );
-  const lacks = `the latest writes to group ${group.name}, because that takes snapshots of ${quorum} of its ${voters.length} members`;
-  return { machine, elapsedMs: savedAfterMs(machine, saved), lacks: isQuorum ? [] : [lacks] };
+  const elapsedMs = savedAfterMs(machine, logs);
+  const revised =
+    entries.length !== entriesToRecover(ahead.raft, quorumOf(ahead.raft.configs[0] as Config)).length ||
+    elapsedMs !== Math.max(0, ...estimatedGaps(machine, logs));
+  const config = (mostUpToDate(logs) as Raft).configs.at(-1) as Config;
+  const size = config.members.voters.length || group.nodes.length;
+  const isNeverFounded = config.members.voters.length === 0 && saved.length === size;
+  if (isNeverFounded || quorumOf(config).length > 0) return { machine, elapsedMs, revised };
+  const lacks = `the latest writes to group ${group.name}, because that takes snapshots of ${Math.floor(size / 2) + 1} of its ${size} members`;
+  return { machine, elapsedMs, revised, lacks };
 };
 
 /** The snapshots of a replicated system; `undefined` unless those of the inner system are portable. */
@@ -75,18 +94,25 @@ export const groupSnapshots = (
 ): SnapshotParts<Member> | undefined => {
   if (holds === undefined || portable === undefined) return undefined;
   const exported: Portable['exported'] = (initial, then, was, lost) => {
-    const groups = groupsOf(was.nodes);
+    const groups = groupsOf(was.nodes).map((group) => ({
+      ...group,
+      address: initial.constants.groups.find(({ name }) => name === group.name)?.address ?? group.address,
+    }));
     const hosts = groups.flatMap((group, index) => {
       const saved = then.filter((node) => was.nodes[node.index]?.group === group.name);
       if (saved.length === 0) return [];
-      const { machine, elapsedMs, lacks } = recovered(inner, group, saved, was);
-      return [{ index, state: rebased?.(machine.inner, { lastMs: machine.time, elapsedMs }) ?? machine.inner, lacks }];
+      const { machine, elapsedMs, lacks, revised } = recovered(inner, group, saved, was);
+      const state = rebased?.(machine.inner, { lastMs: machine.time, elapsedMs }) ?? machine.inner;
+      return [{ index, state, incomplete: lacks !== undefined, lacks, revised }];
     });
     const nodes = groups.map(({ name, address, joined }) => ({ id: name, address, joined }));
     const carried = portable.exported(initial.machine.inner, hosts, { ...was, nodes }, lost);
     if (E.isLeft(carried)) return carried;
-    const lacks = [carried.right.lacks ?? [], ...hosts.map((host) => host.lacks)].flat().join(', and ');
-    return E.right({ state: carried.right.state, ...(lacks !== '' && { lacks }) });
+    // A group that owned no keys has lost no writes.
+    const lacking = carried.right.staleRanges?.length === 0 ? [] : [carried.right, ...hosts];
+    const lacks = lacking.flatMap((one) => one.lacks ?? []).join(', and ');
+    const revised = hosts.some((host) => host.revised);
+    return E.right({ ...carried.right, ...(lacks !== '' && { lacks }), ...(revised && { revised }) });
   };
   const ofMembers: Portable = {
     service: portable.service,

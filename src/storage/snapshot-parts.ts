@@ -1,6 +1,6 @@
 /** What a system says of snapshots of its nodes. */
-import type { WrittenCluster } from '../../refinement/definition.js';
-import { E } from '../../spec/prelude.js';
+import type { WrittenCluster } from '../refinement/definition.js';
+import { E } from '../spec/prelude.js';
 
 /** A node of a cluster that was. */
 export interface NodeThen<S> {
@@ -8,6 +8,16 @@ export interface NodeThen<S> {
   readonly index: number;
   /** As it was; but what constants give is that of the node that begins. */
   readonly state: S;
+  /** Whether the state may lack acknowledged writes, because it comes from a minority of a group. */
+  readonly incomplete?: boolean;
+}
+
+/** Keys from `lo` up to `hi`, or without end, that may lack acknowledged writes after a restore. */
+export interface StaleRange {
+  readonly lo: string;
+  readonly hi: string | null;
+  /** No snapshot has the range, so it is restored empty. */
+  readonly missing: boolean;
 }
 
 /** How a node of a new cluster begins. */
@@ -15,6 +25,13 @@ export interface Beginning<S> {
   readonly state: S;
   /** What clients were told before the snapshots were saved, and may be missing, in words; absent where nothing is. */
   readonly lacks?: string;
+  /** Of a sharded system: the only keys to which `lacks` applies, ascending. */
+  readonly staleRanges?: readonly StaleRange[];
+  /**
+   * Whether release 0.2.0 made another state of these snapshots. Nodes with different first states would diverge, so
+   * this node must not join a cluster that was restored with that release.
+   */
+  readonly revised?: boolean;
 }
 
 /** A node's clock when its snapshot is saved. */
