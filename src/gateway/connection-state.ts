@@ -14,6 +14,8 @@ export interface GatewayFigures {
   readonly serverVersion: string;
   /** The cluster's name, by which clients that look for one find the gateway. */
   readonly cluster: string;
+  /** The names of the clusters from which it was restored. */
+  readonly formerNames?: readonly string[] | undefined;
   readonly connected: number;
   readonly connections: number;
   readonly commands: number;

@@ -96,10 +96,10 @@ const wait = ([replicas, timeout]: Args): Reply => {
 };
 
 /** This gateway as a master that a sentinel tells of. */
-const masterOf = ({ figures, address }: ConnectionState): Reply => ({
+const masterOf = ({ address }: ConnectionState, name: string): Reply => ({
   tag: 'map',
   pairs: Object.entries({
-    name: figures.cluster,
+    name,
     ip: address.host,
     port: address.port,
     flags: 'master',
@@ -114,15 +114,17 @@ const masterOf = ({ figures, address }: ConnectionState): Reply => ({
  * gateway is as good as any: each answers with the address at which it was reached.
  */
 const sentinel = (args: Args, connection: ConnectionState): Reply => {
-  const isOurs = textOf(args[1]) === connection.figures.cluster;
+  const { cluster, formerNames = [] } = connection.figures;
+  const names = [...new Set([cluster, ...formerNames])];
+  const isOurs = names.includes(textOf(args[1]));
   const { host, port } = connection.address;
   switch (lower(args[0])) {
     case 'get-master-addr-by-name':
       return isOurs ? array([bulk(host), bulk(String(port))]) : { tag: 'array', items: null };
     case 'masters':
-      return array([masterOf(connection)]);
+      return array(names.map((name) => masterOf(connection, name)));
     case 'master':
-      return isOurs ? masterOf(connection) : errorReply('ERR No such master with that name');
+      return isOurs ? masterOf(connection, textOf(args[1])) : errorReply('ERR No such master with that name');
     case 'sentinels':
     case 'replicas':
     case 'slaves':

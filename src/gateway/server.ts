@@ -20,6 +20,8 @@ export interface GatewayOptions {
   readonly version?: string;
   /** The cluster's name, by which clients that look for one find it. */
   readonly cluster?: string;
+  /** Further names to which it answers as a Sentinel. */
+  readonly formerNames?: readonly string[] | undefined;
   /** A client at this address spoke HTTP, and its connection was ended. */
   readonly onHttp?: (address: string) => void;
   /** Who may use it; absent: everybody who reaches it. */
@@ -78,6 +80,7 @@ export class RespPort {
     const open = this.#connections;
     const figures = {
       ...{ serverVersion: version, cluster, connections: 0, commands: 0 },
+      formerNames: options.formerNames,
       connectionsMax,
       rejected: 0,
       get connected() {

@@ -22,6 +22,7 @@ export const makeNodeFolder = (
   stateVersion: number | undefined,
   protocolVersion: number,
   keepsOrigin = false,
+  writeOtherFiles?: () => void,
 ): E.Either<string, void> => {
   try {
     disk.makeFolder(directory);
@@ -38,6 +39,7 @@ export const makeNodeFolder = (
     writeSnapshot(disk, join(directory, name), head, state, true);
     const origin: OriginHead = { snapshots: restoredFrom(identity), ...versionField(protocolVersion) };
     if (keepsOrigin) writeSnapshot(disk, join(directory, originFile), origin, state, true);
+    writeOtherFiles?.();
     // Last: where it is missing the folder is refused, so that no node begins from a part of a state.
     const first: Identity = { format: 'ironkeel-node', version: initialVersion, ...identity, birth: null };
     // The state may be from after a switchover, and then no later checkpoint may be written in an older form.

@@ -31,6 +31,7 @@ import { replayFor } from '../storage/replay.js';
 import type { ClusterConfig, SystemShape } from './cluster-file/cluster-file.js';
 import { ReportServer } from './monitoring/report-server.js';
 import { InitViolation, type ServeOptions } from './serve-options.js';
+import { CopyServer } from './snapshots/copy-server.js';
 import { termsOf } from './terms.js';
 
 /** A node that has recovered and is entering its cluster. */
@@ -215,11 +216,17 @@ export const startRealNode = async <T extends HostTypes>(
   });
   if (E.isLeft(opened)) return opened;
   const transport = opened.right;
-  const reports = new ReportServer(transport, { ...config, ...(keys && { keys }) }, options.report);
-  transport.onAside((source, bytes) => reports.receive(source, bytes) || node?.receiveAside(source, bytes));
+  const readers = { ...config, ...(keys && { keys }) };
+  const reports = new ReportServer(transport, readers, options.report);
+  const copies = new CopyServer(transport, readers, options.dataDir);
+  transport.onAside(
+    (source, bytes) =>
+      reports.receive(source, bytes) || copies.receive(source, bytes) || node?.receiveAside(source, bytes),
+  );
   const lock = new FolderLock(options.onUnlocked);
   const close = async (): Promise<void> => {
     node?.close();
+    copies.close();
     watch?.stop();
     await transport.close();
     lock.release();

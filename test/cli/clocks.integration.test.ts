@@ -1,10 +1,10 @@
 /** TTLs on real nodes whose date is wrong, across restarts, reboots and restores, and the removal of expired keys. */
 import { rmSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { afterEach, beforeEach, describe, expect, it, onTestFinished } from 'vitest';
-import { command, RawClient } from '../gateway/raw-client.js';
-import { Bench, type Running } from './command-line.js';
-import { DurableClusters, end, ironkv } from './durable-clusters.js';
+import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { Bench } from './command-line.js';
+import { DurableClusters, ironkv } from './durable-clusters.js';
+import { patiently, StoreNode, takeLock } from './store-node.js';
 
 let bench: Bench;
 let clusters: DurableClusters;
@@ -16,86 +16,17 @@ afterEach(() => bench.clean());
 
 const ironrsm = 'system: ironrsm\napplication: kv\n';
 const hourMs = 3_600_000;
-const patiently = { timeout: 60_000, interval: 100 };
 
-/** A node with a connection to its gateway. */
-class Node {
-  readonly process: Running;
-  #client: RawClient | undefined;
-
+/** A node whose machine's date is off by `dateErrorMs`. */
+class Node extends StoreNode {
   constructor(cluster: string, id: string, dateErrorMs = 0, flags: readonly string[] = []) {
     const date = bench.file(`date${dateErrorMs}.cjs`, `const { now } = Date; Date.now = () => now() + ${dateErrorMs};`);
-    const place = ['--config', clusters.configOf(cluster), '--node', id, '--data-dir', clusters.folderOf(cluster, id)];
-    const ports = ['--resp', '0', '--metrics', '0'];
-    const words = ['serve', ...place, '--trace-dir', bench.folder, ...ports, ...flags];
-    this.process = bench.startWith({ execArgv: ['--require', date] }, words);
-  }
-
-  #port(pattern: RegExp): number {
-    return Number(pattern.exec(this.process.stderr)?.[1]);
-  }
-
-  async serving(): Promise<this> {
-    await this.process.printed('"event":"ready"');
-    const client = new RawClient(this.#port(/"resp":(\d+)/));
-    onTestFinished(() => void client.socket.destroy());
-    this.#client = client;
-    await expect.poll(() => this.ask('EXISTS', 'nothing'), patiently).toBe(':0');
-    return this;
-  }
-
-  /** The first line of each reply. */
-  async askAll(commands: readonly (readonly string[])[]): Promise<readonly string[]> {
-    const client = this.#client as RawClient;
-    client.socket.write(commands.map((words) => command(...words)).join(''));
-    const lines: string[] = [];
-    while (lines.length < commands.length) lines.push(await client.line());
-    return lines;
-  }
-
-  async ask(...words: readonly string[]): Promise<string> {
-    return (await this.askAll([words]))[0] as string;
-  }
-
-  async leftMs(key: string): Promise<number> {
-    return Number((await this.ask('PTTL', key)).slice(1));
-  }
-
-  async metric(name: string, label = ''): Promise<number> {
-    const port = this.#port(/"event":"metrics","port":(\d+)/);
-    const text = await (await fetch(`http://127.0.0.1:${port}/metrics`)).text();
-    return Number(new RegExp(`^ironkeel_${name}(?:\\{.*${label}.*\\})? (\\d+)$`, 'm').exec(text)?.[1]);
-  }
-
-  async switched(): Promise<this> {
-    await expect.poll(() => this.metric('protocol_version', 'kind="active"'), patiently).toBe(3);
-    return this;
-  }
-
-  async kill(): Promise<void> {
-    await end([this.process], 'SIGKILL');
-    expect(this.process.stderr).not.toContain('"event":"violation"');
+    super(bench, cluster, id, flags, { execArgv: ['--require', date] });
   }
 }
 
 /** A node without `clock.json` cannot tell its restart from a reboot. */
 const reboot = (cluster: string, id: string): void => rmSync(`${clusters.folderOf(cluster, id)}/clock.json`);
-
-/** Takes a lock of 600 s. The result checks that no more of it is used up than the time since, and that it runs on. */
-const takeLock = async (node: Node): Promise<(later: Node) => Promise<void>> => {
-  const sinceMs = performance.now();
-  expect(await node.ask('SET', 'lock', 'first', 'NX', 'EX', '600')).toBe('+OK');
-  let lastMs = 600_000;
-  return async (later) => {
-    const leftMs = await later.leftMs('lock');
-    // Before version 3, an election may count the time of its messages twice.
-    expect(leftMs).toBeGreaterThan(600_000 - 2 * (performance.now() - sinceMs));
-    expect(leftMs).toBeLessThanOrEqual(lastMs);
-    expect(await later.ask('SET', 'lock', 'second', 'NX')).toBe('$-1');
-    await expect.poll(() => later.leftMs('lock'), patiently).toBeLessThan(leftMs);
-    lastMs = leftMs;
-  };
-};
 
 describe.each([
   { name: 'IronRSM', system: ironrsm },

@@ -208,7 +208,7 @@ export class SimulatedNode<T extends HostTypes> {
     return this.#hasLoop ? this.#node.judge.state : undefined;
   }
 
-  /** The members as this node knows them. */
+  /** The nodes with which this one agrees on protocol versions. */
   get members(): readonly EndPoint[] {
     return this.#node.versionMembers;
   }

@@ -138,13 +138,8 @@ class NodeLife {
     const descriptors = processDescriptors();
     // Ports first: an in-memory node that has joined its cluster cannot start again after it fails to get one.
     const onAnswered = (ms: number): void => times.command.add(ms);
-    const port = await openGatewayPort(this.#flags, {
-      loaded,
-      runner: this.#runner,
-      descriptors,
-      log: this.#log,
-      onAnswered,
-    });
+    const gatewayParts = { loaded, dataDir, runner: this.#runner, descriptors, log: this.#log, onAnswered };
+    const port = await openGatewayPort(this.#flags, gatewayParts);
     this.#port = port;
     port?.loading(takingPart.waitingWords);
     try {

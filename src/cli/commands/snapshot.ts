@@ -1,13 +1,15 @@
 /**
- * `ironkeel snapshot`: saves what a durable node holds into one file, and begins new clusters from such files
+ * `ironkeel snapshot`: saves a node or a whole cluster as snapshot files, and begins new clusters from such files
  * (docs/guides/backup-and-restore.md).
  */
 import type { Command } from 'commander';
 import { E } from '../../spec/prelude.js';
 import type { System } from '../../system/define-system.js';
-import type { SnapshotFile, Snapshots } from '../../system/snapshots/snapshots.js';
-import { conclude, exitCodes, UsageError } from '../../system/tools/outcome.js';
+import type { RestoreReport, SnapshotFile, Snapshots } from '../../system/snapshots/snapshots.js';
+import { conclude, exitCodes, UsageError, wholeFlag } from '../../system/tools/outcome.js';
 import { dataDirOf, loadCluster, nodeIn } from '../cluster-config.js';
+import { keyFlag, loadAsClient } from '../own-key.js';
+import { assertClientKey } from '../refused-key.js';
 import { systemHelp, systemNames, systemOf } from '../systems/systems.js';
 
 interface Flags {
@@ -15,7 +17,11 @@ interface Flags {
 }
 
 interface SaveFlags extends Flags {
-  readonly dataDir: string;
+  readonly dataDir?: string;
+  readonly config?: string;
+  readonly key?: string;
+  readonly timeout: number;
+  readonly lose: readonly string[];
   readonly system?: string;
 }
 
@@ -44,8 +50,48 @@ const snapshotsOf = async (system: System): Promise<Snapshots> => {
 const ofWhom = ({ cluster, node, system, application }: SnapshotFile['facts']): string =>
   `node ${node} of cluster "${cluster}" (${application === null ? system : `${system} with ${application}`})`;
 
-const save = async (path: string, flags: SaveFlags): Promise<void> => {
-  const directory = flags.dataDir;
+const printReport = (subject: string, { lacks, staleRanges = [] }: RestoreReport): void => {
+  if (lacks !== undefined) process.stdout.write(`${subject} may be missing ${lacks}.\n`);
+  for (const { lo, hi, missing } of staleRanges) {
+    const range = `from ${JSON.stringify(lo)} ${hi === null ? 'on' : `up to ${JSON.stringify(hi)}`}`;
+    process.stdout.write(`  keys ${range}: ${missing ? 'lost' : 'may be stale'}\n`);
+  }
+};
+
+const saveCluster = async (path: string, flags: SaveFlags & { readonly config: string }): Promise<void> => {
+  const { config, system } = await loadAsClient(flags);
+  const made = await (await snapshotsOf(system)).backUp?.({ config, path, timeoutMs: flags.timeout, lost: flags.lose });
+  if (made === undefined) throw new UsageError(`The system ${system.name} can only be saved with --data-dir.`);
+  const json = flags.json === true;
+  const { cluster } = config;
+  if (E.isLeft(made)) {
+    const { why, isSilent } = made.left;
+    if (isSilent !== true) throw new UsageError(`Nothing was saved: ${why}.`);
+    await assertClientKey(config, flags);
+    process.stderr.write(`ironkeel: Nothing was saved: ${why}. Check that the nodes run release 0.3.0 or later.\n`);
+    conclude({ command: 'snapshot save', exitCode: exitCodes.inconclusive, json, fields: { cluster, why } });
+    return;
+  }
+  const { saved, lacks, staleRanges } = made.right;
+  const skipped = made.right.skipped.map(({ node, why }) => ({ node, why }));
+  for (const { node, why } of skipped) process.stderr.write(`ironkeel: node ${node} was not saved: ${why}.\n`);
+  if (!json) {
+    for (const { file, facts, bytes } of saved)
+      process.stdout.write(`${file}: ${ofWhom(facts)}, ${facts.holds}, ${bytes} bytes.\n`);
+    if (lacks === undefined)
+      process.stdout.write(`${path} has every write that was acknowledged before the backup began.\n`);
+    printReport(path, made.right);
+  }
+  const files = saved.map(({ file, facts: { node, holds }, bytes }) => ({ file, node, holds, bytes }));
+  conclude({
+    command: 'snapshot save',
+    exitCode: lacks === undefined ? exitCodes.ok : exitCodes.inconclusive,
+    json,
+    fields: { file: path, system: system.name, cluster, files, skipped, lacks, staleRanges },
+  });
+};
+
+const saveNode = async (path: string, directory: string, flags: SaveFlags): Promise<void> => {
   const name = orNot('saved', (await door()).systemAt(directory));
   const system = await systemOf(name, flags.system, `${directory} is`);
   const { facts, bytes } = orNot('saved', await (await snapshotsOf(system)).save(directory, path));
@@ -58,11 +104,21 @@ const save = async (path: string, flags: SaveFlags): Promise<void> => {
   });
 };
 
+const save = async (path: string, flags: SaveFlags): Promise<void> => {
+  const { config, dataDir } = flags;
+  if (config !== undefined && dataDir === undefined) return saveCluster(path, { ...flags, config });
+  if (config !== undefined || dataDir === undefined)
+    throw new UsageError('Pass either --config to back up a running cluster, or --data-dir to save one node.');
+  if (flags.key !== undefined || flags.lose.length > 0)
+    throw new UsageError('--key and --lose apply only to the backup of a cluster. Remove them, or use --config.');
+  return saveNode(path, dataDir, flags);
+};
+
 const check = async (paths: readonly string[], flags: Flags): Promise<void> => {
-  const { readSnapshotFile } = await door();
+  const { readSnapshotsAt } = await door();
   const json = flags.json === true;
-  const read = paths.map(readSnapshotFile);
-  const whole = read.flatMap((file) => (E.isRight(file) ? [file.right] : []));
+  const read = paths.map(readSnapshotsAt);
+  const whole = read.flatMap((file) => (E.isRight(file) ? file.right : []));
   if (!json)
     for (const { path, facts } of whole)
       process.stdout.write(`${path} is intact: ${ofWhom(facts)}, ${facts.holds}, saved ${facts.savedAt}.\n`);
@@ -90,11 +146,11 @@ const otherSource = async (
 const restore = async (paths: readonly string[], flags: RestoreFlags): Promise<void> => {
   const { config, system } = await loadCluster(flags.config);
   const node = nodeIn(config, flags.config, flags.node);
-  const { readSnapshotFile } = await door();
-  const snapshots = paths.map((path) => orNot('restored', readSnapshotFile(path)));
+  const { readSnapshotsAt } = await door();
+  const snapshots = paths.flatMap((path) => orNot('restored', readSnapshotsAt(path)));
   const directory = dataDirOf(flags, config.cluster);
   const source = await otherSource(snapshots, system, flags);
-  const { lacks } = orNot(
+  const report = orNot(
     'restored',
     await (await snapshotsOf(system)).restore(config, { node, directory, snapshots, lost: flags.lose, source }),
   );
@@ -102,10 +158,13 @@ const restore = async (paths: readonly string[], flags: RestoreFlags): Promise<v
   const from = snapshots.map(({ facts }) => ofWhom(facts)).join(', ');
   if (!json)
     process.stdout.write(`${directory}: restored node ${node.id} of cluster "${config.cluster}" from ${from}.\n`);
-  if (!json && lacks !== undefined) process.stdout.write(`The restored state may be missing ${lacks}.\n`);
-  const fields = { cluster: config.cluster, node: node.id, dataDir: directory, ...(lacks && { lacks }) };
+  if (!json) printReport('The restored state', report);
+  const { lacks, staleRanges } = report;
+  const fields = { cluster: config.cluster, node: node.id, dataDir: directory, ...(lacks && { lacks, staleRanges }) };
   conclude({ command: 'snapshot restore', exitCode: exitCodes.ok, json, fields });
 };
+
+const listOf = (text: string): readonly string[] => text.split(',');
 
 const jsonHelp = 'print one JSON object as the last line';
 
@@ -114,16 +173,22 @@ export const registerSnapshot = (program: Command): void => {
   const snapshot = program.command('snapshot').description('Back up nodes, and restore backups into a new cluster.');
   snapshot
     .command('save')
-    .description('Save the state of a durable node to a snapshot file. The node may be running.')
-    .argument('<file>', 'snapshot file to create; it must not exist')
-    .requiredOption('--data-dir <dir>', 'data directory of the node')
+    .description(
+      'Back up a running cluster over the network (--config), or save one running or stopped node (--data-dir). Exits with 4 if too few nodes answer.',
+    )
+    .argument('<file>', 'backup directory or snapshot file to create; it must not exist')
+    .option('--config <file>', 'configuration file of the cluster (YAML)')
+    .option(keyFlag[0], "an administrator's secret key, if the cluster uses keys")
+    .option('--timeout <ms>', 'how long to wait for a node that does not answer', wholeFlag('--timeout', 1), 10_000)
+    .option('--lose <ids>', 'comma-separated IronKV hosts, or groups, that the backup may lack', listOf, [])
+    .option('--data-dir <dir>', 'data directory of the node')
     .option('--system <module>', systemHelp)
     .option('--json', jsonHelp)
     .action(save);
   snapshot
     .command('check')
     .description('Verify snapshot files, and describe their contents. Exits with 2 if one is damaged.')
-    .argument('<file...>', 'snapshot files')
+    .argument('<file...>', 'backup directories or snapshot files')
     .option('--json', jsonHelp)
     .action(check);
   snapshot
@@ -133,14 +198,14 @@ export const registerSnapshot = (program: Command): void => {
     )
     .argument(
       '<snapshot...>',
-      'snapshot files, the same for every node; IronKV needs one from each old host, or from a majority of each group',
+      'a backup directory or snapshot files, the same for every node; IronKV needs one from each old host, or from a majority of each group',
     )
     .requiredOption('--config <file>', 'configuration file of the new cluster (YAML)')
     .requiredOption('--node <id>', 'ID of this node in the configuration')
     .option(
       '--lose <ids>',
       'comma-separated old nodes, or groups, that have no snapshot; the keys that only they held are lost',
-      (text: string) => text.split(','),
+      listOf,
       [],
     )
     .option(

@@ -10,4 +10,4 @@ export {
   type WalStep,
 } from './format.js';
 export { type JournalItem, JournalReader, readJournalHeader } from './reader.js';
-export { JournalWriteError, JournalWriter, type JournalWriterOptions } from './writer.js';
+export { JournalWriteError, JournalWriter, type JournalWriterOptions, preallocatedBytesDefault } from './writer.js';

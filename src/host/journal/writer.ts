@@ -61,7 +61,7 @@ const fileBytesDefault = 64 * 1024 * 1024;
 
 const heldBytesDefault = 256 * 1024;
 
-const preallocatedBytesDefault = 256 * 1024;
+export const preallocatedBytesDefault = 256 * 1024;
 
 const initialBufferBytes = 64 * 1024;
 

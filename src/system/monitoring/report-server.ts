@@ -12,13 +12,18 @@ export interface ReportTransport extends Pick<AsideTransport, 'sendAside'> {
   keyHeardFrom(source: EndPoint): string | undefined;
 }
 
-type Readers = Pick<ClusterConfig, 'nodes' | 'administrators' | 'keys'>;
+/** The part of a cluster configuration that says who may read what. */
+export type Readers = Pick<ClusterConfig, 'nodes' | 'administrators' | 'keys'>;
 
 /**
  * The judge's evidence can quote any part of the state, and an application may let its clients read only some of it.
  * So a client's key is not enough. Without keys, a node trusts source addresses here as it does everywhere else.
  */
-const maySeeUserData = ({ nodes, administrators = [], keys }: Readers, source: EndPoint, key?: string): boolean => {
+export const maySeeUserData = (
+  { nodes, administrators = [], keys }: Readers,
+  source: EndPoint,
+  key?: string,
+): boolean => {
   if (keys !== undefined)
     return key !== undefined && (keys.administrators.keys.has(key) || [...keys.members.values()].includes(key));
   const machine = addressOf(source);

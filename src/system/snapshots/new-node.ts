@@ -33,6 +33,7 @@ import {
 } from '../../storage/snapshot-parts.js';
 import type { ClusterConfig, SystemShape } from '../cluster-file/cluster-file.js';
 import { termsOf } from '../terms.js';
+import { writeFormerNames } from './former-names.js';
 import type { SnapshotFile } from './snapshot-file.js';
 
 /** A node that is to begin from snapshots. */
@@ -54,6 +55,9 @@ export interface SnapshotSource {
   /** What a cluster with the application of `config` takes over. `Left`: one sentence. */
   exported(config: ClusterConfig, node: NewNode): Promise<E.Either<string, Beginning<unknown>>>;
 }
+
+/** What a restored cluster may lack. */
+export type RestoreReport = Pick<Beginning<unknown>, 'lacks' | 'staleRanges'>;
 
 type Agreed = Readonly<Record<string, string>>;
 
@@ -90,7 +94,18 @@ const notLost = (lost: readonly string[], snapshots: readonly SnapshotFile[]): s
   return saved && `${saved} is listed in --lose, but one of the snapshots is from that node. Remove one or the other`;
 };
 
-/** Why no cluster can begin from these snapshots, or not this one; `undefined` where nothing is wrong. */
+/** Why these snapshots do not belong together; `undefined` if they do. */
+const mismatch = (snapshots: readonly SnapshotFile[]): string | undefined => {
+  const [first] = snapshots as readonly [SnapshotFile];
+  const { facts: was } = first;
+  const stranger = snapshots.find(({ facts }) => facts.cluster !== was.cluster || facts.birth !== was.birth);
+  if (stranger !== undefined)
+    return `${stranger.path} and ${first.path} are from different clusters. Pass the snapshots of only one`;
+  const again = snapshots.find(({ facts }, i) => snapshots.findIndex((other) => other.facts.node === facts.node) < i);
+  return again && `two of the snapshots are from node ${again.facts.node}. Pass only one of them`;
+};
+
+/** Why this cluster cannot begin from these snapshots; `undefined` where nothing is wrong. */
 const misfit = (
   { cluster, system }: ClusterConfig,
   agreed: Agreed,
@@ -98,11 +113,6 @@ const misfit = (
 ): string | undefined => {
   const [first] = snapshots as readonly [SnapshotFile];
   const { facts: was } = first;
-  const stranger = snapshots.find(({ facts }) => facts.cluster !== was.cluster || facts.birth !== was.birth);
-  if (stranger !== undefined)
-    return `${stranger.path} and ${first.path} are from different clusters. Pass the snapshots of only one`;
-  const again = snapshots.find(({ facts }, i) => snapshots.findIndex((other) => other.facts.node === facts.node) < i);
-  if (again !== undefined) return `two of the snapshots are from node ${again.facts.node}. Pass only one of them`;
   // Else clients of the old cluster could ask the new one again for what is in the snapshot, and it would not know.
   if (was.cluster === cluster)
     return `the new cluster has the same name as the old one, "${cluster}", so old clients and nodes could mistake it for theirs. Give it another name`;
@@ -159,7 +169,7 @@ const readWith = <T extends HostTypes, A>(
   definition: SystemDefinition<T>,
   constants: T['constants'],
   initial: T['state'],
-  { snapshots, lost }: NewNode,
+  { snapshots, lost }: Pick<NewNode, 'snapshots' | 'lost'>,
   read: (...parts: Parameters<SnapshotParts<T['state']>['restored']>) => E.Either<string, A>,
 ): E.Either<string, A> => {
   const upToDate = migratedAll(definition, constants, snapshots);
@@ -172,6 +182,24 @@ const readWith = <T extends HostTypes, A>(
       `this build cannot read the state in the snapshots (${String(error)}): restore them with the build that saved them`,
   );
   return E.isLeft(made) ? made : made.right;
+};
+
+/** What a restore of these snapshots into a cluster like `config` would report. It writes nothing. */
+export const tryRestore = async <T extends HostTypes>(
+  definition: SystemDefinition<T>,
+  { restored }: SnapshotParts<T['state']>,
+  config: ClusterConfig,
+  from: Pick<NewNode, 'snapshots' | 'lost'>,
+): Promise<E.Either<string, RestoreReport>> => {
+  const wrong = mismatch(from.snapshots) ?? notLost(from.lost, from.snapshots);
+  if (wrong !== undefined) return E.left(wrong);
+  const constants = await definition.constantsFor(config, 'judge');
+  if (E.isLeft(constants)) return E.left(constants.left.join('; '));
+  const initial = definition.refinement.protocol.init(constants.right, config.nodes[0]?.address as EndPoint);
+  const beginning = readWith(definition, constants.right, initial, from, restored);
+  if (E.isLeft(beginning)) return beginning;
+  const { lacks, staleRanges } = beginning.right;
+  return E.right({ ...(lacks && { lacks }), ...(staleRanges && { staleRanges }) });
 };
 
 /** How other systems of the same service read the snapshots of this one. */
@@ -200,7 +228,7 @@ export const makeNode = async <T extends HostTypes>(
   { restored, portable }: SnapshotParts<T['state']>,
   config: ClusterConfig,
   node: NewNode,
-): Promise<E.Either<string, Pick<Beginning<unknown>, 'lacks' | 'staleRanges'>>> => {
+): Promise<E.Either<string, RestoreReport>> => {
   const { directory, snapshots, lost, source } = node;
   const { id, address } = node.node;
   const [first] = snapshots as readonly [SnapshotFile];
@@ -211,7 +239,7 @@ export const makeNode = async <T extends HostTypes>(
   const constants = await definition.constantsFor(config, 'judge');
   if (E.isLeft(constants)) return E.left(constants.left.join('; '));
   const agreed = definition.agreed(constants.right);
-  const wrong = misfit(config, agreed, snapshots) ?? notLost(lost, snapshots);
+  const wrong = mismatch(snapshots) ?? misfit(config, agreed, snapshots) ?? notLost(lost, snapshots);
   if (wrong !== undefined) return E.left(wrong);
   const { protocol, trace } = definition.refinement;
   const initial = protocol.init(constants.right, address);
@@ -236,6 +264,11 @@ export const makeNode = async <T extends HostTypes>(
     definition.stateVersion,
     version,
     letsForgottenIn(definition),
+    () =>
+      writeFormerNames(
+        directory,
+        snapshots.map(({ facts }) => facts),
+      ),
   );
   if (E.isRight(folder)) restrictToOwner(directory);
   return E.map(() => told)(folder);

@@ -4,7 +4,7 @@ import { dirname } from 'node:path';
 import { isSystemError, systemDisk } from '../../host/disk.js';
 import { refusalWords } from '../../host/folder.js';
 import type { JournalHeader } from '../../host/journal/index.js';
-import { machineTime } from '../../host/real-time.js';
+import { type MachineTime, machineTime } from '../../host/real-time.js';
 import { readClockAnchor } from '../../node/clock-file.js';
 import { clusterIn, type SystemDefinition } from '../../refinement/definition.js';
 import type { HostTypes } from '../../refinement/system-types.js';
@@ -19,6 +19,7 @@ import { writeSnapshot } from '../../storage/snapshot.js';
 import type { ClockAtSave, SnapshotParts } from '../../storage/snapshot-parts.js';
 import { readSteadily } from '../../storage/steady-read.js';
 import { messageOf } from '../../storage/storage-problem.js';
+import { formerNameTerms, readFormerNames } from './former-names.js';
 import { headWith, type SnapshotFacts } from './snapshot-file.js';
 
 /** What was saved. */
@@ -28,6 +29,14 @@ export interface Saved {
   readonly bytes: number;
 }
 
+/** Where a data directory was copied from another machine. */
+export interface CopiedFrom {
+  /** That machine's clocks at the moment of the copy. */
+  readonly machine: MachineTime;
+  /** The cluster's application, by its path on this machine. */
+  readonly application: string | null;
+}
+
 /** What a folder holds. */
 interface Found<S> {
   readonly identity: Identity;
@@ -35,6 +44,7 @@ interface Found<S> {
   readonly constants: unknown;
   readonly state: S;
   readonly clock: ClockAtSave;
+  readonly formerNames: readonly string[];
 }
 
 const disk = systemDisk;
@@ -55,6 +65,7 @@ const changedTerm = ({ terms }: Identity, now: Readonly<Record<string, string>>)
 const found = async <T extends HostTypes>(
   definition: SystemDefinition<T>,
   directory: string,
+  copied: CopiedFrom | undefined,
 ): Promise<E.Either<string, Found<T['state']>>> => {
   const nothing = E.left(`${directory} has no state to save, because its node has not joined a cluster yet`);
   const identity = readIdentity(disk, directory);
@@ -68,15 +79,16 @@ const found = async <T extends HostTypes>(
   if (header.right === undefined) return nothing;
   const { nodes } = header.right;
   const me = nodes.find(({ id }) => id === owner.node)?.address as EndPoint;
-  const constants = await definition.constantsFor(clusterIn(header.right), 'judge');
+  const local = copied === undefined ? header.right : { ...header.right, application: copied.application };
+  const constants = await definition.constantsFor(clusterIn(local), 'judge');
   if (E.isLeft(constants)) return E.left(`its WAL cannot be replayed: ${constants.left.join('; ')}`);
   const changed = changedTerm(owner, definition.agreed(constants.right));
   if (changed !== undefined) return E.left(`${directory} ${changed}`);
   const parts = { disk, directory, owner, definition, me, constants: constants.right, mayRun: true };
-  const replay = await replayFor(definition, directory, header.right);
+  const replay = await replayFor(definition, directory, local);
   if (E.isLeft(replay)) return replay;
   // Before the WAL is read: a key whose TTL is extended while the WAL is being replayed must not count as expired.
-  const machine = machineTime();
+  const machine = copied?.machine ?? machineTime();
   const recovered = recoveredFrom(parts, owner, replay.right);
   if (E.isLeft(recovered)) return E.left(messageOf(recovered.left));
   // The cluster may have switched since node.json was read. Saving that state in the older form would lose data.
@@ -89,14 +101,22 @@ const found = async <T extends HostTypes>(
   const mayLeap = definition.toleratesClockLeap?.(state) === true;
   const elapsedMs = elapsedSinceLastStep({ anchor, lastMs, createdAtMs: owner.clockSinceMs, mayLeap }, machine);
   const clock = { lastMs, elapsedMs };
-  return E.right({ identity: after.right ?? owner, header: header.right, constants: constants.right, state, clock });
+  return E.right({
+    identity: after.right ?? owner,
+    header: header.right,
+    constants: constants.right,
+    state,
+    clock,
+    formerNames: readFormerNames(directory),
+  });
 };
 
-const factsOf = ({ identity, header }: Found<unknown>, holds: string): SnapshotFacts => {
+const factsOf = ({ identity, header, formerNames }: Found<unknown>, holds: string): SnapshotFacts => {
   const { system, cluster, node, application, nodes, parameters, administrators } = header;
   return {
     ...{ system, cluster, node, application, nodes, parameters, ...(administrators && { administrators }) },
-    ...{ terms: identity.terms, birth: identity.birth?.id ?? 0, holds, savedAt: new Date().toISOString() },
+    terms: [...identity.terms, ...formerNameTerms(formerNames)],
+    ...{ birth: identity.birth?.id ?? 0, holds, savedAt: new Date().toISOString() },
   };
 };
 
@@ -119,14 +139,17 @@ export const saveNode = async <T extends HostTypes>(
   { holds, rebased }: SnapshotParts<T['state']>,
   directory: string,
   path: string,
+  copied?: CopiedFrom,
 ): Promise<E.Either<string, Saved>> => {
   if (disk.exists(path)) return E.left(`${path} already exists. Choose a new file name`);
   if (isWithin(directory, path))
     return E.left(`the snapshot cannot be written inside the data directory ${directory}. Choose a file elsewhere`);
-  const read = await readSteadily(disk, directory, () => found(definition, directory)).catch((error: unknown) => {
-    if (!isSystemError(error)) throw error;
-    return E.left(`${directory} cannot be read (${error.code})`);
-  });
+  const read = await readSteadily(disk, directory, () => found(definition, directory, copied)).catch(
+    (error: unknown) => {
+      if (!isSystemError(error)) throw error;
+      return E.left(`${directory} cannot be read (${error.code})`);
+    },
+  );
   if (E.isLeft(read)) return read;
   const state = rebased?.(read.right.state, read.right.clock) ?? read.right.state;
   const version = writtenVersion(definition, versionsIn(read.right.identity).pinned);

@@ -4,12 +4,15 @@ import type { SystemDefinition } from '../../refinement/definition.js';
 import type { HostTypes } from '../../refinement/system-types.js';
 import { E } from '../../spec/prelude.js';
 import { readIdentity } from '../../storage/identity.js';
-import type { Beginning, SnapshotParts } from '../../storage/snapshot-parts.js';
+import type { SnapshotParts } from '../../storage/snapshot-parts.js';
 import type { ClusterConfig, SystemShape } from '../cluster-file/cluster-file.js';
-import { makeNode, type NewNode, type SnapshotSource, sourceOf } from './new-node.js';
+import { type Backup, type BackupRequest, backUp } from './cluster-backup.js';
+import { makeNode, type NewNode, type RestoreReport, type SnapshotSource, sourceOf, tryRestore } from './new-node.js';
+import type { CopyFailure } from './node-copy.js';
 import { type Saved, saveNode } from './saved-node.js';
 
-export type { NewNode } from './new-node.js';
+export { readSnapshotsAt } from './backup-directory.js';
+export type { NewNode, RestoreReport } from './new-node.js';
 export type { Saved } from './saved-node.js';
 export { readSnapshotFile, type SnapshotFile } from './snapshot-file.js';
 
@@ -18,10 +21,9 @@ export interface Snapshots {
   /** Writes what is in the folder of a node, which may run, into a file that must not exist. Changes nothing else. */
   save(directory: string, path: string): Promise<E.Either<string, Saved>>;
   /** Makes the folder of a node of a new cluster, which passed the system's `check`; what the node may lack. */
-  restore(
-    config: ClusterConfig,
-    node: NewNode,
-  ): Promise<E.Either<string, Pick<Beginning<unknown>, 'lacks' | 'staleRanges'>>>;
+  restore(config: ClusterConfig, node: NewNode): Promise<E.Either<string, RestoreReport>>;
+  /** Saves all nodes of a running cluster over the network. */
+  backUp?(request: BackupRequest): Promise<E.Either<CopyFailure, Backup>>;
   /** Present if other systems of the same service can restore these snapshots. */
   readonly source?: SnapshotSource;
 }
@@ -34,6 +36,14 @@ export const snapshotsOf = <T extends HostTypes>(
 ): Snapshots => ({
   save: (directory, path) => saveNode(definition, parts, directory, path),
   restore: (config, node) => makeNode(definition, shape, parts, config, node),
+  backUp: (request) => {
+    const { config, lost } = request;
+    const application = config.application ?? null;
+    return backUp(request, {
+      save: (directory, path, machine) => saveNode(definition, parts, directory, path, { machine, application }),
+      tryRestore: (snapshots) => tryRestore(definition, parts, config, { snapshots, lost }),
+    });
+  },
   ...(parts.portable && { source: sourceOf(definition, parts.portable) }),
 });
 

@@ -8,6 +8,7 @@ import { isLoopback } from '../../../spec/endpoint.js';
 import { E } from '../../../spec/prelude.js';
 import type { Runner } from '../../../system/define-system.js';
 import type { Log } from '../../../system/monitoring/events.js';
+import { readFormerNames } from '../../../system/snapshots/former-names.js';
 import { UsageError } from '../../../system/tools/outcome.js';
 import type { LoadedCluster } from '../../cluster-config.js';
 import { connectionBudget, type Descriptors, lowLimitWarning } from './connection-budget.js';
@@ -25,6 +26,7 @@ export interface GatewayFlags {
 /** What a gateway's port needs besides its flags. */
 export interface GatewayPortParts {
   readonly loaded: LoadedCluster;
+  readonly dataDir?: string | undefined;
   readonly runner: Runner;
   readonly descriptors: Descriptors;
   readonly log: Log;
@@ -103,7 +105,17 @@ export const openGatewayPort = async (flags: GatewayFlags, parts: GatewayPortPar
   });
   const { RespPort } = await import('../../../gateway/server.js');
   const { cluster, users } = config;
-  const options = { version: packageVersion(), cluster, users, connectionsMax, handshake, onHttp, onAnswered };
+  const formerNames = parts.dataDir === undefined ? [] : readFormerNames(parts.dataDir);
+  const options = {
+    version: packageVersion(),
+    cluster,
+    formerNames,
+    users,
+    connectionsMax,
+    handshake,
+    onHttp,
+    onAnswered,
+  };
   const taken = await RespPort.take(listenAt, undefined, options);
   if (E.isLeft(taken)) throw new UsageError(`The gateway cannot start: ${taken.left}.`);
   return taken.right;

@@ -1,0 +1,115 @@
+/** A node's side of a backup: it lets an administrator copy its checkpoint and WAL (docs/guides/backup-and-restore.md). */
+import { randomInt } from 'node:crypto';
+import { isSystemError } from '../../host/disk.js';
+import type { EndPoint } from '../../spec/endpoint.js';
+import { maySeeUserData, type Readers, type ReportTransport } from '../monitoring/report-server.js';
+import {
+  type CopyMessage,
+  chunkBytes,
+  chunkPages,
+  copyMessageIn,
+  encodeCopyMessage,
+  paddingBytes,
+  pageBytes,
+} from './copy-messages.js';
+import { FrozenFiles } from './frozen-files.js';
+
+interface Session {
+  readonly source: EndPoint;
+  readonly nonce: number;
+  readonly token: number;
+  readonly files: FrozenFiles;
+  readonly expiry: NodeJS.Timeout;
+}
+
+/** A session keeps deleted files on the disk, so there are few, and an abandoned one ends. */
+const sessionsMax = 4;
+const idleMsMax = 60_000;
+
+/** Answers `ironkeel snapshot save --config`. */
+export class CopyServer {
+  readonly #transport: ReportTransport;
+  readonly #readers: Readers;
+  readonly #directory: string | undefined;
+  readonly #sessions = new Map<number, Session>();
+
+  /** `directory` is `undefined` for a node in memory. */
+  constructor(transport: ReportTransport, readers: Readers, directory: string | undefined) {
+    this.#transport = transport;
+    this.#readers = readers;
+    this.#directory = directory;
+  }
+
+  /** Takes a message of the bootstrap's channel; `false` if it is not about backups. */
+  receive(source: EndPoint, bytes: Uint8Array): boolean {
+    const message = copyMessageIn(bytes);
+    if (message?.tag === 'open' && message.padding.length === paddingBytes)
+      this.#reportingErrors(source, message.nonce, () => this.#send(source, this.#open(source, message.nonce)));
+    if (message?.tag !== 'read' && message?.tag !== 'close') return message !== undefined;
+    const session = this.#sessions.get(message.token);
+    // The right is checked each time, because the address may have passed to another key.
+    if (session?.source !== source || this.#objectionTo(source) !== undefined) return true;
+    if (message.tag === 'close') this.#end(session);
+    else this.#reportingErrors(source, session.nonce, () => this.#read(session, message.file, message.chunk));
+    return true;
+  }
+
+  close(): void {
+    for (const session of this.#sessions.values()) this.#end(session);
+  }
+
+  #objectionTo(source: EndPoint): string | undefined {
+    const { keys } = this.#readers;
+    if (keys === undefined)
+      return maySeeUserData(this.#readers, source) ? undefined : 'this machine is not listed under "administrators"';
+    const key = this.#transport.keyHeardFrom(source);
+    if (key !== undefined && keys.administrators.keys.has(key)) return undefined;
+    return 'a backup needs --key with a key that is listed under keys.administrators';
+  }
+
+  #open(source: EndPoint, nonce: number): CopyMessage {
+    const refusal = (why: string): CopyMessage => ({ tag: 'refused', nonce, why });
+    const objection = this.#objectionTo(source);
+    if (objection !== undefined) return refusal(objection);
+    if (this.#directory === undefined) return refusal('a node that runs with --in-memory cannot be saved');
+    let session = [...this.#sessions.values()].find((one) => one.source === source && one.nonce === nonce);
+    if (session === undefined) {
+      if (this.#sessions.size >= sessionsMax)
+        return refusal(`${sessionsMax} other backups are running, so try again in a minute`);
+      const files = new FrozenFiles(this.#directory);
+      const expiry = setTimeout(() => this.#end(session as Session), idleMsMax).unref();
+      session = { source, nonce, token: randomInt(2 ** 47), files, expiry };
+      this.#sessions.set(session.token, session);
+    }
+    return { tag: 'opened', nonce, token: session.token, listingBytes: session.files.listing.length };
+  }
+
+  #read({ source, nonce, files, expiry }: Session, file: number, chunk: number): void {
+    expiry.refresh();
+    const all = files.read(file, chunk * chunkBytes, chunkBytes);
+    for (let i = 0; i * pageBytes < all.length; i++) {
+      const bytes = all.subarray(i * pageBytes, (i + 1) * pageBytes);
+      this.#send(source, { tag: 'page', nonce, file, page: chunk * chunkPages + i, bytes });
+    }
+  }
+
+  /** A backup that fails must not stop the node. */
+  #reportingErrors(source: EndPoint, nonce: number, answer: () => void): void {
+    try {
+      answer();
+    } catch (error) {
+      if (!isSystemError(error)) throw error;
+      this.#send(source, { tag: 'refused', nonce, why: `the data directory cannot be read (${error.code})` });
+    }
+  }
+
+  #end({ token, files, expiry }: Session): void {
+    clearTimeout(expiry);
+    this.#sessions.delete(token);
+    files.close();
+  }
+
+  #send(target: EndPoint, message: CopyMessage): void {
+    this.#transport.sendAside(target, encodeCopyMessage(message));
+  }
+}

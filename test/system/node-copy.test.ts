@@ -1,0 +1,49 @@
+/** The copy of a running node's files, over a channel in memory. */
+import { randomBytes } from 'node:crypto';
+import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { expect, it, onTestFinished } from 'vitest';
+import { endPoint } from '../../src/spec/endpoint.js';
+import { CopyServer } from '../../src/system/snapshots/copy-server.js';
+import { NodeCopy } from '../../src/system/snapshots/node-copy.js';
+
+const connected = (client: string, isLost: (count: number) => boolean) => {
+  const directory = mkdtempSync(join(tmpdir(), 'ironkeel-copy-'));
+  let count = 0;
+  const sendAside = (_: unknown, bytes: Uint8Array): void => {
+    if (!isLost(++count)) copy.receive(bytes);
+  };
+  const server = new CopyServer({ sendAside, keyHeardFrom: () => undefined }, { nodes: [] }, directory);
+  const copy = new NodeCopy((bytes) => server.receive(endPoint(client), bytes), 600);
+  onTestFinished(() => {
+    server.close();
+    rmSync(directory, { recursive: true });
+  });
+  return { copy, directory };
+};
+
+it('has the files as they were at its start, although the node changes them and pages are lost', async () => {
+  const { copy, directory } = connected('127.0.0.1:9', (count) => count === 1 || count === 100);
+  const files = { 'a.1.000001.journal': randomBytes(3000), 'state.1.1': randomBytes(400_001) };
+  for (const [name, bytes] of Object.entries({ ...files, 'a.key': 'secret' }))
+    writeFileSync(join(directory, name), bytes);
+  expect(await copy.open()).toBeUndefined();
+  rmSync(join(directory, 'state.1.1'));
+  writeFileSync(join(directory, 'a.1.000001.journal'), randomBytes(5000));
+  const target = join(directory, 'copy');
+  expect(await copy.download(target)).toMatchObject({ _tag: 'Right' });
+  expect(readdirSync(target).sort()).toEqual(Object.keys(files));
+  for (const [name, bytes] of Object.entries(files)) expect(readFileSync(join(target, name)).equals(bytes)).toBe(true);
+});
+
+it('fails if the node stops halfway', async () => {
+  const { copy, directory } = connected('127.0.0.1:9', (count) => count > 20);
+  writeFileSync(join(directory, 'state.1.1'), randomBytes(100_000));
+  await copy.open();
+  expect(await copy.download(join(directory, 'copy'))).toMatchObject({ left: { isSilent: true } });
+});
+
+it('is refused to a machine that the configuration does not list', async () => {
+  expect((await connected('192.0.2.1:9', () => false).copy.open())?.why).toContain('"administrators"');
+});

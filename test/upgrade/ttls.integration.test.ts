@@ -1,0 +1,54 @@
+/** TTLs that release 0.2.0 stored keep their remaining time through an upgrade and the switch to version 3. */
+import { rmSync } from 'node:fs';
+import { expect, it, onTestFinished } from 'vitest';
+import { earlierBuild, releases, whyNoBuild } from '../../bench/upgrade/earlier-build.js';
+import { isCampaign } from '../campaign-size.js';
+import { Bench } from '../cli/command-line.js';
+import { StoreNode, takeLock } from '../cli/store-node.js';
+
+const release = releases['0.2.0'];
+
+const stores = [
+  { system: 'ironkv', groups: ['g1', 'g2'] },
+  { system: 'ironrsm', groups: [] },
+  ...(isCampaign ? ['raft', 'wormpaxos', 'ironkv'].map((system) => ({ system, groups: [] })) : []),
+];
+
+it.for(stores)('$system with the groups $groups keeps a lock', async ({ system, groups }, { skip }) => {
+  const missing = whyNoBuild(release);
+  skip(missing !== undefined, missing);
+  const bench = new Bench();
+  onTestFinished(() => bench.clean());
+  const ids = groups.length > 0 ? ['a', 'b'] : ['a'];
+  const ports = await bench.ports(ids.length);
+  const nodes = ids.map((id, i) => ({ id, address: `127.0.0.1:${ports[i]}`, group: groups[i] }));
+  const application = system === 'ironkv' ? undefined : 'kv';
+  bench.file('store.yaml', JSON.stringify({ cluster: 'store', system, application, nodes }));
+  const start = (id: string, options = {}) => new StoreNode(bench, 'store', id, [], options).serving();
+  const rebooted = async (node: StoreNode, options = {}): Promise<StoreNode> => {
+    await node.kill();
+    rmSync(`${bench.folder}/store-a/clock.json`);
+    return start('a', options);
+  };
+
+  const old = { program: earlierBuild(release).bin };
+  const [first, other] = (await Promise.all(ids.map((id) => start(id, old)))) as [StoreNode, StoreNode?];
+  if (other === undefined) await first.switched(2);
+  const expectLock = await takeLock(first);
+  // The WAL that the new build replays has a leap.
+  let node = await rebooted(first, old);
+  await expectLock(node);
+  node = await rebooted(node);
+  if (other !== undefined) {
+    // A group that switched by itself would no longer hear the other one.
+    await node.process.printed('"event":"versionWaiting"');
+    await expectLock(other);
+    await other.kill();
+    await (await start('b')).switched();
+  }
+  await expectLock(await node.switched());
+  node = await rebooted(node);
+  await expectLock(node);
+  expect(await node.metric('protocol_version', 'kind="stored"')).toBe(3);
+  await node.kill();
+});
