@@ -45,7 +45,8 @@ export interface MachineServer<A> {
   readonly me: EndPoint;
   readonly constants: MachineConstants;
   readonly life: number;
-  readonly raft: Raft;
+  /** A plain state machine gets no measurements. */
+  readonly raft: Omit<Raft, 'lastBatch'>;
   readonly machine: Applied<A>;
 }
 
