@@ -39,6 +39,18 @@ describe('ironkeel explore FILE.tla', { timeout: 120_000 }, () => {
   });
   afterEach(() => bench.clean());
 
+  it('takes --no-deadlock, --workers auto and --dot, and warns of a vacuous property', async () => {
+    const body = String.raw`VARIABLE x
+Spec == x = 0 /\ [][x = 0 /\ x' = 1]_x
+Live == x = 2 ~> x = 3`;
+    writeFileSync(path('Once.tla'), `---- MODULE Once ----\n${body}\n====`);
+    writeFileSync(path('Once.cfg'), 'SPECIFICATION Spec PROPERTY Live');
+    const flags = ['--no-deadlock', '--workers', 'auto', '--dot', path('graph.dot')];
+    const { code, stderr } = await bench.run('explore', path('Once.tla'), ...flags);
+    expect([code, stderr]).toEqual([0, expect.stringContaining('warning: the property Live holds vacuously')]);
+    expect(readFileSync(path('graph.dot'), 'utf8')).toContain('0 -> 1');
+  });
+
   it('counts the same states on two threads, and checks liveness', async () => {
     const { code, stdout } = await run('SPECIFICATION Spec PROPERTY Ends', '--workers', '2');
     expect([code, lastJson(stdout)]).toMatchObject([0, { distinct: 4_096, complete: true, workers: 2 }]);

@@ -1,4 +1,5 @@
 /** `ironkeel explore` on large models, and with every bug that can be planted in them. */
+import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { Bench, lastJson } from './command-line.js';
@@ -102,7 +103,15 @@ describe('ironkeel explore', () => {
 
   it('is incomplete where memory runs out', async () => {
     const env = { NODE_OPTIONS: '--max-old-space-size=150' };
-    const args = ['explore', 'paxos', '--size', '5', '--bound', '4', '--json'] as const;
+    // The queue leaves a full heap, so the model itself must fill it.
+    const path = join(bench.folder, 'hoard.mjs');
+    writeFileSync(
+      path,
+      `const hoard = [];
+const next = (n) => { hoard.push(Array.from({ length: 200 }, () => n)); return n + 1; };
+export const model = { name: 'hoard', init: () => [0], actions: () => ['up'], next, properties: [] };`,
+    );
+    const args = ['explore', path, '--json'] as const;
     const { code, stdout } = await bench.startWith({ env }, args).ended;
     expect(code).toBe(4);
     expect(lastJson(stdout)).toMatchObject({ ok: false, complete: false, stopped: 'memory' });

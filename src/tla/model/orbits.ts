@@ -39,6 +39,9 @@ export class Orbits {
   /** Values are identified by their 64-bit hashes, as states are. */
   readonly #cache = new Map<number, Orbit>();
   #cachedWords = 0;
+  /** The last value of each variable. The successors of one state share most of theirs. */
+  readonly #lastValues: Value[] = [];
+  readonly #lastOrbits: Orbit[] = [];
 
   /** `group` starts with the identity. */
   constructor(group: readonly Permutation[]) {
@@ -54,15 +57,23 @@ export class Orbits {
     }
     let candidates = this.#all;
     for (let i = 0; i < state.length && candidates.length > 1; i++) {
-      const orbit = this.#of(state[i] as Value);
+      const orbit = this.#ofVariable(state, i);
       candidates = candidates.length === this.#all.length ? this.#minimizers(orbit) : this.#narrowed(orbit, candidates);
     }
     if (candidates.includes(0)) return state;
     const permutation = candidates[0] as number;
     const least: Value[] = [];
-    for (const value of state)
-      least.push(typeof value === 'object' ? this.#image(this.#of(value), permutation) : value);
+    for (let i = 0; i < state.length; i++) least.push(this.#image(this.#ofVariable(state, i), permutation));
     return least;
+  }
+
+  #ofVariable(state: State, slot: number): Orbit {
+    const value = state[slot] as Value;
+    if (this.#lastValues[slot] !== value) {
+      this.#lastOrbits[slot] = this.#of(value);
+      this.#lastValues[slot] = value;
+    }
+    return this.#lastOrbits[slot] as Orbit;
   }
 
   #of(value: Value): Orbit {
