@@ -310,7 +310,8 @@ export class ClientCore extends RequestCore<KvMessage, Command, Settlement> {
     this.#repeats.forget(pending);
     pending.sentAtMs ??= nowMs;
     if (host !== reliableHost) pending.maybeUnheard = true;
-    pending.retryAtMs = host === reliableHost ? Infinity : this.clock.after(this.#waitsFromMs(command, host, nowMs), pending.waitMs);
+    pending.retryAtMs =
+      host === reliableHost ? Infinity : this.clock.after(this.#waitsFromMs(command, host, nowMs), pending.waitMs);
     return true;
   }
 
@@ -318,7 +319,10 @@ export class ClientCore extends RequestCore<KvMessage, Command, Settlement> {
   #waitsFromMs(command: Command, host: number, nowMs: number): number {
     const { valueBytes } = longestIn(command);
     if (valueBytes >= largeValueBytes && groupNameOf(this.#directory.at(host)) !== undefined)
-      this.#replicatingUntilMs = Math.max(this.#replicatingUntilMs, nowMs + Math.ceil(valueBytes / replicatedBytesPerMs));
+      this.#replicatingUntilMs = Math.max(
+        this.#replicatingUntilMs,
+        nowMs + Math.ceil(valueBytes / replicatedBytesPerMs),
+      );
     return Math.max(nowMs, this.#replicatingUntilMs);
   }
 

@@ -2,6 +2,7 @@
 import { add, type EndPoint } from '../../../src/host/index.js';
 import type { Entry, Members, Peered } from '../shared/messages.js';
 import { actions } from './actions.js';
+import { LargeAppends } from './large-appends.js';
 import { Follower, type Leadership, type Server } from './server.js';
 
 const matchOf = (peer: Follower): number => peer.match;
@@ -13,6 +14,7 @@ export class Replication {
   /** When the followers get a commit index or a read round that no append has carried by then. */
   noticeAtMs = Infinity;
   readonly #server: Server;
+  readonly #large = new LargeAppends();
   /** The last append of this step. Followers at the same index get the same object, which is then encoded once. */
   #lastAppend: Peered<'append'> | undefined;
 
@@ -109,7 +111,7 @@ export class Replication {
     const isDue = s.now >= this.noticeAtMs;
     let waits = false;
     for (const peer of peers) {
-      if (peer.mode !== 'stream' || (peer.sentCommit === s.commit && peer.sentRound === s.round)) continue;
+      if (!this.#streamsTo(peer) || (peer.sentCommit === s.commit && peer.sentRound === s.round)) continue;
       if (isDue) this.#stream(peer, 0);
       else waits = true;
     }
@@ -181,9 +183,14 @@ export class Replication {
     return values.sort((a, b) => b - a)[s.quorum - 1] ?? 0;
   }
 
-  #sendable({ mode, next, match }: Follower): number {
+  #streamsTo(peer: Follower): boolean {
+    return peer.mode === 'stream' && !this.#large.awaits(peer, this.#server.now);
+  }
+
+  #sendable(peer: Follower): number {
+    const { next, match } = peer;
     const { log, parameters } = this.#server;
-    if (mode !== 'stream' || next > log.last) return 0;
+    if (next > log.last || !this.#streamsTo(peer)) return 0;
     let room = parameters.inflightBytesMax;
     for (let index = match + 1; index < next; index++) room -= log.at(index)?.data.length ?? 0;
     const end = Math.min(log.last, match + parameters.inflightEntriesMax, next - 1 + parameters.catchUpOpsMax);
@@ -198,7 +205,7 @@ export class Replication {
   /** Prefers the voters that have confirmed the latest rounds. If one has failed, the notice reaches the rest. */
   #sendRound(): void {
     const s = this.#server;
-    const voters = this.#lead.peers.filter((peer) => peer.mode === 'stream' && s.counts(peer.address, peer.life));
+    const voters = this.#lead.peers.filter((peer) => this.#streamsTo(peer) && s.counts(peer.address, peer.life));
     voters.sort((a, b) => b.round - a.round);
     for (const peer of voters.slice(0, s.quorum - Number(s.isVoter))) this.#stream(peer, 0);
   }
@@ -208,6 +215,7 @@ export class Replication {
     const last = this.#lastAppend;
     const isSame = last !== undefined && last.prevIndex === peer.next - 1 && last.entries.length === count;
     this.#lastAppend = isSame ? last : this.#appendAt(peer.next, count);
+    this.#large.sent(peer, this.#lastAppend.entries, this.#server.now);
     this.#sendAppend(peer, this.#lastAppend);
   }
 
