@@ -1,9 +1,11 @@
 /** A WormPaxos replica as a machine runs it: imperative, and written from README.md. */
+
 import {
   type ActionRecord,
   add,
   bootSource,
   type EndPoint,
+  equalBytes,
   type Host,
   Scheduler,
   type StepIo,
@@ -36,9 +38,14 @@ import {
   viewOf,
 } from '../../src/replication/shared/index.js';
 import { type Call, type Result, type Token, unsafeToken } from '../wormspace/public/shared.js';
+import { ClockTable } from './host/clocks.js';
 import {
   addressAt,
+  type ClockMessage,
+  type ClockReport,
+  type Clocks,
   type Configuration,
+  deadlinesVersion,
   type Heartbeat,
   type OpenCall,
   type Parameters,
@@ -63,6 +70,7 @@ export class PaxosHost implements Host<PaxosMessage, ActionRecord> {
     peers: [] as Peer[],
     next: 0,
     clock: { stamp: 0, atMs: 0 } as { stamp: number; atMs: number; lastBatch?: SeenBatch },
+    ...({} as { clocks?: Clocks }),
     nextCall: 0,
     prepared: -1,
     trimmed: -1,
@@ -80,6 +88,7 @@ export class PaxosHost implements Host<PaxosMessage, ActionRecord> {
   readonly #application: Configuration['app'];
   readonly #parameters: Parameters;
   readonly #me: number;
+  readonly #clocks: ClockTable;
   readonly #scheduler: Scheduler;
   readonly #received = processActions(false);
   #io = undefined as unknown as Io;
@@ -98,6 +107,7 @@ export class PaxosHost implements Host<PaxosMessage, ActionRecord> {
     this.#me = service.cluster.myIndex;
     this.control.peers = configuration.replicas.map(() => ({ executed: 0, heardAtMs: 0, suspected: false }));
     this.queue = new PositionQueue(service.cluster.sizes.queueUnusedMax, bytesOfRequest);
+    this.#clocks = new ClockTable(this.control, configuration.replicas.length, this.#me, () => this.#keepsDeadlines);
     const inOrder = {
       decide: () => this.#decide(),
       execute: () => this.#execute(),
@@ -105,6 +115,7 @@ export class PaxosHost implements Host<PaxosMessage, ActionRecord> {
       tellDigest: () => service.tellDigest(),
       prepare: () => this.#prepare(),
       write: () => this.#writeNext(),
+      askClocks: () => this.#askClocks(),
       trim: () => this.#trim(),
       handOver: () => this.#handOver(),
       heartbeat: () => this.#heartbeat(),
@@ -154,6 +165,10 @@ export class PaxosHost implements Host<PaxosMessage, ActionRecord> {
     return this.coordinator === this.#me;
   }
 
+  get #keepsDeadlines(): boolean {
+    return this.members.version >= deadlinesVersion;
+  }
+
   get #serves(): boolean {
     return rotates(this.#parameters) || this.#coordinates;
   }
@@ -198,6 +213,7 @@ export class PaxosHost implements Host<PaxosMessage, ActionRecord> {
 
   #processOfPeer(source: EndPoint, m: PaxosMessage): void {
     if (m.tag === 'heartbeat') this.#onHeartbeat(source, m);
+    else if (m.tag === 'clockRequest' || m.tag === 'clockReply') this.#onClock(source, m);
     else if (m.tag === 'written') this.#learn(m.opn, 'told', m.batch);
     else if (m.tag === 'stateDigest') this.executor.comparison.told(source, m);
     else if (
@@ -286,6 +302,8 @@ export class PaxosHost implements Host<PaxosMessage, ActionRecord> {
     if (slot?.status !== 'writing') return;
     if (result.is === 'written') {
       const batch = result.value;
+      if (opn === this.control.clocks?.covered && equalBytes(batch, slot.batch))
+        this.#clocks.update({ covered: opn + 1 });
       this.#learn(opn, 'written', batch);
       this.#service.scope.sendToOthers({ tag: 'written', opn, batch });
       return;
@@ -338,8 +356,56 @@ export class PaxosHost implements Host<PaxosMessage, ActionRecord> {
       suspected: false,
     };
     this.#observe(next, time);
+    this.#clocks.report(sender, time, 0, 0);
     this.transfer.reported(source, executed);
     this.#enterEpoch(epoch);
+  }
+
+  #onClock(source: EndPoint, { tag, time, queued, position, sentMs }: ClockMessage): void {
+    const clocks = this.#clocks;
+    const sender = this.#service.cluster.indexOf.get(source) as number;
+    this.#observe(0, time);
+    if (tag === 'clockRequest') {
+      clocks.report(sender, time, 0, 0);
+      this.#io.send(source, { tag: 'clockReply', time: this.#time, queued, position, sentMs });
+      return;
+    }
+    const { covered, reports } = clocks.state;
+    const adopts =
+      position > covered && position > (reports[sender] as ClockReport).position && position >= this.control.next;
+    clocks.report(sender, time, queued, adopts ? position : 0);
+    if (!adopts) return;
+    if (sentMs < this.#nowMs) this.#observe(0, add(time, this.#nowMs - sentMs));
+    clocks.update({ covered: Math.max(covered, clocks.confirmed('position')) });
+  }
+
+  #askClocks(): boolean {
+    if (!this.#serves) return false;
+    const clocks = this.#clocks;
+    const { askedQueued, askedTime } = clocks.state;
+    const cleared = this.queue.length === 0 ? Infinity : clocks.confirmed('queued');
+    const slot = this.slots.get(this.executor.opsComplete);
+    const stamp = slot === undefined ? 0 : stampOf(slot.batch);
+    const requestsWait = cleared >= askedQueued && cleared < this.queue.next;
+    if (!requestsWait && (stamp <= askedTime || stamp <= clocks.confirmed('time'))) return false;
+    this.#io.record({ action: 'askClocks' });
+    this.#sendClockRequest();
+    return true;
+  }
+
+  #sendClockRequest(): void {
+    this.#observe(0, this.executor.time);
+    const [time, queued] = [this.#time, this.queue.next];
+    const position = rotates(this.#parameters) ? 0 : this.executor.opsComplete;
+    this.#clocks.update({ askedQueued: queued, askedTime: time });
+    this.#service.scope.sendToOthers({ tag: 'clockRequest', time, queued, position, sentMs: this.#nowMs });
+  }
+
+  /** How many queued requests may be written to `opn`. */
+  #cleared(opn: number): number {
+    const { first, length } = this.queue;
+    if (length === 0 || opn === this.#clocks.state.covered) return length;
+    return Math.max(0, Math.min(length, this.#clocks.confirmed('queued') - first));
   }
 
   #enterEpoch(epoch: number): void {
@@ -360,6 +426,7 @@ export class PaxosHost implements Host<PaxosMessage, ActionRecord> {
     if (executor.decided !== undefined) return false;
     const slot = this.slots.get(executor.opsComplete);
     const isKnown = slot?.status === 'written' || slot?.status === 'told';
+    if (isKnown && stampOf(slot.batch) > this.#clocks.confirmed('time')) return false;
     const batch = isKnown ? slot.batch : this.transfer.supplied.get(executor.opsComplete);
     if (batch !== undefined)
       executor.decide(slot?.status === 'written' ? { seqno: 0, proposer: this.#me } : null, batch);
@@ -395,11 +462,14 @@ export class PaxosHost implements Host<PaxosMessage, ActionRecord> {
     while (this.slots.has(opn) || (rotates(p) && this.#firstUnsuspected(opn) % peers.length !== this.#me)) opn++;
     const isMyTurn = rotates(p) && opn % peers.length === this.#me;
     const reservedBytes = this.#measuresTime ? measurementBytes : 0;
-    const count = isMyTurn || (!rotates(p) && opn >= next) ? fittingCount(this.queue, p, reservedBytes) : 0;
-    if (opn >= this.executor.opsComplete + p.logLengthMax || (opn >= next && this.queue.length === 0)) return false;
+    const fitting = isMyTurn || (!rotates(p) && opn >= next) ? fittingCount(this.queue, p, reservedBytes) : 0;
+    const cleared = this.#cleared(opn);
+    const count = Math.min(fitting, cleared);
+    if (opn >= this.executor.opsComplete + p.logLengthMax || (opn >= next && cleared === 0)) return false;
     this.#io.record({ action: 'write', witness: count });
     const captured = tokens.find(({ segment }) => segment === segmentAt(opn, p))?.token ?? null;
     this.#write(opn, this.#newBatch(count), isMyTurn ? unsafeToken : captured);
+    if (this.#keepsDeadlines) this.#sendClockRequest();
     if (opn < next) return true;
     this.control.next = opn + 1;
     if (rotates(p)) this.#announce();
@@ -444,6 +514,7 @@ export class PaxosHost implements Host<PaxosMessage, ActionRecord> {
       this.transfer.endEpoch();
     }
     control.heartbeatAtMs = add(nowMs, heartbeatPeriodMs);
+    this.#clocks.update({ askedQueued: 0 });
     this.executor.comparison.heartbeat();
     this.#announce();
     this.#catchUp();

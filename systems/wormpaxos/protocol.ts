@@ -2,6 +2,7 @@
  * WormPaxos (Shin et al., WormSpace, SoCC 2019): the log is a sequence of write-once registers. A replica executes
  * whatever a write returns, so who writes where decides only the speed (README.md).
  */
+
 import {
   actionsOf,
   add,
@@ -9,6 +10,7 @@ import {
   anytime,
   bootSource,
   type EndPoint,
+  equalBytes,
   type Packet,
   PersistentMap,
   protocolOf,
@@ -31,6 +33,8 @@ import {
   viewOf,
 } from '../../src/replication/shared/index.js';
 import { type Call, type Result, type Token, unsafeToken } from '../wormspace/public/shared.js';
+import * as clocks from './protocol/clocks.js';
+import type { Control, Replica } from './protocol/state.js';
 import {
   addressAt,
   type Configuration,
@@ -44,32 +48,7 @@ import {
   segmentAt,
 } from './shared.js';
 
-/** The state that is small, and is compared as a whole. */
-export interface Control {
-  /** Replica `epoch % n` is the coordinator: it trims, ticks and, if leadership is sticky, writes. */
-  readonly epoch: number;
-  readonly peers: readonly Peer[];
-  /** Above every position that this replica knows to be in use. */
-  readonly next: number;
-  readonly clock: service.LogClock;
-  readonly nextCall: number;
-  /** The highest segments that this replica has asked to allocate and to trim; -1 for none. */
-  readonly prepared: number;
-  readonly trimmed: number;
-  readonly tokens: readonly { readonly segment: number; readonly token: Token }[];
-  readonly heartbeatAtMs: number;
-  readonly tickAtMs: number;
-  readonly ageAtMs: number;
-  readonly executedAtHeartbeat: number;
-}
-
-export interface Replica extends service.ServiceReplica<Parameters> {
-  readonly control: Control;
-  readonly queue: service.Queue<Request>;
-  readonly queued: PersistentMap<service.RequestKey, true>;
-  readonly slots: PersistentMap<number, Slot>;
-  readonly calls: PersistentMap<number, OpenCall>;
-}
+export type { Control, Replica };
 
 type Step = Successor<Replica, PaxosMessage>;
 
@@ -185,7 +164,8 @@ const writeReturned = (s: Replica, opn: number, result: Result, nowMs: number): 
   if (slot?.status !== 'writing') return nothing(s);
   if (result.is === 'written') {
     const batch = result.value;
-    return toOthers(learned(s, opn, { status: 'written', batch }, nowMs), { tag: 'written', opn, batch });
+    const after = equalBytes(batch, slot.batch) ? clocks.ownBatchWon(s, opn) : s;
+    return toOthers(learned(after, opn, { status: 'written', batch }, nowMs), { tag: 'written', opn, batch });
   }
   const segment = segmentAt(opn, parametersOf(s));
   const state = withControl(s, { tokens: s.control.tokens.filter((held) => held.segment !== segment) });
@@ -211,7 +191,7 @@ const returned = (before: Replica, id: number, result: Result, nowMs: number): S
 const heard = (s: Replica, source: EndPoint, sender: number, m: Heartbeat, nowMs: number): Replica => {
   const { peers, next, clock } = s.control;
   const executed = Math.max(m.executed, (peers[sender] as Peer).executed);
-  const state = withControl(s, {
+  const state = withControl(clocks.reported(s, sender, m.time), {
     peers: peers.with(sender, { executed, heardAtMs: nowMs, suspected: false }),
     next: Math.max(next, m.next),
     clock: service.clockAfter(clock, m.time, nowMs),
@@ -242,6 +222,12 @@ const process = (s: Replica, { source, message: m }: Packet<PaxosMessage>, nowMs
   const sender = service.indexIn(s, source);
   if (sender < 0 || source === s.constants.me) return nothing(s);
   if (m.tag === 'heartbeat') return nothing(heard(s, source, sender, m, nowMs));
+  if (m.tag === 'clockReply') return nothing(clocks.clockReceived(s, sender, m, nowMs));
+  if (m.tag === 'clockRequest') {
+    const state = clocks.clockReceived(s, sender, m, nowMs);
+    const time = service.clockAt(state.control.clock, nowMs);
+    return { state, sends: [packetTo(s, source, { ...m, tag: 'clockReply', time })] };
+  }
   if (m.tag === 'written') return nothing(learned(s, m.opn, { status: 'told', batch: m.batch }, nowMs));
   const { state, sends } = service.processTransfer(s, source, m);
   const { opsComplete } = state.executor;
@@ -262,12 +248,15 @@ export const frontierOf = (s: Replica): number =>
 const firstUnsuspected = (peers: readonly Peer[], from: number): number =>
   (peers[from % peers.length] as Peer).suspected ? firstUnsuspected(peers, from + 1) : from;
 
+const askedForClocks = (s: Replica, nowMs: number): Step => toOthers(...clocks.clocksAsked(s, nowMs));
+
 const written = (s: Replica, nowMs: number, count: number): Step | undefined => {
   const opn = freePosition(s);
-  if (opn === undefined || !Number.isInteger(count) || count < 0 || count > s.queued.size) return undefined;
+  if (opn === undefined || !Number.isInteger(count) || count < 0 || count > clocks.clearedCount(s, opn))
+    return undefined;
   const { next, clock, tokens, peers } = s.control;
   // An empty batch fills a gap, or passes a suspected replica's turn that stands before the queued requests.
-  if (count === 0 && opn >= next && s.queued.size === 0) return undefined;
+  if (count === 0 && opn >= next && clocks.clearedCount(s, opn) === 0) return undefined;
   const p = parametersOf(s);
   const [state, requests] = dequeued(s, count);
   const stamp = service.clockAt(clock, nowMs);
@@ -277,7 +266,8 @@ const written = (s: Replica, nowMs: number, count: number): Step | undefined => 
   const captured = tokens.find(({ segment }) => segment === segmentAt(opn, p))?.token ?? null;
   // Ballot 0 of a register belongs to the replica whose turn it is.
   const token = rotates(p) && opn % peers.length === indexOf(s) ? unsafeToken : captured;
-  const step = writing(withControl(state, { next: Math.max(next, opn + 1), clock: timed }), opn, batch, token);
+  const call = writing(withControl(state, { next: Math.max(next, opn + 1), clock: timed }), opn, batch, token);
+  const step = clocks.keepsDeadlines(s) ? followedBy(call, (later) => askedForClocks(later, nowMs)) : call;
   // The others must hear of a new position at once, so that they skip their turns below it.
   return rotates(p) && opn >= next ? followedBy(step, (later) => announced(later, nowMs)) : step;
 };
@@ -298,7 +288,8 @@ const batchCounts = (s: Replica): readonly number[] => {
   const opn = freePosition(s);
   if (opn === undefined) return [];
   const isOwn = rotates(parametersOf(s)) ? opn % s.control.peers.length === indexOf(s) : opn >= s.control.next;
-  return [isOwn ? service.fittingCount(s.queue, parametersOf(s), measuresTime(s) ? measurementBytes : 0) : 0];
+  const count = isOwn ? service.fittingCount(s.queue, parametersOf(s), measuresTime(s) ? measurementBytes : 0) : 0;
+  return [Math.min(count, clocks.clearedCount(s, opn))];
 };
 
 const prepared = (s: Replica): Step | undefined => {
@@ -323,6 +314,7 @@ const decided = (s: Replica): Step | undefined => {
   const { opsComplete, decided: known } = s.executor;
   const slot = s.slots.get(opsComplete);
   if (known !== null) return undefined;
+  if ((slot?.status === 'written' || slot?.status === 'told') && !clocks.mayExecute(s, slot.batch)) return undefined;
   if (slot?.status === 'written') return nothing(service.decide(s, { seqno: 0, proposer: indexOf(s) }, slot.batch));
   const batch = slot?.status === 'told' ? slot.batch : s.transfer.supplied.get(opsComplete);
   return batch && nothing(service.decide(s, null, batch));
@@ -366,7 +358,8 @@ const heartbeat = (before: Replica, nowMs: number): Step => {
   let s = ticked(inEpoch(withControl(before, { peers }), firstUnsuspected(peers, before.control.epoch)), nowMs);
   if (nowMs >= s.control.ageAtMs)
     s = { ...withControl(s, { ageAtMs: add(nowMs, suspectMs) }), transfer: service.outboundAged(s.transfer) };
-  s = withControl(s, { heartbeatAtMs: add(nowMs, heartbeatPeriodMs) });
+  // The last `clockRequest` may have been lost.
+  s = withControl(clocks.withClocks(s, { askedQueued: 0 }), { heartbeatAtMs: add(nowMs, heartbeatPeriodMs) });
   let step = followedBy(announced(s, nowMs), caughtUp);
   const waiting = [...s.slots].filter(([, { status }]) => status === 'waiting').sort(([a], [b]) => a - b);
   for (const [opn, { batch }] of waiting) step = followedBy(step, (state) => writing(state, opn, batch, null));
@@ -411,6 +404,7 @@ export const paxosProtocol = protocolOf('wormpaxos', init, {
   ),
   prepare: when(prepared),
   write: choosing(batchCounts).at(anytime, written),
+  askClocks: at(anytime, (s, nowMs) => (serves(s) && clocks.awaitsClocks(s) ? askedForClocks(s, nowMs) : undefined)),
   trim: when(trimmed),
   // Only host code stops in an orderly way, so a replica that runs the protocol never chooses this.
   handOver: choosing<number>(() => []).when((s, epoch) =>

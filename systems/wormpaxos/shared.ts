@@ -7,6 +7,7 @@ import {
   type ParametersIn,
   type ParameterTable,
   type Schema,
+  schema,
   type TypeOf,
 } from '../../src/host/index.js';
 import {
@@ -61,7 +62,45 @@ export interface Heartbeat {
 
 type PeerMessage = Heartbeat | { readonly tag: 'written'; readonly opn: number; readonly batch: Uint8Array };
 
-export type PaxosMessage = EngineMessage<PeerMessage> | RegisterMessage | TypeOf<typeof bootSchema>;
+/** The protocol version from which replicas consult a majority's clocks, and so keep request deadlines. */
+export const deadlinesVersion = 3;
+
+/** What a replica has learned from another's clock messages and heartbeats. Each field only grows. */
+export interface ClockReport {
+  /** The other replica's clock has reached this time. */
+  readonly time: number;
+  /** Its clock was read after the requests below this place in the queue had arrived. */
+  readonly queued: number;
+  /** Its clock was adopted, with the round trip added, after this many positions had been executed. */
+  readonly position: number;
+}
+
+/** The state behind request deadlines (README.md, "Deadlines"). */
+export interface Clocks {
+  readonly reports: readonly ClockReport[];
+  /** This replica's clock is not behind any time that a client got from the positions below this one. */
+  readonly covered: number;
+  /** The `queued` and `time` of the last `clockRequest`. */
+  readonly askedQueued: number;
+  readonly askedTime: number;
+}
+
+/** A reply has its sender's `time`, and echoes the other fields. */
+export type ClockMessage = ClockReport & { readonly sentMs: number } & (
+    | { readonly tag: 'clockRequest' }
+    | { readonly tag: 'clockReply' }
+  );
+
+/** The messages that protocol version 3 adds. */
+export const clockSchema: Schema<ClockMessage> = schema((S) => {
+  const fields = { time: S.nat, queued: S.nat, position: S.nat, sentMs: S.nat };
+  return S.sum('tag')({
+    clockRequest: S.struct({ tag: S.literal('clockRequest'), ...fields }),
+    clockReply: S.struct({ tag: S.literal('clockReply'), ...fields }),
+  });
+});
+
+export type PaxosMessage = EngineMessage<PeerMessage> | ClockMessage | RegisterMessage | TypeOf<typeof bootSchema>;
 
 const peerMessages: PeerMessages<PeerMessage> = (S) => ({
   heartbeat: S.struct({ tag: S.literal('heartbeat'), epoch: S.nat, executed: S.nat, next: S.nat, time: S.nat }),
@@ -71,7 +110,10 @@ const peerMessages: PeerMessages<PeerMessage> = (S) => ({
 /** The messages of protocol version 1, without calls and boots. */
 export const firstSchema = engineSchema(peerMessages, 1) as Schema<PaxosMessage>;
 
-export const paxosSchema: Schema<PaxosMessage> = joinSchemas(engineSchema(peerMessages), registerSchema, bootSchema);
+/** The messages of protocol version 2. */
+export const secondSchema: Schema<PaxosMessage> = joinSchemas(engineSchema(peerMessages), registerSchema, bootSchema);
+
+export const paxosSchema: Schema<PaxosMessage> = joinSchemas(secondSchema, clockSchema);
 
 /** What a replica knows of another, or of itself. */
 export interface Peer {

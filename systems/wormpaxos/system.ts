@@ -1,5 +1,5 @@
 /** WormPaxos as one value: the replication library on WormSpace's registers. */
-import { E, entry, stack, systemOf } from '../../src/index.js';
+import { E, entry, joinSchemas, stack, systemOf } from '../../src/index.js';
 import { serviceAudit, serviceParts, servicePlain } from '../../src/replication/index.js';
 import { serviceNodes, serviceSnapshots } from '../../src/replication/refinement/index.js';
 import { registers } from '../wormspace/public/spec.js';
@@ -7,7 +7,16 @@ import { wormspace } from '../wormspace/public/system.js';
 import { paxosHealth } from './health.js';
 import { paxosCluster } from './invariants.js';
 import { paxosProtocol, type Replica } from './protocol.js';
-import { defaultParameters, type Parameters, parameterTable, paxosSchema, policies, rotates } from './shared.js';
+import {
+  clockSchema,
+  defaultParameters,
+  type Parameters,
+  parameterTable,
+  paxosSchema,
+  policies,
+  rotates,
+  secondSchema,
+} from './shared.js';
 import type { PaxosTypes } from './types.js';
 
 const mistakes = ({ suspectMs, heartbeatPeriodMs }: Parameters): readonly string[] =>
@@ -69,7 +78,11 @@ export const wormpaxosLayer = systemOf<PaxosTypes>({
   },
 });
 
-const { parts } = stack(wormpaxosLayer, wormspace);
+const stacked = stack(wormpaxosLayer, wormspace);
+const { parts } = stacked;
+
+/** A message is encoded by its index, so those of version 3 must follow the stack's own message `lower`. */
+const secondWire = stack(systemOf({ ...wormpaxosLayer.parts, schema: secondSchema }), wormspace).parts.schema;
 
 /** A batch that holds one request is at most this much longer than the request's value. */
 const batchOverheadBytes = 1024;
@@ -93,12 +106,19 @@ const fixedMembers =
   'the members of a wormpaxos cluster cannot change, because they are also its register servers. Restore a snapshot into a new cluster instead';
 
 /** The replicated service on write-once registers. The parameter `registers` chooses their implementation. */
-export const wormpaxos = systemOf({
+export const wormpaxos: typeof stacked = systemOf({
   ...parts,
+  schema: joinSchemas(secondWire, clockSchema),
+  // Stored runs depend on the kinds of message that unauthorized senders draw from.
+  simulation: async (application) => {
+    const { arbitraryOf } = await import('../../src/checks/index.js');
+    const { definition: _definition, ...simulated } = await stacked.simulated(application);
+    return { ...simulated, strangers: arbitraryOf(secondWire) };
+  },
   capabilities: {
     ttls: true,
     membership: { except: 'Its members are also its register servers.' },
-    deadlines: { except: 'The spec of the registers says nothing about time.' },
+    deadlines: true,
   },
   constants: (cluster) => {
     const constants = parts.constants(cluster);

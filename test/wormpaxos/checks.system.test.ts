@@ -22,7 +22,12 @@ it.each([
 
 it("writes a lone request that stands behind a crashed replica's turn", async () => {
   // In this run leadership rotates, the first replica crashes, and only the coordinator's tick is left to write.
-  const run = runOf(24, faultNames, { steps: 150, drawChecks: true, systemOptions: { registers: 'paxos' } });
+  const run = runOf(24, faultNames, {
+    steps: 150,
+    holdVersion: 2,
+    drawChecks: true,
+    systemOptions: { registers: 'paxos' },
+  });
   const { found, reached } = await simulate(await wormpaxos.simulated(), run);
   expect(found).toBeUndefined();
   expect(reached['turn taken over']).toBeGreaterThan(0);

@@ -1,4 +1,5 @@
 /** The clusters that the simulator generates, and what a campaign must reach. */
+
 import { type Random, systemOptionsOf } from '../../../src/checks/index.js';
 import type { Transition } from '../../../src/refinement/index.js';
 import {
@@ -9,8 +10,9 @@ import {
   serviceSimulation,
 } from '../../../src/replication/checks/index.js';
 import { positionAt } from '../invariants.js';
-import { defaultParameters, firstSchema, type Parameters, policies, rotates } from '../shared.js';
+import { deadlinesVersion, defaultParameters, firstSchema, type Parameters, policies, rotates } from '../shared.js';
 import type { PaxosTypes } from '../types.js';
+import { withDeadlines } from './deadlines.js';
 
 /** `proposedIn` sees no parameters, so every run has segments of this length. */
 const segmentBatches = 4;
@@ -59,7 +61,6 @@ const engine: SimulatedEngine<PaxosTypes> = {
   defaultParameters,
   drawParameters,
   changes: false,
-  keepsDeadlines: false,
   proposedIn: (m) =>
     m.tag === 'registerCall' && m.call.op === 'write'
       ? [{ opn: positionAt(m.call.address, segmentBatches), batch: m.call.value }]
@@ -73,10 +74,11 @@ export const simulation = async (application?: string) => {
   const parts = await serviceSimulation(engine)(application);
   const draw: typeof parts.draw = (random, options) => {
     const leadership = (policies as readonly unknown[]).indexOf(systemOptionsOf(options).leadership);
-    return parts.draw(
+    const cluster = parts.draw(
       random,
       leadership < 0 ? options : { ...options, parameters: { ...options.parameters, leadership } },
     );
+    return withDeadlines(cluster, (options.holdVersion ?? Infinity) >= deadlinesVersion && random.chance(0.5));
   };
   return { ...parts, draw };
 };
