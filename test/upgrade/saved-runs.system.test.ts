@@ -6,19 +6,24 @@ import { describe, expect, it } from 'vitest';
 import { outcomeOf } from '../../bench/fixtures/expected.js';
 import { readRegressions } from '../../src/checks/suite/regressions.js';
 import { systemNamed } from '../../src/cli/systems/systems.js';
+import { sized } from '../campaign-size.js';
 import { rowsOf, unpackedFixtures } from './fixtures.js';
 
 const pathOf = unpackedFixtures();
+
+/** CI replays the first run of each system, and the others if they are short. */
+const stepsMax = sized(650, Infinity);
 
 describe('the regressions of an earlier release', () => {
   const rows = rowsOf(({ savedRuns }) => savedRuns);
 
   it.each(rows)('replay as the same runs: $release, $system', async ({ release, file, system, outcomes }) => {
     const simulation = await (await systemNamed(system)).simulation('host');
-    const replayed = [];
-    for (const run of readRegressions(pathOf(release, file), system).runs)
-      replayed.push(outcomeOf(await simulation.run(run)));
-    expect(replayed).toEqual(outcomes);
+    const { runs } = readRegressions(pathOf(release, file), system);
+    expect(runs).toHaveLength(outcomes.length);
+    for (const [i, run] of runs.entries())
+      if (i === 0 || Number(outcomes[i]?.steps) <= stepsMax)
+        expect(outcomeOf(await simulation.run(run))).toEqual(outcomes[i]);
   });
 
   it('include restarts, power failures and nodes that lose their state', () => {
