@@ -196,5 +196,5 @@ test('gives a group time to replicate a large value before it sends the value ag
     dialogue.round();
     return dialogue.nowMs;
   };
-  expect([retriedAtMs(1000), retriedAtMs(4 << 20)]).toEqual([100, 1124]);
+  expect([retriedAtMs(1000), retriedAtMs(4 << 20)]).toEqual([100, 2148]);
 });

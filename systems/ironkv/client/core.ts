@@ -25,7 +25,7 @@ import { Sessions } from './sessions.js';
 
 const largeValueBytes = 256 * 1024;
 /** A low estimate of how fast a group receives, stores and replicates a value. */
-const replicatedBytesPerMs = 4096;
+const replicatedBytesPerMs = 2048;
 
 /** Redirects that are followed at once, one after the other. */
 const redirectsAtOnce = 4;

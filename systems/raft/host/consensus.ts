@@ -103,7 +103,7 @@ export class Consensus {
     const s = this.server;
     if (this.#isStopping) this.#handOver();
     if (s.lead !== null) this.membership.abdicate();
-    if (s.lead !== null && s.now - s.heardMs >= s.parameters.electionTimeoutMs) this.replication.checkQuorum();
+    if (s.lead !== null && s.now >= this.#quorumCheckMs) this.replication.checkQuorum();
     this.#snapshots.compact();
     if (s.lead === null) return;
     this.#snapshots.take(s.lead.peers);
@@ -119,7 +119,12 @@ export class Consensus {
     const s = this.server;
     if (this.#isStopping) return 0;
     if (s.lead === null) return this.#elections.dueMs;
-    return Math.min(s.beatMs, s.heardMs + s.parameters.electionTimeoutMs, this.replication.noticeAtMs);
+    return Math.min(s.beatMs, this.#quorumCheckMs, this.replication.noticeAtMs);
+  }
+
+  get #quorumCheckMs(): number {
+    const { heardMs, parameters, busyUntilMs } = this.server;
+    return Math.max(heardMs + parameters.electionTimeoutMs, busyUntilMs);
   }
 
   /** Whether a quorum has `index`, counting the leader, whose copy the caller knows to be synced. */

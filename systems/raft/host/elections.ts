@@ -18,7 +18,7 @@ export class Elections {
   /** When a server that does not lead has to act next. */
   get dueMs(): number {
     const s = this.#server;
-    return Math.min(s.heardMs + s.waitMs, this.#canvasses ? s.beatMs : Infinity);
+    return Math.min(Math.max(s.heardMs + s.waitMs, s.busyUntilMs), this.#canvasses ? s.beatMs : Infinity);
   }
 
   get #canvasses(): boolean {
@@ -97,7 +97,7 @@ export class Elections {
   act(): void {
     const s = this.#server;
     this.#advance();
-    if (s.lead === null && s.now >= s.heardMs + s.waitMs) {
+    if (s.lead === null && s.now >= Math.max(s.heardMs + s.waitMs, s.busyUntilMs)) {
       this.#timeOut();
       this.#advance();
     }

@@ -3,11 +3,17 @@
  * such an append, and the follower reports a gap. Another copy for each report would delay the first one without end.
  */
 import type { Entry } from '../shared/messages.js';
-import type { Follower } from './server.js';
 
-const largeBytes = 512 * 1024;
-/** A low estimate of the transport's rate. */
-const bytesPerMs = 4096;
+/** The transport lets later messages overtake one of this size. */
+export const largeBytes = 512 * 1024;
+
+/** A generous estimate of the time that a busy server needs to receive, store and apply `bytes`. */
+export const handlingMs = (bytes: number): number => Math.ceil(bytes / 2048);
+
+interface Follower {
+  readonly next: number;
+  readonly match: number;
+}
 
 /** The large appends in flight. This state is only a hint: the protocol lets a leader replicate at any time. */
 export class LargeAppends {
@@ -20,7 +26,12 @@ export class LargeAppends {
     for (const { data } of entries) bytes += data.length;
     if (bytes < largeBytes) return;
     const unacknowledged = [...(this.#inFlight.get(peer) ?? [])].filter(([index]) => index > peer.match);
-    this.#inFlight.set(peer, new Map(unacknowledged).set(peer.next, nowMs + bytes / bytesPerMs));
+    this.#inFlight.set(peer, new Map(unacknowledged).set(peer.next, nowMs + handlingMs(bytes)));
+  }
+
+  /** The follower has rejected an append at `index`, so a large one there needs to be sent again. */
+  rejected(peer: Follower, index: number): void {
+    this.#inFlight.get(peer)?.delete(index);
   }
 
   /** Whether the follower's next entry is probably still on its way. */

@@ -77,6 +77,7 @@ export class Replication {
   onRejected(peer: Follower, m: Peered<'rejected'>): void {
     const { log } = this.#server;
     this.#answered(peer, m.life);
+    this.#large.rejected(peer, m.prevIndex + 1);
     if (peer.mode === 'snapshot') return;
     if (peer.mode === 'probe' ? m.prevIndex + 1 !== peer.next : m.prevIndex <= peer.match) return;
     let index = Math.min(log.last, m.prevIndex - 1, m.hintIndex);

@@ -1,8 +1,10 @@
 /** The mutable state of a Raft server, which the parts of its host share (README.md, "State"). */
+
 import { type ActionRecord, drawInt, type EndPoint, type StepIo } from '../../../src/host/index.js';
 import { type Measurement, measuredSince, type SeenBatch } from '../../../src/replication/shared/index.js';
 import { type CoreParameters, clockLagPeriodMs, type Image, type Pieces } from '../shared/core.js';
 import type { Config, Cursor, Entry, Peer, PeerMessage, ServerId } from '../shared/messages.js';
+import { handlingMs, largeBytes } from './large-appends.js';
 import { Log } from './log.js';
 
 /** What the core does with the I/O of a step. */
@@ -90,6 +92,11 @@ export class Server {
   ahead = 0;
   seed = 0;
   heardMs = 0;
+  /**
+   * Until then, a silent peer is probably storing or applying a large entry, so the server neither campaigns nor steps
+   * down. A new leader would get the same request again, and stall in the same way.
+   */
+  busyUntilMs = 0;
   waitMs = 0;
   beatMs = 0;
   round = 0;
@@ -184,6 +191,7 @@ export class Server {
   /** An entry was appended. */
   observeEntry({ stamp, data }: Entry): void {
     this.observeStamp(stamp);
+    if (data.length >= largeBytes) this.busyUntilMs = Math.max(this.busyUntilMs, this.now + handlingMs(data.length));
     if (this.lastBatch !== undefined && data.length > 0) this.lastBatch = { stamp, atMs: this.now };
   }
 
