@@ -192,7 +192,16 @@ export type { Detours, Fork, Leg } from './simulator/detours.js';
 export { type DrivenClient, DrivenClients } from './simulator/driven-clients.js';
 export type { CheckExceptions } from './simulator/exceptions.js';
 export type { FaultSteering } from './simulator/faults/faults.js';
-export { type AnyFaultName, allFaultNames, type FaultSelection, selectFaults, type FaultName, type FaultStrengths, type FaultsFired, faultNames } from './simulator/faults/faults.js';
+export {
+  type AnyFaultName,
+  allFaultNames,
+  type FaultName,
+  type FaultSelection,
+  type FaultStrengths,
+  type FaultsFired,
+  faultNames,
+  selectFaults,
+} from './simulator/faults/faults.js';
 export type { Trigger } from './simulator/faults/triggers.js';
 export type { Healed, Progress } from './simulator/progress.js';
 export { onceEach } from './simulator/progress.js';

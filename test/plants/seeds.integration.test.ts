@@ -2,7 +2,7 @@
 import { appendFileSync, cpSync, existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, it } from 'vitest';
-import { faultNames } from '../../src/checks/simulator/faults/faults.js';
+import { allFaultNames } from '../../src/checks/simulator/faults/faults.js';
 import { packageRoot } from '../../src/harness/package-root.js';
 import { Bench, lastJson } from '../cli/command-line.js';
 
@@ -55,7 +55,7 @@ it('records seeds, replays them, and replays again only the plants whose files c
 it('searches when the recorded seed misses, fails with --replay-only, and records another seed', async () => {
   // The bug now needs more than two nodes, and seed 1 draws two.
   edit('plants.ts', "replace: ''", `replace: "if (this.nodes.length === 2) { this.highest++; io.touch('highest'); }"`);
-  const stale = { seed: 1, steps: 1, faultKinds: faultNames.length, protocolVersion: 1, digest: '' };
+  const stale = { seed: 1, steps: 1, faultKinds: allFaultNames.length, protocolVersion: 1, digest: '' };
   const text = JSON.stringify({ version: 1, plants: { host: stale, removed: stale } });
   writeFileSync(seedsFile, text);
 
@@ -79,7 +79,7 @@ it('replays a seed without the kinds of fault that were added after its recordin
   edit('plants.ts', "replace: ''", "replace: 'message.number !== this.highest'");
   expect((await plants('--record', '--only', 'host')).code).toBe(0);
   const recorded = seeds().host;
-  expect(recorded).toMatchObject({ faultKinds: faultNames.length, protocolVersion: 1 });
+  expect(recorded).toMatchObject({ faultKinds: allFaultNames.length, protocolVersion: 1 });
 
   writeFileSync(seedsFile, JSON.stringify({ version: 1, plants: { host: { ...recorded, faultKinds: 0 } } }));
   expect((await plants('--only', 'host', '--replay-only')).json.rows).toMatchObject([{ replay: 'missed' }]);

@@ -1,9 +1,9 @@
 /** The `reboot` fault, under which simulated nodes start as real ones do. The plants NL1 to NL6 make its checks fail. */
 import { describe, expect, it } from 'vitest';
 import { headOf, runOptionsOf } from '../../../src/checks/counterexamples/plain-form.js';
-import { reboot } from '../../../src/checks/simulator/faults/reboots.js';
 import type { HostControl } from '../../../src/checks/simulator/faults/fault.js';
 import { selectFaults } from '../../../src/checks/simulator/faults/faults.js';
+import { reboot } from '../../../src/checks/simulator/faults/reboots.js';
 import { Random } from '../../../src/checks/simulator/random.js';
 import { simulate } from '../../../src/checks/simulator/simulator.js';
 import { Upgrades } from '../../../src/checks/simulator/upgrades.js';
@@ -15,7 +15,7 @@ import { sized } from '../../campaign-size.js';
 import { lockSimulation, lockSystem } from '../../lock/lock.js';
 
 const hosts = [1, 2, 3].map((i) => endPoint(`10.0.0.${i}:7000`));
-const run = { seed: 1, steps: 60, nodes: 3, ...selectFaults(['reboot']), strengths: { reboot: 1 } };
+const run = { seed: 1, steps: 200, nodes: 3, ...selectFaults(['reboot']), strengths: { reboot: 1 } };
 
 describe('the reboot fault', () => {
   it('is selected by default, and is saved with a counterexample', () => {
@@ -55,7 +55,13 @@ describe('the reboot fault', () => {
   });
 
   it('lets replicas rejoin with an empty disk', async () => {
-    const options = { ...run, steps: sized(150, 600), strengths: { reboot: 1, forget: 1 }, clients: 1, drawChecks: true };
+    const options = {
+      ...run,
+      steps: sized(150, 600),
+      strengths: { reboot: 1, forget: 1 },
+      clients: 1,
+      drawChecks: true,
+    };
     for (let i = 1; i <= sized(1, 20); i++) {
       const { found, faultsFired } = await simulate(await ironrsm.simulated(), { ...options, seed: 5 * i });
       expect(found).toBeUndefined();
