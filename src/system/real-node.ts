@@ -1,4 +1,5 @@
 /** Starts a `Node` on this machine: its UDP socket, file system, clocks and random numbers. */
+
 import { randomInt } from 'node:crypto';
 import { drawNumber } from '../birth/draw.js';
 import type { Term } from '../birth/messages.js';
@@ -23,6 +24,7 @@ import { traceBytesMax, traceStepsMax } from '../refinement/host/host-judge.js';
 import type { HostTypes } from '../refinement/system-types.js';
 import { currentVersion } from '../refinement/versions.js';
 import { seedMax } from '../spec/boot.js';
+import type { EndPoint } from '../spec/endpoint.js';
 import { E } from '../spec/prelude.js';
 import { DirectoryWatch } from '../storage/directory-watch.js';
 import { FolderLock } from '../storage/folder-lock.js';
@@ -30,9 +32,16 @@ import { hasIdentity } from '../storage/identity.js';
 import { replayFor } from '../storage/replay.js';
 import type { ClusterConfig, SystemShape } from './cluster-file/cluster-file.js';
 import { ReportServer } from './monitoring/report-server.js';
+import { rememberedByOthers, type WithMembers } from './remembered.js';
 import { InitViolation, type ServeOptions } from './serve-options.js';
 import { CopyServer } from './snapshots/copy-server.js';
 import { termsOf } from './terms.js';
+
+/**
+ * How long a removed member of a group keeps running. A leader's last append may still wait for its disk, or be lost.
+ * If it exited at once, the followers of a removed group would never learn of the last commit.
+ */
+const groupLingerMs = 3000;
 
 /** A node that has recovered and is entering its cluster. */
 export interface RealNode<T extends HostTypes> {
@@ -85,6 +94,29 @@ const judgeFor = async <T extends HostTypes>(
   const init = judge.checkInitialState();
   if (E.isLeft(init)) throw new InitViolation(init.left);
   return judge;
+};
+
+const openSocket = <T extends HostTypes>(
+  { definition, config, options }: Request<T>,
+  keys: ClusterConfig['keys'],
+  members: () => readonly EndPoint[],
+): Promise<E.Either<string, Transport<T['message']>>> => {
+  const known = [...config.nodes.map(({ address }) => address), ...(config.administrators ?? [])];
+  return openTransport({
+    bind: options.me,
+    names: { ...options.names, known, members },
+    clusterName: wireName(config.cluster, definition.wireName ?? definition.name),
+    codec: definition.refinement.codec,
+    ...config.network,
+    // Grows from one incarnation to the next, by more than a node can chunk in between.
+    messageIdBase: Date.now() * 16,
+    nowMs: realTime.nowMs,
+    member: true,
+    keys: keys && keysOfMember(keys),
+    openerOf: definition.openerOf,
+    onOtherBuild: options.onOtherBuild,
+    ...(options.dgram && { dgram: options.dgram }),
+  });
 };
 
 const environmentOn = <T extends HostTypes>(
@@ -175,8 +207,29 @@ const listenerFor = <T extends HostTypes>(
       if (hasRecovered || refused.goesOn) options.onRefused(refused);
       else outcome.reject(new InitViolation(refused.violation));
     },
+    onLeft: () => {
+      const isInGroup = config.nodes.some(({ address, group }) => address === options.me && group !== undefined);
+      if (isInGroup) setTimeout(() => options.onLeft?.(), groupLingerMs).unref();
+      else options.onLeft?.();
+    },
     onExcluded: (refusal) => options.onExcluded(refusal, canReturn(definition, config, { ...options, join: true })),
   };
+};
+
+/** Why the node cannot start as it is: it is known to have lost its state, or `--join` does not apply. */
+const objectionTo = async <T extends HostTypes>(
+  definition: SystemDefinition<T>,
+  system: WithMembers,
+  config: ClusterConfig,
+  options: ServeOptions,
+): Promise<string | undefined> => {
+  // The question goes through this machine's sockets, which do not reach nodes on another `dgram`.
+  const asksPeers = options.dgram === undefined;
+  return (
+    (await options.objection()) ??
+    (asksPeers ? await rememberedByOthers(config, system, letsForgottenIn(definition), options) : undefined) ??
+    objectionToJoin(definition, config, options)
+  );
 };
 
 /**
@@ -185,12 +238,13 @@ const listenerFor = <T extends HostTypes>(
  */
 export const startRealNode = async <T extends HostTypes>(
   definition: SystemDefinition<T>,
-  shape: SystemShape,
-  // Only the transport gets the secret key.
-  { keys, ...config }: ClusterConfig,
+  shape: SystemShape & WithMembers,
+  withKeys: ClusterConfig,
   options: ServeOptions,
 ): Promise<E.Either<string, RealNode<T>>> => {
-  const { me, dataDir, times, holdVersion, join: joins = false } = options;
+  // Neither the system nor the journals get the secret key.
+  const { keys, ...config } = withKeys;
+  const { dataDir, times, holdVersion, join: joins = false } = options;
   const loaded = await definition.constantsFor(config, 'host');
   if (E.isLeft(loaded)) return E.left(loaded.left.join('; '));
   const constants = loaded.right;
@@ -198,27 +252,11 @@ export const startRealNode = async <T extends HostTypes>(
   const request = { definition, config, options, terms };
   let node: Node<T> | undefined;
   let watch: DirectoryWatch | undefined;
-  const known = [...config.nodes.map(({ address }) => address), ...(config.administrators ?? [])];
-  const opened = await openTransport({
-    bind: me,
-    names: { ...options.names, known, members: () => node?.members ?? [] },
-    clusterName: wireName(config.cluster, definition.wireName ?? definition.name),
-    codec: definition.refinement.codec,
-    ...config.network,
-    // Grows from one incarnation to the next, by more than a node can chunk in between.
-    messageIdBase: Date.now() * 16,
-    nowMs: realTime.nowMs,
-    member: true,
-    keys: keys && keysOfMember(keys),
-    openerOf: definition.openerOf,
-    onOtherBuild: options.onOtherBuild,
-    ...(options.dgram && { dgram: options.dgram }),
-  });
+  const opened = await openSocket(request, keys, () => node?.members ?? []);
   if (E.isLeft(opened)) return opened;
   const transport = opened.right;
-  const readers = { ...config, ...(keys && { keys }) };
-  const reports = new ReportServer(transport, readers, options.report);
-  const copies = new CopyServer(transport, readers, options.dataDir);
+  const reports = new ReportServer(transport, withKeys, options.report);
+  const copies = new CopyServer(transport, withKeys, options.dataDir);
   transport.onAside(
     (source, bytes) =>
       reports.receive(source, bytes) || copies.receive(source, bytes) || node?.receiveAside(source, bytes),
@@ -233,7 +271,7 @@ export const startRealNode = async <T extends HostTypes>(
   };
 
   const recover = async (): Promise<E.Either<string, Node<T>>> => {
-    const objection = (await options.objection()) ?? objectionToJoin(definition, config, options);
+    const objection = await objectionTo(definition, shape, withKeys, options);
     const mayRejoin = canReturn(definition, config, options);
     if (objection !== undefined && !(letsForgottenIn(definition) && mayRejoin)) return E.left(objection);
     const judge = await judgeFor(request, constants);

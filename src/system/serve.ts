@@ -13,6 +13,7 @@ import type { Check } from '../spec/check.js';
 import type { EndPoint } from '../spec/endpoint.js';
 import { E } from '../spec/prelude.js';
 import type { ClusterConfig, SystemShape } from './cluster-file/cluster-file.js';
+import type { WithMembers } from './remembered.js';
 import type { ServeOptions } from './serve-options.js';
 
 export type { RefusedStep, TakenPart } from '../node/node-events.js';
@@ -102,7 +103,7 @@ export interface GatewayParts<T extends HostTypes> {
 /** Starts a node, its types hidden. `Left`: one sentence. */
 export const serveNode = async <T extends HostTypes>(
   definition: SystemDefinition<T>,
-  shape: SystemShape,
+  shape: SystemShape & WithMembers,
   config: ClusterConfig,
   options: ServeOptions,
   gateway: GatewayParts<T> | undefined,

@@ -54,7 +54,7 @@ import { type SimulatedDatagram, SimulatedNetwork } from './simulated-network.js
 import { SimulatedNode } from './simulated-node.js';
 import type { SimulatedCluster, SimulatedSystem } from './simulated-system.js';
 import type { Steering } from './steering.js';
-import type { DiskFault } from './storage/simulated-store.js';
+import type { DiskFault } from './storage/simulated-disk.js';
 import { faultsBeside, StorageLosses, withoutCompetingLosses } from './storage/storage-losses.js';
 import { StoreChecks } from './store-checks.js';
 import { systemOptionsOf } from './system-options.js';

@@ -5,7 +5,7 @@ import { baseVersion } from '../../refinement/versions.js';
 import { E } from '../../spec/prelude.js';
 import { readJsonFile } from '../../text/json.js';
 import { TextError } from '../../text/text-error.js';
-import { type FaultName, faultNames } from '../simulator/faults/faults.js';
+import { type AnyFaultName, allFaultNames, selectFaults } from '../simulator/faults/faults.js';
 import type { RunOptions } from '../simulator/run-result.js';
 
 /** A run that failed once. */
@@ -22,7 +22,7 @@ export interface Regressions {
   readonly runs: readonly Regression[];
 }
 
-const faultName = t.keyof(Object.fromEntries(faultNames.map((name) => [name, null])) as Record<FaultName, null>);
+const faultName = t.keyof(Object.fromEntries(allFaultNames.map((name) => [name, null])) as Record<AnyFaultName, null>);
 
 const saved = t.intersection([
   t.type({
@@ -72,6 +72,7 @@ export const readRegressions = (path: string, system: string): Regressions => {
     system,
     runs: runs.map(({ protocolVersion = baseVersion, ...run }) => ({
       ...run,
+      ...selectFaults(run.faults),
       nodes: run.nodes ?? undefined,
       workloadVersion: run.workloadVersion ?? 1,
       holdVersion: protocolVersion,
@@ -82,7 +83,7 @@ export const readRegressions = (path: string, system: string): Regressions => {
 /** Adds a run to the file, unless it is there. */
 export const saveRegression = (
   { path, system, protocolVersion = baseVersion, workloadVersion = 1 }: Regressions,
-  run: Omit<File['runs'][number], 'system' | 'faults'> & { readonly faults: readonly FaultName[] },
+  run: Omit<File['runs'][number], 'system' | 'faults'> & { readonly faults: readonly AnyFaultName[] },
 ): void => {
   const file = readFile(path);
   const entry = {
@@ -93,6 +94,7 @@ export const saveRegression = (
     ...(workloadVersion > 1 && { workloadVersion }),
   };
   if (file.runs.some((known) => JSON.stringify(known) === JSON.stringify(entry))) return;
-  const version = Math.max(file.version, protocolVersion > baseVersion ? 2 : 1, workloadVersion > 1 ? 3 : 1);
+  const needsVersion3 = workloadVersion > 1 || run.faults.includes('reboot');
+  const version = Math.max(file.version, protocolVersion > baseVersion ? 2 : 1, needsVersion3 ? 3 : 1);
   writeFileSync(path, `${JSON.stringify({ ...file, version, runs: [...file.runs, entry] }, undefined, 2)}\n`);
 };

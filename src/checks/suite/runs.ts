@@ -2,7 +2,7 @@
 
 import { showValue } from '../../refinement/values/index.js';
 import type { CheckKind } from '../../spec/check.js';
-import { type FaultName, faultNames } from '../simulator/faults/faults.js';
+import { type AnyFaultName, faultNames, selectedFaults, selectFaults } from '../simulator/faults/faults.js';
 import type { Found, RunOptions, RunResult } from '../simulator/run-result.js';
 import { type Regression, type Regressions, saveRegression } from './regressions.js';
 import { type SuiteBudget, type SuiteCase, SuiteFailure } from './suite-case.js';
@@ -27,7 +27,7 @@ const caseOf: Readonly<Record<CheckKind, string>> = {
 /** What the runs of a suite do, and must reach. */
 export interface RunsPlan extends SuiteBudget {
   /** The faults under which the system claims to be safe. */
-  readonly faults: readonly FaultName[];
+  readonly faults: readonly AnyFaultName[];
   /** `undefined` for all of the system's goals. */
   readonly goals: readonly string[] | undefined;
   readonly drawChecks: boolean | undefined;
@@ -66,7 +66,7 @@ export class Runs {
 
   /** A run that failed once. */
   regressionCase(run: Regression): SuiteCase {
-    const faults = run.faults.length === faultNames.length ? '' : `, faults ${run.faults.join(' ') || 'none'}`;
+    const faults = run.faults.length === faultNames.length ? '' : `, faults ${selectedFaults(run).join(' ') || 'none'}`;
     return {
       name: `a run that once failed now passes (seed ${run.seed}, ${run.steps} steps${faults})`,
       run: () => this.passes(run),
@@ -87,7 +87,7 @@ export class Runs {
   }
 
   #optionsOf(seed: number): RunOptions {
-    return { seed, steps: this.#budget.steps, faults: this.#budget.faults, nodes: undefined };
+    return { seed, steps: this.#budget.steps, ...selectFaults(this.#budget.faults), nodes: undefined };
   }
 
   async #runAll(): Promise<readonly RunResult[]> {
@@ -119,7 +119,8 @@ export class Runs {
   }
 
   #failure(options: RunOptions, found: Found): SuiteFailure {
-    const { seed, steps, faults, nodes = null } = options;
+    const { seed, steps, nodes = null } = options;
+    const faults = selectedFaults(options);
     if (this.#saved !== undefined) {
       const protocolVersion = options.holdVersion ?? this.#saved.protocolVersion;
       const { workloadVersion = this.#saved.workloadVersion } = options;
@@ -130,7 +131,8 @@ export class Runs {
 
   /** What is said of a run that violates something; it is not saved. */
   failure(options: RunOptions, found: Found): SuiteFailure {
-    const { seed, steps, faults } = options;
+    const { seed, steps } = options;
+    const faults = selectedFaults(options);
     const where = found.step > 0 ? `step ${found.step} of ${found.node}` : found.node;
     const subset = faults.join() === this.#budget.faults.join() ? '' : ` --faults ${faults.join(',') || 'none'}`;
     const nodes = options.nodes === undefined ? '' : ` --nodes ${options.nodes}`;

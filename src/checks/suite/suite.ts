@@ -5,7 +5,7 @@
 import type { SystemTypes } from '../../refinement/system-types.js';
 import { tryCanaries } from '../simulator/canary.js';
 import { sureOfTheEnd } from '../simulator/endless.js';
-import { faultNames } from '../simulator/faults/faults.js';
+import { allFaultNames } from '../simulator/faults/faults.js';
 import { safeFaults } from '../simulator/faults/faults-of-network.js';
 import type { SimulatedSystem } from '../simulator/simulated-system.js';
 import { simulate } from '../simulator/simulator.js';
@@ -65,7 +65,7 @@ export const suiteOf = <T extends SystemTypes>(system: SimulatedSystem<T>, optio
   const budget: RunsPlan = {
     ...defaults,
     ...withoutUndefined(options),
-    faults: safeFaults(system.claims, faultNames),
+    faults: safeFaults(system.claims, allFaultNames),
     goals,
     drawChecks,
   };

@@ -38,7 +38,6 @@ import { assertDistinctAddresses, logNameEvents } from './serve/host-names.js';
 import { metricsAddress, openMetricsPort } from './serve/metrics-flag.js';
 import type { MetricsPort } from './serve/metrics-port.js';
 import { nodeEvents, onTerminate, startLog } from './serve/node-process.js';
-import { rememberedByOthers } from './serve/remembered.js';
 import { TakingPart, withPlaces } from './serve/taking-part.js';
 import { trustedNetwork } from './serve/trust.js';
 
@@ -65,9 +64,6 @@ interface ServeFlags extends GatewayFlags {
 
 /** After which a command of a client of Redis is answered with an error where the store did not answer. */
 const respTimeoutMsDefault = 30_000;
-
-/** How long a removed member of a group keeps running: many heartbeats. */
-const groupLingerMs = 3000;
 
 /** The check level of the flag `--check`. */
 export const checkLevelOf = (text: string): CheckLevel => {
@@ -159,15 +155,14 @@ class NodeLife {
         dataDir,
         understudy: this.#flags.onViolation === 'understudy',
         onRefused: (refused) => this.#refused(refused),
-        objection: () =>
-          takingPart.objection(forget === true) ?? rememberedByOthers(loaded, node, dataDir, join === true),
+        objection: () => takingPart.objection(forget === true),
         onBirth: (taken) => {
           takingPart.enter(taken);
           // The host is there once this call has ended.
           setImmediate(() => this.#ready(loaded, node, taken, port).catch(this.#failed));
         },
         onFolderFault: (why) => this.#excluded(`The node "${node.id}" cannot start: ${why}.`),
-        onLeft: () => this.#leave(node),
+        onLeft: () => this.#stop('removed from the cluster, which no longer needs this node'),
         onParameters: (now) => this.#compareParameters(loaded, now),
         ...this.#bootstrapOptions(takingPart),
         ...this.#versionOptions(takingPart),
@@ -390,16 +385,6 @@ class NodeLife {
     this.#observer?.stop();
     const draining = drained({ node, gateway: this.#port, isOver: () => this.#ending });
     void draining.then(() => this.#stop(why));
-  }
-
-  /**
-   * A leader's last append may still wait for its disk, or be lost. If it exited at once, the followers of a removed
-   * group would never learn of the last commit, and would run on without a quorum.
-   */
-  #leave({ group }: ClusterNode): void {
-    const stop = (): void => this.#stop('removed from the cluster, which no longer needs this node');
-    if (group === undefined) stop();
-    else setTimeout(stop, groupLingerMs);
   }
 
   #stop(why: string): void {

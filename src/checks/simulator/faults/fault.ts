@@ -3,7 +3,7 @@
 import type { EndPoint } from '../../../spec/endpoint.js';
 import type { Random } from '../random.js';
 import type { SimulatedDatagram } from '../simulated-network.js';
-import type { DiskFault } from '../storage/simulated-store.js';
+import type { DiskFault } from '../storage/simulated-disk.js';
 import type { VirtualTime } from '../virtual-time.js';
 
 /** One copy of a datagram on its way. Faults change it before it is scheduled. */

@@ -1,6 +1,6 @@
 /** Faults of hosts and of their clocks. */
 import type { EndPoint } from '../../../spec/endpoint.js';
-import type { DiskFault } from '../storage/simulated-store.js';
+import type { DiskFault } from '../storage/simulated-disk.js';
 import { type Fault, type FaultWorld, onSchedule } from './fault.js';
 
 /** A host takes no step for a while, as in a long collection of garbage or a migration, and then goes on. */

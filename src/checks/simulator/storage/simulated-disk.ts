@@ -39,6 +39,9 @@ export interface DiskManners {
   readonly onCall?: (call: string, when: 'before' | 'after') => void;
 }
 
+/** How a disk may fail its node: its syncs or its writes are refused, or a sync takes long. */
+export type DiskFault = 'EIO' | 'ENOSPC' | 'stall';
+
 /** A disk without faults, on which a sync has ended when it was asked for. */
 export const goodManners: DiskManners = { afterSync: (callback) => callback(), refusal: () => undefined };
 

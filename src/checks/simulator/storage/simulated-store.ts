@@ -37,7 +37,7 @@ import {
   syncDelayMs,
   type Witnesses,
 } from './simulated-defense.js';
-import { type DiskManners, SimulatedDisk } from './simulated-disk.js';
+import { type DiskFault, type DiskManners, SimulatedDisk } from './simulated-disk.js';
 import { storageGoals } from './storage-goals.js';
 import { damageWal } from './wal-damage.js';
 
@@ -89,9 +89,6 @@ export interface ProcessParts<W> {
   readonly after: (delayMs: number, callback: () => void) => void;
   readonly onViolation: (violation: Violation, record: StepRecord<W> | undefined) => void;
 }
-
-/** How a disk may fail its node: its syncs or its writes are refused, or a sync takes long. */
-export type DiskFault = 'EIO' | 'ENOSPC' | 'stall';
 
 /** How long a sync takes, on a good disk and on one that stalls. */
 const syncMs = { good: { from: 0.05, to: 3 }, stalled: { from: 50, to: 800 } } as const;
