@@ -26,6 +26,7 @@ import { Environment, stranger } from './environment.js';
 import {
   allFaultNames,
   drawStrengths,
+  type FaultName,
   Faults,
   selectedFaults,
   steerStrengths,
@@ -224,8 +225,12 @@ class Run<T extends SystemTypes> {
     this.#guided = this.#guidedRun();
     this.#store = this.#storeChecks();
     this.#actions = new Map(actionNamesOf(system.definition).map((name) => [name, 0]));
+    this.#declareGoals(faultsBeside(options.faults, hasMembershipChanges));
+  }
+
+  #declareGoals(possibleFaults: readonly FaultName[]): void {
+    const system = this.#system;
     for (const goal of this.#versions?.goals ?? []) this.#reached[goal] = 0;
-    const possibleFaults = faultsBeside(options.faults, hasMembershipChanges);
     for (const goal of system.goals) {
       const needed = system.goalsOfFaults?.[goal];
       if (needed === undefined || possibleFaults.includes(needed)) this.#reached[goal] = 0;
