@@ -1,10 +1,13 @@
 /** A Modular PlusCal spec with its deployment section, as a system (docs/deployment.md). */
+
 import { type SystemParts, systemOf, type TypedSystem } from '../system/define-system.js';
 import { clientPartsOf, modelIn } from './clients.js';
 import { Compilation } from './compilation.js';
 import { requestArgumentsIn } from './deployment/client-section.js';
+import { ClusterLayout } from './deployment/cluster-layout.js';
 import { type Deployment, loadDeployment } from './deployment/deployment.js';
 import { simulationSettingsOf } from './deployment/simulation-section.js';
+import { warningsOf } from './deployment/warnings.js';
 import { keyValueParts } from './key-value/parts.js';
 import { nodeProtocol } from './protocol/protocol.js';
 import { clusterModelOf, healthOf, hostedBy, type NodeTypes } from './refinement.js';
@@ -60,5 +63,6 @@ export const systemPartsOf = (deployment: Deployment): SystemParts<NodeTypes> =>
 export const deployedSystem = async (path: string, text: string): Promise<TypedSystem<NodeTypes>> => {
   const deployment = await loadDeployment(path, text);
   const settingPlaces = new Map(Array.from(specPartsOf(deployment), ([name, { place }]) => [name, place]));
-  return Object.assign(systemOf(systemPartsOf(deployment)), { settingPlaces });
+  const warnings = (nodeCount: number): string[] => warningsOf(new ClusterLayout(deployment, nodeCount, false));
+  return Object.assign(systemOf(systemPartsOf(deployment)), { settingPlaces, warnings });
 };

@@ -110,6 +110,11 @@ const findParts = (deployment: Deployment): ReadonlyMap<string, SpecPart> => {
   const mentioned = new Set([...lowered.instances.map(({ name }) => name), ...(named.match(/\w+/g) ?? [])]);
   for (const owner of mentioned)
     for (const [one, words] of sections) if (one.owner === owner) for (const word of words) mentioned.add(word);
+  const { semantics, atoms } = lowered.spec;
+  // The order of strings decides CHOOSE, and text that no node runs can change it.
+  const order = atoms.texts.filter((text) => mentioned.has(text) || mentioned.has(`"${text}"`));
+  if (semantics > 1)
+    add('deployment.semantics (with the order of names)', [semantics, order], section.at('semantics').place);
   const root = lowered.program.name.span.source;
   for (const [{ name, owner, span }, words] of sections)
     if (mentioned.has(owner)) add(`spec:${name}`, words, `${root.path}:${positionOf(span).line}`);

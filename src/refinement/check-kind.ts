@@ -29,6 +29,7 @@ const kinds: Readonly<Record<string, CheckKind>> = {
   INITIAL_PREDICATE: 'INV',
   ASSERTION: 'INV',
   ASSUMPTION: 'INV',
+  POSTCONDITION: 'INV',
   EVALUATION_ERROR: 'INV',
   TLA_PACKET_UNJUSTIFIED: 'REF',
   TLA_STEP_UNASKED: 'REF',

@@ -179,6 +179,8 @@ export interface System extends SystemShape, StoredMessages {
   readonly hosted: boolean;
   /** For cluster-wide settings that come from a source file, such as the labels of a spec: the `file:line` of each. */
   readonly settingPlaces?: ReadonlyMap<string, string>;
+  /** For a deployed spec: likely mistakes in a valid cluster of this size, which `config check` and `serve` report. */
+  readonly warnings?: (nodeCount: number) => readonly string[];
   /** What the system itself asks of a cluster; `Left`: one sentence for each mistake. */
   check(config: ClusterConfig): E.Either<readonly string[], void>;
   /**

@@ -21,6 +21,12 @@ export interface TlaCheckOptions {
   readonly print?: (line: string) => void;
   /** False turns the deadlock check off, whatever the configuration says. */
   readonly deadlock?: boolean;
+  /** The contents of `IOEnv`. The spec may read a file that one of the values names. */
+  readonly env?: Readonly<Record<string, string>>;
+  /** Files and directories that the spec may read, besides the data files under its own directory. */
+  readonly data?: readonly string[];
+  /** The seed of `RandomElement` and its relatives; 1 by default. */
+  readonly seed?: number;
   /** The number of threads; 1 by default. */
   readonly workers?: number;
   /** Stops after this many distinct states. */
@@ -75,8 +81,18 @@ const plainViolation = (violation: SpecViolation): TlaViolation => ({
 
 /** Visits every state of the TLA+ or PlusCal spec in the file `path`. Throws a `TlaError` for a mistake in its text. */
 export const checkTla = async (path: string, options: TlaCheckOptions = {}): Promise<TlaCheckResult> => {
-  const { distinct, generated, depth, complete, found, fault, warnings, diskFailure } = await checkSpec(path, options);
+  const warnings: string[] = [];
+  const result = await checkSpec(path, { ...options, warn: (line) => warnings.push(line) });
+  const { distinct, generated, depth, complete, found, fault, diskFailure } = result;
+  warnings.push(...(result.warnings ?? []));
   if (fault !== undefined) throw new TlaError(undefined, `the spec cannot be explored: ${fault}`);
   if (diskFailure !== undefined) throw new TlaError(undefined, diskFailure);
-  return { distinct, generated, depth, complete, violations: found.map(plainViolation), ...(warnings && { warnings }) };
+  return {
+    distinct,
+    generated,
+    depth,
+    complete,
+    violations: found.map(plainViolation),
+    ...(warnings.length > 0 && { warnings }),
+  };
 };

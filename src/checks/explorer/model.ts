@@ -92,6 +92,14 @@ export const eventuallyAlways = <S>(name: string, predicate: (state: S) => boole
  */
 export type Fairness = boolean | 'weak' | 'strong';
 
+/** Follows a search on one thread, or random walks. Several threads do not call it. */
+interface SearchMonitor<S> {
+  /** The search or one walk starts. `counts` stays up to date. */
+  start(counts: { readonly generated: number; readonly distinct: number }): void;
+  /** The search has entered the successors of `state`, or a walk has left it. False interrupts the check. */
+  expanded(state: S): boolean;
+}
+
 /** What every model has. States are immutable values; equal states have equal keys. */
 interface ModelParts<S, A> {
   readonly name: string;
@@ -138,6 +146,8 @@ interface ModelParts<S, A> {
   readonly groupsOf?: (action: A) => readonly [action: string | number, instance: string | number];
   /** The fairness of an action instance; weak by default. What only a fault does is not fair. */
   readonly fair?: (action: A) => Fairness;
+  /** For models that read the progress of their own check, as TLA+ specs do with `TLCGet`. */
+  readonly monitor?: SearchMonitor<S>;
   /** A kind of state, counted as coverage. */
   readonly stateClass?: (state: S) => string;
   /** How people see a state; by default as it is. */

@@ -78,6 +78,7 @@ class Walks<S, A extends ActionValue> {
   #first: S;
   #walks = 0;
   #steps = 0;
+  #isInterrupted = false;
 
   constructor(model: StateModel<S, A>) {
     this.#model = model;
@@ -102,7 +103,7 @@ class Walks<S, A extends ActionValue> {
     let isLate = false;
     const goesOn = (): boolean => {
       isLate ||= performance.now() >= endMs;
-      return !isLate && signal?.aborted !== true;
+      return !isLate && !this.#isInterrupted && signal?.aborted !== true;
     };
     let broken: readonly A[] | undefined;
     while (this.#walks < walks && broken === undefined && goesOn()) {
@@ -117,12 +118,14 @@ class Walks<S, A extends ActionValue> {
 
   /** The actions of a behavior, where they lead to a violation. */
   *#walk(random: Random, stepsMax: number, goesOn: () => boolean): Generator<void, readonly A[] | undefined> {
+    this.#model.monitor?.start(this.#judge.totals);
     this.#first = random.pick(this.#initial);
     let state = this.#first;
     const taken: A[] = [];
     if (!this.#judge.enter(0, state) && this.#judge.found.length === 0) return undefined;
     while (this.#judge.found.length === 0 && taken.length < stepsMax && goesOn()) {
       const next = this.#next(random, state);
+      this.#isInterrupted = this.#model.monitor?.expanded(state) === false;
       if (next === undefined) break;
       taken.push(next.action);
       state = next.next;

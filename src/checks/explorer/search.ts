@@ -78,6 +78,7 @@ class Search<S, A extends ActionValue> {
   }
 
   #begin(): void {
+    this.#model.monitor?.start(this.#expander.judge.totals);
     if (!this.#watch(() => this.#expander.begin())) this.#stopped = 'memory';
     this.#noteViolation();
     this.#levelEnd = this.#table.size;
@@ -127,6 +128,7 @@ class Search<S, A extends ActionValue> {
         this.#noteViolation();
         return;
       }
+      if (this.#model.monitor?.expanded(state) === false) this.#stopped = 'interrupted';
     }
     this.#head++;
     const { totals } = this.#expander.judge;

@@ -37,11 +37,12 @@ export const registerConfig = (program: Command): void => {
     .option('--json', 'print one JSON object as the last line')
     .action(async (file: string, flags: ConfigFlags) => {
       const text = configText(file);
-      const { cluster, system, application, nodes, keys } = (await clusterFrom(text, file)).config;
+      const loaded = await clusterFrom(text, file);
+      const { cluster, system, application, nodes, keys } = loaded.config;
       const pasted = keys === undefined ? [] : pastedSecrets(text, file);
       if (pasted.length > 0) throw new UsageError(...pasted);
       const readable = nodes.flatMap(({ id }) => (keys && readersOf(nodeKeyFile(file, id))) ?? []);
-      const warnings = [...readable, ...groupWarnings(nodes)];
+      const warnings = [...readable, ...groupWarnings(nodes), ...(loaded.system.warnings?.(nodes.length) ?? [])];
       for (const sentence of warnings) process.stderr.write(`ironkeel: ${sentence}.\n`);
       const json = flags.json === true;
       const what = application === undefined ? system : `${system} with ${application}`;

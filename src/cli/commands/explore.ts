@@ -188,6 +188,8 @@ const run = async (name: string, request: ModelRequest, flags: ExploreFlags): Pr
 const runExplore = async (explorations: Explorations, name: string, flags: ExploreFlags): Promise<void> => {
   if (flags.config !== undefined || flags.library !== undefined || flags.translate === true)
     throw new UsageError('--config, --library and --translate apply only to a .tla file. Remove them.');
+  if ((flags.env ?? flags.data) !== undefined)
+    throw new UsageError('--env and --data apply only to a .tla file. Remove them.');
   if ((flags.weaken ?? flags.assumption ?? flags.inFlight) !== undefined)
     throw new UsageError('--weaken, --assumption and --in-flight apply only to a .tla file. Remove them.');
   const entry = await entryOf(explorations, name);
@@ -266,6 +268,15 @@ const addTlcOptions = (command: Command): Command =>
       ]),
     );
 
+const addInputOptions = (command: Command): Command =>
+  command
+    .option(
+      '--env <name[=value]>',
+      'for FILE.tla: a variable of IOEnv; without a value, that of the environment (repeatable)',
+      appended,
+    )
+    .option('--data <path>', 'for FILE.tla: a file or directory that the spec may read (repeatable)', appended);
+
 const addWeakeningOptions = (command: Command): Command =>
   command
     .option(
@@ -307,6 +318,7 @@ export const registerExplore = async (program: Command, argv: readonly string[] 
     )
     .option('--config <file>', "for FILE.tla: TLC's configuration file (default: FILE.cfg)")
     .option('--library <dir>', 'for FILE.tla: a directory with other modules (repeatable)', appended)
+
     .option('--translate', 'for FILE.tla: translate its PlusCal algorithm, and ignore the translation in the file')
     .option('--plant <bug>', 'inject a known protocol bug, and use bounds large enough to find it')
     .option('--workers <n>', 'worker threads, or auto for one per core', workersFlag, 1)
@@ -324,7 +336,7 @@ export const registerExplore = async (program: Command, argv: readonly string[] 
     )
     .option('--property <text>', 'check only the properties whose names contain this text')
     .option('--random <n>', 'check this many random behaviors instead of every state', wholeFlag('--random', 1))
-    .option('--seed <n>', 'with --random: the seed (default: 1)', wholeFlag('--seed', 0))
+    .option('--seed <n>', 'the seed of --random, and of RandomElement in TLA+ (default: 1)', wholeFlag('--seed', 0))
     .option('--steps <n>', 'with --random: steps per behavior (default: 200)', wholeFlag('--steps', 1))
     .option('--all', 'continue after a violation, to find every violated property')
     .option(
@@ -348,6 +360,7 @@ export const registerExplore = async (program: Command, argv: readonly string[] 
       return runTla(name, flags, command.getOptionValueSource('stepLimit') !== 'default');
     });
   addTlcOptions(command);
+  addInputOptions(command);
   addWeakeningOptions(command);
   withJunit(command);
 };

@@ -185,10 +185,11 @@ class NodeLife {
     return ended;
   }
 
-  #warn({ config }: LoadedCluster, node: ClusterNode, trusted: string | undefined): void {
+  #warn({ config, system }: LoadedCluster, node: ClusterNode, trusted: string | undefined): void {
     if (trusted !== undefined) this.#log('warn', 'trustNetwork', { message: trusted });
     for (const message of groupWarnings(config.nodes.filter(({ group }) => group === node.group)))
       this.#log('warn', 'groupOfTwo', { message });
+    for (const message of system.warnings?.(config.nodes.length) ?? []) this.#log('warn', 'specWarning', { message });
   }
 
   #observe(

@@ -40,6 +40,7 @@ const sectionKeys = [
   'resources',
   'clients',
   'either',
+  'semantics',
   'host',
   'invariants',
   'accept',
@@ -89,8 +90,13 @@ export const loadDeployment = async (path: string, text: string): Promise<Deploy
       .refuse('a .tla file needs a "deployment" section with its processes and resources; see docs/deployment.md');
   section.entries(sectionKeys);
   section.at('simulation').entries(simulationKeys);
+  const { value: semantics = 1 } = section.at('semantics');
+  if (semantics !== 1 && semantics !== 2)
+    return section.at('semantics').refuse(`found ${JSON.stringify(semantics)}; expected 1 or 2`);
   const specPath = resolve(dirname(path), file.at('system').text());
-  const spec = withinStack(() => linkSpec(specPath, section.at('constants'), section.at('simulation').at('constants')));
+  const spec = withinStack(() =>
+    linkSpec(specPath, section.at('constants'), section.at('simulation').at('constants'), semantics),
+  );
   const deployed = deployedInstances(spec.algorithm, section.at('processes'));
   const assignments = assignmentsOf(spec.algorithm, deployed, section.at('resources'));
   const lowered = withinStack(() => new LoweredSpec(spec, deployed, assignments));

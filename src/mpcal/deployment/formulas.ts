@@ -23,7 +23,7 @@ export class Formulas implements SpecRuntime {
   constructor(deployment: Deployment, nodeCount: number, isSimulated: boolean) {
     this.#deployment = deployment;
     this.#isSimulated = isSimulated;
-    this.library = libraryOf(deployment.lowered.spec.atoms);
+    this.library = libraryOf(deployment.lowered.spec.atoms, deployment.lowered.spec.semantics);
     this.#constants.set(nodeCountName, nodeCount);
   }
 

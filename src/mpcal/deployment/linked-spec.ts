@@ -1,4 +1,5 @@
 /** Loads a Modular PlusCal module, and gives its constants the values of a deployment section. */
+
 import { checkedAlgorithmOf } from '../../tla/modules/algorithm.js';
 import { resolveExpression } from '../../tla/modules/expressions.js';
 import { Analysis } from '../../tla/modules/facts.js';
@@ -11,6 +12,7 @@ import { findAlgorithm } from '../../tla/pluscal/syntax/find.js';
 import { parseModule } from '../../tla/syntax/module.js';
 import { TlaError } from '../../tla/syntax/source.js';
 import { Atoms } from '../../tla/values/atoms.js';
+import type { Semantics } from '../values/library.js';
 import { type Entry, expectedAmong } from './entry.js';
 
 /** The constant that holds the number of nodes. */
@@ -20,6 +22,8 @@ export interface LinkedSpec {
   readonly name: string;
   readonly algorithm: CheckedAlgorithm;
   readonly atoms: Atoms;
+  readonly semantics: Semantics;
+  readonly modules: Pick<LinkedModules, 'assumptions' | 'hidings'>;
   readonly analysis: Analysis;
   /** The module's names. */
   readonly scope: Scope;
@@ -65,10 +69,13 @@ const termFor = (operator: Operator, entry: Entry, scope: Scope): Term => {
 };
 
 /** `constants` and `simulated` are maps from names to expressions. Throws a `TlaError`. */
-export const linkSpec = (path: string, constants: Entry, simulated: Entry): LinkedSpec => {
+export const linkSpec = (path: string, constants: Entry, simulated: Entry, semantics: Semantics = 1): LinkedSpec => {
   const [files, algorithm] = algorithmIn(path);
   const atoms = new Atoms();
-  const { scope } = new LinkedModules(files, atoms);
+  const modules = new LinkedModules(files, atoms, semantics > 1);
+  const { scope, assumptions } = modules;
+  // Lowering resolves the labels again, in scopes of its own, which would add to the list.
+  const hidings = [...modules.hidings];
   const { name } = files.root;
   const deploymentScope = scope.with([]);
   const nodeCount = newOperator(nodeCountName, name.span, { declares: 'constant' });
@@ -100,6 +107,8 @@ export const linkSpec = (path: string, constants: Entry, simulated: Entry): Link
     name: name.text,
     algorithm,
     atoms,
+    semantics,
+    modules: { assumptions, hidings },
     analysis,
     scope,
     deploymentScope,

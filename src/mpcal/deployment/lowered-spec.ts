@@ -68,7 +68,8 @@ export class LoweredSpec {
 
   /** A new lowering, in which `variable` says what the module's variables mean. */
   lowering(variable: LoweringContext['variable']): ExpressionLowering {
-    return new ExpressionLowering({ analysis: this.spec.analysis, overridden: this.spec.overridden, variable });
+    const { analysis, overridden, semantics } = this.spec;
+    return new ExpressionLowering({ analysis, overridden, semantics, variable });
   }
 
   macroOf(mapping: Mapping): Macro {

@@ -1,7 +1,7 @@
 /** Lowers quantifiers, CHOOSE, set and function constructors, and EXCEPT. */
 import { argOf, type Local, type Pattern, type Term, type TermOf } from '../../tla/modules/terms.js';
 import { type Environment, extended, type Lowerer, nativeArguments, withValues } from './environment.js';
-import { closure, type Expr, form, lambda, literal, op, slotOf } from './tree.js';
+import { closure, type Expr, form, lambda, literal, op, slotOf, withValue } from './tree.js';
 
 type Binder = TermOf<'binder'>;
 
@@ -79,6 +79,13 @@ export const recursiveFunction = (lower: Lowerer, term: Binder, names: Environme
   const at = jointBody(lower, term, extended(names, [[self, { kind: 'recursion', slot, table }]]));
   return { kind: 'let', slots: [slot], args: [at], body: key ? { kind: 'invoke', slot, args: [key] } : table() };
 };
+
+/** `[x \in S |-> e][key]`, which evaluates `e` only for `key`. */
+export const functionAt = (lower: Lowerer, term: Binder, names: Environment, key: Expr): Expr =>
+  withValue('key', key, (at) => {
+    const domain = op('intersection', op('setOf', form('list', at)), jointDomain(lower, term, names));
+    return op('apply', op('tabulate', domain, jointBody(lower, term, names)), at);
+  });
 
 export const lowerBinder = (lower: Lowerer, term: Binder, names: Environment): Expr => {
   const overDomain = (): Expr[] => [jointDomain(lower, term, names), jointBody(lower, term, names)];

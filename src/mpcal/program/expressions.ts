@@ -1,11 +1,13 @@
 /** Lowers TLA+ expressions. Arguments and LET definitions that may not be needed become delayed values. */
+
 import { type Analysis, levels } from '../../tla/modules/facts.js';
 import { substituted } from '../../tla/modules/substitute.js';
 import { argOf, type Operator, type Term, type TermOf, variableDeclaredBy } from '../../tla/modules/terms.js';
-import { type Span, TlaError } from '../../tla/syntax/source.js';
+import { placeOf, type Span, TlaError } from '../../tla/syntax/source.js';
 import { isFieldName, isModelValue, smallSizeMax } from '../values/data.js';
-import { fromValue } from '../values/library.js';
-import { lowerBinder, recursiveFunction } from './binders.js';
+import { fromValue, type Semantics } from '../values/library.js';
+import { functionAt, lowerBinder, recursiveFunction } from './binders.js';
+import { changedResultOf } from './changed-results.js';
 import { type Environment, extended, type Lowerer, type Meaning } from './environment.js';
 import { fieldsOf, lowerMembership } from './membership.js';
 import { checkedBoolean, nativeCall } from './natives.js';
@@ -26,6 +28,7 @@ import {
 /** What the lowering knows of its spec. */
 export interface LoweringContext {
   readonly analysis: Analysis;
+  readonly semantics: Semantics;
   /** The definitions that the deployment replaces. They are constants, like the declared ones. */
   readonly overridden: ReadonlySet<Operator>;
   /** The meaning of a variable that an operator of the module reads. It may throw a `TlaError`. */
@@ -53,6 +56,8 @@ const mentions = (expr: Expr, slot: Slot): boolean =>
 export class ExpressionLowering implements Lowerer {
   /** The constants that the lowered code reads, by name. */
   readonly constants = new Map<string, Span>();
+  /** The expressions whose results may depend on the semantics, as sentences with their places. */
+  readonly changedResults = new Set<string>();
   readonly #context: LoweringContext;
   readonly #definitions = new Map<Operator, Definition>();
 
@@ -81,6 +86,8 @@ export class ExpressionLowering implements Lowerer {
   value(term: Term, names: Environment): Expr {
     const values = (terms = term.args): Expr[] => terms.map((arg) => this.value(arg, names));
     const tests = (): Expr[] => term.args.map((arg) => this.test(arg, names));
+    const changed = changedResultOf(term);
+    if (changed !== undefined) this.changedResults.add(`${placeOf(term.span)}: ${changed}`);
     switch (term.kind) {
       case 'value': {
         const value = fromValue(term.value);
@@ -157,6 +164,10 @@ export class ExpressionLowering implements Lowerer {
     if (meaning?.kind === 'recursion') return { kind: 'invoke', slot: meaning.slot, args: [key] };
     const body = target.args.length === 0 ? this.unfolded(target) : undefined;
     if (body?.kind === 'binder' && body.form === 'recursiveFunction') return recursiveFunction(this, body, names, key);
+    const { level, free } = this.#context.analysis.of(target);
+    // As in the model checker, the function's other values need not be defined. A constant table is built only once.
+    const written = level === levels.constant && free.size === 0 ? undefined : (this.unfolded(target) ?? target);
+    if (written?.kind === 'binder' && written.form === 'function') return functionAt(this, written, names, key);
     return indexed(this.value(target, names), key);
   }
 
@@ -195,7 +206,12 @@ export class ExpressionLowering implements Lowerer {
     ];
   }
 
-  #native({ operator, args }: TermOf<'call'>, names: Environment): Expr {
+  #native({ operator, args, span }: TermOf<'call'>, names: Environment): Expr {
+    if (operator.native?.dependsOn === 'random' && this.#context.semantics > 1)
+      throw new TlaError(
+        span,
+        `a node cannot evaluate ${operator.name}, because the judge could not repeat it; choose with "with (x \\in S)"`,
+      );
     const [left, right] = args as [Term, Term];
     const isIn = (element: Expr): Expr => lowerMembership(this, element, right, names);
     if (operator.name === '\\in') return isIn(this.value(left, names));

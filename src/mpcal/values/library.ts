@@ -2,9 +2,11 @@
  * Runs the less common operators with the model checker's own library, by converting their arguments. `CHOOSE` takes
  * the model checker's order too, so that a node chooses the element that was checked.
  */
+
 import { coreOperators } from '../../tla/library/core.js';
 import { optionalModules, standardModules } from '../../tla/library/modules.js';
 import { type Native, natives } from '../../tla/library/native.js';
+import { newRuntime } from '../../tla/runtime/runtime.js';
 import { Atoms } from '../../tla/values/atoms.js';
 import { compare as compareValues } from '../../tla/values/compare.js';
 import { asFunction, elementsOf as valuesIn } from '../../tla/values/expect.js';
@@ -14,9 +16,13 @@ import * as sets from '../../tla/values/sets.js';
 import { Atom, SetValue, type Value, ValueError } from '../../tla/values/value.js';
 import { asBoolean, brief, elementsOf, entriesOf } from './contents.js';
 import { type Data, DataError, isLargeSet, isModelValue, isSet, modelValue } from './data.js';
+import { firstSemantics } from './first-semantics.js';
 import { functionOf } from './functions.js';
 import { compare } from './order.js';
 import { setOf } from './sets.js';
+
+/** The version of the operators' results: 1 for those of 0.2.0, and 2 for those of the model checker. */
+export type Semantics = 1 | 2;
 
 /** A value, or an operator that is passed as an argument. */
 export type LibraryArgument = Data | ((...args: Data[]) => Data);
@@ -69,21 +75,22 @@ const inModelOrder = (set: Data, ordered: Atoms): readonly Data[] => {
 };
 
 /** The library of the spec whose strings and model values are `ordered`. */
-export const libraryOf = (ordered: Atoms): Library => ({
+export const libraryOf = (ordered: Atoms, semantics: Semantics): Library => ({
   choose: (set, holds) => {
     for (const item of inModelOrder(set, ordered)) if (asBoolean(holds(item))) return item;
     throw new DataError(`no element of ${brief(set)} satisfies the condition of CHOOSE`);
   },
   call: (name, ...args) => {
-    const native = table.get(name);
+    const native = (semantics === 1 ? firstSemantics.get(name) : undefined) ?? table.get(name);
     if (native === undefined) throw new DataError(`${name} is not an operator of a built-in module`);
+    if (native.dependsOn !== undefined) throw new DataError(`${name} works only in the model checker; remove it`);
     const atoms = new Atoms(ordered);
     const converted = args.map((arg) =>
       typeof arg === 'function'
         ? (...values: Value[]) => toValue(arg(...values.map(fromValue)), atoms)
         : toValue(arg, atoms),
     );
-    const runtime = native.needsRuntime ? [{ atoms, print: () => undefined, draws: 0 }] : [];
+    const runtime = native.needsRuntime ? [newRuntime(atoms)] : [];
     try {
       return fromValue(native.run(...([...runtime, ...converted] as never[])));
     } catch (error) {

@@ -53,6 +53,7 @@ export interface EventFields {
   runtimeWarning: Described & { name: string; code: string | undefined };
   sessionExpired: Described & { requests: number };
   noRestore: Described;
+  specWarning: Described;
   stateNotWritten: Described;
   stopped: Partial<NodeStats> & { exitCode: number };
   stopping: { why: string };

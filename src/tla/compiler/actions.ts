@@ -19,6 +19,7 @@ import {
   type Place,
   type StateName,
   type StepName,
+  writeLevel,
 } from './emitter.js';
 import { argumentsOf, calleeOf, enterLet, mustInline } from './operators.js';
 import { writeArms } from './values.js';
@@ -150,6 +151,7 @@ const writeCall = (
 const writeCompose = (emitter: Emitter, term: Term, place: Place, then: Continuation): void => {
   const { current, next } = place.frame;
   const middle = newState(emitter, next.instance);
+  writeLevel(emitter, current, middle, 0);
   const second = (): void =>
     emitter.action(argOf(term, 1), { ...place, frame: { current: middle, next, isInitial: false } }, then);
   emitter.action(argOf(term, 0), { ...place, frame: { current, next: middle, isInitial: false } }, { write: second });

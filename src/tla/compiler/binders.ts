@@ -3,12 +3,12 @@
  */
 import { argOf, type Local, type Pattern, type Term, type TermOf } from '../modules/terms.js';
 import type { Span } from '../syntax/source.js';
-import { asFunction, asTuple, elementsOf } from '../values/expect.js';
-import { indexOfKey, mapped, recursiveFunction, replaced } from '../values/functions.js';
+import { asTuple } from '../values/expect.js';
+import { indexOfKey, mapped, recursiveFunction, tableAround, updated } from '../values/functions.js';
 import { cartesianProduct } from '../values/products.js';
-import { filtered, setOf } from '../values/sets.js';
+import { collect, filtered, setOf, streamOf } from '../values/sets.js';
 import { type Emitter, type Place, withLocals } from './emitter.js';
-import { noChoice } from './support.js';
+import { noChoice, warnOfMissingField } from './support.js';
 
 type Binder = TermOf<'binder'>;
 
@@ -33,12 +33,10 @@ export const bindPattern = (
   place: Place,
 ): Place => bindValues(place, locals, isTuple ? componentsOf(emitter, element, locals.length, span) : [element]);
 
-/** Writes a loop over the array `items`. */
+/** Writes a loop over the iterable `items`. */
 export const loopOver = ({ code }: Emitter, items: string, body: (element: string) => void): void => {
-  const index = code.fresh('i');
-  code.nest(`for (let ${index} = 0; ${index} < ${items}.length; ${index}++) {`, () =>
-    body(code.define(`${items}[${index}]`)),
-  );
+  const element = code.fresh('v');
+  code.nest(`for (const ${element} of ${items}) {`, () => body(element));
 };
 
 /** Writes one loop for each of the binder's domains. `body` also gets the innermost element. */
@@ -54,7 +52,7 @@ export const forEachBinding = (
     .map((domain) =>
       domain.kind === 'set' && domain.args.length === 1
         ? emitter.code.define(`[${emitter.value(argOf(domain, 0), place)}]`)
-        : emitter.code.call(domain.span, elementsOf, emitter.value(domain, place)),
+        : emitter.code.call(domain.span, streamOf, emitter.value(domain, place)),
     );
   const loop = (depth: number, outer: Place): void =>
     loopOver(emitter, lists[depth] as string, (element) => {
@@ -108,7 +106,7 @@ const choose = (emitter: Emitter, term: Binder, place: Place): string => {
   const set = jointDomain(emitter, term, place);
   const [result, label] = [code.fresh('v'), code.fresh('b')];
   code.nest(`let ${result}; ${label}: {`, () => {
-    loopOver(emitter, code.call(argOf(term, 0).span, elementsOf, set), (element) => {
+    loopOver(emitter, code.call(argOf(term, 0).span, streamOf, set), (element) => {
       const holds = emitter.test(argOf(term, -1), bindJointly(emitter, term, element, place));
       code.line(`if (${holds}) { ${result} = ${element}; break ${label}; }`);
     });
@@ -121,7 +119,9 @@ const choose = (emitter: Emitter, term: Binder, place: Place): string => {
 export const mappedList = (emitter: Emitter, term: Binder, place: Place): string => {
   const { code } = emitter;
   const list = code.define('[]');
-  forEachBinding(emitter, term, place, (inner) => code.line(`${list}.push(${emitter.value(argOf(term, -1), inner)});`));
+  forEachBinding(emitter, term, place, (inner) =>
+    code.call(term.span, collect, list, emitter.value(argOf(term, -1), inner)),
+  );
   return list;
 };
 
@@ -138,13 +138,20 @@ const except = (emitter: Emitter, term: Binder, place: Place): string => {
       code.line(`${result} = ${rebuild(emitter.value(argOf(term, -1), inner))};`);
       return;
     }
-    const f = code.call(term.span, asFunction, value);
-    const index = code.call(key.span, indexOfKey, f, emitter.value(key, place));
+    const at = emitter.value(key, place);
+    const needsOld =
+      rest.length > 0 || emitter.analysis.of(argOf(term, -1)).free.has(term.patterns[0]?.locals[0] as Local);
+    const f = code.call(term.span, tableAround, value, at, `${needsOld}`);
+    const index = code.call(key.span, indexOfKey, f, at);
     code.nest(`if (${index} >= 0) {`, () =>
       descend(code.define(`${f}.values[${index}]`), rest, (inner) =>
-        rebuild(`${code.use(replaced)}(${f}, ${index}, ${inner})`),
+        rebuild(`${code.use(updated)}(${value}, ${f}, ${index}, ${inner})`),
       ),
     );
+    if (!key.span.source.isBuiltIn)
+      code.line(
+        `else ${code.use(warnOfMissingField)}(${code.use(emitter.runtime)}, ${code.use(key.span)}, ${value}, ${at});`,
+      );
   };
   descend(target, term.args.slice(1, -1), (inner) => inner);
   return result;
@@ -163,7 +170,7 @@ export const binderValue = (emitter: Emitter, term: Binder, place: Place): strin
     const compute = closure(emitter, parameterCount, ([key, self]) =>
       write(bindJointly(emitter, term, key as string, place), self as string),
     );
-    return code.call(term.span, helper, domain, compute);
+    return code.call(term.span, helper, domain, compute, code.use(code.site));
   };
   switch (term.form) {
     case 'forall':

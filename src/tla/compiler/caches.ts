@@ -5,16 +5,23 @@ import type { Operator, Term } from '../modules/terms.js';
 import type { Value } from '../values/value.js';
 import { constantFrame, type Emitter, type Home, type Place, type Shared, topPlace } from './emitter.js';
 
-/** The value of a constant definition. Its random draws do not depend on when it is first needed. */
-const constantValue = ({ constants, runtime }: Shared, operator: Operator, compute: () => Value): Value => {
-  const known = constants.get(operator);
+/** The value of a constant. Its random draws and its reads of a log do not belong to the step that first needs it. */
+const constantValue = ({ constants, runtime }: Shared, key: Term | Operator, compute: () => Value): Value => {
+  const known = constants.get(key);
   if (known !== undefined) return known;
-  const { draws } = runtime;
-  runtime.draws = Math.imul(operator.span.start, 0x9e3779b1);
-  const value = compute();
-  runtime.draws = draws;
-  constants.set(operator, value);
-  return value;
+  const { draws, state, inputs } = runtime;
+  const { furthest } = inputs;
+  runtime.draws = Math.imul(key.span.start, 0x9e3779b1);
+  runtime.state = [];
+  try {
+    const value = compute();
+    constants.set(key, value);
+    return value;
+  } finally {
+    runtime.draws = draws;
+    runtime.state = state;
+    inputs.furthest = furthest;
+  }
 };
 
 /** A constant term or definition, evaluated when it is first needed. */
@@ -23,8 +30,7 @@ export const cachedConstant = (emitter: Emitter, key: Term | Operator, write: (p
   let expression = emitter.cached.get(key);
   if (expression === undefined) {
     const name = code.fresh('c');
-    const compute =
-      'kind' in key ? `${name}f()` : `${code.use(constantValue)}(${code.use(emitter)}, ${code.use(key)}, ${name}f)`;
+    const compute = `${code.use(constantValue)}(${code.use(emitter)}, ${code.use(key)}, ${name}f)`;
     expression = `${name} ?? (${name} = ${compute})`;
     emitter.cached.set(key, expression);
     code.into(code.top, () =>

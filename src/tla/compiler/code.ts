@@ -2,6 +2,7 @@
  * A JavaScript program under construction. No text of a spec ever enters the code: identifiers are numbered, and
  * strings, values and helper functions are passed in as objects.
  */
+import { objectWords, reserve } from '../heap.js';
 import type { Span } from '../syntax/source.js';
 
 /** Lines of code. A nested block can still be filled after later lines were written. */
@@ -17,6 +18,11 @@ export class Code {
   readonly #sites: Span[] = [];
   #current: Block = this.top;
   #names = 0;
+  #length = 0;
+  #site: () => number = () => -1;
+
+  /** Where the last error happened. */
+  readonly site = (): Span | undefined => this.#sites[this.#site()];
 
   /** A new identifier. */
   fresh(prefix: string): string {
@@ -31,6 +37,8 @@ export class Code {
   }
 
   line(text: string): void {
+    reserve(objectWords);
+    this.#length += text.length;
     this.#current.push(text);
   }
 
@@ -79,6 +87,8 @@ export class Code {
 
   /** Runs the program. It returns the named functions, and a way to ask where the last error happened. */
   link(names: readonly string[]): { readonly functions: readonly unknown[]; readonly site: () => Span | undefined } {
+    // The text is copied while it is joined, and V8 compiles it on the same heap.
+    reserve(this.#length);
     const objects = [...this.#objects.values()].map((name, i) => `const ${name} = objects[${i}];`);
     const text = textOf([
       "'use strict';",
@@ -91,6 +101,7 @@ export class Code {
       () => number,
       ...unknown[],
     ];
-    return { functions, site: () => this.#sites[site()] };
+    this.#site = site;
+    return { functions, site: this.site };
   }
 }

@@ -1,16 +1,26 @@
 /**
  * Compiles terms to JavaScript functions. Terms that are compiled before the first of them is called share one program.
  */
-import type { Runtime } from '../library/native.js';
+import { HeapError } from '../heap.js';
 import { AssertionFailure } from '../library/tlc.js';
 import { type Analysis, levels } from '../modules/facts.js';
 import type { Local, Term, Variable } from '../modules/terms.js';
+import type { Runtime } from '../runtime/runtime.js';
 import { isStackOverflow, type Span, TlaError } from '../syntax/source.js';
 import { settled } from '../values/hash.js';
-import { type Value, ValueError } from '../values/value.js';
+import { evaluation, reserveValue, type Value, ValueError } from '../values/value.js';
 import { writeAction } from './actions.js';
 import { Code } from './code.js';
-import { type Emitter, newState, type Place, type Shared, type State, topPlace, withLocals } from './emitter.js';
+import {
+  type Emitter,
+  newState,
+  type Place,
+  type Shared,
+  type State,
+  topPlace,
+  withLocals,
+  writeLevel,
+} from './emitter.js';
 import { fail } from './support.js';
 import { writeTest, writeValue } from './values.js';
 
@@ -44,10 +54,24 @@ interface Program {
 }
 
 const described = (error: unknown, span: Span | undefined): unknown => {
-  if (error instanceof ValueError) return new EvaluationError(span, error.message, error instanceof AssertionFailure);
+  if (error instanceof ValueError)
+    return new EvaluationError(error.span ?? span, error.message, error instanceof AssertionFailure);
+  if (error instanceof HeapError) return new EvaluationError(span, error.sentence);
+  if (error instanceof RangeError && /string length|BigInt/.test(error.message))
+    return new EvaluationError(span, `this value is too large (${error.message}); use smaller sets`);
   if (isStackOverflow(error))
     return new EvaluationError(span, 'the recursion is too deep; check that it reaches a base case');
   return error;
+};
+
+/** The model checker's own work on a successor is no part of the evaluation. */
+const deliver = (found: (next: State) => boolean, next: State): boolean => {
+  const { isStrict } = evaluation;
+  reserveValue(next.length);
+  evaluation.isStrict = false;
+  const stops = found(next);
+  evaluation.isStrict = isStrict;
+  return stops;
 };
 
 export class Compiler {
@@ -55,14 +79,19 @@ export class Compiler {
   readonly #variables: readonly Variable[];
   #program: Program | undefined;
 
-  constructor(analysis: Analysis, runtime: Runtime, variables: readonly Variable[], slotCount: number) {
+  constructor(
+    analysis: Analysis,
+    runtime: Runtime,
+    variables: readonly Variable[],
+    layout: Pick<Shared, 'slotCount' | 'levelSlot' | 'readsFiles'>,
+  ) {
     this.#variables = variables;
     const probe = { index: 0, disjunct: '', instance: 0, isTracing: false, args: [] };
     this.shared = {
       analysis,
       runtime,
       variableCount: variables.length,
-      slotCount,
+      ...layout,
       constants: new Map(),
       actions: [],
       probe,
@@ -90,7 +119,9 @@ export class Compiler {
 
   /** The value of a constant term. */
   constant(term: Term): Value {
-    if (this.shared.analysis.of(term).level > levels.constant)
+    const { level, isImpure } = this.shared.analysis.of(term);
+    // TLCGet and TLCSet have the level of a variable, but an assumption may use them.
+    if (level > (isImpure ? levels.state : levels.constant))
       throw new TlaError(term.span, 'this expression depends on a variable; expected a constant');
     const pending = this.#program;
     this.#program = undefined;
@@ -115,10 +146,13 @@ export class Compiler {
         if (action === undefined) return fail(`${variable} has no value`);
         throw new EvaluationError(action.span, `${action.name} gives the variable ${variable} no value; add ${advice}`);
       };
-      const values = this.#variables.map(
-        (variable) => `${assigned.name}[${variable.slot}] ?? ${code.use(missing)}(${code.use(variable.name)})`,
+      const values = this.#variables.map((variable) =>
+        isInitial && variable.slot === emitter.levelSlot
+          ? '1'
+          : `${assigned.name}[${variable.slot}] ?? ${code.use(missing)}(${code.use(variable.name)})`,
       );
-      code.line(`const finish = () => second([${values.join(', ')}]);`);
+      if (!isInitial) writeLevel(emitter, frame.current, assigned, 1);
+      code.line(`const finish = () => ${code.use(deliver)}(second, [${values.join(', ')}]);`);
       const then = { name: 'finish', write: () => code.line('if (finish()) return true;') };
       emitter.action(term, place, then, isInitial ? undefined : { name, span: term.span, args: [] });
       code.line('return false;');
@@ -155,18 +189,23 @@ export class Compiler {
     const index = entries.push(name) - 1;
     let run: Entry | undefined;
     return (state, second, third) => {
-      const { draws } = runtime;
+      const { draws, state: outer } = runtime;
+      const { isStrict } = evaluation;
       try {
         if (run === undefined) {
           program.linked ??= code.link(entries);
           run = program.linked.functions[index] as Entry;
         }
         runtime.draws = 0;
+        runtime.state = state;
+        evaluation.isStrict = runtime.isStrict;
         return run(state, second, third);
       } catch (error) {
         throw described(error, program.linked?.site() ?? term.span);
       } finally {
         runtime.draws = draws;
+        runtime.state = outer;
+        evaluation.isStrict = isStrict;
       }
     };
   }

@@ -1,7 +1,8 @@
 /** What the parts of the code generator share. */
-import type { Runtime } from '../library/native.js';
+
 import type { Analysis } from '../modules/facts.js';
 import type { InstanceId, Local, Operator, Term } from '../modules/terms.js';
+import type { Runtime } from '../runtime/runtime.js';
 import type { Span } from '../syntax/source.js';
 import type { Value } from '../values/value.js';
 import type { Block, Code } from './code.js';
@@ -80,7 +81,11 @@ export interface Shared {
   readonly variableCount: number;
   /** The number of variables, including those of instances. */
   readonly slotCount: number;
-  readonly constants: Map<Operator, Value>;
+  /** The slot of the hidden variable that holds `TLCGet("level")`, if the spec needs it. */
+  readonly levelSlot: number | undefined;
+  /** Whether the spec reads files, so that its accesses to them are followed. */
+  readonly readsFiles: boolean;
+  readonly constants: Map<Term | Operator, Value>;
   readonly actions: Omit<StepName, 'args'>[];
   readonly probe: ActionProbe;
 }
@@ -130,4 +135,9 @@ export const assigningLevel = ({ frame }: Place): number => (frame.isInitial ? 1
 export const newState = (emitter: Emitter, instance: InstanceId): StateName => {
   const length = 1 + (instance === undefined ? emitter.variableCount : emitter.slotCount);
   return { name: emitter.code.define(`[${'undefined, '.repeat(length)}]`), instance };
+};
+
+/** Writes code that puts the state `to` this many levels below the state `from`. */
+export const writeLevel = ({ code, levelSlot }: Emitter, from: StateName, to: StateName, steps: number): void => {
+  if (levelSlot !== undefined) code.line(`${to.name}[${levelSlot}] = (${from.name}?.[${levelSlot}] ?? 0) + ${steps};`);
 };

@@ -182,14 +182,14 @@ export const callValue = (emitter: Emitter, call: TermOf<'call'>, place: Place):
   const variable = storedVariable(operator, place.frame.current);
   if (variable !== undefined) return readVariable(emitter, variable, place.frame.current, span);
   const body = operator.body as Term;
-  const { level } = analysis.ofBody(operator);
+  const { level, isImpure } = analysis.ofBody(operator);
   const home = place.homes.get(operator);
   const isAtHome = home !== undefined && isSameFrame(level, place.frame, home.place.frame);
   if (isAtHome && home.value !== undefined) return home.value;
   const hasParameters = operator.parameters.length > 0;
   const isAlias = !hasParameters && body.args.length === 0 && !analysis.isRecursive(operator);
   if (isAlias || mustInline(emitter, call)) return emitter.value(analysis.inlined(call), place);
-  if (!hasParameters && level === levels.constant && analysis.isClosed(operator))
+  if (!hasParameters && level === levels.constant && analysis.isClosed(operator) && !(isImpure && operator.isNested))
     return cachedConstant(emitter, operator, (top) => emitter.value(body, top));
   const args = argumentsOf(emitter, call, place, 'value');
   const { name, states } = calleeOf(emitter, operator, place, 'value');

@@ -1,5 +1,9 @@
 /** Helpers that only the generated code calls. */
 
+import type { Runtime } from '../runtime/runtime.js';
+import type { Span } from '../syntax/source.js';
+import { isString } from '../values/expect.js';
+
 import { brief } from '../values/show.js';
 import { type Value, ValueError } from '../values/value.js';
 
@@ -17,4 +21,14 @@ export const lazily = (compute: () => Value): (() => Value) => {
     value ??= compute();
     return value;
   };
+};
+
+/** EXCEPT cannot add a field, so a misspelled one silently changes nothing. */
+export const warnOfMissingField = (runtime: Runtime, span: Span, f: Value, key: Value): void => {
+  if (isString(key))
+    runtime.warn(
+      span,
+      () =>
+        `this EXCEPT changes nothing, because ${brief(f)} has no field ${brief(key)}; correct the name, or add the field with @@`,
+    );
 };

@@ -11,7 +11,7 @@ import { setOf, unionOf } from '../values/sets.js';
 import { functionFrom } from '../values/value.js';
 import { binderValue, mappedList } from './binders.js';
 import { cachedConstant } from './caches.js';
-import { type Emitter, type LocalBinding, newState, type Place, primedPlace } from './emitter.js';
+import { type Emitter, type LocalBinding, newState, type Place, primedPlace, writeLevel } from './emitter.js';
 import { callValue, enterLet, lazyArgument } from './operators.js';
 import { fail } from './support.js';
 import { testUnchanged } from './variables.js';
@@ -59,6 +59,8 @@ const nativeValue = (emitter: Emitter, term: Term, native: Native, place: Place)
   if (native === coreOperators.UNION && first?.kind === 'binder' && first.form === 'map')
     return code.call(term.span, unionOf, mappedList(emitter, first, place));
   const args = term.args.map((arg) => emitter.value(arg, place));
+  if (native.dependsOn === 'search' && emitter.levelSlot !== undefined)
+    args.push(`${place.frame.current.name}?.[${emitter.levelSlot}]`);
   return code.call(term.span, native.run, ...(native.needsRuntime ? [code.use(emitter.runtime)] : []), ...args);
 };
 
@@ -95,6 +97,7 @@ const logicValue = (emitter: Emitter, term: Term, place: Place): string => {
       return isSatisfiable(emitter, formOf('compose', term.args, term.span), place);
     case 'enabled': {
       const frame = { current: place.frame.current, next: newState(emitter, term.instance), isInitial: false };
+      writeLevel(emitter, frame.current, frame.next, 1);
       return isSatisfiable(emitter, argOf(term, 0), { ...place, frame });
     }
     default:
@@ -139,7 +142,7 @@ const computeValue = (emitter: Emitter, term: Term, place: Place): string => {
     case 'functionSet':
       return code.call(span, functionSet, value(0), value(1));
     case 'index':
-      return code.call(span, apply, value(0), value(1));
+      return code.call(span, emitter.readsFiles ? emitter.runtime.inputs.apply : apply, value(0), value(1));
     case 'prime':
       return emitter.value(argOf(term, 0), primedPlace(place));
     case 'unsupported':

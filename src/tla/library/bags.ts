@@ -38,13 +38,13 @@ export const bags: BuiltInModule = {
     '(+)': (a, b) => combined(a, b, 1),
     '(-)': (a, b) => combined(a, b, -1),
     CopiesIn: copiesIn,
+    IsABag: (bag) => asFunction(bag).values.every((count) => typeof count === 'number' && count > 0),
     BagCardinality: (bag) => asFunction(bag).values.reduce<number>((sum, count) => sum + asInteger(count), 0),
   }),
   text: String.raw`
 LOCAL INSTANCE Naturals
 LOCAL INSTANCE Folds
 EmptyBag == <<>>
-IsABag(B) == \A e \in DOMAIN B : B[e] \in Nat \ {0}
 BagToSet(B) == DOMAIN B
 SetToBag(S) == [e \in S |-> 1]
 BagIn(e, B) == e \in DOMAIN B

@@ -1,6 +1,6 @@
 /** The commonly used operators on sets, functions and bags of the TLA+ Community Modules. */
-import { asFunction, asInteger, elementsOf, mismatch } from '../values/expect.js';
-import { apply, domainOf } from '../values/functions.js';
+import { asFunction, asInteger, asSet, elementsOf, mismatch } from '../values/expect.js';
+import { apply, domainOf, entriesOf } from '../values/functions.js';
 import { subsetsOfSize } from '../values/products.js';
 import { difference, setOf, sortedSet } from '../values/sets.js';
 import type { Value } from '../values/value.js';
@@ -25,12 +25,22 @@ const foldSet = (op: OperatorValue, base: Value, set: Value): Value =>
 const foldFunctionOnSet = (op: OperatorValue, base: Value, f: Value, keys: Value): Value =>
   foldSet((key, result) => op(apply(f, key), result), base, keys);
 
+const foldBag = (op: OperatorValue, base: Value, bag: Value): Value => {
+  let result = base;
+  for (const [item, copies] of entriesOf(asFunction(bag))) {
+    if (asInteger(copies) <= 0) mismatch(bag, 'a bag, in which each element has at least one copy');
+    for (let i = 0; i < asInteger(copies); i++) result = op(result, item);
+  }
+  return result;
+};
+
 const extreme = (set: Value, index: number): Value =>
   elementsOf(set).map(asInteger).at(index) ?? mismatch(set, 'a set that is not empty');
 
 export const collectionModules: Readonly<Record<string, BuiltInModule>> = {
   Folds: { natives: { MapThenFoldSet: higherOrder([2, 0, 1, 1, 0], mapThenFoldSet) } },
   Functions: {
+    extends: ['Integers', 'Folds'],
     natives: {
       ...natives({ Range: (f) => setOf([...asFunction(f).values]) }),
       FoldFunction: higherOrder([2, 0, 0], (op: OperatorValue, base: Value, f: Value) =>
@@ -64,7 +74,7 @@ SumFunction(f) == FoldFunction(+, 0, f)`,
       ...natives({
         Max: (set) => extreme(set, -1),
         Min: (set) => extreme(set, 0),
-        kSubset: (size, set) => sortedSet(subsetsOfSize(elementsOf(set), asInteger(size))),
+        kSubset: (size, set) => subsetsOfSize(asSet(set), asInteger(size)),
       }),
       FoldSet: higherOrder([2, 0, 0], foldSet),
     },
@@ -80,16 +90,20 @@ Choices(Sets) == {Range(f) : f \in {f \in [Sets -> UNION Sets] : \A S \in Sets :
 ChooseUnique(S, Test(_)) == CHOOSE e \in S : Test(e) /\ Quantify(S, Test) = 1`,
   },
   BagsExt: {
-    natives: natives({
-      BagAdd: (bag, item) => withCopies(asFunction(bag), item, 1),
-      BagRemove: (bag, item) => withCopies(asFunction(bag), item, -1),
-      BagRemoveAll: (bag, item) => withCopies(asFunction(bag), item, Number.NEGATIVE_INFINITY),
-    }),
-    text: `
-LOCAL INSTANCE FiniteSetsExt
-FoldBag(Op(_, _), base, B) ==
-  FoldSet(LAMBDA e, outer : FoldSet(LAMBDA copy, inner : Op(e, inner), outer, 1..B[e]), base, DOMAIN B)
-SumBag(B) == FoldBag(+, 0, B)
+    natives: {
+      FoldBag: higherOrder([2, 0, 0], foldBag),
+      ...natives({
+        BagAdd: (bag, item) => withCopies(asFunction(bag), item, 1),
+        BagRemove: (bag, item) => withCopies(asFunction(bag), item, -1),
+        BagRemoveAll: (bag, item) => withCopies(asFunction(bag), item, Number.NEGATIVE_INFINITY),
+      }),
+    },
+    text: String.raw`
+      LOCAL INSTANCE FiniteSetsExt
+      MapThenFoldBag(Op(_, _), base, F(_), Choose(_), B) ==
+        LET Copies(e) == FoldBag(LAMBDA result, x : Op(result, F(x)), base, Restrict(B, {e}))
+        IN  MapThenFoldSet(Op, base, Copies, LAMBDA S : CHOOSE e \in S : TRUE, DOMAIN B)
+      SumBag(B) == FoldBag(+, 0, B)
 ProductBag(B) == FoldBag(LAMBDA a, b : a * b, 1, B)`,
   },
 };

@@ -1,12 +1,13 @@
-/** The Community Modules for bits, relations and graphs, and those for input and output, which are refused. */
+/** The Community Modules for bits, numbers and vector clocks. */
+
 import { asInteger, mismatch } from '../values/expect.js';
+import { binomial } from '../values/products.js';
 import type { Value } from '../values/value.js';
-import { type BuiltInModule, natives, refused } from './native.js';
+import { exact } from './core.js';
+import { type BuiltInModule, natives } from './native.js';
 
 const bitsOf = (value: Value): bigint =>
   asInteger(value) >= 0 ? BigInt(asInteger(value)) : mismatch(value, 'a natural number');
-
-const noInputOrOutput = 'a spec cannot use files, programs or environment variables';
 
 export const otherModules: Readonly<Record<string, BuiltInModule>> = {
   Bitwise: {
@@ -14,63 +15,44 @@ export const otherModules: Readonly<Record<string, BuiltInModule>> = {
       '&': (a, b) => Number(bitsOf(a) & bitsOf(b)),
       '|': (a, b) => Number(bitsOf(a) | bitsOf(b)),
       '^^': (a, b) => Number(bitsOf(a) ^ bitsOf(b)),
-      Not: (a) => 2 ** bitsOf(a).toString(2).length - 1 - asInteger(a),
+      Not: (a) => (a === 0 ? 0 : 2 ** bitsOf(a).toString(2).length - 1 - asInteger(a)),
       shiftR: (a, places) => Number(bitsOf(a) >> bitsOf(places)),
     }),
   },
-  Relation: {
+  Combinatorics: {
+    extends: ['Naturals'],
+    natives: natives({ choose: (n, k) => exact(Number(binomial(Number(bitsOf(n)), Number(bitsOf(k))))) }),
+    overrides: ['choose'],
     text: String.raw`
-LOCAL INSTANCE FiniteSetsExt
-IsReflexive(R, S) == \A x \in S : R[x, x]
-IsIrreflexive(R, S) == \A x \in S : ~R[x, x]
-IsSymmetric(R, S) == \A x, y \in S : R[x, y] => R[y, x]
-IsAsymmetric(R, S) == \A x, y \in S : R[x, y] => ~R[y, x]
-IsAntiSymmetric(R, S) == \A x, y \in S : R[x, y] /\ R[y, x] => x = y
-IsTransitive(R, S) == \A x, y, z \in S : R[x, y] /\ R[y, z] => R[x, z]
-TransitiveClosure(R, S) ==
-  LET Via(z, P) == P \cup ({x \in S : <<x, z>> \in P} \X {y \in S : <<z, y>> \in P})
-      Pairs == FoldSet(Via, {p \in S \X S : R[p]}, S)
-  IN [x, y \in S |-> <<x, y>> \in Pairs]
-ReflexiveTransitiveClosure(R, S) == LET C == TransitiveClosure(R, S) IN [x, y \in S |-> x = y \/ C[x, y]]
-IsConnected(R, S) == LET C == ReflexiveTransitiveClosure(R, S) IN \A x, y \in S : C[x, y]`,
+      LOCAL INSTANCE FiniteSetsExt
+      factorial == [n \in Nat |-> ProductSet(1..n)]`,
   },
-  UndirectedGraphs: {
+  DyadicRationals: {
+    overrides: [],
     text: String.raw`
-LOCAL INSTANCE FiniteSetsExt
-IsUndirectedGraph(G) ==
-  DOMAIN G = {"node", "edge"} /\ \A e \in G.edge : e \subseteq G.node /\ Cardinality(e) \in {1, 2}
-IsLoopFreeUndirectedGraph(G) == IsUndirectedGraph(G) /\ \A e \in G.edge : Cardinality(e) = 2
-UndirectedSubgraph(G) == {H \in [node : SUBSET G.node, edge : SUBSET G.edge] : IsUndirectedGraph(H)}
-ConnectedComponents(G) ==
-  LET Join(e, Parts) == LET Touched == {P \in Parts : P \cap e # {}} IN (Parts \ Touched) \cup {UNION Touched}
-  IN FoldSet(Join, {{n} : n \in G.node}, G.edge)
-AreConnectedIn(m, n, G) == \E P \in ConnectedComponents(G) : {m, n} \subseteq P
-IsStronglyConnected(G) == Cardinality(ConnectedComponents(G)) = 1`,
+      LOCAL INSTANCE SequencesExt
+      LOCAL Lowest(n, d) ==
+        LET RECURSIVE Gcd(_, _)
+            Gcd(a, b) == IF b = 0 THEN a ELSE Gcd(b, a % b)
+        IN  [num |-> n \div Gcd(n, d), den |-> d \div Gcd(n, d)]
+      IsDyadicRational(r) == r.den \in {2 ^ i : i \in 0..52}
+      Zero == Lowest(0, 1)
+      One == Lowest(1, 1)
+      Add(p, q) == LET d == Max({p.den, q.den}) IN Lowest(p.num * (d \div p.den) + q.num * (d \div q.den), d)
+      Half(p) == Lowest(p.num, 2 * p.den)
+      PrettyPrint(p) == ToString(p.num) \o (IF p \in {Zero, One} THEN "" ELSE "/" \o ToString(p.den))`,
   },
-  IOUtils: {
-    natives: refused(noInputOrOutput, {
-      IOEnv: 0,
-      IOExec: 1,
-      IOEnvExec: 2,
-      IOExecTemplate: 2,
-      IOEnvExecTemplate: 3,
-      IOSerialize: 3,
-      IODeserialize: 2,
-      Serialize: 3,
-      Deserialize: 2,
-      atoi: 1,
-    }),
+  VectorClocks: {
+    extends: ['Sequences', 'Functions'],
+    overrides: ['CausalOrder'],
+    // An event's clock has a larger sum than the clock of each of its causes.
+    text: String.raw`
+      LOCAL INSTANCE TLC
+      IsCausalOrder(log, Clock(_)) ==
+        \A j \in DOMAIN log : \A i \in 1..(j - 1) : \E n \in DOMAIN Clock(log[j]) :
+          Clock(log[j])[n] > (Clock(log[i]) @@ n :> 0)[n]
+      CausalOrder(log, Clock(_), Node(_), Domain(_)) ==
+        LET Time(e) == SumFunctionOnSet(Clock(e), Domain(Clock(e)))
+        IN  SortSeq(log, LAMBDA a, b : Time(a) < Time(b))`,
   },
-  Json: {
-    natives: refused(noInputOrOutput, {
-      ToJson: 1,
-      ToJsonArray: 1,
-      ToJsonObject: 1,
-      JsonSerialize: 2,
-      JsonDeserialize: 1,
-      ndJsonSerialize: 2,
-      ndJsonDeserialize: 1,
-    }),
-  },
-  CSV: { natives: refused(noInputOrOutput, { CSVWrite: 3, CSVRead: 3, CSVRecords: 1 }) },
 };

@@ -1,6 +1,9 @@
 /** Every built-in module, by name. */
+
 import { bags } from './bags.js';
 import { collectionModules } from './community-collections.js';
+import { graphModules } from './community-graphs.js';
+import { inputModules } from './community-input.js';
 import { otherModules } from './community-other.js';
 import { sequencesExt } from './community-sequences.js';
 import { coreModules } from './core.js';
@@ -29,6 +32,12 @@ export const standardModules: ReadonlyMap<string, BuiltInModule> = new Map(
 
 /** A file beside the spec replaces one of these modules, and a spec may redefine their operators. */
 export const optionalModules: ReadonlyMap<string, BuiltInModule> = new Map([
-  ...Object.entries({ ...collectionModules, ...otherModules, SequencesExt: sequencesExt }),
+  ...Object.entries({
+    ...collectionModules,
+    ...otherModules,
+    ...graphModules,
+    ...inputModules,
+    SequencesExt: sequencesExt,
+  }),
   ...Object.entries(proofLibraries).map(([name, extended]) => [name, { extends: extended }] as const),
 ]);

@@ -1,18 +1,12 @@
 /** How built-in modules are written: operators in TypeScript, and optionally more of them in TLA+. */
-import type { Atoms } from '../values/atoms.js';
+import type { Runtime } from '../runtime/runtime.js';
 import { type Value, ValueError } from '../values/value.js';
 
 /** An operator that is passed as an argument. */
 export type OperatorValue = (...args: Value[]) => Value;
 
-/** What the operators of one loaded spec share. */
-export interface Runtime {
-  readonly atoms: Atoms;
-  /** Receives the lines of `Print` and `PrintT`. */
-  print: (line: string) => void;
-  /** The position in the pseudo-random sequence. Each evaluation resets it, so that evaluations can be repeated. */
-  draws: number;
-}
+/** What a result depends on, besides the arguments. `search` stands for the registers and the statistics. */
+export type Dependency = 'level' | 'search' | 'random' | 'files' | 'environment';
 
 export interface Native {
   /** For each parameter, 0 if it is a value, or the arity of the operator that it expects. */
@@ -22,6 +16,8 @@ export interface Native {
   readonly needsRuntime: boolean;
   /** Whether two calls with the same arguments may differ, so that the result must not be cached. */
   readonly isImpure: boolean;
+  /** With `search`, `run` takes the level of the current state as its last argument. */
+  readonly dependsOn?: Dependency;
 }
 
 export type Natives = Readonly<Record<string, Native>>;
@@ -31,6 +27,8 @@ export interface BuiltInModule {
   readonly natives?: Natives;
   /** Further definitions in TLA+. They may use the module's natives, and whatever they instantiate locally. */
   readonly text?: string;
+  /** The operators that take precedence over those of a library file with this name; all of them by default. */
+  readonly overrides?: readonly string[];
 }
 
 const valuesOnly = (count: number): number[] => new Array<number>(count).fill(0);
@@ -61,5 +59,17 @@ export const refused = (reason: string, arities: Readonly<Record<string, number>
       higherOrder(valuesOnly(arity), () => {
         throw new ValueError(`${name} is not supported: ${reason}`);
       }),
+    ]),
+  );
+
+/** Operators that take the `Runtime`, and depend on more than their arguments. */
+export const dependent = (
+  dependsOn: Dependency,
+  table: Readonly<Record<string, (runtime: Runtime, ...args: Value[]) => Value>>,
+): Natives =>
+  Object.fromEntries(
+    Object.entries(table).map(([name, run]) => [
+      name,
+      { ...withRuntime(run, dependsOn === 'random' || dependsOn === 'search'), dependsOn },
     ]),
   );

@@ -3,7 +3,7 @@ import { asBoolean, asInteger, asSequence, isString, mismatch } from '../values/
 import { sequenceOf } from '../values/functions.js';
 import { sequenceSet } from '../values/products.js';
 import { brief } from '../values/show.js';
-import { type Value, ValueError } from '../values/value.js';
+import { reserveValue, type Value, ValueError } from '../values/value.js';
 import { type BuiltInModule, higherOrder, natives, type OperatorValue } from './native.js';
 
 const lengthOf = (value: Value): number => (isString(value) ? value.text.length : asSequence(value).length);
@@ -19,6 +19,7 @@ const subsequence = (value: Value, from: Value, to: Value): Value => {
 };
 
 const concatenation = (a: Value, b: Value): Value => {
+  reserveValue(2 * lengthOf(a));
   if (!isString(a)) return sequenceOf(asSequence(a).concat(asSequence(b)));
   return isString(b) ? a.table.string(a.text + b.text) : mismatch(b, 'a string');
 };

@@ -1,16 +1,18 @@
 /** Checks a spec: its assumptions, and then all of its states or some random behaviors. */
-import type { Exploration, ExploreOptions } from '../../checks/explorer/exploration.js';
+
+import { type Exploration, type ExploreOptions, ExploreRefusal } from '../../checks/explorer/exploration.js';
 import { exploreLoadedInParallel } from '../../checks/explorer/parallel.js';
 import { randomWalks, type Walked, type WalkOptions } from '../../checks/explorer/random-walks.js';
 import { explore } from '../../checks/explorer/search.js';
 import type { Violation } from '../../spec/check.js';
-import type { E } from '../../spec/prelude.js';
+import { printableLines } from '../../text/printable.js';
 import { EvaluationError } from '../compiler/compiler.js';
 import { excerptOf, placeOf } from '../syntax/source.js';
 import { asBoolean } from '../values/expect.js';
 import { type Behavior, behaviorOf } from './behavior.js';
-import { asEvaluationError, violationOf } from './failures.js';
+import { asEvaluationError, violationFrom } from './failures.js';
 import { type CompiledModel, compileModel } from './model.js';
+import { postconditionsOf, withUnmatched } from './postconditions.js';
 import { loadSpec, type Spec, type SpecOptions, withinStack } from './spec.js';
 import { constantAs } from './temporal.js';
 import { type SpecViolation, violationReader } from './traces.js';
@@ -32,6 +34,8 @@ export interface SpecResult
   extends Omit<Exploration, 'found' | 'open' | 'witnesses' | 'reached' | 'classes' | 'fault'> {
   readonly found: readonly SpecViolation[];
   readonly fault: string | undefined;
+  /** Present if the spec ended the search with `TLCSet("exit", TRUE)`. */
+  readonly exited?: true;
 }
 
 export interface SpecWalks extends Pick<Walked, 'walks' | 'steps' | 'stopped'> {
@@ -40,8 +44,6 @@ export interface SpecWalks extends Pick<Walked, 'walks' | 'steps' | 'stopped'> {
 
 /** Evaluation always ends, but one step may enumerate a great deal. */
 export const tlaStepMsMaxDefault = 300_000;
-
-const violationFrom = (error: EvaluationError): Violation => (violationOf(error) as E.Left<Violation>).left;
 
 const withoutTrace = (violation: Violation): SpecViolation => ({
   ...violation,
@@ -64,8 +66,13 @@ const falseAssumptions = (spec: Spec): Violation[] => {
 
 /** The model for a worker thread. `options` is `PrepareOptions` in JSON. */
 export const workerModel = (path: string, options: string): CompiledModel['model'] => {
-  const parsed = JSON.parse(options) as PrepareOptions & { readonly prints: boolean };
-  const spec = loadSpec(path, { ...parsed, print: parsed.prints ? console.log : undefined });
+  const parsed = JSON.parse(options) as PrepareOptions & { readonly prints: boolean; readonly warns: boolean };
+  const warn = (line: string): void => console.error(`ironkeel: warning: ${printableLines(line)}`);
+  const spec = loadSpec(path, {
+    ...parsed,
+    warn: parsed.warns ? warn : undefined,
+    print: parsed.prints ? console.log : undefined,
+  });
   return compileModel(spec, behaviorOf(spec) as Behavior, parsed.property).model;
 };
 
@@ -73,6 +80,7 @@ export const workerModel = (path: string, options: string): CompiledModel['model
 export class PreparedSpec {
   readonly spec: Spec;
   readonly #path: string;
+  readonly #postconditions: () => Violation[];
   readonly #options: PrepareOptions;
   readonly #compiled: (CompiledModel & { readonly read: ReturnType<typeof violationReader> }) | undefined;
   /** What went wrong before the first state. */
@@ -83,6 +91,7 @@ export class PreparedSpec {
     const spec = loadSpec(path, options);
     this.spec = spec;
     this.#path = path;
+    this.#postconditions = postconditionsOf(spec);
     this.#options = options;
     try {
       const behavior = withinStack(() => behaviorOf(spec));
@@ -103,7 +112,7 @@ export class PreparedSpec {
   /** Visits every state. Throws an `ExploreRefusal` if a checkpoint cannot be used. */
   async explore({ workers = 1, ...given }: SearchOptions = {}): Promise<SpecResult> {
     if (this.#compiled === undefined) {
-      const found = this.#early;
+      const found = this.#concluded(this.#early, true);
       const counts = { generated: 0, distinct: 0, depth: 0, cut: 0, ends: 0, seconds: 0, collisionProbability: 0 };
       const stopped = found.length === 0 ? undefined : 'violation';
       return {
@@ -117,14 +126,28 @@ export class PreparedSpec {
       };
     }
     const { model, read, temporalError } = this.#compiled;
+    const { isSequential, compiler } = this.spec;
+    if (isSequential && (given.checkpoint ?? given.resume) !== undefined)
+      throw new ExploreRefusal(
+        'A checkpoint cannot hold the registers, statistics or files that this spec uses. Run it without one.',
+      );
     const options = {
       ...given,
       stepMsMax: given.stepMsMax ?? tlaStepMsMaxDefault,
     };
-    const args = [this.#path, JSON.stringify({ ...this.#options, prints: this.#options.print !== undefined })];
+    const args = [
+      this.#path,
+      JSON.stringify({
+        ...this.#options,
+        prints: this.#options.print !== undefined,
+        warns: this.#options.warn !== undefined,
+      }),
+    ];
     const source = { module: import.meta.url, name: 'workerModel', args };
     const result =
-      workers === 1 ? await explore(model, options) : await exploreLoadedInParallel(model, source, workers, options);
+      workers === 1 || isSequential
+        ? await explore(model, options)
+        : await exploreLoadedInParallel(model, source, workers, options);
     const {
       found,
       fault,
@@ -142,10 +165,18 @@ export class PreparedSpec {
     );
     const isSpecError = fault !== undefined && error instanceof EvaluationError;
     const all = isSpecError ? [...found, { ...violationFrom(error), trace: fault.trace, loopFrom: undefined }] : found;
-    const violations = all.map(read);
+    const exited = counts.stopped === 'interrupted' && compiler.shared.runtime.registers.wantsExit;
+    const violations = this.#concluded(all.map(read), counts.complete || exited);
     // For the model checker, a step that fails leads to a state beyond the bounds.
     const cut = counts.cut - violations.filter(({ failedAction }) => failedAction !== undefined).length;
-    return { ...counts, cut, actions, found: violations, fault: isSpecError ? undefined : fault?.sentence };
+    return {
+      ...counts,
+      cut,
+      ...(exited && { exited }),
+      actions,
+      found: violations,
+      fault: isSpecError ? undefined : fault?.sentence,
+    };
   }
 
   /** Checks everything but liveness on random behaviors. Throws a `ModelFault` if a step takes too long. */
@@ -160,21 +191,26 @@ export class PreparedSpec {
       ...options,
       stepMsMax: options.stepMsMax ?? tlaStepMsMaxDefault,
     });
-    return { ...counts, found: found.map(read) };
+    return {
+      ...counts,
+      found: this.#concluded(found.map(read), counts.stopped === undefined && options.signal?.aborted !== true),
+    };
+  }
+
+  /** The postconditions are checked only if nothing else is wrong, and no limit has cut the check short. */
+  #concluded(found: readonly SpecViolation[], isFinished: boolean): SpecViolation[] {
+    const all = found.length === 0 && isFinished ? this.#postconditions().map(withoutTrace) : found;
+    return all.map((violation) => withUnmatched(this.spec, violation, this.#compiled?.monitor?.log.unmatched));
   }
 }
 
 /** Checks every state of the spec in the file `path`. Throws a `TlaError` for a mistake in the text. */
 export const checkSpec = async (path: string, options: PrepareOptions & SearchOptions = {}): Promise<SpecResult> => {
-  const { config, configText, libraries, translate, weakenings, print, property, deadlock, ...search } = options;
-  return new PreparedSpec(path, {
-    config,
-    configText,
-    libraries,
-    translate,
-    weakenings,
-    print,
-    property,
-    deadlock,
-  }).explore(search);
+  const { config, configText, libraries, translate, weakenings, property, deadlock, ...rest } = options;
+  const { print, warn, seed, env, data, ...search } = rest;
+  const files = { config, configText, libraries, translate, weakenings };
+  const runtime = { print, warn, seed, env, data, workers: search.workers };
+  const prepared = new PreparedSpec(path, { ...files, ...runtime, property, deadlock });
+  for (const warning of prepared.spec.warnings) warn?.(warning);
+  return prepared.explore(search);
 };

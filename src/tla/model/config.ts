@@ -1,7 +1,9 @@
 /** Parses TLC's configuration files. */
+
 import { Cursor } from '../syntax/cursor.js';
 import { parseOperatorName } from '../syntax/definitions.js';
 import { tokenize } from '../syntax/lexer.js';
+import { infixOperators } from '../syntax/operators.js';
 import { isStackOverflow, type Source, TlaError } from '../syntax/source.js';
 import type { Name } from '../syntax/tree.js';
 import type { Atoms } from '../values/atoms.js';
@@ -12,11 +14,13 @@ import type { Value } from '../values/value.js';
 export interface Override {
   readonly name: Name;
   readonly module: Name | undefined;
+  /** In `name(1, 2) = value`, the arguments for which the operator has this value. */
+  readonly args?: readonly Value[] | undefined;
   readonly replacement: { readonly value: Value } | { readonly definition: Name };
 }
 
 const singleSections = ['SPECIFICATION', 'INIT', 'NEXT', 'SYMMETRY', 'VIEW', 'ALIAS'] as const;
-const listSections = ['INVARIANT', 'PROPERTY', 'CONSTRAINT', 'ACTION_CONSTRAINT'] as const;
+const listSections = ['INVARIANT', 'PROPERTY', 'CONSTRAINT', 'ACTION_CONSTRAINT', 'POSTCONDITION'] as const;
 
 type Section = (typeof singleSections)[number] | (typeof listSections)[number];
 
@@ -41,10 +45,10 @@ const keywords: readonly string[] = ['CONSTANT', ...singleSections, ...listSecti
 const keywordAt = (cursor: Cursor): string | undefined => {
   const { kind, text } = cursor.peek();
   const word = plurals.get(text) ?? text;
-  return kind !== 'string' && (keywords.includes(word) || word === 'POSTCONDITION') ? word : undefined;
+  return kind !== 'string' && keywords.includes(word) ? word : undefined;
 };
 
-const parseValue = (cursor: Cursor, atoms: Atoms): Value => {
+const parseLiteral = (cursor: Cursor, atoms: Atoms): Value => {
   if (cursor.accept('{')) {
     const items = cursor.is('}') ? [] : cursor.list(() => parseValue(cursor, atoms));
     cursor.expect('}', '"," or "}"');
@@ -61,13 +65,37 @@ const parseValue = (cursor: Cursor, atoms: Atoms): Value => {
   return text === 'TRUE' || text === 'FALSE' ? text === 'TRUE' : atoms.modelValue(text);
 };
 
+const parseValue = (cursor: Cursor, atoms: Atoms): Value => {
+  const value = parseLiteral(cursor, atoms);
+  refuseExpression(cursor);
+  return value;
+};
+
+/** An operator after a value starts the next override only if `<-` or `=` follows it. */
+const refuseExpression = (cursor: Cursor): void => {
+  const token = cursor.peek();
+  const isOperator = token.kind === 'symbol' && (infixOperators.has(token.text) || token.text === '(');
+  if (isOperator && token.text !== '=' && !cursor.is('<-', 1) && !cursor.is('=', 1))
+    throw new TlaError(
+      token,
+      `found "${token.text}", but a configuration cannot hold expressions; list the value, as in {1, 2, 3}, or define it in the spec and write Name <- Definition`,
+    );
+};
+
 const parseOverride = (cursor: Cursor, atoms: Atoms): Override => {
   const name = parseOperatorName(cursor);
+  const args = cursor.accept('(') ? cursor.list(() => parseValue(cursor, atoms)) : undefined;
+  if (args !== undefined) cursor.expect(')');
+  if (args !== undefined && !cursor.is('=')) throw cursor.unexpected('"=" and a value');
   const isValue = cursor.accept('=');
   if (!isValue) cursor.expect('<-', `"=" or "<-" after ${name.text}`);
   const module = cursor.accept('[') ? cursor.name('the name of a module') : undefined;
   if (module !== undefined) cursor.expect(']');
-  return { name, module, replacement: isValue ? { value: parseValue(cursor, atoms) } : { definition: cursor.name() } };
+  if (isValue || cursor.peek().kind !== 'name' || cursor.is('TRUE') || cursor.is('FALSE'))
+    return { name, module, args, replacement: { value: parseValue(cursor, atoms) } };
+  const definition = cursor.name();
+  refuseExpression(cursor);
+  return { name, module, replacement: { definition } };
 };
 
 const parseSections = (cursor: Cursor, atoms: Atoms): Config => {
@@ -81,7 +109,6 @@ const parseSections = (cursor: Cursor, atoms: Atoms): Config => {
     const keyword = keywordAt(cursor);
     if (keyword === undefined) throw cursor.unexpected(`one of ${keywords.join(', ')}`);
     const token = cursor.next();
-    if (keyword === 'POSTCONDITION') throw new TlaError(token, 'POSTCONDITION is not supported; remove it');
     if (keyword === 'CONSTANT') while (hasMore()) overrides.push(parseOverride(cursor, atoms));
     else if (keyword === 'CHECK_DEADLOCK') {
       checksDeadlock = cursor.accept('TRUE');

@@ -2,7 +2,9 @@
  * Evaluation errors and failed assertions as violations. That gives them what violations have: a shortest trace, in
  * any thread, and shrinking in random walks.
  */
-import { type Check, violated } from '../../spec/check.js';
+
+import { type Check, type Violation, violated } from '../../spec/check.js';
+import type { E } from '../../spec/prelude.js';
 import { EvaluationError } from '../compiler/compiler.js';
 import type { State } from '../compiler/emitter.js';
 import { excerptOf, placeOf } from '../syntax/source.js';
@@ -12,6 +14,9 @@ export const violationOf = ({ isAssertion, sentence, span }: EvaluationError): C
   const evidence = span === undefined ? {} : { at: placeOf(span), excerpt: excerptOf(span).join('\n') };
   return isAssertion ? violated('ASSERTION', sentence, evidence) : violated('EVALUATION_ERROR', sentence, evidence);
 };
+
+/** Like `violationOf`, outside the model checker. */
+export const violationFrom = (error: EvaluationError): Violation => (violationOf(error) as E.Left<Violation>).left;
 
 /** Rethrows anything but an `EvaluationError`. */
 export const asEvaluationError = (error: unknown): EvaluationError => {

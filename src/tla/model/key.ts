@@ -14,7 +14,7 @@ import { constantAs } from './temporal.js';
 const words = new Int32Array(2);
 
 /** The fingerprint of a list of values. It is valid until the next call. */
-const fingerprintOf = (values: readonly Value[]): Int32Array => {
+export const fingerprintOf = (values: readonly Value[]): Int32Array => {
   let a = 0;
   let b = 0;
   for (let i = 0; i < values.length; i++) {
@@ -29,6 +29,15 @@ const fingerprintOf = (values: readonly Value[]): Int32Array => {
 /** Its result is valid until the next call. */
 type Key = (state: State) => Int32Array;
 
+const keyBeyondBounds: Key = (state) => fingerprintOf([...state, false]);
+
+const symmetricKey =
+  (hashes: PermutedHashes): Key =>
+  (state) => {
+    hashes.fingerprint(state, words);
+    return words;
+  };
+
 /**
  * The keys of states within the constraints and outside them. As in TLC, the VIEW applies only within them, so the
  * invariants are checked on every state outside. Throws a `TlaError`.
@@ -41,13 +50,12 @@ export const keysOf = (spec: Spec, failures: Failures): { readonly key: Key; rea
   const group =
     symmetry === undefined ? [] : constantAs(spec, termNamed(spec, symmetry, levels.constant), symmetryGroup);
   if (viewName === undefined) {
-    if (group.length <= 1) return { key: fingerprintOf, keyBeyondBounds: fingerprintOf };
-    const hashes = new PermutedHashes(group);
-    const key: Key = (state) => {
-      hashes.fingerprint(state, words);
-      return words;
-    };
-    return { key, keyBeyondBounds: key };
+    const key = group.length <= 1 ? fingerprintOf : symmetricKey(new PermutedHashes(group));
+    const { levelSlot } = spec.compiler.shared;
+    // The level tells no states apart, but a constraint may depend on it.
+    return levelSlot === undefined
+      ? { key, keyBeyondBounds: key }
+      : { key: (state) => key(state.with(levelSlot, 0)), keyBeyondBounds };
   }
   const view = spec.compiler.value(termNamed(spec, viewName, levels.state), [], true);
   const orbits = group.length <= 1 ? undefined : new Orbits(group);
@@ -60,5 +68,5 @@ export const keysOf = (spec: Spec, failures: Failures): { readonly key: Key; rea
       return fingerprintOf([...state, marks.failed]);
     }
   };
-  return { key, keyBeyondBounds: (state) => fingerprintOf([...state, false]) };
+  return { key, keyBeyondBounds };
 };

@@ -7,18 +7,20 @@ import { TlaError } from '../syntax/source.js';
 import { settled } from '../values/hash.js';
 import { type Packed, pack, unpack } from '../values/plain.js';
 import { show } from '../values/show.js';
-import type { Value } from '../values/value.js';
 import type { Behavior } from './behavior.js';
 import { Failures } from './failures.js';
 import { keysOf } from './key.js';
+import { Monitor } from './monitor.js';
 import { Properties } from './properties.js';
 import { type Spec, termNamed } from './spec.js';
 import { StateCodec } from './state-codec.js';
 import { Steps } from './steps.js';
+import { variablesIn } from './traces.js';
 
 export interface CompiledModel {
   readonly model: SuccessorModel<State, number>;
   readonly steps: Steps;
+  readonly monitor: Monitor | undefined;
   /** The error that a temporal formula threw, if the model checker reports a fault. */
   readonly temporalError: () => unknown;
 }
@@ -36,6 +38,23 @@ const boundsOf = (spec: Spec, failures: Failures): ((state: State) => boolean) =
       return false;
     }
   };
+};
+
+interface Transitions extends Pick<Steps, 'successors' | 'hasStep'> {
+  readonly monitor: Monitor | undefined;
+  readonly within: (state: State) => boolean;
+}
+
+const monitored = (spec: Spec, steps: Steps, within: Transitions['within']): Transitions => {
+  if (!spec.isSequential) return { monitor: undefined, successors: steps.successors, hasStep: steps.hasStep, within };
+  const monitor = new Monitor(spec);
+  const successors = monitor.steps(steps.successors);
+  const hasStep = (state: State): boolean => {
+    let count = 0;
+    successors(state, () => count++);
+    return count > 0;
+  };
+  return { monitor, successors, hasStep, within: monitor.bounds(within) };
 };
 
 /** Compiles the spec and computes its initial states. Throws a `TlaError`. `filter` selects properties by name. */
@@ -61,13 +80,15 @@ export const compileModel = (spec: Spec, behavior: Behavior, filter = ''): Compi
       symmetry.span,
       `SYMMETRY can hide violations of the liveness property ${temporal.properties[0]?.name}; remove one of the two`,
     );
+  const { monitor, successors, hasStep, within } = monitored(spec, steps, boundsOf(spec, failures));
   const model: SuccessorModel<State, number> = {
     name: spec.name,
     init: () => initial,
-    successors: steps.successors,
-    properties: config.checksDeadlock ? [...safety, noDeadlock(steps.hasStep)] : safety,
+    successors,
+    ...(monitor && { monitor }),
+    properties: config.checksDeadlock ? [...safety, noDeadlock(hasStep)] : safety,
     temporal,
-    within: boundsOf(spec, failures),
+    within,
     checksBeyondBounds: true,
     ...keysOf(spec, failures),
     codec: new StateCodec(),
@@ -78,7 +99,7 @@ export const compileModel = (spec: Spec, behavior: Behavior, filter = ''): Compi
     },
     actionName: (action) => steps.definitionOf(action).name,
     showAction: (action) => steps.definitionOf(action).name,
-    show: (state) => Object.fromEntries(modules.variables.map(({ name, slot }) => [name, show(state[slot] as Value)])),
+    show: (state) => Object.fromEntries(Array.from(variablesIn(spec, state), ([name, value]) => [name, show(value)])),
   };
   init([], (state) => {
     initial.push(state);
@@ -86,5 +107,5 @@ export const compileModel = (spec: Spec, behavior: Behavior, filter = ''): Compi
   });
   if (initial.length === 0)
     throw new TlaError(behavior.init.span, 'no state satisfies the initial predicate, so there is nothing to check');
-  return { model, steps, temporalError: () => temporalError };
+  return { model, steps, monitor, temporalError: () => temporalError };
 };

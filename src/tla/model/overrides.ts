@@ -1,10 +1,13 @@
 /** Gives constants their values, and replaces definitions, as the configuration says. */
+
+import { higherOrder } from '../library/native.js';
 import type { LinkedModules } from '../modules/link.js';
 import { counted } from '../modules/references.js';
 import type { Scope } from '../modules/scope.js';
 import {
   callOf,
   localTerm,
+  newOperator,
   type Operator,
   ownParameters,
   type Term,
@@ -13,6 +16,9 @@ import {
 } from '../modules/terms.js';
 import { placeOf, TlaError } from '../syntax/source.js';
 import type { Name } from '../syntax/tree.js';
+import { isSame } from '../values/compare.js';
+import { brief } from '../values/show.js';
+import { type Value, ValueError } from '../values/value.js';
 import type { Override } from './config.js';
 
 /** PlusCal's translations declare this constant for variables without an initial value. */
@@ -49,6 +55,35 @@ const targetsOf = (modules: LinkedModules, { name, module, replacement }: Overri
   return [...new Set(copies)].filter((copy): copy is Operator => copy?.origin === named.origin);
 };
 
+/** The body of an operator whose values the configuration lists, as in `F(1) = 2`. */
+const tableFor = (target: Operator, { text, span }: Name, overrides: readonly Override[]): Term => {
+  const own = ownParameters(target);
+  const rows = overrides.flatMap(({ name, args, replacement }) => {
+    if (name.text !== text || args === undefined || !('value' in replacement)) return [];
+    if (args.length !== own.length)
+      throw new TlaError(name.span, `${text} is given ${counted(args.length)}; expected ${own.length}`);
+    return [{ args, value: replacement.value }];
+  });
+  const lookUp = (...given: Value[]): Value => {
+    const row = rows.findLast(({ args }) => args.every((arg, i) => isSame(arg, given[i] as Value)));
+    if (row === undefined)
+      throw new ValueError(`the configuration has no value for ${text}(${given.map(brief).join(', ')}); add one`);
+    return row.value;
+  };
+  const table = newOperator(text, span, {
+    parameters: own,
+    native: higherOrder(
+      own.map(() => 0),
+      lookUp,
+    ),
+  });
+  return callOf(
+    table,
+    own.map((local) => localTerm(local, span)),
+    span,
+  );
+};
+
 const bodyFor = (modules: LinkedModules, target: Operator, { name, replacement }: Override): Term => {
   if ('value' in replacement) return valueTerm(replacement.value, name.span);
   const { definition } = replacement;
@@ -80,7 +115,8 @@ export const applyOverrides = (modules: LinkedModules, overrides: readonly Overr
       warnings.push(`${placeOf(name.span)}: ${sentence}`);
     }
     for (const target of targets) {
-      target.body = bodyFor(modules, target, override);
+      target.body =
+        override.args === undefined ? bodyFor(modules, target, override) : tableFor(target, name, overrides);
       target.native = undefined;
     }
   }

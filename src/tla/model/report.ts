@@ -9,15 +9,31 @@ const headlines: Readonly<Record<string, (rule: string) => string>> = {
   STEP_INVARIANT: (rule) => `the last step violates the property ${rule}`,
   INITIAL_PREDICATE: (rule) => `an initial state violates the property ${rule}`,
   TEMPORAL_PROPERTY: (rule) => `the temporal property ${rule} is violated`,
+  POSTCONDITION: (rule) => `the postcondition ${rule} is false`,
   DEADLOCK: () => 'deadlock: no step is possible in the last state',
   ASSERTION: (rule) => `an assertion failed: ${rule}`,
 };
 
+const indented = (text: unknown): string[] =>
+  typeof text === 'string' ? text.split('\n').map((line) => `  ${line}`) : [];
+
+const unmatchedLines = ({ unmatchedAt, unmatched }: SpecViolation['evidence']): string[] =>
+  unmatchedAt === undefined
+    ? []
+    : [`${String(unmatchedAt)}: no step matches this line of the log`, ...indented(unmatched)];
+
 /** What is wrong, with the place and the marked line if they are known. */
-export const headlineOf = ({ code, rule, evidence: { at, excerpt } }: SpecViolation): string[] => {
+export const headlineOf = ({ code, rule, evidence }: SpecViolation): string[] => {
+  const { at, excerpt, conjunctAt, conjunct, bindings, stuckState } = evidence;
   const sentence = headlines[code]?.(rule) ?? rule;
-  if (typeof excerpt !== 'string') return [at === undefined ? sentence : `${sentence} (${String(at)})`];
-  return [`${String(at)}: ${sentence}`, ...excerpt.split('\n').map((line) => `  ${line}`)];
+  if (typeof excerpt === 'string') return [`${String(at)}: ${sentence}`, ...indented(excerpt)];
+  const values = bindings === undefined ? '' : ` for ${String(bindings)}`;
+  return [
+    at === undefined ? sentence : `${sentence} (${String(at)})`,
+    ...(conjunctAt === undefined ? [] : [`${String(conjunctAt)}: this part is false${values}`, ...indented(conjunct)]),
+    ...unmatchedLines(evidence),
+    ...(stuckState === undefined ? [] : ['The state before that line:', ...indented(stuckState)]),
+  ];
 };
 
 const stateLines = (state: TraceState, before: TraceState | undefined, isWhole: boolean): string[] =>
@@ -29,7 +45,7 @@ const stateLines = (state: TraceState, before: TraceState | undefined, isWhole: 
   });
 
 /** The first and last states are printed whole. For the others, only the variables that changed are printed. */
-export const traceLines = ({ trace, loopFrom, failedAction }: SpecViolation): string[] => {
+export const traceLines = ({ trace, loopFrom, failedAction, evidence }: SpecViolation): string[] => {
   const isCycle = loopFrom !== undefined && loopFrom < trace.length - 1;
   const states = isCycle ? trace.slice(0, -1) : trace;
   const title = ({ action }: TraceState): string =>
@@ -41,7 +57,8 @@ export const traceLines = ({ trace, loopFrom, failedAction }: SpecViolation): st
   if (isCycle) lines.push(`Back to state ${loopFrom + 1}: ${title(trace.at(-1) as TraceState)}`);
   else if (loopFrom !== undefined) lines.push(`State ${trace.length} stutters forever`);
   if (failedAction !== undefined) lines.push(`The next step fails: ${failedAction.name} at ${failedAction.at}`);
-  return lines;
+  // The trace of a log is long, so its cause is repeated below it.
+  return trace.length === 0 ? lines : [...lines, ...unmatchedLines(evidence)];
 };
 
 /** The text of an ITF file, with one ITF variable for each variable of the spec. */

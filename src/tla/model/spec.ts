@@ -1,19 +1,24 @@
 /** Loads a spec with its configuration: parsed, linked and checked, and ready to be compiled. */
+
 import { existsSync } from 'node:fs';
+import { dirname } from 'node:path';
 import { Compiler } from '../compiler/compiler.js';
+import type { Dependency } from '../library/native.js';
+import { dependenciesOf } from '../modules/dependencies.js';
 import { Analysis, levelNames } from '../modules/facts.js';
 import { ModuleFiles, readSource } from '../modules/files.js';
 import { LinkedModules } from '../modules/link.js';
 import { counted } from '../modules/references.js';
 import { callOf, type Term } from '../modules/terms.js';
 import type { Weakenings } from '../pluscal/program/weaken.js';
-import { isStackOverflow, Source, TlaError } from '../syntax/source.js';
+import { newRuntime, type RuntimeOptions } from '../runtime/runtime.js';
+import { isStackOverflow, placeOf, Source, type Span, TlaError } from '../syntax/source.js';
 import type { Name } from '../syntax/tree.js';
 import { Atoms } from '../values/atoms.js';
 import { type Config, type Override, parseConfig } from './config.js';
 import { applyOverrides, operatorNamed } from './overrides.js';
 
-export interface SpecOptions {
+export interface SpecOptions extends RuntimeOptions {
   /** The path of the configuration file. By default it is the spec's path with the extension `.cfg`. */
   readonly config?: string | undefined;
   /** The text of the configuration, instead of a file. */
@@ -26,8 +31,9 @@ export interface SpecOptions {
   readonly translate?: boolean | undefined;
   /** Replaces mapping macros by weaker ones. */
   readonly weakenings?: Weakenings | undefined;
-  /** Receives the output of `Print` and `PrintT`, which is dropped by default. */
-  readonly print?: ((line: string) => void) | undefined;
+  /** How the spec will be checked, which `TLCGet("config")` reports: by this many threads, or by random walks. */
+  readonly workers?: number | undefined;
+  readonly walks?: { readonly count: number; readonly steps: number } | undefined;
 }
 
 export interface Spec {
@@ -37,6 +43,8 @@ export interface Spec {
   readonly modules: LinkedModules;
   readonly analysis: Analysis;
   readonly compiler: Compiler;
+  /** Whether the spec depends on the progress of its check, so that one thread must do all of it. */
+  readonly isSequential: boolean;
   /** Likely mistakes in the configuration that TLC accepts, each with its place. */
   readonly warnings: readonly string[];
   /** The modules whose stored translation is used instead of their PlusCal algorithm. */
@@ -57,11 +65,41 @@ const configSourceOf = (path: string, { config, configText }: SpecOptions): Sour
 /** Values of constants that come from a program instead of the configuration. */
 type GivenConstants = (atoms: Atoms) => readonly Override[];
 
+const dependenciesIn = (modules: LinkedModules, { sections }: Config): ReadonlyMap<Dependency, Span> =>
+  dependenciesOf([
+    ...modules.assumptions,
+    ...Object.values(sections)
+      .flat()
+      .map((name) => callOf(operatorNamed(modules, name), [], name.span)),
+  ]);
+
+/** The ways in which a check may cover less than a user of TLC expects. */
+const warningsAbout = (
+  dependencies: ReadonlyMap<Dependency, Span>,
+  atoms: Atoms,
+  { env = {}, walks }: SpecOptions,
+): string[] => {
+  const [random, environment] = [dependencies.get('random'), dependencies.get('environment')];
+  const warnings: string[] = [];
+  if (random !== undefined && walks === undefined)
+    warnings.push(
+      `${placeOf(random)}: the search follows only one outcome of each random choice; vary --seed, or use \\E to check all`,
+    );
+  if (environment === undefined) return warnings;
+  for (const name of atoms.texts)
+    if (Object.hasOwn(process.env, name) && !Object.hasOwn(env, name))
+      warnings.push(
+        `${placeOf(environment)}: the environment variable ${name} is set, but IOEnv does not have it; pass it with --env ${name}`,
+      );
+  return warnings;
+};
+
 const link = (source: Source, options: SpecOptions, given: GivenConstants): Spec => {
   const files = new ModuleFiles(source, options.libraries ?? [], options.translate, options.weakenings);
   const atoms = new Atoms();
   const config = parseConfig(configSourceOf(source.path, options), atoms);
   const modules = new LinkedModules(files, atoms);
+  for (const { error, isOfVariable } of modules.hidings) if (isOfVariable || options.isLenient !== true) throw error;
   if (options.weakenings !== undefined && !files.isWeakened)
     throw new TlaError(
       files.root.name.span,
@@ -73,14 +111,30 @@ const link = (source: Source, options: SpecOptions, given: GivenConstants): Spec
     for (const meaning of scope.names.values())
       if (meaning.kind === 'operator' && !meaning.operator.span.source.isBuiltIn) analysis.ofBody(meaning.operator);
   const { variables, substitutedVariables } = modules;
-  const runtime = { atoms, print: options.print ?? (() => undefined), draws: 0 };
-  const compiler = new Compiler(analysis, runtime, variables, variables.length + substitutedVariables.length);
+  const { walks, workers = 1 } = options;
+  const dependencies = dependenciesIn(modules, config);
+  warnings.push(...warningsAbout(dependencies, atoms, options));
+  const readsFiles = dependencies.has('files');
+  // A walk that returns to a state must draw anew, or it would repeat its loop forever.
+  const isSequential = readsFiles || dependencies.has('search') || (walks !== undefined && dependencies.has('random'));
+  const needsLevel = isSequential || dependencies.has('level');
+  const levelSlot = needsLevel && options.isLenient !== true ? modules.addHiddenVariable('TLCGet("level")') : undefined;
+  const runtime = newRuntime(atoms, options, dirname(source.path));
+  runtime.registers.config = {
+    ...(walks === undefined ? { mode: 'bfs' } : { mode: 'simulate', traces: walks.count, depth: walks.steps }),
+    worker: isSequential ? 1 : workers,
+    deadlock: config.checksDeadlock && options.deadlock !== false,
+    seed: String(runtime.seed),
+  };
+  const slotCount = variables.length + substitutedVariables.length;
+  const compiler = new Compiler(analysis, runtime, variables, { slotCount, levelSlot, readsFiles });
   return {
     name: files.root.name.text,
     config: options.deadlock === false ? { ...config, checksDeadlock: false } : config,
     modules,
     analysis,
     compiler,
+    isSequential,
     warnings,
     storedTranslations: files.storedTranslations,
   };

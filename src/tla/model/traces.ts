@@ -1,15 +1,18 @@
 /** The model checker's violations in the terms of the spec. */
+
 import type { FoundViolation, ShownStep } from '../../checks/explorer/exploration.js';
 import type { Violation } from '../../spec/check.js';
 import { EvaluationError } from '../compiler/compiler.js';
 import type { State } from '../compiler/emitter.js';
 import { levels } from '../modules/facts.js';
+import { silently } from '../runtime/runtime.js';
 import { placeOf } from '../syntax/source.js';
 import { toFunction } from '../values/expect.js';
 import { entriesOf } from '../values/functions.js';
 import { isFieldName, show } from '../values/show.js';
 import type { Atom, Value } from '../values/value.js';
 import { marks } from './failures.js';
+import { falseConjunct } from './false-conjunct.js';
 import { type Spec, termNamed } from './spec.js';
 import type { Steps } from './steps.js';
 
@@ -37,6 +40,10 @@ export interface SpecViolation extends Violation {
   /** The action from the last state that could not be evaluated, or in which an assertion failed. */
   readonly failedAction: TraceAction | undefined;
 }
+
+/** The values of the spec's own variables, by name. */
+export const variablesIn = ({ modules }: Spec, state: State): ReadonlyMap<string, Value> =>
+  new Map(modules.variables.flatMap(({ name, slot, isHidden }) => (isHidden ? [] : [[name, state[slot] as Value]])));
 
 /** The fields of the ALIAS in a step. As in TLC, the variables are shown where it is no record or has no value. */
 const aliasOf = (spec: Spec): ((state: State, next: State) => ReadonlyMap<string, Value> | undefined) => {
@@ -74,17 +81,24 @@ export const violationReader = (
     const last = whole.at(-1);
     const hasFailed = last?.value[variables.length] === marks.failed;
     const trace = (hasFailed ? whole.slice(0, -1) : whole).map(({ taken, value: state }, i, all): TraceState => {
-      const values = new Map(variables.map(({ name, slot }) => [name, state[slot] as Value]));
+      const values = variablesIn(spec, state);
       return {
         action: actionOf(all[i - 1], taken),
         variables: values,
         shown: alias(state, all[i + 1]?.value ?? state) ?? values,
       };
     });
+    const detail = silently(spec.compiler.shared.runtime, () =>
+      falseConjunct(
+        spec,
+        { code, rule, evidence },
+        whole.map(({ value }) => value),
+      ),
+    );
     return {
       code,
       rule,
-      evidence,
+      evidence: { ...evidence, ...detail },
       trace,
       loopFrom,
       failedAction: hasFailed ? actionOf(whole.at(-2), last?.taken) : undefined,

@@ -22,8 +22,9 @@ export const declare = (scope: Scope, name: Name, meaning: Meaning): void => {
   throw new TlaError(name.span, `${name.text} is already defined${where}; rename one of the two`);
 };
 
-export const localsOf = (parameters: readonly Parameter[]): Local[] =>
+export const localsOf = (parameters: readonly Parameter[], scope: Scope): Local[] =>
   parameters.map(({ name, arity }, i) => {
+    scope.linker.noteBound(name, scope);
     if (parameters.findIndex((other) => other.name.text === name.text) < i)
       throw new TlaError(name.span, `${name.text} is bound twice; rename one of the two`);
     return { name: name.text, arity };
@@ -38,7 +39,10 @@ export const resolveBounds = (
   bounds: readonly Bound[],
   scope: Scope,
 ): { readonly patterns: Pattern[]; readonly domains: Term[]; readonly inner: Scope } => {
-  const all = localsOf(bounds.flatMap(({ names }) => names.map((name) => ({ name, arity: 0 }))));
+  const all = localsOf(
+    bounds.flatMap(({ names }) => names.map((name) => ({ name, arity: 0 }))),
+    scope,
+  );
   const inner = scope.with(all);
   const patterns: Pattern[] = [];
   const domains: Term[] = [];
@@ -88,16 +92,22 @@ export class Definitions {
     return operator;
   }
 
-  add(definition: Definition): void {
+  /** `all` are the definitions of the module or LET. Only they show which parameters of a RECURSIVE one are operators. */
+  add(definition: Definition, all: readonly Definition[]): void {
     const scope = this.#scope;
     if (definition.kind === 'recursive') {
       for (const { name, arity } of definition.operators) {
-        const operator = this.create(name, placeholders(arity));
+        const later = all.find((other) => other.kind === 'operator' && other.name.text === name.text);
+        const written = later?.kind === 'operator' ? later.parameters : [];
+        const operator = this.create(
+          name,
+          placeholders(arity).map((local, i) => ({ ...local, arity: written[i]?.arity ?? 0 })),
+        );
         declare(scope, name, { kind: 'operator', operator });
         this.#declared.set(name.text, operator);
       }
     } else if (definition.kind === 'namedInstance') {
-      const parameters = localsOf(definition.parameters);
+      const parameters = localsOf(definition.parameters, scope);
       const hidden = this.#hidden;
       const names = scope.linker.instantiate(
         definition.instance,
@@ -120,7 +130,7 @@ export class Definitions {
         span: definition.name.span,
       });
     } else {
-      const own = localsOf(definition.parameters);
+      const own = localsOf(definition.parameters, scope);
       const inner = scope.with(own);
       const body = this.#resolver.expression(definition.body, inner);
       const labels = labelsIn(definition.body).map(
@@ -147,10 +157,10 @@ export class Definitions {
       return;
     }
     const { length } = ownParameters(declared);
-    if (own.length !== length || own.some(({ arity }) => arity > 0))
+    if (own.length !== length)
       throw new TlaError(
         name.span,
-        `${name.text} is declared RECURSIVE with ${counted(length)}; expected as many here, none of them an operator`,
+        `${name.text} is declared RECURSIVE with ${counted(length)}; expected as many here`,
       );
     declared.parameters = [...this.#hidden, ...own];
     declared.body = body;

@@ -1,4 +1,5 @@
 /** Turns the syntax tree of an expression into a term. */
+import { objectWords, reserve } from '../heap.js';
 import { type Span, TlaError } from '../syntax/source.js';
 import type { Expression, Field, Update } from '../syntax/tree.js';
 import { compare } from '../values/compare.js';
@@ -100,7 +101,10 @@ const resolveLet = ({ definitions, body, span }: Of<'let'>, scope: Scope): Term 
   const inner = scope.with([]);
   const operators: Operator[] = [];
   const block = new Definitions(resolver, inner, [], operators);
-  for (const definition of definitions) block.add(definition);
+  for (const definition of definitions) {
+    if (definition.kind !== 'recursive') scope.linker.noteBound(definition.name, scope);
+    block.add(definition, definitions);
+  }
   block.finish();
   return { kind: 'let', operators, args: [resolveExpression(body, inner)], span };
 };
@@ -112,6 +116,7 @@ const resolveNumber = ({ value, span }: Of<'number'>): Term => {
 
 /** Throws a `TlaError` for an unknown name or a wrong number of arguments. */
 export const resolveExpression = (expression: Expression, scope: Scope): Term => {
+  reserve(objectWords);
   const { span } = expression;
   const form = (kind: Form, parts: readonly Expression[]): Term => formOf(kind, resolveAll(parts, scope), span);
   switch (expression.kind) {

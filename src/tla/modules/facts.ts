@@ -1,5 +1,8 @@
 /** What the compiler must know about a term: its level, and how it uses locals. Computing it checks the levels. */
+
+import { objectWords, reserve } from '../heap.js';
 import { TlaError } from '../syntax/source.js';
+import { dependencyOf } from './dependencies.js';
 import { boundIn } from './substitute.js';
 import { argOf, type Local, type Operator, type Term, type TermOf, variableDeclaredBy } from './terms.js';
 
@@ -117,6 +120,7 @@ export class Analysis {
   }
 
   #record(key: Term | Operator, facts: Facts): Facts {
+    reserve(objectWords);
     this.#facts.set(key, facts);
     this.#log.push(key);
     return facts;
@@ -150,6 +154,9 @@ export class Analysis {
     const { operator, args } = call;
     if (operator.native !== undefined) {
       const facts = this.#all(args, args.length);
+      const dependency = dependencyOf(call);
+      if (dependency === 'level' || dependency === 'search')
+        return joined(facts, { ...noFacts, level: levels.state, isImpure: true });
       return operator.native.isImpure ? { ...facts, isImpure: true } : facts;
     }
     for (const arg of args) this.of(arg);
@@ -159,8 +166,9 @@ export class Analysis {
     if (isInlined) return this.of(this.inlined(call));
     let facts = binding(body, operator.parameters);
     if (args.length === 0 && operator.isNested) facts = { ...facts, needed: both(facts.needed, new Set([operator])) };
-    // A constant definition is evaluated once, even if it prints or draws a random element.
-    if (args.length === 0 && facts.level === levels.constant && facts.free.size === 0) return noFacts;
+    // A module's constant definition is evaluated once, even if it prints or draws a random element. A LET's is not.
+    const isRepeated = operator.isNested && facts.isImpure;
+    if (args.length === 0 && facts.level === levels.constant && facts.free.size === 0 && !isRepeated) return noFacts;
     for (const [i, arg] of args.entries()) {
       const parameter = operator.parameters[i] as Local;
       if (!body.free.has(parameter)) continue;

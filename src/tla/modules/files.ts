@@ -1,4 +1,3 @@
-/** Finds and reads the files of a spec. A module's name is an identifier, so it cannot point outside a directory. */
 import { existsSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { readTextFile } from '../../text/file.js';
@@ -34,6 +33,7 @@ export class ModuleFiles {
   readonly #source: Source;
   readonly #libraries: readonly string[];
   readonly #retranslates: boolean;
+  readonly #supplements = new Map<string, Module | undefined>();
   readonly #found = new Map<string, Module | BuiltInModule>();
 
   constructor(source: Source, libraries: readonly string[], retranslates = false, weakenings?: Weakenings) {
@@ -49,19 +49,45 @@ export class ModuleFiles {
   find(name: Name): Module | BuiltInModule {
     const { text } = name;
     const directories = [dirname(this.#source.path), ...this.#libraries];
-    const module =
-      this.#found.get(text) ??
-      standardModules.get(text) ??
-      this.#read(text, directories.slice(0, 1)) ??
-      this.#inSameFile(text) ??
-      optionalModules.get(text) ??
-      this.#read(text, this.#libraries);
+    const module = this.#lookUp(text);
     if (module === undefined)
       throw new TlaError(
         name.span,
         `the module ${text} is not built in, and there is no ${text}.tla in ${directories.join(' or ')}; name its directory with --library`,
       );
-    this.#found.set(text, module);
+    return module;
+  }
+
+  /** The file in a library that may define more operators than the built-in Community Module of its name. */
+  supplementOf(name: string): Module | undefined {
+    const { natives, text } = optionalModules.get(name) ?? {};
+    if ((natives ?? text) === undefined) return undefined;
+    if (!this.#supplements.has(name)) this.#supplements.set(name, this.#read(name, this.#libraries));
+    return this.#supplements.get(name);
+  }
+
+  /** The spec's own modules, in the order in which TLC reads them: extended modules come before instantiated ones. */
+  inReadingOrder(): ReadonlySet<Module> {
+    const modules = new Set<Module>();
+    const add = (module: Module | BuiltInModule | undefined): void => {
+      if (module === undefined || !('units' in module) || modules.has(module)) return;
+      modules.add(module);
+      for (const { text } of module.extends) add(this.#lookUp(text));
+    };
+    add(this.root);
+    for (const module of modules) for (const name of module.instantiated) add(this.#lookUp(name));
+    return modules;
+  }
+
+  #lookUp(name: string): Module | BuiltInModule | undefined {
+    const module =
+      this.#found.get(name) ??
+      standardModules.get(name) ??
+      this.#read(name, [dirname(this.#source.path)]) ??
+      this.#inSameFile(name) ??
+      optionalModules.get(name) ??
+      this.#read(name, this.#libraries);
+    if (module !== undefined) this.#found.set(name, module);
     return module;
   }
 

@@ -1,4 +1,6 @@
 /** Links a module with everything that it extends and instantiates. */
+import { objectWords, reserve } from '../heap.js';
+import { inputModules } from '../library/community-input.js';
 import { coreOperators } from '../library/core.js';
 import { optionalModules, standardModules } from '../library/modules.js';
 import type { BuiltInModule, Natives } from '../library/native.js';
@@ -9,15 +11,18 @@ import type { Atoms } from '../values/atoms.js';
 import { Definitions, declare, placeholders } from './definitions.js';
 import { resolveExpression, resolver } from './expressions.js';
 import type { ModuleFiles } from './files.js';
+import { type Hiding, hidingBy } from './hiding.js';
 import { resolveArgument } from './references.js';
 import { type Linker, type Meaning, type Names, Scope } from './scope.js';
 import { applied } from './substitute.js';
 import {
+  callOf,
   type InstanceId,
   type Local,
   localTerm,
   newOperator,
   type Operator,
+  ownParameters,
   type Term,
   type Variable,
 } from './terms.js';
@@ -34,6 +39,15 @@ interface Context {
 
 const isDeclaration = (meaning: Meaning): boolean =>
   meaning.kind === 'operator' && meaning.operator.declares !== undefined;
+
+/** The names of these modules grow from release to release, so a spec's own definitions take precedence. */
+const replaceable = (names: Names): Names =>
+  new Map(
+    Array.from(names, ([name, meaning]) => [
+      name,
+      meaning.kind === 'operator' ? { ...meaning, isReplaceable: true } : meaning,
+    ]),
+  );
 
 const definedBy = (unit: Unit): Name | undefined =>
   unit.kind === 'definition' && unit.definition.kind !== 'recursive' ? unit.definition.name : undefined;
@@ -52,14 +66,23 @@ export class LinkedModules implements Linker {
   /** The operators that instances export. */
   readonly instanceExports: Operator[] = [];
   readonly assumptions: Term[] = [];
+  /** Unlike assumptions, axioms are not checked. */
+  readonly axioms: Term[] = [];
+  /** The bound names that hide other names. The model checker refuses them, and a node warns. */
+  readonly hidings: Hiding[] = [];
   readonly #files: ModuleFiles;
   readonly #core: Scope;
   readonly #builtIns = new Map<BuiltInModule, Names>();
   /** The modules that are being linked, outermost first. */
   readonly #path: Module[] = [];
 
-  /** Throws a `TlaError`. */
-  constructor(files: ModuleFiles, atoms: Atoms) {
+  /**
+   * Throws a `TlaError`. TLC orders a string by the first identifier with its text, if there is one. Without
+   * `ranksIdentifiers`, only strings and field names count, as in the nodes of 0.2.0.
+   */
+  constructor(files: ModuleFiles, atoms: Atoms, ranksIdentifiers = true) {
+    if (ranksIdentifiers)
+      for (const module of files.inReadingOrder()) for (const { text } of module.identifiers) atoms.rank(text);
     this.atoms = atoms;
     this.#files = files;
     this.#core = new Scope(this, undefined, undefined);
@@ -73,6 +96,19 @@ export class LinkedModules implements Linker {
       exports: new Map(),
     });
     for (const [slot, variable] of [...this.variables, ...this.substitutedVariables].entries()) variable.slot = slot;
+  }
+
+  /** Adds a variable that no expression can name, after those of the spec, and returns its slot. */
+  addHiddenVariable(name: string): number {
+    const slot = this.variables.length;
+    this.variables.push({ name, slot, instance: undefined, isHidden: true });
+    for (const variable of this.substitutedVariables) variable.slot++;
+    return slot;
+  }
+
+  noteBound(name: Name, scope: Scope): void {
+    const hiding = hidingBy(name, scope, this.#path.at(-1));
+    if (hiding !== undefined) this.hidings.push(hiding);
   }
 
   builtIn(module: string, name: string): Meaning | undefined {
@@ -134,7 +170,10 @@ export class LinkedModules implements Linker {
       ? (standardModules.get(name.text) ?? optionalModules.get(name.text))
       : undefined;
     const module = submodule?.module ?? builtIn ?? this.#files.find(name);
-    if (!('units' in module)) return this.#linkBuiltIn(name.text, module);
+    if (!('units' in module))
+      return builtIn === undefined
+        ? this.#supplemented(name.text, module, context)
+        : this.#linkBuiltIn(name.text, module);
     if (this.#path.includes(module)) {
       const cycle = [...this.#path.slice(this.#path.indexOf(module)), module].map((other) => other.name.text);
       throw new TlaError(name.span, `the modules depend on each other in a cycle: ${cycle.join(', ')}`);
@@ -143,7 +182,46 @@ export class LinkedModules implements Linker {
       context.exports.get(module) ??
       this.#link(module, new Scope(this, context.instance, submodule?.scope ?? this.#core), context);
     context.exports.set(module, names);
+    // A copy of Json.tla beside the spec holds only placeholders for the operators that read.
+    const { natives = {} } = Object.hasOwn(inputModules, name.text) ? (inputModules[name.text] as BuiltInModule) : {};
+    this.#override(
+      name.text,
+      names,
+      Object.keys(natives).filter((key) => key === 'atoi' || natives[key]?.dependsOn !== undefined),
+    );
     return names;
+  }
+
+  /** Makes some operators of a file stand for the built-in ones, as TLC does with those that it implements in Java. */
+  #override(module: string, names: Names, overridden: Iterable<string>): void {
+    const shapeOf = (operator: Operator): string =>
+      ownParameters(operator)
+        .map(({ arity }) => arity)
+        .join();
+    for (const name of overridden) {
+      const [written, builtIn] = [names.get(name), this.builtIn(module, name)];
+      if (written?.kind !== 'operator' || builtIn?.kind !== 'operator') continue;
+      const { operator } = written;
+      const { span } = builtIn.operator;
+      if (!operator.span.source.isBuiltIn && shapeOf(operator) === shapeOf(builtIn.operator))
+        operator.body = callOf(
+          builtIn.operator,
+          ownParameters(operator).map((local) => localTerm(local, span)),
+          span,
+        );
+    }
+  }
+
+  /** A built-in module, together with the further operators of a library file that has its name. */
+  #supplemented(name: string, builtIn: BuiltInModule, context: Context): Names {
+    const own = this.#linkBuiltIn(name, builtIn);
+    const file = this.#files.supplementOf(name);
+    if (file === undefined || this.#path.includes(file)) return own;
+    const written =
+      context.exports.get(file) ?? this.#link(file, new Scope(this, context.instance, this.#core), context);
+    context.exports.set(file, written);
+    this.#override(name, written, builtIn.overrides ?? own.keys());
+    return replaceable(new Map(builtIn.overrides === undefined ? [...written, ...own] : [...own, ...written]));
   }
 
   #addNatives(scope: Scope, natives: Natives, span: Span): void {
@@ -167,14 +245,8 @@ export class LinkedModules implements Linker {
     const scope = new Scope(this, undefined, this.#core);
     this.#addNatives(scope, builtIn.natives ?? {}, module.name.span);
     const context = { instance: undefined, hidden: [], nested: undefined, substitute: undefined, exports: new Map() };
-    const names = new Map(this.#link(module, scope, context));
-    for (const [key, meaning] of names)
-      if (
-        meaning.kind === 'operator' &&
-        meaning.operator.span.source === module.name.span.source &&
-        optionalModules.has(name)
-      )
-        names.set(key, { ...meaning, isReplaceable: true });
+    const linked = this.#link(module, scope, context);
+    const names = optionalModules.has(name) || name === 'TLCExt' ? replaceable(linked) : linked;
     this.#builtIns.set(builtIn, names);
     return names;
   }
@@ -193,13 +265,16 @@ export class LinkedModules implements Linker {
     };
     for (const name of module.extends) include(name, this.#exportsOf(name, scope, context), false);
     const definitions = new Definitions(resolver, scope, context.hidden, context.nested);
+    const all = module.units.flatMap((unit) => (unit.kind === 'definition' ? [unit.definition] : []));
     for (const unit of module.units) {
+      reserve(objectWords);
       if (unit.kind === 'instance')
         include(
           unit.instance.module,
           this.instantiate(unit.instance, scope, context.hidden, context.nested),
           unit.isLocal,
         );
+      else if (unit.kind === 'definition') definitions.add(unit.definition, all);
       else this.#addUnit(unit, scope, definitions, context);
       const name = definedBy(unit);
       if (name !== undefined && unit.kind === 'definition') local[unit.isLocal ? 'add' : 'delete'](name.text);
@@ -209,14 +284,18 @@ export class LinkedModules implements Linker {
     return new Map([...scope.names].filter(([name]) => !local.has(name)));
   }
 
-  #addUnit(unit: Exclude<Unit, { kind: 'instance' }>, scope: Scope, definitions: Definitions, context: Context): void {
+  #addUnit(
+    unit: Exclude<Unit, { kind: 'instance' | 'definition' }>,
+    scope: Scope,
+    definitions: Definitions,
+    context: Context,
+  ): void {
     const addDeclaration = (declared: Parameter, declares: Operator['declares']): void => {
       const own = placeholders(declared.arity);
       const operator = definitions.create(declared.name, own, { declares, body: context.substitute?.(declared, own) });
       declare(scope, declared.name, { kind: 'operator', operator });
     };
-    if (unit.kind === 'definition') definitions.add(unit.definition);
-    else if (unit.kind === 'module') scope.submodules.set(unit.module.name.text, unit.module);
+    if (unit.kind === 'module') scope.submodules.set(unit.module.name.text, unit.module);
     else if (unit.kind === 'constants') for (const constant of unit.constants) addDeclaration(constant, 'constant');
     else if (unit.kind === 'variables') {
       for (const name of unit.names) {
@@ -227,7 +306,7 @@ export class LinkedModules implements Linker {
     } else {
       const { name, body } = unit;
       if (unit.kind === 'assume' && context.instance === undefined)
-        this.assumptions.push(resolveExpression(body, scope));
+        (unit.isAxiom ? this.axioms : this.assumptions).push(resolveExpression(body, scope));
       if (name === undefined) return;
       const resolve = (): Operator => definitions.create(name, [], { body: resolveExpression(body, scope) });
       declare(scope, name, { kind: 'theorem', origin: name, resolve });

@@ -127,6 +127,7 @@ export const resolveArgument = (resolver: Resolver, expression: Expression, arit
   const { span } = expression;
   const expected = `expected an operator that takes ${counted(arity)}`;
   if (expression.kind === 'lambda') {
+    for (const { name } of expression.parameters) scope.linker.noteBound(name, scope);
     const locals = expression.parameters.map(({ name }) => ({ name: name.text, arity: 0 }));
     if (locals.length !== arity) throw new TlaError(span, `this LAMBDA takes ${counted(locals.length)}; ${expected}`);
     return lambdaOf(locals, resolver.expression(expression.body, scope.with(locals)), span);

@@ -1,5 +1,5 @@
 /** What names mean at one place in a module. */
-import type { Expression, Instance, Module } from '../syntax/tree.js';
+import type { Expression, Instance, Module, Name } from '../syntax/tree.js';
 import type { Atoms } from '../values/atoms.js';
 import type { InstanceId, Local, Operator, Term } from './terms.js';
 
@@ -25,6 +25,8 @@ export interface Linker {
   readonly atoms: Atoms;
   /** The labeled subexpressions of each term that is the body of a definition. */
   readonly labels: Map<Term, ReadonlyMap<string, Term>>;
+  /** Notes that `name` is about to be bound within `scope`, where it may hide another name. */
+  noteBound(name: Name, scope: Scope): void;
   /** The operator `name` of a built-in module. */
   builtIn(module: string, name: string): Meaning | undefined;
   /** Copies the instantiated module. `hidden` become the first parameters of each operator, and `created` gets them. */

@@ -1,4 +1,5 @@
 /** Replaces locals by terms. Every binder in the result is a fresh copy, so no name is captured. */
+import { objectWords, reserve } from '../heap.js';
 import { argOf, callOf, type Local, localTerm, newOperator, type Operator, type Term } from './terms.js';
 
 interface Replacements {
@@ -39,6 +40,7 @@ const replaceInLet = (term: Term, operators: readonly Operator[], outer: Replace
 };
 
 const replace = (term: Term, replacements: Replacements): Term => {
+  reserve(objectWords);
   if (term.kind === 'let') return replaceInLet(term, term.operators, replacements);
   if (term.kind === 'binder') {
     const patterns = term.patterns.map(({ locals, isTuple }) => ({

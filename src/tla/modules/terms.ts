@@ -25,6 +25,8 @@ export interface Variable {
   readonly name: string;
   /** Its index in a state. The variables of instances come after those of the spec, and only ENABLED assigns them. */
   slot: number;
+  /** Whether the model checker added it, so that traces leave it out. */
+  readonly isHidden?: boolean;
   readonly instance: InstanceId;
 }
 

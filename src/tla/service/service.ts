@@ -121,7 +121,7 @@ export const tlaService = <V extends object, M>(
   options: TlaServiceOptions<V>,
 ): Service<V, TlaStep<V>, M> => {
   const { constants = {}, configText = 'SPECIFICATION Spec', libraries, init, justifies, asked } = options;
-  const spec = loadSpec(path, { configText, libraries }, (atoms) =>
+  const spec = loadSpec(path, { configText, libraries, isLenient: true }, (atoms) =>
     Object.entries(constants).map(([text, value]) => ({
       name: nameOf(text),
       module: undefined,

@@ -1,4 +1,5 @@
 /** A position in a list of tokens, with the column limit that ends the items of a bulleted list. */
+import { objectWords, reserve } from '../heap.js';
 import type { Token } from './lexer.js';
 import { type Span, spanning, TlaError } from './source.js';
 import type { Name } from './tree.js';
@@ -26,6 +27,7 @@ export class Cursor {
   }
 
   next(): Token {
+    reserve(objectWords);
     const token = this.lookAhead();
     if (token.kind !== 'end') this.position++;
     return token;
@@ -53,6 +55,11 @@ export class Cursor {
     if (this.peek().kind !== 'name') throw this.unexpected(expected);
     const token = this.next();
     return { text: token.text, span: token };
+  }
+
+  /** The tokens from `position` up to the next one. */
+  tokensFrom(position: number): readonly Token[] {
+    return this.#tokens.slice(position, this.position);
   }
 
   /** One or more items, separated by commas. */
@@ -83,6 +90,8 @@ export class Cursor {
     const token = this.lookAhead();
     if (token.kind === 'error') return new TlaError(token, token.text);
     if (token.kind === 'end') return new TlaError(token, `found the end of the text; expected ${expected}`);
+    if (token.source.text.startsWith('!=', token.start))
+      return new TlaError(token, 'found "!=", which TLA+ does not have; write # or /= for "not equal"');
     const text = token.source.text.slice(token.start, Math.min(token.end, token.start + 40));
     const found = token.kind === 'string' ? `the string ${text}` : `"${text}"`;
     const where = token.column > this.#columnLimit ? '' : `, to the right of the bullet in column ${this.#columnLimit}`;

@@ -149,6 +149,14 @@ export class ExpressionParser implements Grammar {
       );
     if (first.kind === 'number') return { kind: 'number', value: Number(first.text), span: cursor.next() };
     if (first.kind === 'string') return { kind: 'string', value: first.text, span: cursor.next() };
+    // An infix operator may also be applied as in `<(a, b)`.
+    if (
+      first.kind === 'symbol' &&
+      infixOperators.has(first.text) &&
+      first.source.text.charAt(first.end) === '(' &&
+      cursor.is('(', 1)
+    )
+      return this.#node(cursor.next(), { kind: 'apply', name: first.text, args: this.#arguments() });
     if (cursor.is('@')) return { kind: 'apply', name: '@', args: [], span: cursor.next() };
     if (cursor.accept('(')) {
       return cursor.rightOf(0, () => {
@@ -175,9 +183,14 @@ export class ExpressionParser implements Grammar {
       // The selector `!(a)` has arguments and no name.
       const token = cursor.is('(') ? { ...cursor.peek(), text: '' } : cursor.next();
       parts.push({ name: { text: token.text, span: token }, args: hasArguments() ? this.#arguments() : [] });
-    } while (cursor.accept('!'));
+    } while (!this.#isAtNotEqual() && cursor.accept('!'));
     const [{ name, args }] = parts as [Selector];
     return parts.length === 1 ? { kind: 'apply', name: name.text, args } : { kind: 'qualified', parts };
+  }
+
+  /** `x != 3` must not be read as the selector `=` of an instance `x`. */
+  #isAtNotEqual(): boolean {
+    return this.cursor.is('!') && this.cursor.is('=', 1);
   }
 
   #arguments(): Expression[] {

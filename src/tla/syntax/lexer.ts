@@ -1,4 +1,5 @@
 /** Splits TLA+ text into tokens. Configuration files and PlusCal algorithms use the same tokens. */
+import { objectWords, reserve } from '../heap.js';
 import { keywords, spellings } from './operators.js';
 import { columnAfter, positionOf, type Source, type Span } from './source.js';
 
@@ -109,6 +110,7 @@ export const tokenize = (span: Span, options: LexerOptions = {}): Lexed => {
       advanceTo(at + 1);
       continue;
     }
+    reserve(objectWords);
     const end = commentEnd(text, at);
     if (end > at) {
       comments.push({ source, start: at, end });

@@ -35,8 +35,9 @@ const parseUnit = (grammar: Grammar, comments: readonly Span[]): UnitBody | unde
     return { kind: 'constants', constants: cursor.list(() => parseParameter(cursor)) };
   if (acceptAny(cursor, ['VARIABLE', 'VARIABLES']))
     return { kind: 'variables', names: cursor.list(() => cursor.name()) };
+  const isAxiom = cursor.is('AXIOM');
   if (acceptAny(cursor, ['ASSUME', 'ASSUMPTION', 'AXIOM']))
-    return { kind: 'assume', name: parseFactName(cursor), body: grammar.expression() };
+    return { kind: 'assume', isAxiom, name: parseFactName(cursor), body: grammar.expression() };
   if (acceptAny(cursor, ['THEOREM', 'LEMMA', 'PROPOSITION', 'COROLLARY'])) return parseTheorem(grammar);
   if (acceptAny(cursor, ['USE', 'HIDE'])) {
     skipFacts(cursor);
@@ -51,6 +52,7 @@ const parseUnit = (grammar: Grammar, comments: readonly Span[]): UnitBody | unde
 
 const parseModuleAt = (grammar: Grammar, comments: readonly Span[]): Module => {
   const { cursor } = grammar;
+  const { position } = cursor;
   const { start } = cursor.expect('----');
   cursor.expect('MODULE');
   const name = cursor.name('the name of the module');
@@ -63,7 +65,18 @@ const parseModuleAt = (grammar: Grammar, comments: readonly Span[]): Module => {
     if (unit !== undefined) units.push({ ...unit, span: cursor.spanFrom(first) });
   }
   const { end } = cursor.next();
-  return { name, extends: extended, units, comments: comments.filter((span) => span.start > start && span.end < end) };
+  const tokens = cursor.tokensFrom(position);
+  const namesAfter = (keyword: string): string[] =>
+    tokens.filter((token, i) => token.kind === 'name' && tokens[i - 1]?.text === keyword).map(({ text }) => text);
+  const nested = namesAfter('MODULE');
+  return {
+    name,
+    extends: extended,
+    units,
+    identifiers: tokens.filter(({ kind }) => kind === 'name'),
+    instantiated: namesAfter('INSTANCE').filter((text) => !nested.includes(text)),
+    comments: comments.filter((span) => span.start > start && span.end < end),
+  };
 };
 
 const headerAfter = (source: Source, from: number): number => {

@@ -110,13 +110,24 @@ export type UnitBody =
   | { readonly kind: 'variables'; readonly names: readonly Name[] }
   | { readonly kind: 'definition'; readonly definition: Definition; readonly isLocal: boolean }
   | { readonly kind: 'instance'; readonly instance: Instance; readonly isLocal: boolean }
-  | { readonly kind: 'assume' | 'theorem'; readonly name: Name | undefined; readonly body: Expression }
+  | {
+      readonly kind: 'assume' | 'theorem';
+      readonly isAxiom?: boolean;
+      readonly name: Name | undefined;
+      readonly body: Expression;
+    }
   | { readonly kind: 'module'; readonly module: Module };
 
 /** A top-level part of a module. Proofs, and theorems of the form ASSUME ... PROVE, leave no unit. */
 export type Unit = UnitBody & { readonly span: Span };
 
 export interface Module {
+  /** Every occurrence of an identifier, in order. */
+  readonly identifiers: readonly { readonly text: string; readonly start: number }[];
+  /** The other modules that an INSTANCE names. */
+  readonly instantiated: readonly string[];
+  /** If an algorithm was translated: its text, and the variables that a bound name in it must not hide. */
+  readonly algorithm?: { readonly span: Span; readonly variables: readonly string[] };
   readonly name: Name;
   readonly extends: readonly Name[];
   readonly units: readonly Unit[];

@@ -1,6 +1,6 @@
 /** The strings and model values of one spec. */
 import { mixA, mixB } from './hash.js';
-import { Atom, type StringTable } from './value.js';
+import { Atom, reserveValue, type StringTable } from './value.js';
 
 /** The rank of every string that does not appear in the spec. */
 const computedRank = 2 ** 30;
@@ -32,7 +32,17 @@ export class Atoms implements StringTable {
 
   modelValue(name: string): Atom {
     this.rank(name);
+    return this.computedModelValue(name);
+  }
+
+  /** A model value that gets no place in the order, because threads may compute such values at different times. */
+  computedModelValue(name: string): Atom {
     return this.#modelValues.get(name) ?? this.#add(this.#modelValues, name, true);
+  }
+
+  /** The strings that have been used so far, in their order. */
+  get texts(): string[] {
+    return [...this.#ranks.keys()].filter((text) => this.#strings.has(text) || this.#modelValues.has(text));
   }
 
   existingModelValue(name: string): Atom | undefined {
@@ -40,6 +50,7 @@ export class Atoms implements StringTable {
   }
 
   #add(table: Map<string, Atom>, text: string, isModelValue: boolean): Atom {
+    reserveValue(text.length >>> 2);
     let a = isModelValue ? 0x1b873593 : 0x0e6546b6;
     let b = isModelValue ? 0x165667b1 : 0x61c88647;
     for (let i = 0; i < text.length; i++) {

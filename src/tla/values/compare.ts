@@ -1,8 +1,8 @@
 /** Equality, and the total order that keeps sets sorted and decides CHOOSE. Within one kind it is TLC's order. */
 import { asFunction } from './expect.js';
-import { keyAt } from './hash.js';
+import { hashA, hashB, keyAt } from './hash.js';
 import { brief } from './show.js';
-import { Atom, FunctionValue, itemsOf, SetValue, type Value, ValueError } from './value.js';
+import { Atom, evaluation, FunctionValue, itemsOf, SetValue, type Value, ValueError } from './value.js';
 
 const kinds = { modelValue: 0, boolean: 1, number: 2, string: 3, set: 4, function: 5 } as const;
 
@@ -11,6 +11,18 @@ const kindOf = (value: Value): number => {
   if (typeof value === 'boolean') return kinds.boolean;
   if (value instanceof Atom) return value.isModelValue ? kinds.modelValue : kinds.string;
   return value instanceof SetValue ? kinds.set : kinds.function;
+};
+
+const incomparable = (a: Value, b: Value): never => {
+  throw new ValueError(`${brief(a)} cannot be compared with ${brief(b)}, which is another kind of value`);
+};
+
+/** `value \in set`, if the set's elements are of another kind. As in TLC, that is an error except for a model value. */
+export const foreignMember = (value: Value, set: string): false => {
+  if (!evaluation.isStrict || kindOf(value) === kinds.modelValue) return false;
+  throw new ValueError(
+    `${brief(value)} cannot be compared with the elements of ${set}, which are another kind of value`,
+  );
 };
 
 const compareLists = (a: readonly Value[], b: readonly Value[]): number => {
@@ -42,23 +54,26 @@ export const compare = (a: Value, b: Value): number => {
   if (a instanceof Atom && b instanceof Atom && a.isModelValue === b.isModelValue)
     return a.rank - b.rank || (a.text < b.text ? -1 : 1);
   if (a instanceof SetValue && b instanceof SetValue) return compareLists(itemsOf(a), itemsOf(b));
-  const order = kindOf(a) - kindOf(b);
-  if (order !== 0) return order;
+  const [kindA, kindB] = [kindOf(a), kindOf(b)];
+  if (kindA !== kindB)
+    return evaluation.isStrict && kindA !== kinds.modelValue && kindB !== kinds.modelValue
+      ? incomparable(a, b)
+      : kindA - kindB;
   return typeof a === 'boolean' ? (a ? 1 : -1) : compareFunctions(asFunction(a), asFunction(b));
 };
+
+/** Whether the sizes tell a lazy set from a listed one, so that it need not be enumerated. */
+const differInSize = (a: SetValue, b: SetValue): boolean =>
+  (a.rule?.isSizeExact === true && b.items !== undefined && a.rule.sizeMax !== b.items.length) ||
+  (b.rule?.isSizeExact === true && a.items !== undefined && b.rule.sizeMax !== a.items.length);
 
 /** Whether the values are equal. Values of different kinds are not. */
 export const isSame = (a: Value, b: Value): boolean => {
   if (a === b) return true;
   if (typeof a !== 'object' || typeof b !== 'object' || a instanceof Atom || b instanceof Atom) return false;
-  if (a instanceof FunctionValue && b instanceof FunctionValue) {
-    if (a.isHashed && b.isHashed && a.hashA !== b.hashA) return false;
-  } else if (a instanceof SetValue && b instanceof SetValue) {
-    if (a.isHashed && b.isHashed && a.hashA !== b.hashA) return false;
-    if (a.rule?.isSizeExact === true && b.items !== undefined && a.rule.sizeMax !== b.items.length) return false;
-    if (b.rule?.isSizeExact === true && a.items !== undefined && b.rule.sizeMax !== a.items.length) return false;
-  }
-  return compare(a, b) === 0;
+  if (a instanceof SetValue && b instanceof SetValue && differInSize(a, b)) return false;
+  // Only the comparison of equal values is sure not to meet different kinds.
+  return hashA(a) === hashA(b) && hashB(a) === hashB(b) && compare(a, b) === 0;
 };
 
 /** `a = b`. As in TLC, only a model value may be compared with a value of another kind. */
@@ -66,9 +81,9 @@ export const equal = (a: Value, b: Value): boolean => {
   if (a === b) return true;
   const kindA = kindOf(a);
   const kindB = kindOf(b);
-  if (kindA === kindB) return kindA >= kinds.set && isSame(a, b);
-  if (kindA === kinds.modelValue || kindB === kinds.modelValue) return false;
-  throw new ValueError(`${brief(a)} cannot be compared with ${brief(b)}, which is another kind of value`);
+  if (kindA !== kindB) return kindA !== kinds.modelValue && kindB !== kinds.modelValue && incomparable(a, b);
+  if (kindA < kinds.set || (kindA === kinds.set && differInSize(a as SetValue, b as SetValue))) return false;
+  return compare(a, b) === 0;
 };
 
 /** Lists up to this length are scanned for an atom or a number, which is faster than comparing. */
@@ -93,5 +108,7 @@ export const indexIn = (items: readonly Value[], value: Value): number => {
   if (items.length > scanLengthMax || (typeof value === 'object' && !(value instanceof Atom)))
     return search(items, value);
   for (let i = 0; i < items.length; i++) if (items[i] === value) return i;
+  // Model values come first, so the last item shows whether the kinds agree.
+  if (items.length > 0) compare(items[items.length - 1] as Value, value);
   return -1;
 };

@@ -14,6 +14,9 @@ export const asInteger = (value: Value): number => (typeof value === 'number' ? 
 export const isString = (value: Value): value is Atom & { readonly isModelValue: false } =>
   value instanceof Atom && !value.isModelValue;
 
+/** The characters of a string. */
+export const asText = (value: Value): string => (isString(value) ? value.text : mismatch(value, 'a string'));
+
 export const asSet = (value: Value): SetValue => (value instanceof SetValue ? value : mismatch(value, 'a set'));
 
 /** The elements of a set, in ascending order. */

@@ -1,11 +1,22 @@
 /** Builds, applies and updates functions. */
+import type { Span } from '../syntax/source.js';
 import { compare, indexIn, isSame } from './compare.js';
 import { asFunction, asSet, mismatch } from './expect.js';
 import { hashA, hashReplaced, keyAt } from './hash.js';
 import { range } from './ranges.js';
 import { has, sizeMaxOf, sortedSet } from './sets.js';
 import { brief } from './show.js';
-import { FunctionValue, functionFrom, itemsOf, LazyFunction, type SetValue, type Value, ValueError } from './value.js';
+import {
+  FunctionValue,
+  functionFrom,
+  itemsOf,
+  LazyFunction,
+  reserveValue,
+  type SetValue,
+  type StringTable,
+  type Value,
+  ValueError,
+} from './value.js';
 
 export type Entry = readonly [key: Value, value: Value];
 
@@ -21,6 +32,15 @@ export const functionOfEntries = (entries: readonly Entry[]): FunctionValue => {
     sorted.map(([, value]) => value),
   );
 };
+
+/** The record with these fields. */
+export const recordOf = (table: StringTable, fields: Readonly<Record<string, Value | string>>): FunctionValue =>
+  functionOfEntries(
+    Object.entries(fields).map(([name, value]) => [
+      table.string(name),
+      typeof value === 'string' ? table.string(value) : value,
+    ]),
+  );
 
 export const entriesOf = (f: FunctionValue): Entry[] => f.values.map((value, i) => [keyAt(f, i), value]);
 
@@ -57,14 +77,45 @@ export const replaced = (f: FunctionValue, index: number, value: Value): Functio
   return changed;
 };
 
+const isPartial = (f: Value): f is LazyFunction => f instanceof LazyFunction && f.isPartial;
+
+/** The table in which EXCEPT looks for `key`. Of a partial function it has only that key, with its value if `needsOld`. */
+export const tableAround = (f: Value, key: Value, needsOld: boolean): FunctionValue => {
+  if (f instanceof FunctionValue) return f;
+  if (!isPartial(f)) return asFunction(f);
+  return functionOfEntries(has(f.domain, key) ? [[key, needsOld && f.at(key)]] : []);
+};
+
+/** `f` with another value at `index` of its `tableAround`. */
+export const updated = (f: Value, table: FunctionValue, index: number, value: Value): Value =>
+  f === table || !isPartial(f) ? replaced(table, index, value) : overlaid(f, keyAt(table, index), value);
+
+const overlaid = (f: LazyFunction, key: Value, value: Value): Value =>
+  new LazyFunction(f.domain, (other) => (isSame(other, key) ? value : f.at(other)), true);
+
 const eagerSizeMax = 1_024;
 
-/** `[x \in domain |-> at(x)]`. It is lazy if the domain is large and has not been enumerated. */
-export const mapped = (domain: Value, at: (key: Value) => Value): Value => {
+/**
+ * `[x \in domain |-> at(x)]`. It is lazy if the domain is large and has not been enumerated. It is also lazy if a value
+ * is undefined, because that is an error only where the value is used. `site` gives the place of the last error.
+ */
+export const mapped = (domain: Value, at: (key: Value) => Value, site: () => Span | undefined): Value => {
   const set = asSet(domain);
   if (set.items === undefined && sizeMaxOf(set) > eagerSizeMax) return new LazyFunction(set, (key) => at(key));
   const values: Value[] = [];
-  for (const key of itemsOf(set)) values.push(at(key));
+  const keys = itemsOf(set);
+  try {
+    for (const key of keys) values.push(at(key));
+  } catch (error) {
+    if (!(error instanceof ValueError)) throw error;
+    error.span ??= site();
+    const onDemand = (key: Value): Value => {
+      const index = indexIn(keys, key);
+      if (index === values.length) throw error;
+      return values[index] ?? at(key);
+    };
+    return new LazyFunction(set, onDemand, true);
+  }
   return functionFrom(set, values);
 };
 
@@ -76,6 +127,7 @@ export const recursiveFunction = (domain: Value, at: (key: Value, self: Value) =
     const found = known.get(hash)?.find(([other]) => isSame(key, other));
     if (found !== undefined) return found[1];
     const value = at(key, self);
+    reserveValue(0);
     known.set(hash, [...(known.get(hash) ?? []), [key, value]]);
     return value;
   });

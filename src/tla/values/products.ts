@@ -1,11 +1,22 @@
 /** The lazy sets `SUBSET S`, `S \X T`, `[S -> T]`, `[a : S]` and `Seq(S)`. */
-import { isSame } from './compare.js';
+import { equal, foreignMember } from './compare.js';
 import { asSet, toFunction } from './expect.js';
 import { sequenceOf } from './functions.js';
 import { infiniteSet, range } from './ranges.js';
-import { has, isSizeExact, isSubset, lazySet, sizeMaxOf, sortedSet } from './sets.js';
+import {
+  cardinality,
+  countOf,
+  elementAt,
+  has,
+  isSizeExact,
+  isSubset,
+  lazySet,
+  sizeMaxOf,
+  sortedSet,
+  streamOf,
+} from './sets.js';
 import { brief } from './show.js';
-import { elementsMax, functionFrom, itemsOf, SetValue, type Value, ValueError } from './value.js';
+import { elementsMax, functionFrom, itemsOf, type SetRule, SetValue, type Value, ValueError } from './value.js';
 
 const checkCount = (count: number, show: () => string): void => {
   if (count > elementsMax)
@@ -16,23 +27,63 @@ const checkCount = (count: number, show: () => string): void => {
 const sizeFrom = (size: number, parts: readonly SetValue[]): number =>
   parts.every((part) => Number.isFinite(sizeMaxOf(part))) ? Math.min(size, Number.MAX_VALUE) : size;
 
-/** The subsets of `items` with `size` elements, in ascending order. */
-export const subsetsOfSize = (items: readonly Value[], size: number): Value[] => {
-  const subsets: Value[] = [];
+/** The number of ways to choose `k` of `n` things. */
+export const binomial = (n: number, k: number): bigint => {
+  let count = k < 0 || k > n ? 0n : 1n;
+  for (let i = 0; i < Math.min(k, n - k); i++) count = (count * BigInt(n - i)) / BigInt(i + 1);
+  return count;
+};
+
+/** The subsets of `items` with `least` to `most` elements, in ascending order. */
+function* subsetsOf(items: readonly Value[], least: number, most: number): Generator<Value> {
+  for (let size = least; size <= most; size++) {
+    const chosen = Array.from({ length: size }, (_, i) => i);
+    for (;;) {
+      yield sortedSet(chosen.map((i) => items[i] as Value));
+      let moved = size - 1;
+      while (moved >= 0 && chosen[moved] === items.length - size + moved) moved--;
+      if (moved < 0) break;
+      for (let next = (chosen[moved] as number) + 1; moved < size; moved++) chosen[moved] = next++;
+    }
+  }
+}
+
+/** The subset at `index` among those with at least `least` elements. */
+const subsetAt = (items: readonly Value[], least: number, index: bigint): Value => {
+  let [size, rest, count] = [least, index, binomial(items.length, least)];
+  for (; rest >= count; size++) {
+    rest -= count;
+    count = (count * BigInt(items.length - size)) / BigInt(size + 1);
+  }
   const chosen: Value[] = [];
-  const extend = (from: number): void => {
-    if (chosen.length === size) {
-      checkCount(subsets.push(sortedSet(chosen.slice())), () => `of subsets of ${brief(sortedSet(items))}`);
-      return;
-    }
-    for (let i = from; i <= items.length - size + chosen.length; i++) {
+  for (let i = 0; chosen.length < size; i++) {
+    const withItem = (count * BigInt(size - chosen.length)) / BigInt(items.length - i);
+    if (rest < withItem) {
       chosen.push(items[i] as Value);
-      extend(i + 1);
-      chosen.pop();
-    }
-  };
-  if (size >= 0) extend(0);
-  return subsets;
+      count = withItem;
+    } else [rest, count] = [rest - withItem, count - withItem];
+  }
+  return sortedSet(chosen);
+};
+
+const isSubsetOf = (value: Value, base: SetValue): boolean =>
+  value instanceof SetValue ? isSubset(value, base) : foreignMember(value, 'a set of sets');
+
+/** The subsets of `base` with `size` elements. */
+export const subsetsOfSize = (base: SetValue, size: number): SetValue => {
+  const items = itemsOf(base);
+  const count = binomial(items.length, size);
+  if (count === 0n) return sortedSet([]);
+  return lazySet({
+    sizeMax: Math.min(Number(count), Number.MAX_VALUE),
+    isSizeExact: true,
+    has: (subset) => isSubsetOf(subset, base) && cardinality(subset) === size,
+    list: () => [...subsetsOf(items, size, size)],
+    stream: () => subsetsOf(items, size, size),
+    count: () => count,
+    at: (index) => subsetAt(items, size, index),
+    show: () => `kSubset(${size}, ${brief(base)})`,
+  });
 };
 
 export const powerSet = (value: Value): SetValue => {
@@ -41,58 +92,110 @@ export const powerSet = (value: Value): SetValue => {
   return lazySet({
     sizeMax: sizeFrom(2 ** sizeMaxOf(base), [base]),
     isSizeExact: isSizeExact(base),
-    has: (subset) => subset instanceof SetValue && isSubset(subset, base),
+    has: (subset) => isSubsetOf(subset, base),
     list: () => {
       const items = itemsOf(base);
       checkCount(2 ** items.length, show);
-      return Array.from({ length: items.length + 1 }, (_, size) => subsetsOfSize(items, size)).flat();
+      return [...subsetsOf(items, 0, items.length)];
     },
+    stream: () => subsetsOf(itemsOf(base), 0, itemsOf(base).length),
+    count: () => 1n << BigInt(itemsOf(base).length),
+    at: (index) => subsetAt(itemsOf(base), 0, index),
     show,
   });
 };
 
 /** Every function on `domain` whose i-th value is in `ranges[i]`, in ascending order. */
-const allFunctions = (domain: SetValue, ranges: readonly SetValue[], show: () => string): Value[] => {
-  if (ranges.some((set) => sizeMaxOf(set) === 0)) return [];
-  const choices = ranges.map(itemsOf);
-  checkCount(
-    choices.reduce((count, { length }) => count * length, 1),
-    show,
-  );
-  const functions: Value[] = [];
+function* eachFunction(domain: SetValue, ranges: readonly SetValue[]): Generator<Value> {
   const values: Value[] = [];
-  const extend = (): void => {
-    const next = choices[values.length];
-    if (next === undefined) functions.push(functionFrom(domain, values.slice()));
-    for (const value of next ?? []) {
-      values.push(value);
-      extend();
-      values.pop();
+  const open: Iterator<Value>[] = [];
+  do {
+    const unopened = ranges[open.length];
+    if (unopened === undefined) yield functionFrom(domain, values.slice());
+    else open.push(streamOf(unopened)[Symbol.iterator]());
+    for (; open.length > 0; open.pop()) {
+      const next = (open.at(-1) as Iterator<Value>).next();
+      if (next.done === true) continue;
+      values[open.length - 1] = next.value;
+      break;
     }
-  };
-  extend();
-  return functions;
-};
+  } while (open.length > 0);
+}
+
+/** The functions on `domain` whose values lie in the given ranges. */
+class FunctionRule implements SetRule {
+  readonly sizeMax: number;
+  readonly isSizeExact: boolean;
+  readonly show: () => string;
+  readonly #domain: SetValue;
+  readonly #rangeAt: (index: number) => SetValue;
+
+  constructor(
+    domain: SetValue,
+    rangeAt: (index: number) => SetValue,
+    parts: Pick<SetRule, 'sizeMax' | 'isSizeExact' | 'show'>,
+  ) {
+    this.sizeMax = parts.sizeMax;
+    this.isSizeExact = parts.isSizeExact;
+    this.show = parts.show;
+    this.#domain = domain;
+    this.#rangeAt = rangeAt;
+  }
+
+  has(value: Value): boolean {
+    const f = toFunction(value);
+    if (f === undefined) return foreignMember(value, 'a set of functions, tuples or records');
+    if (!equal(f.domain, this.#domain)) return false;
+    for (let i = 0; i < f.values.length; i++) if (!has(this.#rangeAt(i), f.values[i] as Value)) return false;
+    return true;
+  }
+
+  list(): Value[] {
+    if (this.sizeMax === 0) return [];
+    checkCount(Number(this.count()), this.show);
+    return [...this.stream()];
+  }
+
+  stream(): Iterable<Value> {
+    return eachFunction(this.#domain, this.#ranges());
+  }
+
+  count(): bigint {
+    return this.sizeMax === 0 ? 0n : this.#ranges().reduce((count, set) => count * countOf(set), 1n);
+  }
+
+  at(index: bigint): Value {
+    let rest = index;
+    const values = this.#ranges()
+      .reverse()
+      .map((set) => {
+        const count = countOf(set);
+        const digit = rest % count;
+        rest /= count;
+        return elementAt(set, digit);
+      });
+    return functionFrom(this.#domain, values.reverse());
+  }
+
+  #ranges(): SetValue[] {
+    return itemsOf(this.#domain).map((_, i) => this.#rangeAt(i));
+  }
+}
 
 const productOn = (domain: SetValue, ranges: readonly SetValue[], show: () => string): SetValue => {
   const sizes = ranges.map(sizeMaxOf);
-  return lazySet({
-    sizeMax: sizes.includes(0)
-      ? 0
-      : sizeFrom(
-          sizes.reduce((a, b) => a * b, 1),
-          ranges,
-        ),
-    isSizeExact: ranges.every(isSizeExact),
-    has: (value) => {
-      const f = toFunction(value);
-      if (f === undefined || !isSame(f.domain, domain)) return false;
-      for (let i = 0; i < ranges.length; i++) if (!has(ranges[i] as SetValue, f.values[i] as Value)) return false;
-      return true;
-    },
-    list: () => allFunctions(domain, ranges, show),
-    show,
-  });
+  return lazySet(
+    new FunctionRule(domain, (i) => ranges[i] as SetValue, {
+      sizeMax: sizes.includes(0)
+        ? 0
+        : sizeFrom(
+            sizes.reduce((a, b) => a * b, 1),
+            ranges,
+          ),
+      isSizeExact: ranges.every(isSizeExact),
+      show,
+    }),
+  );
 };
 
 /** `S \X T \X ...`. */
@@ -112,23 +215,13 @@ export const functionSet = (from: Value, to: Value): SetValue => {
   const show = (): string => `[${brief(domain)} -> ${brief(values)}]`;
   // The domain's size is an upper bound. If the domain turns out empty, the empty function is an element.
   const base = isSizeExact(domain) ? sizeMaxOf(values) : Math.max(1, sizeMaxOf(values));
-  return lazySet({
-    sizeMax: base === 1 ? 1 : sizeFrom(base ** sizeMaxOf(domain), [domain, values]),
-    isSizeExact: isSizeExact(domain) && isSizeExact(values),
-    has: (value) => {
-      const f = toFunction(value);
-      if (f === undefined || !isSame(f.domain, domain)) return false;
-      for (const item of f.values) if (!has(values, item)) return false;
-      return true;
-    },
-    list: () =>
-      allFunctions(
-        domain,
-        itemsOf(domain).map(() => values),
-        show,
-      ),
-    show,
-  });
+  return lazySet(
+    new FunctionRule(domain, () => values, {
+      sizeMax: base === 1 ? 1 : sizeFrom(base ** sizeMaxOf(domain), [domain, values]),
+      isSizeExact: isSizeExact(domain) && isSizeExact(values),
+      show,
+    }),
+  );
 };
 
 /** `Seq(value)`. */
@@ -139,7 +232,8 @@ export const sequenceSet = (value: Value): SetValue => {
     () => `Seq(${brief(base)})`,
     (sequence) => {
       const f = toFunction(sequence);
-      return f?.isSequence === true && f.values.every((item) => has(base, item));
+      if (f === undefined) return foreignMember(sequence, 'a set of sequences');
+      return f.isSequence && f.values.every((item) => has(base, item));
     },
   );
 };

@@ -1,4 +1,5 @@
 /** The sets of integers `a..b`, `Nat` and `Int`, and the other sets that every spec has. */
+import { foreignMember } from './compare.js';
 import { isString } from './expect.js';
 import { lazySet } from './sets.js';
 import { emptySet, SetValue, type Value } from './value.js';
@@ -7,7 +8,13 @@ const newRange = (low: number, high: number): SetValue =>
   lazySet({
     sizeMax: high - low + 1,
     isSizeExact: true,
-    has: (value) => typeof value === 'number' && value >= low && value <= high,
+    has: (value) =>
+      typeof value === 'number' ? value >= low && value <= high : foreignMember(value, 'a range of integers'),
+    *stream() {
+      for (let n = low; n <= high; n++) yield n;
+    },
+    count: () => BigInt(high) - BigInt(low) + 1n,
+    at: (index) => Number(BigInt(low) + index),
     list: () => {
       const items: Value[] = [];
       for (let n = low; n <= high; n++) items.push(n);
@@ -34,14 +41,17 @@ export const infiniteSet = (show: () => string, has: (value: Value) => boolean):
 
 export const naturals = infiniteSet(
   () => 'Nat',
-  (value) => typeof value === 'number' && value >= 0,
+  (value) => (typeof value === 'number' ? value >= 0 : foreignMember(value, 'Nat')),
 );
 
 export const integers = infiniteSet(
   () => 'Int',
-  (value) => typeof value === 'number',
+  (value) => typeof value === 'number' || foreignMember(value, 'Int'),
 );
 
-export const strings = infiniteSet(() => 'STRING', isString);
+export const strings = infiniteSet(
+  () => 'STRING',
+  (value) => isString(value) || foreignMember(value, 'STRING'),
+);
 
 export const booleans = new SetValue([false, true]);

@@ -1,9 +1,18 @@
 /** The operations of set theory. They enumerate a lazy set only if the answer needs it. */
 import { compare, indexIn, search } from './compare.js';
 import { asSet, elementsOf } from './expect.js';
-import { hashA, hashAdded } from './hash.js';
+import { hashAdded } from './hash.js';
 import { brief } from './show.js';
-import { emptySet, FunctionValue, itemsOf, type SetRule, SetValue, type Value } from './value.js';
+import {
+  elementsMax,
+  emptySet,
+  itemsOf,
+  reserveValue,
+  type SetRule,
+  SetValue,
+  type Value,
+  ValueError,
+} from './value.js';
 
 export const sizeMaxOf = (set: SetValue): number => set.rule?.sizeMax ?? itemsOf(set).length;
 
@@ -12,6 +21,19 @@ export const isSizeExact = (set: SetValue): boolean => set.rule?.isSizeExact ?? 
 const isListed = (set: SetValue): boolean => set.items !== undefined;
 
 export const lazySet = (rule: SetRule): SetValue => new SetValue(undefined, rule);
+
+/** Adds an element to a set that is being built. Throws a `ValueError` if it becomes too large. */
+export const collect = (items: Value[], item: Value): void => {
+  reserveValue(0);
+  if (items.push(item) % elementsMax !== 0) return;
+  reserveValue(4 * items.length);
+  const distinct = normalized(items);
+  if (distinct.length > elementsMax)
+    throw new ValueError(`this set cannot be enumerated: it has more than ${elementsMax} elements`);
+  if (distinct.length > elementsMax / 2) return;
+  items.length = 0;
+  for (const kept of distinct) items.push(kept);
+};
 
 /** Sorts `items` in place and removes duplicates. */
 const normalized = (items: Value[]): Value[] => {
@@ -28,25 +50,46 @@ export const setOf = (items: Value[]): SetValue => (items.length === 0 ? emptySe
 /** The set of `items`, which are sorted and distinct. */
 export const sortedSet = (items: readonly Value[]): SetValue => (items.length === 0 ? emptySet : new SetValue(items));
 
-/** In a set up to this size whose elements have their hashes, scanning the hashes is faster than a binary search. */
-const scanSizeMax = 32;
+export const has = ({ items, rule }: SetValue, value: Value): boolean =>
+  items === undefined ? (rule as SetRule).has(value) : indexIn(items, value) >= 0;
 
-export const has = (set: SetValue, value: Value): boolean => {
-  const { items } = set;
-  if (items === undefined) return (set.rule as SetRule).has(value);
-  if (!set.isHashed || items.length > scanSizeMax || !(value instanceof FunctionValue))
-    return indexIn(items, value) >= 0;
-  const hash = hashA(value);
-  for (const item of items) if (hashA(item) === hash && compare(item, value) === 0) return true;
-  return false;
+/** Larger lazy sets are visited without being kept. */
+const listedSizeMax = 2 ** 18;
+const visitsMax = 2 ** 25;
+
+function* boundedStream(rule: SetRule): Generator<Value> {
+  let visits = 0;
+  for (const item of rule.stream?.() ?? []) {
+    if (++visits > visitsMax)
+      throw new ValueError(`the set ${rule.show()} cannot be enumerated: it has more than ${visitsMax} elements`);
+    reserveValue(0);
+    yield item;
+  }
+}
+
+/** The elements in ascending order, for loops that may end early. The result can be iterated more than once. */
+export const streamOf = (value: Value): Iterable<Value> => {
+  const set = asSet(value);
+  const { rule } = set;
+  if (rule?.stream === undefined || rule.sizeMax <= listedSizeMax || !Number.isFinite(rule.sizeMax))
+    return itemsOf(set);
+  return { [Symbol.iterator]: () => boundedStream(rule) };
 };
+
+/** The number of elements of a finite set, which may exceed the range of integers. */
+export const countOf = (set: SetValue): bigint =>
+  set.rule?.count !== undefined && Number.isFinite(set.rule.sizeMax) ? set.rule.count() : BigInt(itemsOf(set).length);
+
+/** The element at `index` in ascending order, which must be below `countOf(set)`. */
+export const elementAt = (set: SetValue, index: bigint): Value =>
+  set.rule?.at?.(index) ?? (itemsOf(set)[Number(index)] as Value);
 
 export const isMember = (value: Value, set: Value): boolean => has(asSet(set), value);
 
 export const isSubset = (a: Value, b: Value): boolean => {
   const superset = asSet(b);
   if (a === b) return true;
-  for (const item of elementsOf(a)) if (!has(superset, item)) return false;
+  for (const item of streamOf(a)) if (!has(superset, item)) return false;
   return true;
 };
 
@@ -69,6 +112,7 @@ const merged = (a: SetValue, b: SetValue): SetValue => {
   const right = itemsOf(b);
   if (right.length <= 1) return right.length === 0 ? a : withElement(a, right[0] as Value);
   if (left.length <= 1) return left.length === 0 ? b : withElement(b, left[0] as Value);
+  reserveValue(2 * (left.length + right.length));
   const items: Value[] = [];
   let i = 0;
   let j = 0;
@@ -85,6 +129,7 @@ const merged = (a: SetValue, b: SetValue): SetValue => {
 
 const allElements = (sets: readonly SetValue[]): Value[] => {
   const items: Value[] = [];
+  reserveValue(4 * sets.reduce((sum, set) => sum + itemsOf(set).length, 0));
   for (const set of sets) for (const item of itemsOf(set)) items.push(item);
   return normalized(items);
 };
@@ -117,11 +162,19 @@ export const filtered = (value: Value, keeps: (item: Value) => boolean): SetValu
     for (const item of items) if (keeps(item)) kept.push(item);
     return kept.length === items.length ? set : sortedSet(kept);
   }
+  function* stream(): Generator<Value> {
+    for (const item of streamOf(set)) if (keeps(item)) yield item;
+  }
   return lazySet({
     sizeMax: sizeMaxOf(set),
     isSizeExact: false,
     has: (item) => has(set, item) && keeps(item),
-    list: () => itemsOf(set).filter((item) => keeps(item)),
+    list: () => {
+      const kept: Value[] = [];
+      for (const item of streamOf(set)) if (keeps(item)) collect(kept, item);
+      return kept;
+    },
+    stream,
     show: () => `{x \\in ${brief(set)} : ...}`,
   });
 };

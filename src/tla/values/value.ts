@@ -3,12 +3,28 @@
  * contents. Tuples, records and bags are all functions.
  */
 
+import { objectWords, reserve } from '../heap.js';
+import type { Span } from '../syntax/source.js';
+
 export type Value = boolean | number | Atom | SetValue | FunctionValue | LazyFunction;
 
 /** A value cannot be computed. The compiled code adds the place. */
 export class ValueError extends Error {
   override readonly name: string = 'ValueError';
+  /** Where it happened, if it is thrown again later. */
+  span: Span | undefined;
 }
+
+/**
+ * `isStrict` is true while the model checker evaluates an expression of a spec. Comparing values of different kinds is
+ * then an error, as in TLC, and so is a full heap. Fingerprints, reports and nodes need a total order that never fails.
+ */
+export const evaluation = { isStrict: false };
+
+/** Announces a value with this many elements. */
+export const reserveValue = (length: number): void => {
+  if (evaluation.isStrict) reserve(objectWords + length);
+};
 
 /** The most elements that a set may have if it must be enumerated. */
 export const elementsMax = 5_000_000;
@@ -54,6 +70,11 @@ export interface SetRule {
   has(value: Value): boolean;
   /** The elements, sorted and without duplicates. */
   list(): readonly Value[];
+  /** The same elements, one at a time. */
+  stream?(): Iterable<Value>;
+  /** For sampling a finite set without listing it: the number of elements, and the element at an index of `list`. */
+  count?(): bigint;
+  at?(index: bigint): Value;
   show(): string;
 }
 
@@ -66,6 +87,7 @@ export class SetValue {
   rule: SetRule | undefined;
 
   constructor(items: readonly Value[] | undefined, rule: SetRule | undefined = undefined) {
+    reserveValue(items?.length ?? 0);
     this.items = items;
     this.rule = rule;
   }
@@ -82,6 +104,7 @@ export class FunctionValue {
   readonly isSequence: boolean;
 
   constructor(domain: SetValue, values: readonly Value[], isSequence: boolean) {
+    reserveValue(values.length);
     this.domain = domain;
     this.values = values;
     this.isSequence = isSequence;
@@ -93,9 +116,13 @@ export class LazyFunction {
   readonly domain: SetValue;
   /** The value for an element of the domain. */
   readonly at: (key: Value) => Value;
+  /** Whether some values may be undefined, or are too many to compute. */
+  readonly isPartial: boolean;
   table: FunctionValue | undefined = undefined;
 
-  constructor(domain: SetValue, at: (key: Value) => Value) {
+  constructor(domain: SetValue, at: (key: Value) => Value, isPartial = (domain.rule?.sizeMax ?? 0) > elementsMax) {
+    reserveValue(0);
+    this.isPartial = isPartial;
     this.domain = domain;
     this.at = at;
   }
@@ -109,6 +136,7 @@ const enumerate = (set: SetValue): readonly Value[] => {
     throw new ValueError(`the infinite set ${rule.show()} cannot be enumerated; use a finite set`);
   if (rule.isSizeExact && rule.sizeMax > elementsMax)
     throw new ValueError(`the set ${rule.show()} cannot be enumerated: it has more than ${elementsMax} elements`);
+  if (rule.isSizeExact) reserveValue(2 * rule.sizeMax);
   set.items = rule.list();
   set.rule = undefined;
   return set.items;

@@ -30,6 +30,8 @@ export interface ExploreFlags {
   readonly resume: string | undefined;
   readonly config: string | undefined;
   readonly library: readonly string[] | undefined;
+  readonly env?: readonly string[] | undefined;
+  readonly data?: readonly string[] | undefined;
   readonly translate: boolean | undefined;
   readonly weaken?: string | undefined;
   readonly assumption?: readonly string[] | undefined;

@@ -66,9 +66,15 @@ class Labeler {
     const result: Statement[] = [];
     for (const statement of block) {
       const isFirst = statement === this.#routine.body[0];
+      const previous = result.at(-1);
+      // A call and the `return` after it set the procedure's variables only once.
+      if (previous !== undefined && completesCall(previous, statement) && this.#assignedBy(previous).length > 0) {
+        result.push(statement);
+        continue;
+      }
       const reason = isFirst
         ? `it is the first statement of ${this.#routine.name.text}`
-        : (requiredAfter(result.at(-1), statement) ?? this.#reassignment(statement, assigned));
+        : (requiredAfter(previous, statement) ?? this.#reassignment(statement, assigned));
       const label = this.#labelOf(statement, reason, isInWith);
       if (label !== undefined) assigned.clear();
       const before = [...assigned, ...this.#assignedBy(statement)];

@@ -35,8 +35,7 @@ const refuseOtherFlags = (flags: ExploreFlags): void => {
     throw new UsageError(`--${other} does not apply to a .tla file. Set constants in its configuration.`);
   if (flags.symmetry === true)
     throw new UsageError('--symmetry does not apply to a .tla file. Write SYMMETRY in its configuration.');
-  if (flags.random === undefined && (flags.seed ?? flags.steps) !== undefined)
-    throw new UsageError('--seed and --steps require --random.');
+  if (flags.random === undefined && flags.steps !== undefined) throw new UsageError('--steps requires --random.');
 };
 
 const quoted = (word: string): string => (/^[\w./@:+-]+$/.test(word) ? word : `'${word.replaceAll("'", "'\\''")}'`);
@@ -46,6 +45,8 @@ const replayOf = (
   {
     config,
     library = [],
+    env = [],
+    data = [],
     translate,
     weaken,
     assumption = [],
@@ -61,6 +62,9 @@ const replayOf = (
     ['ironkeel', 'explore', path],
     config === undefined ? [] : ['--config', config],
     library.flatMap((directory) => ['--library', directory]),
+    env.flatMap((variable) => ['--env', variable]),
+    data.flatMap((file) => ['--data', file]),
+    random === undefined && seed !== 1 ? ['--seed', `${seed}`] : [],
     translate === true ? ['--translate'] : [],
     weaken === undefined ? [] : ['--weaken', weaken],
     assumption.flatMap((name) => ['--assumption', name]),
@@ -73,11 +77,33 @@ const replayOf = (
     .map(quoted)
     .join(' ');
 
+const warn = (line: string): void => complain(`warning: ${line}`);
+
+/** The name and value of one `--env`. */
+const variableOf = (flag: string): [string, string] => {
+  const [name = '', ...parts] = flag.split('=');
+  const value = parts.length > 0 ? parts.join('=') : process.env[name];
+  if (typeof value !== 'string')
+    throw new UsageError(`The environment variable "${name}" is not set. Set it, or pass --env NAME=VALUE.`);
+  return [name, value];
+};
+
 /** Assumptions and initial states are computed in one piece, so V8 itself must watch for Ctrl-C and the time limit. */
 const prepare = ({ path, flags, weakenings }: Request): PreparedSpec | 'time' | 'interrupted' => {
   const { config, library: libraries, translate, property, deadlock, timeLimit } = flags;
+  const { data, seed, workers, random, steps = 200 } = flags;
+  const walks = random === undefined ? undefined : { count: random, steps };
+  const runtime = {
+    env: Object.fromEntries((flags.env ?? []).map(variableOf)),
+    data,
+    seed,
+    workers,
+    walks,
+    print: say,
+    warn,
+  };
   const work = (): PreparedSpec =>
-    new PreparedSpec(path, { config, libraries, translate, weakenings, property, deadlock, print: say });
+    new PreparedSpec(path, { config, libraries, translate, weakenings, property, deadlock, ...runtime });
   const limit = timeLimit === undefined ? {} : { timeout: Math.min(timeLimit * 1_000, 2 ** 31 - 1) };
   try {
     return runInNewContext('work()', { work }, { breakOnSigint: true, displayErrors: false, ...limit }) as PreparedSpec;
@@ -90,7 +116,9 @@ const prepare = ({ path, flags, weakenings }: Request): PreparedSpec | 'time' | 
 };
 
 const search = async (prepared: PreparedSpec, { flags, stepMsMax, endMs, replay }: Request): Promise<Outcome> => {
-  const { workers, traces } = flags;
+  const { traces } = flags;
+  const workers = prepared.spec.isSequential ? 1 : flags.workers;
+  if (workers < flags.workers) warn('this spec uses registers, statistics or files, so one thread checks it');
   const timeLimitMs = endMs - performance.now();
   const line = new ProgressLine();
   const options = { ...optionsOf(flags, line), timeLimitMs, stepMsMax, workers };
@@ -98,7 +126,7 @@ const search = async (prepared: PreparedSpec, { flags, stepMsMax, endMs, replay 
   const { found, fault, actions, ...counts } = result;
   const { complete, stopped, cut, generated, model } = counts;
   printCounts(result);
-  for (const warning of result.warnings ?? []) complain(`warning: ${warning}`);
+  for (const warning of result.warnings ?? []) warn(warning);
   printViolations(found, replay);
   if (traces !== undefined) writeItfFiles(model, found, traces);
   if (fault !== undefined) complain(`the spec cannot be explored: ${fault}`);
@@ -108,8 +136,12 @@ const search = async (prepared: PreparedSpec, { flags, stepMsMax, endMs, replay 
         ? `${model}: the assumptions hold; the configuration names no behavior`
         : `0 violations; complete${cut === 0 ? '' : ' within the constraints'}`,
     );
+  else if (found.length === 0 && result.exited)
+    say('0 violations; incomplete: the spec ended the search with TLCSet("exit", TRUE)');
   else if (found.length === 0 && stopped !== undefined) say(`incomplete: ${result.diskFailure ?? stopWords[stopped]}`);
-  const unfinished = stopped === 'interrupted' ? exitCodes.interrupted : exitCodes.inconclusive;
+  // A postcondition says whether a search that the spec has ended went far enough.
+  const isDecided = complete || (result.exited && prepared.spec.config.sections.POSTCONDITION.length > 0);
+  const unfinished = stopped === 'interrupted' && !result.exited ? exitCodes.interrupted : exitCodes.inconclusive;
   const symmetry = prepared.spec.config.sections.SYMMETRY.length > 0;
   const fields = {
     workers,
@@ -119,7 +151,7 @@ const search = async (prepared: PreparedSpec, { flags, stepMsMax, endMs, replay 
     fault: fault === undefined ? null : { sentence: fault },
     rows: actions,
   };
-  return { exitCode: exitCodeFor(found) ?? (complete ? exitCodes.ok : unfinished), fields };
+  return { exitCode: exitCodeFor(found) ?? (isDecided ? exitCodes.ok : unfinished), fields };
 };
 
 const walk = async (
@@ -151,7 +183,7 @@ const run = async (request: Request): Promise<Outcome> => {
     const fields = { complete: false, stopped: prepared, generated: 0, distinct: 0, violations: 0, found: [] };
     return { exitCode: prepared === 'time' ? exitCodes.inconclusive : exitCodes.interrupted, fields };
   }
-  for (const warning of prepared.spec.warnings) complain(`warning: ${warning}`);
+  for (const warning of prepared.spec.warnings) warn(warning);
   for (const name of prepared.spec.storedTranslations)
     say(`${name}: checking the translation in the file. To check the PlusCal algorithm itself, add --translate.`);
   const { random } = request.flags;

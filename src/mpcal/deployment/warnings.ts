@@ -1,0 +1,45 @@
+/** Likely mistakes in a deployed spec. They are no errors, because a cluster that runs must be able to restart. */
+
+import type { Term } from '../../tla/modules/terms.js';
+import { placeOf, type Span, TlaError } from '../../tla/syntax/source.js';
+import type { ClusterLayout } from './cluster-layout.js';
+
+const isFalse = ({ deployment, formulas }: ClusterLayout, assumption: Term): boolean => {
+  try {
+    return (
+      formulas.evaluate(deployment.lowered.deploymentNames.lowering.value(assumption, new Map()), assumption.span) ===
+      false
+    );
+  } catch (error) {
+    // An assumption may be about constants that only the model has.
+    if (error instanceof TlaError) return false;
+    throw error;
+  }
+};
+
+const conjunctsOf = (term: Term): readonly Term[] => (term.kind === 'and' ? term.args.flatMap(conjunctsOf) : [term]);
+
+/** Sentences without a final period, each with its place. */
+export const warningsOf = (layout: ClusterLayout): string[] => {
+  const {
+    section,
+    lowered: { spec, labelLowering, deploymentNames },
+  } = layout.deployment;
+  const changed = section.at('semantics').isGiven
+    ? []
+    : [...labelLowering.changedResults, ...deploymentNames.lowering.changedResults];
+  const broken = spec.modules.assumptions.flatMap(conjunctsOf).filter((term) => isFalse(layout, term));
+  const textOf = ({ source, start, end }: Span): string => source.text.slice(start, end).replace(/\s+/g, ' ');
+  return [
+    ...new Set([
+      ...broken.map(
+        ({ span }) =>
+          `${placeOf(span)}: ASSUME ${textOf(span)} is false for this cluster; change its nodes or deployment.constants`,
+      ),
+      ...spec.modules.hidings.map(({ error }) => `${placeOf(error.span as Span)}: ${error.sentence}`),
+      ...changed.map(
+        (sentence) => `${sentence}; set deployment.semantics to 2 for a new cluster, or to 1 for an existing one`,
+      ),
+    ]),
+  ];
+};
