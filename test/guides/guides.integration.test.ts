@@ -31,6 +31,7 @@ const sessions: Readonly<Record<string, () => readonly Step[]>> = {
       'benchmark',
     ].flatMap(guide),
   'checking a TLA+ spec': () => guide('check-a-tla-spec'),
+  'validating a trace': () => guide('validate-a-trace'),
   'checking PlusCal': () => [...page('docs/pluscal.md'), ...page('docs/modular-pluscal.md')],
   'using host names': () => guide('host-names'),
   'securing a cluster': () => guide('secure'),

@@ -16,7 +16,7 @@ Twice(F(_), x) == F(F(x))
 Long(n) == [i \in 1..n |-> i * i]
 Wide(n) == [k \in {ToString(i) : i \in 1..n} |-> Len(k)]
 Remove1(f, k) == [x \in DOMAIN f \ {k} |-> f[x]]
-Typed == [kind : {"a", "b"}, n : Nat] \cup (STRING \X BOOLEAN)
+Typed == [kind : {"a", "b"}, n : Nat] \cup (STRING \X BOOLEAN \X Nat)
 delete == "__proto__"`;
 
 const expressions = String.raw`
@@ -30,7 +30,7 @@ CASE 1 = 2 -> "no" [] 2 = 2 -> "yes" [] OTHER -> "other"
 <<{1, 2} \cup (2..40), (1..40) \ (3..40), (1..70) \cap (35..80), (1..33) \ {1}, UNION {{1}, {2, 3}}, SUBSET {1, 2}>>
 <<{x \in 1..50 : x % 2 = 0}, {x + y : x \in 1..3, y \in 1..3}, {b : <<a, b>> \in {<<1, 2>>, <<3, 4>>}}>>
 <<\A x \in 1..3, y \in 4..5 : x < y, \E x \in {} : TRUE, {1} \subseteq Nat, {{1, 2}, {2, 1}} = {1..2}>>
-<<[kind |-> "a", n |-> 1] \in Typed, [kind |-> "a"] \in Typed, [kind |-> "c", n |-> 1] \in Typed, <<"s", TRUE>> \in Typed>>
+<<[kind |-> "a", n |-> 1] \in Typed, [kind |-> "a"] \in Typed, [kind |-> "c", n |-> 1] \in Typed, <<"s", TRUE, 1>> \in Typed>>
 <<<<1, -1>> \in Seq(Nat), {1} \in SUBSET Int, <<2>> \in [{1} -> 1..2], 4 \in {x \in Nat : x % 2 = 0}, 0 \notin Nat \ {0}>>
 <<[{1, 2} -> BOOLEAN], [a : {1, 2}], {1} \X {2, 3}, [x \in {1, 2}, y \in {3} |-> x * y]>>
 <<Append(Long(32), 0), Append(Long(1024), 0), SubSeq(Long(1100), 1, 1024), SubSeq(Long(1100), 1, 33), Tail(Long(33))>>

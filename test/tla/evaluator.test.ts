@@ -28,6 +28,13 @@ describe('an expression', () => {
     ['LET Or(a, b) == IF a THEN TRUE ELSE b  unused == Head(<<>>) IN Or(TRUE, Head(<<>>))', 'TRUE'],
     ['LET Twice(F(_), x) == F(F(x))  Pass(G(_)) == Twice(G, 1) IN Pass(LAMBDA n : n * 3)', '9'],
     ['<<SortSeq(<<2, 3, 1>>, >), "ab" \\o ToString({1}), Len("abc")>>', '<<<<3, 2, 1>>, "ab{1}", 3>>'],
+    ['LET f == [i \\in 0..2 |-> 2 \\div i] IN <<f[2], [f EXCEPT ![0] = 7]>>', '<<1, (0 :> 7 @@ 1 :> 2 @@ 2 :> 1)>>'],
+    ['[[n \\in Nat |-> n] EXCEPT ![3] = @ + 1][3]', '4'],
+    ['CHOOSE s \\in SUBSET (1..40) : 40 \\in s', '{40}'],
+    ['\\E f \\in [1..20 -> 1..20] : f[19] = 2', 'TRUE'],
+    ['Len(RandomElement([1..50 -> SUBSET (1..99)]))', '50'],
+    ['LET term == 0 IN (CHOOSE r \\in {[from |-> 1, term |-> 2], [from |-> 2, term |-> 1]} : TRUE).from', '2'],
+    ['<(1, 2)', 'TRUE'],
     ['RandomElement(1..3) \\in 1..3', 'TRUE'],
   ])('%s has its value', (expression, value) => {
     expect(evaluated(expression)).toBe(value);
@@ -42,10 +49,14 @@ describe('an expression', () => {
     ['CASE FALSE -> 1', 'no condition of this CASE is true'],
     ['2 ^ 53', 'outside the range of integers'],
     ['\\A n \\in Nat : n >= 0', '4:10: the infinite set Nat cannot be enumerated'],
-    ['\\E s \\in SUBSET (1..40) : FALSE', 'has more than 5000000 elements'],
+    ['[s \\in SUBSET (1..40) |-> 0]', 'has more than 5000000 elements'],
     ['LET RECURSIVE F(_)  F(n) == 1 + F(n + 1) IN F(0)', 'the recursion is too deep'],
     ['LET f[n \\in Nat] == f[n + 1] IN f[0]', 'the recursion is too deep'],
-    ['TLCGet("level")', 'TLCGet("level") is not supported'],
+    ['TLCGet("spec")', 'TLCGet("spec") is not supported'],
+    ['TLCGet(1)', 'the register 1 has no value'],
+    ['[i \\in 0..1 |-> 1 \\div i]', '4:17: found 0; expected a divisor'],
+    ['LET x == 1 IN x != 3', 'write # or /='],
+    ['(1 != 3)', 'write # or /='],
   ])('%s is an error', (expression, message) => {
     expect(() => evaluated(expression)).toThrow(message);
   });
@@ -57,14 +68,37 @@ describe('an expression', () => {
     expect(() => evaluated('toString')).toThrow('"toString" is not defined');
   });
 
-  it.each(['IOExec(<<"true">>)', 'IOEnv', 'JsonDeserialize("M.tla")', 'CSVRecords("M.tla")'])(
+  it.each(['IOExec(<<"true">>)', 'JsonSerialize("a.json", 1)', 'CSVWrite("", <<>>, "a.csv")'])(
     'cannot reach outside with %s',
     (call) => {
-      expect(() => evaluated(call, 'EXTENDS IOUtils, Json, CSV')).toThrow(
-        'a spec cannot use files, programs or environment variables',
-      );
+      expect(() => evaluated(call, 'EXTENDS IOUtils, Json, CSV')).toThrow('a spec cannot write files or run programs');
     },
   );
+
+  it.each([
+    '2 \\notin {[id |-> 1]}',
+    '[id |-> "1"] \\in {[id |-> 1]}',
+    '<<1>> # <<"a">>',
+    '{1, "a"}',
+    '{1} \\cap {"a"}',
+    '{1} \\ {{1}}',
+    '"a" \\in Nat',
+    '"a" \\in 1..100',
+    '1 \\in STRING',
+    '1 \\in SUBSET {1}',
+    '1 \\in Seq({1})',
+    '1 \\in [a : {1}]',
+    '{TRUE} \\subseteq {1}',
+  ])('%s compares different kinds, which is an error', (expression) => {
+    expect(() => evaluated(expression)).toThrow('cannot be compared');
+  });
+
+  it('may compare a model value with anything, and records whose earlier fields differ', () => {
+    const expression = '<<Nil \\in Nat, 2 \\in {Nil, 1}, [tag |-> 1, body |-> 1] = [tag |-> 2, body |-> "a"]>>';
+    expect(evaluated(expression, 'EXTENDS Naturals CONSTANT Nil', 'CONSTANT Nil = Nil')).toBe(
+      '<<FALSE, FALSE, FALSE>>',
+    );
+  });
 });
 
 describe('the built-in modules', () => {

@@ -155,7 +155,7 @@ describe('a configuration', () => {
     ['CONSTANT N = 1 INIT Init NEXT Next INVARIANT Typo', 'the spec does not define "Typo"'],
     ['CONSTANT N = 1 INIT Init NEXT Next PROPERTY Hidden', 'the temporal quantifier \\EE is not supported'],
     ['SPECIFICATON Spec', 'M.cfg:1:1: found "SPECIFICATON"; expected one of CONSTANT, SPECIFICATION'],
-    ['POSTCONDITION Init', 'POSTCONDITION is not supported'],
+    ['CONSTANT N = 1 POSTCONDITION Init', 'expected at most a constant'],
   ])('%s is refused', async (config, message) => {
     const body = "CONSTANT N\nVARIABLE x\nInit == x = N\nNext == x' = x\nF(a) == a\nHidden == \\EE y : [](x = y)";
     await expect(checked(body, config)).rejects.toThrow(message);

@@ -42,7 +42,7 @@ describe('PlusCal', () => {
   });
 
   it('keeps the arguments of a macro from being captured', async () => {
-    const algorithm = `--algorithm A { variables i = 5; macro M(v) { with (i = 1) assert \\A i \\in {2} : v = 5 } { a: M(i) } }`;
+    const algorithm = `--algorithm A { define { i == 5 } macro M(v) { with (i = 1) assert \\A i \\in {2} : v = 5 } { a: M(i) } }`;
     expect(await verdicts(algorithm)).toEqual([]);
   });
 

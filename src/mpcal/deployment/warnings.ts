@@ -5,11 +5,11 @@ import { placeOf, type Span, TlaError } from '../../tla/syntax/source.js';
 import type { ClusterLayout } from './cluster-layout.js';
 
 const isFalse = ({ deployment, formulas }: ClusterLayout, assumption: Term): boolean => {
+  const { lowered } = deployment;
+  // A lowering of its own keeps the assumption's constants out of those that the deployment must give.
+  const lowering = lowered.lowering((name, span) => lowered.initialOf(name, span));
   try {
-    return (
-      formulas.evaluate(deployment.lowered.deploymentNames.lowering.value(assumption, new Map()), assumption.span) ===
-      false
-    );
+    return formulas.evaluate(lowering.value(assumption, new Map()), assumption.span) === false;
   } catch (error) {
     // An assumption may be about constants that only the model has.
     if (error instanceof TlaError) return false;

@@ -1,4 +1,5 @@
 /** The permutation group of a SYMMETRY set. */
+import { objectWords, reserve } from '../heap.js';
 import { asFunction, elementsOf, mismatch } from '../values/expect.js';
 import { entriesOf } from '../values/functions.js';
 import { Atom, type Value } from '../values/value.js';
@@ -16,7 +17,7 @@ const permutationOf = (value: Value): Permutation => {
 /** The group that `generators` generate, starting with the identity. */
 const groupOf = (generators: readonly Permutation[]): Permutation[] => {
   const points = [...new Set(generators.flatMap((generator) => [...generator.keys()]))];
-  const keyOf = (images: readonly Value[]): string => images.map((image) => (image as Atom).rank).join();
+  const keyOf = (images: readonly Value[]): string => images.map((image) => (image as Atom).text).join();
   const group = new Map([[keyOf(points), points]]);
   const used: Permutation[] = [];
   for (const generator of generators) {
@@ -25,12 +26,16 @@ const groupOf = (generators: readonly Permutation[]): Permutation[] => {
     used.push(generator);
     for (const images of group.values()) {
       for (const step of used) {
+        reserve(objectWords);
         const product = images.map((image) => step.get(image) ?? image);
         if (!group.has(keyOf(product))) group.set(keyOf(product), product);
       }
     }
   }
-  return [...group.values()].map((images) => new Map(points.map((point, i) => [point, images[i] as Value])));
+  return [...group.values()].map((images) => {
+    reserve(objectWords * points.length);
+    return new Map(points.map((point, i) => [point, images[i] as Value]));
+  });
 };
 
 /** The group that a SYMMETRY set generates. Throws a `ValueError` unless it is a set of permutations. */
