@@ -86,3 +86,13 @@ it('an EXCEPT on a missing field gets one warning', async () => {
     expect.stringContaining('has no field "cuont"'),
   ]);
 });
+
+it('Modular PlusCal may mix kinds as a node does, with a warning about a test that cannot succeed', async () => {
+  const path =
+    fileOf(String.raw`(* --mpcal M { archetype A() variable sent = {}; { a: sent := {TRUE, "a"}; } process (P = 1) == instance A(); } *)
+Inv == sent \subseteq STRING \cup BOOLEAN /\ 2 \notin sent`);
+  expect(await checkTla(path, { configText: 'SPECIFICATION Spec INVARIANT Inv' })).toMatchObject({
+    violations: [],
+    warnings: [expect.stringContaining('2 is another kind of value')],
+  });
+});

@@ -66,11 +66,11 @@ const described = (error: unknown, span: Span | undefined): unknown => {
 
 /** The model checker's own work on a successor is no part of the evaluation. */
 const deliver = (found: (next: State) => boolean, next: State): boolean => {
-  const { isStrict } = evaluation;
+  const { mode } = evaluation;
   reserveValue(next.length);
-  evaluation.isStrict = false;
+  evaluation.mode = 'idle';
   const stops = found(next);
-  evaluation.isStrict = isStrict;
+  evaluation.mode = mode;
   return stops;
 };
 
@@ -190,7 +190,7 @@ export class Compiler {
     let run: Entry | undefined;
     return (state, second, third) => {
       const { draws, state: outer } = runtime;
-      const { isStrict } = evaluation;
+      const { mode } = evaluation;
       try {
         if (run === undefined) {
           program.linked ??= code.link(entries);
@@ -198,14 +198,14 @@ export class Compiler {
         }
         runtime.draws = 0;
         runtime.state = state;
-        evaluation.isStrict = runtime.isStrict;
+        evaluation.mode = runtime.isStrict ? 'strict' : 'lenient';
         return run(state, second, third);
       } catch (error) {
         throw described(error, program.linked?.site() ?? term.span);
       } finally {
         runtime.draws = draws;
         runtime.state = outer;
-        evaluation.isStrict = isStrict;
+        evaluation.mode = mode;
       }
     };
   }

@@ -2,7 +2,8 @@
 
 import type { Runtime } from '../runtime/runtime.js';
 import type { Span } from '../syntax/source.js';
-import { isString } from '../values/expect.js';
+import { isForeignTo } from '../values/compare.js';
+import { asSet, isString } from '../values/expect.js';
 
 import { brief } from '../values/show.js';
 import { type Value, ValueError } from '../values/value.js';
@@ -30,5 +31,14 @@ export const warnOfMissingField = (runtime: Runtime, span: Span, f: Value, key: 
       span,
       () =>
         `this EXCEPT changes nothing, because ${brief(f)} has no field ${brief(key)}; correct the name, or add the field with @@`,
+    );
+};
+
+/** Where collections may mix kinds, this test is no error, but it is likely to be a mistake. */
+export const warnOfForeignMember = (runtime: Runtime, span: Span, value: Value, set: Value): void => {
+  if (isForeignTo(asSet(set).items ?? [], value))
+    runtime.warn(
+      span,
+      () => `${brief(value)} is another kind of value than every element of ${brief(set)}; check this test`,
     );
 };

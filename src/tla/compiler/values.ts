@@ -13,7 +13,7 @@ import { binderValue, mappedList } from './binders.js';
 import { cachedConstant } from './caches.js';
 import { type Emitter, type LocalBinding, newState, type Place, primedPlace, writeLevel } from './emitter.js';
 import { callValue, enterLet, lazyArgument } from './operators.js';
-import { fail } from './support.js';
+import { fail, warnOfForeignMember } from './support.js';
 import { testUnchanged } from './variables.js';
 
 const listOf = (emitter: Emitter, terms: readonly Term[], place: Place): string =>
@@ -59,6 +59,8 @@ const nativeValue = (emitter: Emitter, term: Term, native: Native, place: Place)
   if (native === coreOperators.UNION && first?.kind === 'binder' && first.form === 'map')
     return code.call(term.span, unionOf, mappedList(emitter, first, place));
   const args = term.args.map((arg) => emitter.value(arg, place));
+  if (!emitter.runtime.isStrict && (native === coreOperators['\\in'] || native === coreOperators['\\notin']))
+    code.call(term.span, warnOfForeignMember, code.use(emitter.runtime), code.use(term.span), ...args);
   if (native.dependsOn === 'search' && emitter.levelSlot !== undefined)
     args.push(`${place.frame.current.name}?.[${emitter.levelSlot}]`);
   return code.call(term.span, native.run, ...(native.needsRuntime ? [code.use(emitter.runtime)] : []), ...args);

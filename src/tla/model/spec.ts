@@ -119,7 +119,12 @@ const link = (source: Source, options: SpecOptions, given: GivenConstants): Spec
   const isSequential = readsFiles || dependencies.has('search') || (walks !== undefined && dependencies.has('random'));
   const needsLevel = isSequential || dependencies.has('level');
   const levelSlot = needsLevel && options.isLenient !== true ? modules.addHiddenVariable('TLCGet("level")') : undefined;
-  const runtime = newRuntime(atoms, options, dirname(source.path));
+  // Modular PlusCal is checked as nodes run it: one mailbox holds replies of several kinds.
+  const runtime = newRuntime(
+    atoms,
+    { ...options, isLenient: options.isLenient || files.isModular },
+    dirname(source.path),
+  );
   runtime.registers.config = {
     ...(walks === undefined ? { mode: 'bfs' } : { mode: 'simulate', traces: walks.count, depth: walks.steps }),
     worker: isSequential ? 1 : workers,

@@ -29,6 +29,8 @@ export class ModuleFiles {
   readonly storedTranslations: string[] = [];
   /** Whether the module that the weakenings name has been read. */
   isWeakened = false;
+  /** Whether a module with a Modular PlusCal algorithm has been read. */
+  isModular = false;
   readonly #weakenings: Weakenings | undefined;
   readonly #source: Source;
   readonly #libraries: readonly string[];
@@ -96,6 +98,7 @@ export class ModuleFiles {
     const translated = withAlgorithm(module, this.#retranslates, weakenings);
     this.isWeakened ||= weakenings !== undefined && translated !== module;
     if (translated === module && findAlgorithm(module) !== undefined) this.storedTranslations.push(module.name.text);
+    this.isModular ||= findAlgorithm(module)?.isModular === true;
     return translated;
   }
 

@@ -88,7 +88,9 @@ export class Inputs {
   #allowedPath(name: string): string {
     const passed = [...this.#data, ...Object.values(this.env)];
     const isFromUser = passed.some((path) => name === path || name.startsWith(join(path, sep))) && existsSync(name);
-    const path = isFromUser || isAbsolute(name) ? name : join(this.#directory ?? '.', name);
+    const beside = join(this.#directory ?? '.', name);
+    // TLC starts at the working directory, and some specs rely on that.
+    const path = isFromUser || isAbsolute(name) || (!existsSync(beside) && existsSync(name)) ? name : beside;
     const real = realPath(resolve(path));
     if (passed.some((file) => realPath(resolve(file)) === real)) return path;
     const roots = [...this.#data, ...(this.#directory === undefined ? [] : [this.#directory])];

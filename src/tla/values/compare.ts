@@ -19,10 +19,17 @@ const incomparable = (a: Value, b: Value): never => {
 
 /** `value \in set`, if the set's elements are of another kind. As in TLC, that is an error except for a model value. */
 export const foreignMember = (value: Value, set: string): false => {
-  if (!evaluation.isStrict || kindOf(value) === kinds.modelValue) return false;
+  if (evaluation.mode !== 'strict' || kindOf(value) === kinds.modelValue) return false;
   throw new ValueError(
     `${brief(value)} cannot be compared with the elements of ${set}, which are another kind of value`,
   );
+};
+
+/** Whether the sorted `items` all have other kinds than `value`. Model values do not count. */
+export const isForeignTo = (items: readonly Value[], value: Value): boolean => {
+  const [kind, last] = [kindOf(value), items.at(-1)];
+  if (last === undefined || kind === kinds.modelValue || kindOf(last) === kinds.modelValue) return false;
+  return items.every((item) => kindOf(item) !== kind);
 };
 
 const compareLists = (a: readonly Value[], b: readonly Value[]): number => {
@@ -56,7 +63,7 @@ export const compare = (a: Value, b: Value): number => {
   if (a instanceof SetValue && b instanceof SetValue) return compareLists(itemsOf(a), itemsOf(b));
   const [kindA, kindB] = [kindOf(a), kindOf(b)];
   if (kindA !== kindB)
-    return evaluation.isStrict && kindA !== kinds.modelValue && kindB !== kinds.modelValue
+    return evaluation.mode === 'strict' && kindA !== kinds.modelValue && kindB !== kinds.modelValue
       ? incomparable(a, b)
       : kindA - kindB;
   return typeof a === 'boolean' ? (a ? 1 : -1) : compareFunctions(asFunction(a), asFunction(b));

@@ -16,14 +16,14 @@ export class ValueError extends Error {
 }
 
 /**
- * `isStrict` is true while the model checker evaluates an expression of a spec. Comparing values of different kinds is
- * then an error, as in TLC, and so is a full heap. Fingerprints, reports and nodes need a total order that never fails.
+ * Whether the model checker is evaluating an expression of a spec, during which a full heap is an error. If it is
+ * `strict`, so is comparing values of different kinds, as in TLC. Fingerprints and nodes need an order that never fails.
  */
-export const evaluation = { isStrict: false };
+export const evaluation: { mode: 'idle' | 'lenient' | 'strict' } = { mode: 'idle' };
 
 /** Announces a value with this many elements. */
 export const reserveValue = (length: number): void => {
-  if (evaluation.isStrict) reserve(objectWords + length);
+  if (evaluation.mode !== 'idle') reserve(objectWords + length);
 };
 
 /** The most elements that a set may have if it must be enumerated. */
