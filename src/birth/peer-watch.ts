@@ -14,6 +14,8 @@ export interface Peer {
   readonly answers: boolean;
   /** Whether its protocol acts in the place of its host code, as it said last. */
   readonly isUnderstudy: boolean;
+  /** Set if it answers, but still waits to join or rejoin the cluster. */
+  readonly isWaiting?: true;
 }
 
 interface Heard {
@@ -22,6 +24,7 @@ interface Heard {
   /** Whether it ever answered. */
   answered: boolean;
   isUnderstudy: boolean;
+  isWaiting?: boolean;
   /** The birth in which it said last that it takes part, if that is another than this node's. */
   otherBirth: number | undefined;
 }
@@ -76,9 +79,15 @@ export class PeerWatch {
   /** Those that were asked last. One that has not answered yet, and was asked a moment ago, is not among them. */
   get peers(): readonly Peer[] {
     const known: Peer[] = [];
-    for (const [address, { missed, answered, isUnderstudy, otherBirth }] of this.#heard) {
+    for (const [address, { missed, answered, isUnderstudy, isWaiting, otherBirth }] of this.#heard) {
       const isLost = missed > missedMax || otherBirth !== undefined;
-      if (answered || isLost) known.push({ address, answers: !isLost, isUnderstudy: !isLost && isUnderstudy });
+      if (answered || isLost)
+        known.push({
+          address,
+          answers: !isLost,
+          isUnderstudy: !isLost && isUnderstudy,
+          ...(isWaiting && { isWaiting }),
+        });
     }
     return known;
   }
@@ -93,6 +102,7 @@ export class PeerWatch {
     heard.answered = true;
     heard.isUnderstudy = message.right.understudy !== null;
     const { birth } = message.right;
+    heard.isWaiting = birth === 0;
     const isOther = birth !== 0 && this.#birth !== undefined && birth !== this.#birth;
     heard.otherBirth = isOther ? birth : undefined;
     if (isOther) this.#countThoseOf(birth);

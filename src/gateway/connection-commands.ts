@@ -82,7 +82,7 @@ const hello = (args: Args, connection: ConnectionState): Reply => {
       [bulk('proto'), integer(connection.version)],
       [bulk('id'), integer(connection.id)],
       [bulk('mode'), bulk('standalone')],
-      [bulk('role'), bulk('master')],
+      [bulk('role'), bulk(connection.figures.isCutOff ? 'replica' : 'master')],
       [bulk('modules'), array([])],
     ],
   };

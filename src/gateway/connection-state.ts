@@ -16,6 +16,8 @@ export interface GatewayFigures {
   readonly cluster: string;
   /** The names of the clusters from which it was restored. */
   readonly formerNames?: readonly string[] | undefined;
+  /** Set while the node cannot reach a quorum. */
+  readonly isCutOff?: boolean;
   readonly connected: number;
   readonly connections: number;
   readonly commands: number;

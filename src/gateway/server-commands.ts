@@ -40,8 +40,9 @@ const sections: Readonly<Record<string, (connection: ConnectionState) => readonl
     ['total_connections_received', figures.connections],
     ['total_commands_processed', figures.commands],
   ],
-  replication: () => [
-    ['role', 'master'],
+  // Sentinel clients and proxies verify the role before they use a server.
+  replication: ({ figures }) => [
+    ['role', figures.isCutOff ? 'slave' : 'master'],
     ['connected_slaves', 0],
   ],
 };
@@ -110,20 +111,22 @@ const masterOf = ({ address }: ConnectionState, name: string): Reply => ({
 });
 
 /**
- * Clients that know sentinels ask them, one after the other, where the master is, and ask again when it is gone. Every
- * gateway is as good as any: each answers with the address at which it was reached.
+ * Clients ask their sentinels in turn for the master. A gateway that can serve answers with the address at which it was
+ * reached. Any other gateway names no master, so the client asks the next one.
  */
 const sentinel = (args: Args, connection: ConnectionState): Reply => {
   const { cluster, formerNames = [] } = connection.figures;
   const names = [...new Set([cluster, ...formerNames])];
   const isOurs = names.includes(textOf(args[1]));
   const { host, port } = connection.address;
+  const canServe = !connection.figures.isCutOff && E.isRight(connection.store());
   switch (lower(args[0])) {
     case 'get-master-addr-by-name':
-      return isOurs ? array([bulk(host), bulk(String(port))]) : { tag: 'array', items: null };
+      return isOurs && canServe ? array([bulk(host), bulk(String(port))]) : { tag: 'array', items: null };
     case 'masters':
-      return array(names.map((name) => masterOf(connection, name)));
+      return array(canServe ? names.map((name) => masterOf(connection, name)) : []);
     case 'master':
+      if (isOurs && !canServe) return errorReply('MASTERDOWN this gateway cannot serve now; ask another sentinel');
       return isOurs ? masterOf(connection, textOf(args[1])) : errorReply('ERR No such master with that name');
     case 'sentinels':
     case 'replicas':
@@ -134,13 +137,19 @@ const sentinel = (args: Args, connection: ConnectionState): Reply => {
   }
 };
 
+/** Without a quorum, the reply is that of a Redis replica that has no link to its master. */
+const role = (_args: Args, { figures }: ConnectionState): Reply =>
+  figures.isCutOff
+    ? array([bulk('slave'), bulk('?'), integer(0), bulk('connect'), integer(-1)])
+    : array([bulk('master'), integer(0), array([])]);
+
 const noCluster = errorReply('ERR This instance has cluster support disabled');
 
 /** By name, in lower case. */
 export const serverCommands: Readonly<Record<string, ConnectionCommand>> = {
   config: { arity: -2, subcommands: configSubcommands, run: config },
   info: { arity: -1, run: info },
-  role: { arity: 1, run: () => array([bulk('master'), integer(0), array([])]) },
+  role: { arity: 1, run: role },
   cluster: { arity: -2, run: () => noCluster },
   readonly: { arity: 1, run: () => noCluster },
   readwrite: { arity: 1, run: () => noCluster },

@@ -66,6 +66,7 @@ export class RespPort {
   readonly #backing = new Backing();
   readonly #held: HeldBytes;
   readonly #scripts: Scripts;
+  readonly #standing: { isCutOff: boolean };
   /** Changes as it counts. */
   readonly counts: GatewayCounts;
 
@@ -83,6 +84,7 @@ export class RespPort {
       formerNames: options.formerNames,
       connectionsMax,
       rejected: 0,
+      isCutOff: false,
       get connected() {
         return open.size;
       },
@@ -91,6 +93,7 @@ export class RespPort {
       },
     };
     this.counts = figures;
+    this.#standing = figures;
     const accept = (socket: Socket): void => {
       socket.once('close', () => open.delete(socket));
       const [backing, all, id] = [this.#backing, held, ++figures.connections];
@@ -154,6 +157,15 @@ export class RespPort {
   /** What clients are told until there is a store: why the node cannot serve yet, in one sentence. */
   loading(sentence: string): void {
     this.#backing.loading(sentence);
+  }
+
+  /**
+   * Reports that the node has lost or regained its quorum. At a loss, each connection ends after its last reply, so that
+   * its client chooses a gateway again. New connections are still served: the keys of other groups may be reachable.
+   */
+  quorumChanged(isReachable: boolean): void {
+    this.#standing.isCutOff = !isReachable;
+    if (!isReachable) for (const connection of this.#connections.values()) connection.drain();
   }
 
   /** Serves `store`, which the gateway takes over, to those who are connected and those who come. To be called once. */

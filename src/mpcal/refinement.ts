@@ -2,13 +2,13 @@
 import type { ActionStep } from '../protocol/actions.js';
 import type { ClusterInvariant, ClusterModel } from '../refinement/cluster/cluster.js';
 import type { Hosted } from '../refinement/definition.js';
-import type { NodeHealth } from '../refinement/health.js';
 import { type Check, holds, violated } from '../spec/check.js';
 import type { EndPoint } from '../spec/endpoint.js';
 import { O } from '../spec/prelude.js';
 import type { Bundle } from '../system/define-system.js';
 import type { ClusterLayout } from './deployment/cluster-layout.js';
 import type { Entry } from './deployment/entry.js';
+import type { CompiledHealth } from './health.js';
 import type { CompiledSpec } from './host/compiled.js';
 import { CompiledNode } from './host/node.js';
 import { predicateIn } from './predicates.js';
@@ -48,14 +48,10 @@ const resourceStatesOf = ({ resources: { states } }: NodeState): Record<string, 
   return visible;
 };
 
-export const healthOf = (dropped: number): NodeHealth => ({
-  owed: 0,
-  figures: { messages_dropped_total: [dropped, 'Messages and requests that had the wrong shape or found no room'] },
-});
-
 export const hostedBy = (
   compiled: CompiledSpec,
   layoutOf: (constants: NodeConstants) => ClusterLayout,
+  health: CompiledHealth,
 ): Hosted<NodeTypes> => ({
   createHost: (constants, me) => {
     const { nodes } = constants;
@@ -75,7 +71,7 @@ export const hostedBy = (
     host.resources.dropped = state.dropped;
   },
   counters: (host) => ({ labels: host.labelCount, dropped: host.resources.dropped }),
-  health: (host) => healthOf(host.resources.dropped),
+  health: (host) => health(host.nodes, host.resources.dropped),
 });
 
 const invariantIn = (

@@ -8,9 +8,10 @@ import { ClusterLayout } from './deployment/cluster-layout.js';
 import { type Deployment, loadDeployment } from './deployment/deployment.js';
 import { simulationSettingsOf } from './deployment/simulation-section.js';
 import { warningsOf } from './deployment/warnings.js';
+import { healthOf } from './health.js';
 import { keyValueParts } from './key-value/parts.js';
 import { nodeProtocol } from './protocol/protocol.js';
-import { clusterModelOf, healthOf, hostedBy, type NodeTypes } from './refinement.js';
+import { clusterModelOf, hostedBy, type NodeTypes } from './refinement.js';
 import { nodeSchema } from './shared/messages.js';
 import { storedForm } from './stored.js';
 import { specPartsOf } from './versions.js';
@@ -32,6 +33,7 @@ const clientsOf = (compilation: Compilation): Partial<SystemParts<NodeTypes>> =>
 /** The parts of the system. Throws a `TlaError`. */
 export const systemPartsOf = (deployment: Deployment): SystemParts<NodeTypes> => {
   const compilation = new Compilation(deployment);
+  const health = healthOf(deployment);
   return {
     protocol: nodeProtocol(deployment.name, deployment.lowered.instances, (place) => compilation.machineOf(place)),
     schema: nodeSchema,
@@ -41,9 +43,9 @@ export const systemPartsOf = (deployment: Deployment): SystemParts<NodeTypes> =>
     stored: storedForm,
     varying: ['processes', 'variables', 'resources'],
     agreed: () => Object.fromEntries(Array.from(specPartsOf(deployment), ([name, { digest }]) => [name, digest])),
-    host: async () => hostedBy(await compilation.hostCode(), (constants) => compilation.layoutOf(constants)),
+    host: async () => hostedBy(await compilation.hostCode(), (constants) => compilation.layoutOf(constants), health),
     cluster: (constants) => clusterModelOf(compilation.layoutOf(constants), constants.nodes),
-    health: ({ dropped }) => healthOf(dropped),
+    health: ({ place, dropped }) => health(place.nodes, dropped),
     status: {
       request: (nonce) => ({ tag: 'statusRequest', nonce }),
       fieldsIn: (message, nonce) =>

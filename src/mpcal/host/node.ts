@@ -45,6 +45,10 @@ export class CompiledNode implements Host<NodeMessage, ActionRecord> {
     this.processes = layout.processes.map((_, i) => new HostProcess(layout, i, labels, this.resources));
   }
 
+  get nodes(): Addresses['nodes'] {
+    return this.#addresses.nodes;
+  }
+
   get processStates(): ProcessState[] {
     return this.processes.map(({ state }) => state);
   }

@@ -35,6 +35,8 @@ export interface EventFields {
   parameters: Described;
   peerBack: { peer: string };
   peerLost: { peer: string };
+  quorumBack: Described;
+  quorumLost: Described;
   peerOutdated: Described & { peer: string; version: number; agreed: number };
   ready: {
     address: EndPoint;

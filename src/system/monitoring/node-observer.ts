@@ -125,7 +125,9 @@ export class NodeObserver {
     const { health, peers } = this.#node.observed();
     const { members = [], quorum = 0, behind, applied } = health ?? {};
     const running = members.filter(
-      (member) => member === this.#parts.me || peers.some(({ address, answers }) => answers && address === member),
+      (member) =>
+        member === this.#parts.me ||
+        peers.some(({ address, answers, isWaiting }) => answers && !isWaiting && address === member),
     );
     if (running.length < quorum)
       return `no quorum: ${running.length} of ${members.length} members are reachable, and ${quorum} are needed`;

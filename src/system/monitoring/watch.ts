@@ -12,6 +12,9 @@ const lookMs = 200;
 /** How often the other members are asked: each by one datagram. */
 const looksPerQuestion = 5;
 
+/** Peers that finish a bootstrap a moment after this node get two more questions before they count as absent. */
+const looksUntilCutOff = 2 * looksPerQuestion + 1;
+
 /** Looks at a node now and then, and tells its log what changed. */
 export class NodeWatch {
   readonly #node: ServedNode;
@@ -19,11 +22,12 @@ export class NodeWatch {
   readonly #nameOf: (address: EndPoint) => string;
   readonly #timer: NodeJS.Timeout;
   #looks = 0;
+  #looksWithoutQuorum = 0;
   #last: NodeHealth | undefined;
   #versions: VersionStatus | undefined;
   #answering: ReadonlyMap<EndPoint, boolean> = new Map();
 
-  /** Begins to look, at a node that takes part. `nameOf`: how the cluster's file calls the node at an address. */
+  /** Starts to watch a node that has joined its cluster. `nameOf` gives the ID of the node at an address. */
   constructor(node: ServedNode, log: Log, nameOf: (address: EndPoint) => string) {
     this.#node = node;
     this.#log = log;
@@ -38,6 +42,7 @@ export class NodeWatch {
     const { health, peers, versions } = this.#node.observed();
     if (versions !== undefined) this.#compareVersions(versions);
     this.#comparePeers(peers);
+    if (health !== undefined) this.#compareQuorum(health, peers);
     if (health !== undefined && this.#last !== undefined) this.#compare(this.#last, health);
     this.#last = health ?? this.#last;
   }
@@ -58,6 +63,20 @@ export class NodeWatch {
     }
     if (agreed > (before?.agreed ?? 1)) this.#log('info', 'versionAgreed', { version: agreed });
     if (active > (before?.active ?? 1)) this.#log('info', 'versionActive', { version: active });
+  }
+
+  #compareQuorum({ members = [], quorum = 0 }: NodeHealth, peers: readonly Peer[]): void {
+    const absent = peers.filter(
+      ({ address, answers, isWaiting }) => (!answers || isWaiting) && members.includes(address),
+    );
+    if (members.length - absent.length < quorum) {
+      if (++this.#looksWithoutQuorum === looksUntilCutOff)
+        this.#log('warn', 'quorumLost', { message: 'too few members are reachable for a quorum' });
+      return;
+    }
+    if (this.#looksWithoutQuorum >= looksUntilCutOff)
+      this.#log('info', 'quorumBack', { message: 'a quorum is reachable again' });
+    this.#looksWithoutQuorum = 0;
   }
 
   #comparePeers(peers: readonly Peer[]): void {

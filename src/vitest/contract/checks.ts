@@ -1,12 +1,17 @@
 /** The checks of the contract. Each leaves a working cluster for the next one, except for the audit. */
+import { once } from 'node:events';
+import { connect } from 'node:net';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect } from 'vitest';
 import { loadCluster } from '../../cli/cluster-config.js';
 import { contextOf } from '../../cli/tool-context.js';
 import type { NodeProcess } from '../../harness/processes/node-process.js';
+import type { ActionTypes } from '../../refinement/definition.js';
+import type { SystemTypes } from '../../refinement/system-types.js';
 import { E } from '../../spec/prelude.js';
 import type { Capability } from '../../system/capabilities.js';
+import type { TypedSystem } from '../../system/define-system.js';
 import { type ContractCluster, patienceMs } from './cluster.js';
 import { command } from './command.js';
 import { redis } from './redis.js';
@@ -59,11 +64,41 @@ export const audit: ContractCheck = {
   },
 };
 
+/** The last node of a cluster that needs a quorum must send Sentinel clients elsewhere until its peers are back. */
+const expectFailover = async (cluster: ContractCluster): Promise<void> => {
+  const [node, others] = [cluster.node(0), cluster.running.slice(1)];
+  const namesMaster = async (): Promise<boolean> =>
+    (await redis(node, `SENTINEL get-master-addr-by-name ${cluster.processes.name}`)) === '*2';
+  await eventually('the gateway names itself as the master', namesMaster);
+  const idle = connect(node.respPort ?? 0, '127.0.0.1').resume();
+  try {
+    await once(idle, 'connect');
+    for (const other of others) other.pause();
+    await eventually('the gateway without a quorum closes its connections', () => idle.closed);
+    expect(await namesMaster(), 'a gateway without a quorum names itself as the master').toBe(false);
+  } finally {
+    idle.destroy();
+    for (const other of others) other.resume();
+  }
+  await eventually('the gateway names itself again', namesMaster);
+};
+
+/** How many members the system needs, by the health of its initial state. */
+const quorumOf = async (cluster: ContractCluster): Promise<number> => {
+  const { config, system } = await loadCluster(cluster.processes.configFile);
+  const { constants, protocol, health } = (system as TypedSystem<ActionTypes & SystemTypes>).parts;
+  const given = constants(config);
+  if (E.isLeft(given)) throw new Error(given.left.join('; '));
+  return health?.(protocol.init(given.right, cluster.node(0).address)).quorum ?? 1;
+};
+
 const gateway = async (cluster: ContractCluster): Promise<void> => {
   for (const [i, node] of cluster.running.entries()) {
     expect(await redis(node, `SET writer ${node.id}`)).toBe('+OK');
     expect(await redis(cluster.node(i - 1), 'GET writer')).toBe(node.id);
   }
+  // A system that readmits nodes may learn its members only at the bootstrap.
+  if (cluster.subject.has('rejoin') || (await quorumOf(cluster)) > 1) await expectFailover(cluster);
 };
 
 const ttls = async (cluster: ContractCluster): Promise<void> => {
@@ -154,7 +189,7 @@ const membership = async (cluster: ContractCluster): Promise<void> => {
 
 /** The check of each capability, in the order in which they run. */
 export const capabilityChecks: Readonly<Record<Capability, ContractCheck>> = {
-  gateway: { title: 'serves the same data to Redis clients on every node', run: gateway },
+  gateway: { title: 'serves Redis clients on every node that has a quorum', run: gateway },
   ttls: { title: 'expires a key, and keeps one whose TTL has not passed', run: ttls },
   deadlines: { title: 'never executes a write after its client timed out', run: deadlines },
   snapshots: { title: 'restores its snapshots into a new cluster', run: snapshots },

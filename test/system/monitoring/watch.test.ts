@@ -54,6 +54,15 @@ describe('the log of a node has one line', () => {
     ]);
   });
 
+  it.each([peer(false), { ...peer(true), isWaiting: true }])('for a lasting loss of the quorum: %j', (absent) => {
+    const health = { members: [a, b], quorum: 2 };
+    const events = (looks: number) =>
+      told(...Array(looks).fill({ health, peers: [absent] }), { health, peers: [peer(true)] })
+        .map(([event]) => event)
+        .filter((event) => event.startsWith('quorum'));
+    expect([events(10), events(30)]).toEqual([[], ['quorumLost', 'quorumBack']]);
+  });
+
   it('when it begins to catch up, and one when it has', () => {
     expect(told({}, { health: { behind: 70 } }, { health: { behind: 9 } }, {})).toEqual([
       ['catchUpBegun', { behind: 70 }],

@@ -13,6 +13,7 @@ import { UsageError } from '../../../system/tools/outcome.js';
 import type { LoadedCluster } from '../../cluster-config.js';
 import { connectionBudget, type Descriptors, lowLimitWarning } from './connection-budget.js';
 import { listenAddress } from './host-names.js';
+import { nodeEvents } from './node-process.js';
 
 /** The flags of the gateway. */
 export interface GatewayFlags {
@@ -118,5 +119,8 @@ export const openGatewayPort = async (flags: GatewayFlags, parts: GatewayPortPar
   };
   const taken = await RespPort.take(listenAt, undefined, options);
   if (E.isLeft(taken)) throw new UsageError(`The gateway cannot start: ${taken.left}.`);
+  nodeEvents.subscribe(({ event }) => {
+    if (event === 'quorumLost' || event === 'quorumBack') taken.right.quorumChanged(event === 'quorumBack');
+  });
   return taken.right;
 };
