@@ -76,6 +76,13 @@ groups:
         annotations:
           summary: "Active clients of {{ $labels.instance }} lose their sessions"
           description: Raise sessionsMax, as in docs/guides/change-parameters.md.
+      - alert: IronkeelMemoryQuota
+        expr: ironkeel_store_used_bytes / ironkeel_store_quota_bytes > 0.8
+        for: 1m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }} is close to its memory quota, at which it refuses writes"
+          description: Delete keys, or raise the quota, as in docs/memory.md.
       - alert: IronkeelConnectionLimit
         expr: ironkeel_gateway_connections / ironkeel_gateway_connections_max > 0.9
         for: 5m

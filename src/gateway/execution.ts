@@ -3,7 +3,14 @@ import type { Command, Expected, Outcome } from '../key-value/commands.js';
 import type { Plan } from './plans.js';
 import { array, errorReply, nil, type Reply } from './resp-reply.js';
 import { replyBytes } from './slots.js';
-import type { Condition, RespStore, StoreFailure, StoreSession, StoreSettlement } from './store.js';
+import {
+  type Condition,
+  type RespStore,
+  type StoreFailure,
+  type StoreSession,
+  type StoreSettlement,
+  storeIsFull,
+} from './store.js';
 
 /** What plans are executed with. */
 export interface ExecutionIo {
@@ -26,7 +33,8 @@ export const valueTooLarge = ({ valueBytesMax }: Limits): Reply =>
   errorReply(`ERR VALUE_TOO_LARGE: the value is longer than the limit of ${valueBytesMax} bytes`);
 
 /** The error for a request that the store refused or did not answer. */
-export const storeError = ({ error }: StoreFailure): Reply => errorReply(`ERR ${error.message}`);
+export const storeError = ({ error }: StoreFailure): Reply =>
+  errorReply(error === storeIsFull.error ? error.message : `ERR ${error.message}`);
 
 /** The most commands and conditions in one request to a store. */
 const atOnceMax = 65_536;

@@ -8,6 +8,12 @@ export interface StoreFailure {
   readonly error: { readonly message: string };
 }
 
+/** The store's memory quota refused a command or a transaction. The message is Redis's. */
+export const storeIsFull: StoreFailure = {
+  tag: 'failed',
+  error: { message: "OOM command not allowed when used memory > 'maxmemory'." },
+};
+
 /** How a command ended. */
 export type StoreSettlement = { readonly tag: 'outcome'; readonly outcome: Outcome } | StoreFailure;
 

@@ -103,6 +103,8 @@ export interface Environment<T extends HostTypes> {
   readonly drawSeed: () => number;
   /** How much of the last steps the node keeps for the trace of a violation. */
   readonly trace: { readonly stepsMax: number; readonly bytesMax?: number };
+  /** How much the process can store. Without it, the node sets no memory quota. */
+  readonly memoryBytesMax?: number;
   /** Opens the audit journal, if the node writes one. */
   readonly openJournal?: ((kept: KeptNode<T> | undefined) => E.Either<string, AuditJournal<T['action']>>) | undefined;
   readonly shortStart?: ShortStart<T> | undefined;

@@ -31,6 +31,7 @@ import { DurableClock } from './durable-clock.js';
 import { type Environment, every, type NodeStorage, type Recovered } from './environment.js';
 import { hostGuard } from './host-guard.js';
 import { MemberWatch } from './member-watch.js';
+import { MemoryQuota } from './memory-quota.js';
 import { diskFailure, type NodeListener } from './node-events.js';
 import { isHostBug, type NodeJudge } from './node-judge.js';
 import { NodeVersions, type VersionStatus } from './node-versions.js';
@@ -86,6 +87,8 @@ export class Node<T extends HostTypes> {
   #clock: DurableClock | undefined;
   #journal: AuditJournal<T['action']> | undefined;
   #versions: NodeVersions<T> | undefined;
+  #quota: MemoryQuota | undefined;
+  #stopQuota: (() => void) | undefined;
   #peers: PeerWatch | undefined;
   #memberWatch: MemberWatch<T> | undefined;
   #participation: Participation | Newcomer | undefined;
@@ -136,7 +139,8 @@ export class Node<T extends HostTypes> {
 
   /** Dispatches a message that travels beside those of the system. */
   receiveAside(source: EndPoint, bytes: Uint8Array): void {
-    for (const receiver of [this.#witness, this.#versions, this.#peers]) if (receiver?.receive(source, bytes)) return;
+    for (const receiver of [this.#witness, this.#versions, this.#quota, this.#peers])
+      if (receiver?.receive(source, bytes)) return;
     this.#writing(() => this.#toParticipation?.(source, bytes));
   }
 
@@ -246,6 +250,7 @@ export class Node<T extends HostTypes> {
     this.#participation?.stop();
     this.#stopAsking?.();
     this.#versions?.stop();
+    this.#stopQuota?.();
     this.#witness.stop();
     this.#kept?.gate.close();
     this.#recovery?.guard?.close();
@@ -385,7 +390,7 @@ export class Node<T extends HostTypes> {
 
   #watchCluster({ holdVersion }: NodeStart<T>): void {
     const { definition, judge } = this.#setup;
-    const { transport, timers, askPeriodMs, draw, probes } = this.#environment;
+    const { transport, timers, askPeriodMs, draw } = this.#environment;
     const listener = this.#listener;
     const store = this.#kept?.store;
     const activeInHost = hostGuard(listener.onHostThrew)(() => definition.activeVersion?.(judge.host), undefined);
@@ -398,11 +403,7 @@ export class Node<T extends HostTypes> {
       contacts: this.#contacts,
       members: () => this.versionMembers,
       active: () => (judge.state === undefined ? activeInHost() : definition.versions?.switchover?.active(judge.state)),
-      offer: (message) => {
-        const packet = { source: versionSource, target: this.#me, message };
-        probes.onInput?.(packet);
-        this.receiveInput(packet);
-      },
+      offer: (message) => this.#offer(message),
       onDiskFailure: (error) => this.diskFailed(error),
     });
     // Without a door, a reply to the version input would be sent to the network.
@@ -411,6 +412,27 @@ export class Node<T extends HostTypes> {
     this.#peers = new PeerWatch(transport, draw(), store?.birth?.id, listener.onOtherBirth);
     // Among the members of another cluster, the node would wait forever without learning why.
     if (store?.birth != null) this.#stopAsking = every(timers, 2 * askPeriodMs, () => this.askPeers());
+  }
+
+  #offer(message: T['message']): void {
+    const packet = { source: versionSource, target: this.#me, message };
+    this.#environment.probes.onInput?.(packet);
+    this.receiveInput(packet);
+  }
+
+  #keepQuota({ id }: Birth): void {
+    const { transport, timers, askPeriodMs, memoryBytesMax } = this.#environment;
+    const input = this.#setup.definition.versions?.switchover?.quota;
+    if (input === undefined || memoryBytesMax === undefined || this.#quota !== undefined) return;
+    this.#quota = new MemoryQuota({
+      me: this.#me,
+      birth: id,
+      limitBytes: memoryBytesMax,
+      health: () => ((this.versions?.active ?? 0) >= input.since ? this.health : undefined),
+      send: (target, message) => transport.sendAside(target, message),
+      offer: (limitBytes) => this.#offer(input.message(limitBytes)),
+    });
+    this.#stopQuota = every(timers, askPeriodMs, () => this.#quota?.tick());
   }
 
   #enter({ mayRejoin, hasLostState }: NodeStart<T>, time: LoopTime, origin: T['state'] | undefined): void {
@@ -481,6 +503,7 @@ export class Node<T extends HostTypes> {
     if (birth !== undefined && this.#participation !== undefined)
       this.#memberWatch?.start(birth.id, this.#participation);
     this.#boot();
+    if (birth !== undefined) this.#keepQuota(birth);
     transport.onMessages(this.#loop.wake);
     this.#loop.wake();
     probes.onRunning?.(birth);

@@ -143,6 +143,11 @@ export interface Switchover<S, M> {
   readonly message: (version: number) => M;
   /** The version whose semantics the node uses in this state; 1 in the initial state. It never decreases. */
   readonly active: (state: S) => number;
+  /**
+   * For a system whose health reports `memory`: the input that sets its quota, from the version `since` on. A node
+   * receives it from `versionSource` while it reports another quota, unless another node is its leader.
+   */
+  readonly quota?: { readonly since: number; readonly message: (limitBytes: number) => M };
 }
 
 /** The versions of a protocol (docs/guides/evolve-a-system.md). */

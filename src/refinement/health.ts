@@ -28,6 +28,8 @@ export interface NodeHealth {
   readonly applied?: { readonly value: number; readonly unit: string };
   /** How much the state holds, such as 12 `keys`. */
   readonly size?: { readonly value: number; readonly unit: string };
+  /** For a store that supports a memory quota. The fields are absent until it has one. */
+  readonly memory?: { readonly limitBytes?: number; readonly usedBytes?: number };
   /** Client requests executed. Tools add up the nodes' rates only if there is no `quorum`. */
   readonly requests?: number;
   /** What others have executed and this node has not, while it catches up; absent where it keeps up. */

@@ -91,8 +91,8 @@ export type RsmStep =
   | { readonly tag: 'tick' }
   /** An administrator sets other bounds: of those who are served nobody is told, and what is live stays. */
   | { readonly tag: 'limit'; readonly limits: Limits }
-  /** The cluster switches to a protocol version, which a built-in application may convert its state for. */
-  | { readonly tag: 'upgrade'; readonly version: number }
+  /** A built-in application converts its state for a protocol version or, with `quotaBytes`, gets a memory quota. */
+  | { readonly tag: 'upgrade'; readonly version: number; readonly quotaBytes?: number }
   /** `instead`: the session that gives room to this one; null where there is some. */
   | {
       readonly tag: 'open';
@@ -308,8 +308,9 @@ const askedFirst = (s: RsmSpec, step: RsmStep & { tag: 'ask' }): RsmSpec | undef
   return s.reads.has(name) ? undefined : { ...s, reads: s.reads.set(name, s.version) };
 };
 
-const upgraded = (s: RsmSpec, { version }: RsmStep & { tag: 'upgrade' }, c: Configuration): RsmSpec => {
-  const app = c.app.upgraded?.(s.app, version) ?? s.app;
+const upgraded = (s: RsmSpec, { version, quotaBytes }: RsmStep & { tag: 'upgrade' }, c: Configuration): RsmSpec => {
+  const app =
+    (quotaBytes === undefined ? c.app.upgraded?.(s.app, version) : c.app.quota?.set(s.app, quotaBytes)) ?? s.app;
   return { ...s, app, version: s.version + 1, apps: s.apps.set(s.version + 1, app) };
 };
 
@@ -495,7 +496,9 @@ export const rsmService = (c: Configuration): Service<RsmSpec, RsmStep, ServiceM
   asked: (step, sent) => {
     if (step.tag === 'forget' || step.tag === 'advance' || step.tag === 'skip' || step.tag === 'tick') return holds;
     if (step.tag === 'upgrade') {
-      if (didSend(sent, versionSource, (m) => m.tag === 'upgrade' && m.version === step.version)) return holds;
+      const isInput = (m: ServiceMessage): boolean =>
+        m.tag === 'upgrade' && m.version === step.version && m.quotaBytes === step.quotaBytes;
+      if (didSend(sent, versionSource, isInput)) return holds;
       const rule = 'the cluster switches only to a version that all members support';
       return violated('EXECUTED_UNASKED', rule, { version: step.version });
     }

@@ -3,7 +3,7 @@ import { letsForgottenIn } from '../refinement/definition.js';
 import { ModuleFault } from './modules.js';
 
 /** Every capability, in the order of the manual's table. */
-export const capabilityNames = ['rejoin', 'membership', 'snapshots', 'deadlines', 'ttls', 'gateway'] as const;
+export const capabilityNames = ['rejoin', 'membership', 'snapshots', 'deadlines', 'ttls', 'quota', 'gateway'] as const;
 
 /** The name of a capability; docs/capabilities.md defines each. */
 export type Capability = (typeof capabilityNames)[number];

@@ -31,6 +31,7 @@ import { FolderLock } from '../storage/folder-lock.js';
 import { hasIdentity } from '../storage/identity.js';
 import { replayFor } from '../storage/replay.js';
 import type { ClusterConfig, SystemShape } from './cluster-file/cluster-file.js';
+import { defaultMemoryLimit } from './memory-limit.js';
 import { ReportServer } from './monitoring/report-server.js';
 import { rememberedByOthers, type WithMembers } from './remembered.js';
 import { InitViolation, type ServeOptions } from './serve-options.js';
@@ -121,7 +122,7 @@ const openSocket = <T extends HostTypes>(
 
 const environmentOn = <T extends HostTypes>(
   transport: Transport<T['message']>,
-  { definition, config, options: { me, journal: directory, times } }: Request<T>,
+  { definition, config, options: { me, journal: directory, times, memoryBytesMax } }: Request<T>,
 ): Environment<T> => ({
   transport,
   wireVersion,
@@ -130,6 +131,7 @@ const environmentOn = <T extends HostTypes>(
   askPeriodMs: 100,
   afterStep: process.nextTick,
   draw: drawNumber,
+  memoryBytesMax: memoryBytesMax ?? defaultMemoryLimit(),
   drawSeed: () => randomInt(seedMax + 1),
   trace: { stepsMax: traceStepsMax, bytesMax: traceBytesMax },
   openJournal:

@@ -4,6 +4,7 @@
  * 2015, section 5.2.1; unlike there, exactly-once is part of the spec, and keys may end.)
  */
 import { applied, type Held } from '../../src/key-value/applied.js';
+import { entryBytes, outOfMemory } from '../../src/key-value/quota.js';
 import { isChange } from '../../src/key-value/versions.js';
 import { eqOf } from '../../src/network/codec/schema.js';
 import { PersistentMap } from '../../src/protocol/maps/persistent-map.js';
@@ -57,6 +58,8 @@ export interface ExecuteRequest {
   readonly left?: ReadonlyMap<string, number>;
   /** Of `together`: the keys have no common owner, so that nothing is changed. */
   readonly apart?: boolean;
+  /** The owner lacks memory, so that nothing is changed. Only a write that would grow the table may fail this way. */
+  readonly full?: boolean;
   /** Of `keys`: up to where it looked; null: to the end. */
   readonly next?: string | null;
   /** Of `version`: the one that the key gets if it has none. */
@@ -140,6 +143,10 @@ export const executedOn = (
   return { held, changed, outcome: { tag: 'done', done: isSo } };
 };
 
+/** By how much an execution grows the table, in the bytes of the memory quota. */
+export const growthOf = ({ held }: Executed, valueAt: (key: string) => Uint8Array | undefined): number =>
+  [...held].reduce((sum, [key, { value }]) => sum + entryBytes(key, value) - entryBytes(key, valueAt(key)), 0);
+
 const withOutcome = (known: readonly Outcome[], outcome: Outcome): readonly Outcome[] =>
   known.some((o) => sameOutcome.equals(o, outcome)) ? known : [...known, outcome];
 
@@ -163,7 +170,9 @@ const resultOf = (state: KvSpec, step: ExecuteRequest, valueBytesMax: number): O
     return number === undefined ? O.none : O.some({ held: new Map(), outcome: { tag: 'number', number } });
   }
   const heldAt = (key: string): Held => ({ value: state.table.get(key), endsAtMs: left.get(key) ?? Infinity });
-  return O.some(executedOn(heldAt, command, { timeMs: 0, valueBytesMax }, versionAt));
+  const result = executedOn(heldAt, command, { timeMs: 0, valueBytesMax }, versionAt);
+  const isRefused = step.full === true && growthOf(result, (key) => state.table.get(key)) > 0;
+  return O.some(isRefused ? { held: new Map(), outcome: outOfMemory(command) } : result);
 };
 
 /** The state in which the key of a `version` command has one, unless the step's version was issued before. */

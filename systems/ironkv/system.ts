@@ -18,7 +18,7 @@ export const ironkv = defineSystem({
   administrators: true,
   joins: true,
   host: () => import('./refinement/host.js'),
-  capabilities: { deadlines: true, ttls: true },
+  capabilities: { deadlines: true, ttls: true, quota: true },
   tools: () => import('./tools/tools.js'),
   cluster: ironkvCluster,
   gateway: { open: async (parts) => (await import('./client/resp-store.js')).kvRespStore(parts) },

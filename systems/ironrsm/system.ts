@@ -20,7 +20,7 @@ export const ironrsm = defineSystem({
   wire2: () => import('./earlier/wire-2.js'),
   parameters: parameterTable,
   host: () => import('./refinement/host.js'),
-  capabilities: { deadlines: true, ttls: true },
+  capabilities: { deadlines: true, ttls: true, quota: true },
   tools: () => import('./tools/tools.js'),
   cluster: ironrsmCluster,
   snapshots: ironrsmSnapshots,

@@ -55,7 +55,7 @@ export const raftSystem = systemOf<ReplicaTypes>({
       queued: requests.queue.items.size + reads.queue.items.size,
     }),
   host: () => import('./refinement/replica-host.js'),
-  capabilities: { deadlines: true, ttls: true },
+  capabilities: { deadlines: true, ttls: true, quota: true },
   tools: () => import('./tools.js'),
   cluster: replicaCluster,
   snapshots: replicaSnapshots,

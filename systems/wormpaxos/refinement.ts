@@ -51,6 +51,8 @@ export const handOver = (host: PaxosHost): boolean => host.handOver();
 
 export const health = ({ control, executor, transfer, members, queue, slots }: PaxosHost): NodeHealth =>
   paxosHealth(control, {
+    application: executor.application,
+    app: executor.app,
     membership: members.current,
     owed: queue.length + slots.size,
     opsComplete: executor.opsComplete,

@@ -47,8 +47,10 @@ export const wormpaxosLayer = systemOf<PaxosTypes>({
   cluster: paxosCluster,
   host: () => import('./refinement.js'),
   tools: () => import('./tools.js'),
-  health: ({ control, executor: { machine, opsComplete, logStart }, transfer, queued, slots }) =>
+  health: ({ constants, control, executor: { machine, opsComplete, logStart }, transfer, queued, slots }) =>
     paxosHealth(control, {
+      application: constants.configuration.app,
+      app: machine.app,
       membership: machine.membership,
       owed: queued.size + slots.size,
       opsComplete,
@@ -117,6 +119,7 @@ export const wormpaxos: typeof stacked = systemOf({
   },
   capabilities: {
     ttls: true,
+    quota: true,
     membership: { except: 'Its members are also its register servers.' },
     deadlines: true,
   },

@@ -38,6 +38,7 @@ const formWords: IronSchemable1<'IronForm'> = {
   literal: (...values) => values.map((value) => JSON.stringify(value)).join(' | '),
   boolean: 'boolean',
   nullable: (or) => `null | ${or}`,
+  extended: (base, longer) => `${base} or ${longer}`,
   // A member travels as its place, and so does a field.
   sum: () => (members) => `one of ${inBraces(Object.values<string>(members))}`,
   struct: (fields) => inBraces(Object.entries<string>(fields).map(([name, form]) => `${name}: ${form}`)),

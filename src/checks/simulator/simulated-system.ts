@@ -124,6 +124,8 @@ export interface SimulatedCluster<T extends HostTypes> {
   readonly judgeTiming?: ((clockGainMs: number, runMs: number) => Check) | undefined;
   /** Present if the run checks a key-value store's TTLs against real time, and restores it. */
   readonly store?: StoreUnderTest | undefined;
+  /** Whether the nodes get small memory quotas. The clients must expect refused writes then. */
+  readonly hasQuotas?: boolean | undefined;
 }
 
 /** Options of a system's own, such as the number of nodes. */

@@ -47,6 +47,7 @@ import { ownSeedOf } from './guidance/mutation.js';
 import { controlOf } from './host-gate.js';
 import { stopSomeLibraries } from './libraries.js';
 import { type Healed, noProgress, type Progress } from './progress.js';
+import { QuotaOffers } from './quota-offers.js';
 import { Random } from './random.js';
 import { RoleBudget } from './role-budget.js';
 import { type Found, OutOfTime, type RunOptions, type RunResult } from './run-result.js';
@@ -132,6 +133,7 @@ class Run<T extends SystemTypes> {
   readonly #versions: VersionOffers<T> | undefined;
   /** Present in runs with a full start, where it replaces the offers of `#versions`. */
   readonly #upgrades: Upgrades | undefined;
+  readonly #quotas: QuotaOffers<T> | undefined;
   readonly #store: StoreChecks<T> | undefined;
   readonly #reached: Record<string, number> = {};
   /** Nodes that were handed something of a stranger which no finished step has consumed. */
@@ -220,6 +222,7 @@ class Run<T extends SystemTypes> {
     });
     this.#versions = VersionOffers.of(system.definition, options, this.#random, (packet) => this.#offer(packet));
     this.#upgrades = this.#upgradesOfRun();
+    this.#quotas = this.#quotasOfRun();
     this.#storageLosses = this.#storageLossesOfRun();
     this.#triggers = this.#triggersOfRun();
     this.#guided = this.#guidedRun();
@@ -256,6 +259,11 @@ class Run<T extends SystemTypes> {
 
   get #crashesByTrigger(): boolean {
     return this.#triggerList.some(({ fault }) => fault === 'crash');
+  }
+
+  #quotasOfRun(): QuotaOffers<T> | undefined {
+    const switchover = this.#system.definition.versions?.switchover;
+    return switchover && this.#cluster.hasQuotas ? new QuotaOffers(switchover, this.#random.fork()) : undefined;
   }
 
   #upgradesOfRun(): Upgrades | undefined {
@@ -541,6 +549,7 @@ class Run<T extends SystemTypes> {
       yield* this.#awaitProgress(this.#births.settled());
       if (this.#found !== undefined || !this.#births.served || this.#births.isHopeless) return;
     }
+    this.#quotas?.lift();
     if (this.#upgrades !== undefined) yield* this.#awaitProgress(this.#upgrades.settled());
     const progress = this.#cluster.progress?.(this.#running);
     if (progress !== undefined) yield* this.#awaitProgress(progress);
@@ -727,6 +736,8 @@ class Run<T extends SystemTypes> {
       this.#births.letsIn(transition.host);
       this.#roles.regain(transition.host);
     }
+    const quota = this.#quotas?.after(transition);
+    if (quota !== undefined) this.#offer(quota);
     const ofStore = this.#store?.observe(transition) ?? holds;
     if (E.isLeft(ofStore)) return ofStore;
     this.#transitions++;

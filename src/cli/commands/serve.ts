@@ -35,6 +35,7 @@ import { drained } from './serve/drain.js';
 import { tuneEngine } from './serve/engine.js';
 import { checkGatewayFlags, type GatewayFlags, openGatewayPort } from './serve/gateway-port.js';
 import { assertDistinctAddresses, logNameEvents } from './serve/host-names.js';
+import { maxMemoryOption } from './serve/max-memory.js';
 import { metricsAddress, openMetricsPort } from './serve/metrics-flag.js';
 import type { MetricsPort } from './serve/metrics-port.js';
 import { nodeEvents, onTerminate, startLog } from './serve/node-process.js';
@@ -59,6 +60,7 @@ interface ServeFlags extends GatewayFlags {
   readonly key?: string;
   readonly trustNetwork?: boolean;
   readonly holdVersion?: number;
+  readonly maxMemory?: number;
   readonly logLevel: string;
 }
 
@@ -165,6 +167,7 @@ class NodeLife {
         onLeft: () => this.#stop('removed from the cluster, which no longer needs this node'),
         onParameters: (now) => this.#compareParameters(loaded, now),
         ...this.#bootstrapOptions(takingPart),
+        memoryBytesMax: this.#flags.maxMemory,
         ...this.#versionOptions(takingPart),
         ...this.#storageOptions(),
         onHostThrew: (message) => this.#log('error', 'hostThrew', { message }),
@@ -453,6 +456,7 @@ export const registerServe = (program: Command): void => {
       'keep the cluster from switching to a protocol version above this one, so that you can still roll back',
       wholeFlag('--hold-version', 1),
     )
+    .addOption(maxMemoryOption())
     .option('--run <who>', runHelp)
     .option('--check <level>', 'refinement check of each step before its packets are sent: inline or off', 'inline')
     .option(

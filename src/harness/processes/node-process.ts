@@ -46,6 +46,8 @@ export interface NodeProcessOptions {
   readonly resp?: boolean | undefined;
   /** The highest protocol version that it proposes. */
   readonly holdVersion?: number | undefined;
+  /** Its `--max-memory`. */
+  readonly memoryBytesMax?: number | undefined;
   /** Whether it is new, or lost its folder, and the others are to let it in. */
   readonly join?: boolean | undefined;
   /** Where the node's log goes, one JSON object a line. */
@@ -108,6 +110,7 @@ export class NodeProcess {
       ...(options.journal === undefined ? [] : ['--journal', options.journal]),
       ...(options.join === true ? ['--join'] : []),
       ...(options.resp === true ? ['--resp', '0'] : []),
+      ...(options.memoryBytesMax === undefined ? [] : ['--max-memory', String(options.memoryBytesMax)]),
       ...(options.holdVersion === undefined ? [] : ['--hold-version', String(options.holdVersion)]),
     ];
     const execArgv = [...(loaded?.execArgv ?? []), ...(options.execArgv ?? [])];

@@ -59,6 +59,8 @@ export interface ProcessClusterOptions {
   readonly resp?: boolean | undefined;
   /** The highest protocol version that its nodes propose. */
   readonly holdVersion?: number | undefined;
+  /** The nodes' `--max-memory`. */
+  readonly memoryBytesMax?: number | undefined;
   /** The nodes' niceness, from 0 to 19, where they are to give way to this process. */
   readonly niceness?: number | undefined;
   /** Runs for each initial node before any starts, for example to restore its data directory. */
@@ -192,6 +194,7 @@ export class ProcessCluster {
         traceDir,
         resp,
         holdVersion: options.holdVersion,
+        memoryBytesMax: options.memoryBytesMax,
         logFile: join(folder, `${node.id}.log`),
         ...(durable && { dataDir: join(folder, node.id) }),
         execArgv: execArgvOf(options),
@@ -251,7 +254,7 @@ export class ProcessCluster {
    */
   async restart(
     node: NodeProcess,
-    changed: Pick<NodeProcessOptions, 'bin' | 'holdVersion'> = {},
+    changed: Pick<NodeProcessOptions, 'bin' | 'holdVersion' | 'memoryBytesMax'> = {},
   ): Promise<NodeProcess> {
     const again = new NodeProcess({ ...this.#madeFor(node), ...changed });
     this.#before.push(node);

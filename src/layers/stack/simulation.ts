@@ -119,6 +119,7 @@ const drawStack = (
     clients: above.clients,
     judgeTiming: above.judgeTiming,
     store: above.store,
+    hasQuotas: above.hasQuotas,
     ...observers(stack, above),
   };
 };

@@ -34,6 +34,8 @@ export interface IronSchemable<S> extends Pick<Schemable<S>, 'URI' | 'literal' |
   readonly endPoint: HKT<S, EndPoint>;
   /** At most `lengthMax` items. */
   readonly list: <A>(item: HKT<S, A>, lengthMax: number) => HKT<S, readonly A[]>;
+  /** Use it through `withOptional`. */
+  readonly extended?: <A>(base: HKT<S, A>, longer: HKT<S, A>, field: string) => HKT<S, A>;
 }
 
 /** What an interpreter of schemas supplies: a meaning for each word. */
@@ -46,6 +48,8 @@ export interface IronSchemable1<S extends URIS>
   readonly text: (lengthMax: number) => Kind<S, string>;
   readonly endPoint: Kind<S, EndPoint>;
   readonly list: <A>(item: Kind<S, A>, lengthMax: number) => Kind<S, readonly A[]>;
+  /** A member of a sum that is `longer` if it has `field`. An interpreter without this word sees only `base`. */
+  readonly extended?: <A>(base: Kind<S, A>, longer: Kind<S, A>, field: string) => Kind<S, A>;
 }
 
 /** The shape of a value of type `A`, to be read by any interpreter. */
@@ -59,6 +63,21 @@ export type TypeOf<S> = S extends Schema<infer A> ? A : never;
  * `schema((S) => S.sum('tag')({ ping: S.struct({ tag: S.literal('ping'), epoch: S.nat }) }))`.
  */
 export const schema = <A>(make: Schema<A>): Schema<A> => make;
+
+/**
+ * A member of a sum with an optional last field. A value without the field has the bytes of `S.struct(fields)`, so a
+ * released message can gain one. Builds that do not know the field reject a value that has it.
+ */
+export const withOptional = <S, A, Name extends string, B>(
+  S: IronSchemable<S>,
+  fields: { [K in keyof A]: HKT<S, A[K]> },
+  name: Name,
+  optional: HKT<S, B>,
+): HKT<S, Readonly<A> & { readonly [K in Name]?: B }> => {
+  type Both = HKT<S, Readonly<A> & { readonly [K in Name]?: B }>;
+  const base = S.struct<A>(fields) as Both;
+  return S.extended?.(base, S.struct<A>({ ...fields, [name]: optional }) as Both, name) ?? base;
+};
 
 /** Reads a schema with the meanings of `words`. */
 export const interpret =
@@ -92,6 +111,7 @@ const guardWords: IronSchemable1<Guard.URI> = {
   literal: Guard.literal,
   boolean: Guard.boolean,
   nullable: Guard.nullable,
+  extended: (base, longer) => Guard.union(base, longer),
   sum:
     <T extends string>(tag: T) =>
     <A>(members: { [K in keyof A]: Guard.Guard<unknown, A[K] & Record<T, K>> }) => {
@@ -129,6 +149,11 @@ const sameBytes = (a: Uint8Array, b: Uint8Array): boolean => a.length === b.leng
 
 const eqWords: IronSchemable1<EqSchema.URI> = {
   ...EqSchema.Schemable,
+  extended: (base, longer, field) =>
+    Eq.fromEquals((a, b) => {
+      const isLonger = field in (a as object);
+      return isLonger === field in (b as object) && (isLonger ? longer : base).equals(a, b);
+    }),
   int: () => Eq.eqStrict,
   nat: Eq.eqStrict,
   bytes: () => Eq.fromEquals(sameBytes),

@@ -25,6 +25,8 @@ export interface WireReader<A> {
   readonly fields?: readonly Field[];
   /** The one value of a literal, so that a sum can check its members' tags. */
   readonly only?: Literal;
+  /** The reader of a sum's member when it has its optional field. */
+  readonly longer?: WireReader<A>;
 }
 
 type Field = readonly [name: string, reader: WireReader<unknown>];
@@ -243,6 +245,7 @@ const struct = <A>(
 
 interface Member {
   readonly fieldCount: number;
+  readonly longer: Member | undefined;
   readonly read: Read<unknown>;
 }
 
@@ -252,7 +255,8 @@ const memberOf = (tagName: string, tag: string, reader: WireReader<unknown>): Me
     throw new Error(`member "${tag}" of a sum must be a struct whose ${tagName} is the literal "${tag}"`);
   }
   const fields = reader.fields.filter((field) => field !== tagged);
-  return { fieldCount: fields.length, read: compiled(`${tagName}: ${JSON.stringify(tag)}, `, fields) };
+  const longer = reader.longer && memberOf(tagName, tag, reader.longer);
+  return { fieldCount: fields.length, longer, read: compiled(`${tagName}: ${JSON.stringify(tag)}, `, fields) };
 };
 
 const sum =
@@ -264,7 +268,8 @@ const sum =
     return {
       read: () => {
         const length = readArrayLength();
-        const member = length < 1 ? undefined : members[readNumber()];
+        let member = length < 1 ? undefined : members[readNumber()];
+        if (member !== undefined && length > member.fieldCount + 1) member = member.longer;
         if (member === undefined || length !== member.fieldCount + 1) return FAIL;
         return member.read() as A[keyof A] | typeof FAIL;
       },
@@ -273,6 +278,7 @@ const sum =
 
 const readerWords: IronSchemable1<'IronWireReader'> = {
   URI: 'IronWireReader',
+  extended: (base, longer) => ({ ...base, longer }),
   literal: (...values) => literal(values),
   boolean,
   nullable,

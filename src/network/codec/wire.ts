@@ -25,6 +25,8 @@ export interface Wire<A> {
   readonly fields?: readonly Field[];
   /** The one value of a literal, so that a sum can check its members' tags. */
   readonly only?: Literal;
+  /** The form of a sum's member when it has its optional field. */
+  readonly extension?: Field;
 }
 
 type Field = readonly [name: string, wire: Wire<unknown>];
@@ -124,7 +126,11 @@ const memberOf = (tagName: string, tag: string, wire: Wire<unknown>, index: numb
     throw new Error(`member "${tag}" of a sum must be a struct whose ${tagName} is the literal "${tag}"`);
   }
   const fields = wire.fields.filter((field) => field !== tagged);
-  return compiled(String(index), fields, wire.fields.length);
+  const base = compiled(String(index), fields, wire.fields.length);
+  if (wire.extension === undefined) return base;
+  const [optional, longerWire] = wire.extension;
+  const longer = memberOf(tagName, tag, longerWire, index);
+  return (value) => (optional in (value as object) ? longer(value) : base(value));
 };
 
 const sum =
@@ -141,6 +147,7 @@ const sum =
 
 const wireWords: IronSchemable1<'IronWire'> = {
   URI: 'IronWire',
+  extended: (base, longer, field) => ({ ...base, extension: [field, longer] }),
   literal: (...values) => literal(values),
   boolean: {
     toWire: (value) => (typeof value === 'boolean' ? value : refuse('a boolean')),

@@ -117,6 +117,14 @@ export class PersistentMap<K extends MapKey, V> extends MapValue<K, V> {
     return lookup(this.root, 0, hashOf(key), key);
   }
 
+  /** As `get`, for a read between two calls of `put`: their writes still share one draft. */
+  peek(key: K): V | undefined {
+    const hash = hashOf(key);
+    for (let write = this.deferred; write !== undefined; write = write.earlier)
+      if (write.hash === hash && write.key === key) return write.value;
+    return lookup(this.trie, 0, hash, key);
+  }
+
   override has(key: K): boolean {
     return lookup(this.root, 0, hashOf(key), key) !== undefined;
   }

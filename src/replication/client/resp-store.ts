@@ -6,7 +6,9 @@ import {
   type StoreSession,
   type StoreSettlement,
   splitConditions,
+  storeIsFull,
 } from '../../gateway/store.js';
+import { isOutOfMemory } from '../../key-value/quota.js';
 import { positions } from '../../protocol/maps/persistent-map.js';
 import { E } from '../../spec/prelude.js';
 import { clientSocketFor } from '../../system/cluster-file/cluster-file.js';
@@ -68,7 +70,8 @@ const rsmSession = (session: GatewaySession<Asked, Outcome>, requestBytesMax: nu
       if (ended.tag === 'failed') settled(E.left(ended));
       else {
         const reply = operationReplyCodec.decode(ended.value);
-        settled(E.isLeft(reply) ? E.left(failed('the reply cannot be decoded')) : reply);
+        if (E.isLeft(reply)) settled(E.left(failed('the reply cannot be decoded')));
+        else settled(isOutOfMemory(command, reply.right) ? E.left(storeIsFull) : reply);
       }
     });
   };

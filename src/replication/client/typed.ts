@@ -1,6 +1,7 @@
 /** Clients that speak the language of an application: key-value and counter. */
 import { badArgument, type KeyTooLong, keyTooLong, type ValueTooLarge, valueTooLarge } from '../../client/failure.js';
 import { textOfKey, ttlMsMax } from '../../key-value/commands.js';
+import { isOutOfMemory, outOfMemoryError } from '../../key-value/quota.js';
 import { isInt } from '../../network/codec/schema.js';
 import { E } from '../../spec/prelude.js';
 import { decodeCount } from '../shared/applications/counter.js';
@@ -41,6 +42,8 @@ export interface ApplicationError {
   readonly tag: 'Application';
   readonly message: string;
   readonly error: KvError | 'UNREADABLE_REPLY';
+  /** The store's memory quota refused the write. `error` is then `VALUE_TOO_LARGE`. */
+  readonly outOfMemory?: true;
 }
 
 /** Why a command of an application has no result. */
@@ -231,6 +234,7 @@ export class KvClient {
     const decoded = decodeReply(answer.right);
     if (E.isLeft(decoded)) return refused('UNREADABLE_REPLY');
     const reply = decoded.right;
+    if (isOutOfMemory(command, reply)) return E.left({ tag: 'Application', ...outOfMemoryError });
     if (reply.tag === 'failed' || reply.tag === 'refused') return refused(reply.error);
     if (reply.tag !== tag) return refused('UNREADABLE_REPLY');
     return E.right(result(reply as Extract<KvReply, { tag: T }>));

@@ -226,6 +226,7 @@ export class Executor {
       if (request.tag === 'execute') this.#execute(request, answering);
       else if (request.tag === 'open') this.#open(request, answering);
       else if (request.tag === 'close') this.sessions.drop(request.session);
+      else if (request.tag === 'upgrade' && request.quotaBytes !== undefined) this.#setQuota(request.quotaBytes);
       else if (request.tag === 'upgrade') this.#upgrade(request.version);
       else if (request.tag === 'tick') this.#tick();
       else this.members.execute(request, this.opsComplete);
@@ -251,6 +252,12 @@ export class Executor {
     const { expiry } = this.#application;
     if (expiry === undefined) return;
     this.app = expiry.sweep(this.app, this.applicationTime);
+    this.#scope.touch('executor.app');
+  }
+
+  #setQuota(limitBytes: number): void {
+    if (this.#application.quota === undefined) return;
+    this.app = this.#application.quota.set(this.app, limitBytes);
     this.#scope.touch('executor.app');
   }
 

@@ -1,5 +1,6 @@
 /** The host code that every engine shares: its roles, and the messages that need no consensus. */
 import type { ActionRecord } from '../../host/action-record.js';
+import { quotaVersion } from '../../key-value/quota.js';
 import type { EndPoint } from '../../spec/endpoint.js';
 import { versionSource } from '../../spec/version-source.js';
 import type { AnyApplication, Applied } from '../shared/application.js';
@@ -79,6 +80,10 @@ export class ServiceHost<M, P extends ServiceParameters = ServiceParameters, A =
       case 'change':
         return this.members.orderOf(source, message);
       case 'upgrade':
+        if (message.quotaBytes !== undefined) {
+          const isActive = this.members.version >= quotaVersion && message.version <= this.members.version;
+          return isActive && source === versionSource ? message : undefined;
+        }
         return source === versionSource && this.executor.owes(message) ? { ...message } : undefined;
     }
   }

@@ -1,4 +1,6 @@
 /** Which messages a replica answers at once, and which become requests for the engine to order. */
+
+import { quotaVersion } from '../../key-value/quota.js';
 import type { EndPoint } from '../../spec/endpoint.js';
 import { versionSource } from '../../spec/version-source.js';
 import { type Limits, limitNames } from '../shared/configuration.js';
@@ -76,6 +78,12 @@ const changeRequest = (s: ServiceReplica, source: EndPoint, m: Message<'change'>
   return changed(membership, m, 0) === membership ? undefined : m;
 };
 
+/** The request names an active version, so it is never owed. The leader's node repeats it if it is lost. */
+const admitQuota = (s: ServiceReplica, source: EndPoint, m: Message<'upgrade'>): Admission =>
+  source === versionSource && versionOf(membershipOf(s)) >= Math.max(quotaVersion, m.version)
+    ? { request: m }
+    : ignored;
+
 /** What a replica does with `m`. It judges by what it has executed, so a request may be ordered more than once. */
 export const admit = (s: ServiceReplica, source: EndPoint, m: AdmittedMessage): Admission => {
   switch (m.tag) {
@@ -90,6 +98,7 @@ export const admit = (s: ServiceReplica, source: EndPoint, m: AdmittedMessage): 
     case 'change':
       return { request: changeRequest(s, source, m) };
     case 'upgrade':
+      if (m.quotaBytes !== undefined) return admitQuota(s, source, m);
       return source === versionSource && isOwed(s, m) ? { request: { tag: 'upgrade', version: m.version } } : ignored;
   }
 };
@@ -116,6 +125,7 @@ const limitsText = (limits: Limits): string => limitNames.map((name) => String(l
 export const keyOf = (r: Request, window: number): RequestKey => {
   if (r.tag === 'execute') return slotOf(r.session, r.seqno, window);
   if (r.tag === 'replace') return `${r.configuration}/${r.member}/${r.life}`;
+  if (r.tag === 'upgrade' && r.quotaBytes !== undefined) return `q${r.quotaBytes}`;
   if (r.tag === 'upgrade') return `v${r.version}`;
   if (r.tag === 'tick') return 'tick';
   if (r.tag === 'change')

@@ -345,6 +345,7 @@ export const ran = (
         else if (isOfMembers(r)) membership = changed(membership, r, opn);
         else if (r.tag === 'execute') run.execute(r);
         else if (r.tag === 'tick') run.tick();
+        else if (r.quotaBytes !== undefined) run.app = c.app.quota?.set(run.app, r.quotaBytes) ?? run.app;
         else if (r.version > versionOf(membership)) {
           membership = { ...membership, version: r.version };
           run.app = c.app.upgraded?.(run.app, r.version) ?? run.app;

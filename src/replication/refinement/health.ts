@@ -1,7 +1,7 @@
 /** What operators are told of a replica. */
 import type { NodeHealth } from '../../refinement/health.js';
 import { quorumSize } from '../protocol/state.js';
-import type { Application } from '../shared/application.js';
+import type { AnyApplication } from '../shared/application.js';
 import { type Ballot, ballotSpan, configurationOf, type Membership } from '../shared/messages.js';
 
 /** What a replica's host and its protocol both know. */
@@ -23,7 +23,7 @@ export interface HealthParts {
   /** Reads that were answered without the log. Only host code counts them. */
   readonly readsAnswered?: number;
   /** The application and its state, for the replica's size. */
-  readonly application?: Pick<Application<unknown>, 'sizeOf'>;
+  readonly application?: Pick<AnyApplication, 'sizeOf' | 'quota'>;
   readonly app?: unknown;
 }
 
@@ -55,6 +55,7 @@ export const healthFrom = (parts: HealthParts): NodeHealth => {
     applied: { value: opsComplete, unit: 'batches' },
     requests: parts.uses + (parts.readsAnswered ?? 0),
     ...sizeOf(parts),
+    ...(parts.application?.quota && { memory: parts.application.quota.of(parts.app) ?? {} }),
     leader: { view: `${configurationOf(view)}.${seqno}.${view.proposer}`, address: members[view.proposer] },
     ...((isAsking || lag > lagMax) && { behind: lag }),
     owed,

@@ -1,4 +1,6 @@
 /** The parts of a node's definition that every engine shares: constants, versions, rejoining and the spec check. */
+
+import { quotaVersion } from '../../key-value/quota.js';
 import { type ClusterDescription, foundersOf, type NodeDefinition } from '../../refinement/definition.js';
 import { defaultsIn, memberMistakes, type ParameterTable, parameterMistakes } from '../../spec/constants.js';
 import { E } from '../../spec/prelude.js';
@@ -131,6 +133,10 @@ export const serviceNodes = <T extends EngineTypes>(engineNodes: EngineNodes<T>)
       inGroups: { startVersion: 2 },
       switchover: {
         message: (version) => ({ tag: 'upgrade', version }),
+        quota: {
+          since: quotaVersion,
+          message: (quotaBytes) => ({ tag: 'upgrade', version: quotaVersion, quotaBytes }),
+        },
         active: ({ executor }) => versionOf(executor.machine.membership),
       },
     },

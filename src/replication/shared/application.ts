@@ -1,4 +1,6 @@
 /** What IronRSM replicates: a deterministic state machine (IronFleet, SOSP 2015, section 5.1, "app state machine"). */
+
+import type { Quota } from '../../key-value/quota.js';
 import type { E } from '../../spec/prelude.js';
 
 /**
@@ -89,6 +91,13 @@ export interface Expiry<A> {
   sweep(state: A, timeMs: number): A;
 }
 
+/** How the log sets the memory quota of a built-in application. */
+export interface QuotaAccess<A> {
+  /** `undefined` before the first `set`. */
+  of(state: A): Quota | undefined;
+  set(state: A, limitBytes: number): A;
+}
+
 /** An application whose state the replica does not look into. */
 export interface AnyApplication extends Application<unknown> {
   /** Whether its answers may depend on the log's time. */
@@ -100,4 +109,6 @@ export interface AnyApplication extends Application<unknown> {
   upgraded?(state: unknown, protocolVersion: number): unknown;
   /** Built-in applications only. */
   readonly expiry?: Expiry<unknown>;
+  /** Built-in applications only. */
+  readonly quota?: QuotaAccess<unknown>;
 }

@@ -97,7 +97,7 @@ export const heldToContract = <A>(application: Application<A>): AnyApplication =
     return applied;
   };
   // A module that spreads a built-in application may have another state than the one that these hooks expect.
-  const { upgraded: _upgraded, expiry: _expiry, ...fields } = application as AnyApplication;
+  const { upgraded: _upgraded, expiry: _expiry, quota: _quota, ...fields } = application as AnyApplication;
   return {
     ...fields,
     takesTime: application.apply.length > 2,

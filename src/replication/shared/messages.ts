@@ -2,6 +2,7 @@
 import type { Codec } from '../../network/codec/codec.js';
 import { codecOf } from '../../network/codec/message-codec.js';
 import type { IronSchemable, Schema } from '../../network/codec/schema.js';
+import { withOptional } from '../../network/codec/schema.js';
 import type { EndPoint } from '../../spec/endpoint.js';
 import type { HKT } from '../../spec/prelude.js';
 import type { Limits } from './configuration.js';
@@ -106,7 +107,7 @@ export type ServiceMessage =
     }
   | { readonly tag: 'read'; readonly reader: number; readonly number: number; readonly value: Uint8Array }
   | { readonly tag: 'answer'; readonly reader: number; readonly number: number; readonly value: Uint8Array | null }
-  | { readonly tag: 'upgrade'; readonly version: number };
+  | { readonly tag: 'upgrade'; readonly version: number; readonly quotaBytes?: number };
 
 /** One message of a kind. */
 export type Message<T extends ServiceMessage['tag']> = Extract<ServiceMessage, { tag: T }>;
@@ -234,7 +235,7 @@ export const engineSchema =
     const own: [string, unknown][] = Object.entries(peers(S));
     const first = Object.entries(sessionMessages(S));
     const second = Object.entries(otherMessages(S));
-    const last = version < 2 ? [] : Object.entries({ upgrade: S.struct(upgradeFields(S)) });
+    const last = version < 2 ? [] : Object.entries({ upgrade: withOptional(S, upgradeFields(S), 'quotaBytes', S.nat) });
     const taken = [...first, ...second, ...last].find(([tag]) => own.some(([other]) => other === tag));
     if (taken !== undefined)
       throw new Error(`the message "${taken[0]}" belongs to the replication library: rename the engine's message`);

@@ -6,7 +6,7 @@ import { hash } from 'node:crypto';
 import { BytePool } from '../../network/codec/byte-pool.js';
 import type { Codec } from '../../network/codec/codec.js';
 import { codecOf } from '../../network/codec/message-codec.js';
-import { type IronSchemable, type Schema, schema } from '../../network/codec/schema.js';
+import { type IronSchemable, type Schema, schema, withOptional } from '../../network/codec/schema.js';
 import type { EndPoint } from '../../spec/endpoint.js';
 import { natMax } from '../../spec/nat.js';
 import { E } from '../../spec/prelude.js';
@@ -79,6 +79,8 @@ export interface ChangeRequest {
 export interface UpgradeRequest {
   readonly tag: 'upgrade';
   readonly version: number;
+  /** From version 3 on: the request sets the application's memory quota instead. */
+  readonly quotaBytes?: number;
 }
 
 /** Moves the application's time, and removes expired keys. A replica owes it until it has executed position `opn`. */
@@ -251,7 +253,7 @@ export const requestsSchema: Schema<readonly Request[]> = schema((S) =>
         remove: S.nullable(S.endPoint),
         limits: S.nullable(limitsOf(S)),
       }),
-      upgrade: S.struct(upgradeFields(S)),
+      upgrade: withOptional(S, upgradeFields(S), 'quotaBytes', S.nat),
       tick: S.struct({ tag: S.literal('tick'), opn: S.nat }),
     }),
     wireMax.batchRequests,

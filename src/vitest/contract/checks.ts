@@ -12,7 +12,7 @@ import type { SystemTypes } from '../../refinement/system-types.js';
 import { E } from '../../spec/prelude.js';
 import type { Capability } from '../../system/capabilities.js';
 import type { TypedSystem } from '../../system/define-system.js';
-import { type ContractCluster, patienceMs } from './cluster.js';
+import { type ContractCluster, patienceMs, quotaBytes } from './cluster.js';
 import { command } from './command.js';
 import { redis } from './redis.js';
 
@@ -107,6 +107,30 @@ const ttls = async (cluster: ContractCluster): Promise<void> => {
   await cluster.expectIntact();
 };
 
+const quota = async (cluster: ContractCluster): Promise<void> => {
+  const ask = (request: string): Promise<string> => redis(cluster.node(-1), request);
+  const refusal = "-OOM command not allowed when used memory > 'maxmemory'.";
+  await eventually('the quota is in force', async () => {
+    const reply = await ask(`SETRANGE ballast ${quotaBytes} x`);
+    await ask('DEL ballast');
+    return reply === refusal;
+  });
+  const value = 'x'.repeat(quotaBytes / 8);
+  const length = quotaBytes - value.length;
+  expect(await ask(`SETRANGE ballast ${length - 1} x`)).toBe(`:${length}`);
+  for (const write of [`SET ballast2 ${value}`, `APPEND ballast ${value}`, `MSETNX ballast2 1 ballast3 ${value}`])
+    expect(await ask(write)).toBe(refusal);
+  if (cluster.subject.store !== undefined)
+    await expect(cluster.run('client', 'set', 'ballast2', value)).rejects.toThrow('OOM');
+  expect([await ask('STRLEN ballast'), await ask('EXISTS ballast2')]).toEqual([`:${length}`, ':0']);
+  expect([await ask('DEL ballast'), await ask(`SET ballast2 ${value}`), await ask('DEL ballast2')]).toEqual([
+    ':1',
+    '+OK',
+    ':1',
+  ]);
+  await cluster.expectIntact();
+};
+
 const requestTimeoutMs = 1000;
 
 const deadlines = async (cluster: ContractCluster): Promise<void> => {
@@ -191,6 +215,7 @@ const membership = async (cluster: ContractCluster): Promise<void> => {
 export const capabilityChecks: Readonly<Record<Capability, ContractCheck>> = {
   gateway: { title: 'serves Redis clients on every node that has a quorum', run: gateway },
   ttls: { title: 'expires a key, and keeps one whose TTL has not passed', run: ttls },
+  quota: { title: 'refuses writes above its memory quota until keys are deleted', run: quota },
   deadlines: { title: 'never executes a write after its client timed out', run: deadlines },
   snapshots: { title: 'restores its snapshots into a new cluster', run: snapshots },
   rejoin: { title: 'readmits a node that lost its data directory', run: rejoin },

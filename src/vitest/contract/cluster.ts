@@ -12,6 +12,9 @@ import type { Subject } from './subject.js';
 /** How long a command or a condition may take. It only ends a test that hangs. */
 export const patienceMs = 60_000;
 
+/** The memory quota of a store. */
+export const quotaBytes = 256 * 1024;
+
 const ttlMs = 3_600_000;
 /** Covers the rounding of clocks to milliseconds, and the difference of their rates. */
 const ttlToleranceMs = 500;
@@ -36,6 +39,7 @@ const settingsOf = (subject: Subject, name: string, directory: string): ProcessC
     administrators: system.administrators ? 1 : 0,
     check: 'inline',
     durable: true,
+    memoryBytesMax: subject.has('quota') ? quotaBytes : undefined,
     resp: subject.has('gateway'),
     // The default of real networks. That of loopback is so large that few messages are split.
     datagramBytesMax: 1200,

@@ -34,7 +34,7 @@ const defaultWorkload = ({ name, asks = [] }: System, hasOperations: boolean): S
   };
 };
 
-const needsStore: readonly Capability[] = ['deadlines', 'ttls', 'gateway'];
+const needsStore: readonly Capability[] = ['deadlines', 'ttls', 'quota', 'gateway'];
 
 /** Loads the system that `name` means on the command line. */
 export const subjectOf = async (name: string, options: ContractOptions): Promise<Subject> => {

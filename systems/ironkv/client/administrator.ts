@@ -61,7 +61,7 @@ const words: Readonly<Record<ShardRefusal, string>> = {
   BAD_RANGE: 'a bound is too long, or the lower bound is not below the upper one',
   UNKNOWN_HOST: 'the recipient is not a host of the cluster',
   HAS_LEFT: 'the recipient is leaving the cluster, or has left it',
-  TAKEN_BACK: 'an administrator took the range back during the move',
+  TAKEN_BACK: 'the recipient reached its memory quota, or an administrator took the range back during the move',
   SAME_HOST: 'the recipient already owns the range',
   NOT_OWNER: 'the host does not own the whole range',
   ALREADY_MOVING: 'part of the range is already being moved',

@@ -12,6 +12,7 @@ import {
 } from '../../../src/client/failure.js';
 import type { SessionChoices } from '../../../src/client/session-port.js';
 import { TimedClient } from '../../../src/client/timed-client.js';
+import { isOutOfMemory, outOfMemoryError } from '../../../src/key-value/quota.js';
 import { E } from '../../../src/spec/prelude.js';
 import {
   type Command,
@@ -204,7 +205,7 @@ export class KvStoreClient {
     const error = this.#errorIn(command, timeoutMs);
     if (error !== undefined) return Promise.resolve(E.left(error));
     return new Promise((resolve) => {
-      this.#client.ask(command, timeoutMs, (settlement) => resolve(answered(settlement, answerIn)));
+      this.#client.ask(command, timeoutMs, (settlement) => resolve(answered(command, settlement, answerIn)));
     });
   }
 }
@@ -218,11 +219,13 @@ const pageOf = (o: Outcome): KeysPage | undefined => (o.tag === 'keys' ? o : und
 const numberOf = (o: Outcome): number | undefined => (o.tag === 'number' ? o.number : undefined);
 
 const answered = <A>(
+  command: Command,
   settlement: Settlement,
   answerIn: (outcome: Outcome) => A | undefined,
 ): E.Either<RequestError, A> => {
   if (settlement.tag === 'failed') return E.left(settlement.error);
   const { outcome } = settlement;
+  if (isOutOfMemory(command, outcome)) return E.left({ tag: 'Failed', ...outOfMemoryError });
   if (outcome.tag === 'failed') return E.left(commandFailure(outcome.error));
   const answer = answerIn(outcome);
   // The core passes on only outcomes of the command's kind.

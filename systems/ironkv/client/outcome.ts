@@ -23,6 +23,8 @@ export const failed = (error: ClientError): Settlement => ({ tag: 'failed', erro
 export interface CommandFailure {
   readonly tag: 'Failed';
   readonly error: CommandError;
+  /** The store's memory quota refused the write. `error` is then `VALUE_TOO_LARGE`. */
+  readonly outOfMemory?: true;
   readonly message: string;
 }
 

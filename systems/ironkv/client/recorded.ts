@@ -22,7 +22,7 @@ interface Pair {
 
 /** Whether nothing happened, for a reason that the model, which judges each key for itself, knows nothing of. */
 const isUndone = (error: RequestError): boolean =>
-  error.tag === 'Failed' ? error.error === 'KEYS_APART' : error.known === 'not executed';
+  error.tag === 'Failed' ? error.error === 'KEYS_APART' || error.outOfMemory === true : error.known === 'not executed';
 
 /**
  * A client whose requests are recorded, each of those under way in a lane of its own: a recorder's client asks one

@@ -1,4 +1,6 @@
 /** What a client knows of commands and their outcomes. */
+
+import { isOutOfMemory } from '../../../src/key-value/quota.js';
 import { isInt } from '../../../src/network/codec/schema.js';
 import { natMax } from '../../../src/spec/nat.js';
 import {
@@ -43,9 +45,13 @@ const fallible: ReadonlySet<Command['tag']> = new Set([
   'togetherIf',
 ]);
 
+/** Commands that only the memory quota makes fail. */
+const storing: ReadonlySet<Command['tag']> = new Set(['set', 'setWithTtl', 'compareAndSet']);
+
 /** Whether `outcome` is of the kind that `command` has. */
 export const fits = ({ tag }: Command, outcome: Outcome): boolean =>
-  outcome.tag === outcomeTags[tag] || (outcome.tag === 'failed' && fallible.has(tag));
+  outcome.tag === outcomeTags[tag] ||
+  (outcome.tag === 'failed' && (fallible.has(tag) || (storing.has(tag) && isOutOfMemory({ tag }, outcome))));
 
 const bytesProblem = (bytes: unknown): string | undefined =>
   bytes instanceof Uint8Array ? undefined : 'keys and values must be Uint8Arrays';

@@ -6,12 +6,15 @@ import {
   type Condition,
   type StoreFailure,
   type StoreSession,
+  type StoreSettlement,
   type StoreSettlements,
   type StoreVersions,
   splitConditions,
+  storeIsFull,
 } from '../../../src/gateway/store.js';
 import { applied, type Held } from '../../../src/key-value/applied.js';
 import * as kv from '../../../src/key-value/commands.js';
+import { isOutOfMemory } from '../../../src/key-value/quota.js';
 import { compact, equalBytes } from '../../../src/spec/bytes.js';
 import { type Command, type Outcome, type Together, textOfKey, wireMax } from '../shared/commands.js';
 import type { Settlement } from './outcome.js';
@@ -56,6 +59,10 @@ const failed = (message: string): StoreFailure => ({ tag: 'failed', error: { mes
 
 const strange = failed('the host sent an unexpected reply');
 
+/** The client accepts only outcomes of the command's kind (`fits`), so this is never one of `keys`. */
+const storeSettlement = (command: kv.Command, ended: Settlement): StoreSettlement =>
+  ended.tag === 'outcome' && isOutOfMemory(command, ended.outcome) ? storeIsFull : (ended as StoreSettlement);
+
 /** How often commands are worked out anew because somebody else changed their keys. */
 const triesMax = 1000;
 
@@ -90,8 +97,7 @@ export class KvRespSession implements StoreSession {
 
   readonly request: StoreSession['request'] = (command, settled) => {
     if (this.#waiting !== undefined) this.#waiting.push(this.request.bind(this, command, settled));
-    // The client takes no outcome of another kind than its command has (`fits`), so this is never one of `keys`.
-    else this.#session.request(command, settled as (ended: Settlement) => void);
+    else this.#session.request(command, (ended) => settled(storeSettlement(command, ended)));
   };
 
   readonly all: StoreSession['all'] = (commands, expected, settled) => {
@@ -215,7 +221,7 @@ export class KvRespSession implements StoreSession {
       if (!fitsMessages(command)) return tooMuch;
       const ended = await this.#settlement(command);
       if (ended.tag === 'failed') return ended;
-      if (ended.outcome.tag === 'failed') return apart;
+      if (ended.outcome.tag === 'failed') return isOutOfMemory(command, ended.outcome) ? storeIsFull : apart;
       if (ended.outcome.tag === 'done' && ended.outcome.done) return { tag: 'outcomes', outcomes: draft.outcomes };
     }
     return failed(`CONFLICT: other clients changed the keys during each of ${triesMax} attempts; nothing was executed`);

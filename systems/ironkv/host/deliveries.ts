@@ -136,7 +136,12 @@ export class Deliveries {
    * Takes a body of a peer's stream: it is to be accepted now if it is the next one, and `isRight`, of which the next
    * one alone is asked.
    */
-  receive(index: number, { seqno, body }: Message<'deliver'>, isRight: (body: Body) => boolean): Body | undefined {
+  receive(
+    index: number,
+    { seqno, body }: Message<'deliver'>,
+    isRight: (body: Body) => boolean,
+    hasMemory: (arriving?: Body) => boolean = () => true,
+  ): Body | undefined {
     const peer = this.peer(index);
     // What is above came before what it rests on; it will come again.
     if (seqno > peer.received + 1) return undefined;
@@ -146,7 +151,9 @@ export class Deliveries {
       peer.received = seqno;
       this.#scope.touchAt('peers', index);
     }
-    this.#scope.send(this.#endPoint(index), { tag: 'ack', seqno: peer.received });
+    const sender = this.#endPoint(index);
+    if (hasMemory(isNext ? body : undefined)) this.#scope.send(sender, { tag: 'ack', seqno: peer.received });
+    else this.#scope.send(sender, { tag: 'takeBack', seqno: peer.received, recipient: this.#cluster.me, full: true });
     return isNext ? body : undefined;
   }
 

@@ -3,6 +3,7 @@
  * written from README.md alone; `refinement/host.ts` ties it to the protocol, step by step.
  */
 import type { Host } from '../../../src/host/host.js';
+import { type Quota, quotaVersion } from '../../../src/key-value/quota.js';
 import type { EndPoint } from '../../../src/spec/endpoint.js';
 import { unreachable } from '../../../src/spec/prelude.js';
 import { versionSource } from '../../../src/spec/version-source.js';
@@ -34,6 +35,7 @@ import { Intake } from './intake.js';
 import { KeyVersions } from './key-versions.js';
 import { LoadSample } from './load-sample.js';
 import { Members } from './members.js';
+import { Memory } from './memory.js';
 import { type Move, Mover, type ShardOrder } from './mover.js';
 import { OrderedTable } from './ordered-table.js';
 import { OwnedKeys } from './owned-keys.js';
@@ -63,6 +65,7 @@ export interface PastState extends KnownSessions {
   readonly protocolVersion?: number;
   readonly seenMs?: number | undefined;
   readonly pausedMs?: number | undefined;
+  readonly quota?: Quota | undefined;
   readonly watched?: { readonly versions: Iterable<readonly [string, number]>; readonly issued: number };
 }
 
@@ -104,6 +107,7 @@ export class KvHost implements Host<KvMessage, KvAction> {
   readonly #members: Members;
   readonly #custody: Custody;
   readonly #requests: OwnedKeys;
+  readonly #memory: Memory;
   readonly #intake: Intake;
   readonly #loads: LoadSample;
   readonly #taken = new TakenPackets();
@@ -131,7 +135,8 @@ export class KvHost implements Host<KvMessage, KvAction> {
     const { valueBytesMax } = cluster.parameters;
     const executor = new Executor(parts, this.#values, valueBytesMax, scope);
     this.#loads = new LoadSample(cluster.parameters.loadPeriodMs, cluster.sizes);
-    this.#requests = new OwnedKeys(cluster, { ...parts, loads: this.#loads }, executor);
+    this.#memory = new Memory(cluster, scope, parts);
+    this.#requests = new OwnedKeys(cluster, { ...parts, loads: this.#loads, memory: this.#memory }, executor);
     this.#intake = new Intake(cluster.parameters, this.#table);
     this.table = this.#table;
     this.ends = this.#ttls.ends;
@@ -163,6 +168,7 @@ export class KvHost implements Host<KvMessage, KvAction> {
     this.#ttls.seenMs = held.seenMs;
     this.#ttls.pausedMs = held.pausedMs ?? 0;
     this.#protocolVersion = held.protocolVersion ?? 1;
+    if (held.quota !== undefined) this.#memory.limitTo(held.quota.limitBytes);
     if (held.watched !== undefined) this.#versions.resume(held.watched.versions, held.watched.issued);
   }
 
@@ -179,6 +185,11 @@ export class KvHost implements Host<KvMessage, KvAction> {
   /** How far the time in `ends` is behind the host's clock. */
   get pausedMs(): number {
     return this.#ttls.pausedMs;
+  }
+
+  /** `undefined` until the node sets one. */
+  get quota(): Quota | undefined {
+    return this.#memory.quota;
   }
 
   /** All hosts that this one has heard of. */
@@ -279,13 +290,15 @@ export class KvHost implements Host<KvMessage, KvAction> {
         this.#onShard(source, message);
         break;
       case 'takeBack':
-        this.#onTakeBack(source, message);
+        if (message.full) this.#onFullAck(source, message.seqno);
+        else this.#onTakeBack(source, message);
         break;
       case 'member':
         this.#onMember(source, message);
         break;
       case 'upgrade':
-        this.#onUpgrade(source, message);
+        if (message.quotaBytes === undefined) this.#onUpgrade(source, message);
+        else this.#onQuota(source, message.quotaBytes);
         break;
       default:
         this.#processOfHost(source, message);
@@ -297,6 +310,28 @@ export class KvHost implements Host<KvMessage, KvAction> {
     this.#protocolVersion = version;
     this.#scope.touch('protocolVersion');
   }
+
+  #onQuota(source: EndPoint, limitBytes: number): void {
+    if (this.#protocolVersion < quotaVersion || source !== versionSource) return;
+    this.#memory.limitTo(limitBytes);
+    this.#scope.touch('quota');
+  }
+
+  /** A peer acknowledges its stream up to `upTo`, and has no memory for the pieces in it. */
+  #onFullAck(source: EndPoint, upTo: number): void {
+    const index = this.#cluster.indexOf.get(source) ?? -1;
+    const peer = this.peers.get(index);
+    if (peer === undefined) return;
+    const oldest = peer.pieces.find(({ seqno, takenBack }) => seqno > peer.acked && !takenBack);
+    if (oldest !== undefined && oldest.seqno <= upTo) this.#custody.takeBack(index);
+    if (this.#deliveries.acknowledge(index, upTo)) this.#mover.acknowledged(index, upTo);
+  }
+
+  readonly #hasMemory = (arriving?: Body): boolean => {
+    const pieces = [...this.held.values()];
+    if (arriving?.tag === 'delegate') pieces.push(arriving);
+    return this.#memory.hasRoomFor(pieces);
+  };
 
   #processOfHost(source: EndPoint, message: KvMessage): void {
     if (this.#cluster.myIndex < 0 && message.tag === 'deliver') this.#members.meet(source, message);
@@ -313,7 +348,7 @@ export class KvHost implements Host<KvMessage, KvAction> {
       // It has left, had said all, and asks until it knows that it was heard.
       if (message.tag === 'deliver') this.#scope.send(source, { tag: 'ack', seqno: message.seqno });
     } else if (message.tag === 'deliver') {
-      const body = this.#deliveries.receive(sender, message, (next) => this.#isRight(sender, next));
+      const body = this.#deliveries.receive(sender, message, (next) => this.#isRight(sender, next), this.#hasMemory);
       if (body !== undefined) this.#accept(sender, message.seqno, body);
     } else if (message.tag === 'ack' && this.#deliveries.acknowledge(sender, message.seqno)) {
       this.#mover.acknowledged(sender, message.seqno);

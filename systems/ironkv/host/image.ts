@@ -25,6 +25,7 @@ export const imageOf = (host: KvHost): Image => {
     opened,
     seenMs,
     ...(host.pausedMs > 0 && { pausedMs: host.pausedMs }),
+    quota: host.quota,
     protocolVersion,
     sessions: sorted(host.sessions),
     peers: sorted(host.peers),

@@ -43,6 +43,7 @@ const everything: readonly (WholeComponent | TableComponent)[] = [
   'counts',
   'moves',
   'protocolVersion',
+  'quota',
   'seenMs',
   'versionsIssued',
   'table',

@@ -5,6 +5,7 @@
  * deleted key moves at most one chunk, and seldom the list of chunks; a range costs what it yields.
  */
 
+import { entryBytes } from '../../../src/key-value/quota.js';
 import { defaultSizes, type Sizes } from '../shared/sizes.js';
 
 interface Chunk {
@@ -55,6 +56,7 @@ export class OrderedTable implements ReadonlyMap<string, Uint8Array> {
   readonly #los: string[] = [''];
   readonly #sizes: Sizes;
   #size = 0;
+  #usedBytes = 0;
   #longest = 0;
 
   constructor(sizes: Sizes = defaultSizes) {
@@ -63,6 +65,11 @@ export class OrderedTable implements ReadonlyMap<string, Uint8Array> {
 
   get size(): number {
     return this.#size;
+  }
+
+  /** What the keys count toward the memory quota. */
+  get usedBytes(): number {
+    return this.#usedBytes;
   }
 
   /** No value is longer. The longest value that there ever was. */
@@ -87,10 +94,12 @@ export class OrderedTable implements ReadonlyMap<string, Uint8Array> {
     const chunk = this.#chunks[c] as Chunk;
     const at = lowerBound(chunk.keys, key);
     if (chunk.keys[at] === key) {
+      this.#usedBytes += value.length - (chunk.values[at] as Uint8Array).length;
       chunk.bytes += value.length - (chunk.values[at] as Uint8Array).length;
       chunk.values[at] = value;
       return;
     }
+    this.#usedBytes += entryBytes(key, value);
     this.#size++;
     if (chunk.keys.length === this.#sizes.chunkKeysMax) this.#insertIntoFull(c, at, key, value);
     else insertAt(chunk, at, key, value);
@@ -102,6 +111,7 @@ export class OrderedTable implements ReadonlyMap<string, Uint8Array> {
     const chunk = this.#chunks[c] as Chunk;
     const at = lowerBound(chunk.keys, key);
     if (chunk.keys[at] !== key) return false;
+    this.#usedBytes -= entryBytes(key, chunk.values[at]);
     chunk.bytes -= key.length + (chunk.values[at] as Uint8Array).length;
     chunk.keys.splice(at, 1);
     chunk.values.splice(at, 1);

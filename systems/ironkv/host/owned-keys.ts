@@ -1,4 +1,6 @@
 /** Commands on the keys that a host owns: of one, of several at one moment, and of a range. */
+
+import { outOfMemory } from '../../../src/key-value/quota.js';
 import {
   bytesOfKey,
   isTogether,
@@ -16,11 +18,13 @@ import type { Cluster } from './cluster.js';
 import type { DelegationMap } from './delegation-map.js';
 import type { Contents, Executor } from './executor.js';
 import type { LoadSample } from './load-sample.js';
+import type { Memory } from './memory.js';
 
 /** Where keys are, who has them, and how much they are asked for. */
 export interface Keys extends Contents {
   readonly map: DelegationMap;
   readonly loads: LoadSample;
+  readonly memory: Memory;
 }
 
 /** The keys of this host. */
@@ -46,7 +50,8 @@ export class OwnedKeys {
 
   /** As `read`; changes the table. */
   write(command: Write, key: string): WriteOutcome {
-    return isTogether(command) ? this.#together(command) : this.#executor.write(command, key);
+    if (isTogether(command)) return this.#together(command);
+    return this.#keys.memory.allows([command]) ? this.#executor.write(command, key) : outOfMemory(command);
   }
 
   /** The keys from one on, up to the end of the range that is the host's; those that ended are removed on the way. */
@@ -80,6 +85,7 @@ export class OwnedKeys {
     const done =
       expected.every(({ value }, i) => this.#executor.holds(keys[commands.length + i] as string, value)) &&
       versionsIn(command).every(({ key, version }) => versions.entries.get(textOfKey(key)) === version);
+    if (done && !this.#keys.memory.allows(commands)) return outOfMemory(command);
     for (let i = 0; done && i < keys.length; i++) {
       if (i < commands.length) this.#executor.write(commands[i] as KeyWrite, keys[i] as string);
       // The request itself stands for the first.

@@ -19,6 +19,7 @@ export type WholeComponent =
   | 'counts'
   | 'moves'
   | 'protocolVersion'
+  | 'quota'
   | 'seenMs'
   | 'versionsIssued';
 
@@ -29,6 +30,8 @@ export type TableComponent = 'table' | 'ends' | 'sessions' | 'peers' | 'peers.un
 export class StepScope {
   /** The one clock reading of the step, in milliseconds. */
   now = 0;
+  /** Whether the host has a quota, whose used bytes change with the table. */
+  hasQuota = false;
   #io: ScopeIo | undefined;
   readonly #touched: WholeComponent[] = [];
 
@@ -59,6 +62,7 @@ export class StepScope {
   /** Declares a change of one entry of a component. */
   touchAt(component: TableComponent, key: string | number): void {
     this.#current().touch(component, key);
+    if (this.hasQuota && component === 'table') this.touch('quota');
   }
 
   #current(): ScopeIo {

@@ -1,6 +1,7 @@
 /** What a host holds of its keys, and what commands do to it (README.md, "Commands"). */
 import { applied, type Bounds, isOver } from '../../../src/key-value/applied.js';
 import type { Outcome as KeyOutcome } from '../../../src/key-value/commands.js';
+import { charged, exceeds, outOfMemory, type Quota } from '../../../src/key-value/quota.js';
 import { isChange } from '../../../src/key-value/versions.js';
 import type { OrderedDraft } from '../../../src/protocol/maps/ordered-map.js';
 import { equalBytes } from '../../../src/spec/bytes.js';
@@ -9,6 +10,7 @@ import {
   type Command,
   type KeyCommand,
   type Outcome,
+  partsOf,
   type Together,
   textOfKey,
   versionsIn,
@@ -18,8 +20,11 @@ import { type HostState, ttlTime } from './state.js';
 import { ownCopy } from './values.js';
 import { watchedIn, withoutVersions, withVersion } from './versions.js';
 
-/** The values, and when keys end. */
-export type Contents = Pick<HostState, 'table' | 'ends'>;
+/** The values, their expiry times, and their total size. */
+export type Contents = Pick<HostState, 'table' | 'ends' | 'quota'>;
+
+const contentsOf = (table: Contents['table'], ends: Contents['ends'], quota: Quota | undefined): Contents =>
+  quota === undefined ? { table, ends } : { table, ends, quota };
 
 /** What a command leaves and tells. */
 export interface Result {
@@ -36,8 +41,9 @@ export const endOf = ({ ends }: Pick<Contents, 'ends'>, key: string): number =>
 const withEnd = ({ ends }: Pick<Contents, 'ends'>, key: string, endsAtMs: number): Contents['ends'] =>
   endsAtMs === Infinity ? ends.delete(key) : ends.set(key, endsAtMs);
 
-/** Without these keys. */
-export const withoutKeys = ({ table, ends }: Contents, keys: readonly string[]): Contents => ({
+/** Without these keys, which must be distinct. */
+export const withoutKeys = ({ table, ends, quota }: Contents, keys: readonly string[]): Contents => ({
+  ...(quota && { quota: keys.reduce((left, key) => charged(left, key, table.get(key), undefined) ?? left, quota) }),
   table: table.withMutations((draft) => {
     for (const key of keys) draft.delete(key);
   }),
@@ -57,13 +63,15 @@ type Table = Pick<OrderedDraft<Uint8Array>, 'update'>;
 /** Commands on single keys, one after the other at one moment. */
 class Moment {
   ends: Contents['ends'];
+  quota: Quota | undefined;
   /** The keys that changed or expired. Not collected while no key has a version. */
   readonly changed: string[] | undefined;
   readonly #table: Table;
   readonly #bounds: Bounds;
 
-  constructor({ ends, constants, watched }: HostState, table: Table, timeMs: number) {
+  constructor({ ends, quota, constants, watched }: HostState, table: Table, timeMs: number) {
     this.ends = ends;
+    this.quota = quota;
     this.changed = watched === undefined || watched.versions.size === 0 ? undefined : [];
     this.#table = table;
     this.#bounds = { timeMs, valueBytesMax: constants.configuration.parameters.valueBytesMax };
@@ -77,6 +85,7 @@ class Moment {
       const made = applied({ value, endsAtMs: endsBefore }, command, this.#bounds);
       outcome = made.outcome;
       if (made.endsAtMs !== endsBefore) this.ends = withEnd(this, key, made.endsAtMs);
+      this.quota = charged(this.quota, key, value, made.value);
       return kept(made.value, value);
     });
     const told = outcome as KeyOutcome;
@@ -97,7 +106,7 @@ const onKey = (s: HostState, command: KeyCommand, timeMs: number): Result => {
   };
   const moment = new Moment(s, { update }, timeMs);
   const outcome = moment.execute(command, textOfKey(command.key));
-  return { state: afterChanges(s, moment.changed), contents: { table, ends: moment.ends }, outcome };
+  return { state: afterChanges(s, moment.changed), contents: contentsOf(table, moment.ends, moment.quota), outcome };
 };
 
 /** An expired key is removed first. Otherwise its later removal, which no client can see, would count as a change. */
@@ -126,7 +135,7 @@ const together = (s: HostState, command: Together, timeMs: number): Result => {
   const done =
     expected.every(({ value }, i) => holds(read[i] as string, value)) &&
     versions.every(({ key, version }) => isCurrent(textOfKey(key), version));
-  let { ends } = s;
+  let { ends, quota } = s;
   let changed: readonly string[] | undefined;
   const table = s.table.withMutations((draft) => {
     const moment = new Moment(s, draft, timeMs);
@@ -135,9 +144,9 @@ const together = (s: HostState, command: Together, timeMs: number): Result => {
       const write = commands[i] as KeyCommand;
       moment.execute(done ? write : { tag: 'get', key: write.key }, keys[i] as string);
     }
-    ({ ends, changed } = moment);
+    ({ ends, quota, changed } = moment);
   });
-  return { state: afterChanges(s, changed), contents: { table, ends }, outcome: { tag: 'done', done } };
+  return { state: afterChanges(s, changed), contents: contentsOf(table, ends, quota), outcome: { tag: 'done', done } };
 };
 
 /** The first keys of a range, from one on; those that ended are removed on the way. */
@@ -158,6 +167,17 @@ const keysIn = (s: HostState, { lo, hi }: KeyRange, count: number, timeMs: numbe
   return { state: withoutVersions(s, over), contents: over.length === 0 ? s : withoutKeys(s, over), outcome };
 };
 
+/** `result`, unless the command would exceed the quota. Its expired keys are removed either way. */
+const withinQuota = (s: HostState, command: Command, timeMs: number, result: Result): Result => {
+  const { quota } = result.contents;
+  if (quota === undefined || quota.usedBytes <= quota.limitBytes || result.outcome.tag === 'failed') return result;
+  const named = new Set(partsOf(command).map(({ key }) => textOfKey(key)));
+  const expired = [...named].filter((key) => endOf(s, key) <= timeMs);
+  const contents = withoutKeys(s, expired);
+  if (!exceeds(contents.quota, quota)) return result;
+  return { state: withoutVersions(s, expired), contents, outcome: outOfMemory(command) };
+};
+
 /** Executes a command whose key lies in `range`, which is mine, when the host's clock reads `nowMs`. */
 export const resultOf = (s: HostState, command: Command, range: KeyRange, nowMs: number): Result => {
   const timeMs = ttlTime(s, nowMs);
@@ -168,9 +188,9 @@ export const resultOf = (s: HostState, command: Command, range: KeyRange, nowMs:
       return versionAt(s, command.key, timeMs);
     case 'together':
     case 'togetherIf':
-      return together(s, command, timeMs);
+      return withinQuota(s, command, timeMs, together(s, command, timeMs));
     default:
-      return onKey(s, command, timeMs);
+      return withinQuota(s, command, timeMs, onKey(s, command, timeMs));
   }
 };
 

@@ -5,7 +5,7 @@ import type { Packet } from '../../../src/spec/packet.js';
 import { unreachable } from '../../../src/spec/prelude.js';
 import type { Body, HostEntry, KvMessage, Message } from '../shared/messages.js';
 import { announcementTo, heard } from './announcements.js';
-import { isWrongPiece, isWrongSettlement, pairBytes, settled } from './pieces.js';
+import { isWrongPiece, isWrongSettlement, lacksMemory, pairBytes, settled, takenBackFrom } from './pieces.js';
 import {
   broughtIn,
   farewellTo,
@@ -94,11 +94,15 @@ export const processDeliver = (
 ): Effect => {
   const { seqno, body } = message;
   const s = broughtIn(before, source, message);
-  const ack = (state: HostState, upTo: number): Effect => ({
-    state,
-    sends: [packetTo(s, source, { tag: 'ack', seqno: upTo })],
-  });
   const sender = peerAt(s, source);
+  const ack = (state: HostState, upTo: number): Effect => {
+    // Acks are cumulative. If a repeated one lacked the refusal, the sender would settle the pieces after all.
+    const isFull = sender !== undefined && lacksMemory(s, upTo > sender.peer.received ? body : undefined);
+    const answer: KvMessage = isFull
+      ? { tag: 'takeBack', seqno: upTo, recipient: s.constants.me, full: true }
+      : { tag: 'ack', seqno: upTo };
+    return { state, sends: [packetTo(s, source, answer)] };
+  };
   // Who has left had said all, and goes on asking until it knows that it was heard.
   if (sender === undefined)
     return standingOf(s, indexOfHost(s, source)) === 'left' ? ack(s, seqno) : { state: s, sends: [] };
@@ -131,6 +135,15 @@ export const processAck = (s: HostState, { source, message: { seqno } }: Packet<
   const moves = s.moves.some(isDone) ? s.moves.filter((move) => !isDone(move)) : s.moves;
   const peers = s.peers.set(to, { ...peer, acked: seqno, unackedBytes });
   return { state: { ...s, peers, unacked, moves }, sends: [] };
+};
+
+/** The ack of a peer without memory for its pieces. They are taken back first, because an acked piece cannot be. */
+export const processFullAck = (s: HostState, packet: Packet<Message<'takeBack'>>, now: number): Effect => {
+  const { seqno } = packet.message;
+  const from = peerAt(s, packet.source);
+  const isRefused = from?.peer.pieces.some((p) => !p.takenBack && from.peer.acked < p.seqno && p.seqno <= seqno);
+  const state = from !== undefined && isRefused ? takenBackFrom(s, from.index, now) : s;
+  return processAck(state, { ...packet, message: { tag: 'ack', seqno } });
 };
 
 const addressOf = ({ roster }: HostState, index: number): EndPoint => (roster.hosts[index] as HostEntry).address;

@@ -1,4 +1,6 @@
 /** A replicated host's state, for a member that is far behind (ironkv-replicated/README.md, "State transfer"). */
+
+import type { Quota } from '../../../src/key-value/quota.js';
 import { OrderedMap } from '../../../src/protocol/maps/ordered-map.js';
 import { PersistentMap } from '../../../src/protocol/maps/persistent-map.js';
 import type { EndPoint } from '../../../src/spec/endpoint.js';
@@ -15,6 +17,7 @@ import { watchedIn } from './versions.js';
 type Entries<K, V> = readonly (readonly [K, V])[];
 
 interface Head extends Pick<HostState, 'roster' | 'map' | 'horizons' | 'bounds' | 'moves' | 'seenMs' | 'pausedMs'> {
+  readonly quota?: Quota;
   readonly stamp: number;
   readonly opened: number;
   readonly protocolVersion: number;
@@ -38,6 +41,7 @@ const capture = (s: HostState): Image => {
     ...counts,
     ...(seenMs !== undefined && { seenMs }),
     ...(pausedMs !== undefined && { pausedMs }),
+    ...(s.quota && { quota: s.quota }),
     protocolVersion: versionOf(s),
     sessions: sorted(s.sessions),
     peers: sorted(s.peers).map(([index, peer]) => [index, { ...peer, unacked: unackedOf(index, peer) }]),
@@ -79,6 +83,7 @@ const restore = ({ constants }: HostState, bytes: Uint8Array, pieces: readonly U
     ...(protocolVersion > 1 && { protocolVersion }),
     ...(seenMs !== undefined && { seenMs }),
     ...(pausedMs !== undefined && { pausedMs }),
+    ...(head.quota && { quota: head.quota }),
     ...(watched.issued > 0 && { watched: { versions: OrderedMap.of(watched.versions), issued: watched.issued } }),
   };
 };

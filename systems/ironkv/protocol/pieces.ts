@@ -3,6 +3,8 @@
  * that they are its own, and which its sender may take back until it knows that they arrived (README.md, "delegate",
  * "settle", "takeBack").
  */
+
+import { entryBytes } from '../../../src/key-value/quota.js';
 import { add } from '../../../src/spec/nat.js';
 import { bytesOfKey, textOfKey } from '../shared/commands.js';
 import type { Parameters } from '../shared/configuration.js';
@@ -40,13 +42,25 @@ const copiesOf = (pairs: readonly Pair[]): readonly Uint8Array[] => {
   });
 };
 
+const quotaBytesOf = (pairs: readonly Pair[]): number =>
+  pairs.reduce((sum, { key, value }) => sum + entryBytes(key, value), 0);
+
+/** Whether the held pieces and an `arriving` one have keys that would put the host above its quota. */
+export const lacksMemory = ({ quota, held }: HostState, arriving?: Body): boolean => {
+  if (quota === undefined) return false;
+  const pieces = [...held.values(), ...(arriving?.tag === 'delegate' ? [arriving] : [])];
+  const bytes = pieces.reduce((sum, { pairs }) => sum + quotaBytesOf(pairs), 0);
+  return bytes > 0 && quota.usedBytes + bytes > quota.limitBytes;
+};
+
 /** The state that has these pairs besides. */
 const withPairs = (s: HostState, pairs: readonly Pair[]): HostState => {
   const values = copiesOf(pairs);
   const table = s.table.withMutations((draft) => {
     for (const [i, { key }] of pairs.entries()) draft.set(textOfKey(key), values[i] as Uint8Array);
   });
-  return { ...s, table };
+  const quota = s.quota && { ...s.quota, usedBytes: s.quota.usedBytes + quotaBytesOf(pairs) };
+  return { ...s, table, ...(quota && { quota }) };
 };
 
 /** The state without what it holds of these keys. */

@@ -6,7 +6,16 @@ import { actionsOf, anytime, protocolOf, type StepOf } from '../../../src/protoc
 import type { KvMessage } from '../shared/messages.js';
 import { processOpen } from './announcements.js';
 import { buried, perhapsOver } from './contents.js';
-import { announced, firstResendMs, introduced, processAck, processDeliver, resent, tookLeave } from './deliveries.js';
+import {
+  announced,
+  firstResendMs,
+  introduced,
+  processAck,
+  processDeliver,
+  processFullAck,
+  resent,
+  tookLeave,
+} from './deliveries.js';
 import { delegated, informed, toldWhose } from './handover.js';
 import { processRequest } from './requests.js';
 import { processMember } from './roster.js';
@@ -14,7 +23,7 @@ import { expired } from './sessions.js';
 import { nothingObserved, processShard, processStatusRequest, processTakeBack } from './shards.js';
 import { type HostState, initHost } from './state.js';
 import { hasLeaped, nextTickMs, ticked } from './ticks.js';
-import { processUpgrade } from './upgrade.js';
+import { processQuota, processUpgrade } from './upgrade.js';
 import { oldVersions, versionsDropped } from './versions.js';
 
 export * from './delegation-map.js';
@@ -38,12 +47,14 @@ export const ironkvProtocol = protocolOf('ironkv', initHost, {
   request: onAt('request', (s, packet, now) => (hasLeaped(s, now) ? undefined : processRequest(s, packet, now))),
   open: onAt('open', processOpen),
   shard: on('shard', processShard),
-  takeBack: onAt('takeBack', (s, packet, now) => (hasLeaped(s, now) ? undefined : processTakeBack(s, packet, now))),
+  takeBack: onAt('takeBack', (s, packet, now) =>
+    hasLeaped(s, now) ? undefined : (packet.message.full ? processFullAck : processTakeBack)(s, packet, now),
+  ),
   member: on('member', processMember),
   answerStatus: choosing(nothingObserved).on('statusRequest', processStatusRequest),
   deliver: onAt('deliver', (s, packet, now) => (hasLeaped(s, now) ? undefined : processDeliver(s, packet, now))),
   ack: on('ack', processAck),
-  upgrade: on('upgrade', processUpgrade),
+  upgrade: on('upgrade', (s, packet) => processQuota(s, packet) ?? processUpgrade(s, packet)),
   expire: when(expired),
   bury: choosing(perhapsOver).at(anytime, (s, now, key) => (hasLeaped(s, now) ? undefined : buried(s, now, key))),
   dropVersions: choosing(oldVersions).when(versionsDropped),

@@ -126,7 +126,7 @@ export const processRequest = (s: HostState, packet: Request, now: number): Effe
     const { state, contents, outcome } = resultOf(s, m.command, range, now);
     // Nothing changes but key versions, and that what ended is removed.
     const same = contents.table === s.table && contents.ends === s.ends;
-    return replied(same ? state : { ...state, table: contents.table, ends: contents.ends }, packet, now, outcome);
+    return replied(same ? state : { ...state, ...contents }, packet, now, outcome);
   }
   if (isExpired(s.horizons, m.session)) return refused(s, packet, now, 'SESSION_EXPIRED');
   if (entry === undefined && !isAnnounced(s, m.session)) return { state: s, sends: [] };

@@ -19,7 +19,7 @@ export const isExpired = (horizons: readonly number[], session: Session): boolea
 export const stored = (
   s: HostState,
   { session, floor, next, records }: Knowledge,
-  { table, ends }: Pick<HostState, 'table' | 'ends'> = s,
+  { table, ends, quota }: Pick<HostState, 'table' | 'ends' | 'quota'> = s,
 ): HostState => {
   const stamp = successor(s.counts.stamp);
   const entry: SessionEntry = { session, floor, next, records, stamp };
@@ -45,6 +45,7 @@ export const stored = (
   if (s.pausedMs !== undefined) state.pausedMs = s.pausedMs;
   if (s.protocolVersion !== undefined) state.protocolVersion = s.protocolVersion;
   if (s.watched !== undefined) state.watched = s.watched;
+  if (quota !== undefined) state.quota = quota;
   return state;
 };
 

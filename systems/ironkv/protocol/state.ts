@@ -1,4 +1,6 @@
 /** The state of an IronKV host in the protocol (README.md, "A host's state"; IronFleet, SOSP 2015, section 5.2.2). */
+
+import type { Quota } from '../../../src/key-value/quota.js';
 import { OrderedMap } from '../../../src/protocol/maps/ordered-map.js';
 import { PersistentMap } from '../../../src/protocol/maps/persistent-map.js';
 import type { Successor } from '../../../src/protocol/protocol.js';
@@ -113,6 +115,8 @@ export interface HostState {
   readonly pausedMs?: number;
   /** Absent until the host issues its first key version. */
   readonly watched?: Watched;
+  /** Absent until the node sets one, from version 3 on. */
+  readonly quota?: Quota;
 }
 
 /** The protocol version whose semantics the host uses. */

@@ -1,4 +1,6 @@
-/** The switch to a later protocol version (README.md, "upgrade"). */
+/** Inputs of the host's own node: a later protocol version, and the memory quota (README.md, "upgrade"). */
+
+import { quotaVersion, withLimit } from '../../../src/key-value/quota.js';
 import type { Packet } from '../../../src/spec/packet.js';
 import { versionSource } from '../../../src/spec/version-source.js';
 import type { Message } from '../shared/messages.js';
@@ -9,3 +11,10 @@ export const processUpgrade = (s: HostState, { source, message: { version } }: P
   state: source === versionSource && version > versionOf(s) ? { ...s, protocolVersion: version } : s,
   sends: [],
 });
+
+/** `undefined` for an input without a quota. */
+export const processQuota = (s: HostState, { source, message }: Packet<Message<'upgrade'>>): Effect | undefined => {
+  if (message.quotaBytes === undefined) return undefined;
+  if (source !== versionSource || versionOf(s) < quotaVersion) return { state: s, sends: [] };
+  return { state: { ...s, quota: withLimit(s.quota, message.quotaBytes, s.table) }, sends: [] };
+};

@@ -83,6 +83,7 @@ export const components: readonly Component<KvHost, HostState>[] = [
     host: (h) => [h.seenMs ?? null, h.pausedMs],
     protocol: (s) => [s.seenMs ?? null, s.pausedMs ?? 0],
   },
+  { kind: 'whole', name: 'quota', host: (h) => h.quota ?? null, protocol: (s) => s.quota ?? null },
   { kind: 'whole', name: 'map', host: (h) => h.map.entries(), protocol: (s) => s.map },
   table(
     'sessions',
@@ -138,8 +139,9 @@ export const counters = ({ table, sessions, moves, counters: counted }: KvHost) 
 });
 
 /** What operators are told of a host. */
-export const health = ({ asked, map, index, roster, table, sessions, moves }: KvHost) =>
+export const health = ({ asked, map, index, roster, table, sessions, moves, quota }: KvHost) =>
   healthFrom({
+    quota,
     ...{ index, hosts: roster.hosts, ranges: map.entries() },
     ...{ keys: table.size, sessions: sessions.size, moves: moves.length, asked },
   });

@@ -1,4 +1,6 @@
 /** The nodes of IronKV without host code: their protocol, and what is judged of them whoever acts by it. */
+
+import { quotaVersion } from '../../../src/key-value/quota.js';
 import { type ClusterDescription, foundersOf, type NodeDefinition } from '../../../src/refinement/definition.js';
 import type { StepInvariant } from '../../../src/refinement/host/host-refinement.js';
 import { holds, violated } from '../../../src/spec/check.js';
@@ -78,13 +80,17 @@ export const ironkvNodes: NodeDefinition<KvTypes> = {
   fixed: ['constants'],
   acceptsByteViews: () => true,
   toleratesClockLeap: (s) => versionOf(s) >= 2,
-  varying: ['protocolVersion', 'seenMs', 'pausedMs', 'watched'],
+  varying: ['protocolVersion', 'seenMs', 'pausedMs', 'watched', 'quota'],
   versions: {
     current: protocolVersion,
     // What later versions add to the state is absent until the switch, so there is nothing to migrate or revert.
     earlier: { 1: {}, 2: {} },
     inGroups: { startVersion: 2, clockChange: { action: 'tick', since: 3 } },
-    switchover: { message: (version) => ({ tag: 'upgrade', version }), active: versionOf },
+    switchover: {
+      message: (version) => ({ tag: 'upgrade', version }),
+      active: versionOf,
+      quota: { since: quotaVersion, message: (quotaBytes) => ({ tag: 'upgrade', version: quotaVersion, quotaBytes }) },
+    },
   },
   stepInvariants,
   service: requestService,

@@ -39,6 +39,7 @@ export const restore = (host: KvHost, s: HostState): void => {
     protocolVersion: versionOf(s),
     seenMs: s.seenMs,
     pausedMs: s.pausedMs,
+    quota: s.quota,
     watched: watchedIn(s),
   });
 };

@@ -1,4 +1,6 @@
 /** Which steps of the service a step of a host refines: keys that end, and the execution of a request. */
+
+import { isOutOfMemory } from '../../../src/key-value/quota.js';
 import { partsOf, textOfKey } from '../shared/commands.js';
 import type { Message } from '../shared/messages.js';
 import type { ExecuteRequest, KvSpecStep } from '../spec.js';
@@ -23,7 +25,8 @@ const concerned = ({ before }: Changed, { packet, next }: ExecuteRequest): reado
 const ofRequest = (change: Changed, packet: ExecuteRequest['packet'], reply: Message<'reply'>) => {
   const { outcome } = reply;
   const time = reply.time - (change.before?.pausedMs ?? 0);
-  const apart = outcome.tag === 'failed' && outcome.error === 'KEYS_APART';
+  const full = isOutOfMemory(packet.message.command, outcome);
+  const apart = !full && outcome.tag === 'failed' && outcome.error === 'KEYS_APART';
   const next = outcome.tag === 'keys' && outcome.next !== null ? textOfKey(outcome.next) : null;
   const keys = concerned(change, { packet, next });
   const left = new Map<string, number>();
@@ -36,7 +39,10 @@ const ofRequest = (change: Changed, packet: ExecuteRequest['packet'], reply: Mes
     else left.set(key, Math.max(1, endsAtMs - time));
   }
   const issues = packet.message.command.tag === 'version' && outcome.tag === 'number';
-  return { keys, steps: [...ended, { packet, left, apart, next, ...(issues && { version: outcome.number }) }] };
+  return {
+    keys,
+    steps: [...ended, { packet, left, apart, next, ...(full && { full }), ...(issues && { version: outcome.number }) }],
+  };
 };
 
 /** The steps, and the keys that a request concerns. */

@@ -57,7 +57,7 @@ export const replicatedKv = replicated(ofGroups, {
 /** A key-value store that is both sharded and replicated. */
 export const ironkvReplicated = systemOf<ReplicatedKvTypes>({
   ...(replicatedKv.parts as unknown as SystemParts<ReplicatedKvTypes>),
-  capabilities: { deadlines: true, ttls: true },
+  capabilities: { deadlines: true, ttls: true, quota: true },
   tools: () => import('../tools/group-tools.js'),
   gateway: { open: async (parts) => (await import('../client/group-resp-store.js')).groupRespStore(parts) },
   ...(ironkv.parts.members && { members: ironkv.parts.members }),

@@ -1,6 +1,6 @@
 /** The messages of IronKV (README.md has the table), from one schema: codec, guard, equality and generator. */
 import { codecOf } from '../../../src/network/codec/message-codec.js';
-import { type IronSchemable, type Schema, schema } from '../../../src/network/codec/schema.js';
+import { type IronSchemable, type Schema, schema, withOptional } from '../../../src/network/codec/schema.js';
 import type { EndPoint } from '../../../src/spec/endpoint.js';
 import { natMax } from '../../../src/spec/nat.js';
 import * as commands from './commands.js';
@@ -266,7 +266,8 @@ export type KvMessage =
       readonly hi: Uint8Array | null;
       readonly recipient: EndPoint;
     }
-  | { readonly tag: 'takeBack'; readonly seqno: number; readonly recipient: EndPoint }
+  /** With `full`, the recipient itself sends it, in place of `ack(seqno)`. */
+  | { readonly tag: 'takeBack'; readonly seqno: number; readonly recipient: EndPoint; readonly full?: true }
   | { readonly tag: 'shardReply'; readonly seqno: number; readonly verdict: ShardVerdict }
   | { readonly tag: 'member'; readonly host: EndPoint; readonly key: string; readonly change: MemberChange }
   | {
@@ -289,7 +290,7 @@ export type KvMessage =
     }
   | { readonly tag: 'deliver'; readonly seqno: number; readonly body: Body }
   | { readonly tag: 'ack'; readonly seqno: number }
-  | { readonly tag: 'upgrade'; readonly version: number };
+  | { readonly tag: 'upgrade'; readonly version: number; readonly quotaBytes?: number };
 
 /** One message of a kind. */
 export type Message<T extends KvMessage['tag']> = Extract<KvMessage, { tag: T }>;
@@ -459,7 +460,7 @@ const firstMessages = <S>(S: IronSchemable<S>, command: Schema<commands.Command>
     open: S.struct({ tag: S.literal('open'), nonce }),
     opened: S.struct({ tag: S.literal('opened'), session, time: S.nat }),
     shard: S.struct({ tag: S.literal('shard'), seqno, lo: key, hi, recipient: S.endPoint }),
-    takeBack: S.struct({ tag: S.literal('takeBack'), seqno, recipient: S.endPoint }),
+    takeBack: withOptional(S, { tag: S.literal('takeBack'), seqno, recipient: S.endPoint }, 'full', S.literal(true)),
     shardReply: S.struct({ tag: S.literal('shardReply'), seqno, verdict: S.literal(...verdicts) }),
     member: S.struct({ tag: S.literal('member'), host: S.endPoint, key: publicKey, change }),
     memberReply: S.struct({
@@ -498,7 +499,7 @@ export const kvSchemaOf = (version: number): Schema<KvMessage> =>
   schema((S) =>
     S.sum('tag')({
       ...firstMessages(S, commands.commandSchema),
-      upgrade: S.struct({ tag: S.literal('upgrade'), version: S.int(2, version) }),
+      upgrade: withOptional(S, { tag: S.literal('upgrade'), version: S.int(2, version) }, 'quotaBytes', S.nat),
     }),
   );
 

@@ -36,6 +36,7 @@ beforeAll(async () => {
   const host = await sharded.serve(await sharded.cluster(1, 'system: ironkv\n'), 'a', '--metrics', '0');
   await replica.printed('"event":"ready"');
   while (!(await scrape(replica)).includes('\nironkeel_peer_up{')) await sleep(100);
+  while (!(await scrape(host)).includes('\nironkeel_store_quota_bytes')) await sleep(100);
   series = `${await scrape(replica)}\n${await scrape(host)}`.split('\n').filter((line) => !line.startsWith('#'));
 }, 120_000);
 afterAll(() => Promise.all(benches.map((bench) => bench.clean())));

@@ -96,6 +96,8 @@ export const runBenchmark = async (benched: BenchedSystem, settings: BenchRun) =
   const disk = diskOf(durable === true);
   const groups = groupsFor(benched, settings);
   const cluster = await ProcessCluster.start({
+    // A benchmark loads as many records as it was asked to.
+    memoryBytesMax: Number.MAX_SAFE_INTEGER,
     name: 'bench',
     system: configuredName(name),
     nodes: groups?.length ?? nodes,

@@ -10,6 +10,7 @@ import {
   spoil,
   tableModelOf,
 } from '../../../checks/linearizability/index.js';
+import { isOutOfMemory } from '../../../key-value/quota.js';
 import { callOf, resultOf } from '../../../key-value/recorded.js';
 import { E } from '../../../spec/prelude.js';
 import type { AnyApplication } from '../../shared/application.js';
@@ -76,6 +77,7 @@ const kvResults = (command: KvOperation, bytes: Uint8Array): readonly Result[] |
   const decoded = decodeReply(bytes);
   if (E.isLeft(decoded)) return kvCalls(command).map(() => ({ error: 'UNREADABLE_REPLY' }));
   const reply = decoded.right;
+  if (isOutOfMemory(command, reply)) return undefined;
   if (!('commands' in command)) return 'key' in command ? [keyResult(command, reply)] : [];
   // Before the switch.
   if (command.tag === 'allIf' && reply.tag === 'refused') return undefined;

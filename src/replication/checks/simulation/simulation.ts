@@ -4,11 +4,13 @@ import type { PlainConstants } from '../../../checks/counterexamples/plain-const
 import { arbitraryOf } from '../../../checks/simulator/arbitrary.js';
 import { drawsProbe } from '../../../checks/simulator/probed-cluster.js';
 import type { Healed, Progress } from '../../../checks/simulator/progress.js';
+import { drawsQuotas, quotaWorkload } from '../../../checks/simulator/quota-offers.js';
 import type { Random } from '../../../checks/simulator/random.js';
 import type { DrawOptions, SimulatedCluster, SimulatedSystem } from '../../../checks/simulator/simulated-system.js';
 import type { Resting } from '../../../checks/simulator/simulated-users.js';
 import { drawNumbers } from '../../../checks/simulator/steering.js';
 import { systemOptionsOf } from '../../../checks/simulator/system-options.js';
+import { quotaVersion } from '../../../key-value/quota.js';
 import type { Schema } from '../../../network/codec/schema.js';
 import { networks } from '../../../protocol/network.js';
 import { type EndPoint, endPoint } from '../../../spec/endpoint.js';
@@ -235,15 +237,15 @@ const drawCluster = (
       counts: () => ({ ...operator?.book.counts, ...versions?.counts }),
     },
   };
-  return application === kv && drawsProbe(random, options)
-    ? probed(cluster, parts, options, engine.hasExactTtls)
-    : cluster;
+  if (application !== kv) return cluster;
+  if (drawsProbe(random, options)) return probed(cluster, parts, options, engine.hasExactTtls);
+  return { ...cluster, hasQuotas: scenario.workload === undefined && drawsQuotas(random, options, quotaVersion) };
 };
 
 /** The parts of an engine's simulation. It also has the fields that the engine passed. */
 export type ServiceSimulation<T extends EngineTypes> = Pick<
   SimulatedSystem<T>,
-  'draw' | 'claims' | 'strangers' | 'scheduledClients'
+  'draw' | 'claims' | 'strangers' | 'scheduledClients' | 'workloadVersion'
 > & { readonly plain?: PlainConstants<T['constants']> };
 
 /** Clusters and clients as a scenario wants them, the rest as the seed draws it. */
@@ -265,6 +267,7 @@ export const serviceSimulationOf = <T extends EngineTypes>(
   const general = engine as unknown as SimulatedEngine<ServiceTypes>;
   const simulation: ServiceSimulation<ServiceTypes> = {
     draw: (random, options) => drawCluster(general, fixed, random, options),
+    workloadVersion: quotaWorkload,
     claims: { safeUnder: networks, liveUnder: networks },
     scheduledClients: (constants) => new RsmScheduledClients(constants),
     strangers: arbitraryOf(general.schema).map(unauthorized),

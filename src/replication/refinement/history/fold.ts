@@ -198,6 +198,12 @@ class Operation {
     this.#fold = { ...this.#fold, membership: { ...after, configuration: m.configuration + 1, since: opn + 1 } };
   }
 
+  setQuota(version: number, quotaBytes: number): void {
+    const f = this.#fold;
+    this.#fold = { ...f, app: this.#c.app.quota?.set(f.app, quotaBytes) ?? f.app };
+    this.#took({ tag: 'upgrade', version, quotaBytes });
+  }
+
   upgrade(version: number): void {
     const f = this.#fold;
     if (version <= (f.membership.version ?? 1)) return;
@@ -371,6 +377,7 @@ export const folded = (
     if (r.tag === 'open') operation.open(r);
     else if (r.tag === 'close') operation.close(r);
     else if (r.tag === 'replace' || r.tag === 'change') operation.changeMembers(r, opn);
+    else if (r.tag === 'upgrade' && r.quotaBytes !== undefined) operation.setQuota(r.version, r.quotaBytes);
     else if (r.tag === 'upgrade') operation.upgrade(r.version);
     else if (r.tag === 'tick') operation.tick();
     else operation.execute(r);

@@ -1,5 +1,6 @@
 /** Removes the expired keys of the key-value application in bulk, when the log executes a tick. */
 import { isOver } from '../../../key-value/applied.js';
+import { charged, type Quota } from '../../../key-value/quota.js';
 import type { PersistentMap } from '../../../protocol/maps/persistent-map.js';
 import type { Expiry } from '../application.js';
 import { type Watched, withoutVersion } from './kv-versions.js';
@@ -10,6 +11,7 @@ export interface Swept {
   readonly ends: PersistentMap<string, number>;
   readonly swept: number;
   readonly watched?: Watched;
+  readonly quota?: Quota;
 }
 
 /** Keys with a TTL that one tick inspects. Changing it changes what a log executes to, and needs a protocol version. */
@@ -50,9 +52,16 @@ export const kvExpiry: Expiry<Swept> = {
   },
   sweep: (state, timeMs) => {
     const { expired, position } = inspect(state, sweptPerTick, timeMs);
-    let { watched } = state;
+    let { watched, quota } = state;
+    for (const key of expired) quota = charged(quota, key, state.values.get(key), undefined);
     for (const key of expired) watched = withoutVersion(watched, key);
     const values = without(state.values, expired);
-    return { values, ends: without(state.ends, expired), swept: position, ...(watched && { watched }) };
+    return {
+      values,
+      ends: without(state.ends, expired),
+      swept: position,
+      ...(watched && { watched }),
+      ...(quota && { quota }),
+    };
   },
 };

@@ -4,6 +4,7 @@
  */
 import { type Applied as AppliedToKey, applied, isOver } from '../../../key-value/applied.js';
 import { textOfKey } from '../../../key-value/commands.js';
+import { charged, exceeds, outOfMemory, type Quota, withLimit } from '../../../key-value/quota.js';
 import { isChange } from '../../../key-value/versions.js';
 import { BytePool } from '../../../network/codec/byte-pool.js';
 import { codecOf } from '../../../network/codec/message-codec.js';
@@ -25,6 +26,7 @@ import {
   valueBytesMax,
 } from './kv-commands.js';
 import { kvExpiry } from './kv-expiry.js';
+import { quotaIn, quotaPiece } from './kv-quota.js';
 import {
   isVersionsPiece,
   joinVersions,
@@ -48,6 +50,8 @@ export interface KvState {
   readonly swept: number;
   /** Absent until protocol version 2: replicas of older builds compare their digests of the state with ours. */
   readonly watched?: Watched;
+  /** Absent until the log sets one, from protocol version 3 on. */
+  readonly quota?: Quota;
 }
 
 /** Field by field, because each Set makes a state and a spread costs several times as much. */
@@ -56,7 +60,11 @@ const stateOf = (
   ends: KvState['ends'],
   swept: number,
   watched: Watched | undefined,
-): KvState => (watched === undefined ? { values, ends, swept } : { values, ends, swept, watched });
+  quota: Quota | undefined,
+): KvState => {
+  if (watched === undefined) return { values, ends, swept };
+  return quota === undefined ? { values, ends, swept, watched } : { values, ends, swept, watched, quota };
+};
 
 /** The key under which the state holds `key`. */
 export const stateKey = textOfKey;
@@ -94,27 +102,30 @@ const storedAt = (state: KvState, key: string, endsBefore: number, made: Applied
   const values = value === undefined ? state.values.delete(key) : state.values.set(key, kept(value));
   let { ends } = state;
   if (endsAtMs !== endsBefore) ends = endsAtMs === Infinity ? ends.delete(key) : ends.set(key, endsAtMs);
-  return stateOf(values, ends, state.swept, withoutVersion(state.watched, key));
+  const quota = state.quota && charged(state.quota, key, state.values.get(key), value);
+  return stateOf(values, ends, state.swept, withoutVersion(state.watched, key), quota);
 };
 
 /** Whether a command does and tells the same whatever its key holds, which then need not be looked up. */
 const isBlind = (command: KvOperation): boolean => command.tag === 'set' && command.when === 'always';
 
 /**
- * The state after an unconditional Set of a short value while no key has a TTL; `undefined` in any other case.
+ * The state after an unconditional Set of a short value that fits, while no key has a TTL; otherwise `undefined`.
  * Consecutive Sets share one draft of the map.
  */
-const afterPlainSet = ({ values, ends, swept, watched }: KvState, command: KvOperation): KvState | undefined => {
+const afterPlainSet = ({ values, ends, swept, watched, quota }: KvState, command: KvOperation): KvState | undefined => {
   if (command.tag !== 'set' || !isBlind(command) || ends.size > 0 || command.value.length > draftedBytesMax)
     return undefined;
   const key = stateKey(command.key);
-  return stateOf(values.put(key, kept(command.value)), ends, swept, withoutVersion(watched, key));
+  const after = quota && charged(quota, key, values.peek(key), command.value);
+  if (exceeds(quota, after)) return undefined;
+  return stateOf(values.put(key, kept(command.value)), ends, swept, withoutVersion(watched, key), after);
 };
 
 /** The state after a write that left the value and TTL of `key` as they were. */
 const rewritten = (state: KvState, key: string): KvState => {
   const watched = withoutVersion(state.watched, key);
-  return watched === state.watched ? state : stateOf(state.values, state.ends, state.swept, watched);
+  return watched === state.watched ? state : stateOf(state.values, state.ends, state.swept, watched, state.quota);
 };
 
 const applyToKey = (state: KvState, command: KvKeyCommand, timeMs: number): Told & { readonly reply: KvKeyReply } => {
@@ -134,13 +145,14 @@ const malformed = (state: KvState): Told => ({ state, reply: { tag: 'refused', e
 
 /** An expired key is removed first. Otherwise its later removal, which no client can see, would count as a change. */
 const applyVersions = (before: KvState, keys: readonly Uint8Array[], timeMs: number): Told => {
-  let { values, ends, watched = nothingWatched } = before;
+  let { values, ends, quota, watched = nothingWatched } = before;
   const versions: number[] = [];
   let timeless = true;
   for (const key of keys.map(stateKey)) {
     const endsAtMs = ends.get(key) ?? Infinity;
     timeless &&= endsAtMs === Infinity;
     if (isOver({ endsAtMs }, timeMs)) {
+      quota = charged(quota, key, values.get(key), undefined);
       values = values.delete(key);
       ends = ends.delete(key);
       watched = withoutVersion(watched, key) ?? watched;
@@ -149,7 +161,7 @@ const applyVersions = (before: KvState, keys: readonly Uint8Array[], timeMs: num
     watched = found.watched;
     versions.push(found.version);
   }
-  const state = watched === before.watched ? before : stateOf(values, ends, before.swept, watched);
+  const state = watched === before.watched ? before : stateOf(values, ends, before.swept, watched, quota);
   return { state, reply: { tag: 'versions', versions }, timeless };
 };
 
@@ -169,12 +181,12 @@ const applyAllIf = (before: KvState, command: Extract<KvOperation, { tag: 'allIf
 };
 
 /** As in Redis, an absent key keeps its version: nothing happened to it. */
-const cleared = ({ values, watched }: KvState): KvState => {
+const cleared = ({ values, watched, quota }: KvState): KvState => {
   if (watched === undefined) return initial;
   const versions = watched.versions.withMutations((draft) => {
     for (const key of watched.versions.keys()) if (values.has(key)) draft.delete(key);
   });
-  return { ...initial, watched: { ...watched, versions } };
+  return { ...initial, watched: { ...watched, versions }, ...(quota && { quota: { ...quota, usedBytes: 0 } }) };
 };
 
 /** One command after the other; nothing where something expected is not so, or the reply would be too large. */
@@ -225,14 +237,15 @@ const sweptAtOnce = 8;
 const swept = (state: KvState, timeMs: number): KvState => {
   if (state.ends.size === 0) return state;
   const { entries, next } = state.ends.partFrom(state.swept, sweptAtOnce);
-  let { values, ends, watched } = state;
+  let { values, ends, watched, quota } = state;
   for (const [key, endsAtMs] of entries) {
     if (!isOver({ endsAtMs }, timeMs)) continue;
+    quota = charged(quota, key, values.get(key), undefined);
     values = values.delete(key);
     ends = ends.delete(key);
     watched = withoutVersion(watched, key);
   }
-  return stateOf(values, ends, next ?? 0, watched);
+  return stateOf(values, ends, next ?? 0, watched, quota);
 };
 
 const applyCommand = (state: KvState, command: KvOperation, timeMs: number): Told => {
@@ -254,6 +267,12 @@ const applyCommand = (state: KvState, command: KvOperation, timeMs: number): Tol
   }
 };
 
+/** A transaction counts by its net growth, and is refused as a whole. */
+const applyWithinQuota = (state: KvState, command: KvOperation, timeMs: number): Told => {
+  const told = applyCommand(state, command, timeMs);
+  return exceeds(state.quota, told.state.quota) ? { state, reply: outOfMemory(command), timeless: false } : told;
+};
+
 /** Commands on single keys, on one draft, as long as no key has a TTL and the replies are short. */
 const applyMany = (before: KvState, requests: readonly Uint8Array[], timeMs: number): AppliedMany<KvState> => {
   const replies: Uint8Array[] = [];
@@ -268,15 +287,18 @@ const applyMany = (before: KvState, requests: readonly Uint8Array[], timeMs: num
   }
   if (state.ends.size > 0 || replies.length === requests.length) return { state, replies };
   const bounds = { timeMs, valueBytesMax };
-  let { watched } = state;
+  let { watched, quota } = state;
   const values = state.values.withMutations((draft) => {
     for (let bytes = 0; replies.length < requests.length && bytes < valueBytesMax; ) {
       const command = operationCodec.decode(requests[replies.length] as Uint8Array);
       if (E.isLeft(command) || !('key' in command.right)) return;
       const key = stateKey(command.right.key);
-      const value = isBlind(command.right) ? undefined : draft.get(key);
+      const value = isBlind(command.right) && quota === undefined ? undefined : draft.get(key);
       const made = applied({ value, endsAtMs: Infinity }, command.right, bounds);
       if (made.endsAtMs !== Infinity) return;
+      const after = charged(quota, key, value, made.value);
+      if (exceeds(quota, after)) return;
+      quota = after;
       if (made.value === undefined) draft.delete(key);
       else if (!Object.is(made.value, value)) draft.set(key, kept(made.value));
       if (isChange(command.right, made.outcome)) watched = withoutVersion(watched, key);
@@ -286,7 +308,7 @@ const applyMany = (before: KvState, requests: readonly Uint8Array[], timeMs: num
     }
   });
   const isSame = values === state.values && watched === state.watched;
-  return { state: isSame ? state : stateOf(values, state.ends, state.swept, watched), replies };
+  return { state: isSame ? state : stateOf(values, state.ends, state.swept, watched, quota), replies };
 };
 
 const keyBytesOf = (key: string): Uint8Array => Buffer.from(key, 'latin1');
@@ -342,13 +364,13 @@ const valuesPiece = (
   return { bytes: encoded(), next: null };
 };
 
-/** The first byte of a cursor from protocol version 2 on. A key follows it, except for `firstVersion`. */
-const cursorKinds = { afterValue: 0, firstVersion: 1, afterVersion: 2 } as const;
+/** The first byte of a cursor from protocol version 2 on. A key follows it, except for `firstVersion` and `quota`. */
+const cursorKinds = { afterValue: 0, firstVersion: 1, afterVersion: 2, quota: 3 } as const;
 
 const cursorOf = (kind: number, key: Uint8Array): Uint8Array =>
   new Uint8Array(Buffer.concat([Uint8Array.of(kind), key]));
 
-/** The pieces of the values, and then at least one of the versions if the state has them. */
+/** The pieces of the values, then at least one of the versions and one of the quota, if the state has them. */
 const piece = (state: KvState, after: Uint8Array | null, bytesMax: number): Piece | undefined => {
   if (state.watched === undefined) return valuesPiece(state, after, bytesMax);
   const kind = after === null ? cursorKinds.afterValue : after[0];
@@ -359,16 +381,25 @@ const piece = (state: KvState, after: Uint8Array | null, bytesMax: number): Piec
     const next = part.next === null ? Uint8Array.of(cursorKinds.firstVersion) : cursorOf(kind, part.next);
     return { bytes: part.bytes, next };
   }
+  if (kind === cursorKinds.quota && key?.length === 0) return state.quota && quotaPiece(state.quota);
   const isFirst = kind === cursorKinds.firstVersion && key?.length === 0;
   if (!isFirst && kind !== cursorKinds.afterVersion) return undefined;
   const part = versionsPiece(state.watched, isFirst ? null : key, bytesMax);
+  if (part?.next === null && state.quota !== undefined) return { ...part, next: Uint8Array.of(cursorKinds.quota) };
   return part && { bytes: part.bytes, next: part.next && cursorOf(cursorKinds.afterVersion, part.next) };
 };
 
+const withQuota = ({ values, ends, swept, watched }: KvState, quota: Quota): KvState =>
+  stateOf(values, ends, swept, watched, quota);
+
 const join = (state: KvState, bytes: Uint8Array): E.Either<string, KvState> => {
+  const quota = quotaIn(bytes);
+  if (quota !== undefined) return E.isLeft(quota) ? quota : E.right(withQuota(state, quota.right));
   if (isVersionsPiece(bytes)) {
     const watched = joinVersions(state.watched ?? nothingWatched, bytes);
-    return E.isLeft(watched) ? watched : E.right(stateOf(state.values, state.ends, state.swept, watched.right));
+    return E.isLeft(watched)
+      ? watched
+      : E.right(stateOf(state.values, state.ends, state.swept, watched.right, state.quota));
   }
   const decoded = pieceCodec.decode(bytes);
   if (E.isLeft(decoded)) return decoded;
@@ -381,7 +412,7 @@ const join = (state: KvState, bytes: Uint8Array): E.Either<string, KvState> => {
     for (const { key, endsAtMs } of entries) if (endsAtMs !== null) draft.set(stateKey(key), endsAtMs);
   });
   const isWhole = values.size === state.values.size + entries.length;
-  return isWhole ? E.right(stateOf(values, ends, sweptTo, state.watched)) : E.left('a key appears twice');
+  return isWhole ? E.right(stateOf(values, ends, sweptTo, state.watched, state.quota)) : E.left('a key appears twice');
 };
 
 const initial: KvState = { values: PersistentMap.empty(), ends: PersistentMap.empty(), swept: 0 };
@@ -401,12 +432,17 @@ export const kv = {
       return answer(malformed(state));
     const after = afterPlainSet(state, right);
     if (after !== undefined) return { state: after, reply: stored, timeless: true };
-    return answer(applyCommand(isReading(right) ? state : swept(state, timeMs), right, timeMs));
+    return answer(applyWithinQuota(isReading(right) ? state : swept(state, timeMs), right, timeMs));
   },
   applyMany,
   piece,
   join,
   upgraded: (state: KvState): KvState =>
-    stateOf(state.values, state.ends, state.swept, state.watched ?? nothingWatched),
+    stateOf(state.values, state.ends, state.swept, state.watched ?? nothingWatched, state.quota),
   expiry: kvExpiry,
-} satisfies Application<KvState> & Pick<AnyApplication, 'upgraded' | 'expiry'>;
+  quota: {
+    of: ({ quota }: KvState): Quota | undefined => quota,
+    set: (state: KvState, limitBytes: number): KvState =>
+      withQuota(state, withLimit(state.quota, limitBytes, state.values)),
+  },
+} satisfies Application<KvState> & Pick<AnyApplication, 'upgraded' | 'expiry' | 'quota'>;

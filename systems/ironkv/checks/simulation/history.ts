@@ -15,6 +15,7 @@ import {
 } from '../../../../src/checks/linearizability/index.js';
 import type { ClientHistory } from '../../../../src/checks/simulator/simulated-system.js';
 import type { Ending } from '../../../../src/checks/simulator/simulated-users.js';
+import { isOutOfMemory } from '../../../../src/key-value/quota.js';
 import { callOf, resultOf, textIn } from '../../../../src/key-value/recorded.js';
 import type { EndPoint } from '../../../../src/spec/endpoint.js';
 import type { Packet } from '../../../../src/spec/packet.js';
@@ -47,6 +48,7 @@ const tookPlace = (outcome: Outcome): boolean => outcome.tag === 'done' && outco
  * Of several at one moment the model judges each key for itself.
  */
 const resultsOf = (command: Command, outcome: Outcome): readonly (Result | undefined)[] => {
+  if (isOutOfMemory(command, outcome)) return [];
   if (!isTogether(command)) return outcome.tag === 'keys' ? [] : [resultOf(outcome)];
   const found = command.expected.map(({ value }) => (value === null ? null : textIn(value)));
   const made = command.commands.map((one) => (one.tag === 'set' && one.when === 'always' ? true : undefined));
@@ -164,7 +166,7 @@ export class KvClientHistory implements ClientHistory<KvMessage, HostState> {
     if (request === undefined || outcome === undefined) return;
     const { source, message } = request;
     const { command } = message;
-    if (isTogether(command) && !tookPlace(outcome)) return;
+    if (isOutOfMemory(command, outcome) || (isTogether(command) && !tookPlace(outcome))) return;
     const results = resultsOf(command, outcome);
     for (const [i, part] of judgedPartsOf(command).entries())
       this.#effects.executed(seen(source, command, part), results[i]);

@@ -6,6 +6,7 @@
 import { arbitraryOf } from '../../../../src/checks/simulator/arbitrary.js';
 import { drawsProbe } from '../../../../src/checks/simulator/probed-cluster.js';
 import type { Healed, Progress } from '../../../../src/checks/simulator/progress.js';
+import { drawsQuotas, quotaWorkload } from '../../../../src/checks/simulator/quota-offers.js';
 import type { Random } from '../../../../src/checks/simulator/random.js';
 import type {
   DrawOptions,
@@ -13,6 +14,7 @@ import type {
   SimulatedSystem,
 } from '../../../../src/checks/simulator/simulated-system.js';
 import { drawNumber } from '../../../../src/checks/simulator/steering.js';
+import { quotaVersion } from '../../../../src/key-value/quota.js';
 import { crash, networks } from '../../../../src/protocol/network.js';
 import type { Transition } from '../../../../src/refinement/host/transition.js';
 import { type EndPoint, endPoint } from '../../../../src/spec/endpoint.js';
@@ -265,7 +267,8 @@ const draw = (random: Random, options: DrawOptions): SimulatedCluster<KvTypes> =
     history,
     tally: versions,
   };
-  return drawsProbe(random, options) ? probed(cluster, parts, options) : cluster;
+  if (drawsProbe(random, options)) return probed(cluster, parts, options);
+  return { ...cluster, hasQuotas: steering.workload === undefined && drawsQuotas(random, options, quotaVersion) };
 };
 
 /**
@@ -274,6 +277,7 @@ const draw = (random: Random, options: DrawOptions): SimulatedCluster<KvTypes> =
  */
 export const ironkvSimulation: SimulatedSystem<KvTypes> = {
   definition: ironkvDefinition,
+  workloadVersion: quotaWorkload,
   draw,
   claims: { safeUnder: networks, liveUnder: networks.filter((network) => network !== crash) },
   withoutRight: ({ source, message: { tag } }, { hosts, administrators }) =>

@@ -3,6 +3,8 @@
  * packets and the changes; it shares no code with the protocol. Its values are immutable, so that a copy of the history
  * is a shallow one.
  */
+
+import { outOfMemory } from '../../../../src/key-value/quota.js';
 import { PersistentMap } from '../../../../src/protocol/maps/persistent-map.js';
 import type { Change, Cluster, Evidence } from '../../../../src/refinement/cluster/cluster.js';
 import { equalValues } from '../../../../src/refinement/values/index.js';
@@ -12,7 +14,7 @@ import type { HostState } from '../../protocol/protocol.js';
 import { partsOf, textOfKey, type WriteOutcome } from '../../shared/commands.js';
 import type { Configuration } from '../../shared/configuration.js';
 import { type Body, type KvMessage, type Message, type Roster, textOfSession } from '../../shared/messages.js';
-import { executedOn, isWrite } from '../../spec.js';
+import { executedOn, growthOf, isWrite } from '../../spec.js';
 import { type Order, orderDefect, withExecuted } from './order.js';
 
 /** A write that was executed; `session` as text, `key` as text. */
@@ -146,7 +148,7 @@ export const replyIn = ({ sends }: Pick<KvChange, 'sends'>): Message<'reply'> | 
 
 /** What the spec says that a write tells; of keys that live apart it is what the owner of the first one says. */
 const outcomeOf = (before: HostState, { command }: Message<'request'>, change: KvChange): WriteOutcome => {
-  const { map, constants, table, ends } = before;
+  const { map, constants, table, ends, quota } = before;
   const isMine = (key: string): boolean => map.findLast(({ lo }) => lo <= key)?.host === before.index;
   if (
     command.tag === 'keys' ||
@@ -158,7 +160,12 @@ const outcomeOf = (before: HostState, { command }: Message<'request'>, change: K
   const heldAt = (key: string) => ({ value: table.get(key), endsAtMs: ends.get(key) ?? Infinity });
   const timeMs = (replyIn(change)?.time ?? 0) - (before.pausedMs ?? 0);
   const versionAt = (key: string) => (heldAt(key).endsAtMs > timeMs ? before.watched?.versions.get(key) : undefined);
-  return executedOn(heldAt, command, { timeMs, valueBytesMax }, versionAt).outcome as WriteOutcome;
+  const result = executedOn(heldAt, command, { timeMs, valueBytesMax }, versionAt);
+  const isRefused =
+    quota !== undefined &&
+    quota.usedBytes + growthOf(result, (key) => table.get(key)) > quota.limitBytes &&
+    growthOf(result, (key) => (heldAt(key).endsAtMs > timeMs ? table.get(key) : undefined)) > 0;
+  return isRefused ? outOfMemory(command) : (result.outcome as WriteOutcome);
 };
 
 const rememberExecution = (h: KvHistory, change: KvChange, { message: m }: Packet<Message<'request'>>): void => {
@@ -251,7 +258,7 @@ export const remember = (h: KvHistory, change: KvChange): void => {
       const session = textOfSession(m.session);
       if (m.floor > (h.floors.get(session) ?? -1)) h.floors = h.floors.set(session, m.floor);
     }
-    if (m.tag === 'shard' || m.tag === 'takeBack') {
+    if (m.tag === 'shard' || (m.tag === 'takeBack' && !m.full)) {
       const key = shardKey(source, target, m.seqno);
       const known = h.shards.get(key) ?? [];
       if (!known.some((shard) => equalValues(shard, m))) h.shards = h.shards.set(key, [...known, m]);

@@ -18,15 +18,15 @@ export const versionPlants: readonly RsmPlant[] = [
     patches: [
       {
         file: application,
-        find: 'state.swept, withoutVersion(state.watched, key))',
-        replace: 'state.swept, state.watched)',
+        find: 'state.swept, withoutVersion(state.watched, key),',
+        replace: 'state.swept, state.watched,',
       },
       {
         file: application,
         find: 'if (isChange(command.right, made.outcome))',
         replace: 'if (Object.is(made.value, value) && isChange(command.right, made.outcome))',
       },
-      { file: application, find: 'swept, withoutVersion(watched, key))', replace: 'swept, watched)' },
+      { file: application, find: 'swept, withoutVersion(watched, key),', replace: 'swept, watched,' },
     ],
     hunt: oneKey,
   },

@@ -176,6 +176,7 @@ const drawCluster = (
     // Before the switch to version 3, a group's failover can shorten TTLs. `store` checks the time after it.
     judgeTiming: drawn.store === undefined ? drawn.judgeTiming : undefined,
     store: drawn.store && { ...drawn.store, groupOf: (host) => groups.find(({ nodes }) => nodes.includes(host))?.name },
+    hasQuotas: drawn.hasQuotas,
     tally: { observe: () => undefined, counts: () => counts },
     progress: (healed) => {
       if (groups.every(({ nodes }) => nodes.some((node) => !healed.running.includes(node)))) counts[everyGroupLost] = 1;

@@ -96,6 +96,7 @@ export const memberHealth = (
     configuration: applied.index,
     owed: server.lead === null ? 0 : queued + owedBy(server),
     ...(inner && { groups: groupsIn(inner) }),
+    ...(inner?.memory && { memory: inner.memory }),
     ...(inner?.size && { size: inner.size }),
     ...(inner?.requests !== undefined && { requests: inner.requests }),
     ...(inner?.sessionsMissed !== undefined && { sessionsMissed: inner.sessionsMissed }),

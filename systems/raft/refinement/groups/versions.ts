@@ -35,6 +35,7 @@ export const groupVersions = (
   const start = startVersionOf(versions);
   if (versions?.switchover === undefined || versions.current === start) return undefined;
   const { current, earlier = {}, switchover } = versions;
+  const { quota } = switchover;
   const isReadable = (version: number): boolean => {
     const entry = earlier[version];
     return version < start || (entry !== undefined && entry.migrate === undefined && entry.rules === undefined);
@@ -45,6 +46,7 @@ export const groupVersions = (
     earlier: Object.fromEntries(readable.map((version) => [version, {}])),
     switchover: {
       message: (version) => envelope.wrap(switchover.message(version)),
+      ...(quota && { quota: { since: quota.since, message: (bytes) => envelope.wrap(quota.message(bytes)) } }),
       active: ({ machine }) => memberVersion(versions, switchover.active(machine.inner)),
     },
   };

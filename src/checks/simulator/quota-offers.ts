@@ -1,0 +1,46 @@
+/** Gives the nodes of a simulated store memory quotas of a few keys, so that it is often full. */
+import type { Switchover } from '../../refinement/definition.js';
+import type { Transition } from '../../refinement/host/transition.js';
+import type { HostTypes } from '../../refinement/system-types.js';
+import { natMax } from '../../spec/nat.js';
+import type { Packet } from '../../spec/packet.js';
+import { versionSource } from '../../spec/version-source.js';
+import type { Random } from './random.js';
+import type { DrawOptions } from './simulated-system.js';
+
+/** The `workloadVersion` from which the stores' runs have quotas. */
+export const quotaWorkload = 2;
+
+/** Whether a run has quotas, which its protocol has from the version `since` on. Call it after all other draws. */
+export const drawsQuotas = (random: Random, options: DrawOptions, since: number): boolean => {
+  const { holdVersion = Infinity, workloadVersion = quotaWorkload } = options;
+  return holdVersion >= since && workloadVersion >= quotaWorkload && random.chance(0.25);
+};
+
+/** The chance that a protocol step is followed by an offer to its node. */
+const offerChance = 0.01;
+
+/** The quotas of one run. */
+export class QuotaOffers<T extends HostTypes> {
+  readonly #switchover: Switchover<T['state'], T['message']>;
+  readonly #random: Random;
+  #isLifted = false;
+
+  constructor(switchover: Switchover<T['state'], T['message']>, random: Random) {
+    this.#switchover = switchover;
+    this.#random = random;
+  }
+
+  /** Later offers set no limit. A host could otherwise never leave, because no other would take its keys. */
+  lift(): void {
+    this.#isLifted = true;
+  }
+
+  /** The input that follows a protocol step, if any. */
+  after({ host, after }: Transition<T>): Packet<T['message']> | undefined {
+    const { quota, active } = this.#switchover;
+    if (quota === undefined || active(after) < quota.since || !this.#random.chance(offerChance)) return undefined;
+    const limitBytes = this.#isLifted ? natMax : this.#random.int(0, this.#random.pick([600, 1500, 6000]));
+    return { source: versionSource, target: host, message: quota.message(limitBytes) };
+  }
+}

@@ -1,0 +1,85 @@
+/** Decides whether writes and arriving pieces fit into the host's memory quota (README.md, "Memory quota"). */
+import { numberBytesMax } from '../../../src/key-value/commands.js';
+import { entryBytes, type Quota } from '../../../src/key-value/quota.js';
+import { type KeyWrite, textOfKey } from '../shared/commands.js';
+import type { Delegate } from '../shared/delegate.js';
+import type { Cluster } from './cluster.js';
+import { type Contents, Executor } from './executor.js';
+import { KeyVersions } from './key-versions.js';
+import { OrderedTable } from './ordered-table.js';
+import { type ScopeIo, StepScope } from './step-scope.js';
+import { Ttls } from './ttls.js';
+import { ValueStore } from './value-store.js';
+
+const unobserved: ScopeIo = { send: () => undefined, record: () => undefined, touch: () => undefined };
+
+/** An upper bound that needs no lookup. */
+const growthBytesMax = (write: KeyWrite): number => {
+  if (write.tag === 'delete' || write.tag === 'expire') return 0;
+  if (write.tag === 'increment' || write.tag === 'add') return entryBytes(write.key, { length: numberBytesMax });
+  return entryBytes(write.key, write.value) + (write.tag === 'overwrite' ? write.at : 0);
+};
+
+/** The memory quota of one host. */
+export class Memory {
+  readonly #cluster: Cluster;
+  readonly #scope: StepScope;
+  readonly #contents: Contents;
+  #limitBytes = Infinity;
+
+  constructor(cluster: Cluster, scope: StepScope, contents: Contents) {
+    this.#cluster = cluster;
+    this.#scope = scope;
+    this.#contents = contents;
+  }
+
+  get quota(): Quota | undefined {
+    const limitBytes = this.#limitBytes;
+    return limitBytes === Infinity ? undefined : { limitBytes, usedBytes: this.#contents.table.usedBytes };
+  }
+
+  limitTo(limitBytes: number): void {
+    this.#limitBytes = limitBytes;
+    this.#scope.hasQuota = true;
+  }
+
+  /** Whether `writes` fit together. It may remove their expired keys. */
+  allows(writes: readonly KeyWrite[]): boolean {
+    let bound = 0;
+    for (const write of writes) bound += growthBytesMax(write);
+    return this.#fits(bound) || this.#fits(this.#growthOf(writes));
+  }
+
+  /** Whether the host could take in all of `pieces`. */
+  hasRoomFor(pieces: readonly Delegate[]): boolean {
+    let bytes = 0;
+    for (const { pairs } of pieces) for (const { key, value } of pairs) bytes += entryBytes(key, value);
+    return this.#fits(bytes);
+  }
+
+  #fits(growthBytes: number): boolean {
+    return growthBytes <= 0 || this.#contents.table.usedBytes + growthBytes <= this.#limitBytes;
+  }
+
+  /** Executes the writes on a copy of their keys, because the host cannot undo a write. */
+  #growthOf(writes: readonly KeyWrite[]): number {
+    const { sizes, parameters } = this.#cluster;
+    const scope = new StepScope();
+    scope.begin(unobserved, 0);
+    const table = new OrderedTable(sizes);
+    const versions = new KeyVersions(this.#cluster, scope);
+    const ttls = new Ttls(table, versions, scope, sizes);
+    for (const write of writes) {
+      const key = textOfKey(write.key);
+      this.#contents.ttls.settle(key);
+      const value = this.#contents.table.get(key);
+      if (value === undefined) continue;
+      table.set(key, value);
+      ttls.give(key, this.#contents.ttls.leftMs(key));
+    }
+    const before = table.usedBytes;
+    const executor = new Executor({ table, ttls, versions }, new ValueStore(sizes), parameters.valueBytesMax, scope);
+    for (const write of writes) executor.write(write, textOfKey(write.key));
+    return table.usedBytes - before;
+  }
+}

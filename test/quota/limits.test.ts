@@ -1,0 +1,80 @@
+/** How nodes arrive at a quota, and how it travels. */
+import { expect, it } from 'vitest';
+import { maxMemoryOption } from '../../src/cli/commands/serve/max-memory.js';
+import { codecOf } from '../../src/network/codec/message-codec.js';
+import { eqOf, guardOf, schema, withOptional } from '../../src/network/codec/schema.js';
+import { MemoryQuota } from '../../src/node/memory-quota.js';
+import { endPoint } from '../../src/spec/endpoint.js';
+import { E } from '../../src/spec/prelude.js';
+import { defaultMemoryLimit } from '../../src/system/memory-limit.js';
+
+/** What nodes with these limits offer in the end. The first one leads, and `null` is a node that is down. */
+const offers = (limits: readonly (number | null)[], limitBytes: number, hasLeader = true): readonly number[] => {
+  const members = limits.map((_, i) => endPoint(`127.0.0.1:${i + 1}`));
+  const offered: number[] = [];
+  const nodes: (MemoryQuota | undefined)[] = members.map((me, i) =>
+    limits[i] == null
+      ? undefined
+      : new MemoryQuota({
+          me,
+          birth: 1,
+          limitBytes: limits[i],
+          health: () => ({
+            members,
+            memory: { limitBytes },
+            ...(hasLeader && { leader: { view: '1', address: members[0] } }),
+          }),
+          send: (target, bytes) => nodes[members.indexOf(target)]?.receive(me, bytes),
+          offer: (bytes) => offered.push(bytes),
+        }),
+  );
+  for (let tick = 0; tick < 20; tick++) {
+    if (tick === 10) offered.length = 0;
+    for (const node of nodes) node?.tick();
+  }
+  return offered;
+};
+
+it('has the leader offer the lowest limit of the replicas, until that is the quota', () => {
+  expect([10, 20, 99].map((quota) => offers([40, 20, 30], quota))).toEqual([[20], [], [20]]);
+});
+
+it('lowers the quota but does not raise it while the limit of a replica is unknown', () => {
+  expect([10, 99].map((quota) => offers([40, null, 30], quota))).toEqual([[], [30]]);
+});
+
+it('gives each host of a sharded store its own limit', () => {
+  expect(offers([40, 20], 10, false)).toEqual([40, 20]);
+});
+
+it('derives the default from the old generation of the heap', () => {
+  const mebibytes = (heap: number, options: string): number =>
+    Math.floor(defaultMemoryLimit(heap * 2 ** 20, options) / 2 ** 20);
+  expect(mebibytes(448, '--max-old-space-size=64 --max_old_space_size=256')).toBe(41);
+  expect([mebibytes(4288, ''), mebibytes(80, '--max-old-space-size=32')]).toEqual([809, 1]);
+});
+
+it('takes a size for --max-memory, and explains anything else', () => {
+  const parse = (text: string): unknown => maxMemoryOption().parseArg?.(text, undefined);
+  expect(parse('1.5GiB')).toBe(1.5 * 2 ** 30);
+  for (const text of ['0', '4096', '2GB', '-1', '99999999999GiB']) expect(() => parse(text)).toThrow('such as 512MiB');
+});
+
+it('keeps the bytes of a message that gains an optional field', () => {
+  const before = codecOf(schema((S) => S.sum('tag')({ m: S.struct({ tag: S.literal('m'), a: S.nat }) })));
+  const extended = schema((S) => S.sum('tag')({ m: withOptional(S, { tag: S.literal('m'), a: S.nat }, 'b', S.nat) }));
+  const { encode, decode } = codecOf(extended);
+  const [short, long] = [
+    { tag: 'm', a: 1 },
+    { tag: 'm', a: 1, b: 0 },
+  ] as const;
+  expect(encode(short)).toEqual(before.encode(short));
+  for (const message of [short, long]) expect(decode(encode(message))).toStrictEqual(E.right(message));
+  expect(E.isLeft(decode(Uint8Array.of(0x94, 0, 1, 0, 0)))).toBe(true);
+  expect([short, long, { ...short, c: 0 }].map((m) => guardOf(extended).is(m))).toEqual([true, true, false]);
+  expect([short, { ...long }, { ...long, b: 1 }].map((m) => eqOf(extended).equals(m, long))).toEqual([
+    false,
+    true,
+    false,
+  ]);
+});
