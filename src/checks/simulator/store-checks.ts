@@ -25,6 +25,7 @@ export interface StoreUnderTest {
   readonly parameters: WrittenCluster['parameters'];
   /** Whether hosts have keys of their own. Those without a snapshot are then declared lost. */
   readonly isSharded: boolean;
+  /** Absent if the hosts are not replicated. */
   readonly groupOf?: (host: EndPoint) => string | undefined;
 }
 
@@ -86,7 +87,8 @@ export class StoreChecks<T extends HostTypes> {
     const { hosts, snapshots, nowMs } = this.#run;
     const lastMs = (step as { readonly timeMs?: number }).timeMs ?? this.#lastSteps.get(host)?.lastMs ?? 0;
     this.#lastSteps.set(host, { lastMs, atMs: nowMs() });
-    const isExact = hosts.every((one) => this.#isExact(one));
+    const hasFailovers = !this.#store.isSharded || this.#store.groupOf !== undefined;
+    const isExact = !hasFailovers || hosts.every((one) => this.#isExact(one));
     this.#store.acknowledged.setExact(isExact, nowMs());
     if (!isExact) this.#backup = undefined;
     if (!isExact || snapshots?.portable === undefined || this.#stepsLeft-- > 0) return holds;

@@ -104,14 +104,18 @@ const saveNode = async (path: string, directory: string, flags: SaveFlags): Prom
   });
 };
 
-const save = async (path: string, flags: SaveFlags): Promise<void> => {
+const save = async (path: string, flags: SaveFlags, command: Command): Promise<void> => {
   const { config, dataDir } = flags;
-  if (config !== undefined && dataDir === undefined) return saveCluster(path, { ...flags, config });
-  if (config !== undefined || dataDir === undefined)
+  // A node's container may set both in its environment. A flag on the command line then decides.
+  const isGiven = (name: keyof SaveFlags): boolean => command.getOptionValueSource(name) === 'cli';
+  if (dataDir !== undefined && !isGiven('config')) {
+    if (isGiven('key') || isGiven('lose'))
+      throw new UsageError('--key and --lose apply only to the backup of a cluster. Remove them, or use --config.');
+    return saveNode(path, dataDir, flags);
+  }
+  if (config === undefined || isGiven('dataDir'))
     throw new UsageError('Pass either --config to back up a running cluster, or --data-dir to save one node.');
-  if (flags.key !== undefined || flags.lose.length > 0)
-    throw new UsageError('--key and --lose apply only to the backup of a cluster. Remove them, or use --config.');
-  return saveNode(path, dataDir, flags);
+  return saveCluster(path, { ...flags, config });
 };
 
 const check = async (paths: readonly string[], flags: Flags): Promise<void> => {

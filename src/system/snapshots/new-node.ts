@@ -193,7 +193,9 @@ export const tryRestore = async <T extends HostTypes>(
 ): Promise<E.Either<string, RestoreReport>> => {
   const wrong = mismatch(from.snapshots) ?? notLost(from.lost, from.snapshots);
   if (wrong !== undefined) return E.left(wrong);
-  const constants = await definition.constantsFor(config, 'judge');
+  // A client's keys and name resolution have callbacks, which cannot be copied for the judge.
+  const { keys: _keys, names: _names, ...described } = config;
+  const constants = await definition.constantsFor(described, 'judge');
   if (E.isLeft(constants)) return E.left(constants.left.join('; '));
   const initial = definition.refinement.protocol.init(constants.right, config.nodes[0]?.address as EndPoint);
   const beginning = readWith(definition, constants.right, initial, from, restored);

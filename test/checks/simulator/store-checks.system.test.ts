@@ -8,7 +8,7 @@ import { ironkvSnapshots as right } from '../../../systems/ironkv/refinement/sna
 const run = (change: Partial<typeof right>) =>
   simulate(
     { ...ironkvSimulation, snapshots: { ...right, ...change } },
-    { seed: 2, steps: 400, nodes: 2, faults: ['date'], strengths: { date: 0.1 }, drawChecks: true },
+    { seed: 1, steps: 500, nodes: 2, faults: ['date'], strengths: { date: 0.1 }, drawChecks: true },
   );
 
 const portable = right.portable as NonNullable<typeof right.portable>;

@@ -4,13 +4,12 @@ import { host, type KvHunt, type KvPlant, protocol } from './places.js';
 
 const wrongDates: KvHunt = { runs: 60, steps: 600, faults: ['date'], strengths: { date: 1 } };
 
-/** Protocol and host move expiry times by `shift` after a leap. */
-const shiftedBy = (shift: string) =>
-  [protocol('ticks'), host('ttls')].map((file) => ({
-    file,
-    find: 'add(endsAtMs, gapMs)',
-    replace: `add(endsAtMs, ${shift})`,
-  }));
+/** Protocol and host extend TTLs by `factor` times a leap, under version 2 and under version 3. */
+const shiftedBy = (factor: number) =>
+  [protocol('ticks'), host('ttls')].flatMap((file) => [
+    { file, find: 'add(endsAtMs, gapMs)', replace: `add(endsAtMs, ${factor} * gapMs)` },
+    { file, find: ', pauseMs)', replace: `, ${factor} * pauseMs)` },
+  ]);
 
 export const clockPlants: readonly KvPlant[] = [
   {
@@ -37,7 +36,7 @@ export const clockPlants: readonly KvPlant[] = [
     seenIn: 'no known case; a risk of leaps',
     planted: 'protocol and host',
     checks: ['REF'],
-    patches: shiftedBy('0'),
+    patches: shiftedBy(0),
     hunt: wrongDates,
   },
   {
@@ -46,7 +45,7 @@ export const clockPlants: readonly KvPlant[] = [
     seenIn: 'no known case; a risk of leaps',
     planted: 'protocol and host',
     checks: ['LIVE', 'REF'],
-    patches: shiftedBy('2 * gapMs'),
+    patches: shiftedBy(2),
     hunt: wrongDates,
   },
   {

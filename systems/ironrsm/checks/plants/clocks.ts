@@ -35,6 +35,7 @@ export const clockPlants: readonly RsmPlant[] = [
         find: 'batchGapMsMax = 60_000',
         replace: 'batchGapMsMax = Infinity',
       },
+      { file: library('shared/measured-time'), find: 'elapsedMs < clockLeapMsMin', replace: 'true' },
     ],
     hunt: wrongDates,
   },
