@@ -523,6 +523,7 @@ class Run<T extends SystemTypes> {
   }
 
   #judgeTiming(): void {
+    if (this.#found !== undefined) return;
     const timing = this.#cluster.judgeTiming?.(this.#faults.clockGainMs, this.#time.nowMs);
     for (const check of [this.#store?.judge() ?? holds, timing ?? holds])
       if (E.isLeft(check)) this.#onViolation(wholeCluster, check.left, undefined);

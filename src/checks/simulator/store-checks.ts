@@ -102,9 +102,15 @@ export class StoreChecks<T extends HostTypes> {
     return this.#restore(backup, snapshots.portable);
   }
 
-  /** Call it at the end of the run. */
+  /** Call it at the end of a run without a violation. A last restore covers what followed the probe's last reply. */
   judge(): Check {
-    return this.#store.acknowledged.judge(this.#toleranceMs);
+    const { acknowledged } = this.#store;
+    const { hosts, snapshots } = this.#run;
+    const replies = acknowledged.judge(this.#toleranceMs);
+    if (E.isLeft(replies) || !acknowledged.isExact || snapshots?.portable === undefined) return replies;
+    const backup = { live: acknowledged.live, stepsApartMax: 0, unsaved: [...hosts.keys()], saved: [] };
+    while (backup.unsaved.length > 0) this.#saveNext(backup);
+    return this.#restore(backup, snapshots.portable);
   }
 
   get #toleranceMs(): number {

@@ -15,6 +15,13 @@ export interface Wish {
   readonly atOnce: boolean;
 }
 
+/** A transfer of leadership. */
+export interface Transfer {
+  readonly leader: EndPoint;
+  readonly term: number;
+  readonly to: EndPoint;
+}
+
 const [pollMsMin, pollMsMax] = [20, 80];
 const transferShare = 0.05;
 
@@ -47,6 +54,14 @@ export class GroupOperator implements ClientProgram<ReplicatedMessage> {
     if (message.members.length === 0 && source === wish.voters[0])
       io.send(source, { tag: 'groupFound', life: message.life, key: '' });
     else if (message.leader === source) this.#command(io, source, wish, message);
+  }
+
+  /** Sends the transfers that `next` returns, until it returns `undefined`. */
+  keepTransferring(next: () => readonly Transfer[] | undefined): void {
+    const transfers = next();
+    if (transfers === undefined) return;
+    for (const { leader, term, to } of transfers) this.#io?.send(leader, { tag: 'transferLeadership', term, to });
+    this.#io?.after(pollMsMin, () => this.keepTransferring(next));
   }
 
   #poll(io: ClientIo<ReplicatedMessage>, wish: Wish): void {

@@ -4,7 +4,7 @@ import type { EndPoint } from '../../../../src/protocol/index.js';
 import type { GroupMemberState as Member } from '../../protocol/groups/member.js';
 import { votersIn } from '../../refinement/history.js';
 import type { Group } from '../../shared/groups/constants.js';
-import type { GroupOperator } from './operator.js';
+import type { GroupOperator, Transfer } from './operator.js';
 
 /** One step of an inner host costs its group about this many. */
 const stepsPerInnerStep = 8;
@@ -55,6 +55,36 @@ export const groupsRecovered = (
       .map(({ group }) => `the members of ${group.name} to change`),
   ];
   return { ...recovery, reached: () => waitingFor().length === 0, waitingFor };
+};
+
+/** A transfer may fail without any bug, so the operator gives up after so many rounds. */
+const transferRoundsMax = 25;
+
+/** Every running voter leads once. A clock that a reboot left ahead shows only when its node takes part in an election. */
+export const everyVoterLed = (groups: readonly Group[], operator: GroupOperator, healed: Healed<Member>): Progress => {
+  const led = new Set<EndPoint>();
+  const open = new Set(groups);
+  const transfersIn = (group: Group): readonly Transfer[] => {
+    const leader = runningIn(group, healed)
+      .map(healed.stateOf)
+      .find(({ raft }) => raft.role === 'leader');
+    if (leader === undefined) return [];
+    led.add(leader.me);
+    const next = votersIn(leader.raft).find(({ address }) => healed.running.includes(address) && !led.has(address));
+    if (next === undefined) open.delete(group);
+    return next === undefined ? [] : [{ leader: leader.me, term: leader.raft.term, to: next.address }];
+  };
+  let rounds = 0;
+  operator.keepTransferring(() => {
+    if (++rounds > transferRoundsMax) open.clear();
+    return open.size === 0 ? undefined : [...open].flatMap(transfersIn);
+  });
+  return {
+    ...recovery,
+    reached: () => open.size === 0,
+    waitingFor: () => [...open].map(({ name }) => `the leadership of ${name} to rotate`),
+    afterwards: () => groupsRecovered(groups, operator, healed),
+  };
 };
 
 /** The inner system's progress with the bounds of a replicated one, and then `last`. */

@@ -26,7 +26,7 @@ import { reachedBy } from '../goals.js';
 import { RoutedClient } from './clients.js';
 import { memberConduct } from './conduct.js';
 import { GroupOperator, type Wish } from './operator.js';
-import { groupsRecovered, innerHealed, replicatedProgress } from './progress.js';
+import { everyVoterLed, groupsRecovered, innerHealed, replicatedProgress } from './progress.js';
 
 /** How an inner system steers the simulation of its groups. */
 export interface GroupSimulationOptions<C = unknown> {
@@ -180,7 +180,11 @@ const drawCluster = (
     tally: { observe: () => undefined, counts: () => counts },
     progress: (healed) => {
       if (groups.every(({ nodes }) => nodes.some((node) => !healed.running.includes(node)))) counts[everyGroupLost] = 1;
-      const recovered = () => groupsRecovered(groups, operator, healed);
+      const rotates = drawn.store !== undefined && options.wrongDates === true;
+      const recovered = () => ({
+        ...groupsRecovered(groups, operator, healed),
+        ...(rotates && { afterwards: () => everyVoterLed(groups, operator, healed) }),
+      });
       const own = drawn.progress?.(innerHealed(groups, healed));
       return own === undefined ? recovered() : replicatedProgress(own, recovered);
     },
