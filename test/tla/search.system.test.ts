@@ -214,6 +214,13 @@ describe.each([1, 2])('the queue on disk, on %i threads', (workers) => {
   });
 });
 
+it('counts a function once, in whichever order its entries were added', async () => {
+  const body = String.raw`Start == x = <<>> /\ y = 0
+Keys == [n : 1..4]
+Next == y' = y /\ \E k \in Keys : x' = x @@ k :> 1 \/ x' = [j \in DOMAIN x \cup {k} |-> 1]`;
+  expect(await checkSpec(fileOf(body, 'INIT Start NEXT Next'))).toMatchObject({ complete: true, distinct: 16 });
+});
+
 it('writes the graph for Graphviz, also after a violation', async () => {
   const path = fileOf(`Go == x = 0 /\\ x' = 1 /\\ y' = "a"`, 'INIT Init NEXT Go');
   expect(verdictsOf(await checkSpec(path, { dot: `${path}.dot` }))).toEqual(['DEADLOCK no deadlock']);

@@ -2,8 +2,8 @@
 
 import type { Runtime } from '../runtime/runtime.js';
 import { asBoolean, asFunction, asSequence, asText, elementsOf, isString } from '../values/expect.js';
-import { entriesOf, functionOfEntries, indexOfKey, sequenceOf } from '../values/functions.js';
-import { hashA } from '../values/hash.js';
+import { entriesOf, extended, functionOfEntries, indexOfKey, sequenceOf } from '../values/functions.js';
+import { hashA, keyAt } from '../values/hash.js';
 import { infiniteSet } from '../values/ranges.js';
 import { setOf, sortedSet } from '../values/sets.js';
 import { show } from '../values/show.js';
@@ -25,7 +25,9 @@ const assert = (condition: Value, message: Value): Value => {
 /** `f @@ g`. */
 const merged = (f: Value, g: Value): Value => {
   const left = asFunction(f);
-  const added = entriesOf(asFunction(g)).filter(([key]) => indexOfKey(left, key) < 0);
+  const right = asFunction(g);
+  if (right.values.length === 1) return extended(left, keyAt(right, 0), right.values[0] as Value);
+  const added = entriesOf(right).filter(([key]) => indexOfKey(left, key) < 0);
   return added.length === 0 ? left : functionOfEntries([...entriesOf(left), ...added]);
 };
 

@@ -110,11 +110,14 @@ export const search = (items: readonly Value[], value: Value): number => {
   return -1 - low;
 };
 
+/** In lists up to this length, a value is first looked for by identity: a key usually comes from the domain itself. */
+const identityLengthMax = 64;
+
 /** The index of `value` in sorted `items`; negative if it is not there. */
 export const indexIn = (items: readonly Value[], value: Value): number => {
+  if (items.length <= identityLengthMax) for (let i = 0; i < items.length; i++) if (items[i] === value) return i;
   if (items.length > scanLengthMax || (typeof value === 'object' && !(value instanceof Atom)))
     return search(items, value);
-  for (let i = 0; i < items.length; i++) if (items[i] === value) return i;
   // Model values come first, so the last item shows whether the kinds agree.
   if (items.length > 0) compare(items[items.length - 1] as Value, value);
   return -1;

@@ -1,8 +1,8 @@
 /** Builds, applies and updates functions. */
 import type { Span } from '../syntax/source.js';
-import { compare, indexIn, isSame } from './compare.js';
+import { compare, indexIn, isSame, search } from './compare.js';
 import { asFunction, asSet, mismatch } from './expect.js';
-import { hashA, hashReplaced, keyAt } from './hash.js';
+import { hashA, hashAdded, hashExtended, hashReplaced, keyAt } from './hash.js';
 import { range } from './ranges.js';
 import { has, sizeMaxOf, sortedSet } from './sets.js';
 import { brief } from './show.js';
@@ -66,6 +66,17 @@ export const apply = (f: Value, key: Value): Value => {
 };
 
 export const domainOf = (f: Value): SetValue => (f instanceof LazyFunction ? f : asFunction(f)).domain;
+
+/** `f @@ key :> value`, which is how a message joins a bag. */
+export const extended = (f: FunctionValue, key: Value, value: Value): FunctionValue => {
+  const keys = itemsOf(f.domain);
+  const index = -1 - search(keys, key);
+  if (index < 0) return f;
+  const larger = functionFrom(sortedSet(keys.toSpliced(index, 0, key)), f.values.toSpliced(index, 0, value));
+  hashExtended(f, larger, key, value);
+  hashAdded(f.domain, larger.domain, key);
+  return larger;
+};
 
 /** `f` with another value at `index`. */
 export const replaced = (f: FunctionValue, index: number, value: Value): FunctionValue => {

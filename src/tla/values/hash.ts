@@ -82,6 +82,15 @@ export const hashAdded = (before: SetValue, after: SetValue, item: Value): void 
   after.isHashed = true;
 };
 
+/** Derives the hash of `after`, which is `before` with one more entry. */
+export const hashExtended = (before: FunctionValue, after: FunctionValue, key: Value, value: Value): void => {
+  const isCheap = isHashKnown(key) || (key instanceof FunctionValue && key.values.every(isHashKnown));
+  if (!before.isHashed || !isCheap || !isHashKnown(value)) return;
+  after.hashA = (before.hashA + entryA(hashA(key), value)) | 0;
+  after.hashB = (before.hashB + entryB(hashB(key), value)) | 0;
+  after.isHashed = true;
+};
+
 /** Derives the hash of `after`, which is `before` with another value at `index`. */
 export const hashReplaced = (before: FunctionValue, after: FunctionValue, index: number): void => {
   const value = after.values[index] as Value;
