@@ -74,7 +74,7 @@ const shell: readonly RsmPlant[] = [
     patches: [
       {
         file: 'src/network/sender.js',
-        find: 'this.#emitChunks(outbox, message);',
+        find: 'this.#emitChunks(outbox, message, untilMs);',
         replace: 'this.#parts.counters.sendsTooLarge++;',
       },
     ],
