@@ -1,4 +1,5 @@
 /** The modules that come with TLC: TLC, TLCExt and Randomization. */
+import { objectWords } from '../heap.js';
 
 import type { Runtime } from '../runtime/runtime.js';
 import { asBoolean, asFunction, asSequence, asText, elementsOf, isString } from '../values/expect.js';
@@ -33,9 +34,9 @@ const merged = (f: Value, g: Value): Value => {
 
 /** Every ordering of distinct `items`. */
 export const orderingsOf = (items: readonly Value[]): Value[][] => {
-  if (items.reduce<number>((count, _, i) => count * (i + 1), 1) > elementsMax)
-    throw new ValueError(`${items.length} elements have more than ${elementsMax} permutations`);
-  reserveValue(items.length);
+  const count = items.reduce<number>((product, _, i) => product * (i + 1), 1);
+  if (count > elementsMax) throw new ValueError(`${items.length} elements have more than ${elementsMax} permutations`);
+  reserveValue(count * (objectWords + items.length));
   if (items.length === 0) return [[]];
   return items.flatMap((first, i) => orderingsOf(items.toSpliced(i, 1)).map((rest) => [first, ...rest]));
 };
