@@ -22,6 +22,7 @@ const table: Required<PartTable> = {
   applications: 'same',
   applicationFiles: 'same',
   administrators: 'same',
+  changesAdministrators: 'same',
   joins: 'same',
   roles: 'same',
   constants: 'same',

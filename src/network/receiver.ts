@@ -58,6 +58,8 @@ export interface ReceiverParts<M> {
   readonly unopened?: (source: EndPoint | undefined) => void;
   /** Whether a message says the truth of its sender's key; absent where none says anything of it. */
   readonly isTrue: ((source: EndPoint, message: M) => boolean) | undefined;
+  /** As in `TransportOptions`. */
+  readonly sourceFor?: ((source: EndPoint, message: M) => EndPoint | null) | undefined;
   /** Whom a member believes; absent for who is none. */
   readonly membership: Membership | undefined;
   /** Somebody speaks who takes part in a birth: for who is no member. */
@@ -230,7 +232,7 @@ export class Receiver<M> {
   }
 
   #enqueue(source: EndPoint, bytes: Uint8Array, own: Uint8Array): boolean {
-    const { codec, inbox, counters, isTrue, me } = this.#parts;
+    const { codec, inbox, counters, isTrue, me, sourceFor } = this.#parts;
     counters.messagesArrived++;
     const message = codec.decode(own);
     if (E.isLeft(message) || isTrue?.(source, message.right) === false) {
@@ -238,9 +240,14 @@ export class Receiver<M> {
       if (E.isLeft(message)) this.#parts.otherBuild(source, wireVersion);
       return false;
     }
+    const seenAs = sourceFor === undefined ? source : sourceFor(source, message.right);
+    if (seenAs === null) {
+      counters.droppedInvalidMessage++;
+      return false;
+    }
     // A client takes each datagram's messages at once.
     const decodedBytes = this.#pools === undefined ? 0 : decodedBytesOf(message.right);
-    if (!inbox.push({ packet: { source, target: me, message: message.right }, bytes, decodedBytes })) {
+    if (!inbox.push({ packet: { source: seenAs, target: me, message: message.right }, bytes, decodedBytes })) {
       counters.droppedInboxFull++;
       return false;
     }

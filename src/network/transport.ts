@@ -73,6 +73,10 @@ export interface TransportOptions<M> {
    * Messages of which that is not true are dropped.
    */
   readonly openerOf?: ((message: M) => string | undefined) | undefined;
+  /** The source that a message has in the inbox; null drops it. */
+  readonly sourceFor?: ((source: EndPoint, message: M) => EndPoint | null) | undefined;
+  /** The inverse of `sourceFor`, for `send`; null drops the message. */
+  readonly targetFor?: ((target: EndPoint) => EndPoint | null) | undefined;
   /**
    * Somebody runs another build, and is not understood: it speaks this version of the wire, or, where that is this
    * build's own, messages that this one does not know. Called for each such datagram, of whoever sent it.
@@ -354,6 +358,11 @@ export class Transport<M> {
     this.#router.know(member);
   }
 
+  /** Recognizes datagrams from `peer` from now on, if it has a host name. */
+  knowName(peer: EndPoint): void {
+    this.#router.know(peer);
+  }
+
   /** Sends a message about who takes part, at once and in one datagram. */
   sendAside(target: EndPoint, message: Uint8Array): void {
     if (this.#silent) this.counters.sendFailures++;
@@ -401,8 +410,10 @@ export class Transport<M> {
   /** Queues a message for `target` until `flush`; nobody may write to `bytes` any more. */
   send(target: EndPoint, bytes: Uint8Array): void {
     this.#prober?.asked(target);
-    if (this.#silent) this.counters.sendFailures++;
-    else this.#sender.send(target, bytes);
+    const { targetFor } = this.#options;
+    const address = targetFor === undefined ? target : targetFor(target);
+    if (this.#silent || address === null) this.counters.sendFailures++;
+    else this.#sender.send(address, bytes);
   }
 
   /**

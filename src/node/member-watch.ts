@@ -1,4 +1,5 @@
 /** Follows what a node's own state says about the members, and passes changes on to its transport and its listener. */
+import type { NodeHealth } from '../refinement/health.js';
 import type { HostTypes } from '../refinement/system-types.js';
 import type { Environment } from './environment.js';
 import type { NodeListener, TakenPart } from './node-events.js';
@@ -9,6 +10,7 @@ export class MemberWatch<T extends HostTypes> {
   readonly #judge: NodeJudge<T>;
   readonly #environment: Environment<T>;
   readonly #listener: NodeListener;
+  readonly #health: () => NodeHealth | undefined;
   /** Set until the other members count on this node. */
   #awaited: TakenPart | undefined;
   #newcomers: NodeJudge<T>['standing']['newcomers'] | undefined;
@@ -16,7 +18,13 @@ export class MemberWatch<T extends HostTypes> {
   #isRejoining = false;
   #hasLeft = false;
 
-  constructor(judge: NodeJudge<T>, environment: Environment<T>, listener: NodeListener) {
+  constructor(
+    judge: NodeJudge<T>,
+    environment: Environment<T>,
+    listener: NodeListener,
+    health: () => NodeHealth | undefined,
+  ) {
+    this.#health = health;
     this.#judge = judge;
     this.#environment = environment;
     this.#listener = listener;
@@ -56,10 +64,20 @@ export class MemberWatch<T extends HostTypes> {
       this.#parameters = parameters;
       if (parameters !== undefined) this.#listener.onParameters?.(parameters);
     }
-    if (hasLeft && !this.#hasLeft) {
+    if (hasLeft && !this.#hasLeft && !this.#mayBeSuccessor()) {
       this.#hasLeft = true;
       // The listener stops the node, so the step must end and send its packets first.
       timers.at(timers.nowMs(), () => this.#listener.onLeft?.());
     }
+  }
+
+  /**
+   * A group remembers removed members by address, not by incarnation. A new node at such an address finds the removal
+   * of its predecessor in the log, and must keep waiting to be added.
+   */
+  #mayBeSuccessor(): boolean {
+    if (this.#awaited === undefined) return false;
+    const { clusterNodes, removed = [] } = this.#health() ?? {};
+    return clusterNodes !== undefined && removed.includes(this.#environment.transport.me);
   }
 }

@@ -189,6 +189,11 @@ export class Node<T extends HostTypes> {
     return this.#loop === undefined ? undefined : this.#health;
   }
 
+  /** Like `health`, but also while the node waits for its cluster. */
+  get recoveredHealth(): NodeHealth | undefined {
+    return this.isStopped || this.#phase === 'recovering' ? undefined : this.#health;
+  }
+
   get #health(): NodeHealth | undefined {
     const isRecovering = this.#phase === 'recovering';
     const ofHost = !isRecovering && this.judge.hostActs ? this.#healthOfHost() : undefined;
@@ -408,7 +413,7 @@ export class Node<T extends HostTypes> {
     });
     // Without a door, a reply to the version input would be sent to the network.
     if (definition.versions?.switchover !== undefined) this.openDoor(versionSource, () => undefined);
-    this.#memberWatch = new MemberWatch(judge, this.#environment, listener);
+    this.#memberWatch = new MemberWatch(judge, this.#environment, listener, () => this.#health);
     this.#peers = new PeerWatch(transport, draw(), store?.birth?.id, listener.onOtherBirth);
     // Among the members of another cluster, the node would wait forever without learning why.
     if (store?.birth != null) this.#stopAsking = every(timers, 2 * askPeriodMs, () => this.askPeers());

@@ -18,6 +18,8 @@ export interface NodeHealth {
   readonly groups?: Pick<NodeHealth, 'members' | 'removed' | 'configuration'>;
   /** For a member of a group: the nodes of all groups, which agree on protocol versions together. */
   readonly clusterNodes?: readonly EndPoint[];
+  /** For a member of a group: the last members of the groups that were removed. */
+  readonly removedGroupNodes?: readonly EndPoint[];
   /** How many of the members must run so that anybody is served; absent where each serves by itself. */
   readonly quorum?: number;
   /** The view that the node believes in, and who leads it. */

@@ -21,7 +21,8 @@ type SharedPart =
   | 'said';
 
 /** What `serviceParts` returns. */
-export type ServiceParts<T extends EngineTypes> = Required<Pick<SystemParts<T>, SharedPart>>;
+export type ServiceParts<T extends EngineTypes> = Required<Pick<SystemParts<T>, SharedPart>> &
+  Pick<SystemParts<T>, 'changesAdministrators'>;
 
 /** What `serviceParts` needs to know of an engine. */
 export interface EngineParts<H> {
@@ -38,6 +39,7 @@ export const serviceParts = <T extends EngineTypes & { readonly host: ServiceRol
     applications: Object.keys(applications),
     applicationFiles: true,
     administrators: 'own',
+    changesAdministrators: true,
     joins: true,
     status: {
       request: (nonce) => ({ tag: 'statusRequest', nonce }) as const,

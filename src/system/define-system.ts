@@ -299,6 +299,7 @@ class DefinedSystem<T extends ActionTypes & SystemTypes> implements TypedSystem<
   readonly applicationFiles: boolean;
   readonly parameters: SystemShape['parameters'];
   readonly administrators: NonNullable<SystemShape['administrators']>;
+  readonly changesAdministrators: boolean;
   readonly joins: boolean;
   readonly roles: SystemShape['roles'];
   readonly groups: boolean;
@@ -336,6 +337,7 @@ class DefinedSystem<T extends ActionTypes & SystemTypes> implements TypedSystem<
     this.applicationFiles = parts.applicationFiles ?? false;
     this.parameters = parts.parameters;
     this.administrators = parts.administrators ?? false;
+    this.changesAdministrators = parts.changesAdministrators === true && this.administrators !== false;
     this.joins = parts.joins ?? false;
     this.roles = parts.roles;
     this.groups = parts.groups ?? false;

@@ -7,7 +7,6 @@ import { type Disk, overwriteFile, systemDisk } from '../host/disk.js';
 import { folderProblem, restrictToOwner } from '../host/folder.js';
 import { realTime } from '../host/real-time.js';
 import { wireVersion } from '../network/frame.js';
-import { keysOfMember } from '../network/sealed/key-ring.js';
 import { openTransport, type Transport } from '../network/transport.js';
 import { wireName } from '../network/wire-name.js';
 import { AuditJournal } from '../node/audit-journal.js';
@@ -18,11 +17,12 @@ import { diskFailure, type NodeListener } from '../node/node-events.js';
 import { journalIdentity } from '../node/node-journal.js';
 import { NodeJudge } from '../node/node-judge.js';
 import { timed, timedDisk, timedHost } from '../node/node-times.js';
-import { canReturn, objectionToJoin } from '../node/rejoin-rules.js';
+import { canReturn, isNewAmong, objectionToJoin } from '../node/rejoin-rules.js';
 import { letsForgottenIn, type Side, type SystemDefinition } from '../refinement/definition.js';
 import { traceBytesMax, traceStepsMax } from '../refinement/host/host-judge.js';
 import type { HostTypes } from '../refinement/system-types.js';
 import { currentVersion } from '../refinement/versions.js';
+import { administratorAliases } from '../spec/administrator-aliases.js';
 import { seedMax } from '../spec/boot.js';
 import type { EndPoint } from '../spec/endpoint.js';
 import { E } from '../spec/prelude.js';
@@ -30,6 +30,7 @@ import { DirectoryWatch } from '../storage/directory-watch.js';
 import { FolderLock } from '../storage/folder-lock.js';
 import { hasIdentity } from '../storage/identity.js';
 import { replayFor } from '../storage/replay.js';
+import { NodeAccess } from './access/node-access.js';
 import type { ClusterConfig, SystemShape } from './cluster-file/cluster-file.js';
 import { defaultMemoryLimit } from './memory-limit.js';
 import { ReportServer } from './monitoring/report-server.js';
@@ -50,6 +51,7 @@ export interface RealNode<T extends HostTypes> {
   /** The host's copy. */
   readonly constants: T['constants'];
   readonly transport: Transport<T['message']>;
+  readonly access: NodeAccess<T>;
   /** Frees the address and the data directory. May be called again. */
   readonly close: () => Promise<void>;
 }
@@ -98,8 +100,8 @@ const judgeFor = async <T extends HostTypes>(
 };
 
 const openSocket = <T extends HostTypes>(
-  { definition, config, options }: Request<T>,
-  keys: ClusterConfig['keys'],
+  { definition, config, options }: Omit<Request<T>, 'terms'>,
+  access: NodeAccess<T>,
   members: () => readonly EndPoint[],
 ): Promise<E.Either<string, Transport<T['message']>>> => {
   const known = [...config.nodes.map(({ address }) => address), ...(config.administrators ?? [])];
@@ -113,7 +115,9 @@ const openSocket = <T extends HostTypes>(
     messageIdBase: Date.now() * 16,
     nowMs: realTime.nowMs,
     member: true,
-    keys: keys && keysOfMember(keys),
+    keys: access.memberKeys?.forTransport,
+    sourceFor: access.sourceFor,
+    targetFor: access.targetFor,
     openerOf: definition.openerOf,
     onOtherBuild: options.onOtherBuild,
     ...(options.dgram && { dgram: options.dgram }),
@@ -234,6 +238,31 @@ const objectionTo = async <T extends HostTypes>(
   );
 };
 
+/** The cluster as the system sees it, and the host's constants. `Left`: why the node cannot start. */
+const prepare = async <T extends HostTypes>(
+  // Neither the system nor the journals get the secret key.
+  { definition, config: { keys, administrators, ...rest }, options }: Omit<Request<T>, 'terms'>,
+  shape: SystemShape,
+  access: NodeAccess<T>,
+  hasLostState: boolean,
+): Promise<E.Either<string, Request<T> & Pick<RealNode<T>, 'constants'>>> => {
+  const settled = await access.settle(options.dataDir, hasLostState || isNewAmong(rest.nodes, options.me));
+  if (E.isLeft(settled)) return settled;
+  const initial = { ...rest, ...(settled.right && { administrators: settled.right }) };
+  const withAliases = { ...rest, administrators: [...(settled.right ?? []), ...administratorAliases] };
+  const config = shape.changesAdministrators === true ? withAliases : initial;
+  const loaded = await definition.constantsFor(config, 'host');
+  if (E.isLeft(loaded)) return E.left(loaded.left.join('; '));
+  const constants = loaded.right;
+  return E.right({
+    definition,
+    config,
+    options,
+    constants,
+    terms: termsOf(initial, shape, definition.agreed(constants)),
+  });
+};
+
 /**
  * Opens the node's socket and recovers its data. `Left`: why it cannot start. Throws an `InitViolation` if the host's
  * first state is not the protocol's, and the protocol may not take over.
@@ -244,48 +273,52 @@ export const startRealNode = async <T extends HostTypes>(
   withKeys: ClusterConfig,
   options: ServeOptions,
 ): Promise<E.Either<string, RealNode<T>>> => {
-  // Neither the system nor the journals get the secret key.
-  const { keys, ...config } = withKeys;
   const { dataDir, times, holdVersion, join: joins = false } = options;
-  const loaded = await definition.constantsFor(config, 'host');
-  if (E.isLeft(loaded)) return E.left(loaded.left.join('; '));
-  const constants = loaded.right;
-  const terms = termsOf(config, shape, definition.agreed(constants));
-  const request = { definition, config, options, terms };
+  const access = new NodeAccess<T>(withKeys, shape, options.me);
+  const given = { definition, config: withKeys, options };
   let node: Node<T> | undefined;
   let watch: DirectoryWatch | undefined;
-  const opened = await openSocket(request, keys, () => node?.members ?? []);
+  const opened = await openSocket(given, access, () => node?.members ?? []);
   if (E.isLeft(opened)) return opened;
   const transport = opened.right;
-  const reports = new ReportServer(transport, withKeys, options.report);
-  const copies = new CopyServer(transport, withKeys, options.dataDir);
+  access.attach(transport);
+  const reports = new ReportServer(transport, access.readers, options.report);
+  const copies = new CopyServer(transport, access.readers, options.dataDir);
   transport.onAside(
     (source, bytes) =>
-      reports.receive(source, bytes) || copies.receive(source, bytes) || node?.receiveAside(source, bytes),
+      [reports, copies, access].some((server) => server.receive(source, bytes)) || node?.receiveAside(source, bytes),
   );
   const lock = new FolderLock(options.onUnlocked);
   const close = async (): Promise<void> => {
     node?.close();
     copies.close();
+    access.close();
     watch?.stop();
     await transport.close();
     lock.release();
   };
 
-  const recover = async (): Promise<E.Either<string, Node<T>>> => {
+  const recover = async (): Promise<E.Either<string, RealNode<T>>> => {
     const objection = await objectionTo(definition, shape, withKeys, options);
-    const mayRejoin = canReturn(definition, config, options);
+    const mayRejoin = canReturn(definition, withKeys, options);
     if (objection !== undefined && !(letsForgottenIn(definition) && mayRejoin)) return E.left(objection);
+    const prepared = await prepare(given, shape, access, objection !== undefined || joins);
+    if (E.isLeft(prepared)) return prepared;
+    const { constants, ...request } = prepared.right;
+    const { config, terms } = request;
     const judge = await judgeFor(request, constants);
     if (dataDir !== undefined && !lock.take(dataDir))
       return E.left(
         `its data directory ${dataDir} is in use by another process. Stop that process, or choose another directory`,
       );
+    if (dataDir !== undefined) access.store(dataDir);
     return new Promise((resolve, reject) => {
-      const outcome: Outcome = { resolve: (why) => resolve(why === undefined ? E.right(made) : E.left(why)), reject };
+      const started = () => E.right({ node: made, constants, transport, access, close });
+      const outcome: Outcome = { resolve: (why) => resolve(why === undefined ? started() : E.left(why)), reject };
       const setup = { definition, cluster: config, terms, judge, allowsUnderstudy: options.understudy === true };
-      const made = new Node(setup, environmentOn(transport, request), listenerFor(request, outcome));
+      const made: Node<T> = new Node(setup, environmentOn(transport, request), listenerFor(request, outcome));
       node = made;
+      access.watch(made);
       let storage: NodeStorage<T> | undefined;
       if (dataDir !== undefined) {
         watch = new DirectoryWatch(times ? timedDisk(times.sync) : systemDisk, dataDir, (error) =>
@@ -301,10 +334,7 @@ export const startRealNode = async <T extends HostTypes>(
     await close();
     throw error;
   });
-  if (E.isLeft(recovered)) {
-    await close();
-    return recovered;
-  }
-  watch?.start();
-  return E.right({ node: recovered.right, constants, transport, close });
+  if (E.isLeft(recovered)) await close();
+  else watch?.start();
+  return recovered;
 };

@@ -50,6 +50,8 @@ export interface ServedNode {
    */
   halt(): Check;
   close(): Promise<void>;
+  /** Applies the keys and administrators of a checked configuration. `Left`: one sentence, and nothing has changed. */
+  readonly reload?: (config: ClusterConfig) => E.Either<string, void>;
   /**
    * Opens what stands behind a gateway of the Redis protocol, once the node takes part; `Left`: one sentence. Absent
    * where the system has none.
@@ -112,7 +114,7 @@ export const serveNode = async <T extends HostTypes>(
   const { startRealNode } = await import('./real-node.js');
   const started = await startRealNode(definition, shape, config, options);
   if (E.isLeft(started)) return started;
-  const { node, constants, transport, close } = started.right;
+  const { node, constants, transport, access, close } = started.right;
   const { judge } = node;
   const guard = hostGuard(options.onHostThrew);
   const counters = guard(() => definition.counters?.(judge.host) ?? {}, {});
@@ -120,7 +122,7 @@ export const serveNode = async <T extends HostTypes>(
     ...(gateway && {
       openRespStore: (timeoutMs) =>
         gateway.open({
-          config,
+          config: { ...config, ...(config.keys && { keys: { ...config.keys, ...access.memberKeys?.forClients } }) },
           constants,
           host: judge.host,
           hostActs: () => judge.hostActs,
@@ -150,6 +152,7 @@ export const serveNode = async <T extends HostTypes>(
     get owes() {
       return node.owes;
     },
+    reload: (next) => access.reload(next),
     halt: () => node.halt(),
     close,
   });

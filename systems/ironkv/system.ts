@@ -16,6 +16,7 @@ export const ironkv = defineSystem({
   wire2: () => import('./earlier/wire-2.js'),
   parameters: parameterTable,
   administrators: true,
+  changesAdministrators: true,
   joins: true,
   host: () => import('./refinement/host.js'),
   capabilities: { deadlines: true, ttls: true, quota: true },

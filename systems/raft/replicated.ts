@@ -78,6 +78,7 @@ const table: Required<PartTable> = {
   administrators: 'derived',
   agreed: 'derived',
   audit: 'derived',
+  changesAdministrators: 'derived',
   claims: 'derived',
   clients: 'derived',
   cluster: 'derived',
@@ -301,6 +302,7 @@ export const replicated = <T extends ActionTypes & SystemTypes, H = unknown>(
       groups: true,
       joins: true,
       administrators: true,
+      changesAdministrators: parts.changesAdministrators ?? !parts.administrators,
       host: async () => {
         const { hostedGroups, hostedProtocol } = await import('./refinement/groups/host.js');
         return hostedGroups(inner, (await options.machine?.()) ?? hostedProtocol(inner, parts.health), parts.versions);

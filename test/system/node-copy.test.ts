@@ -14,7 +14,7 @@ const connected = (client: string, isLost: (count: number) => boolean) => {
   const sendAside = (_: unknown, bytes: Uint8Array): void => {
     if (!isLost(++count)) copy.receive(bytes);
   };
-  const server = new CopyServer({ sendAside, keyHeardFrom: () => undefined }, { nodes: [] }, directory);
+  const server = new CopyServer({ sendAside, keyHeardFrom: () => undefined }, () => ({ nodes: [] }), directory);
   const copy = new NodeCopy((bytes) => server.receive(endPoint(client), bytes), 600);
   onTestFinished(() => {
     server.close();

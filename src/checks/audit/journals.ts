@@ -5,6 +5,7 @@ import { commonDigest, type JournalHeader, journalFileName } from '../../host/jo
 import { readJournalStart } from '../../host/journal/reader.js';
 import { firstConfiguration } from '../../network/membership.js';
 import { foundersOf, nodesOfAll } from '../../refinement/definition.js';
+import { isAdministratorAlias } from '../../spec/administrator-aliases.js';
 import type { Violation } from '../../spec/check.js';
 import { E } from '../../spec/prelude.js';
 
@@ -76,7 +77,13 @@ const readFiles = (paths: readonly string[]): E.Either<Unauditable, readonly Fou
 };
 
 /** A node that began before another joined does not name it. */
-const digestAtBirth = (header: JournalHeader): string => commonDigest({ ...header, nodes: foundersOf(header.nodes) });
+const digestAtBirth = (header: JournalHeader): string =>
+  commonDigest({
+    ...header,
+    nodes: foundersOf(header.nodes),
+    // Journals of earlier releases lack the aliases.
+    administrators: (header.administrators ?? []).filter((address) => !isAdministratorAlias(address)).sort(),
+  });
 
 const ofOneCluster = ([first, ...others]: readonly FoundFile[]): string | undefined => {
   if (first === undefined) return undefined;
@@ -173,6 +180,11 @@ export const findJournals = (paths: readonly string[]): E.Either<Unauditable, Cl
     if (E.isLeft(journal)) return journal;
     nodes.push(journal.right);
   }
-  const cluster = { ...first.header, nodes: nodesOfAll(headersOf(nodes)) };
+  const administrators = [...new Set(headersOf(nodes).flatMap((header) => header.administrators ?? []))];
+  const cluster = {
+    ...first.header,
+    ...(administrators.length > 0 && { administrators }),
+    nodes: nodesOfAll(headersOf(nodes)),
+  };
   return E.right({ cluster, nodes, histories });
 };

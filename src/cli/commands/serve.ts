@@ -39,6 +39,7 @@ import { maxMemoryOption } from './serve/max-memory.js';
 import { metricsAddress, openMetricsPort } from './serve/metrics-flag.js';
 import type { MetricsPort } from './serve/metrics-port.js';
 import { nodeEvents, onTerminate, startLog } from './serve/node-process.js';
+import { reloadOnHangUp } from './serve/reload.js';
 import { TakingPart, withPlaces } from './serve/taking-part.js';
 import { trustedNetwork } from './serve/trust.js';
 
@@ -177,6 +178,7 @@ class NodeLife {
       if (E.isLeft(started))
         throw new UsageError(`The node "${node.id}" cannot start: ${withPlaces(started.left, system)}.`);
       this.#node = started.right;
+      reloadOnHangUp(started.right, config, this.#flags, this.#log);
     } catch (error) {
       takingPart.end();
       await Promise.all([port?.close(), this.#metrics?.close()]);
@@ -438,7 +440,7 @@ export const registerServe = (program: Command): void => {
   program
     .command('serve')
     .description(
-      'Run one node of a cluster. A new cluster bootstraps once all its nodes are running. Logs are JSON lines on standard error.',
+      'Run one node of a cluster. A new cluster bootstraps once all its nodes are running. Logs are JSON lines on standard error. SIGHUP reloads the keys and administrators.',
     )
     .requiredOption('--config <file>', 'cluster configuration file (YAML)')
     .requiredOption('--node <id>', 'ID of this node in the configuration')

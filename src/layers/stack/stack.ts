@@ -25,6 +25,7 @@ const table: Required<PartTable> = {
   applications: 'same',
   applicationFiles: 'same',
   administrators: 'same',
+  changesAdministrators: 'same',
   asks: 'same',
   askArguments: 'same',
   capabilities: 'same',

@@ -86,6 +86,11 @@ export class Initiator {
     this.#indices.delete(target);
   }
 
+  /** Ends the attempts whose peer's key is no longer valid. */
+  endUnless(isValid: (target: EndPoint, key: string) => boolean): void {
+    for (const { target, key } of this.#attempts.values()) if (!isValid(target, key)) this.end(target);
+  }
+
   /** Takes an answer; the keys, which the other side has shown to have. */
   onAnswer(source: EndPoint, datagram: Uint8Array, nowMs: number): Answered {
     const attempt = this.#attempts.get(indexIn(datagram));

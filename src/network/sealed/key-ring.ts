@@ -15,6 +15,8 @@ export interface ClientKeys {
   readonly own?: KeyPair | undefined;
   /** What people should know: that the cluster does not take the key, or that somebody is not heard. */
   readonly onNews?: ((news: KeyNews) => void) | undefined;
+  /** If `members` changes while the client runs: a number that changes with it. Sessions under replaced keys end. */
+  readonly revision?: (() => number) | undefined;
 }
 
 /** The public keys of a cluster. */
@@ -44,29 +46,21 @@ export const objectionTo = (
   return [...members.values()].includes(key) ? undefined : `the cluster configuration does not list its key, ${key}`;
 };
 
-/** How a client's transport uses its keys. */
-export const keysOfClient = ({ members, own, onNews }: ClientKeys): TransportKeys => {
-  const known = new Map([...members].map(([member, key]) => [member, Buffer.from(key, 'base64')]));
+/**
+ * How a client's transport uses its keys. A configured key overrides one that the cluster reports, because the cluster
+ * remembers the key with which a node was added, even after the operator has replaced it.
+ */
+export const keysOfClient = ({ members, own, onNews, revision }: ClientKeys): TransportKeys => {
+  const learned = new Map<EndPoint, PublicKey>();
   return {
     own: own ?? keyPairOf(randomBytes(32)),
-    keyOf: (target) => known.get(target),
-    know: (target, key) => known.set(target, Buffer.from(key, 'base64')),
+    keyOf: (target) => {
+      const key = members.get(target) ?? learned.get(target);
+      return key === undefined ? undefined : Buffer.from(key, 'base64');
+    },
+    know: (target, key) => learned.set(target, key),
     random: randomBytes,
     onNews,
-  };
-};
-
-/** How a member's transport uses its keys. */
-export const keysOfMember = (keys: ClientKeys & KeyRing): TransportKeys => {
-  const members = new Map(keys.members);
-  const asClient = keysOfClient(keys);
-  return {
-    ...asClient,
-    know: (target, key) => {
-      members.set(target, key);
-      asClient.know(target, key);
-    },
-    administrators: keys.administrators.from,
-    objectionTo: (source, key) => objectionTo({ ...keys, members }, source, key.toString('base64')),
+    revision,
   };
 };

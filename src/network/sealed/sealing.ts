@@ -40,6 +40,8 @@ export interface TransportKeys {
   /** So many random bytes. */
   readonly random: (bytes: number) => Buffer;
   readonly onNews?: ((news: KeyNews) => void) | undefined;
+  /** Changes whenever `keyOf` or `objectionTo` may answer differently. */
+  readonly revision?: (() => number) | undefined;
 }
 
 /** What a `Sealing` works on. */
@@ -116,6 +118,7 @@ export class Sealing {
   readonly #quietPorts: QuietPorts | undefined;
   readonly #loudSenders: LoudSenders | undefined;
   readonly #toldAtMs = new Map<string, number>();
+  #revision: number | undefined;
 
   constructor(parts: SealingParts) {
     const { objectionTo, openQuietPort, time } = parts;
@@ -136,6 +139,7 @@ export class Sealing {
 
   /** Sends `frame`, to which nobody writes any more: at once, or when there are keys for it. */
   send(target: EndPoint, frame: Uint8Array): void {
+    this.#closeRevoked();
     const { counters, keyOf, time } = this.#parts;
     const peer = this.#peers.get(target) ?? (keyOf(target) && this.#peerOf(target));
     if (peer === undefined) {
@@ -157,6 +161,7 @@ export class Sealing {
 
   /** The frame in a datagram of any bytes; `undefined` where there is none for the transport. Never throws. */
   open(source: EndPoint, datagram: Uint8Array): Uint8Array | undefined {
+    this.#closeRevoked();
     const kind = kindOf(datagram);
     const nowMs = this.#parts.time.nowMs();
     const frame = kind === 'sealed' ? this.#open(source, datagram, nowMs) : this.#onWord(kind, source, datagram, nowMs);
@@ -178,6 +183,7 @@ export class Sealing {
 
   /** The public key of who was heard from there, in base64; `undefined` where nobody was. */
   keyHeardFrom(source: EndPoint): string | undefined {
+    this.#closeRevoked();
     return this.#peers.get(source)?.channels[0]?.parts.key;
   }
 
@@ -187,6 +193,27 @@ export class Sealing {
     this.#quietPorts?.clear();
     this.#loudSenders?.clear();
     for (const known of [this.#peers, this.#channels, this.#halfOpen]) known.clear();
+  }
+
+  /** After the keys have changed, ends the channels and handshakes that would be refused now. */
+  #closeRevoked(): void {
+    const revision = this.#parts.revision?.();
+    if (revision === this.#revision) return;
+    this.#revision = revision;
+    this.#initiator.endUnless((target, key) => this.#accepts(target, key));
+    for (const channels of [this.#channels, this.#halfOpen])
+      for (const [index, { parts }] of channels) if (!this.#accepts(parts.peer, parts.key)) channels.delete(index);
+    for (const peer of this.#peers.values()) {
+      const kept = peer.channels.filter(({ parts }) => this.#channels.has(parts.index));
+      if (kept.length === 0 && peer.channels.length > 0) this.#peers.delete(peer.endPoint);
+      peer.channels = kept;
+    }
+  }
+
+  #accepts(peer: EndPoint, text: string): boolean {
+    const { objectionTo, keyOf } = this.#parts;
+    const key = Buffer.from(text, 'base64');
+    return objectionTo === undefined ? key.equals(keyOf(peer) ?? nothing) : objectionTo(peer, key) === undefined;
   }
 
   #open(source: EndPoint, datagram: Uint8Array, nowMs: number): Uint8Array | Fate {

@@ -75,7 +75,7 @@ export const openAdministrator = async (
   }
   return E.left(
     reasons.length === 0
-      ? 'the cluster configuration has no "administrators", the addresses from which replicas accept admin commands. Add an address of this machine, and restart the replicas one at a time'
+      ? 'the cluster configuration has no "administrators", the addresses from which replicas accept admin commands. Add an address of this machine, and send SIGHUP to each replica'
       : `no address under "administrators" is available on this machine: ${reasons.join('; ')}`,
   );
 };

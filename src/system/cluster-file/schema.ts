@@ -304,6 +304,11 @@ export interface SystemShape {
   readonly parameters: ParameterTable;
   /** Whether the file may name who gives the nodes orders; `own`: each node may hear others. */
   readonly administrators?: boolean | 'own';
+  /**
+   * Whether `administrators` may change on a running cluster. A node then appends 16 reserved addresses to the list in
+   * the constants, and presents added administrators under those. The protocol must treat all administrators alike.
+   */
+  readonly changesAdministrators?: boolean;
   /** Whether nodes may join the cluster after it has begun. */
   readonly joins?: boolean;
   /** The roles that the configuration can give a node; absent if all nodes are alike. */

@@ -51,6 +51,8 @@ export interface EventFields {
     check: string;
     pid: number;
   };
+  reloaded: Described;
+  reloadRefused: Described;
   returning: Described;
   runtimeWarning: Described & { name: string; code: string | undefined };
   sessionExpired: Described & { requests: number };

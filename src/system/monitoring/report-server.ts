@@ -37,12 +37,12 @@ const preparedMax = 64;
 /** Answers monitoring tools. */
 export class ReportServer {
   readonly #transport: ReportTransport;
-  readonly #readers: Readers;
+  readonly #readers: () => Readers;
   readonly #source: ReportSource | undefined;
   readonly #prepared = new Map<string, Buffer>();
 
   /** Without a `source`, requests are dropped. */
-  constructor(transport: ReportTransport, readers: Readers, source: ReportSource | undefined) {
+  constructor(transport: ReportTransport, readers: () => Readers, source: ReportSource | undefined) {
     this.#transport = transport;
     this.#readers = readers;
     this.#source = source;
@@ -54,7 +54,7 @@ export class ReportServer {
     if (request === undefined) return false;
     if (request.tag !== 'request' || request.padding.length < pageBytes || this.#source === undefined) return true;
     const { nonce, page, wantsUserData } = request;
-    const withUserData = wantsUserData && maySeeUserData(this.#readers, source, this.#transport.keyHeardFrom(source));
+    const withUserData = wantsUserData && maySeeUserData(this.#readers(), source, this.#transport.keyHeardFrom(source));
     // The right is part of the name: another key at the same address must not fetch an administrator's pages.
     const name = `${source} ${nonce} ${withUserData}`;
     if (page === 0 && !this.#prepared.has(name)) this.#keep(name, Buffer.from(this.#source(request, withUserData)));

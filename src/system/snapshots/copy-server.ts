@@ -29,12 +29,12 @@ const idleMsMax = 60_000;
 /** Answers `ironkeel snapshot save --config`. */
 export class CopyServer {
   readonly #transport: ReportTransport;
-  readonly #readers: Readers;
+  readonly #readers: () => Readers;
   readonly #directory: string | undefined;
   readonly #sessions = new Map<number, Session>();
 
   /** `directory` is `undefined` for a node in memory. */
-  constructor(transport: ReportTransport, readers: Readers, directory: string | undefined) {
+  constructor(transport: ReportTransport, readers: () => Readers, directory: string | undefined) {
     this.#transport = transport;
     this.#readers = readers;
     this.#directory = directory;
@@ -59,9 +59,9 @@ export class CopyServer {
   }
 
   #objectionTo(source: EndPoint): string | undefined {
-    const { keys } = this.#readers;
+    const { keys } = this.#readers();
     if (keys === undefined)
-      return maySeeUserData(this.#readers, source) ? undefined : 'this machine is not listed under "administrators"';
+      return maySeeUserData(this.#readers(), source) ? undefined : 'this machine is not listed under "administrators"';
     const key = this.#transport.keyHeardFrom(source);
     if (key !== undefined && keys.administrators.keys.has(key)) return undefined;
     return 'a backup needs --key with a key that is listed under keys.administrators';

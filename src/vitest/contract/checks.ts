@@ -182,11 +182,18 @@ const rejoin = async (cluster: ContractCluster): Promise<void> => {
   await expectNewestVotes(cluster);
 };
 
-const startSpare = async ({ processes }: ContractCluster): Promise<NodeProcess> => {
-  const node = processes.join(`r${processes.nodes.length + 1}`);
+const startSpare = async (
+  { processes }: ContractCluster,
+  id = `r${processes.nodes.length + 1}`,
+): Promise<NodeProcess> => {
+  const node = processes.join(id);
+  const earlierLines = node.log().length;
   await eventually(`node ${node.id} waits to be added`, () => {
     if (node.gone) throw new Error(`node ${node.id} exited:\n${node.logTail()}`);
-    return node.log().some(({ event }) => event === 'returning' || event === 'waiting');
+    return node
+      .log()
+      .slice(earlierLines)
+      .some(({ event }) => event === 'returning' || event === 'waiting');
   });
   return node;
 };
@@ -198,6 +205,13 @@ const membership = async (cluster: ContractCluster): Promise<void> => {
   await added.ready;
   await eventually(`the removed node ${replaced.id} exits`, () => replaced.gone);
   expect(replaced.exit?.code).toBe(0);
+  if (cluster.subject.has('rejoin')) {
+    // The removed node returns at its address, with an empty data directory.
+    const [next, again] = [cluster.node(0), await startSpare(cluster, replaced.id)];
+    await cluster.run('member', 'replace', next.id, again.id);
+    await again.ready;
+    await eventually(`the removed node ${next.id} exits`, () => next.gone);
+  }
   // Only a system that keeps copies can serve without one of its nodes.
   await (cluster.subject.has('rejoin') ? expectNewestVotes(cluster) : cluster.expectIntact());
   const { groups, members } = cluster.subject.system;

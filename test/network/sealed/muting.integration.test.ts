@@ -5,7 +5,7 @@ import { expect, onTestFinished, test, vi } from 'vitest';
 import { VirtualTime } from '../../../src/checks/simulator/virtual-time.js';
 import { loadSystemCalls } from '../../../src/network/direct/system-calls.js';
 import { clusterIdOf, frameHeadOf, wireVersion, writeBundle } from '../../../src/network/frame.js';
-import { keysOfMember } from '../../../src/network/sealed/key-ring.js';
+import { MemberKeys } from '../../../src/network/sealed/member-keys.js';
 import { openTransport } from '../../../src/network/transport.js';
 import { endPoint, portOf } from '../../../src/spec/endpoint.js';
 import { E } from '../../../src/spec/prelude.js';
@@ -33,7 +33,8 @@ test.skipIf(!isDirect).each([
     codec: { encode: (bytes: Uint8Array) => bytes, decode: (bytes) => E.right(bytes) },
     nowMs: () => time.nowMs,
     after: (ms, callback) => time.after(ms, callback),
-    keys: keysOfMember({ members: new Map(), administrators: { from, keys: new Set() }, clients: undefined }),
+    keys: new MemberKeys({ members: new Map(), administrators: { from, keys: new Set() }, clients: undefined })
+      .forTransport,
   });
   if (E.isLeft(opened)) throw new Error(opened.left);
   onTestFinished(() => opened.right.close());

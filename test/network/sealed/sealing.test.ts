@@ -2,7 +2,8 @@
 import { describe, expect, test } from 'vitest';
 import type { SimulatedDatagram } from '../../../src/checks/simulator/simulated-network.js';
 import { kindOf } from '../../../src/network/sealed/datagrams.js';
-import { type KeyRing, keysOfMember, objectionTo } from '../../../src/network/sealed/key-ring.js';
+import { type KeyRing, objectionTo } from '../../../src/network/sealed/key-ring.js';
+import { MemberKeys } from '../../../src/network/sealed/member-keys.js';
 import type { KeyNews } from '../../../src/network/sealed/sealing.js';
 import type { Transport } from '../../../src/network/transport.js';
 import { type EndPoint, endPoint } from '../../../src/spec/endpoint.js';
@@ -209,7 +210,7 @@ describe('who is not heard', () => {
   test('a key that the file does not name: both sides say so in a sentence, once, and nothing changes', async () => {
     const network = new LossyNetwork(1, calm);
     const news: KeyNews[] = [];
-    const keys = { ...keysOf(members, a, { news }), objectionTo: keysOfMember(ring).objectionTo };
+    const keys = { ...keysOf(members, a, { news }), objectionTo: new MemberKeys(ring).forTransport.objectionTo };
     const server = await network.open(a, { keys });
     const stranger = await network.open(client, { keys: keysOf(members, client, { own: keyPair('stranger'), news }) });
     for (let i = 0; i < 5; i++) {

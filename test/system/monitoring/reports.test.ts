@@ -45,7 +45,7 @@ const connected = ({ tool = '127.0.0.1:5000', key, wantsUserData = true, loses, 
   };
   const reply = (bytes: Uint8Array): void => carry(replies, bytes, () => toTool(node, bytes));
   const transport = { sendAside: (_: EndPoint, bytes: Uint8Array) => reply(bytes), keyHeardFrom: () => key };
-  const server = new ReportServer(transport, { nodes, administrators, ...(key && { keys }) }, observer.report);
+  const server = new ReportServer(transport, () => ({ nodes, administrators, ...(key && { keys }) }), observer.report);
   const toNode = (bytes: Uint8Array): void => {
     if (isOld !== true && server.receive(endPoint(tool), bytes)) return;
     const asked = birthCodec.decode(bytes);

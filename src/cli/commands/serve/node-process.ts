@@ -21,6 +21,8 @@ export interface ProcessEnd {
 
 let outputs: readonly BoundedOutput[] = [];
 let startupHandler: (() => void) | undefined;
+let hangUpHandler: (() => void) | undefined;
+let missedHangUp = false;
 let endLog: (() => void) | undefined;
 
 /** The events of the node that this process runs. */
@@ -41,6 +43,12 @@ export const droppedOutputLines = (): number => outputs.reduce((sum, output) => 
 export const onTerminate = (handler: () => void): void => {
   process.on('SIGTERM', handler);
   if (startupHandler !== undefined) process.off('SIGTERM', startupHandler);
+};
+
+/** Sets the SIGHUP handler, and calls it if the signal arrived while the node was starting. */
+export const onHangUp = (handler: () => void): void => {
+  hangUpHandler = handler;
+  if (missedHangUp) handler();
 };
 
 /** The value of `--node`. The command itself reports mistakes in the flags. */
@@ -82,6 +90,10 @@ export const prepareNodeProcess = (argv: readonly string[]): ProcessEnd => {
     process.exit(exitCodes.ok);
   };
   process.on('SIGTERM', startupHandler);
+  process.on('SIGHUP', () => {
+    if (hangUpHandler === undefined) missedHangUp = true;
+    else hangUpHandler();
+  });
   return {
     exit: (code) => {
       // The outcome is settled: a signal during the flush must not turn a failure into exit code 0.

@@ -64,7 +64,7 @@ const groupsIn = ({ members, removed, configuration }: NodeHealth): NonNullable<
 });
 
 /** Every member must arrive at the same list, so a node that only its own configuration names does not count. */
-const clusterNodesIn = (view: MemberView, inner: NodeHealth | undefined): readonly EndPoint[] => {
+const clusterNodesIn = (view: MemberView, inner: Pick<NodeHealth, 'members'> | undefined): readonly EndPoint[] => {
   const { constants, group, directory, configs } = view;
   const { byAddress } = routesOf(constants, directory);
   const { voters, learners } = (configs[0] as Config).members;
@@ -93,6 +93,7 @@ export const memberHealth = (
     joining: applied.members.learners.map(({ address }) => address),
     clusterNodes: clusterNodesIn(view, inner),
     removed: applied.members.former,
+    ...(inner?.removed?.length ? { removedGroupNodes: clusterNodesIn(view, { members: inner.removed }) } : {}),
     configuration: applied.index,
     owed: server.lead === null ? 0 : queued + owedBy(server),
     ...(inner && { groups: groupsIn(inner) }),

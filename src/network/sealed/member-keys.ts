@@ -1,0 +1,124 @@
+/** The keys that a running node accepts. They follow its configuration and its cluster's membership. */
+import type { EndPoint } from '../../spec/endpoint.js';
+import { type ClientKeys, type KeyRing, keysOfClient, objectionTo, type PublicKey } from './key-ring.js';
+import type { TransportKeys } from './sealing.js';
+
+/** The membership as one node knows it. */
+export interface KeyHolders {
+  /** The members and the nodes that are being added; `undefined` while the node does not know all of them. */
+  readonly current: readonly EndPoint[] | undefined;
+  readonly removed: readonly EndPoint[];
+}
+
+/** For this long, a removed node may still use its own address, to learn of its removal and to hand over its data. */
+export const removalGraceMs = 15_000;
+
+interface Removal {
+  readonly key: PublicKey | undefined;
+  graceUntilMs: number;
+  isGraceOver: boolean;
+}
+
+/** The keys of one node. After each change, its transports close the channels of keys that lost their rights. */
+export class MemberKeys {
+  /** For clients in the node's process, such as its gateway. */
+  readonly forClients: ClientKeys;
+  readonly forTransport: TransportKeys;
+  /** Called when a sender at the address of a removed node is refused. */
+  onRemovedSender: (source: EndPoint) => void = () => undefined;
+  readonly #configured = new Map<EndPoint, PublicKey>();
+  readonly #learned = new Map<EndPoint, PublicKey>();
+  readonly #administrators = new Set<EndPoint>();
+  readonly #removals = new Map<EndPoint, Removal>();
+  #ring: KeyRing;
+  #holders: KeyHolders | undefined;
+  #revision = 0;
+
+  constructor(keys: ClientKeys & KeyRing) {
+    this.#ring = keys;
+    this.replace(keys);
+    this.forClients = { members: this.#configured, own: keys.own, onNews: keys.onNews, revision: () => this.#revision };
+    const asClient = keysOfClient(this.forClients);
+    this.forTransport = {
+      ...asClient,
+      administrators: this.#administrators,
+      keyOf: (target) => (this.#isRevoked(target) ? undefined : asClient.keyOf(target)),
+      know: (target, key) => {
+        if (key === '' || this.#learned.get(target) === key) return;
+        this.#learned.set(target, key);
+        asClient.know(target, key);
+        this.#revision++;
+      },
+      objectionTo: (source, key) => this.#objectionTo(source, key.toString('base64')),
+    };
+  }
+
+  /** The keys that have rights now. Its `members` leave out nodes that were removed, or are not added yet. */
+  get ring(): KeyRing {
+    const members = [...this.#learned, ...this.#configured].filter(
+      ([node]) => !this.#removals.has(node) && this.#holders?.current?.includes(node) !== false,
+    );
+    return { ...this.#ring, members: new Map(members) };
+  }
+
+  /** Whether `source` is the address of a node that has a key and was not removed. */
+  trusts(source: EndPoint): boolean {
+    return this.#keyOf(source) !== undefined && !this.#removals.has(source);
+  }
+
+  /** Applies the keys of a new configuration. */
+  replace(ring: KeyRing): void {
+    this.#ring = ring;
+    this.#configured.clear();
+    for (const [node, key] of ring.members) this.#configured.set(node, key);
+    this.#administrators.clear();
+    for (const address of ring.administrators.from) this.#administrators.add(address);
+    this.#revision++;
+  }
+
+  /** Call it periodically. Removals in the first call get no grace, or each restart would revive their keys. */
+  follow(holders: KeyHolders, nowMs: number): void {
+    if (JSON.stringify(holders) !== JSON.stringify(this.#holders)) {
+      const graceUntilMs = this.#holders === undefined ? nowMs : nowMs + removalGraceMs;
+      for (const node of this.#removals.keys()) if (!holders.removed.includes(node)) this.#removals.delete(node);
+      for (const node of holders.removed)
+        if (!this.#removals.has(node))
+          this.#removals.set(node, { key: this.#keyOf(node), graceUntilMs, isGraceOver: false });
+      this.#holders = holders;
+      this.#revision++;
+    }
+    for (const removal of this.#removals.values()) {
+      const isGraceOver = nowMs >= removal.graceUntilMs;
+      if (isGraceOver !== removal.isGraceOver) this.#revision++;
+      removal.isGraceOver = isGraceOver;
+    }
+  }
+
+  /** Gives a removed node another grace period, from the next `follow` on. */
+  renewGrace(node: EndPoint, nowMs: number): void {
+    const removal = this.#removals.get(node);
+    if (removal !== undefined) removal.graceUntilMs = nowMs + removalGraceMs;
+  }
+
+  #keyOf(node: EndPoint): PublicKey | undefined {
+    return this.#configured.get(node) ?? this.#learned.get(node);
+  }
+
+  /** A key that the operator configured after the removal belongs to the node's successor. */
+  #isRevoked(node: EndPoint): boolean {
+    const removal = this.#removals.get(node);
+    return removal?.isGraceOver === true && (this.#configured.get(node) ?? removal.key) === removal.key;
+  }
+
+  #objectionTo(source: EndPoint, key: PublicKey): string | undefined {
+    if (this.#isRevoked(source)) {
+      this.onRemovedSender(source);
+      return 'the node at that address was removed from the cluster';
+    }
+    const ofNode = this.#keyOf(source);
+    if (ofNode !== undefined) return objectionTo({ ...this.#ring, members: new Map([[source, ofNode]]) }, source, key);
+    const objection = objectionTo(this.ring, source, key);
+    const isOfNode = !this.#administrators.has(source) && [...this.#configured.values()].includes(key);
+    return objection !== undefined && isOfNode ? 'its key belongs to a node that is not a member' : objection;
+  }
+}
