@@ -34,6 +34,7 @@ declare class Acceptor$ironrsm {
   clock: {
     stamp: number;
     atMs: number;
+    lastBatch?: SeenBatch;
   };
   voteBytes: number;
   lowestCheckpoint: number;
@@ -41,6 +42,7 @@ declare class Acceptor$ironrsm {
   quorumCheckpoint: number;
   constructor(cluster: Cluster$ironrsm, scope: StepScope$ironrsm, members: Members$host);
   logTime(): number;
+  measure(stamp: number): Measurement | undefined;
   on1a(sender: number, message: Message$ironrsm<"1a">): void;
   on2a(sender: number, message: Message$ironrsm<"2a">): void;
   onBatchRequest(source: EndPoint, { ballot, opn }: Message$ironrsm<"batchRequest">): void;
@@ -71,6 +73,15 @@ interface Ack {
   readonly bitmap: Uint8Array;
 }
 type AckDrop = "droppedAckUnknown" | "droppedAckStale" | "droppedAckFalse";
+declare class AcknowledgedKeys {
+  #private;
+  comparisons: number;
+  setExact(isExact: boolean, nowMs: number): void;
+  saw(key: string, leftMs: number | null, askedMs: number, nowMs: number): void;
+  get isExact(): boolean;
+  get live(): readonly LiveKey[];
+  judge(toleranceMs: number): Check;
+}
 interface Action<S, M, W = unknown, Fields = unknown> {
   readonly types?: {
     readonly message: M;
@@ -169,7 +180,9 @@ interface AnyApplication extends Application<unknown> {
   readonly takesTime?: boolean;
   upgraded?(state: unknown, protocolVersion: number): unknown;
   readonly expiry?: Expiry<unknown>;
+  readonly quota?: QuotaAccess<unknown>;
 }
+type AnyFaultName = (typeof allFaultNames)[number];
 interface AnyLayer extends ActionTypes, SystemTypes {
   readonly action: ActionRecord;
   readonly step: ActionStep<Tagged>;
@@ -192,6 +205,7 @@ interface ApplicationError {
   readonly tag: "Application";
   readonly message: string;
   readonly error: KvError | "UNREADABLE_REPLY";
+  readonly outOfMemory?: true;
 }
 declare class ApplicationFailure extends Error {
   readonly name = "ApplicationFailure";
@@ -359,6 +373,20 @@ declare class Backlog {
   constructor({ retryMs, retryMsMax }: RetryOptions, waiting?: WaitingQueue<Request$ironkeel<Command$ironkv>>);
   readonly hopelessMs: ({ timeoutMs }: Request$ironkeel<Command$ironkv>) => number;
 }
+interface Backup extends RestoreReport {
+  readonly saved: readonly (Saved & {
+    readonly file: string;
+  })[];
+  readonly skipped: readonly (CopyFailure & {
+    readonly node: string;
+  })[];
+}
+interface BackupRequest {
+  readonly config: ClusterConfig;
+  readonly path: string;
+  readonly timeoutMs: number;
+  readonly lost: readonly string[];
+}
 interface BadArgument {
   readonly tag: "BadArgument";
   readonly message: string;
@@ -381,11 +409,14 @@ interface Bank {
 }
 interface Batch {
   readonly stamp: number;
+  readonly measured?: Measurement | undefined;
   readonly requests: readonly Request$shared[];
 }
 interface Beginning<S> {
   readonly state: S;
   readonly lacks?: string;
+  readonly staleRanges?: readonly StaleRange[];
+  readonly revised?: boolean;
 }
 interface Begun {
   readonly request: Request$wormlog;
@@ -618,6 +649,12 @@ interface CanaryReport {
   readonly untried: readonly string[];
   readonly violating: DoneRun | undefined;
 }
+type Capabilities = {
+  readonly [Name in Capability]?: true | {
+    readonly except: string;
+  };
+};
+type Capability = (typeof capabilityNames)[number];
 type Captured = Extract<Answer$wormspace, {
   readonly is: "captured" | "written";
 }>;
@@ -686,6 +723,12 @@ interface CheckCost {
   readonly operations: number;
   readonly parts: number;
   readonly steps: number;
+}
+interface CheckExceptions {
+  readonly discards?: Reasons;
+  readonly lazyTimers?: Reasons;
+  readonly uncompared?: Reasons;
+  readonly differentialTests?: string;
 }
 type CheckKind = "RC" | "RED" | "INV" | "REF" | "DUR" | "LIN" | "LIVE" | "SEC" | "LOG" | "HOST" | "JUDGE";
 type CheckLevel = "inline" | "off";
@@ -960,6 +1003,24 @@ interface ClockAtSave {
   readonly lastMs: number;
   readonly elapsedMs: number;
 }
+type ClockMessage = ClockReport & {
+  readonly sentMs: number;
+} & ({
+  readonly tag: "clockRequest";
+} | {
+  readonly tag: "clockReply";
+});
+interface ClockReport {
+  readonly time: number;
+  readonly queued: number;
+  readonly position: number;
+}
+interface Clocks {
+  readonly reports: readonly ClockReport[];
+  readonly covered: number;
+  readonly askedQueued: number;
+  readonly askedTime: number;
+}
 interface CloseRequest {
   readonly tag: "close";
   readonly client: EndPoint;
@@ -1097,6 +1158,7 @@ type CommandError$replication = ClientError | KeyTooLong | ValueTooLarge | Appli
 interface CommandFailure {
   readonly tag: "Failed";
   readonly error: CommandError;
+  readonly outOfMemory?: true;
   readonly message: string;
 }
 type CommandFlag = {
@@ -1235,11 +1297,24 @@ declare class Context {
   sendToServer(index: number, message: WormMessage): void;
   sendToServers(message: WormMessage): void;
 }
+interface ContractOptions {
+  readonly nodes?: number;
+  readonly application?: string | undefined;
+  readonly parameters?: Readonly<Record<string, number | string>>;
+  readonly specStepsMin?: number;
+  readonly workload?: (round: ContractRound) => Promise<void>;
+}
+interface ContractRound {
+  readonly round: number;
+  client(...words: readonly string[]): Promise<unknown>;
+  status(): Promise<readonly Readonly<Record<string, unknown>>[]>;
+}
 interface Control {
   readonly epoch: number;
   readonly peers: readonly Peer$wormpaxos[];
   readonly next: number;
   readonly clock: LogClock;
+  readonly clocks?: Clocks;
   readonly nextCall: number;
   readonly prepared: number;
   readonly trimmed: number;
@@ -1251,6 +1326,10 @@ interface Control {
   readonly tickAtMs: number;
   readonly ageAtMs: number;
   readonly executedAtHeartbeat: number;
+}
+interface CopyFailure {
+  readonly why: string;
+  readonly isSilent?: boolean;
 }
 type CoreParameters = ParametersIn<typeof coreParameterTable>;
 type CounterCall = {
@@ -1463,7 +1542,7 @@ declare class Deliveries {
   hasRoomForBytes(index: number): boolean;
   peer(index: number): Peer$ironkv2;
   send(index: number, body: Body): number;
-  receive(index: number, { seqno, body }: Message$ironkv<"deliver">, isRight: (body: Body) => boolean): Body | undefined;
+  receive(index: number, { seqno, body }: Message$ironkv<"deliver">, isRight: (body: Body) => boolean, hasMemory?: (arriving?: Body) => boolean): Body | undefined;
   acknowledge(index: number, seqno: number): boolean;
   resend(): void;
   wakeAtMs(): number;
@@ -1472,6 +1551,7 @@ interface Detours<T extends HostTypes> {
   readonly definition: SystemDefinition<T>;
   readonly kindOf: (step: T["step"]) => string;
   readonly draw: (fork: Fork<T>) => readonly Leg<T["message"]>[];
+  readonly generic?: boolean;
 }
 interface Difference {
   readonly path: readonly (string | number)[];
@@ -1512,6 +1592,7 @@ interface DrawOptions extends WithSystemOptions {
   readonly clients?: number | undefined;
   readonly requests?: number | undefined;
   readonly holdVersion?: number | undefined;
+  readonly workloadVersion?: number | undefined;
   readonly forgets?: boolean | undefined;
   readonly wrongDates?: boolean | undefined;
   readonly parameters?: ParameterChoices | undefined;
@@ -1675,6 +1756,10 @@ interface Envelope {
   readonly wrap: (message: InnerMessage) => ReplicatedMessage;
   readonly unwrap: (message: ReplicatedMessage) => InnerMessage | undefined;
 }
+interface Envelope$transformers<M, OM> {
+  readonly wrap: (message: M, number: number) => OM;
+  readonly unwrap: (message: OM) => M | undefined;
+}
 interface Enveloped {
   readonly tag: "inner";
   readonly message: InnerMessage;
@@ -1693,6 +1778,7 @@ interface ExecuteRequest$ironkv {
   readonly packet: Packet<Message$ironkv<"request">>;
   readonly left?: ReadonlyMap<string, number>;
   readonly apart?: boolean;
+  readonly full?: boolean;
   readonly next?: string | null;
   readonly version?: number;
 }
@@ -1809,6 +1895,8 @@ interface Exploration<S = unknown, A = unknown> {
   readonly depth: number;
   readonly complete: boolean;
   readonly stopped: StopReason | undefined;
+  readonly diskFailure?: string;
+  readonly warnings?: readonly string[];
   readonly cut: number;
   readonly ends: number;
   readonly seconds: number;
@@ -1861,6 +1949,8 @@ interface ExploreOptions {
   readonly checkpoint?: string;
   readonly checkpointEveryMs?: number;
   readonly resume?: string;
+  readonly dot?: string;
+  readonly queuedInHeapMax?: number;
   readonly nowMs?: () => number;
 }
 declare class ExploreRefusal extends Error {
@@ -1868,7 +1958,7 @@ declare class ExploreRefusal extends Error {
 }
 interface ExploredCluster<S, M, G> extends SystemState<S, M> {
   readonly history: G;
-  readonly inFlight?: InFlight;
+  readonly inFlight?: InFlight$ironkeel;
   readonly crashed?: readonly EndPoint[];
   readonly boots?: {
     readonly waiting: readonly EndPoint[];
@@ -1968,9 +2058,13 @@ interface FairnessCondition<S> {
 type Fate = "open" | "awaited" | "done" | "lost" | "overtaken";
 type FaultKind = "threw" | "endless" | "not-serializable" | "not-deterministic" | "no-initial-state";
 type FaultName = (typeof faultNames)[number];
+interface FaultSelection {
+  readonly faults: readonly FaultName[];
+  readonly reboots?: boolean | undefined;
+}
 interface FaultSteering {
-  readonly strengths?: number | Partial<FaultStrengths>;
-  readonly strengthFactors?: Partial<FaultStrengths>;
+  readonly strengths?: number | Readonly<Partial<PerFault>>;
+  readonly strengthFactors?: Readonly<Partial<PerFault>>;
   readonly alwaysCorruptsDisks?: boolean;
 }
 type FaultStrengths = Readonly<Record<FaultName, number>>;
@@ -2012,6 +2106,7 @@ declare class Flight {
   progressMs: number | undefined;
   constructor(id: number, target: EndPoint, cut: Cut, nowMs: number);
   get heldBytes(): number;
+  get isSentOnce(): boolean;
   get nextIndex(): number | undefined;
   send(index: number, nowMs: number, ackEvery: number): Sent;
   acknowledge(ack: Ack, overtaken: Overtaken): Progress$ironkeel2 | AckDrop | "givenUp";
@@ -2180,6 +2275,7 @@ interface GroupHistory {
 declare class GroupHost<H extends HostMachine<InnerMessage> = HostMachine<InnerMessage>> implements Host<ReplicatedMessage, ActionRecord> {
   #private;
   life: number;
+  readonly constants: GroupConstants;
   readonly group: Group;
   readonly consensus: Consensus;
   readonly replica: Replica$transformer<H>;
@@ -2284,6 +2380,7 @@ interface GroupSimulationOptions<C = unknown> {
   readonly draw?: (random: Random, options: DrawOptions) => DrawOptions;
   readonly joined?: (constants: C) => readonly EndPoint[];
   readonly goals?: readonly string[];
+  readonly strangers?: Schema<InnerMessage>;
 }
 interface GroupStatus extends GroupRoster {
   readonly tag: "groupStatus";
@@ -2399,7 +2496,7 @@ interface HealthParts {
   readonly sessions: number;
   readonly sessionsMissed?: number;
   readonly readsAnswered?: number;
-  readonly application?: Pick<Application<unknown>, "sizeOf">;
+  readonly application?: Pick<AnyApplication, "sizeOf" | "quota">;
   readonly app?: unknown;
 }
 interface Heartbeat {
@@ -2502,6 +2599,7 @@ interface HostFront {
   life(): number;
   capture(): Image;
   install(index: number, image: Image): boolean;
+  firstEntry?(): Uint8Array;
 }
 type HostGuard = <A extends readonly unknown[], R>(question: (...args: A) => R, otherwise: R) => (...args: A) => R;
 declare class HostJudge<T extends HostTypes> {
@@ -2530,6 +2628,7 @@ interface HostMachine<M> {
   readonly piece: Pieces["piece"];
   install(head: Uint8Array, pieces: readonly Uint8Array[]): boolean;
   readonly hasLeft: boolean;
+  readonly version?: number | undefined;
 }
 interface HostModelParts<T extends HostTypes> {
   readonly name: string;
@@ -2614,7 +2713,9 @@ interface HostState {
   readonly shards: PersistentMap<EndPoint, ShardEntry>;
   readonly protocolVersion?: number;
   readonly seenMs?: number;
+  readonly pausedMs?: number;
   readonly watched?: Watched$ironkv;
+  readonly quota?: Quota;
 }
 interface HostStatus {
   readonly address: EndPoint;
@@ -2654,6 +2755,7 @@ interface HostedMachine<C, S, M, H> {
   readonly create: (constants: C, me: EndPoint, io: MachineIo<M>) => H & HostMachine<M>;
   readonly components: readonly Component<H, S>[];
   readonly restore: (machine: H, state: S) => void;
+  readonly restoreImage?: (app: unknown) => unknown;
   readonly health?: (machine: H) => NodeHealth | undefined;
   readonly counters?: (machine: H) => Readonly<Record<string, number>>;
 }
@@ -2685,7 +2787,28 @@ interface Image {
   readonly head: Uint8Array;
   readonly app: unknown;
 }
-type InFlight = readonly string[];
+interface InFlight<A, S> extends Request$ironkeel<A> {
+  state: S;
+  retryAtMs: number;
+}
+type InFlight$ironkeel = readonly string[];
+declare abstract class InFlightCore<M, A, F, R, S> extends RequestCore<M, A, E.Either<F | Timeout | Closed, R>> {
+  #private;
+  protected readonly inFlight: Map<number, InFlight<A, S>>;
+  protected readonly failed: (error: Timeout | Closed) => E.Either<Timeout | Closed, never>;
+  constructor(effects: ClientEffects<M, E.Either<F | Timeout | Closed, R>>, retryMs: number);
+  protected abstract initialState(asked: A): S;
+  protected abstract begin(request: InFlight<A, S>, nowMs: number): void;
+  protected abstract retry(request: InFlight<A, S>, nowMs: number): void;
+  protected abstract abandon(request: InFlight<A, S>): boolean;
+  protected retryLater(request: InFlight<A, S>, nowMs: number): void;
+  protected finish({ id }: InFlight<A, S>, outcome: E.Either<F, R>): void;
+  protected advance(nowMs: number): void;
+  protected takeOverdue(nowMs: number): readonly Ended<E.Either<Timeout, never>>[];
+  protected leaveAll(): readonly Ended<E.Either<Closed, never>>[];
+  protected askAgain(nowMs: number): void;
+  protected nextWakeMs(): number;
+}
 interface Inbound {
   readonly supplier: EndPoint;
   readonly opn: number;
@@ -2739,6 +2862,7 @@ interface Inner extends InnerMessages {
   readonly first: readonly string[];
   readonly chosen: readonly string[];
   readonly hasLeft: (state: unknown) => boolean;
+  readonly versionOf?: (state: unknown) => number;
 }
 type InnerHost<M> = Host<M, ActionRecord>;
 interface InnerMessage {
@@ -2749,6 +2873,12 @@ interface InnerMessages {
   readonly inputs: Codec<Input>;
   readonly isRead: (message: InnerMessage) => boolean;
   readonly firstInputs: (seed: number) => readonly InnerMessage[];
+  readonly clockAction?: (version: number) => string | undefined;
+}
+interface InnerView<T extends SystemTypes, O extends SystemTypes> extends Envelope$transformers<T["message"], O["message"]> {
+  readonly constants: (constants: O["constants"]) => T["constants"];
+  readonly state: (state: O["state"]) => T["state"];
+  readonly transmissionNumber?: (request: O["message"], transmission: number) => number;
 }
 type Input = {
   readonly tag: "packet";
@@ -2877,6 +3007,7 @@ interface IronSchemable<S> extends Pick<Schemable<S>, "URI" | "literal" | "boole
   readonly text: (lengthMax: number) => HKT<S, string>;
   readonly endPoint: HKT<S, EndPoint>;
   readonly list: <A>(item: HKT<S, A>, lengthMax: number) => HKT<S, readonly A[]>;
+  readonly extended?: <A>(base: HKT<S, A>, longer: HKT<S, A>, field: string) => HKT<S, A>;
 }
 interface IronSchemable1<S extends URIS> extends Pick<Schemable1<S>, "URI" | "literal" | "boolean" | "nullable" | "sum"> {
   readonly struct: <A>(fields: {
@@ -2890,6 +3021,7 @@ interface IronSchemable1<S extends URIS> extends Pick<Schemable1<S>, "URI" | "li
   readonly text: (lengthMax: number) => Kind<S, string>;
   readonly endPoint: Kind<S, EndPoint>;
   readonly list: <A>(item: Kind<S, A>, lengthMax: number) => Kind<S, readonly A[]>;
+  readonly extended?: <A>(base: Kind<S, A>, longer: Kind<S, A>, field: string) => Kind<S, A>;
 }
 declare class Journal<W> {
   #private;
@@ -3189,6 +3321,8 @@ declare class KvHost implements Host<KvMessage, KvAction> {
   resume(held: PastState): void;
   get protocolVersion(): number;
   get seenMs(): number | undefined;
+  get pausedMs(): number;
+  get quota(): Quota | undefined;
   get roster(): Roster;
   readonly founders: number;
   get index(): number;
@@ -3224,6 +3358,7 @@ declare class KvMachine implements HostMachine<KvMessage> {
   readonly piece: typeof pieceOfImage;
   constructor(configuration: Configuration$ironkv, me: EndPoint, { send, touch }: MachineIo<KvMessage>);
   get hasLeft(): boolean;
+  get version(): number;
   begin(timeMs: number): void;
   take(source: EndPoint, message: KvMessage): void;
   perform({ name, witness }: LoggedAction): void;
@@ -3281,6 +3416,7 @@ type KvMessage = {
   readonly tag: "takeBack";
   readonly seqno: number;
   readonly recipient: EndPoint;
+  readonly full?: true;
 } | {
   readonly tag: "shardReply";
   readonly seqno: number;
@@ -3319,6 +3455,7 @@ type KvMessage = {
 } | {
   readonly tag: "upgrade";
   readonly version: number;
+  readonly quotaBytes?: number;
 };
 type KvOperation = KvCommand | KvVersionCommand;
 type KvRefusal = "MALFORMED" | "REPLY_TOO_LARGE";
@@ -3347,6 +3484,7 @@ interface KvState {
   readonly ends: PersistentMap<string, number>;
   readonly swept: number;
   readonly watched?: Watched;
+  readonly quota?: Quota;
 }
 type KvStep = StepOf<typeof ironkvProtocol>;
 declare class KvStoreClient {
@@ -3544,6 +3682,12 @@ interface Library$wormlog {
   readonly retryAtMs: number | null;
 }
 type LibraryArgument = Data | ((...args: Data[]) => Data);
+interface LibraryClient<A, F, R> {
+  readonly library: Pick<Library<never>, "me" | "stepsChecked">;
+  readonly stopped: boolean;
+  ask(asked: A, timeoutMs: number): Promise<E.Either<F | Closed | Stopped, R>>;
+  close(): Promise<void>;
+}
 interface LibraryOptions<M> {
   readonly onMessage: (message: M) => void;
   readonly onViolation?: (violation: Violation) => void;
@@ -3604,6 +3748,10 @@ interface LinkState {
   joining: boolean;
   heardMs: number[];
   heartbeatAtMs: number;
+}
+interface LiveKey {
+  readonly key: string;
+  readonly untilMs: number;
 }
 interface Load {
   readonly requests: number;
@@ -3786,6 +3934,7 @@ interface LogClientOptions {
 interface LogClock {
   readonly stamp: number;
   readonly atMs: number;
+  readonly lastBatch?: SeenBatch;
 }
 interface LogClock$raft {
   readonly stamp: number;
@@ -3883,11 +4032,27 @@ interface MachineIo<M> {
   touch(component: string, key?: string | number): void;
 }
 type MachineMessage = ClientMessage | PeerMessage | Boot;
+interface MachineParts<M> {
+  readonly agreed: () => Readonly<Record<string, string>>;
+  readonly asks: readonly string[];
+  readonly askArguments: AskArguments;
+  readonly words: Omit<ClientParts<M>, "targets" | "redirect">;
+}
+interface MachineReply {
+  readonly seqno: number;
+  readonly body: Uint8Array;
+  readonly position: number;
+}
+interface MachineRequest {
+  readonly tag: "request";
+  readonly seqno: number;
+  readonly body: Uint8Array;
+}
 interface MachineServer<A> {
   readonly me: EndPoint;
   readonly constants: MachineConstants;
   readonly life: number;
-  readonly raft: Raft;
+  readonly raft: Omit<Raft, "lastBatch">;
   readonly machine: Applied$raft<A>;
 }
 interface MachineSpec<A> {
@@ -3985,6 +4150,11 @@ interface MeasuredTime {
   readonly seconds: number;
   readonly warmUpSeconds: number;
 }
+interface Measurement {
+  readonly after: number;
+  readonly elapsedMs: number;
+  readonly concurrent: boolean;
+}
 interface Member extends Awaited$shared {
   readonly life: number;
 }
@@ -3998,7 +4168,7 @@ interface MemberChange {
 }
 type MemberChange$ironkv = "join" | "leave";
 interface MemberChange$raft {
-  readonly data: (stamp: number) => Uint8Array;
+  readonly data: (stamp: number, measured?: Measurement) => Uint8Array;
   readonly peers: readonly Peer$raft[];
   readonly former: readonly EndPoint[];
 }
@@ -4157,10 +4327,20 @@ interface ModelParts<S, A> {
     readonly pack: (state: S) => unknown;
     readonly unpack: (packed: unknown) => S;
   };
+  readonly codec?: {
+    readonly encode: (states: readonly S[]) => Uint8Array;
+    readonly decode: (bytes: Uint8Array) => readonly S[];
+  };
   readonly key?: (state: S) => number | bigint | string | Uint8Array | Int32Array;
+  readonly keyBeyondBounds?: (state: S) => number | bigint | string | Uint8Array | Int32Array;
   readonly canonical?: (state: S) => S;
   readonly actionName?: (action: A) => string;
+  readonly groupsOf?: (action: A) => readonly [
+    action: string | number,
+    instance: string | number
+  ];
   readonly fair?: (action: A) => Fairness;
+  readonly monitor?: SearchMonitor<S>;
   readonly stateClass?: (state: S) => string;
   readonly show?: (state: S) => unknown;
   readonly showAction?: (action: A) => string;
@@ -4390,6 +4570,34 @@ interface NodeDefinition<T extends HostTypes> {
   readonly answersFirst?: AnswersFirst<T["message"]>;
   readonly service?: (constants: T["constants"]) => ServiceCheck<T>;
 }
+interface NodeEvents {
+  readonly onRefused: (refused: RefusedStep) => void;
+  readonly onBirth: (taken: TakenPart) => void;
+  readonly onReturning: () => void;
+  readonly onOtherBirth?: (members: readonly EndPoint[]) => void;
+  readonly onStorageSetAside?: (setAside: SetAside) => void;
+  readonly onStorageRolledBack?: (finding: string) => void;
+  readonly onLeft?: () => void;
+  readonly onParameters?: (parameters: Readonly<Record<string, number>>) => void;
+  readonly onWaiting: (waiting: Waiting) => void;
+  readonly onMigrated?: (versions: {
+    readonly from: number;
+    readonly to: number;
+  }) => void;
+  readonly onTooOld?: (found: {
+    readonly version: number;
+    readonly supported: number;
+    readonly peer: EndPoint;
+  }) => void;
+  readonly onOutdatedPeer?: (found: {
+    readonly peer: EndPoint;
+    readonly version: number;
+    readonly agreed: number;
+  }) => void;
+  readonly onRecovered?: (isRestart: boolean) => void;
+  readonly onHostThrew?: (message: string) => void;
+  readonly onNoRestore?: () => void;
+}
 interface NodeGroup<N> {
   readonly name: string;
   readonly address: EndPoint;
@@ -4402,6 +4610,7 @@ interface NodeHealth {
   readonly removed?: readonly EndPoint[];
   readonly configuration?: number;
   readonly groups?: Pick<NodeHealth, "members" | "removed" | "configuration">;
+  readonly clusterNodes?: readonly EndPoint[];
   readonly quorum?: number;
   readonly leader?: {
     readonly view: string;
@@ -4415,6 +4624,10 @@ interface NodeHealth {
   readonly size?: {
     readonly value: number;
     readonly unit: string;
+  };
+  readonly memory?: {
+    readonly limitBytes?: number;
+    readonly usedBytes?: number;
   };
   readonly requests?: number;
   readonly behind?: number;
@@ -4448,6 +4661,7 @@ type NodeStep = StepOf<typeof lockProtocol>;
 interface NodeThen<S> {
   readonly index: number;
   readonly state: S;
+  readonly incomplete?: boolean;
 }
 interface NodeTimes {
   readonly step: Durations;
@@ -4664,6 +4878,7 @@ declare class OrderedTable implements ReadonlyMap<string, Uint8Array> {
   #private;
   constructor(sizes?: Sizes$ironkv);
   get size(): number;
+  get usedBytes(): number;
   get longest(): number;
   get(key: string): Uint8Array | undefined;
   has(key: string): boolean;
@@ -4743,6 +4958,7 @@ interface PacingLimits {
   readonly queuedBytesMax: number;
   readonly unacknowledgedBytesMax: number;
   readonly giveUpMs: number;
+  readonly orderMsMax?: number;
 }
 interface Packet<M> {
   readonly source: EndPoint;
@@ -4822,6 +5038,7 @@ interface Part$ironkeel<T> {
   readonly hi: number;
   readonly lo: number;
 }
+type Part$transformers = keyof SystemParts<ActionTypes & SystemTypes>;
 declare class PartPool<T extends object> {
   #private;
   get size(): number;
@@ -4832,6 +5049,9 @@ interface PartRange {
   readonly from: number;
   readonly to: number;
 }
+type PartTable = {
+  readonly [P in Part$transformers]?: "same" | "derived" | "dropped" | (P extends ProjectedPart ? "projected" : never);
+};
 interface PartialLinearization {
   readonly order: readonly number[];
   readonly state: string;
@@ -4870,6 +5090,8 @@ interface PastState extends KnownSessions {
   ]>;
   readonly protocolVersion?: number;
   readonly seenMs?: number | undefined;
+  readonly pausedMs?: number | undefined;
+  readonly quota?: Quota | undefined;
   readonly watched?: {
     readonly versions: Iterable<readonly [
       string,
@@ -4911,7 +5133,9 @@ declare class PaxosHost implements Host<PaxosMessage$wormpaxos, ActionRecord> {
     clock: {
       stamp: number;
       atMs: number;
+      lastBatch?: SeenBatch;
     };
+    clocks?: Clocks;
     nextCall: number;
     prepared: number;
     trimmed: number;
@@ -4979,7 +5203,7 @@ type PaxosMessage = {
   readonly ballot: Ballot;
   readonly round: number;
 };
-type PaxosMessage$wormpaxos = EngineMessage<PeerMessage$wormpaxos> | RegisterMessage | TypeOf<typeof bootSchema>;
+type PaxosMessage$wormpaxos = EngineMessage<PeerMessage$wormpaxos> | ClockMessage | RegisterMessage | TypeOf<typeof bootSchema>;
 interface PaxosTypes extends EngineTypes {
   readonly constants: Configuration$wormpaxos;
   readonly host: PaxosHost;
@@ -4994,6 +5218,7 @@ interface Peer {
   readonly address: EndPoint;
   readonly answers: boolean;
   readonly isUnderstudy: boolean;
+  readonly isWaiting?: true;
 }
 interface Peer$ironkv {
   readonly received: number;
@@ -5145,6 +5370,7 @@ interface Pending extends Retry, Request$ironkeel<Command$ironkv> {
   redirects: number;
   backlog: Backlog | undefined;
 }
+type PerFault = Record<AnyFaultName, number>;
 interface PersistentComponent<H, S> {
   readonly kind: "persistent";
   readonly name: string;
@@ -5161,6 +5387,7 @@ declare class PersistentMap<K extends MapKey, V> extends MapValue<K, V> {
   ]>): PersistentMap<K, V>;
   static mapValues<K extends MapKey, V, W>(map: PersistentMap<K, V>, change: (value: V) => W): PersistentMap<K, W>;
   get(key: K): V | undefined;
+  peek(key: K): V | undefined;
   has(key: K): boolean;
   set(key: K, value: V): PersistentMap<K, V>;
   put(key: K, value: V): PersistentMap<K, V>;
@@ -5324,6 +5551,8 @@ interface Progress$raft {
   readonly sentCommit: number;
   readonly active: boolean;
 }
+type ProjectedPart = "answersFirst" | "claims" | "clients" | "health" | "openerOf" | "said" | "status" | "stepInvariants" | "toleratesClockLeap";
+type ProjectedParts<O extends ActionTypes & SystemTypes> = Pick<SystemParts<O>, ProjectedPart>;
 interface PromiseReport {
   readonly truncationPoint: number;
   readonly votes: readonly ReportedVote[];
@@ -5474,6 +5703,14 @@ interface QueuedRead {
   readonly index: number;
   readonly time: number;
 }
+interface Quota {
+  readonly limitBytes: number;
+  readonly usedBytes: number;
+}
+interface QuotaAccess<A> {
+  of(state: A): Quota | undefined;
+  set(state: A, limitBytes: number): A;
+}
 interface Raft {
   readonly term: number;
   readonly votedFor: ServerId | null;
@@ -5487,6 +5724,7 @@ interface Raft {
   readonly applied: number;
   readonly stable: number;
   readonly clock: LogClock$raft;
+  readonly lastBatch?: SeenBatch;
   readonly ahead: number;
   readonly seed: number;
   readonly heardMs: number;
@@ -5656,6 +5894,7 @@ declare class Reads$raft {
   clear(): readonly WaitingRead[];
   act(): boolean;
 }
+type Reasons = Readonly<Record<string, string>>;
 interface ReassemblyLimits {
   readonly messageBytesMax: number;
   readonly heldBytesMax: number;
@@ -5867,6 +6106,7 @@ declare class Replica$transformer<H extends HostMachine<InnerMessage>> {
   directory: Directory;
   constructor(constants: GroupConstants, group: Group, inner: InnerMessages, create: (io: MachineIo<InnerMessage>) => H, effects: ReplicaEffects);
   get routes(): Routes;
+  get clockAction(): string | undefined;
   apply({ data, stamp }: Entry$raft, leads: boolean, isSettled: boolean): void;
   answer(source: EndPoint, message: InnerMessage, timeMs: number): unknown;
   capture(): Image;
@@ -6146,6 +6386,7 @@ interface Resting {
   comeToRest(): void;
   readonly rests: boolean;
 }
+type RestoreReport = Pick<Beginning<unknown>, "lacks" | "staleRanges">;
 type Result = Value | {
   readonly error: string;
 };
@@ -6330,6 +6571,7 @@ type RsmStep = {
 } | {
   readonly tag: "skip";
   readonly time: number;
+  readonly unmeasured?: boolean;
 } | {
   readonly tag: "tick";
 } | {
@@ -6338,6 +6580,7 @@ type RsmStep = {
 } | {
   readonly tag: "upgrade";
   readonly version: number;
+  readonly quotaBytes?: number;
 } | {
   readonly tag: "open";
   readonly client: EndPoint;
@@ -6400,12 +6643,11 @@ interface RunJudgement {
   readonly limits?: CheckLimits;
   readonly inTime?: boolean;
 }
-interface RunOptions extends Patience, WithSystemOptions {
+interface RunOptions extends FaultSelection, Patience, WithSystemOptions {
   readonly seed: number;
   readonly steps: number;
   readonly simulatedMs?: number | undefined;
-  readonly faults: readonly FaultName[];
-  readonly strengths?: Partial<FaultStrengths> | undefined;
+  readonly strengths?: Readonly<Partial<PerFault>> | undefined;
   readonly triggers?: readonly Trigger[] | undefined;
   readonly nodes: number | undefined;
   readonly understudies?: boolean | undefined;
@@ -6414,6 +6656,7 @@ interface RunOptions extends Patience, WithSystemOptions {
   readonly mutations?: readonly Mutation[] | undefined;
   readonly recordCoverage?: boolean | undefined;
   readonly holdVersion?: number | undefined;
+  readonly workloadVersion?: number | undefined;
   readonly rate?: number | undefined;
   readonly clients?: number | undefined;
   readonly requests?: number | undefined;
@@ -6427,6 +6670,7 @@ interface RunResult {
   readonly livenessSteps: number;
   readonly livenessMs: number;
   readonly faultsFired: FaultsFired;
+  readonly reboots?: number;
   readonly crashPoints: number;
   readonly checks?: Readonly<Partial<Record<ExpensiveCheck, boolean>>>;
   readonly reached: Readonly<Record<string, number>>;
@@ -6503,6 +6747,13 @@ interface SearchLimits {
   readonly msMax: number;
   readonly nowMs: () => number;
 }
+interface SearchMonitor<S> {
+  start(counts: {
+    readonly generated: number;
+    readonly distinct: number;
+  }): void;
+  expanded(state: S): boolean;
+}
 interface Seat<M> {
   claim(message: M): void;
   defer(): void;
@@ -6516,6 +6767,10 @@ interface Seeds {
 interface Seen {
   readonly floor: number;
   readonly above: readonly number[];
+}
+interface SeenBatch {
+  readonly stamp: number;
+  readonly atMs: number;
 }
 declare class SeenNumbers {
   floor: number;
@@ -6619,7 +6874,7 @@ interface SequencerState {
   tokens: readonly Token[];
   dueMs: number;
 }
-interface ServeOptions {
+interface ServeOptions extends NodeEvents {
   readonly me: EndPoint;
   readonly check: CheckLevel;
   readonly names?: Pick<NameOptions, "resolve" | "onEvent">;
@@ -6628,39 +6883,15 @@ interface ServeOptions {
   readonly dataDir?: string | undefined;
   readonly join?: boolean;
   readonly journal?: string | undefined;
-  readonly onRefused: (refused: RefusedStep) => void;
   readonly objection: () => string | undefined | Promise<string | undefined>;
-  readonly onBirth: (taken: TakenPart) => void;
-  readonly onReturning: () => void;
   readonly onExcluded: (refusal: Refusal$ironkeel, mayJoin: boolean) => void;
-  readonly onOtherBirth?: (members: readonly EndPoint[]) => void;
   readonly onFolderFault?: (why: string) => void;
-  readonly onStorageSetAside?: (setAside: SetAside) => void;
-  readonly onStorageRolledBack?: (finding: string) => void;
   readonly onUnlocked?: (message: string) => void;
-  readonly onLeft?: () => void;
-  readonly onParameters?: (parameters: Readonly<Record<string, number>>) => void;
-  readonly onWaiting: (waiting: Waiting) => void;
   readonly onOtherBuild?: (source: EndPoint, version: number) => void;
   readonly holdVersion?: number | undefined;
-  readonly onMigrated?: (versions: {
-    readonly from: number;
-    readonly to: number;
-  }) => void;
-  readonly onTooOld?: (found: {
-    readonly version: number;
-    readonly supported: number;
-    readonly peer: EndPoint;
-  }) => void;
-  readonly onOutdatedPeer?: (found: {
-    readonly peer: EndPoint;
-    readonly version: number;
-    readonly agreed: number;
-  }) => void;
-  readonly onRecovered?: (isRestart: boolean) => void;
+  readonly memoryBytesMax?: number | undefined;
   readonly report?: ReportSource;
   readonly times?: NodeTimes | undefined;
-  readonly onHostThrew?: (message: string) => void;
   readonly onStateNotWritten: (message: string) => void;
 }
 interface ServedNode {
@@ -6687,9 +6918,11 @@ declare class Server {
   stable: number;
   clockStamp: number;
   clockAtMs: number;
+  lastBatch: SeenBatch | undefined;
   ahead: number;
   seed: number;
   heardMs: number;
+  busyUntilMs: number;
   waitMs: number;
   beatMs: number;
   round: number;
@@ -6716,6 +6949,9 @@ declare class Server {
   follower(address: EndPoint): Follower | undefined;
   send(target: EndPoint, message: PeerMessage): void;
   record(action: ActionRecord): void;
+  startMeasuring(): void;
+  get measured(): Measurement | undefined;
+  observeEntry({ stamp, data }: Entry$raft): void;
   observeStamp(stamp: number): void;
   restartTimer(): void;
   stepDown(): void;
@@ -6885,6 +7121,7 @@ type ServiceMessage = {
 } | {
   readonly tag: "upgrade";
   readonly version: number;
+  readonly quotaBytes?: number;
 };
 type ServiceNodes<T extends EngineTypes> = Required<Pick<NodeDefinition<T>, SharedPart$refinement>> & Pick<NodeDefinition<T>, "openerOf" | "acceptsByteViews">;
 type ServiceParameters = ParametersIn<typeof serviceParameterTable>;
@@ -6916,7 +7153,7 @@ interface ServiceScope {
   record(action: ServiceAction): void;
   touch(component: string, key?: string | number): void;
 }
-type ServiceSimulation<T extends EngineTypes> = Pick<SimulatedSystem<T>, "draw" | "claims" | "strangers" | "scheduledClients"> & {
+type ServiceSimulation<T extends EngineTypes> = Pick<SimulatedSystem<T>, "draw" | "claims" | "strangers" | "scheduledClients" | "workloadVersion"> & {
   readonly plain?: PlainConstants<T["constants"]>;
 };
 interface ServiceTool {
@@ -7176,6 +7413,7 @@ interface ShortSimulation<T extends SystemTypes> {
   readonly progress?: (constants: T["constants"], healed: Healed<T["state"]>) => Progress;
   readonly events?: Readonly<Record<string, (transition: Transition<T>) => boolean>>;
   readonly triggers?: readonly Trigger[];
+  readonly exceptions?: CheckExceptions;
 }
 interface ShownExecutedStep extends ExecutedStep<SystemTypes> {
   readonly recordedOnly?: true;
@@ -7234,6 +7472,8 @@ interface SimulatedCluster<T extends HostTypes> {
   readonly history?: ClientHistory<T["message"], T["state"]>;
   readonly tally?: Tally<T> | undefined;
   readonly judgeTiming?: ((clockGainMs: number, runMs: number) => Check) | undefined;
+  readonly store?: StoreUnderTest | undefined;
+  readonly hasQuotas?: boolean | undefined;
 }
 interface SimulatedDatagram {
   readonly source: EndPoint;
@@ -7243,6 +7483,7 @@ interface SimulatedDatagram {
 interface SimulatedEngine<T extends EngineTypes> extends Partial<Omit<SimulatedSystem<T>, "draw" | "strangers">> {
   readonly schema: Schema<T["message"]>;
   readonly defaultParameters: T["constants"]["parameters"];
+  readonly hasExactTtls?: boolean;
   readonly drawParameters: (random: Random) => T["constants"]["parameters"];
   readonly proposedIn: ProposedIn<T["message"]>;
   readonly progress?: (constants: T["constants"], clients: readonly Resting[], history: RsmClientHistory, healed: Healed<T["state"]>, orders?: OrderBook) => Progress;
@@ -7263,11 +7504,14 @@ interface SimulatedSystem<T extends SystemTypes> {
   readonly definition: SystemDefinition<T>;
   readonly draw: (random: Random, options: DrawOptions) => SimulatedCluster<T>;
   readonly claims: Claims;
+  readonly workloadVersion?: number | undefined;
+  readonly snapshots?: SnapshotParts<T["state"]> | undefined;
   readonly withoutRight?: (packet: Packet<T["message"]>, constants: T["constants"]) => boolean;
   readonly scheduledClients?: (constants: T["constants"]) => ScheduledClients<T["message"]>;
   readonly model: (constants: T["constants"]) => ModelOf<T>;
   readonly conduct?: Conduct<T> | undefined;
   readonly detours?: Detours<T> | undefined;
+  readonly exceptions?: CheckExceptions | undefined;
   readonly steering?: Steering | undefined;
   readonly strangers: fc.Arbitrary<T["message"]>;
   readonly libraryMessages?: readonly string[] | undefined;
@@ -7292,6 +7536,7 @@ interface Simulation {
   readonly claims: Claims;
   readonly events?: readonly string[];
   readonly protocolVersion?: number | undefined;
+  readonly workloadVersion?: number | undefined;
 }
 type SimulationOption = {
   readonly description: string;
@@ -7306,7 +7551,7 @@ type SimulationOption = {
   readonly choices: readonly string[];
 });
 type SimulationOptions = Readonly<Record<string, SimulationOption>>;
-type SimulationParts<T extends SystemTypes> = Pick<SimulatedSystem<T>, "draw" | "claims"> & Partial<Pick<SimulatedSystem<T>, "goals" | "goalsOfFaults" | "triggers" | "reached" | "withoutRight" | "scheduledClients">> & {
+type SimulationParts<T extends SystemTypes> = Pick<SimulatedSystem<T>, "draw" | "claims"> & Partial<Pick<SimulatedSystem<T>, "goals" | "goalsOfFaults" | "triggers" | "reached" | "withoutRight" | "scheduledClients" | "conduct" | "detours" | "exceptions" | "workloadVersion">> & {
   readonly plain?: PlainConstants<T["constants"]>;
 };
 type Sizes = {
@@ -7365,7 +7610,8 @@ interface SnapshotSource {
 }
 interface Snapshots {
   save(directory: string, path: string): Promise<E.Either<string, Saved>>;
-  restore(config: ClusterConfig, node: NewNode): Promise<E.Either<string, Pick<Beginning<unknown>, "lacks">>>;
+  restore(config: ClusterConfig, node: NewNode): Promise<E.Either<string, RestoreReport>>;
+  backUp?(request: BackupRequest): Promise<E.Either<CopyFailure, Backup>>;
   readonly source?: SnapshotSource;
 }
 declare class Source {
@@ -7406,6 +7652,11 @@ interface Stacked<U extends SystemTypes, L extends SystemTypes> {
   readonly history: Layers<U["history"], L["history"]>;
   readonly spec: Layers<U["spec"], L["spec"]>;
   readonly specStep: LayerStep<U["specStep"], L["specStep"]>;
+}
+interface StaleRange {
+  readonly lo: string;
+  readonly hi: string | null;
+  readonly missing: boolean;
 }
 interface Standing {
   readonly configuration: number;
@@ -7571,6 +7822,7 @@ declare class StepScope<M, A> {
 declare class StepScope$ironkv {
   #private;
   now: number;
+  hasQuota: boolean;
   begin(io: ScopeIo, now: number): void;
   send(target: EndPoint, message: KvMessage): void;
   record(action: KvAction): void;
@@ -7605,6 +7857,11 @@ type StepsIn<T, M> = {
 declare class StopNode extends Error {
 }
 type StopReason = "states" | "time" | "memory" | "interrupted" | "violation" | "fault";
+interface Stopped {
+  readonly tag: "Violation";
+  readonly known: "unknown";
+  readonly message: string;
+}
 interface Store {
   readonly name: string;
   readonly path: readonly Expression[];
@@ -7653,6 +7910,14 @@ interface StoreTool {
   open(context: ToolContext, timeoutMs: number): Promise<E.Either<string, StoreClient>>;
   listKeys?(context: ToolContext, prefix: Uint8Array, timeoutMs: number): Promise<E.Either<RequestFailure, readonly Uint8Array[]>>;
   readonly exitCodes?: FailureExitCodes;
+}
+interface StoreUnderTest {
+  readonly acknowledged: AcknowledgedKeys;
+  readonly slackMs?: ((runMs: number) => number) | undefined;
+  readonly leftMsIn: (exported: unknown, key: string) => number | undefined;
+  readonly parameters: WrittenCluster["parameters"];
+  readonly isSharded: boolean;
+  readonly groupOf?: (host: EndPoint) => string | undefined;
 }
 type StoreVersions = {
   readonly tag: "versions";
@@ -7722,6 +7987,8 @@ interface SuiteOptions extends Partial<Omit<SuiteBudget, "seed">> {
   readonly seed?: number | undefined;
   readonly regressions?: string | undefined;
   readonly saveRegressions?: boolean | undefined;
+  readonly goals?: readonly string[] | undefined;
+  readonly drawChecks?: boolean | undefined;
 }
 interface Surroundings<M> {
   readonly inbox: readonly Packet<M>[];
@@ -7732,14 +7999,20 @@ interface Swept {
   readonly ends: PersistentMap<string, number>;
   readonly swept: number;
   readonly watched?: Watched;
+  readonly quota?: Quota;
 }
 interface Switchover<S, M> {
   readonly message: (version: number) => M;
   readonly active: (state: S) => number;
+  readonly quota?: {
+    readonly since: number;
+    readonly message: (limitBytes: number) => M;
+  };
 }
 interface System extends SystemShape, StoredMessages {
   readonly hosted: boolean;
   readonly settingPlaces?: ReadonlyMap<string, string>;
+  readonly warnings?: (nodeCount: number) => readonly string[];
   check(config: ClusterConfig): E.Either<readonly string[], void>;
   serve(config: ClusterConfig, options: ServeOptions, runner: Runner): Promise<E.Either<string, ServedNode>>;
   gatewayProblem(config: ClusterConfig, runner: Runner): string | undefined;
@@ -7751,6 +8024,7 @@ interface System extends SystemShape, StoredMessages {
   tools?(): Promise<SystemTools>;
   readonly snapshots?: () => Promise<Snapshots>;
   readonly letsForgottenIn: boolean;
+  readonly capabilities?: Capabilities;
   readonly protocolVersion?: number;
   readonly groupCodec?: Codec<GroupMessage>;
   readonly members?: () => Promise<MemberOffice>;
@@ -7814,6 +8088,7 @@ interface SystemParts<T extends ActionTypes & SystemTypes> extends Omit<NodeDefi
   readonly gateway?: GatewayParts<T>;
   readonly snapshots?: SnapshotParts<T["state"]>;
   readonly members?: () => Promise<MemberOffice>;
+  readonly capabilities?: Capabilities;
   readonly tools?: () => Promise<SystemTools>;
   readonly asks?: readonly string[];
   readonly askArguments?: AskArguments;
@@ -8023,6 +8298,10 @@ interface TlaCheckOptions {
   readonly translate?: boolean;
   readonly property?: string;
   readonly print?: (line: string) => void;
+  readonly deadlock?: boolean;
+  readonly env?: Readonly<Record<string, string>>;
+  readonly data?: readonly string[];
+  readonly seed?: number;
   readonly workers?: number;
   readonly statesMax?: number;
   readonly timeLimitMs?: number;
@@ -8033,6 +8312,7 @@ interface TlaCheckResult {
   readonly depth: number;
   readonly complete: boolean;
   readonly violations: readonly TlaViolation[];
+  readonly warnings?: readonly string[];
 }
 declare class TlaError extends Error {
   readonly name: string;
@@ -8238,7 +8518,9 @@ declare class Ttls {
   #private;
   readonly ends: Map<string, number>;
   seenMs: number | undefined;
+  pausedMs: number;
   constructor(table: OrderedTable, versions: KeyVersions$ironkv, scope: StepScope$ironkv, { lookedAtMax }: Sizes$ironkv);
+  get time(): number;
   leftMs(key: string): number | null;
   give(key: string, ttlMs: number | null): void;
   remove(key: string): void;
@@ -8246,7 +8528,8 @@ declare class Ttls {
   isOver(key: string): boolean;
   bury(): void;
   sweep(): void;
-  skipLeap(): void;
+  skipLeap(version?: number): void;
+  countAtMost(measuredMs: number): void;
   tick(): void;
   wakeAtMs(): number;
 }
@@ -8357,6 +8640,7 @@ interface Update {
 interface UpgradeRequest {
   readonly tag: "upgrade";
   readonly version: number;
+  readonly quotaBytes?: number;
 }
 declare class UsageError extends Error {
   readonly name = "UsageError";
@@ -8429,6 +8713,13 @@ interface VersionStatus {
 }
 interface Versions<C, S, M> extends VersionHistory<C> {
   readonly switchover?: Switchover<S, M>;
+  readonly inGroups?: {
+    readonly startVersion: number;
+    readonly clockChange?: {
+      readonly action: string;
+      readonly since: number;
+    };
+  };
 }
 type View = Ballot;
 interface Violation {
@@ -8535,7 +8826,7 @@ interface WholeComponent<H, S> {
   readonly host: (host: H) => unknown;
   readonly protocol: (state: S) => unknown;
 }
-type WholeComponent$ironkv = "roster" | "map" | "horizons" | "bounds" | "counts" | "moves" | "protocolVersion" | "seenMs" | "versionsIssued";
+type WholeComponent$ironkv = "roster" | "map" | "horizons" | "bounds" | "counts" | "moves" | "protocolVersion" | "quota" | "seenMs" | "versionsIssued";
 type WidenedActions<Table, Wide> = {
   readonly [Name in keyof Table]: Table[Name] extends Action<infer S, infer _M, infer W, infer Fields> ? Action<S, Wide, W, Fields> : never;
 };
@@ -8751,6 +9042,29 @@ declare const addressOf$wormspace: (segment: number, offset: number) => number;
 declare const admit: (s: ServiceReplica, source: EndPoint, m: AdmittedMessage) => Admission;
 declare const afterOthers = -1;
 declare const allCommandsMax = 65536;
+declare const allFaultNames: readonly [
+  "loss",
+  "duplicate",
+  "delay",
+  "reorder",
+  "corrupt",
+  "partition",
+  "one-way",
+  "clog",
+  "pause",
+  "crash",
+  "skew",
+  "jump",
+  "stranger",
+  "forget",
+  "restart",
+  "power",
+  "disk",
+  "date",
+  "rollback",
+  "truncate",
+  "reboot"
+];
 declare const allValuesBytesMax: number;
 declare const alone: <T extends HostTypes>(nodes: NodeDefinition<T>) => SystemDefinition<Alone<T>>;
 declare const always: <S>(name: string, predicate: (state: S) => Verdict) => StateProperty<S>;
@@ -8919,6 +9233,15 @@ declare const callOf: (command: Command) => Call;
 declare const callSchema: Schema<Call$wormspace>;
 declare const callText: ({ op, key, args }: Call, result: Result | undefined) => string;
 declare const campaign: (simulation: Simulation, options: CampaignOptions) => Promise<CampaignResult>;
+declare const capabilityNames: readonly [
+  "rejoin",
+  "membership",
+  "snapshots",
+  "deadlines",
+  "ttls",
+  "quota",
+  "gateway"
+];
 declare const cardinality: (set: Data) => number;
 declare const casRegisterModel: CallModel<Value, CasRegisterCall, Value>;
 declare const catchUpContinued: <S extends ServiceReplica>(s: S) => Effect<S> | undefined;
@@ -8977,6 +9300,7 @@ declare const configurationDigest: (identity: Omit<JournalIdentity, "configurati
 }) => string;
 declare const configurationOf: ({ seqno }: Ballot) => number;
 declare const configurationsMax: number;
+declare const contractSuite: (system: string, options?: ContractOptions) => Promise<void>;
 declare const copied: (value: unknown) => unknown;
 declare const coreParameterTable: {
   readonly electionTimeoutMs: readonly [
@@ -9273,8 +9597,8 @@ declare const firstLimits: ({ sessionsMax, sessionIdleMs, sessionShare, replyByt
 declare const firstLimits$ironrsm: (parameters: Parameters$ironrsm) => Limits;
 declare const firstSegmentOf: (space: number) => number;
 declare const firstViolation: (checks: Iterable<() => Check>) => Check;
-declare const fittingCount: (queue: PositionQueue<Request$shared>, { batchRequestsMax, batchBytesMax }: ServiceParameters) => number;
-declare const fittingCount$protocol: (q: Queue<Request$shared>, { batchRequestsMax, batchBytesMax }: ServiceParameters) => number;
+declare const fittingCount: (queue: PositionQueue<Request$shared>, { batchRequestsMax, batchBytesMax }: ServiceParameters, reservedBytes?: number) => number;
+declare const fittingCount$protocol: (q: Queue<Request$shared>, { batchRequestsMax, batchBytesMax }: ServiceParameters, reservedBytes?: number) => number;
 declare const flaky: NetworkSemantics;
 declare const follow: <S, A extends ActionValue>(model: StateModel<S, A>, actions: readonly A[], initial?: readonly S[]) => readonly S[] | undefined;
 declare const forAll: (set: Data, holds: (item: Data) => Data) => boolean;
@@ -9478,6 +9802,7 @@ declare const ironkv$ironkv: TypedSystem<Bundle<Configuration$ironkv, KvHost, Ho
   readonly tag: "takeBack";
   readonly seqno: number;
   readonly recipient: EndPoint;
+  readonly full?: true;
 } | {
   readonly tag: "shardReply";
   readonly seqno: number;
@@ -9516,6 +9841,7 @@ declare const ironkv$ironkv: TypedSystem<Bundle<Configuration$ironkv, KvHost, Ho
 } | {
   readonly tag: "upgrade";
   readonly version: number;
+  readonly quotaBytes?: number;
 }, {
   readonly tag: "expire";
 } | {
@@ -9562,6 +9888,7 @@ declare const ironkv$ironkv: TypedSystem<Bundle<Configuration$ironkv, KvHost, Ho
   readonly packet: Packet<{
     readonly tag: "upgrade";
     readonly version: number;
+    readonly quotaBytes?: number;
   }>;
 }) | ({
   readonly tag: "wake";
@@ -9665,6 +9992,7 @@ declare const ironkv$ironkv: TypedSystem<Bundle<Configuration$ironkv, KvHost, Ho
     readonly tag: "takeBack";
     readonly seqno: number;
     readonly recipient: EndPoint;
+    readonly full?: true;
   }>;
 } & {
   readonly timeMs: number;
@@ -9719,6 +10047,7 @@ declare const ironkvProtocol: ActionProtocol<Configuration$ironkv, HostState, Kv
   readonly packet: Packet<{
     readonly tag: "upgrade";
     readonly version: number;
+    readonly quotaBytes?: number;
   }>;
 }) | ({
   readonly tag: "wake";
@@ -9822,6 +10151,7 @@ declare const ironkvProtocol: ActionProtocol<Configuration$ironkv, HostState, Kv
     readonly tag: "takeBack";
     readonly seqno: number;
     readonly recipient: EndPoint;
+    readonly full?: true;
   }>;
 } & {
   readonly timeMs: number;
@@ -9937,6 +10267,7 @@ declare const ironrsm$ironrsm: TypedSystem<Bundle<Configuration$ironrsm, Replica
 } | {
   readonly tag: "upgrade";
   readonly version: number;
+  readonly quotaBytes?: number;
 } | {
   readonly tag: "1a";
   readonly ballot: Ballot;
@@ -10152,6 +10483,7 @@ declare const isOwed: (s: ServiceReplica, r: Request$shared) => boolean;
 declare const isRead: (command: Command) => command is Read;
 declare const isRead$ironkv: (command: Command$ironkv) => command is Read$ironkv;
 declare const isReading: (command: KvOperation) => boolean;
+declare const isTableFull: <S extends Pick<ServiceReplica, "constants">>(s: S, count: number, length: number, bytesOf: (s: S) => number) => boolean;
 declare const isText: (value: unknown, lengthMax: number) => value is string;
 declare const itemsOf: (sequence: Data) => readonly Data[];
 declare const itemsOf$protocol: <T>({ first, next, items }: Queue<T>) => T[];
@@ -10196,6 +10528,10 @@ declare const kv: {
   join: typeof join;
   upgraded: (state: KvState) => KvState;
   expiry: Expiry<Swept>;
+  quota: {
+    of: ({ quota }: KvState) => Quota | undefined;
+    set: (state: KvState, limitBytes: number) => KvState;
+  };
 };
 declare const kvCodec: Codec<KvMessage>;
 declare const kvCommand: Schema<KvCommand>;
@@ -11075,6 +11411,9 @@ declare const machineParameterTable: {
   ];
 };
 declare const main: (argv: readonly string[], systems?: Readonly<Record<string, URL>>) => Promise<void>;
+declare const measuredSince: (seen: SeenBatch | undefined, nowMs: number, concurrent?: boolean) => Measurement;
+declare const measuredVersion = 3;
+declare const measurementBytes = 12;
 declare const memberMistakes: (members: readonly EndPoint[], member: string) => readonly string[];
 declare const memberRefusals: readonly [
   "NOT_ADMINISTRATOR",
@@ -11165,6 +11504,7 @@ declare const openGroupSocket: <M>(system: string, codec: Codec<M | GroupMessage
   readonly groups: GroupMembers;
 }, me?: EndPoint) => Promise<E.Either<string, Transport<M>>>;
 declare const openLibrary: <T extends ActionTypes & SystemTypes>(system: TypedSystem<T>, config: ClusterConfig, { onMessage, onViolation }: LibraryOptions<T["message"]>) => Promise<E.Either<string, Library<T["message"]>>>;
+declare const openLibraryClient: <T extends ActionTypes & SystemTypes, A, F, R>(system: TypedSystem<T>, config: ClusterConfig, coreOf: (effects: ClientEffects<T["message"], E.Either<F, R>>, library: EndPoint) => ClientMachine<T["message"], A>) => Promise<E.Either<string, LibraryClient<A, F, R>>>;
 declare const openTransport: <M>(options: TransportOptions<M>, create?: (...parts: ConstructorParameters<typeof Transport<M>>) => Transport<M>) => Promise<E.Either<string, Transport<M>>>;
 declare const openerMax = 64;
 declare const operationIn: (asked: Asked) => Uint8Array;
@@ -11967,6 +12307,10 @@ declare const paxosProtocol: ActionProtocol<Configuration$wormpaxos, Replica$wor
   readonly packet: Packet<PaxosMessage$wormpaxos>;
   readonly timeMs?: number;
 } | ({
+  readonly tag: "askClocks";
+} & {
+  readonly timeMs: number;
+}) | ({
   readonly tag: "handOver";
 } & {
   readonly witness: number;
@@ -12140,7 +12484,7 @@ declare const processTransfer: <S extends ServiceReplica>(s: S, source: EndPoint
 declare const projectedComponent: <H, S, OH, OS>(component: Component<H, S>, hostOf: (host: OH) => H, stateOf: (state: OS) => S) => Component<OH, OS>;
 declare const protocolModel: <C, S, M extends Tagged, Step extends Tagged, G, Spec, SpecStep>(parts: ProtocolModelParts<C, S, M, Step, G, Spec, SpecStep>) => ActionModel<ExploredCluster<S, M, G>, HostStep<Step>>;
 declare const protocolOf: <C, S, T extends Table<S>, M extends Tagged$ironkeel = MessageIn<S, T>>(name: string, init: (constants: C, me: EndPoint) => S, table: T) => ActionProtocol<C, S, M, StepsIn<T, M>>;
-declare const protocolVersion = 2;
+declare const protocolVersion = 3;
 declare const put: (f: Data, key: Data, value: Data) => Data;
 declare const putAt: (f: Data, path: readonly Data[], value: Data, depth?: number) => Data;
 declare const putOffMax = 8;
@@ -12150,7 +12494,7 @@ declare const quorumOf: (s: ServiceReplica) => number;
 declare const quorumSize: (replicas: number) => number;
 declare const raft: <A>(machine: StateMachine<A>, options?: RaftOptions) => TypedSystem<RaftTypes<A>>;
 declare const raftSystem: TypedSystem<ReplicaTypes>;
-declare const ran: (c: Configuration, before: Machine, opn: number, { stamp, requests }: Batch) => {
+declare const ran: (c: Configuration, before: Machine, opn: number, { stamp, measured, requests }: Batch) => {
   readonly machine: Machine;
   readonly answers: readonly Answer[];
 };
@@ -12299,6 +12643,7 @@ declare const seedsOf$checks: ({ seed, runs, shard }: Seeds) => readonly number[
 declare const segmentMax: number;
 declare const segmentOf: (address: number) => number;
 declare const segmentSize = 1024;
+declare const selectFaults: (names: readonly AnyFaultName[]) => FaultSelection;
 declare const selectSeq: (s: Data, keeps: (item: Data) => Data) => Data;
 /** @deprecated */
 declare const seqNum: <T extends ActionTypes & SystemTypes>(system: TypedSystem<T>, aboveMax?: number) => TypedSystem<SeqNumTypes<T>>;
@@ -12487,6 +12832,521 @@ declare const spaceCount = 64;
 declare const spaceOf: (segment: number) => number;
 declare const spoil: (recorder: HistoryRecorder<Call, Result>, model: ModelName) => void;
 declare const stack: <U extends ActionTypes & SystemTypes, L extends ActionTypes & SystemTypes>(upper: TypedSystem<U>, lower: TypedSystem<L>) => TypedSystem<Stacked<U, L>>;
+declare const stacked: TypedSystem<Stacked<PaxosTypes, Bundle<RoleMembers<{
+  readonly registers: Parameter;
+  readonly registerBytesMax: readonly [
+    number,
+    1,
+    number,
+    "the largest value of a register"
+  ];
+  readonly registerCallsMax: readonly [
+    4096,
+    1,
+    1000000,
+    "the most open calls of one library",
+    "own"
+  ];
+  readonly registerResendMs: readonly [
+    50,
+    1,
+    60000,
+    "how long a library waits before it first retries a call",
+    "own"
+  ];
+  readonly registerAttemptsMax: readonly [
+    8,
+    1,
+    1000,
+    "how many attempts a library makes before a call ends as unknown",
+    "own"
+  ];
+  readonly registerHeartbeatMs: readonly [
+    100,
+    1,
+    60000,
+    "the time between the heartbeats of chain servers"
+  ];
+  readonly registerSuspectMs: readonly [
+    600,
+    1,
+    600000,
+    "how long a chain server may be silent before the others remove it"
+  ];
+  readonly registerPageMax: readonly [
+    512,
+    1,
+    1024,
+    "the most registers in one page of a state transfer",
+    "own"
+  ];
+}, {
+  readonly server: {
+    readonly min: 1;
+    readonly max: 9;
+    readonly tolerates: "minority";
+  };
+}>, WormHost, Node$wormlog2, Boot | CallMessage<"register", Call$wormspace> | ReturnMessage<"register", Result$wormspace> | {
+  readonly nonce: number;
+  readonly key: number;
+  readonly servers: number;
+  readonly tag: "query";
+  readonly watch: boolean;
+} | {
+  readonly voted: number;
+  readonly value: Uint8Array<ArrayBufferLike> | null;
+  readonly tag: "report";
+  readonly nonce: number;
+} | {
+  readonly nonce: number;
+  readonly key: number;
+  readonly servers: number;
+  readonly tag: "prepare";
+  readonly ballot: number;
+} | {
+  readonly voted: number;
+  readonly value: Uint8Array<ArrayBufferLike> | null;
+  readonly tag: "promise";
+  readonly nonce: number;
+  readonly ballot: number;
+} | {
+  readonly nonce: number;
+  readonly key: number;
+  readonly servers: number;
+  readonly tag: "prepareSegment";
+  readonly ballot: number;
+} | {
+  readonly tag: "promiseSegment";
+  readonly nonce: number;
+  readonly ballot: number;
+  readonly free: number;
+} | {
+  readonly nonce: number;
+  readonly key: number;
+  readonly servers: number;
+  readonly tag: "accept";
+  readonly ballot: number;
+  readonly value: Uint8Array<ArrayBufferLike>;
+} | {
+  readonly tag: "accepted";
+  readonly nonce: number;
+  readonly ballot: number;
+} | {
+  readonly tag: "nack";
+  readonly nonce: number;
+  readonly ballot: number;
+  readonly promised: number;
+} | {
+  readonly nonce: number;
+  readonly key: number;
+  readonly servers: number;
+  readonly tag: "drop";
+} | {
+  readonly tag: "gone";
+  readonly nonce: number;
+} | {
+  readonly value: Uint8Array<ArrayBufferLike> | null;
+  readonly trimmed: boolean;
+  readonly tag: "request";
+  readonly nonce: number;
+  readonly key: number;
+  readonly watch: boolean;
+} | {
+  readonly value: Uint8Array<ArrayBufferLike> | null;
+  readonly trimmed: boolean;
+  readonly tag: "pass";
+  readonly epoch: number;
+  readonly key: number;
+  readonly askers: readonly {
+    readonly library: EndPoint;
+    readonly nonce: number;
+  }[];
+} | {
+  readonly value: Uint8Array<ArrayBufferLike> | null;
+  readonly trimmed: boolean;
+  readonly tag: "reply";
+  readonly nonce: number;
+  readonly head: number;
+} | {
+  readonly tag: "heartbeat";
+  readonly chain: {
+    readonly epoch: number;
+    readonly members: readonly number[];
+    readonly base: number;
+  };
+  readonly joins: boolean;
+} | {
+  readonly tag: "seal";
+  readonly chain: {
+    readonly epoch: number;
+    readonly members: readonly number[];
+    readonly base: number;
+  };
+} | {
+  readonly tag: "sealed";
+  readonly epoch: number;
+  readonly synced: number;
+} | {
+  readonly tag: "fetch";
+  readonly epoch: number;
+  readonly from: number;
+} | {
+  readonly tag: "page";
+  readonly epoch: number;
+  readonly from: number;
+  readonly next: number | null;
+  readonly entries: readonly {
+    readonly key: number;
+    readonly value: Uint8Array<ArrayBufferLike>;
+  }[];
+  readonly watermarks: readonly number[];
+} | {
+  readonly tag: "statusRequest";
+  readonly nonce: number;
+} | {
+  readonly tag: "status";
+  readonly nonce: number;
+  readonly role: "acceptor" | "copying" | "head" | "library" | "middle" | "removed" | "sealed" | "tail";
+  readonly epoch: number;
+  readonly segments: number;
+  readonly registers: number;
+}, {
+  readonly tag: "ignore";
+  readonly packet: Packet<Boot | CallMessage<"register", Call$wormspace> | ReturnMessage<"register", Result$wormspace> | {
+    readonly nonce: number;
+    readonly key: number;
+    readonly servers: number;
+    readonly tag: "query";
+    readonly watch: boolean;
+  } | {
+    readonly voted: number;
+    readonly value: Uint8Array<ArrayBufferLike> | null;
+    readonly tag: "report";
+    readonly nonce: number;
+  } | {
+    readonly nonce: number;
+    readonly key: number;
+    readonly servers: number;
+    readonly tag: "prepare";
+    readonly ballot: number;
+  } | {
+    readonly voted: number;
+    readonly value: Uint8Array<ArrayBufferLike> | null;
+    readonly tag: "promise";
+    readonly nonce: number;
+    readonly ballot: number;
+  } | {
+    readonly nonce: number;
+    readonly key: number;
+    readonly servers: number;
+    readonly tag: "prepareSegment";
+    readonly ballot: number;
+  } | {
+    readonly tag: "promiseSegment";
+    readonly nonce: number;
+    readonly ballot: number;
+    readonly free: number;
+  } | {
+    readonly nonce: number;
+    readonly key: number;
+    readonly servers: number;
+    readonly tag: "accept";
+    readonly ballot: number;
+    readonly value: Uint8Array<ArrayBufferLike>;
+  } | {
+    readonly tag: "accepted";
+    readonly nonce: number;
+    readonly ballot: number;
+  } | {
+    readonly tag: "nack";
+    readonly nonce: number;
+    readonly ballot: number;
+    readonly promised: number;
+  } | {
+    readonly nonce: number;
+    readonly key: number;
+    readonly servers: number;
+    readonly tag: "drop";
+  } | {
+    readonly tag: "gone";
+    readonly nonce: number;
+  } | {
+    readonly value: Uint8Array<ArrayBufferLike> | null;
+    readonly trimmed: boolean;
+    readonly tag: "request";
+    readonly nonce: number;
+    readonly key: number;
+    readonly watch: boolean;
+  } | {
+    readonly value: Uint8Array<ArrayBufferLike> | null;
+    readonly trimmed: boolean;
+    readonly tag: "pass";
+    readonly epoch: number;
+    readonly key: number;
+    readonly askers: readonly {
+      readonly library: EndPoint;
+      readonly nonce: number;
+    }[];
+  } | {
+    readonly value: Uint8Array<ArrayBufferLike> | null;
+    readonly trimmed: boolean;
+    readonly tag: "reply";
+    readonly nonce: number;
+    readonly head: number;
+  } | {
+    readonly tag: "heartbeat";
+    readonly chain: {
+      readonly epoch: number;
+      readonly members: readonly number[];
+      readonly base: number;
+    };
+    readonly joins: boolean;
+  } | {
+    readonly tag: "seal";
+    readonly chain: {
+      readonly epoch: number;
+      readonly members: readonly number[];
+      readonly base: number;
+    };
+  } | {
+    readonly tag: "sealed";
+    readonly epoch: number;
+    readonly synced: number;
+  } | {
+    readonly tag: "fetch";
+    readonly epoch: number;
+    readonly from: number;
+  } | {
+    readonly tag: "page";
+    readonly epoch: number;
+    readonly from: number;
+    readonly next: number | null;
+    readonly entries: readonly {
+      readonly key: number;
+      readonly value: Uint8Array<ArrayBufferLike>;
+    }[];
+    readonly watermarks: readonly number[];
+  } | {
+    readonly tag: "statusRequest";
+    readonly nonce: number;
+  } | {
+    readonly tag: "status";
+    readonly nonce: number;
+    readonly role: "acceptor" | "copying" | "head" | "library" | "middle" | "removed" | "sealed" | "tail";
+    readonly epoch: number;
+    readonly segments: number;
+    readonly registers: number;
+  }>;
+  readonly timeMs?: number;
+} | ({
+  readonly tag: "acceptor";
+} & {
+  readonly packet: Packet<{
+    readonly nonce: number;
+    readonly key: number;
+    readonly servers: number;
+    readonly tag: "query";
+    readonly watch: boolean;
+  } | {
+    readonly nonce: number;
+    readonly key: number;
+    readonly servers: number;
+    readonly tag: "prepare";
+    readonly ballot: number;
+  } | {
+    readonly nonce: number;
+    readonly key: number;
+    readonly servers: number;
+    readonly tag: "prepareSegment";
+    readonly ballot: number;
+  } | {
+    readonly nonce: number;
+    readonly key: number;
+    readonly servers: number;
+    readonly tag: "accept";
+    readonly ballot: number;
+    readonly value: Uint8Array<ArrayBufferLike>;
+  } | {
+    readonly nonce: number;
+    readonly key: number;
+    readonly servers: number;
+    readonly tag: "drop";
+  }>;
+}) | ({
+  readonly tag: "chainReplied";
+} & {
+  readonly packet: Packet<{
+    readonly value: Uint8Array<ArrayBufferLike> | null;
+    readonly trimmed: boolean;
+    readonly tag: "reply";
+    readonly nonce: number;
+    readonly head: number;
+  }>;
+}) | ({
+  readonly tag: "copy";
+} & {
+  readonly packet: Packet<{
+    readonly tag: "page";
+    readonly epoch: number;
+    readonly from: number;
+    readonly next: number | null;
+    readonly entries: readonly {
+      readonly key: number;
+      readonly value: Uint8Array<ArrayBufferLike>;
+    }[];
+    readonly watermarks: readonly number[];
+  }>;
+}) | ({
+  readonly tag: "count";
+} & {
+  readonly packet: Packet<{
+    readonly voted: number;
+    readonly value: Uint8Array<ArrayBufferLike> | null;
+    readonly tag: "report";
+    readonly nonce: number;
+  } | {
+    readonly voted: number;
+    readonly value: Uint8Array<ArrayBufferLike> | null;
+    readonly tag: "promise";
+    readonly nonce: number;
+    readonly ballot: number;
+  } | {
+    readonly tag: "promiseSegment";
+    readonly nonce: number;
+    readonly ballot: number;
+    readonly free: number;
+  } | {
+    readonly tag: "accepted";
+    readonly nonce: number;
+    readonly ballot: number;
+  } | {
+    readonly tag: "gone";
+    readonly nonce: number;
+  }>;
+}) | ({
+  readonly tag: "countSeal";
+} & {
+  readonly packet: Packet<{
+    readonly tag: "sealed";
+    readonly epoch: number;
+    readonly synced: number;
+  }>;
+}) | ({
+  readonly tag: "forward";
+} & {
+  readonly packet: Packet<{
+    readonly value: Uint8Array<ArrayBufferLike> | null;
+    readonly trimmed: boolean;
+    readonly tag: "pass";
+    readonly epoch: number;
+    readonly key: number;
+    readonly askers: readonly {
+      readonly library: EndPoint;
+      readonly nonce: number;
+    }[];
+  }>;
+}) | ({
+  readonly tag: "heartbeat";
+} & {
+  readonly timeMs: number;
+}) | ({
+  readonly tag: "order";
+} & {
+  readonly packet: Packet<{
+    readonly value: Uint8Array<ArrayBufferLike> | null;
+    readonly trimmed: boolean;
+    readonly tag: "request";
+    readonly nonce: number;
+    readonly key: number;
+    readonly watch: boolean;
+  }>;
+}) | ({
+  readonly tag: "preempted";
+} & {
+  readonly packet: Packet<{
+    readonly tag: "nack";
+    readonly nonce: number;
+    readonly ballot: number;
+    readonly promised: number;
+  }>;
+}) | ({
+  readonly tag: "retry";
+} & {
+  readonly timeMs: number;
+}) | ({
+  readonly tag: "spreadTrim";
+} & {
+  readonly packet: Packet<{
+    readonly tag: "gone";
+    readonly nonce: number;
+  }>;
+}) | ({
+  readonly tag: "status";
+} & {
+  readonly packet: Packet<{
+    readonly tag: "statusRequest";
+    readonly nonce: number;
+  }>;
+}) | ({
+  readonly tag: "supply";
+} & {
+  readonly packet: Packet<{
+    readonly tag: "fetch";
+    readonly epoch: number;
+    readonly from: number;
+  }>;
+}) | ({
+  readonly tag: "boot";
+} & {
+  readonly packet: Packet<Boot>;
+} & {
+  readonly timeMs: number;
+}) | ({
+  readonly tag: "observe";
+} & {
+  readonly packet: Packet<{
+    readonly tag: "heartbeat";
+    readonly chain: {
+      readonly epoch: number;
+      readonly members: readonly number[];
+      readonly base: number;
+    };
+    readonly joins: boolean;
+  }>;
+} & {
+  readonly timeMs: number;
+}) | ({
+  readonly tag: "propose";
+} & {
+  readonly timeMs: number;
+} & {
+  readonly witness: readonly number[];
+}) | ({
+  readonly tag: "reconfigure";
+} & {
+  readonly timeMs: number;
+} & {
+  readonly witness: true;
+}) | ({
+  readonly tag: "seal";
+} & {
+  readonly packet: Packet<{
+    readonly tag: "seal";
+    readonly chain: {
+      readonly epoch: number;
+      readonly members: readonly number[];
+      readonly base: number;
+    };
+  }>;
+} & {
+  readonly timeMs: number;
+}) | ({
+  readonly tag: "start";
+} & {
+  readonly packet: Packet<CallMessage<"register", Call$wormspace>>;
+} & {
+  readonly timeMs: number;
+}), object, null, never>>>;
 declare const stampOf: (batch: Uint8Array) => number;
 declare const standings: readonly [
   "member",
@@ -12501,6 +13361,9 @@ declare const startRequests: <C extends {
   close(): Promise<void>;
 }>(settings: LoadSettings, { open, request }: RequestLoad<C>) => Promise<MeasuredLoad>;
 declare const stateKey: typeof textOfKey;
+declare const stateMachineParts: <A, M extends {
+  readonly tag: string;
+}>(transformer: string, machine: StateMachine<A>, replyIn: (message: M | MachineRequest) => MachineReply | undefined) => MachineParts<M | MachineRequest>;
 declare const stateOffered: <S extends ServiceReplica>(s: S, source: EndPoint, opn?: number) => Effect<S>;
 declare const statusOf: (s: ServiceReplica, nonce: number, { view, leading, truncationPoint }: Pick<Message<"status">, "view" | "leading" | "truncationPoint">) => Message<"status">;
 declare const storageGoals: {
@@ -15214,521 +16077,7 @@ declare const wormlog: TypedSystem<Stacked<Bundle<RoleMembers<{
 } & {
   readonly timeMs: number;
 }), object, null, never>>>;
-declare const wormpaxos: TypedSystem<Stacked<PaxosTypes, Bundle<RoleMembers<{
-  readonly registers: Parameter;
-  readonly registerBytesMax: readonly [
-    number,
-    1,
-    number,
-    "the largest value of a register"
-  ];
-  readonly registerCallsMax: readonly [
-    4096,
-    1,
-    1000000,
-    "the most open calls of one library",
-    "own"
-  ];
-  readonly registerResendMs: readonly [
-    50,
-    1,
-    60000,
-    "how long a library waits before it first retries a call",
-    "own"
-  ];
-  readonly registerAttemptsMax: readonly [
-    8,
-    1,
-    1000,
-    "how many attempts a library makes before a call ends as unknown",
-    "own"
-  ];
-  readonly registerHeartbeatMs: readonly [
-    100,
-    1,
-    60000,
-    "the time between the heartbeats of chain servers"
-  ];
-  readonly registerSuspectMs: readonly [
-    600,
-    1,
-    600000,
-    "how long a chain server may be silent before the others remove it"
-  ];
-  readonly registerPageMax: readonly [
-    512,
-    1,
-    1024,
-    "the most registers in one page of a state transfer",
-    "own"
-  ];
-}, {
-  readonly server: {
-    readonly min: 1;
-    readonly max: 9;
-    readonly tolerates: "minority";
-  };
-}>, WormHost, Node$wormlog2, Boot | CallMessage<"register", Call$wormspace> | ReturnMessage<"register", Result$wormspace> | {
-  readonly nonce: number;
-  readonly key: number;
-  readonly servers: number;
-  readonly tag: "query";
-  readonly watch: boolean;
-} | {
-  readonly voted: number;
-  readonly value: Uint8Array<ArrayBufferLike> | null;
-  readonly tag: "report";
-  readonly nonce: number;
-} | {
-  readonly nonce: number;
-  readonly key: number;
-  readonly servers: number;
-  readonly tag: "prepare";
-  readonly ballot: number;
-} | {
-  readonly voted: number;
-  readonly value: Uint8Array<ArrayBufferLike> | null;
-  readonly tag: "promise";
-  readonly nonce: number;
-  readonly ballot: number;
-} | {
-  readonly nonce: number;
-  readonly key: number;
-  readonly servers: number;
-  readonly tag: "prepareSegment";
-  readonly ballot: number;
-} | {
-  readonly tag: "promiseSegment";
-  readonly nonce: number;
-  readonly ballot: number;
-  readonly free: number;
-} | {
-  readonly nonce: number;
-  readonly key: number;
-  readonly servers: number;
-  readonly tag: "accept";
-  readonly ballot: number;
-  readonly value: Uint8Array<ArrayBufferLike>;
-} | {
-  readonly tag: "accepted";
-  readonly nonce: number;
-  readonly ballot: number;
-} | {
-  readonly tag: "nack";
-  readonly nonce: number;
-  readonly ballot: number;
-  readonly promised: number;
-} | {
-  readonly nonce: number;
-  readonly key: number;
-  readonly servers: number;
-  readonly tag: "drop";
-} | {
-  readonly tag: "gone";
-  readonly nonce: number;
-} | {
-  readonly value: Uint8Array<ArrayBufferLike> | null;
-  readonly trimmed: boolean;
-  readonly tag: "request";
-  readonly nonce: number;
-  readonly key: number;
-  readonly watch: boolean;
-} | {
-  readonly value: Uint8Array<ArrayBufferLike> | null;
-  readonly trimmed: boolean;
-  readonly tag: "pass";
-  readonly epoch: number;
-  readonly key: number;
-  readonly askers: readonly {
-    readonly library: EndPoint;
-    readonly nonce: number;
-  }[];
-} | {
-  readonly value: Uint8Array<ArrayBufferLike> | null;
-  readonly trimmed: boolean;
-  readonly tag: "reply";
-  readonly nonce: number;
-  readonly head: number;
-} | {
-  readonly tag: "heartbeat";
-  readonly chain: {
-    readonly epoch: number;
-    readonly members: readonly number[];
-    readonly base: number;
-  };
-  readonly joins: boolean;
-} | {
-  readonly tag: "seal";
-  readonly chain: {
-    readonly epoch: number;
-    readonly members: readonly number[];
-    readonly base: number;
-  };
-} | {
-  readonly tag: "sealed";
-  readonly epoch: number;
-  readonly synced: number;
-} | {
-  readonly tag: "fetch";
-  readonly epoch: number;
-  readonly from: number;
-} | {
-  readonly tag: "page";
-  readonly epoch: number;
-  readonly from: number;
-  readonly next: number | null;
-  readonly entries: readonly {
-    readonly key: number;
-    readonly value: Uint8Array<ArrayBufferLike>;
-  }[];
-  readonly watermarks: readonly number[];
-} | {
-  readonly tag: "statusRequest";
-  readonly nonce: number;
-} | {
-  readonly tag: "status";
-  readonly nonce: number;
-  readonly role: "acceptor" | "copying" | "head" | "library" | "middle" | "removed" | "sealed" | "tail";
-  readonly epoch: number;
-  readonly segments: number;
-  readonly registers: number;
-}, {
-  readonly tag: "ignore";
-  readonly packet: Packet<Boot | CallMessage<"register", Call$wormspace> | ReturnMessage<"register", Result$wormspace> | {
-    readonly nonce: number;
-    readonly key: number;
-    readonly servers: number;
-    readonly tag: "query";
-    readonly watch: boolean;
-  } | {
-    readonly voted: number;
-    readonly value: Uint8Array<ArrayBufferLike> | null;
-    readonly tag: "report";
-    readonly nonce: number;
-  } | {
-    readonly nonce: number;
-    readonly key: number;
-    readonly servers: number;
-    readonly tag: "prepare";
-    readonly ballot: number;
-  } | {
-    readonly voted: number;
-    readonly value: Uint8Array<ArrayBufferLike> | null;
-    readonly tag: "promise";
-    readonly nonce: number;
-    readonly ballot: number;
-  } | {
-    readonly nonce: number;
-    readonly key: number;
-    readonly servers: number;
-    readonly tag: "prepareSegment";
-    readonly ballot: number;
-  } | {
-    readonly tag: "promiseSegment";
-    readonly nonce: number;
-    readonly ballot: number;
-    readonly free: number;
-  } | {
-    readonly nonce: number;
-    readonly key: number;
-    readonly servers: number;
-    readonly tag: "accept";
-    readonly ballot: number;
-    readonly value: Uint8Array<ArrayBufferLike>;
-  } | {
-    readonly tag: "accepted";
-    readonly nonce: number;
-    readonly ballot: number;
-  } | {
-    readonly tag: "nack";
-    readonly nonce: number;
-    readonly ballot: number;
-    readonly promised: number;
-  } | {
-    readonly nonce: number;
-    readonly key: number;
-    readonly servers: number;
-    readonly tag: "drop";
-  } | {
-    readonly tag: "gone";
-    readonly nonce: number;
-  } | {
-    readonly value: Uint8Array<ArrayBufferLike> | null;
-    readonly trimmed: boolean;
-    readonly tag: "request";
-    readonly nonce: number;
-    readonly key: number;
-    readonly watch: boolean;
-  } | {
-    readonly value: Uint8Array<ArrayBufferLike> | null;
-    readonly trimmed: boolean;
-    readonly tag: "pass";
-    readonly epoch: number;
-    readonly key: number;
-    readonly askers: readonly {
-      readonly library: EndPoint;
-      readonly nonce: number;
-    }[];
-  } | {
-    readonly value: Uint8Array<ArrayBufferLike> | null;
-    readonly trimmed: boolean;
-    readonly tag: "reply";
-    readonly nonce: number;
-    readonly head: number;
-  } | {
-    readonly tag: "heartbeat";
-    readonly chain: {
-      readonly epoch: number;
-      readonly members: readonly number[];
-      readonly base: number;
-    };
-    readonly joins: boolean;
-  } | {
-    readonly tag: "seal";
-    readonly chain: {
-      readonly epoch: number;
-      readonly members: readonly number[];
-      readonly base: number;
-    };
-  } | {
-    readonly tag: "sealed";
-    readonly epoch: number;
-    readonly synced: number;
-  } | {
-    readonly tag: "fetch";
-    readonly epoch: number;
-    readonly from: number;
-  } | {
-    readonly tag: "page";
-    readonly epoch: number;
-    readonly from: number;
-    readonly next: number | null;
-    readonly entries: readonly {
-      readonly key: number;
-      readonly value: Uint8Array<ArrayBufferLike>;
-    }[];
-    readonly watermarks: readonly number[];
-  } | {
-    readonly tag: "statusRequest";
-    readonly nonce: number;
-  } | {
-    readonly tag: "status";
-    readonly nonce: number;
-    readonly role: "acceptor" | "copying" | "head" | "library" | "middle" | "removed" | "sealed" | "tail";
-    readonly epoch: number;
-    readonly segments: number;
-    readonly registers: number;
-  }>;
-  readonly timeMs?: number;
-} | ({
-  readonly tag: "acceptor";
-} & {
-  readonly packet: Packet<{
-    readonly nonce: number;
-    readonly key: number;
-    readonly servers: number;
-    readonly tag: "query";
-    readonly watch: boolean;
-  } | {
-    readonly nonce: number;
-    readonly key: number;
-    readonly servers: number;
-    readonly tag: "prepare";
-    readonly ballot: number;
-  } | {
-    readonly nonce: number;
-    readonly key: number;
-    readonly servers: number;
-    readonly tag: "prepareSegment";
-    readonly ballot: number;
-  } | {
-    readonly nonce: number;
-    readonly key: number;
-    readonly servers: number;
-    readonly tag: "accept";
-    readonly ballot: number;
-    readonly value: Uint8Array<ArrayBufferLike>;
-  } | {
-    readonly nonce: number;
-    readonly key: number;
-    readonly servers: number;
-    readonly tag: "drop";
-  }>;
-}) | ({
-  readonly tag: "chainReplied";
-} & {
-  readonly packet: Packet<{
-    readonly value: Uint8Array<ArrayBufferLike> | null;
-    readonly trimmed: boolean;
-    readonly tag: "reply";
-    readonly nonce: number;
-    readonly head: number;
-  }>;
-}) | ({
-  readonly tag: "copy";
-} & {
-  readonly packet: Packet<{
-    readonly tag: "page";
-    readonly epoch: number;
-    readonly from: number;
-    readonly next: number | null;
-    readonly entries: readonly {
-      readonly key: number;
-      readonly value: Uint8Array<ArrayBufferLike>;
-    }[];
-    readonly watermarks: readonly number[];
-  }>;
-}) | ({
-  readonly tag: "count";
-} & {
-  readonly packet: Packet<{
-    readonly voted: number;
-    readonly value: Uint8Array<ArrayBufferLike> | null;
-    readonly tag: "report";
-    readonly nonce: number;
-  } | {
-    readonly voted: number;
-    readonly value: Uint8Array<ArrayBufferLike> | null;
-    readonly tag: "promise";
-    readonly nonce: number;
-    readonly ballot: number;
-  } | {
-    readonly tag: "promiseSegment";
-    readonly nonce: number;
-    readonly ballot: number;
-    readonly free: number;
-  } | {
-    readonly tag: "accepted";
-    readonly nonce: number;
-    readonly ballot: number;
-  } | {
-    readonly tag: "gone";
-    readonly nonce: number;
-  }>;
-}) | ({
-  readonly tag: "countSeal";
-} & {
-  readonly packet: Packet<{
-    readonly tag: "sealed";
-    readonly epoch: number;
-    readonly synced: number;
-  }>;
-}) | ({
-  readonly tag: "forward";
-} & {
-  readonly packet: Packet<{
-    readonly value: Uint8Array<ArrayBufferLike> | null;
-    readonly trimmed: boolean;
-    readonly tag: "pass";
-    readonly epoch: number;
-    readonly key: number;
-    readonly askers: readonly {
-      readonly library: EndPoint;
-      readonly nonce: number;
-    }[];
-  }>;
-}) | ({
-  readonly tag: "heartbeat";
-} & {
-  readonly timeMs: number;
-}) | ({
-  readonly tag: "order";
-} & {
-  readonly packet: Packet<{
-    readonly value: Uint8Array<ArrayBufferLike> | null;
-    readonly trimmed: boolean;
-    readonly tag: "request";
-    readonly nonce: number;
-    readonly key: number;
-    readonly watch: boolean;
-  }>;
-}) | ({
-  readonly tag: "preempted";
-} & {
-  readonly packet: Packet<{
-    readonly tag: "nack";
-    readonly nonce: number;
-    readonly ballot: number;
-    readonly promised: number;
-  }>;
-}) | ({
-  readonly tag: "retry";
-} & {
-  readonly timeMs: number;
-}) | ({
-  readonly tag: "spreadTrim";
-} & {
-  readonly packet: Packet<{
-    readonly tag: "gone";
-    readonly nonce: number;
-  }>;
-}) | ({
-  readonly tag: "status";
-} & {
-  readonly packet: Packet<{
-    readonly tag: "statusRequest";
-    readonly nonce: number;
-  }>;
-}) | ({
-  readonly tag: "supply";
-} & {
-  readonly packet: Packet<{
-    readonly tag: "fetch";
-    readonly epoch: number;
-    readonly from: number;
-  }>;
-}) | ({
-  readonly tag: "boot";
-} & {
-  readonly packet: Packet<Boot>;
-} & {
-  readonly timeMs: number;
-}) | ({
-  readonly tag: "observe";
-} & {
-  readonly packet: Packet<{
-    readonly tag: "heartbeat";
-    readonly chain: {
-      readonly epoch: number;
-      readonly members: readonly number[];
-      readonly base: number;
-    };
-    readonly joins: boolean;
-  }>;
-} & {
-  readonly timeMs: number;
-}) | ({
-  readonly tag: "propose";
-} & {
-  readonly timeMs: number;
-} & {
-  readonly witness: readonly number[];
-}) | ({
-  readonly tag: "reconfigure";
-} & {
-  readonly timeMs: number;
-} & {
-  readonly witness: true;
-}) | ({
-  readonly tag: "seal";
-} & {
-  readonly packet: Packet<{
-    readonly tag: "seal";
-    readonly chain: {
-      readonly epoch: number;
-      readonly members: readonly number[];
-      readonly base: number;
-    };
-  }>;
-} & {
-  readonly timeMs: number;
-}) | ({
-  readonly tag: "start";
-} & {
-  readonly packet: Packet<CallMessage<"register", Call$wormspace>>;
-} & {
-  readonly timeMs: number;
-}), object, null, never>>>;
+declare const wormpaxos: typeof stacked;
 declare const wormspace: TypedSystem<Bundle<RoleMembers<{
   readonly registers: Parameter;
   readonly registerBytesMax: readonly [
@@ -17015,6 +17364,7 @@ declare const wormtx: TypedSystem<Stacked<Bundle<Configuration$wormtx, TxHost, N
 } & {
   readonly timeMs: number;
 }), object, null, never>>>;
+declare const wrapSystem: <T extends ActionTypes & SystemTypes, O extends ActionTypes & SystemTypes>(inner: TypedSystem<T>, table: PartTable, view: InnerView<T, O>, derive: (projected: ProjectedParts<O>) => Partial<SystemParts<O>>) => TypedSystem<O>;
 declare const writeOutcomeSchema: Schema<WriteOutcome>;
 declare const writtenNode: ({ id, address, joined, roles, group }: ClusterNode<string>) => ClusterNode<string>;
 declare namespace entry_ironkeel {
@@ -17029,6 +17379,7 @@ declare namespace entry_ironkeel {
   export type { ActionValue };
   export type { Alone };
   export type { AnswersFirst };
+  export type { AnyFaultName };
   export type { AskArguments };
   export type { Told as AskResult };
   export { AskingClient };
@@ -17063,6 +17414,7 @@ declare namespace entry_ironkeel {
   export type { ChangedKeys };
   export type { Check };
   export type { CheckCost };
+  export type { CheckExceptions };
   export type { CheckKind };
   export type { CheckLimits };
   export type { ChunkDrop };
@@ -17127,6 +17479,7 @@ declare namespace entry_ironkeel {
   export type { FairnessCondition };
   export type { FaultKind };
   export type { FaultName };
+  export type { FaultSelection };
   export type { FaultSteering };
   export type { FaultStrengths };
   export type { FaultsFired };
@@ -17164,6 +17517,8 @@ declare namespace entry_ironkeel {
   export type { HostedState };
   export type { HostedStep };
   export type { Hunt };
+  export type { InFlight };
+  export { InFlightCore };
   export { Inbox };
   export type { InductionParts };
   export type { InductionResult };
@@ -17207,6 +17562,7 @@ declare namespace entry_ironkeel {
   export type { Layers };
   export type { Leg };
   export type { Library };
+  export type { LibraryClient };
   export type { LibraryOptions };
   export type { Limit };
   export type { Linearizability };
@@ -17466,6 +17822,7 @@ declare namespace entry_ironkeel {
   export { add };
   export { addressOf };
   export { afterOthers };
+  export { allFaultNames };
   export { alone };
   export { always };
   export { alwaysEventually };
@@ -17606,6 +17963,7 @@ declare namespace entry_ironkeel {
   export { openClientSocket };
   export { openGroupSocket };
   export { openLibrary };
+  export { openLibraryClient };
   export { openTransport };
   export { overloaded };
   export { pacingDefaults };
@@ -17637,6 +17995,7 @@ declare namespace entry_ironkeel {
   export { rulesOf };
   export { schema };
   export { seedsOf };
+  export { selectFaults };
   export { seqNum };
   export { sessionExpired };
   export { showValue };
@@ -17679,6 +18038,7 @@ declare namespace entry_ironkeel_checks {
   export type { ActionCoverage };
   export type { ActionModel };
   export type { ActionValue };
+  export type { AnyFaultName };
   export type { AskingUsers };
   export type { AskingWords };
   export type { AuditFound };
@@ -17699,6 +18059,7 @@ declare namespace entry_ironkeel_checks {
   export type { CasRegisterCall };
   export type { Check };
   export type { CheckCost };
+  export type { CheckExceptions };
   export type { CheckKind };
   export type { CheckLimits };
   export type { Claims };
@@ -17733,6 +18094,7 @@ declare namespace entry_ironkeel_checks {
   export type { FairnessCondition };
   export type { FaultKind };
   export type { FaultName };
+  export type { FaultSelection };
   export type { FaultSteering };
   export type { FaultStrengths };
   export type { FaultsFired };
@@ -17864,6 +18226,7 @@ declare namespace entry_ironkeel_checks {
   export type { WithSystemOptions };
   export { add };
   export { addressOf };
+  export { allFaultNames };
   export { always };
   export { alwaysEventually };
   export { alwaysStep };
@@ -17947,6 +18310,7 @@ declare namespace entry_ironkeel_checks {
   export { registerModel };
   export { roleGroups };
   export { seedsOf$checks as seedsOf };
+  export { selectFaults };
   export { simulate };
   export { simulationOf$checks as simulationOf };
   export { sometimes };
@@ -17998,6 +18362,8 @@ declare namespace entry_ironkeel_client {
   export type { GroupMembers };
   export { GroupRouter };
   export type { GroupRouterEffects };
+  export type { InFlight };
+  export { InFlightCore };
   export type { Invariant };
   export type { IoEvent };
   export type { KeyTooLong };
@@ -18631,6 +18997,7 @@ declare namespace entry_ironkeel_replication_protocol {
   export { isMember };
   export { isOutsider };
   export { isOwed };
+  export { isTableFull };
   export { itemsOf$protocol as itemsOf };
   export { keyOf$protocol as keyOf };
   export { membershipOf };
@@ -18695,6 +19062,7 @@ declare namespace entry_ironkeel_replication_shared {
   export type { ExecuteRequest };
   export type { Former };
   export type { Limits };
+  export type { Measurement };
   export type { Member };
   export type { MembersRequest };
   export type { Membership };
@@ -18704,6 +19072,7 @@ declare namespace entry_ironkeel_replication_shared {
   export type { Refusal };
   export type { ReplaceRequest };
   export type { Request$shared as Request };
+  export type { SeenBatch };
   export type { ServiceMessage };
   export type { ServiceParameters };
   export type { SessionRecord };
@@ -18733,6 +19102,9 @@ declare namespace entry_ironkeel_replication_shared {
   export { isOfMembers };
   export { joined };
   export { limitNames };
+  export { measuredSince };
+  export { measuredVersion };
+  export { measurementBytes };
   export { openerMax };
   export { partHeaderBytes };
   export { parted };
@@ -19266,6 +19638,7 @@ declare namespace entry_ironkeel_transformers {
   export type { HandlerTypes };
   export type { Handlers };
   export type { NodePlace };
+  export type { PartTable };
   export type { PrimaryBackupTypes };
   export type { ReliableOptions };
   export type { ReliableTypes };
@@ -19280,10 +19653,13 @@ declare namespace entry_ironkeel_transformers {
   export { projectedComponent };
   export { reliable };
   export { seqNum$transformers as seqNum };
+  export { stateMachineParts };
   export { widen };
+  export { wrapSystem };
 }
 export { entry_ironkeel_transformers as "ironkeel/transformers" };
 declare namespace entry_ironkeel_vitest {
+  export type { ContractOptions };
   export type { RefinementSuiteOptions };
   export type { Suite };
   export type { SuiteBudget };
@@ -19292,6 +19668,7 @@ declare namespace entry_ironkeel_vitest {
   export type { SuiteOptions };
   export type { TlaExpectation };
   export { arbitraryOf };
+  export { contractSuite };
   export { counterexampleSuite };
   export { expectTla };
   export { refinementSuite };
