@@ -178,6 +178,8 @@ class Comparison {
     if (old.isTypeParameter()) return this.#isSameGeneric(old, now);
     if (old.flags & TypeFlags.IndexedAccess)
       return areSame([old.objectType, old.indexType], [now.objectType, now.indexType]);
+    if (old.flags & TypeFlags.TemplateLiteral)
+      return JSON.stringify(old.texts) === JSON.stringify(now.texts) && areSame(old.types, now.types);
     if (old.isUnionOrIntersection()) return areSame(old.types, now.types);
     const [was, is] = [old, now].map((type) => (isReference(type) ? type.target : type));
     const isSameTarget =

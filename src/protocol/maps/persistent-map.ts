@@ -118,11 +118,11 @@ export class PersistentMap<K extends MapKey, V> extends MapValue<K, V> {
   }
 
   /** As `get`, for a read between two calls of `put`: their writes still share one draft. */
-  peek(key: K): V | undefined {
+  static peek<K extends MapKey, V>(map: PersistentMap<K, V>, key: K): V | undefined {
     const hash = hashOf(key);
-    for (let write = this.deferred; write !== undefined; write = write.earlier)
+    for (let write = map.deferred; write !== undefined; write = write.earlier)
       if (write.hash === hash && write.key === key) return write.value;
-    return lookup(this.trie, 0, hash, key);
+    return lookup(map.trie, 0, hash, key);
   }
 
   override has(key: K): boolean {

@@ -138,7 +138,7 @@ export interface Membership {
 }
 
 /** The protocol version of this build. */
-export const protocolVersion = 3;
+export const protocolVersion: number = 3;
 
 /** The protocol version under which the next request executes. */
 export const versionOf = ({ version }: Pick<Membership, 'version'>): number => version ?? 1;

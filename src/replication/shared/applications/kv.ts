@@ -117,7 +117,7 @@ const afterPlainSet = ({ values, ends, swept, watched, quota }: KvState, command
   if (command.tag !== 'set' || !isBlind(command) || ends.size > 0 || command.value.length > draftedBytesMax)
     return undefined;
   const key = stateKey(command.key);
-  const after = quota && charged(quota, key, values.peek(key), command.value);
+  const after = quota && charged(quota, key, PersistentMap.peek(values, key), command.value);
   if (exceeds(quota, after)) return undefined;
   return stateOf(values.put(key, kept(command.value)), ends, swept, withoutVersion(watched, key), after);
 };
