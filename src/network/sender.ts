@@ -86,7 +86,7 @@ export class Sender {
     this.#bodyBytesMax = datagramBytesMax - frameHeaderBytes;
     this.#outgoing = new Outgoing({ ...parts, limits: pacing, emit: this.#emitChunk });
     this.#orderMsMax = pacing.orderMsMax ?? 0;
-    this.#order = new SendOrder(parts.time, (target, messages, untilMs) => {
+    this.#order = new SendOrder(parts.time, pacing, (target, messages, untilMs) => {
       this.#flush(this.#outboxTo(target), messages, untilMs);
       this.#flushUnordered();
     });

@@ -126,7 +126,7 @@ describe('the switch', () => {
     const encoded = sessionsCodec.encode(second);
     expect(right(sessionsCodec.decode(encoded))).toEqual(second);
     expect(right(sessionsCodec.decode(encoded.subarray(10)))).toStrictEqual(first);
-    expect(sessionsCodec.decode(encoded.with(1, 3))).toEqual(E.left('unsupported protocol version 3'));
+    expect(sessionsCodec.decode(encoded.with(1, 9))).toEqual(E.left('unsupported protocol version 9'));
   });
 });
 

@@ -6,12 +6,11 @@
 import type { EndPoint } from '../../spec/endpoint.js';
 import { Alarm, type TransportTime } from '../transport-time.js';
 import type { Flight } from './flight.js';
+import type { PacingLimits } from './lane.js';
 
 /** A longer message takes too long to wait for. */
 export const orderedBytesMax = 512 * 1024;
 
-/** The most that waits for all destinations together, bookkeeping included. Further messages overtake. */
-const waitingBytesMax = 8 * 1024 * 1024;
 const messageOverheadBytes = 128;
 
 /** The messages of one flush. They may delay later ones until `untilMs`. */
@@ -34,10 +33,13 @@ type Resume = (target: EndPoint, messages: readonly Uint8Array[], untilMs: numbe
 export class SendOrder {
   readonly #time: TransportTime;
   readonly #resume: Resume;
+  /** The most that waits for all destinations together: 8 MiB by default. Further messages overtake. */
+  readonly #bytesMax: number;
   readonly #queues = new Map<EndPoint, Queue>();
   #heldBytes = 0;
 
-  constructor(time: TransportTime, resume: Resume) {
+  constructor(time: TransportTime, limits: PacingLimits, resume: Resume) {
+    this.#bytesMax = Math.min(limits.queuedBytesMax / 4, limits.unacknowledgedBytesMax / 128);
     this.#time = time;
     this.#resume = resume;
   }
@@ -63,7 +65,7 @@ export class SendOrder {
   hold(target: EndPoint, messages: readonly Uint8Array[], untilMs: number): boolean {
     const queue = this.#queues.get(target);
     const bytes = messages.reduce((sum, { length }) => sum + length + messageOverheadBytes, 0);
-    if (queue === undefined || this.#heldBytes + bytes > waitingBytesMax) return false;
+    if (queue === undefined || this.#heldBytes + bytes > this.#bytesMax) return false;
     queue.batches.push({ messages, untilMs, bytes });
     this.#heldBytes += bytes;
     return true;
