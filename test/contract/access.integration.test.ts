@@ -74,7 +74,7 @@ test.each([
   await reload({ administrators, keys: { administrators: { ops }, clients: {} } });
   expect(await Promise.all([clientWrites(), oldAdministratorWrites()])).toEqual([false, false]);
 
-  if (system.members === undefined) return;
+  if (system.capabilities?.membership !== true) return;
   await run('ops', 'member', 'remove', 'r2');
   expect((await cluster.node('r2').exited).code).toBe(0);
   await vi.waitUntil(async () => !(await nodeWrites()), patience);
