@@ -100,6 +100,7 @@ test('groups without administrators gain one, and a new member replays its comma
   await cluster.restart(cluster.node('r1'));
   const added = cluster.join('r3');
   await vi.waitUntil(() => added.log().some(({ event }) => event === 'returning'), patience);
-  await run('member', 'replace', 'r1', 'r3');
+  await run('member', 'add', 'r3');
+  await run('member', 'remove', 'r1');
   expect((await run('client', 'get', 'k')).value).toBe('moved');
 });
