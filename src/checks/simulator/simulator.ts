@@ -427,9 +427,12 @@ class Run<T extends SystemTypes> {
     yield* this.#demandProgress();
     this.#compareHosts();
     this.#judgeAll();
-    this.#judgeTiming();
+    // Saved runs of earlier protocol versions, which have no `#store`, must report the same violation as before.
+    if (this.#store === undefined) this.#judgeTiming();
     yield 'a long end';
     this.#judgeHistory();
+    // A lost write also looks like a TTL that ended early, but its history shrinks to a better counterexample.
+    if (this.#store !== undefined) this.#judgeTiming();
     yield 'steps';
     if (this.#found === undefined) yield* this.#takeDetours();
     if (this.#brokenObligation !== undefined) this.#onViolation(wholeCluster, this.#brokenObligation, undefined);
@@ -739,8 +742,7 @@ class Run<T extends SystemTypes> {
     }
     const quota = this.#quotas?.after(transition);
     if (quota !== undefined) this.#offer(quota);
-    const ofStore = this.#store?.observe(transition) ?? holds;
-    if (E.isLeft(ofStore)) return ofStore;
+    this.#store?.observe(transition);
     this.#transitions++;
     if (this.#transitions < this.#nextFullJudgement) return check;
     this.#nextFullJudgement = Math.floor(this.#transitions * (1 + fullJudgementGrowth)) + fullJudgementPeriod;

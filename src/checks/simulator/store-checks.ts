@@ -69,6 +69,8 @@ export class StoreChecks<T extends HostTypes> {
   readonly #lastSteps = new Map<EndPoint, { readonly lastMs: number; readonly atMs: number }>();
   #backup: Backup<T['state']> | undefined;
   #stepsLeft = 0;
+  /** The first wrong restore. It is reported at the end, so that it hides no other violation. */
+  #restores: Check = holds;
 
   constructor(store: StoreUnderTest, run: StoreRun<T>) {
     this.#store = store;
@@ -83,7 +85,7 @@ export class StoreChecks<T extends HostTypes> {
   }
 
   /** Call it after each protocol step that has reached its host's disk. */
-  observe({ host, step }: Transition<T>): Check {
+  observe({ host, step }: Transition<T>): void {
     const { hosts, snapshots, nowMs } = this.#run;
     const lastMs = (step as { readonly timeMs?: number }).timeMs ?? this.#lastSteps.get(host)?.lastMs ?? 0;
     this.#lastSteps.set(host, { lastMs, atMs: nowMs() });
@@ -91,15 +93,15 @@ export class StoreChecks<T extends HostTypes> {
     const isExact = !hasFailovers || hosts.every((one) => this.#isExact(one));
     this.#store.acknowledged.setExact(isExact, nowMs());
     if (!isExact) this.#backup = undefined;
-    if (!isExact || snapshots?.portable === undefined || this.#stepsLeft-- > 0) return holds;
+    if (!isExact || snapshots?.portable === undefined || this.#stepsLeft-- > 0) return;
     this.#backup ??= this.#newBackup();
     const backup = this.#backup;
     do this.#saveNext(backup);
     while (backup.stepsApartMax === 0 && backup.unsaved.length > 0);
     this.#stepsLeft = this.#random.int(0, backup.unsaved.length > 0 ? backup.stepsApartMax : backupStepsMax);
-    if (backup.unsaved.length > 0) return holds;
+    if (backup.unsaved.length > 0) return;
     this.#backup = undefined;
-    return this.#restore(backup, snapshots.portable);
+    if (E.isRight(this.#restores)) this.#restores = this.#restore(backup, snapshots.portable);
   }
 
   /** Call it at the end of a run without a violation. A last restore covers what followed the probe's last reply. */
@@ -107,7 +109,8 @@ export class StoreChecks<T extends HostTypes> {
     const { acknowledged } = this.#store;
     const { hosts, snapshots } = this.#run;
     const replies = acknowledged.judge(this.#toleranceMs);
-    if (E.isLeft(replies) || !acknowledged.isExact || snapshots?.portable === undefined) return replies;
+    if (E.isLeft(replies)) return replies;
+    if (E.isLeft(this.#restores) || !acknowledged.isExact || snapshots?.portable === undefined) return this.#restores;
     const backup = { live: acknowledged.live, stepsApartMax: 0, unsaved: [...hosts.keys()], saved: [] };
     while (backup.unsaved.length > 0) this.#saveNext(backup);
     return this.#restore(backup, snapshots.portable);
