@@ -67,7 +67,7 @@ Live == x = 2 ~> x = 3`;
     const { code, stdout } = await run('SPECIFICATION Spec INVARIANT Few', '--traces', path('traces'));
     expect(code).toBe(1);
     expect(stdout).toMatch(
-      /VIOLATION: the invariant Few is violated.*\nState 1: initial state\n {2}\/\\ done = \(a :> \{\} @@ b/,
+      /VIOLATION: the invariant Few is violated.*\n.*this part is false for w = a\n.*\n.*\nState 1: initial state\n {2}\/\\ done = \(a :> \{\} @@ b/,
     );
     expect(stdout).toMatch(/State 4: Finish\(a, 3\) at .*Collect\.tla:6:1/);
     const { vars, states } = JSON.parse(readFileSync(path('traces/violation-1.itf.json'), 'utf8'));

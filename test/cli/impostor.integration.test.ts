@@ -17,6 +17,7 @@ import { codecOf } from '../../src/network/codec/message-codec.js';
 import { type ClientKeys, keysOfClient } from '../../src/network/sealed/key-ring.js';
 import { openTransport } from '../../src/network/transport.js';
 import { wireName } from '../../src/network/wire-name.js';
+import { protocolVersion } from '../../src/replication/shared/requests.js';
 import { addressOf, type EndPoint, endPoint, portOf } from '../../src/spec/endpoint.js';
 import { E } from '../../src/spec/prelude.js';
 import {
@@ -99,7 +100,7 @@ const speak = async ({ cluster, birth, life }: Place, bind: EndPoint | { address
   if (E.isLeft(opened)) throw new Error(opened.left);
   const transport = opened.right;
   // Nodes drop the datagrams of another protocol version, so the impostor uses the current one.
-  transport.enter({ configuration: 2, birth, lives: new Map([[transport.me, life]]) });
+  transport.enter({ configuration: protocolVersion, birth, lives: new Map([[transport.me, life]]) });
   for (const target of cluster.replicas.slice(0, 2)) {
     for (const message of messages) {
       transport.send(target, message);

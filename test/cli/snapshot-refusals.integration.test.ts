@@ -123,7 +123,7 @@ describe('ironkeel snapshot check', () => {
     ] as const)
       await expectRefused(sentence, 'check', bench.file('bad', bytes.toString()));
     await expectRefused(/none does not exist/, 'check', `${bench.folder}/none`);
-    await expectRefused(/is not an intact snapshot/, 'check', bench.folder);
+    await expectRefused(/is not a complete backup/, 'check', bench.folder);
     const folder = clusters.folderOf('keys', 'a');
     await expectRefused(/is not an intact snapshot/, 'check', `${folder}/node.json`);
   });

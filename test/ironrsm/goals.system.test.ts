@@ -13,8 +13,11 @@ test.each([
   expect(ironrsmGoals.filter((goal) => !(goal in reached))).toEqual(spared);
 });
 
+/** Only the many runs of a campaign reach these. */
+const campaignGoals = ['batch fetched', 'replica removed', 'four members got a fifth', 'one of five members removed'];
+
 // These seeds reach the goals only with these faults and at protocol version 1.
-test('five runs reach the rare session and failover goals without a violation', async () => {
+test('five runs reach all other goals without a violation', async () => {
   const faults = faultNames.slice(0, faultNames.indexOf('disk') + 1);
   const goals: string[] = [];
   for (let seed = 341; seed <= 345; seed++) {
@@ -23,6 +26,5 @@ test('five runs reach the rare session and failover goals without a violation', 
     expect(found).toBeUndefined();
     goals.push(...Object.keys(reached).filter((goal) => (reached[goal] ?? 0) > 0));
   }
-  const rare = ['session of a key that had its share ended', 'reply gone', 'SEQNO_REUSED refused', 'leader replaced'];
-  expect(goals).toEqual(expect.arrayContaining(rare));
+  expect(ironrsmGoals.filter((goal) => !goals.includes(goal) && !campaignGoals.includes(goal))).toEqual([]);
 });

@@ -74,6 +74,7 @@ it('searches when the recorded seed misses, fails with --replay-only, and record
 });
 
 it('replays a seed without the kinds of fault that were added after its recording', async () => {
+  edit('system.ts', 'simulation: {', "simulation: { exceptions: { differentialTests: 'They need no fault.' },");
   // The host now goes back to an older number, which arrives only if the network reorders or duplicates packets.
   edit('plants.ts', "this.highest++;\\n io.touch('highest');", 'message.number > this.highest');
   edit('plants.ts', "replace: ''", "replace: 'message.number !== this.highest'");
