@@ -45,7 +45,7 @@ describe('the journals of a demo with a killed leader', () => {
 
     const history = readFileSync(join(folder, 'clients.history.json'), 'utf8');
     const lines = history.split('\n');
-    const read = lines.findIndex((line) => line.includes('"client":"reader"') && line.includes('count-'));
+    const read = lines.findIndex((line) => line.includes('"client":"reader') && line.includes('count-'));
     const stale = lines.with(read, (lines[read] as string).replace(/"result":"\d+"/, '"result":"1"'));
     const wrong = bench.file('stale.json', stale.join('\n'));
     const seen = await auditJson(folder, '--history', wrong);
