@@ -26,7 +26,10 @@ const declarationsIn = memoized((file) => {
   return byName;
 });
 
-/** The declaration nodes of both files that have the same text in each, as has all that they mention, however indirectly. */
+/**
+ * The declaration nodes of both files that have the same text in each, as has all that they mention, however
+ * indirectly.
+ */
 export const unchangedBetween = (oldFile, newFile) => {
   const [old, now] = [declarationsIn(oldFile), declarationsIn(newFile)];
   const changed = new Set([...old.keys(), ...now.keys()].filter((name) => old.get(name)?.text !== now.get(name)?.text));

@@ -10,7 +10,9 @@ export interface InFlight<A, S> extends Request<A> {
   retryAtMs: number;
 }
 
-/** `M` are the messages, `A` the requests, `F` the system's own failures, `R` the results, and `S` a request's state. */
+/**
+ * `M` are the messages, `A` the requests, `F` the system's own failures, `R` the results, and `S` a request's state.
+ */
 export abstract class InFlightCore<M, A, F, R, S> extends RequestCore<M, A, E.Either<F | Timeout | Closed, R>> {
   /** By request ID. */
   protected readonly inFlight = new Map<number, InFlight<A, S>>();

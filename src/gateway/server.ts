@@ -160,8 +160,9 @@ export class RespPort {
   }
 
   /**
-   * Reports that the node has lost or regained its quorum. At a loss, each connection ends after its last reply, so that
-   * its client chooses a gateway again. New connections are still served: the keys of other groups may be reachable.
+   * Reports that the node has lost or regained its quorum. At a loss, each connection ends after its last reply, so
+   * that its client chooses a gateway again. New connections are still served: the keys of other groups may be
+   * reachable.
    */
   quorumChanged(isReachable: boolean): void {
     this.#standing.isCutOff = !isReachable;

@@ -52,8 +52,8 @@ interface Outbox {
 }
 
 /**
- * Collects messages until `flush`, then bundles the small ones and chunks the large ones. They leave in order, within the
- * limits of `SendOrder`.
+ * Collects messages until `flush`, then bundles the small ones and chunks the large ones. They leave in order, within
+ * the limits of `SendOrder`.
  */
 export class Sender {
   readonly #parts: SenderParts;

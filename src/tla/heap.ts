@@ -1,4 +1,6 @@
-/** Watches the heap while a spec is read and evaluated. V8 aborts when its heap is full, so the check must stop first. */
+/**
+ * Watches the heap while a spec is read and evaluated. V8 aborts when its heap is full, so the check must stop first.
+ */
 
 import { getHeapStatistics, setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
@@ -11,7 +13,9 @@ const wordBytes = 8;
 const wordsPerCheck = 2 ** 17;
 /** The part of the heap's limit that only young objects can use. */
 const youngBytes = 48 * 2 ** 20;
-/** Above the first share of the heap, garbage is collected. If more than the second remains, the heap counts as full. */
+/**
+ * Above the first share of the heap, garbage is collected. If more than the second remains, the heap counts as full.
+ */
 const [collectShare, fullShare] = [0.8, 0.7];
 
 let wordsSinceCheck = 0;

@@ -35,5 +35,7 @@ const converters: IronSchemable1<'IronTextAsBytes'> = {
       : value,
 };
 
-/** Encodes text as UTF-8 wherever the schema expects bytes. Anything that does not fit is left for the codec to refuse. */
+/**
+ * Encodes text as UTF-8 wherever the schema expects bytes. Anything that does not fit is left for the codec to refuse.
+ */
 export const textAsBytes = interpret(converters);

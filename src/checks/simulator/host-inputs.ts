@@ -1,4 +1,6 @@
-/** Records the input of each host in a run, so that a generic differential test can bring a new host to the same point. */
+/**
+ * Records the input of each host in a run, so that a generic differential test can bring a new host to the same point.
+ */
 import type { SystemDefinition } from '../../refinement/definition.js';
 import type { HostTypes } from '../../refinement/system-types.js';
 import type { EndPoint } from '../../spec/endpoint.js';

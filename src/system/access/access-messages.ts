@@ -1,4 +1,6 @@
-/** Questions between nodes about access. They use the bootstrap's channel, and builds that do not know them drop them. */
+/**
+ * Questions between nodes about access. They use the bootstrap's channel, and builds that do not know them drop them.
+ */
 import { termsMax } from '../../birth/messages.js';
 import { codecOf } from '../../network/codec/message-codec.js';
 import { schema } from '../../network/codec/schema.js';

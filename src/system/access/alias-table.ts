@@ -3,7 +3,9 @@ import { hash } from 'node:crypto';
 import { administratorAliases } from '../../spec/administrator-aliases.js';
 import type { EndPoint } from '../../spec/endpoint.js';
 
-/** The translation for one configuration. An address that maps to null is blocked; one that is absent stays as it is. */
+/**
+ * The translation for one configuration. An address that maps to null is blocked; one that is absent stays as it is.
+ */
 export interface AliasTable {
   readonly sources: ReadonlyMap<EndPoint, EndPoint | null>;
   readonly targets: ReadonlyMap<EndPoint, EndPoint | null>;

@@ -1,6 +1,6 @@
 /**
- * The administrators with which a cluster was bootstrapped, for systems in which they are a cluster-wide setting. A node
- * needs them after the configuration has changed, because they decide what old log entries do.
+ * The administrators with which a cluster was bootstrapped, for systems in which they are a cluster-wide setting. A
+ * node needs them after the configuration has changed, because they decide what old log entries do.
  */
 import { type Term, termsMax } from '../../birth/messages.js';
 import { systemDisk } from '../../host/disk.js';

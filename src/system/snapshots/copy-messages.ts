@@ -1,6 +1,6 @@
 /**
- * The messages with which a backup copies a node's checkpoint and WAL. They use the bootstrap's channel, and never reach
- * the host, the judge or the WAL. Builds that do not know them drop them.
+ * The messages with which a backup copies a node's checkpoint and WAL. They use the bootstrap's channel, and never
+ * reach the host, the judge or the WAL. Builds that do not know them drop them.
  */
 import * as t from 'io-ts';
 import { codecOf } from '../../network/codec/message-codec.js';

@@ -1,4 +1,6 @@
-/** A node's side of a backup: it lets an administrator copy its checkpoint and WAL (docs/guides/backup-and-restore.md). */
+/**
+ * A node's side of a backup: it lets an administrator copy its checkpoint and WAL (docs/guides/backup-and-restore.md).
+ */
 import { randomInt } from 'node:crypto';
 import { isSystemError } from '../../host/disk.js';
 import type { EndPoint } from '../../spec/endpoint.js';

@@ -1,6 +1,6 @@
 /**
- * The names of the clusters from which a node's cluster descends through restores. Its gateway also answers to them as a
- * Sentinel, so clients keep their configuration.
+ * The names of the clusters from which a node's cluster descends through restores. Its gateway also answers to them as
+ * a Sentinel, so clients keep their configuration.
  */
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';

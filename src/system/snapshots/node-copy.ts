@@ -1,4 +1,6 @@
-/** A backup's side of the copy of one node's files. It repeats lost requests, and slows down when datagrams are lost. */
+/**
+ * A backup's side of the copy of one node's files. It repeats lost requests, and slows down when datagrams are lost.
+ */
 import { closeSync, mkdirSync, openSync, writeSync } from 'node:fs';
 import { join } from 'node:path';
 import { drawNumber } from '../../birth/draw.js';

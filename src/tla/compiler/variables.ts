@@ -47,8 +47,9 @@ export const componentsOf = (emitter: Emitter, term: Term, state: StateName): Te
 };
 
 /**
- * Writes the test `UNCHANGED term`. If `mayBeOpen`, a variable without a value is an error only if nothing else changes.
- * Counting it as changed would keep a fair action enabled forever, and every property would hold for lack of behaviors.
+ * Writes the test `UNCHANGED term`. If `mayBeOpen`, a variable without a value is an error only if nothing else
+ * changes. Counting it as changed would keep a fair action enabled forever, and every property would hold for lack of
+ * behaviors.
  */
 export const testUnchanged = (emitter: Emitter, term: Term, place: Place, mayBeOpen: boolean): string => {
   const { code } = emitter;

@@ -1,6 +1,7 @@
 /**
- * Connects a spec to the progress of its own check: the statistics of `TLCGet`, the registers, and the position in a log.
- * TLC evaluates each step once. This model checker repeats some, so the monitor makes a repetition see the same values.
+ * Connects a spec to the progress of its own check: the statistics of `TLCGet`, the registers, and the position in a
+ * log. TLC evaluates each step once. This model checker repeats some, so the monitor makes a repetition see the same
+ * values.
  */
 
 import type { SuccessorModel } from '../../checks/explorer/model.js';

@@ -33,7 +33,9 @@ export const postconditionsOf = (spec: Spec): (() => Violation[]) => {
 /** The ways in which specs say that a log must be matched to its end. */
 const rejections: readonly string[] = ['POSTCONDITION', 'TEMPORAL_PROPERTY', 'DEADLOCK'];
 
-/** Adds the unmatched line to a violation that it may explain. One without a trace also gets the state before the line. */
+/**
+ * Adds the unmatched line to a violation that it may explain. One without a trace also gets the state before the line.
+ */
 export const withUnmatched = (spec: Spec, violation: SpecViolation, line: UnmatchedLine | undefined): SpecViolation => {
   const { code, trace } = violation;
   const isRejection = rejections.includes(code) || (code === 'ASSERTION' && trace.length === 0);

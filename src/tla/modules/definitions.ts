@@ -92,7 +92,9 @@ export class Definitions {
     return operator;
   }
 
-  /** `all` are the definitions of the module or LET. Only they show which parameters of a RECURSIVE one are operators. */
+  /**
+   * `all` are the definitions of the module or LET. Only they show which parameters of a RECURSIVE one are operators.
+   */
   add(definition: Definition, all: readonly Definition[]): void {
     const scope = this.#scope;
     if (definition.kind === 'recursive') {

@@ -1,4 +1,6 @@
-/** Finds bound names that hide another name. TLA+ forbids them: `\A n \in S : n < 5` says nothing about a variable `n`. */
+/**
+ * Finds bound names that hide another name. TLA+ forbids them: `\A n \in S : n < 5` says nothing about a variable `n`.
+ */
 import { spelled } from '../pluscal/syntax/rewrite.js';
 import { placeOf, TlaError } from '../syntax/source.js';
 import type { Module, Name } from '../syntax/tree.js';

@@ -33,7 +33,9 @@ const readValue = (reader: JsonReader, atoms: Atoms): Value => {
   return typeof scalar === 'string' ? atoms.string(scalar) : scalar;
 };
 
-/** As in TLC, a fraction is cut off. A number beyond the range of integers, such as a time in nanoseconds, stays text. */
+/**
+ * As in TLC, a fraction is cut off. A number beyond the range of integers, such as a time in nanoseconds, stays text.
+ */
 const numberOf = (text: string): number | string => {
   const whole = Math.trunc(Number(text)) + 0;
   return Number.isSafeInteger(whole) ? whole : text;

@@ -38,7 +38,9 @@ export class Inputs {
   readonly #contents = new Map<string, Value>();
   /** `path:line` for the elements of each file. */
   readonly #logs = new Map<Value, readonly string[]>();
-  /** The same for each entry and its compound fields, which stay the same objects when a spec filters or sorts its log. */
+  /**
+   * The same for each entry and its compound fields, which stay the same objects when a spec filters or sorts its log.
+   */
   readonly #entries = new Map<Value, string>();
 
   constructor(atoms: Atoms, { env = {}, data = [] }: InputOptions, directory: string | undefined) {

@@ -23,8 +23,8 @@ export class Registers {
   }
 
   /**
-   * Records the results of the accesses in `work` on `tape`, or replays those that it holds. The model checker takes some
-   * steps again. Without the tape, a counter would count them twice, and a guard could lead to other successors.
+   * Records the results of the accesses in `work` on `tape`, or replays those that it holds. The model checker takes
+   * some steps again. Without the tape, a counter would count them twice, and a guard could lead to other successors.
    */
   withTape<T>(tape: Value[] | undefined, work: () => T): T {
     const [outer, position] = [this.#tape, this.#position];

@@ -14,7 +14,10 @@ export interface RuntimeOptions extends InputOptions {
   readonly warn?: ((line: string) => void) | undefined;
   /** The seed of `RandomElement` and its relatives; 1 by default. */
   readonly seed?: number | undefined;
-  /** For values from a program, which has no model values: collections may mix kinds, and only variables cannot be hidden. */
+  /**
+   * For values from a program, which has no model values: collections may mix kinds, and only variables cannot be
+   * hidden.
+   */
   readonly isLenient?: boolean | undefined;
 }
 
@@ -26,7 +29,9 @@ export interface Runtime {
   print: (line: string) => void;
   /** Reports a likely mistake, unless one was already reported at this place. */
   readonly warn: (span: Span, sentence: () => string) => void;
-  /** Random draws follow from these three, so that an evaluation can be repeated. Each evaluation resets the last two. */
+  /**
+   * Random draws follow from these three, so that an evaluation can be repeated. Each evaluation resets the last two.
+   */
   seed: number;
   state: readonly Value[];
   draws: number;

@@ -90,7 +90,9 @@ export const replaced = (f: FunctionValue, index: number, value: Value): Functio
 
 const isPartial = (f: Value): f is LazyFunction => f instanceof LazyFunction && f.isPartial;
 
-/** The table in which EXCEPT looks for `key`. Of a partial function it has only that key, with its value if `needsOld`. */
+/**
+ * The table in which EXCEPT looks for `key`. Of a partial function it has only that key, with its value if `needsOld`.
+ */
 export const tableAround = (f: Value, key: Value, needsOld: boolean): FunctionValue => {
   if (f instanceof FunctionValue) return f;
   if (!isPartial(f)) return asFunction(f);

@@ -17,7 +17,8 @@ export class ValueError extends Error {
 
 /**
  * Whether the model checker is evaluating an expression of a spec, during which a full heap is an error. If it is
- * `strict`, so is comparing values of different kinds, as in TLC. Fingerprints and nodes need an order that never fails.
+ * `strict`, so is comparing values of different kinds, as in TLC. Fingerprints and nodes need an order that never
+ * fails.
  */
 export const evaluation: { mode: 'idle' | 'lenient' | 'strict' } = { mode: 'idle' };
 

@@ -20,8 +20,8 @@ export interface ContractOptions {
   /** The audit must find at least this many steps of the spec in the journals; by default 0. */
   readonly specStepsMin?: number;
   /**
-   * Runs at the start and after each disruption. It must assert that the effects of earlier rounds remain, and then make
-   * a change. By default it reads and writes the system's key-value store, or sends the first of its `asks`.
+   * Runs at the start and after each disruption. It must assert that the effects of earlier rounds remain, and then
+   * make a change. By default it reads and writes the system's key-value store, or sends the first of its `asks`.
    */
   readonly workload?: (round: ContractRound) => Promise<void>;
 }

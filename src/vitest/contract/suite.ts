@@ -8,7 +8,9 @@ import { subjectOf } from './subject.js';
 
 const timeoutMs = 3 * patienceMs;
 
-/** See `contractSuite`. The tests share one cluster, so each capability is also tested after the earlier disruptions. */
+/**
+ * See `contractSuite`. The tests share one cluster, so each capability is also tested after the earlier disruptions.
+ */
 export const declareContract = async (name: string, options: ContractOptions): Promise<void> => {
   const subject = await subjectOf(name, options);
   // Windows can neither pause a process nor ask it to stop.

@@ -136,7 +136,9 @@ export class Ttls {
     this.tick();
   }
 
-  /** Action `tick` after a change of clocks: only `measuredMs` of the time since the last one are known to have passed. */
+  /**
+   * Action `tick` after a change of clocks: only `measuredMs` of the time since the last one are known to have passed.
+   */
   countAtMost(measuredMs: number): void {
     const pauseMs = this.#scope.now - (this.seenMs ?? Infinity) - measuredMs;
     if (pauseMs > 0 && this.ends.size > 0) this.pausedMs = add(this.pausedMs, pauseMs);

@@ -1,4 +1,6 @@
-/** The `reboot` fault, under which simulated nodes start as real ones do. The plants NL1 to NL6 make its checks fail. */
+/**
+ * The `reboot` fault, under which simulated nodes start as real ones do. The plants NL1 to NL6 make its checks fail.
+ */
 import { describe, expect, it } from 'vitest';
 import { headOf, runOptionsOf } from '../../../src/checks/counterexamples/plain-form.js';
 import type { HostControl } from '../../../src/checks/simulator/faults/fault.js';

@@ -48,7 +48,8 @@ export const probed = (
       users: usersOf(parts, [habits]),
       askedOf,
       replyOf,
-      // Before version 3, a new leader counts the time from its 1a to each 1b twice, and elections may fill the whole run.
+      // Before version 3, a new leader counts the time from its 1a to each 1b twice, and elections may fill the whole
+      // run.
       toleranceMs: (runMs) => runMs,
       stores: (s, key) =>
         versionOf(membershipOf(s)) >= 2 && isMember(s) && (s.executor.machine.app as KvState).values.has(key),

@@ -60,7 +60,9 @@ export const groupsRecovered = (
 /** A transfer may fail without any bug, so the operator gives up after so many rounds. */
 const transferRoundsMax = 25;
 
-/** Every running voter leads once. A clock that a reboot left ahead shows only when its node takes part in an election. */
+/**
+ * Every running voter leads once. A clock that a reboot left ahead shows only when its node takes part in an election.
+ */
 export const everyVoterLed = (groups: readonly Group[], operator: GroupOperator, healed: Healed<Member>): Progress => {
   const led = new Set<EndPoint>();
   const open = new Set(groups);
