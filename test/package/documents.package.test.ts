@@ -67,10 +67,13 @@ const otherThings = [
   'deliveriesMax',
   'noRoom',
   'protocolVersion',
+  'quotaBytes',
   'replyBytes',
   'requestsRedirected',
+  'retryMs',
   'sessionsMax',
   'spreadTrim',
+  'workloadVersion',
 ];
 
 describe('the documents of the package', () => {
