@@ -132,7 +132,7 @@ const withoutClocks = ({ ends: _ends, ...state }: Record<string, unknown>): Reco
   if (state.upper !== undefined) return { ...state, upper: withoutClocks(state.upper as Record<string, unknown>) };
   const keeper = ['acceptor', 'control', 'raft'].find((part) => state[part] !== undefined);
   if (keeper === undefined) return state;
-  const { clock: _clock, ...rest } = state[keeper] as Record<string, unknown>;
+  const { clock: _clock, lastBatch: _lastBatch, ...rest } = state[keeper] as Record<string, unknown>;
   return { ...state, [keeper]: rest };
 };
 
