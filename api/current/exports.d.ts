@@ -884,6 +884,7 @@ interface ClientKeys {
   readonly members: ReadonlyMap<EndPoint, PublicKey>;
   readonly own?: KeyPair | undefined;
   readonly onNews?: ((news: KeyNews) => void) | undefined;
+  readonly revision?: (() => number) | undefined;
 }
 interface ClientMachine<M, A> {
   readonly busy: boolean;
@@ -4611,6 +4612,7 @@ interface NodeHealth {
   readonly configuration?: number;
   readonly groups?: Pick<NodeHealth, "members" | "removed" | "configuration">;
   readonly clusterNodes?: readonly EndPoint[];
+  readonly removedGroupNodes?: readonly EndPoint[];
   readonly quorum?: number;
   readonly leader?: {
     readonly view: string;
@@ -5387,7 +5389,7 @@ declare class PersistentMap<K extends MapKey, V> extends MapValue<K, V> {
   ]>): PersistentMap<K, V>;
   static mapValues<K extends MapKey, V, W>(map: PersistentMap<K, V>, change: (value: V) => W): PersistentMap<K, W>;
   get(key: K): V | undefined;
-  peek(key: K): V | undefined;
+  static peek<K extends MapKey, V>(map: PersistentMap<K, V>, key: K): V | undefined;
   has(key: K): boolean;
   set(key: K, value: V): PersistentMap<K, V>;
   put(key: K, value: V): PersistentMap<K, V>;
@@ -6903,6 +6905,7 @@ interface ServedNode {
   readonly owes: boolean;
   halt(): Check;
   close(): Promise<void>;
+  readonly reload?: (config: ClusterConfig) => E.Either<string, void>;
   readonly openRespStore?: (timeoutMs: number) => Promise<E.Either<string, RespStore>>;
 }
 declare class Server {
@@ -7125,7 +7128,7 @@ type ServiceMessage = {
 };
 type ServiceNodes<T extends EngineTypes> = Required<Pick<NodeDefinition<T>, SharedPart$refinement>> & Pick<NodeDefinition<T>, "openerOf" | "acceptsByteViews">;
 type ServiceParameters = ParametersIn<typeof serviceParameterTable>;
-type ServiceParts<T extends EngineTypes> = Required<Pick<SystemParts<T>, SharedPart>>;
+type ServiceParts<T extends EngineTypes> = Required<Pick<SystemParts<T>, SharedPart>> & Pick<SystemParts<T>, "changesAdministrators">;
 interface ServiceRefinement<S, M extends Tagged, G, Spec, SpecStep> {
   readonly service: Service<Spec, SpecStep, M>;
   readonly steps: (cluster: Cluster<S, M, G>, change: Change<S, M>, spec: Spec) => readonly SpecStep[];
@@ -8111,6 +8114,7 @@ interface SystemShape {
   readonly applicationFiles?: boolean;
   readonly parameters: ParameterTable;
   readonly administrators?: boolean | "own";
+  readonly changesAdministrators?: boolean;
   readonly joins?: boolean;
   readonly roles?: RoleTable | undefined;
   readonly groups?: boolean;
@@ -8448,6 +8452,7 @@ declare class Transport<M> {
   onAside(callback: (source: EndPoint, message: Uint8Array) => void): void;
   onBirth(callback: (source: EndPoint, birth: number) => boolean): void;
   know(member: EndPoint, key: string): void;
+  knowName(peer: EndPoint): void;
   sendAside(target: EndPoint, message: Uint8Array): void;
   enter(standing: Standing): void;
   raiseVersion(version: number): void;
@@ -8471,6 +8476,7 @@ interface TransportKeys {
   readonly know: (target: EndPoint, key: string) => void;
   readonly random: (bytes: number) => Buffer;
   readonly onNews?: ((news: KeyNews) => void) | undefined;
+  readonly revision?: (() => number) | undefined;
 }
 interface TransportOptions<M> {
   readonly bind: EndPoint | {
@@ -8493,6 +8499,8 @@ interface TransportOptions<M> {
   readonly readsBytes?: boolean;
   readonly keys?: TransportKeys | undefined;
   readonly openerOf?: ((message: M) => string | undefined) | undefined;
+  readonly sourceFor?: ((source: EndPoint, message: M) => EndPoint | null) | undefined;
+  readonly targetFor?: ((target: EndPoint) => EndPoint | null) | undefined;
   readonly onOtherBuild?: ((source: EndPoint, version: number) => void) | undefined;
   readonly probesWire2?: boolean;
   readonly dgram?: typeof dgram;
@@ -12484,7 +12492,7 @@ declare const processTransfer: <S extends ServiceReplica>(s: S, source: EndPoint
 declare const projectedComponent: <H, S, OH, OS>(component: Component<H, S>, hostOf: (host: OH) => H, stateOf: (state: OS) => S) => Component<OH, OS>;
 declare const protocolModel: <C, S, M extends Tagged, Step extends Tagged, G, Spec, SpecStep>(parts: ProtocolModelParts<C, S, M, Step, G, Spec, SpecStep>) => ActionModel<ExploredCluster<S, M, G>, HostStep<Step>>;
 declare const protocolOf: <C, S, T extends Table<S>, M extends Tagged$ironkeel = MessageIn<S, T>>(name: string, init: (constants: C, me: EndPoint) => S, table: T) => ActionProtocol<C, S, M, StepsIn<T, M>>;
-declare const protocolVersion = 3;
+declare const protocolVersion: number;
 declare const put: (f: Data, key: Data, value: Data) => Data;
 declare const putAt: (f: Data, path: readonly Data[], value: Data, depth?: number) => Data;
 declare const putOffMax = 8;
