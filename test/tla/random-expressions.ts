@@ -158,7 +158,7 @@ export class Expressions {
         return `LET ${name}(${parameter}) == ${body} IN ${of(type, knowing(context, other, `${name}(${of('int')})`, context.mayPrime))}`;
       },
       () =>
-        `LET ${name}(F(_)) == F(${of('int', unprimed)}) IN ${name}(LAMBDA ${parameter} : ${of(type, knowing(context, 'int', parameter, false))})`,
+        `LET ${name}(${name}F(_)) == ${name}F(${of('int', unprimed)}) IN ${name}(LAMBDA ${parameter} : ${of(type, knowing(context, 'int', parameter, false))})`,
       () => {
         const step = of(type, knowing(context, type, `${name}(${parameter} - 1)`, context.mayPrime));
         return `LET RECURSIVE ${name}(_) ${name}(${parameter}) == IF ${parameter} < 1 THEN ${of(type)} ELSE ${step} IN ${name}(2)`;
