@@ -34,7 +34,8 @@ describe.each(['ironrsm', 'ironkv'] as const)('%s', (system) => {
   });
 
   it('keeps versions across a crash, and issues none of them again', async () => {
-    const cluster = await started({ nodes: 2, durable: true });
+    // A gateway that loses its quorum closes its connections, so IronRSM needs a third replica.
+    const cluster = await started({ nodes: system === 'ironrsm' ? 3 : 2, durable: true });
     const [owner, gateway] = cluster.nodes as readonly [NodeProcess, NodeProcess];
     expect(await awaitKeyVersions(gateway.respPort ?? 0)).toBe(true);
     const connect = (): PipelinedClient => {
