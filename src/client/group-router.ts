@@ -5,6 +5,7 @@
 import type { GroupMember, GroupRoster, GroupStatus } from '../network/codec/group-schema.js';
 import type { EndPoint } from '../spec/endpoint.js';
 import { groupAddress, groupNameOf, isGroupName } from '../spec/groups.js';
+import { isAnnouncedSize } from '../spec/large-requests.js';
 
 /** Some members of each group, by the group's name. A client learns the others from them. */
 export type GroupMembers = Readonly<Record<string, readonly EndPoint[]>>;
@@ -14,6 +15,8 @@ export interface GroupRouterEffects<T> {
   send(member: EndPoint, message: T): void;
   /** Sends a `groupRequest`. */
   ask(member: EndPoint): void;
+  /** Tells a follower that its leader will be busy with a request of `bytes`. */
+  announce?(member: EndPoint, bytes: number): void;
   /** Reports the public key of a member. */
   know?(member: EndPoint, key: string): void;
   /** The size of a message in bytes; 0 by default. */
@@ -114,7 +117,7 @@ export class GroupRouter<T> {
       group.unansweredBytes += bytes;
     }
     group.sentAtMs = nowMs;
-    if (group.target !== undefined) this.#effects.send(group.target, message);
+    if (group.target !== undefined) this.#sendToLeader(group, group.target, message);
     if (nowMs >= group.refreshAtMs) this.#probe(group, nowMs);
     else if (group.probeAtMs === Infinity) group.probeAtMs = nowMs + this.#probeMs;
   }
@@ -146,7 +149,7 @@ export class GroupRouter<T> {
     const isNew = leader !== group.target || (group.term >= 0 && term > group.term);
     group.term = term;
     group.target = leader;
-    if (isNew) for (const message of group.unanswered) this.#effects.send(leader, message);
+    if (isNew) for (const message of group.unanswered) this.#sendToLeader(group, leader, message);
     else if (source === leader && group.probeAtMs < Infinity)
       group.probeAtMs = nowMs + slowLeaderFactor * this.#probeMs;
   }
@@ -166,6 +169,14 @@ export class GroupRouter<T> {
       group.term = -1;
       group.configuration = -1;
     }
+  }
+
+  /** A large request stalls the leader before it can tell its followers, so they would elect another one. */
+  #sendToLeader({ members }: Group<T>, leader: EndPoint, message: T): void {
+    const bytes = this.#effects.bytesOf?.(message) ?? 0;
+    if (isAnnouncedSize(bytes))
+      for (const member of members) if (member !== leader) this.#effects.announce?.(member, bytes);
+    this.#effects.send(leader, message);
   }
 
   #add(address: EndPoint): Group<T> {

@@ -18,12 +18,17 @@ class GroupTransport<M> extends Transport<M> {
   #timer: NodeJS.Timeout | undefined;
   #isClosed = false;
 
-  constructor(groups: GroupMembers, request: Uint8Array, ...parts: ConstructorParameters<typeof Transport<M>>) {
+  constructor(
+    groups: GroupMembers,
+    request: (nonce: number) => Uint8Array,
+    ...parts: ConstructorParameters<typeof Transport<M>>
+  ) {
     super(...parts);
     this.#nowMs = parts[2].nowMs;
     this.#router = new GroupRouter(groups, {
       send: (member, bytes) => super.send(member, bytes),
-      ask: (member) => super.send(member, request),
+      ask: (member) => super.send(member, request(1)),
+      announce: (member, bytes) => super.send(member, request(bytes)),
       know: (member, key) => super.know(member, key),
       bytesOf: (bytes) => bytes.length,
     });
@@ -110,7 +115,7 @@ export const openGroupSocket = async <M>(
 ): Promise<E.Either<string, Transport<M>>> => {
   const problem = groupsProblem(options.groups);
   if (problem !== undefined) return E.left(problem);
-  const request = codec.encode({ tag: 'groupRequest', nonce: 1 });
+  const request = (nonce: number): Uint8Array => codec.encode({ tag: 'groupRequest', nonce });
   // Nodes send clients no other group message than a status, and the transport keeps those from its caller.
   const made = clientTransportOptions(system, codec as Codec<M>, options, me);
   if (E.isLeft(made)) return made;

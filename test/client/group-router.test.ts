@@ -11,6 +11,7 @@ const [g1, g2] = [groupAddress('g1'), groupAddress('g2')];
 
 const routing = (groups: Readonly<Record<string, string>> = { g1: 'abc' }) => {
   const events: string[] = [];
+  const announced: string[] = [];
   const router = new GroupRouter<string>(
     Object.fromEntries(Object.entries(groups).map(([name, ids]) => [name, [...ids].map(node)])),
     {
@@ -18,6 +19,7 @@ const routing = (groups: Readonly<Record<string, string>> = { g1: 'abc' }) => {
       ask: (member) => events.push(`ask ${member[0]}`),
       know: (member, key) => events.push(`${member[0]} has ${key}`),
       bytesOf: (message) => (message === 'large' ? 1 << 20 : 1),
+      announce: (member, bytes) => announced.push(`${bytes} to ${member[0]}`),
     },
   );
   const report = (from: string, term: number, leader: string | null, more: Partial<GroupStatus> = {}): void => {
@@ -25,7 +27,7 @@ const routing = (groups: Readonly<Record<string, string>> = { g1: 'abc' }) => {
     const led = { term, leader: leader === null ? null : node(leader) };
     router.onStatus(node(from), { tag: 'groupStatus', nonce: 1, life: 0, ...led, ...status }, 0);
   };
-  return { router, report, taken: () => events.splice(0) };
+  return { router, report, announced, taken: () => events.splice(0) };
 };
 
 /** A router that has found the leader b of g1, and has had a reply. */
@@ -123,4 +125,12 @@ it('keeps a bounded number of bytes, and stops asking after the client has given
   expect(taken()).toEqual(['large to c']);
   router.onTime(3001);
   expect([taken(), router.wakeAtMs]).toEqual([[], Infinity]);
+});
+
+it('announces a large message to the followers of each leader that gets it', () => {
+  const { router, report, announced } = settled();
+  router.send(g1, 'large', 1000);
+  router.send(g1, 'small', 1000);
+  report('c', 2, 'c');
+  expect(announced).toEqual([...'acab'].map((id) => `1048576 to ${id}`));
 });

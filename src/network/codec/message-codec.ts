@@ -31,6 +31,18 @@ interface Packed extends Uint8Array {
   readonly end: number;
 }
 
+let isReleaseDue = false;
+
+/** A step encodes a large value several times, and fresh memory costs more than a copy. So the buffer outlives the step. */
+const releaseBufferSoon = (packr: Packr): void => {
+  if (isReleaseDue) return;
+  isReleaseDue = true;
+  queueMicrotask(() => {
+    isReleaseDue = false;
+    packr.useBuffer(Buffer.allocUnsafeSlow(scratchBytes));
+  });
+};
+
 const invalid = E.left('not the canonical encoding of a message of the schema');
 
 /** The codec of the messages that `schema` describes. */
@@ -51,7 +63,7 @@ export const codecOf = <M>(schema: Schema<M>): Codec<M> => {
     encode: (message) => {
       const packed = packr.pack(wire.toWire(message), reuseAndReset) as Uint8Array as Packed;
       const bytes = pool.copy(packed, packed.start, packed.end);
-      if (packed.length > packBufferBytesMax) packr.useBuffer(Buffer.allocUnsafeSlow(scratchBytes));
+      if (packed.length > packBufferBytesMax) releaseBufferSoon(packr);
       return bytes;
     },
     decode: (bytes) => {

@@ -188,6 +188,15 @@ export class Server {
     return this.lastBatch && measuredSince(this.lastBatch, this.now);
   }
 
+  /**
+   * A client is sending the leader a request of `bytes`. The allowance counts from the leader's last message, so that
+   * repeated announcements cannot keep a dead leader in office.
+   */
+  expectRequest(bytes: number): void {
+    if (this.lead === null && this.leader !== null)
+      this.busyUntilMs = Math.max(this.busyUntilMs, this.heardMs + handlingMs(bytes));
+  }
+
   /** An entry was appended. */
   observeEntry({ stamp, data }: Entry): void {
     this.observeStamp(stamp);

@@ -1,5 +1,12 @@
 /** The host code of a member of a group: the Raft core around one replicated host (groups/README.md, "Host code"). */
-import type { ActionRecord, EndPoint, Host, Packet, StepIo } from '../../../../src/host/index.js';
+import {
+  type ActionRecord,
+  type EndPoint,
+  type Host,
+  isAnnouncedSize,
+  type Packet,
+  type StepIo,
+} from '../../../../src/host/index.js';
 import { type Group, type GroupConstants, groupOf } from '../../shared/groups/constants.js';
 import { clockEntry, collecting } from '../../shared/groups/entries.js';
 import type { HostMachine, InnerMessages, MachineIo } from '../../shared/groups/machine.js';
@@ -183,6 +190,7 @@ export class GroupHost<H extends HostMachine<InnerMessage> = HostMachine<InnerMe
         this.#admitRelay(source, message);
         break;
       case 'groupRequest':
+        if (isAnnouncedSize(message.nonce)) this.consensus.server.expectRequest(message.nonce);
         io.send(source, membership.status(message.nonce, true));
         break;
       case 'groupFound':
