@@ -92,6 +92,7 @@ export const lift = <
   const view: InnerView<T, Lifted<T, OS, OM, OH>> = {
     constants: (constants) => constants,
     state: ({ inner }) => inner,
+    transition: innerTransition,
     wrap,
     unwrap,
     transmissionNumber: numberOf && layer.retryKeepsNumber?.(claims) ? numberOf : (_, transmission) => transmission,

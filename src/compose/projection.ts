@@ -1,5 +1,6 @@
 /** The parts of an inner system, restated for the constants, states and messages of its wrapper. */
 import type { ActionTypes } from '../refinement/definition.js';
+import type { Transition } from '../refinement/host/transition.js';
 import type { SystemTypes } from '../refinement/system-types.js';
 import type { ClientParts } from '../system/asked-system.js';
 import type { SystemParts } from '../system/define-system.js';
@@ -10,6 +11,8 @@ import { claimsOf } from './needs.js';
 export interface InnerView<T extends SystemTypes, O extends SystemTypes> extends Envelope<T['message'], O['message']> {
   readonly constants: (constants: O['constants']) => T['constants'];
   readonly state: (state: O['state']) => T['state'];
+  /** The inner step that a step takes, if any. With it, the wrapper is checked against the inner system's `proofs`. */
+  readonly transition?: (transition: Transition<O>) => Transition<T> | undefined;
   /** For a wrapper that numbers packets: the number for `wrap` in each transmission of a client's request. */
   readonly transmissionNumber?: (request: O['message'], transmission: number) => number;
 }

@@ -4,8 +4,10 @@ import type { SystemTypes } from '../refinement/system-types.js';
 import { type SystemParts, systemOf, type TypedSystem } from '../system/define-system.js';
 import { ModuleFault } from '../system/modules.js';
 import { type InnerView, type ProjectedPart, type ProjectedParts, projectedParts } from './projection.js';
+import { projectedProof } from './proofs.js';
 
-type Part = keyof SystemParts<ActionTypes & SystemTypes>;
+/** `proofs` has no row: the result keeps them if the view has `transition`. */
+type Part = Exclude<keyof SystemParts<ActionTypes & SystemTypes>, 'proofs'>;
 
 /**
  * What becomes of each part of a wrapped system. `same`: it is copied. `projected`: it is restated for the wrapper's
@@ -35,5 +37,16 @@ export const wrapSystem = <T extends ActionTypes & SystemTypes, O extends Action
     throw new ModuleFault(
       `the wrapper of ${inner.name} supplies "${undeclared}": mark it as derived in its table of parts`,
     );
-  return systemOf({ ...marked('same', inner.parts), ...marked('projected', projected), ...derived } as SystemParts<O>);
+  const { proofs } = inner.parts;
+  const { constants, transition } = view;
+  const proved = proofs &&
+    transition && {
+      proofs: async () => (await proofs()).map((proof) => projectedProof<T, O>(proof, constants, transition)),
+    };
+  return systemOf({
+    ...marked('same', inner.parts),
+    ...marked('projected', projected),
+    ...proved,
+    ...derived,
+  } as SystemParts<O>);
 };

@@ -17,6 +17,7 @@ import { codecOf } from '../network/codec/message-codec.js';
 import { guardOf, type Schema } from '../network/codec/schema.js';
 import { ignoring } from '../protocol/actions.js';
 import type { Tagged } from '../refinement/cluster/cluster.js';
+import type { ProvedModule, SystemProof } from '../refinement/cluster/proved-module.js';
 import {
   type ActionTypes,
   type ClusterDescription,
@@ -113,6 +114,11 @@ export interface SystemParts<T extends ActionTypes & SystemTypes>
   readonly host?: () => Promise<Hosted<T>>;
   /** The cluster-wide invariants, and the mapping from the protocol to the spec. */
   readonly cluster: (constants: T['constants']) => ModelOf<T>;
+  /**
+   * Loads its proved TLA+ modules, each from `provedModule`. `ironkeel prove` proves them, and the simulator checks runs
+   * against them. Nodes and clients never call it.
+   */
+  readonly proofs?: () => Promise<readonly SystemProof<NoInfer<T>>[]>;
   /** The object that the system implements. The cluster-wide checks then include its linearizability monitor. */
   readonly provides?: AtomicObject;
   /** The object that the system calls. Pass the system to `stack` to run it, or to `onSpec` to check it alone. */
@@ -208,6 +214,8 @@ export interface System extends SystemShape, StoredMessages {
   readonly askArguments?: AskArguments;
   /** Loads what it adds to the command line. Throws a `ModuleFault` if that fails. */
   tools?(): Promise<SystemTools>;
+  /** Loads its proved modules. Absent if it declares none. */
+  readonly proofs?: () => Promise<readonly ProvedModule[]>;
   /** Absent where it has none. */
   readonly snapshots?: () => Promise<Snapshots>;
   /** Whether a node that has forgotten may be let in again. */
@@ -318,6 +326,7 @@ class DefinedSystem<T extends ActionTypes & SystemTypes> implements TypedSystem<
   readonly ask?: NonNullable<System['ask']>;
   readonly snapshots?: NonNullable<System['snapshots']>;
   readonly members?: NonNullable<System['members']>;
+  readonly proofs?: NonNullable<System['proofs']>;
 
   constructor(parts: SystemParts<T>) {
     assertWhole(parts as unknown as Readonly<Record<string, unknown>>);
@@ -353,7 +362,8 @@ class DefinedSystem<T extends ActionTypes & SystemTypes> implements TypedSystem<
     this.askArguments = parts.clients === undefined ? {} : (parts.askArguments ?? {});
     this.explorations = withNetworks<T>(this, (models) => this.explorationsOf(models));
     if (parts.status !== undefined) this.status = askStatus(this.wireName, this.#nodes.codec, parts.status);
-    const { snapshots, members } = parts;
+    const { snapshots, members, proofs } = parts;
+    if (proofs !== undefined) this.proofs = proofs;
     if (members !== undefined) this.members = members;
     if (snapshots !== undefined)
       this.snapshots = async () =>
@@ -516,6 +526,7 @@ class DefinedSystem<T extends ActionTypes & SystemTypes> implements TypedSystem<
     const simulated: SimulatedSystem<T> = {
       ...{ definition: await this.definition(), model, strangers: arbitraryOf(schema) },
       snapshots: this.parts.snapshots,
+      proofs: this.parts.proofs,
       ...(libraries && { libraryMessages: libraries.messages }),
       ...shortGoals<T>(actions, typeof simulation === 'function' ? {} : simulation),
       ...(typeof simulation === 'function'

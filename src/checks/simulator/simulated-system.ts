@@ -6,6 +6,7 @@
 import type * as fc from 'fast-check';
 import type { NetworkSemantics } from '../../protocol/network.js';
 import type { Change } from '../../refinement/cluster/cluster.js';
+import type { SystemProof } from '../../refinement/cluster/proved-module.js';
 import type { SystemDefinition } from '../../refinement/definition.js';
 import type { Transition } from '../../refinement/host/transition.js';
 import type { HostTypes, ModelOf, SystemTypes } from '../../refinement/system-types.js';
@@ -177,6 +178,8 @@ export interface SimulatedSystem<T extends SystemTypes> {
   /** Clients of schedules; without them a history that is not linearizable is kept as a whole run. */
   readonly scheduledClients?: (constants: T['constants']) => ScheduledClients<T['message']>;
   readonly model: (constants: T['constants']) => ModelOf<T>;
+  /** Loads the proved modules against which runs are checked. */
+  readonly proofs?: (() => Promise<readonly SystemProof<T>[]>) | undefined;
   /** What host code owes beyond its protocol, such as when it wakes. */
   readonly conduct?: Conduct<T> | undefined;
   /** What host code is handed beside a run, to be compared with its protocol over packets that no right peer sends. */

@@ -43,7 +43,7 @@ export type Evaluator<T = Value> = (state: State, next?: State, locals?: readonl
 /**
  * Calls `found` with each state that satisfies an action from `state`, or an initial predicate. True stops the search.
  */
-export type Generator = (state: State, found: (next: State) => boolean) => boolean;
+export type Generator = (state: State, found: (next: State) => boolean, locals?: readonly Value[]) => boolean;
 
 type Entry = (state: State, second: unknown, third: unknown) => unknown;
 
@@ -73,6 +73,14 @@ const deliver = (found: (next: State) => boolean, next: State): boolean => {
   evaluation.mode = mode;
   return stops;
 };
+
+/** `place`, where `locals` have the values that the entry is called with. */
+const withGivenLocals = ({ code }: Emitter, place: Place, locals: readonly Local[]): Place =>
+  withLocals(
+    place,
+    locals,
+    locals.map((_, i) => ({ name: code.define(`locals[${i}]`), isLazy: false })),
+  );
 
 export class Compiler {
   readonly shared: Shared;
@@ -104,8 +112,7 @@ export class Compiler {
    */
   value(term: Term, locals: readonly Local[] = [], settles = false): Evaluator {
     return this.#entry(term, (emitter, place) => {
-      const bindings = locals.map((_, i) => ({ name: emitter.code.define(`locals[${i}]`), isLazy: false }));
-      const value = emitter.value(term, withLocals(place, locals, bindings));
+      const value = emitter.value(term, withGivenLocals(emitter, place, locals));
       emitter.code.line(`return ${settles ? emitter.code.call(term.span, settled, value) : value};`);
     }) as Evaluator;
   }
@@ -133,11 +140,12 @@ export class Compiler {
   }
 
   /** While `found` runs, `shared.probe` says which action was taken. `name` is that of steps with no other name. */
-  generator(term: Term, isInitial: boolean, name: string): Generator {
+  generator(term: Term, isInitial: boolean, name: string, locals: readonly Local[] = []): Generator {
     return this.#entry(term, (emitter, { frame }) => {
       const { code, probe } = emitter;
       const assigned = newState(emitter, undefined);
-      const place = topPlace({ current: isInitial ? assigned : frame.current, next: assigned, isInitial });
+      const top = topPlace({ current: isInitial ? assigned : frame.current, next: assigned, isInitial });
+      const place = withGivenLocals(emitter, top, locals);
       const missing = (variable: string): never => {
         const action = isInitial ? { name: 'the initial predicate', span: term.span } : emitter.actions[probe.index];
         const advice = isInitial

@@ -3,6 +3,7 @@ import { TlaError } from '../syntax/source.js';
 import type { Atoms } from '../values/atoms.js';
 import { type Entry, functionOfEntries, sequenceOf } from '../values/functions.js';
 import { settled } from '../values/hash.js';
+import { integers, strings } from '../values/ranges.js';
 import { setOf } from '../values/sets.js';
 import type { Value } from '../values/value.js';
 
@@ -37,3 +38,7 @@ const converted = (value: unknown, atoms: Atoms, path: string): Value => {
 /** Arrays become sequences, maps functions, and plain objects records. `path` names the value in a `TlaError`. */
 export const fromJavaScript = (value: unknown, atoms: Atoms, path: string): Value =>
   settled(converted(value, atoms, path));
+
+/** Like `fromJavaScript`, for the constant `name`. `String` and `Number` become the sets `STRING` and `Int`. */
+export const constantFromJavaScript = (value: unknown, atoms: Atoms, name: string): Value =>
+  value === String ? strings : value === Number ? integers : fromJavaScript(value, atoms, `the constant ${name}`);

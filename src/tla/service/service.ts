@@ -4,18 +4,8 @@ import { equalValues, showValue } from '../../refinement/values/index.js';
 import { holds, violated } from '../../spec/check.js';
 import { O } from '../../spec/prelude.js';
 import type { SentSet, Service } from '../../spec/service.js';
-import type { Evaluator } from '../compiler/compiler.js';
 import type { State } from '../compiler/emitter.js';
-import { behaviorOf } from '../model/behavior.js';
-import { operatorNamed } from '../model/overrides.js';
-import { loadSpec, type Spec } from '../model/spec.js';
-import { constantAs } from '../model/temporal.js';
-import { counted } from '../modules/references.js';
-import { callOf, localTerm } from '../modules/terms.js';
-import { Source, TlaError } from '../syntax/source.js';
-import type { Name } from '../syntax/tree.js';
-import { asBoolean } from '../values/expect.js';
-import { fromJavaScript } from './from-javascript.js';
+import { LoadedModule } from './loaded-module.js';
 
 /** An action of the module with its arguments, such as `{ name: 'Grant', args: [node] }`. */
 export interface TlaAction {
@@ -32,7 +22,7 @@ export interface TlaStep<V> {
 
 /** `V` has one field for each variable of the module. */
 export interface TlaServiceOptions<V> {
-  /** The values of the module's constants. */
+  /** The values of the module's constants. `String` and `Number` stand for the sets of all strings and integers. */
   readonly constants?: Readonly<Record<string, unknown>>;
   /** A TLC configuration that names the behavior, and may override definitions; by default `SPECIFICATION Spec`. */
   readonly configText?: string;
@@ -54,64 +44,6 @@ export interface TlaRefinementOptions<S, M extends Tagged, G, V> extends TlaServ
   readonly actionOf?: (change: Change<S, M>) => TlaAction | undefined;
 }
 
-const nameOf = (text: string): Name => ({
-  text,
-  span: { source: new Source('the options of the service', text), start: 0, end: text.length },
-});
-
-/** Evaluates the operators of a module on JavaScript values. */
-class Operators {
-  readonly #spec: Spec;
-  readonly #compiled = new Map<string, Evaluator>();
-  readonly #states = new WeakMap<object, State>();
-
-  constructor(spec: Spec) {
-    this.#spec = spec;
-  }
-
-  stateOf(values: object): State {
-    const { variables, atoms } = this.#spec.modules;
-    const state =
-      this.#states.get(values) ??
-      variables.map(({ name }) => fromJavaScript(Reflect.get(values, name), atoms, `the variable ${name}`));
-    this.#states.set(values, state);
-    return state;
-  }
-
-  /** The number of the operator's parameters, which must be one of `allowed`. */
-  arityOf(text: string, allowed: readonly number[]): number {
-    const { parameters, span } = operatorNamed(this.#spec.modules, nameOf(text));
-    if (allowed.includes(parameters.length)) return parameters.length;
-    throw new TlaError(span, `${text} takes ${counted(parameters.length)}; expected ${allowed.join(' or ')}`);
-  }
-
-  test({ name, args }: TlaAction, state: State, next?: State): boolean {
-    const { modules, compiler } = this.#spec;
-    this.arityOf(name, [args.length]);
-    const operator = operatorNamed(modules, nameOf(name));
-    const { parameters, span } = operator;
-    const evaluate =
-      this.#compiled.get(name) ??
-      compiler.value(
-        callOf(
-          operator,
-          parameters.map((local) => localTerm(local, span)),
-          span,
-        ),
-        parameters,
-      );
-    this.#compiled.set(name, evaluate);
-    const result = evaluate(
-      state,
-      next,
-      args.map((arg, i) => fromJavaScript(arg, modules.atoms, `argument ${i + 1} of ${name}`)),
-    );
-    if (typeof result !== 'boolean')
-      throw new TlaError(span, `the value of ${name} is not a Boolean; expected TRUE or FALSE`);
-    return result;
-  }
-}
-
 /**
  * The module in the file `path` as a service. Only its safety part is checked. Throws a `TlaError` if the module has a
  * mistake, an assumption is false, or `init` is not an initial state. The checks throw one if a formula has no value.
@@ -120,27 +52,15 @@ export const tlaService = <V extends object, M>(
   path: string,
   options: TlaServiceOptions<V>,
 ): Service<V, TlaStep<V>, M> => {
-  const { constants = {}, configText = 'SPECIFICATION Spec', libraries, init, justifies, asked } = options;
-  const spec = loadSpec(path, { configText, libraries, isLenient: true }, (atoms) =>
-    Object.entries(constants).map(([text, value]) => ({
-      name: nameOf(text),
-      module: undefined,
-      replacement: { value: fromJavaScript(value, atoms, `the constant ${text}`) },
-    })),
-  );
-  const behavior = behaviorOf(spec);
-  if (behavior === undefined)
-    throw new TlaError(undefined, 'configText names no behavior; add SPECIFICATION, or both INIT and NEXT');
-  for (const assumption of spec.modules.assumptions)
-    if (!constantAs(spec, assumption, asBoolean))
-      throw new TlaError(assumption.span, 'this assumption is false; change the constants');
-  const operators = new Operators(spec);
-  if (!spec.compiler.predicate(behavior.init)(operators.stateOf(init)))
-    throw new TlaError(
-      behavior.init.span,
-      `init is ${showValue(init)}; expected a state that satisfies this initial predicate`,
-    );
+  const { init, justifies, asked } = options;
+  const operators = new LoadedModule(path, options);
+  const { spec, behavior } = operators;
+  operators.initialStateOf(init);
   const isStep = spec.compiler.predicate(behavior.next);
+  // The arguments are tried as witnesses first, because the whole action may quantify over an infinite set.
+  const isStepOf = ({ name, args }: TlaAction, before: State, after: State): boolean =>
+    operators.stepTest(name)?.(before, after, operators.argumentsOf(name, args)) === true ||
+    (operators.test(name, args, before, after) && isStep(before, after));
   const needsSent = justifies !== undefined && operators.arityOf(justifies, [1, 2]) === 2;
   if (asked !== undefined) operators.arityOf(asked, [2]);
   const setOf = (sent: SentSet<M>): Set<unknown> => new Set(sent.packets());
@@ -149,20 +69,18 @@ export const tlaService = <V extends object, M>(
     init,
     next: (state, { action, next }) => {
       const [before, after] = [operators.stateOf(state), operators.stateOf(next)];
-      return isStep(before, after) && (action === undefined || operators.test(action, before, after))
-        ? O.some(next)
-        : O.none;
+      return (action === undefined ? isStep(before, after) : isStepOf(action, before, after)) ? O.some(next) : O.none;
     },
     justifies: (state, packet, sent) =>
       justifies === undefined ||
-      operators.test({ name: justifies, args: needsSent ? [packet, setOf(sent)] : [packet] }, operators.stateOf(state))
+      operators.test(justifies, needsSent ? [packet, setOf(sent)] : [packet], operators.stateOf(state))
         ? holds
         : violated('TLA_PACKET_UNJUSTIFIED', `every packet satisfies ${justifies} of ${spec.name}`, {
             packet: showValue(packet),
             state: showValue(state),
           }),
     asked: ({ action = { name: 'Next', args: [] }, next }, sent) =>
-      asked === undefined || operators.test({ name: asked, args: [action, setOf(sent)] }, operators.stateOf(next))
+      asked === undefined || operators.test(asked, [action, setOf(sent)], operators.stateOf(next))
         ? holds
         : violated('TLA_STEP_UNASKED', `every step satisfies ${asked} of ${spec.name}`, { action: showValue(action) }),
   };

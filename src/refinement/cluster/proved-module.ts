@@ -1,0 +1,70 @@
+/** A system's proved TLA+ modules, as the command line and the simulator see them. `ironkeel/tla` makes them. */
+import type { Violation } from '../../spec/check.js';
+import type { EndPoint } from '../../spec/endpoint.js';
+import type { Transition } from '../host/transition.js';
+import type { HostTypes } from '../system-types.js';
+
+/** A module, and the claims that `ironkeel prove SYSTEM` proves about it. */
+export interface ProvedModule {
+  /** The absolute path of the module's file. */
+  readonly path: string;
+  /** The inductive invariant, as an expression in the module's scope. */
+  readonly invariant: string;
+  /** The name of the module's behavior; by default `Spec`. */
+  readonly spec?: string;
+  /** A state predicate that the invariant implies. */
+  readonly safety?: string;
+  /** A behavior that the module refines, such as `Abstract!Spec`. */
+  readonly refines?: string;
+  /** Directories in which to look for other modules. */
+  readonly libraries?: readonly string[];
+}
+
+/** The protocol steps of all nodes in one run, in the order in which they became durable. */
+export interface ProtocolRun<T extends HostTypes> {
+  readonly constants: T['constants'];
+  readonly hosts: readonly EndPoint[];
+  readonly transitions: readonly Transition<T>[];
+}
+
+/** The first step of a run that a module does not allow. */
+export interface RefusedStep {
+  /** Its index in the run's `transitions`. */
+  readonly index: number;
+  readonly violation: Violation;
+}
+
+/** A proved module of a system with the types `T`. */
+export interface SystemProof<T extends HostTypes> extends ProvedModule {
+  /** Checks that a run is a behavior of the module. Absent if the module has no link to the protocol. */
+  readonly checkRun?: (run: ProtocolRun<T>) => RefusedStep | undefined;
+}
+
+/** The code of the violation in a `RefusedStep`. */
+export const moduleStepRefused = 'MODULE_STEP_REFUSED';
+
+/** A record keeps every state of its run in memory, so it ends after this many protocol steps. */
+const transitionsMax = 50_000;
+
+/** Records a run's protocol steps, each with a `Place` that says where it happened, to check them afterwards. */
+export class RunRecord<T extends HostTypes, Place> {
+  readonly #transitions: Transition<T>[] = [];
+  readonly #places: Place[] = [];
+
+  add(transition: Transition<T>, place: Place): void {
+    if (this.#transitions.length === transitionsMax) return;
+    this.#transitions.push(transition);
+    this.#places.push(place);
+  }
+
+  /** The earliest step that one of the modules refuses. */
+  firstRefusal(
+    proofs: readonly SystemProof<T>[],
+    constants: T['constants'],
+    hosts: readonly EndPoint[],
+  ): { readonly violation: Violation; readonly place: Place } | undefined {
+    const run = { constants, hosts, transitions: this.#transitions };
+    const [first] = proofs.flatMap(({ checkRun }) => checkRun?.(run) ?? []).sort((a, b) => a.index - b.index);
+    return first && { violation: first.violation, place: this.#places[first.index] as Place };
+  }
+}
