@@ -164,6 +164,12 @@ describe.each([2, 3])('the time of a cluster that is restored from protocol vers
     expect(ironrsmSnapshots.restored(initial, then, was, [])).toMatchObject({ right: { revised: true } });
   });
 
+  it.runIf(version === 3)('ignores the estimate of a replica that fell behind before the switch', () => {
+    const { state } = replicaThat(2, { executed: 2 });
+    const behind = { ...state, acceptor: { ...state.acceptor, clock: { stamp: 9000, atMs: 0 } } };
+    expect(restored(saved(0, 3, 2000, 0, 400), { index: 2, state: behind }).executor.machine.time).toBe(2400);
+  });
+
   it('includes the time since the whole cluster stopped', () => {
     expect(restored(saved(0, 2, 1000, 0, 70_000), saved(2, 2, 1000, 0, 70_000)).executor.machine.time).toBe(71_000);
   });

@@ -7,7 +7,7 @@ import type { LogClock } from '../protocol/log-clock.js';
 import type { Machine } from '../protocol/machine.js';
 import { quorumSize, type ServiceReplica } from '../protocol/state.js';
 import { type Configuration, defaultServiceParameters } from '../shared/configuration.js';
-import { measuredSince } from '../shared/measured-time.js';
+import { measuredSince, measuredVersion } from '../shared/measured-time.js';
 import { applicationTime, batchGapMsMax, versionOf } from '../shared/messages.js';
 
 /** What `serviceSnapshots` needs to know of an engine. */
@@ -29,10 +29,13 @@ export interface Carried {
   readonly time: number;
 }
 
+const measuresTime = ({ membership }: Machine): boolean => versionOf(membership) >= measuredVersion;
+
 /** The time between a replica's last executed batch and its last step, as far as the replica knows. */
 const idleMs = (machine: Machine, clock: LogClock, lastMs: number): number => {
   if (clock.lastBatch !== undefined)
     return clock.lastBatch.stamp === machine.time ? measuredSince(clock.lastBatch, lastMs).elapsedMs : 0;
+  if (measuresTime(machine)) return 0;
   const sinceMs = lastMs - clock.atMs;
   const gapMs = clock.stamp + sinceMs - machine.time;
   const isSkipped = (gapMs > batchGapMsMax || sinceMs >= clockLeapMsMin) && versionOf(machine.membership) >= 2;
@@ -53,12 +56,13 @@ const savedAt = (machine: Machine, clock: LogClock, { lastMs, elapsedMs }: Clock
 };
 
 /**
- * The time between the batch with the stamp `time` and the save of a replica. A replica that stopped earlier missed the
+ * The time between the last recovered batch and the save of a replica. A replica that stopped earlier missed the
  * pauses since, so its application's time can be far ahead of the others'.
  */
-const savedAfterMs = (time: number, own: Machine, { stamp, lastBatch }: LogClock): number => {
+const savedAfterMs = (recovered: Machine, own: Machine, { stamp, lastBatch }: LogClock): number => {
+  const { time } = recovered;
   if (lastBatch?.stamp === time) return -lastBatch.atMs;
-  if (lastBatch !== undefined && own.time !== time) return 0;
+  if ((lastBatch !== undefined || measuresTime(recovered)) && own.time !== time) return 0;
   return stamp - applicationTime(own) - (time - own.time);
 };
 
@@ -88,7 +92,7 @@ const carriedFrom = <S extends ServiceReplica>(
   const isQuorum = haveQuorum(machine.right);
   const { length } = machine.right.membership.members;
   const lacks = `whatever replica ${nodes[ahead.index]?.id} had not yet executed when it was saved. To recover every acknowledged write, pass snapshots of ${needed(length)} of the ${length} replicas${voters.length < then.length ? '. Snapshots of nodes that were not members at the time do not count' : ''}`;
-  const elapsed = then.map(({ state }) => savedAfterMs(machine.right.time, state.executor.machine, clockOf(state)));
+  const elapsed = then.map(({ state }) => savedAfterMs(machine.right, state.executor.machine, clockOf(state)));
   const time = applicationTime(machine.right) + Math.max(0, ...elapsed);
   const revised = time !== Math.max(applicationTime(machine.right), ...then.map(({ state }) => clockOf(state).stamp));
   return E.right({ state: { app: machine.right.app, time }, ...(!isQuorum && { lacks }), ...(revised && { revised }) });
