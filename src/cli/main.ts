@@ -29,6 +29,7 @@ const commands: Readonly<
   snapshot: async () => (await import('./commands/snapshot.js')).registerSnapshot,
   simulate: async () => (await import('./commands/simulate.js')).registerSimulate,
   explore: async () => (await import('./commands/explore.js')).registerExplore,
+  prove: async () => (await import('./commands/prove.js')).registerProve,
   compile: async () => (await import('./commands/compile.js')).registerCompile,
   plants: async () => (await import('./commands/plants.js')).registerPlants,
   campaign: async () => (await import('./commands/campaign.js')).registerCampaign,

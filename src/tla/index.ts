@@ -6,6 +6,8 @@ export {
   type TlaTraceState,
   type TlaViolation,
 } from './check-file.js';
+export type { TlaObligation, TlaProofCounterexample, TlaProofOptions, TlaProofResult } from './prove/api.js';
+export { proveTla } from './prove/prove.js';
 export type { ModuleRun } from './service/module-run.js';
 export { type LinkedRun, type LinkTypes, majoritiesOf, provedModule } from './service/proved-module.js';
 export {

@@ -29,7 +29,7 @@ export {
   suiteOf,
 } from '../checks/suite/suite.js';
 export type { ContractOptions } from './contract/options.js';
-export { expectTla, type TlaExpectation } from './tla.js';
+export { expectProved, expectTla, type TlaExpectation } from './tla.js';
 
 import type { HostTypes, SystemTypes } from '../refinement/system-types.js';
 

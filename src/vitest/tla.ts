@@ -1,5 +1,6 @@
 /** Checks a TLA+ or PlusCal spec in a test. */
 import type { TlaCheckOptions, TlaCheckResult } from '../tla/check-file.js';
+import type { TlaProofOptions, TlaProofResult } from '../tla/prove/api.js';
 
 /** The options of `expectTla`. */
 export interface TlaExpectation extends TlaCheckOptions {
@@ -27,4 +28,12 @@ export const expectTla = async (
   if (distinct !== undefined && result.distinct !== distinct)
     throw new Error(`${path}: found ${result.distinct} distinct states; expected ${distinct}`);
   return result;
+};
+
+/** Proves a claim about the module in the file `path`. It rejects with the report unless the result is `proved`. */
+export const expectProved = async (path: string, options: TlaProofOptions): Promise<TlaProofResult> => {
+  const { proveTla } = await import('../tla/prove/prove.js');
+  const proof = await proveTla(path, options);
+  if (proof.result !== 'proved') throw new Error(`${path} is not proved.\n${proof.text}`);
+  return proof;
 };

@@ -126,6 +126,7 @@ export const builtInExamples: Readonly<Record<string, readonly string[]>> = {
     'ironkeel bench kv --workload b --durable',
   ],
   'ironkeel bench compare': ['ironkeel bench compare --connections 10 --rounds 1 --seconds 2 --warm-up 2'],
+  'ironkeel prove': ['ironkeel prove lock', 'ironkeel prove Lock.tla --invariant Inv --safety Mutex'],
   'ironkeel compile': ['ironkeel compile examples/mpcal/locksvc/locksvc.tla --out generated'],
   'ironkeel config check': ['ironkeel config check examples/three-replicas.yaml'],
   'ironkeel new': [

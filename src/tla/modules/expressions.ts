@@ -70,7 +70,10 @@ const resolveBinder = ({ form, bounds, body, span }: Of<'binder'>, scope: Scope)
   if (known === undefined) return unsupported(`the temporal quantifier ${form} is not supported`, true, span);
   if (domains.length === patterns.length) return { kind: 'binder', form: known, patterns, args, span };
   const advice = form === 'CHOOSE' ? ', or override the definition with a model value in the configuration' : '';
-  return unsupported(`an unbounded ${form} cannot be evaluated; write ${form} x \\in S${advice}`, false, span);
+  const sentence = `an unbounded ${form} cannot be evaluated; write ${form} x \\in S${advice}`;
+  if (domains.length > 0) return unsupported(sentence, false, span);
+  const unbounded = { kind: 'binder', form: known, patterns, args, span } as const;
+  return { kind: 'unsupported', sentence, isTemporal: false, unbounded, args: [], span };
 };
 
 const resolveFields = (form: Form, fields: readonly Field[], span: Span, scope: Scope): Term => {

@@ -105,7 +105,13 @@ export type TermBody =
   | { readonly kind: 'binder'; readonly form: BinderForm; readonly patterns: readonly Pattern[] }
   | { readonly kind: 'enabled'; readonly instance: InstanceId }
   /** It may be written, but using it is an error with this sentence. */
-  | { readonly kind: 'unsupported'; readonly sentence: string; readonly isTemporal: boolean }
+  | {
+      readonly kind: 'unsupported';
+      readonly sentence: string;
+      readonly isTemporal: boolean;
+      /** For the prover, the binder whose patterns have no domains. Substitution and analysis do not enter it. */
+      readonly unbounded?: TermOf<'binder'>;
+    }
   | { readonly kind: Form };
 
 export type Term = TermBody & { readonly args: readonly Term[]; readonly span: Span };

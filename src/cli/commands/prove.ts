@@ -1,0 +1,160 @@
+/** `ironkeel prove`: proves an inductive invariant of a TLA+ module, or the modules that a system declares. */
+import { mkdirSync, writeFileSync } from 'node:fs';
+import { basename, join, relative } from 'node:path';
+import type { Command } from 'commander';
+import { isSystemError } from '../../host/disk.js';
+import { refusalWords } from '../../host/folder.js';
+import { isSpecPath } from '../../system/cluster-file/cluster-file.js';
+import { conclude, exitCodes, UsageError, wholeFlag } from '../../system/tools/outcome.js';
+import { printableLines } from '../../text/printable.js';
+import type { TlaObligation, TlaProofOptions, TlaProofResult } from '../../tla/prove/api.js';
+import { ProgressLine } from '../output/progress.js';
+import { systemNamed } from '../systems/systems.js';
+
+const claimFlags = ['invariant', 'spec', 'safety', 'refines', 'assume'] as const;
+
+interface ProveFlags extends Partial<Record<(typeof claimFlags)[number], string>> {
+  readonly library?: readonly string[];
+  readonly translate?: boolean;
+  readonly effort: number;
+  readonly timeLimit?: number;
+  readonly all?: boolean;
+  readonly solver?: string;
+  readonly dump?: string;
+  readonly traces: string;
+  readonly json?: boolean;
+}
+
+type Job = TlaProofOptions & { readonly path: string };
+
+/** From worst to best. A system's result is the worst among its modules. */
+const outcomes = [
+  ['counterexample', exitCodes.violation],
+  ['refused', exitCodes.usage],
+  ['unknown', exitCodes.inconclusive],
+  ['proved', exitCodes.ok],
+] as const;
+
+const say = (text: string): void => {
+  process.stdout.write(`${printableLines(text)}\n`);
+};
+
+const jobsFor = async (subject: string, flags: ProveFlags): Promise<Job[]> => {
+  const { invariant, spec, safety, refines, assume } = flags;
+  if (isSpecPath(subject)) {
+    if (invariant === undefined)
+      throw new UsageError("A proof needs an inductive invariant. Name it, as in --invariant 'TypeOK /\\ Inv'.");
+    return [{ path: subject, invariant, spec, safety, refines, assume }];
+  }
+  const misplaced = claimFlags.find((name) => flags[name] !== undefined);
+  if (misplaced !== undefined) throw new UsageError(`--${misplaced} applies only to a .tla file. Remove it.`);
+  const modules = (await (await systemNamed(subject)).proofs?.()) ?? [];
+  if (modules.length === 0)
+    throw new UsageError(`${subject} declares no proved module. See docs/guides/prove-a-protocol.md.`);
+  return modules.map((module) => ({ ...module, path: relative('.', module.path) }));
+};
+
+/** Prints the results of one action, with a line for each kind of result. */
+const printAction = (obligations: readonly TlaObligation[]): void => {
+  for (const [result] of outcomes.toReversed()) {
+    const names = obligations
+      .filter((obligation) => obligation.result === result)
+      .map(({ kind, conjunct }) => (kind === 'refinement' ? `abstract ${conjunct}` : conjunct));
+    if (names.length > 0)
+      say(`  ${obligations[0]?.action}: ${result === 'proved' ? 'ok' : result}: ${names.join(', ')}`);
+  }
+};
+
+/** Returns the file's path. A failure is only reported, because the verdict stands without the file. */
+const saveTrace = (directory: string, module: string, itf: string): string | undefined => {
+  const path = join(directory, `${basename(module, '.tla')}.itf.json`);
+  try {
+    mkdirSync(directory, { recursive: true });
+    writeFileSync(path, itf);
+  } catch (error) {
+    if (!isSystemError(error)) throw error;
+    say(`warning: ${path} cannot be written: ${refusalWords(error)}. Choose another directory with --traces.`);
+    return undefined;
+  }
+  say(`View it with: ironkeel view ${path}`);
+  return path;
+};
+
+const run = async ({ path, ...options }: Job, traces: string): Promise<Pick<TlaProofResult, 'result'>> => {
+  const { proveTla } = await import('../../tla/prove/prove.js');
+  const progress = new ProgressLine();
+  const pending: TlaObligation[] = [];
+  const flush = (): void => {
+    progress.clear();
+    printAction(pending.splice(0));
+  };
+  say(path);
+  const { text, counterexample, ...proof } = await proveTla(path, {
+    ...options,
+    onProgress: (obligation, done, total) => {
+      if (pending[0]?.action !== obligation.action) flush();
+      pending.push(obligation);
+      progress.show(() => `${done} of ${total} obligations`, { done, total });
+    },
+  });
+  flush();
+  if (proof.result === 'refused') process.stderr.write(`ironkeel: ${printableLines(proof.reason ?? '')}\n`);
+  else say(text);
+  const trace = counterexample && saveTrace(traces, path, counterexample.itf);
+  const fields = {
+    file: path,
+    ...proof,
+    counterexample: counterexample && { ...counterexample, itf: undefined, trace },
+  };
+  return fields;
+};
+
+const prove = async (subject: string, flags: ProveFlags): Promise<void> => {
+  const { translate, effort, all, solver, timeLimit = Number.POSITIVE_INFINITY } = flags;
+  const endMs = performance.now() + timeLimit * 1000;
+  const jobs = await jobsFor(subject, flags);
+  const modules: Pick<TlaProofResult, 'result'>[] = [];
+  for (const job of jobs) {
+    const libraries = [...(job.libraries ?? []), ...(flags.library ?? [])];
+    const dump = flags.dump && jobs.length > 1 ? join(flags.dump, basename(job.path, '.tla')) : flags.dump;
+    const timeLimitMs = endMs - performance.now();
+    modules.push(await run({ ...job, libraries, translate, effort, all, solver, dump, timeLimitMs }, flags.traces));
+  }
+  const [result, exitCode] = outcomes.find(([name]) => modules.some((module) => module.result === name)) ?? outcomes[2];
+  const fields = isSpecPath(subject) ? { ...modules[0] } : { system: subject, result, modules };
+  conclude({ command: 'prove', exitCode, json: flags.json === true, fields });
+};
+
+/** A second value would silently replace the first, and the user would believe that both were proved. */
+const once =
+  (flag: string) =>
+  (value: string, earlier: string | undefined): string => {
+    if (earlier !== undefined) throw new UsageError(`${flag} is given twice. Join the two formulas with /\\.`);
+    return value;
+  };
+
+/** Adds `prove` to the command line. */
+export const registerProve = (program: Command): void => {
+  program
+    .command('prove')
+    .description('Prove an inductive invariant of a TLA+ module, for all values of its constants.')
+    .argument('<subject>', 'a .tla file, or a system that declares proved modules')
+    .option('--invariant <expr>', 'the inductive invariant, as a TLA+ expression', once('--invariant'))
+    .option('--spec <expr>', 'the spec, with an initial predicate and an action (default: Spec)', once('--spec'))
+    .option('--safety <expr>', 'a state predicate that the invariant must imply', once('--safety'))
+    .option('--refines <expr>', 'an abstract spec that the spec must refine', once('--refines'))
+    .option('--assume <expr>', 'a further assumption about the constants', once('--assume'))
+    .option('--library <dir>', 'a directory with other modules (repeatable)', (dir, dirs: string[] = []) => [
+      ...dirs,
+      dir,
+    ])
+    .option('--translate', 'translate the PlusCal algorithm, and ignore the translation in the file')
+    .option('--all', 'go on after a failure, and give a result for every action and conjunct')
+    .option('--effort <n>', "multiply the solver's resource limit", wholeFlag('--effort', 1, 1000), 1)
+    .option('--time-limit <seconds>', 'give up after this long', wholeFlag('--time-limit', 1))
+    .option('--solver <command>', 'an installed z3 or cvc5 (default: the package z3-solver)')
+    .option('--dump <dir>', 'write every query to this directory as SMT-LIB')
+    .option('--traces <dir>', 'directory for a counterexample in the ITF format', '.ironkeel/proofs')
+    .option('--json', 'print one JSON object as the last line')
+    .action(prove);
+};

@@ -1,0 +1,75 @@
+/** The options and the result of a proof. */
+
+/** The options of `proveTla`. Each formula is a TLA+ expression in the module's scope. */
+export interface TlaProofOptions {
+  /** The inductive invariant, such as `TypeOK /\ Inv`. */
+  readonly invariant: string;
+  /** A formula `Init /\ [][Next]_vars`; by default `Spec`. */
+  readonly spec?: string | undefined;
+  /** A state predicate that the invariant must imply. */
+  readonly safety?: string | undefined;
+  /** A spec that this one must refine, such as `Abstract!Spec`. Its fairness is not proved. */
+  readonly refines?: string | undefined;
+  /** An assumption about the constants, besides those of the module. */
+  readonly assume?: string | undefined;
+  /** The text of the module, instead of the contents of its file. */
+  readonly text?: string | undefined;
+  /** Directories in which to look for other modules. */
+  readonly libraries?: readonly string[] | undefined;
+  /** Translates each PlusCal algorithm, even if its file holds a translation. */
+  readonly translate?: boolean | undefined;
+  /** Multiplies the solver's resource limit for each query; 1 by default, and 1,000 at most. */
+  readonly effort?: number | undefined;
+  /** Gives up after this long, with the result `unknown`. */
+  readonly timeLimitMs?: number | undefined;
+  /** Goes on after a counterexample or an undecided obligation. */
+  readonly all?: boolean | undefined;
+  /** The name or path of an installed z3 or cvc5. By default the package `z3-solver` is used. */
+  readonly solver?: string | undefined;
+  /** A directory that receives every query as an SMT-LIB file. */
+  readonly dump?: string | undefined;
+  /** Called when an obligation has its result. */
+  readonly onProgress?: ((obligation: TlaObligation, done: number, total: number) => void) | undefined;
+}
+
+/** One conjunct of the claim, for one action. */
+export interface TlaObligation {
+  /** The name of an action, `Init`, or `Invariant` for the proof that the invariant implies the safety property. */
+  readonly action: string;
+  readonly kind: 'invariant' | 'safety' | 'refinement';
+  /** The name of a definition. `TypeOK!2` is the second conjunct of `TypeOK`. */
+  readonly conjunct: string;
+  /** The place of the conjunct, as `path:line:column`. */
+  readonly at: string;
+  /** It is `skipped` if the proof stopped earlier. */
+  readonly result: 'proved' | 'counterexample' | 'unknown' | 'skipped';
+}
+
+/** A state or step that violates an obligation, confirmed by the model checker's evaluator. Values are in TLA+. */
+export interface TlaProofCounterexample extends Omit<TlaObligation, 'result'> {
+  readonly constants: Readonly<Record<string, string>>;
+  /** For a step, its first state. That state satisfies the invariant, but may be unreachable. */
+  readonly before?: Readonly<Record<string, string>>;
+  /** The values of the action's existential quantifiers. */
+  readonly parameters: Readonly<Record<string, string>>;
+  readonly after: Readonly<Record<string, string>>;
+  /** If the evaluator had to enumerate `Nat` or `Int`, the number at which it stopped. */
+  readonly integersMax?: number;
+  /** The text of an ITF file, which `ironkeel view` opens. */
+  readonly itf: string;
+}
+
+/** The result of `proveTla`. */
+export interface TlaProofResult {
+  readonly result: 'proved' | 'counterexample' | 'refused' | 'unknown';
+  /** Why the result is not `proved`. */
+  readonly reason?: string;
+  /** Everything that the proof assumes. */
+  readonly assumptions: readonly string[];
+  /** Reasons why the proof may say less than it seems to, such as an action that can never run. */
+  readonly warnings: readonly string[];
+  readonly obligations: readonly TlaObligation[];
+  readonly counterexample?: TlaProofCounterexample;
+  /** The assumptions, the warnings and the verdict, as `ironkeel prove` prints them. */
+  readonly text: string;
+}

@@ -1,0 +1,128 @@
+/** Proves safety properties of a TLA+ module by induction, for all constants. docs/prove.md describes the method. */
+import { withinStack } from '../model/spec.js';
+import { readSource } from '../modules/files.js';
+import { isStackOverflow, placeOf, Source, TlaError } from '../syntax/source.js';
+import type { TlaObligation, TlaProofCounterexample, TlaProofOptions, TlaProofResult } from './api.js';
+import { Claim } from './claim.js';
+import type { Context } from './counterexample/search.js';
+import { type Decision, decide } from './decide.js';
+import { type Expr, resetExpressions } from './logic/expr.js';
+import { type Obligation, problemOf, type Situation } from './obligations.js';
+import { Refusal, TooLarge } from './refusal.js';
+import { assumptionsOf, counterexampleOf, doubtOf, failureOf, omissionsOf, textOf } from './report.js';
+import { SolverFailure, SolverMissing } from './solver/process.js';
+import { Solver } from './solver/solver.js';
+import { checkInitialState, deadActions } from './vacuity.js';
+
+/** What is known so far. It survives a failure of the solver. */
+interface Findings {
+  result: TlaProofResult['result'];
+  reason?: string;
+  assumptions: string[];
+  warnings: string[];
+  obligations: TlaObligation[];
+  counterexample?: TlaProofCounterexample;
+}
+
+/** The proof goes on after a few undecided obligations, because a later one may have a counterexample. */
+const undecidedMax = 3;
+
+const subjectOf = ({ action, kind, conjunct }: Obligation): Omit<TlaObligation, 'result'> => ({
+  action,
+  kind,
+  conjunct: conjunct.name,
+  at: placeOf(conjunct.term.span),
+});
+
+const decideAll = async (
+  context: Context,
+  obligation: Obligation,
+  lemmas: Map<Situation, Expr[]>,
+): Promise<Decision> => {
+  const undecided: Decision[] = [];
+  for (const goal of obligation.goals) {
+    const proved = lemmas.get(goal.situation) ?? [];
+    const decision = await decide(context, obligation, goal, proved);
+    if (decision.result === 'counterexample') return decision;
+    if (decision.result === 'proved') lemmas.set(goal.situation, [...proved, goal.formula]);
+    else if (undecided.push(decision) === undecidedMax) break;
+  }
+  return undecided[0] ?? { result: 'proved' };
+};
+
+const discharge = async (context: Context, options: TlaProofOptions, findings: Findings): Promise<void> => {
+  const { claim, obligations } = context.problem;
+  const lemmas = new Map<Situation, Expr[]>();
+  let undecided = 0;
+  for (const [i, obligation] of obligations.entries()) {
+    const subject = subjectOf(obligation);
+    const decision = await decideAll(context, obligation, lemmas);
+    findings.obligations[i] = { ...subject, result: decision.result };
+    options.onProgress?.({ ...subject, result: decision.result }, i + 1, obligations.length);
+    if (decision.result === 'unknown') {
+      undecided++;
+      findings.reason ??= doubtOf(claim, subject, decision);
+    } else if (decision.result === 'counterexample' && findings.counterexample === undefined) {
+      findings.result = 'counterexample';
+      findings.reason = failureOf(subject, decision.confirmed.scene.before !== undefined);
+      findings.counterexample = counterexampleOf(claim, subject, decision.confirmed);
+    }
+    if (options.all !== true && (decision.result === 'counterexample' || undecided === undecidedMax)) return;
+  }
+};
+
+const attempt = async (path: string, options: TlaProofOptions, findings: Findings): Promise<void> => {
+  const { effort = 1, text } = options;
+  if (!(effort > 0 && effort <= 1000)) throw new Refusal(`the effort is ${effort}; expected above 0, and at most 1000`);
+  const source = text === undefined ? readSource(path) : new Source(path, text.replace(/\r\n?/g, '\n'));
+  const reload = (): Claim => withinStack(() => new Claim(source, options));
+  const problem = problemOf(reload());
+  findings.assumptions = assumptionsOf(problem);
+  findings.warnings = omissionsOf(problem.claim);
+  findings.obligations = problem.obligations.map((obligation) => ({ ...subjectOf(obligation), result: 'skipped' }));
+  const context = { problem, solver: new Solver(options), reload };
+  try {
+    findings.warnings.push(...(await checkInitialState(context)));
+    await discharge(context, options, findings);
+    if (findings.obligations.some(({ result }) => result !== 'proved')) return;
+    findings.warnings.push(...(await deadActions(context)));
+    findings.result = 'proved';
+  } finally {
+    context.solver.close();
+  }
+};
+
+const verdictFor = (error: unknown): Pick<Findings, 'result' | 'reason'> => {
+  if (isStackOverflow(error)) return verdictFor(new TooLarge());
+  if (error instanceof Refusal) return verdictFor(new TlaError(error.span, error.message));
+  if (error instanceof TlaError || error instanceof SolverMissing) return { result: 'refused', reason: error.message };
+  if (error instanceof SolverFailure) return { result: 'unknown', reason: error.message };
+  throw error;
+};
+
+const prove = async (path: string, options: TlaProofOptions): Promise<TlaProofResult> => {
+  const findings: Findings = { result: 'unknown', assumptions: [], warnings: [], obligations: [] };
+  try {
+    await attempt(path, options, findings);
+  } catch (error) {
+    const verdict = verdictFor(error);
+    if (findings.counterexample === undefined) Object.assign(findings, verdict);
+    else findings.warnings.push(`the proof stopped early: ${verdict.reason}`);
+  } finally {
+    resetExpressions();
+  }
+  return { ...findings, text: textOf(findings, options) };
+};
+
+/** Proofs share the table of expressions and the solver's process, so they run one at a time. */
+let previous: Promise<unknown> = Promise.resolve();
+
+/**
+ * Proves that an invariant of the TLA+ module in the file `path` is inductive, implies a safety property and gives a
+ * refinement, for all constants that satisfy the assumptions. A mistake in the module gives the result `refused`.
+ */
+export const proveTla = (path: string, options: TlaProofOptions): Promise<TlaProofResult> => {
+  const result = previous.then(() => prove(path, options));
+  previous = Promise.allSettled([result]);
+  return result;
+};

@@ -1,0 +1,135 @@
+/** The text of a proof's result. */
+import { violationItf } from '../model/report.js';
+import type { TraceState } from '../model/traces.js';
+import { placeOf } from '../syntax/source.js';
+import { show } from '../values/show.js';
+import type { TlaObligation, TlaProofCounterexample, TlaProofOptions, TlaProofResult } from './api.js';
+import type { Claim } from './claim.js';
+import type { Values } from './counterexample/scene.js';
+import type { Confirmed } from './counterexample/search.js';
+import type { Decision } from './decide.js';
+import { builtinOf } from './encoding/closure.js';
+import type { Shape } from './encoding/constants.js';
+import type { Problem } from './obligations.js';
+
+type Subject = Omit<TlaObligation, 'result'>;
+
+const shapeText = ({ depth, sort }: Shape): string => {
+  if (depth === 0) return sort === 'Int' ? 'an integer' : 'a Boolean';
+  return `a set${' of sets'.repeat(depth - 1)}${{ Any: '', Int: ' of integers', Bool: ' of Booleans' }[sort]}`;
+};
+
+/** Everything that a proof of the problem assumes. */
+export const assumptionsOf = ({ claim, shapes }: Problem): string[] => [
+  ...claim.assumptions.map(({ term: { span } }) => {
+    const written = span.source.text.slice(span.start, span.end).replace(/\s+/g, ' ');
+    return `${written} (${placeOf(span)})`;
+  }),
+  ...Array.from(shapes, ([{ name, parameters }, shape]) => {
+    const subject = parameters.length === 0 ? name : `every result of ${name}`;
+    return `${subject} is ${shapeText(shape)} (inferred from its use)`;
+  }),
+  'Booleans, integers, strings, sets and functions are different from each other',
+];
+
+const uses = ({ terms }: Claim, operator: string): boolean => terms.some((term) => builtinOf(term) === operator);
+
+/** The parts of the module that a proof leaves out. */
+export const omissionsOf = (claim: Claim): string[] => [
+  ...claim.abstract.fairness.map(({ term }) => `${placeOf(term.span)}: this fairness condition is not proved`),
+  ...claim.spec.others.map(({ term }) => `${placeOf(term.span)}: this conjunct of the spec is not used`),
+  ...(uses(claim, 'Assert') ? ['assertions are not proved; state their conditions in the invariant'] : []),
+  ...claim.files.storedTranslations.map(
+    (name) => `the stored translation in ${name} is used; pass --translate to use its PlusCal algorithm`,
+  ),
+];
+
+/** What a counterexample shows. */
+export const failureOf = ({ action, kind, conjunct, at }: Subject, isStep: boolean): string => {
+  const goal = `${conjunct} (${at})`;
+  if (kind === 'safety') return `the invariant does not imply ${goal}`;
+  if (kind === 'refinement') return `${isStep ? action : 'an initial state'} violates the abstract spec's ${goal}`;
+  return isStep ? `${action} does not preserve ${goal}` : `an initial state violates ${goal}`;
+};
+
+/** Why an obligation is undecided, and what to try. */
+export const doubtOf = (claim: Claim, subject: Subject, decision: Decision & { result: 'unknown' }): string => {
+  const lines = [
+    `found no proof and no confirmed counterexample for ${subject.action} and ${subject.conjunct} (${subject.at})`,
+  ];
+  if (decision.doubt !== undefined) lines.push(`A candidate could not be evaluated: ${decision.doubt}`);
+  if (uses(claim, 'Cardinality') && !uses(claim, 'IsFiniteSet'))
+    lines.push('Cardinality is unspecified for infinite sets. Add ASSUME IsFiniteSet(S) for each finite constant set.');
+  lines.push(
+    decision.isSatisfiable
+      ? 'More effort will not help. Look for an unspecified value, or a missing assumption such as Nil \\notin Messages.'
+      : 'Raise --effort, split the conjunct, or add a lemma to the invariant.',
+  );
+  return lines.join('\n');
+};
+
+const shown = (values: Values): Record<string, string> =>
+  Object.fromEntries(Array.from(values, ([name, value]) => [name, show(value)]));
+
+const equations = (values: Readonly<Record<string, string>>): string[] =>
+  Object.entries(values).map(([name, value]) => `${name} = ${value}`);
+
+const stepName = (action: string, parameters: Readonly<Record<string, string>>): string =>
+  Object.keys(parameters).length === 0 ? action : `${action} with ${equations(parameters).join(', ')}`;
+
+/** A confirmed counterexample as plain data. */
+export const counterexampleOf = (claim: Claim, subject: Subject, confirmed: Confirmed): TlaProofCounterexample => {
+  const { scene, integersMax } = confirmed;
+  const parameters = shown(scene.parameters);
+  const states = scene.before === undefined ? [scene.after] : [scene.before, scene.after];
+  const trace = states.map((state, i): TraceState => {
+    const variables = new Map([...state, ...scene.constants]);
+    const action = i === 0 ? undefined : { name: stepName(subject.action, parameters), at: subject.at };
+    return { action, variables, shown: variables };
+  });
+  const rule = failureOf(subject, scene.before !== undefined);
+  const violation = { code: 'INVARIANT', rule, evidence: {}, trace, loopFrom: undefined, failedAction: undefined };
+  return {
+    ...subject,
+    constants: shown(scene.constants),
+    ...(scene.before && { before: shown(scene.before) }),
+    parameters,
+    after: shown(scene.after),
+    ...(integersMax !== undefined && { integersMax }),
+    itf: violationItf(claim.files.root.name.text, violation),
+  };
+};
+
+const section = (title: string, lines: readonly string[]): string[] =>
+  lines.length === 0 ? [] : [`${title}:`, ...lines.map((line) => `  ${line}`)];
+
+const counterexampleLines = (example: TlaProofCounterexample): string[] => {
+  const { action, kind, constants, before, parameters, after, integersMax } = example;
+  const old = equations(before ?? {});
+  const changed = equations(after).filter((line) => !old.includes(line));
+  const cut = integersMax === undefined ? '' : `, with Nat and Int cut off at ${integersMax}`;
+  const advice = `If ${before === undefined ? 'this' : 'the first'} state is unreachable, strengthen the invariant to exclude it.`;
+  return [
+    ...section('Constants', equations(constants)),
+    ...section('A state that satisfies the invariant', old),
+    ...section(before === undefined ? 'State' : `After ${stepName(action, parameters)}`, changed),
+    `The model checker's evaluator confirmed this${cut}.`,
+    ...(before !== undefined || kind === 'safety' ? [advice] : []),
+  ];
+};
+
+/** The `text` of a result. */
+export const textOf = (
+  proof: Omit<TlaProofResult, 'text'>,
+  { invariant, safety, refines }: TlaProofOptions,
+): string => {
+  const claims = [`${invariant} is inductive`];
+  if (safety !== undefined) claims.push(`it implies ${safety}`);
+  if (refines !== undefined) claims.push(`the spec refines the safety part of ${refines}`);
+  return [
+    ...section('Assumptions', proof.assumptions),
+    ...proof.warnings.map((warning) => `warning: ${warning}`),
+    `${proof.result}: ${proof.reason ?? claims.join('; ')}`,
+    ...(proof.counterexample === undefined ? [] : counterexampleLines(proof.counterexample)),
+  ].join('\n');
+};
