@@ -239,14 +239,18 @@ const struct = <A>(
   readonly [K in keyof A]: A[K];
 }> => {
   const fields = fieldsOf(fieldsByName);
-  const readFields = compiled('', fields) as Read<A>;
+  // Compiled on first use, because a process needs few of its schemas.
+  let readFields: Read<A> = () => {
+    readFields = compiled('', fields) as Read<A>;
+    return readFields();
+  };
   return { read: () => (readArrayLength() === fields.length ? readFields() : FAIL), fields };
 };
 
 interface Member {
   readonly fieldCount: number;
   readonly longer: Member | undefined;
-  readonly read: Read<unknown>;
+  read: Read<unknown>;
 }
 
 const memberOf = (tagName: string, tag: string, reader: WireReader<unknown>): Member => {
@@ -256,7 +260,15 @@ const memberOf = (tagName: string, tag: string, reader: WireReader<unknown>): Me
   }
   const fields = reader.fields.filter((field) => field !== tagged);
   const longer = reader.longer && memberOf(tagName, tag, reader.longer);
-  return { fieldCount: fields.length, longer, read: compiled(`${tagName}: ${JSON.stringify(tag)}, `, fields) };
+  const member: Member = {
+    fieldCount: fields.length,
+    longer,
+    read: () => {
+      member.read = compiled(`${tagName}: ${JSON.stringify(tag)}, `, fields);
+      return member.read();
+    },
+  };
+  return member;
 };
 
 const sum =

@@ -19,6 +19,8 @@ export class WireError extends Error {
 export interface Wire<A> {
   /** Shares byte strings with `value`. Throws `WireError` on a value that the schema does not allow. */
   readonly toWire: (value: unknown) => unknown;
+  /** A struct is compiled on first use, because a process needs few of its schemas. Returns the final `toWire`. */
+  readonly compile?: () => (value: unknown) => unknown;
   /** Ties the type to its schema; there is no value. */
   readonly _A?: A;
   /** A struct's fields, so that a sum can lay them behind its index. */
@@ -109,7 +111,7 @@ return (value) => {
 };`;
   const make = new Function('writers', 'isArray', 'refuse', body);
   return make(
-    fields.map(([, wire]) => wire.toWire),
+    fields.map(([, wire]) => wire.compile?.() ?? wire.toWire),
     Array.isArray,
     () => refuse(`an object of ${keyCount} fields`),
   ) as ToArray;
@@ -117,20 +119,31 @@ return (value) => {
 
 const struct = <A>(fieldsByName: { readonly [K in keyof A]: Wire<A[K]> }): Wire<{ readonly [K in keyof A]: A[K] }> => {
   const fields = Object.entries<Wire<unknown>>(fieldsByName);
-  return { toWire: compiled('', fields, fields.length), fields };
+  let toArray: ToArray | undefined;
+  const compile = (): ToArray => {
+    toArray ??= compiled('', fields, fields.length);
+    wire.toWire = toArray;
+    return toArray;
+  };
+  const wire = { toWire: (value: unknown): unknown[] => compile()(value), compile, fields };
+  return wire;
 };
 
-const memberOf = (tagName: string, tag: string, wire: Wire<unknown>, index: number): ToArray => {
+/** Validates a member of a sum, and returns the function that compiles it. */
+const memberOf = (tagName: string, tag: string, wire: Wire<unknown>, index: number): (() => ToArray) => {
   const tagged = wire.fields?.find(([name]) => name === tagName);
   if (wire.fields === undefined || tagged?.[1].only !== tag) {
     throw new Error(`member "${tag}" of a sum must be a struct whose ${tagName} is the literal "${tag}"`);
   }
   const fields = wire.fields.filter((field) => field !== tagged);
-  const base = compiled(String(index), fields, wire.fields.length);
-  if (wire.extension === undefined) return base;
+  const compileBase = (): ToArray => compiled(String(index), fields, fields.length + 1);
+  if (wire.extension === undefined) return compileBase;
   const [optional, longerWire] = wire.extension;
-  const longer = memberOf(tagName, tag, longerWire, index);
-  return (value) => (optional in (value as object) ? longer(value) : base(value));
+  const compileLonger = memberOf(tagName, tag, longerWire, index);
+  return () => {
+    const [base, longer] = [compileBase(), compileLonger()];
+    return (value) => (optional in (value as object) ? longer(value) : base(value));
+  };
 };
 
 const sum =
@@ -138,7 +151,15 @@ const sum =
   <A>(membersByTag: { [K in keyof A]: Wire<A[K] & Record<T, K>> }): Wire<A[keyof A]> => {
     const members = Object.entries<Wire<unknown>>(membersByTag);
     const tags = members.map(([tag]) => tag);
-    const byTag = new Map<unknown, ToArray>(members.map(([tag, wire], i) => [tag, memberOf(tagName, tag, wire, i)]));
+    const byTag = new Map<unknown, ToArray>();
+    members.forEach(([tag, wire], i) => {
+      const compile = memberOf(tagName, tag, wire, i);
+      byTag.set(tag, (value) => {
+        const toArray = compile();
+        byTag.set(tag, toArray);
+        return toArray(value);
+      });
+    });
     const tagOf = new Function('value', `return value?.[${JSON.stringify(tagName)}];`) as (value: unknown) => unknown;
     return {
       toWire: (value) => byTag.get(tagOf(value))?.(value) ?? refuse(`one of ${tags.join(', ')}`),
