@@ -1,6 +1,11 @@
 #!/usr/bin/env node
 // Loads the built command line; `npm ci` (its prepare script) builds it.
-import { existsSync, readFileSync, writeSync } from 'node:fs';
+import { createRequire } from 'node:module';
+
+// Importing node:fs as an ES module would also load its streams and promises.
+const require = createRequire(import.meta.url);
+const { existsSync, readFileSync, writeSync } = require('node:fs');
+const { fileURLToPath } = require('node:url');
 
 // Ctrl-C while the command line is still loading; it brings its own handler.
 process.on('SIGINT', () => process.exit(130));
@@ -25,8 +30,12 @@ if (process.argv.length === 3 && process.argv[2] === '--version') {
   writeSync(1, `${version}\n`);
   process.exit(0);
 }
-const { main } = await import(built.href);
-const running = main(process.argv.slice(2));
+const argv = process.argv.slice(2);
+const dist = fileURLToPath(new URL('../dist', import.meta.url));
+const launcher = `${dist}/bundle/launcher.cjs`;
+const bundle = existsSync(launcher) ? require(launcher).loadBundle(dist, argv) : undefined;
+const { main } = bundle ?? (await import(built.href));
+const running = main(argv);
 // `main` has installed the node's own handler by now.
 if (isNode) process.off('SIGTERM', terminate);
 await running;

@@ -2,19 +2,11 @@
  * Bundles each page in web/ into one script and one style sheet in dist/web. Each script starts with the licenses of
  * the libraries in it, because an exported page travels without the package.
  */
-import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import { build } from 'vite';
+import { librariesIn, noticeOf } from './build-licenses.mjs';
 
 const pages = ['viewer', 'dashboard'];
-
-const librariesIn = ({ moduleIds }) =>
-  [...new Set(moduleIds.flatMap((id) => /.*node_modules[\\/]((?:@[^\\/]+[\\/])?[^\\/]+)/.exec(id)?.[1] ?? []))].sort();
-
-const noticeOf = (library) => {
-  const read = (name) => readFileSync(join('node_modules', library, name), 'utf8');
-  return `${library} ${JSON.parse(read('package.json')).version}\n\n${read('LICENSE').replaceAll('\r', '').trim()}\n`;
-};
 
 const bundle = async (page) => {
   const [{ output }] = await build({
@@ -28,7 +20,7 @@ const bundle = async (page) => {
   const style = output.find(({ fileName }) => fileName.endsWith('.css'));
   // Both are placed inside elements of the page, which such a text would end.
   if (/<\/(script|style)|<!--/i.test(script.code + style.source)) throw new Error(`web/${page} cannot be inlined`);
-  const libraries = librariesIn(script);
+  const libraries = librariesIn(script.moduleIds);
   writeFileSync(`dist/web/${page}.js`, `/*!\n${libraries.map(noticeOf).join('\n')}*/\n${script.code}`);
   writeFileSync(`dist/web/${page}.css`, style.source);
   return libraries;

@@ -1,7 +1,7 @@
 /**
- * Compiles src and systems to dist, and bundles the pages in web. With `--if-stale` it skips each of the two if its
- * inputs are unchanged, and compiles only what changed. Vitest runs it that way first, so tests never see a stale build
- * and a CI run builds only once.
+ * Compiles src and systems to dist, and bundles the command line and the pages in web. With `--if-stale` it skips each
+ * step whose inputs are unchanged, and compiles only what changed. Vitest runs it that way first, so tests never see a
+ * stale build and a CI run builds only once.
  */
 import { spawnSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
@@ -58,6 +58,13 @@ const compiler = ['node_modules/typescript-7/bin/tsc', '-p', 'tsconfig.build.jso
 const sources = sourceDirectories.flatMap((directory) => filesIn(directory, /\.[cm]?ts$/));
 update('dist/.inputs-sha256', [...sources, ...settings], compiler, removeOrphans);
 
+const licenses = 'scripts/build-licenses.mjs';
+const cliBundler = 'scripts/build-bundle.mjs';
+// The compiler's stamp stands for all sources. A failed compilation leaves none.
+if (process.exitCode === undefined)
+  update('dist/.bundle-sha256', ['dist/.inputs-sha256', cliBundler, licenses], [cliBundler]);
+
 // The pages import only types from src, so a change there does not change them.
 const bundler = 'scripts/build-web.mjs';
-update('dist/.web-sha256', [...filesIn('web', /\.(tsx?|css|json)$/), bundler, 'package-lock.json'], [bundler]);
+const pages = filesIn('web', /\.(tsx?|css|json)$/);
+update('dist/.web-sha256', [...pages, bundler, licenses, 'package-lock.json'], [bundler]);

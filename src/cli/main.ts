@@ -122,6 +122,8 @@ export const main = async (argv: readonly string[], systems: Readonly<Record<str
   process.on('unhandledRejection', fail);
   listenForInterrupts();
   addSystems(systems);
+  // A few datagrams do not repay the time that the direct socket takes to load.
+  if (argv[0] === 'client' || argv[0] === 'status') process.env.IRONKEEL_SOCKET ??= 'node';
   try {
     exit(await runCommand(argv));
   } catch (error) {

@@ -4,8 +4,7 @@ import type { System } from '../system/define-system.js';
 import { ModuleFault } from '../system/modules.js';
 import type { CommandContext, CommandFlag, SystemCommand } from '../system/tools/commands.js';
 import { conclude, UsageError, wholeFlag } from '../system/tools/outcome.js';
-import { loadCluster } from './cluster-config.js';
-import { environmentValue } from './environment-flags.js';
+import { configPathIn, loadCluster } from './cluster-config.js';
 import { setExamples } from './help/help.js';
 import { type ClientClusterFlags, keyFlag, loadAsClient } from './own-key.js';
 import { systemNamed, systemNames } from './systems/systems.js';
@@ -66,17 +65,10 @@ const register = (program: Command, name: string, command: SystemCommand, owners
   registered.option('--json', 'print one JSON object as the last line').action(() => run(name, owners, registered));
 };
 
-/** The value of `--config`. It is needed before parsing, because the flags of a command depend on the system. */
-const configIn = (argv: readonly string[]): string | undefined => {
-  const words = argv.includes('--') ? argv.slice(0, argv.indexOf('--')) : argv;
-  const place = words.findLastIndex((word) => word === '--config' || word.startsWith('--config='));
-  return words[place] === '--config' ? words[place + 1] : words[place]?.slice('--config='.length);
-};
-
 /** Adds the command `argv[0]` if the system of the cluster in `--config` has it, and returns whether it did. */
 export const registerCalledCommand = async (program: Command, argv: readonly string[]): Promise<boolean> => {
   const [name = ''] = argv;
-  const file = configIn(argv) ?? environmentValue('--config');
+  const file = configPathIn(argv);
   if (file === undefined || name.startsWith('-') || name === '' || name === 'help') return false;
   const loaded = await loadCluster(file).catch((error: unknown) => {
     // Help must not depend on a valid cluster configuration.

@@ -9,7 +9,8 @@ const root = fileURLToPath(new URL('../..', import.meta.url));
 export const changedPackage = (folder: string, file: string, change: (source: string) => string): string => {
   const copy = join(folder, 'package');
   mkdirSync(copy);
-  for (const part of ['bin', 'dist', 'package.json']) cpSync(join(root, part), join(copy, part), { recursive: true });
+  const options = { recursive: true, filter: (path: string) => !/\.(map|d\.ts)$/.test(path) };
+  for (const part of ['bin', 'dist', 'package.json']) cpSync(join(root, part), join(copy, part), options);
   symlinkSync(join(root, 'node_modules'), join(copy, 'node_modules'));
   const path = join(copy, 'dist', file);
   const source = readFileSync(path, 'utf8');

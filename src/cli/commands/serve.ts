@@ -24,6 +24,7 @@ import {
   type TakenPart,
 } from '../../system/serve.js';
 import { type ExitCode, exitCodes, UsageError, wholeFlag } from '../../system/tools/outcome.js';
+import { reportStarted } from '../bundle/started.js';
 import { clusterFrom, configText, dataDirOf, type LoadedCluster, nodeIn } from '../cluster-config.js';
 import { onInterrupt } from '../output/interrupt.js';
 import { violationWords } from '../output/violation-words.js';
@@ -287,6 +288,7 @@ class NodeLife {
       pid: process.pid,
     });
     this.#parent.ready(id, address);
+    reportStarted();
     // Not before: what only starts a node is not worth compiling.
     tuneEngine();
   }

@@ -43,6 +43,9 @@ export const addSystems = (systems: Readonly<Record<string, URL>>): void => {
   process.env[variable] = JSON.stringify({ ...further(), ...Object.fromEntries(added) });
 };
 
+/** Whether `name` is one of Ironkeel's own systems. */
+export const isBuiltIn = (name: string): boolean => Object.hasOwn(own, name);
+
 /** Those that have a name. */
 export const systemNames = (): readonly string[] => [...new Set([...Object.keys(own), ...Object.keys(further())])];
 

@@ -10,9 +10,9 @@ import { CampaignSums } from '../../../checks/simulator/campaign/sums.js';
 import type { RunOptions, RunResult } from '../../../checks/simulator/run-result.js';
 import { E } from '../../../spec/prelude.js';
 import { exitCodes, UsageError } from '../../../system/tools/outcome.js';
+import { cacheDirectory } from '../../cache-directory.js';
 import { makeCounterexample, shrinkSecondsDefault } from '../../commands/counterexamples/save-counterexample.js';
 import { runnerOf } from '../../commands/run-flag.js';
-import { selfTestDirectory } from '../../commands/simulate/cache-directory.js';
 import { exitCodeOf, planSimulation, replayCommand, type SimulateFlags, tell } from '../../commands/simulate.js';
 import { plantNamed, steeringOf } from '../../plants/plants.js';
 import { simulationNamed } from '../../systems/systems.js';
@@ -94,7 +94,7 @@ const open = async (settings: Settings, names: LocalNames): Promise<(item: numbe
   };
 
   const selfTests = async (): Promise<Outcome<SelfTests>> => {
-    const directory = first.drawChecks === true ? selfTestDirectory() : undefined;
+    const directory = first.drawChecks === true ? cacheDirectory('self-tests') : undefined;
     const cache = directory === undefined ? undefined : { directory, subject: named };
     const { silent, untried, violating } = await runSelfTests(simulation, { stepMsMax }, cache);
     if (violating === undefined) return { value: { silent, untried }, lastItem: silent.length > 0 ? 0 : undefined };

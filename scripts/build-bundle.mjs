@@ -1,0 +1,151 @@
+/** Bundles the commands that operate a cluster, from dist into dist/bundle (docs/adr/0056-startup-bundle.md). */
+import { mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { dirname, isAbsolute, join, relative, resolve, sep } from 'node:path';
+import { rolldown } from 'rolldown';
+import { bundledCommands } from '../dist/src/cli/bundle/commands.js';
+import { contentDigest } from '../dist/src/cli/bundle/manifest.js';
+import { librariesIn, noticeOf } from './build-licenses.mjs';
+
+const dist = resolve('dist');
+const directory = join(dist, 'bundle');
+const inDist = (path) => relative(dist, path).replaceAll(sep, '/');
+
+/** Every command needs these. All other packages are loaded from node_modules when they are used. */
+const bundledPackage = /^(commander|dgram-as-promised|fp-ts|io-ts|msgpackr|yaml)(\/|$)/;
+
+/** The host, the judge and the spec each load their own instance of a built-in application. */
+const applications = 'src/replication/shared/applications';
+const copied = readdirSync(join(dist, applications))
+  .filter((name) => name.endsWith('.js'))
+  .map((name) => `${applications}/${name}`);
+
+/** Whether only commands outside the bundle can reach this `import()`. */
+const isLeftOut = (importer, file) =>
+  importer === 'src/cli/main.js'
+    ? !bundledCommands.some((name) => file === `src/cli/commands/${name}.js`)
+    : /\/checks\/|\b(simulation|exploration|induction|crashes|bench|bench-judge)\.js$/.test(file);
+
+const inputs = new Set();
+
+const plugin = {
+  name: 'ironkeel',
+  resolveId(id, importer) {
+    if (id.endsWith('?copy')) return id;
+    if (id.startsWith('.') || id.startsWith('\0') || isAbsolute(id)) return undefined;
+    if (!bundledPackage.test(id)) return { id, external: true, moduleSideEffects: !/^(node:|fast-check$)/.test(id) };
+    // Unused parts can be dropped only from the ES modules of these packages.
+    if (/^(fp|io)-ts\/lib\//.test(id)) return this.resolve(id.replace('/lib/', '/es6/'), importer);
+    if (id === 'io-ts') return resolve('node_modules/io-ts/es6/index.js');
+    if (id === 'yaml') return resolve('node_modules/yaml/browser/index.js');
+    // The entry for Node adds streams and a native decoder, which the codec does not use.
+    return id === 'msgpackr' ? resolve('node_modules/msgpackr/index.js') : undefined;
+  },
+  load(id) {
+    if (!id.startsWith(dist + sep)) return undefined;
+    const path = id.replace(/\?copy$/, '');
+    const file = inDist(path);
+    inputs.add(file);
+    // No replacement adds a line, so the source map stays right. src/cli/bundle/chunks.ts defines `bundleRuntime`.
+    const code = readFileSync(path, 'utf8')
+      .replaceAll('import.meta.url', `bundleRuntime.urlOf(${JSON.stringify(file)})`)
+      .replace(/(?<![.\w])import\((?=(?:'([^']+)'\))?)/g, (call, target) =>
+        target === undefined || (target.startsWith('.') && isLeftOut(file, inDist(resolve(dirname(path), target))))
+          ? 'bundleRuntime.importUrl('
+          : call,
+      );
+    // Systems import the package's entry points, which also export the checkers. Nodes use next to none of those.
+    return { code, moduleSideEffects: /^src\/(checks|harness)\//.test(file) ? false : undefined };
+  },
+};
+
+const chunksOf = async (input, plugins) => {
+  const build = await rolldown({
+    input,
+    plugins,
+    platform: 'node',
+    tsconfig: false,
+    preserveEntrySignatures: 'strict',
+    checks: { pluginTimings: false, ineffectiveDynamicImport: false },
+    onLog: (level, log, report) => report(level === 'warn' ? 'error' : level, log),
+  });
+  const { output } = await build.generate({
+    dir: directory,
+    format: 'cjs',
+    strict: true,
+    comments: false,
+    dynamicImportInCjs: false,
+    chunkFileNames: '[name].js',
+    sourcemap: 'hidden',
+    sourcemapExcludeSources: true,
+  });
+  return output.filter(({ type }) => type === 'chunk');
+};
+
+/** An ASCII script needs no decoding, and half of the memory. */
+const ascii = (code) =>
+  code.replace(/[\u0080-\uffff]/g, (unit) => `\\u${unit.charCodeAt(0).toString(16).padStart(4, '0')}`);
+
+const chunkImport = /^const (require_[\w$]+) = require\("\.\/.*\);$/gm;
+
+/**
+ * Rolldown reads an import from another chunk through a getter, at every use. This copies each into a constant, which
+ * V8 can inline. That is valid because no chunk is part of a cycle or exports a variable: `assertConstantExports`.
+ */
+const withConstantImports = (code) => {
+  const used = new Map([...code.matchAll(chunkImport)].map(([, chunk]) => [chunk, new Set()]));
+  return code
+    .replace(/(?<![\w$])(require_[\w$]+)\.([\w$]+)/g, (use, chunk, name) =>
+      used.get(chunk)?.add(name) ? `${chunk}$${name}` : use,
+    )
+    .replace(chunkImport, (line, chunk) =>
+      [line, ...[...used.get(chunk)].map((name) => `const ${chunk}$${name} = ${chunk}.${name};`)].join(' '),
+    );
+};
+
+const assertConstantExports = (chunks) => {
+  const unchecked = new Map(chunks.map((chunk) => [chunk.fileName, chunk]));
+  const visit = (name, path) => {
+    if (path.includes(name)) throw new Error(`the chunks ${path.join(', ')} import each other; remove the cycle`);
+    const chunk = unchecked.get(name);
+    if (chunk === undefined) return;
+    for (const imported of chunk.imports) visit(imported, [...path, name]);
+    for (const [, variable] of chunk.code.matchAll(/^let ([\w$]+)/gm))
+      if (chunk.exports.includes(variable)) throw new Error(`${name} exports the variable ${variable}; use const`);
+    unchecked.delete(name);
+  };
+  for (const { fileName } of chunks) visit(fileName, []);
+};
+
+/** Joins the chunks into one script, so that one cache covers them, and their source maps into one index map. */
+const joined = (chunks) => {
+  const parts = ['// Includes third-party code: see THIRD-PARTY-LICENSES.txt.', '({'];
+  const sections = [];
+  let line = parts.length;
+  for (const { fileName, code, map } of chunks) {
+    const body = ascii(withConstantImports(code));
+    const part = `"./${fileName}": function (exports, require, module, bundleRuntime) {\n${body}\n},`;
+    const { sources = [], names = [], mappings = '' } = map ?? {};
+    sections.push({ offset: { line: line + 1, column: 0 }, map: { version: 3, sources, names, mappings } });
+    parts.push(part);
+    line += part.split('\n').length;
+  }
+  return { script: [...parts, '})\n'].join('\n'), map: { version: 3, sections } };
+};
+
+rmSync(directory, { recursive: true, force: true });
+const copyEntries = Object.fromEntries(copied.map((file, i) => [`copy-${i}`, `${join(dist, file)}?copy`]));
+const chunks = await chunksOf({ entry: join(dist, 'src/cli/bundle/entry.js'), ...copyEntries }, [plugin]);
+const [launcher] = await chunksOf(join(dist, 'src/cli/bundle/launcher.js'), [plugin]);
+assertConstantExports(chunks);
+const { script, map } = joined(chunks);
+const libraries = librariesIn(chunks.flatMap(({ moduleIds }) => moduleIds));
+
+const write = (name, text) => writeFileSync(join(directory, name), text);
+mkdirSync(directory);
+write('chunks.js', script);
+write('chunks.js.map', JSON.stringify(map));
+write('THIRD-PARTY-LICENSES.txt', libraries.map(noticeOf).join('\n\n'));
+const files = ['bundle/chunks.js', ...inputs].sort();
+const copies = Object.fromEntries(copied.map((file, i) => [file, `./copy-${i}.js`]));
+write('manifest.json', JSON.stringify({ files, digest: contentDigest(dist, files), copies }));
+write('launcher.cjs', launcher.code);
