@@ -62,6 +62,8 @@ export interface ShortStart<T extends HostTypes> {
   readonly bootstraps: boolean;
   /** The cluster ID under which the storage is guarded against data loss. Without it, there is no guard. */
   readonly guardedAs: Birth | undefined;
+  /** The state from which a node without storage continues. By default, the initial state. */
+  readonly state?: T['state'] | undefined;
   /** Replaces the durable clock. */
   readonly time: (kept: KeptNode<T> | undefined) => LoopTime;
 }

@@ -121,7 +121,7 @@ export class Node<T extends HostTypes> {
     const { storage, joins } = start;
     if (storage === undefined) {
       this.#witness.start(new Map());
-      this.#resume(start, undefined);
+      this.#resume(start, this.#environment.shortStart?.state);
       return;
     }
     this.#recovery = new Recovery({

@@ -523,7 +523,7 @@ class DefinedSystem<T extends ActionTypes & SystemTypes> implements TypedSystem<
     const { protocol, schema, simulation, asks = [], clients, roles, libraries } = this.parts;
     const model = clusterModelOf(this.parts);
     const actions = protocol.names.filter((name) => name !== ignoring);
-    const simulated: SimulatedSystem<T> = {
+    const simulated: SimulatedSystem<T> & Pick<SimulationParts<T>, 'plain'> = {
       ...{ definition: await this.definition(), model, strangers: arbitraryOf(schema) },
       snapshots: this.parts.snapshots,
       proofs: this.parts.proofs,
@@ -535,6 +535,14 @@ class DefinedSystem<T extends ActionTypes & SystemTypes> implements TypedSystem<
             ...shortSimulation<T>(this.parts.constants, asks, clients, simulation, roles),
             exceptions: simulation.exceptions,
           }),
+      declaredParameters: {
+        table: this.parts.parameters,
+        mistakesIn: (constants): readonly string[] => {
+          const described = (simulated.plain ?? this.parts.plain)?.describe(constants);
+          const checked = described && this.parts.constants(described);
+          return checked !== undefined && E.isLeft(checked) ? checked.left : [];
+        },
+      },
     };
     const mistake = exceptionsMistake(simulated.exceptions ?? {}, actions);
     if (mistake !== undefined) throw new ModuleFault(`in the exceptions of ${this.name}, ${mistake}`);

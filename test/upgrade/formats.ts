@@ -7,7 +7,7 @@ import type { AnySystem } from '../../bench/fixtures/expected.js';
 import { birthSchema } from '../../src/birth/messages.js';
 import { witnessSchema } from '../../src/birth/witness.js';
 import { campaignFormat } from '../../src/campaign/records.js';
-import { counterexampleVersionWithOptions } from '../../src/checks/counterexamples/counterexample.js';
+import { counterexampleVersionWithTier } from '../../src/checks/counterexamples/counterexample.js';
 import { checkpointMagic, checkpointVersion } from '../../src/checks/explorer/checkpoint.js';
 import { systemNamed, systemNames } from '../../src/cli/systems/systems.js';
 import * as journal from '../../src/host/journal/format.js';
@@ -115,7 +115,7 @@ const checkerFormats = (stored: Forms): readonly Format[] => {
     { name: 'trace', version: nodeTraceVersion, versionIn: 'nodeTraceVersion', parts: { trace } },
     {
       name: 'counterexample',
-      version: counterexampleVersionWithOptions,
+      version: counterexampleVersionWithTier,
       versionIn: 'src/checks/counterexamples/counterexample.ts',
       parts: { counterexample },
     },

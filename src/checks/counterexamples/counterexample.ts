@@ -18,6 +18,8 @@ export const counterexampleVersion = 2;
  * `run.settledSends`. Only a run that needs one of them is written so: an older reader would ignore them.
  */
 export const counterexampleVersionWithOptions = 3;
+/** Adds `run.tier`. Only light runs are written so: an older reader would replay the full run of the same seed. */
+export const counterexampleVersionWithTier = 4;
 
 const nullable = <A>(type: t.Type<A, unknown>) => t.union([type, t.null]);
 
@@ -56,6 +58,7 @@ const body = t.type({
       requests: nullable(wholeNumber(0)),
     }),
     t.partial({
+      tier: t.literal('light'),
       changes: t.boolean,
       handOvers: t.boolean,
       /** Of a whole run: whether sends that are marked as settled left before their step was on disk. */
@@ -101,13 +104,18 @@ export type Counterexample = t.TypeOf<typeof body>;
 const digestOf = (counterexample: Counterexample): string =>
   createHash('sha256').update(JSON.stringify(counterexample)).digest('hex');
 
+/** The version of the file. The public type keeps its two versions, so a light run has version 3 in memory. */
+export const fileVersionOf = ({ version, run }: Counterexample): number =>
+  run.tier === undefined ? version : counterexampleVersionWithTier;
+
 /** The file's text, one step a line, so that people can read it. */
 export const writeCounterexample = (counterexample: Counterexample): string => {
-  const { schedule, ...rest } = counterexample;
+  const file = { ...counterexample, version: fileVersionOf(counterexample) };
+  const { schedule, ...rest } = file;
   const steps =
     schedule === null ? 'null' : `[\n${schedule.map((step) => `  ${JSON.stringify(step)}`).join(',\n')}\n ]`;
   const fields = Object.entries(rest).map(([name, value]) => ` ${JSON.stringify(name)}: ${JSON.stringify(value)}`);
-  const digest = digestOf(inOrder(counterexample));
+  const digest = digestOf(inOrder(file));
   return `{\n${[...fields, ` "schedule": ${steps}`, ` "digest": "${digest}"`].join(',\n')}\n}\n`;
 };
 
@@ -133,11 +141,12 @@ export const readCounterexample = (parsed: unknown): E.Either<string, Counterexa
   if (typeof parsed !== 'object' || parsed === null || !isCounterexample(parsed))
     return E.left(`is not in the ${counterexampleFormat} format`);
   const { digest, ...rest } = parsed as Readonly<Record<string, unknown>>;
-  if (rest.version !== counterexampleVersion && rest.version !== counterexampleVersionWithOptions)
+  const version = rest.version === counterexampleVersionWithTier ? counterexampleVersionWithOptions : rest.version;
+  if (!body.props.version.is(version))
     return E.left(
-      `is a version ${JSON.stringify(rest.version)} counterexample, but this release reads versions ${counterexampleVersion} and ${counterexampleVersionWithOptions}`,
+      `is a version ${JSON.stringify(rest.version)} counterexample, but this release reads versions ${counterexampleVersion} to ${counterexampleVersionWithTier}`,
     );
-  const decoded = body.decode(rest);
+  const decoded = body.decode({ ...rest, version });
   if (E.isLeft(decoded)) return E.left(`is a damaged counterexample: ${fieldError(decoded.left)}`);
   if (digest !== digestOf(inOrder(rest)))
     return E.left('was changed after it was written: its digest does not match its content');

@@ -33,6 +33,7 @@ export const headOf = (
   const hasOthers = Object.keys(others).length > 0;
   // The digest is computed over what JSON keeps of the values.
   const added = {
+    ...(run.tier === 'light' && { tier: run.tier }),
     ...(hasOthers && { systemOptions: JSON.parse(JSON.stringify(others)) as Record<string, unknown> }),
     ...(protocolVersion > baseVersion && { protocolVersion }),
     ...(run.strengths && { strengths: { ...run.strengths } }),
@@ -139,6 +140,7 @@ export const runOptionsOf = (run: Counterexample['run']): E.Either<string, RunOp
     rate: rate ?? undefined,
     clients: clients ?? undefined,
     requests: requests ?? undefined,
+    ...(run.tier && { tier: run.tier }),
     ...(run.strengths && { strengths: run.strengths }),
     ...(run.triggers && { triggers: run.triggers }),
     ...(run.mutations && { mutations: run.mutations }),

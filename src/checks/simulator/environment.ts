@@ -2,12 +2,12 @@
 import * as fc from 'fast-check';
 import type { DoorListener, LocalDoor } from '../../host/doors.js';
 import type { Codec } from '../../network/codec/codec.js';
-import { openTransport, type Transport } from '../../network/transport.js';
+import type { Transport } from '../../network/transport.js';
 import { type EndPoint, endPoint } from '../../spec/endpoint.js';
 import type { Packet } from '../../spec/packet.js';
 import { E } from '../../spec/prelude.js';
 import type { Random } from './random.js';
-import type { SimulatedNetwork } from './simulated-network.js';
+import type { RunNetwork } from './simulated-network.js';
 import type { ClientIo, ClientProgram } from './simulated-system.js';
 import type { VirtualTime } from './virtual-time.js';
 
@@ -18,7 +18,7 @@ const strangerMessages = 64;
 /** What the outside world is made of. */
 export interface EnvironmentParts<M> {
   readonly codec: Codec<M>;
-  readonly network: SimulatedNetwork;
+  readonly network: RunNetwork;
   readonly time: VirtualTime;
   /** Told of each packet before it is sent. */
   readonly onSend: (packet: Packet<M>) => void;
@@ -127,7 +127,7 @@ export class Environment<M> {
 
   async #open(bind: EndPoint | { readonly address: string }): Promise<Transport<M>> {
     const { codec, network, time } = this.#parts;
-    const opened = await openTransport({
+    const transport = await network.open({
       bind,
       clusterName: 'simulation',
       codec,
@@ -137,11 +137,9 @@ export class Environment<M> {
       pacing: { orderMsMax: 0 },
       nowMs: () => time.nowMs,
       after: (delayMs, callback) => time.after(delayMs, callback),
-      dgram: network.dgram,
     });
-    if (E.isLeft(opened)) throw new Error(opened.left);
-    this.#transports.push(opened.right);
-    return opened.right;
+    this.#transports.push(transport);
+    return transport;
   }
 
   #sendAs(transport: Transport<M>, target: EndPoint, message: M): boolean {

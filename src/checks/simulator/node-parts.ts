@@ -11,7 +11,7 @@ import type { EndPoint } from '../../spec/endpoint.js';
 import type { Packet } from '../../spec/packet.js';
 import type { ConductJudge } from './conduct.js';
 import type { Random } from './random.js';
-import type { SimulatedNetwork } from './simulated-network.js';
+import type { RunNetwork } from './simulated-network.js';
 import type { Steering } from './steering.js';
 import type { Upgrades } from './upgrades.js';
 import type { VirtualTime } from './virtual-time.js';
@@ -21,7 +21,7 @@ export interface NodeParts<T extends HostTypes> {
   readonly definition: SystemDefinition<T>;
   readonly constants: T['constants'];
   readonly me: EndPoint;
-  readonly network: SimulatedNetwork;
+  readonly network: RunNetwork;
   readonly time: VirtualTime;
   readonly random: Random;
   /** Of its transport. */
@@ -34,6 +34,8 @@ export interface NodeParts<T extends HostTypes> {
   readonly upgrades: Upgrades | undefined;
   /** Whether the node keeps its steps on a disk, and comes back by them. */
   readonly durable: boolean;
+  /** Whether the node restarts from its last state without a disk, as if every step were synced at once. */
+  readonly keepsState?: boolean;
   /** Present if the nodes guard their storage against data loss. */
   readonly guarded?: { readonly mayRejoin: boolean; readonly onGoal: (goal: string) => void } | undefined;
   /** At which calls to its disk a durable node is asked whether it would come back from there. */

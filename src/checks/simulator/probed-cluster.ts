@@ -28,7 +28,7 @@ const probedShare = 0.25;
 
 /** Whether a run has the probe. Call it after the cluster's other draws. */
 export const drawsProbe = (random: Random, options: DrawOptions): boolean =>
-  options.wrongDates === true || (reachesExactTtls(options) && random.chance(probedShare));
+  options.wrongDates === true || (options.tier !== 'light' && reachesExactTtls(options) && random.chance(probedShare));
 
 const probingUser = <T extends HostTypes, A, O, C extends UsedClient<T['message'], A>>(
   probe: TtlProbe,

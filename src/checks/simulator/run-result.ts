@@ -9,9 +9,14 @@ import type { ShownStep } from './shown-step.js';
 import type { WithSystemOptions } from './system-options.js';
 import type { Patience } from './watchdog.js';
 
+/** A full run has the whole node. A light run has no transport and no disk, and its faults are much denser. */
+export type Tier = 'light' | 'full';
+
 /** What a run is asked for. How long it may take changes nothing about a run that comes to its end. */
 export interface RunOptions extends FaultSelection, Patience, WithSystemOptions {
   readonly seed: number;
+  /** By default `full`. A seed gives unrelated runs in the two tiers. */
+  readonly tier?: 'light' | 'full' | undefined;
   /** Host steps of the whole cluster after which the faults heal. */
   readonly steps: number;
   /** Simulated milliseconds after which the faults heal, if that comes first. */
@@ -57,6 +62,8 @@ export interface Found extends Violation {
 /** What a run did. */
 export interface RunResult {
   readonly seed: number;
+  /** Absent for a full run. */
+  readonly tier?: 'light';
   /** Host steps of both phases. */
   readonly steps: number;
   readonly stepsChecked: number;

@@ -4,7 +4,9 @@
  */
 import type * as dgram from 'node:dgram';
 import { EventEmitter } from 'node:events';
+import { openTransport, type Transport, type TransportOptions } from '../../network/transport.js';
 import { addressOf, type EndPoint, endPoint, joinAddress, portOf } from '../../spec/endpoint.js';
+import { E } from '../../spec/prelude.js';
 
 /** A datagram on its way. Nobody writes to `bytes`: all deliveries of it share them. */
 export interface SimulatedDatagram {
@@ -13,7 +15,15 @@ export interface SimulatedDatagram {
   readonly bytes: Uint8Array;
 }
 
-const ephemeralPortMin = 49_152;
+/** The network of a run of either tier. */
+export interface RunNetwork {
+  /** Throws if the address is taken. */
+  open<M>(options: TransportOptions<M>): Promise<Transport<M>>;
+  deliver(datagram: SimulatedDatagram): void;
+}
+
+/** The port of the first client that does not choose one. */
+export const ephemeralPortMin = 49_152;
 
 const systemError = (code: string, what: string): Error => Object.assign(new Error(`${what}: ${code}`), { code });
 
@@ -84,6 +94,13 @@ export class SimulatedNetwork {
   /** What a transport takes as `dgram`: of that module it has `createSocket` only. */
   get dgram(): typeof dgram {
     return { createSocket: () => new SimulatedSocket(this) } as unknown as typeof dgram;
+  }
+
+  /** Opens a transport on this network. Throws if the address is taken. */
+  async open<M>(options: TransportOptions<M>): Promise<Transport<M>> {
+    const opened = await openTransport({ ...options, dgram: this.dgram });
+    if (E.isLeft(opened)) throw new Error(opened.left);
+    return opened.right;
   }
 
   /** Hands a datagram to the socket at its target at once; `false` where nobody listens there. */

@@ -5,7 +5,7 @@ import type { DoorListener, LocalDoor } from '../../host/doors.js';
 import type { LoopParts } from '../../host/main-loop.js';
 import type { StepRecord } from '../../host/step/step-io.js';
 import { wireVersion } from '../../network/frame.js';
-import { openTransport, type Transport } from '../../network/transport.js';
+import type { Transport } from '../../network/transport.js';
 import type { Environment, Probes, Recovered } from '../../node/environment.js';
 import { Node } from '../../node/node.js';
 import type { NodeListener } from '../../node/node-events.js';
@@ -47,6 +47,8 @@ interface Past<T extends HostTypes> {
   readonly store: SimulatedStore<T> | undefined;
   /** Whether the machine replaces one whose state was lost. */
   readonly isReplacement: boolean;
+  /** The last state of a node that restarts without a disk. */
+  readonly state?: T['state'] | undefined;
 }
 
 type Loop<T extends HostTypes> = LoopParts<T['message'], T['action']>;
@@ -107,7 +109,7 @@ export class SimulatedNode<T extends HostTypes> {
   /** Binds the node's socket; it takes no step before `start`. */
   static async open<T extends HostTypes>(parts: NodeParts<T>): Promise<SimulatedNode<T>> {
     const gate = new HostGate();
-    const transport = await openTransport({
+    const transport = await parts.network.open({
       bind: parts.me,
       clusterName: 'simulation',
       codec: parts.definition.refinement.codec,
@@ -119,11 +121,9 @@ export class SimulatedNode<T extends HostTypes> {
       sizes: parts.sizes,
       nowMs: () => parts.time.nowMs,
       after: (delayMs, callback) => parts.time.after(delayMs, () => gate.pass(callback)),
-      dgram: parts.network.dgram,
       member: parts.start !== 'at once',
     });
-    if (E.isLeft(transport)) throw new Error(transport.left);
-    return new SimulatedNode(parts, transport.right, gate, newMachine(parts, false));
+    return new SimulatedNode(parts, transport, gate, newMachine(parts, false));
   }
 
   /** Starts the process. No host code runs earlier, so the watchdog sees all of it. */
@@ -161,6 +161,8 @@ export class SimulatedNode<T extends HostTypes> {
 
   /** Kills the process. The result will continue from its disk. `undefined`, and nothing happens, if it has no disk. */
   restarted(losesPower: boolean): SimulatedNode<T> | undefined {
+    if (this.#parts.keepsState === true)
+      return this.#successor({ ...this.#past, state: this.state ?? this.#past.state });
     if (this.store === undefined) return undefined;
     const next = this.#successor(this.#past);
     if (losesPower) this.store.losePower();
@@ -304,6 +306,7 @@ export class SimulatedNode<T extends HostTypes> {
     const { clock, machine } = this;
     const shortStart = {
       bootstraps: start === 'bootstrap',
+      state: this.#past.state,
       guardedAs: this.store?.defense && presetBirth,
       time: (kept: KeptNode<T> | undefined) =>
         this.#time.loopAt(kept === undefined ? clock.nowMs() : machine.resume(kept.store.life, kept.recoveredClock)),

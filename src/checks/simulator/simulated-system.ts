@@ -11,6 +11,7 @@ import type { SystemDefinition } from '../../refinement/definition.js';
 import type { Transition } from '../../refinement/host/transition.js';
 import type { HostTypes, ModelOf, SystemTypes } from '../../refinement/system-types.js';
 import type { Check } from '../../spec/check.js';
+import type { ParameterTable } from '../../spec/constants.js';
 import { type EndPoint, endPoint } from '../../spec/endpoint.js';
 import type { Packet } from '../../spec/packet.js';
 import type { RoleGroup } from '../../spec/roles.js';
@@ -142,11 +143,13 @@ export interface DrawOptions extends WithSystemOptions {
   readonly holdVersion?: number | undefined;
   /** Set for a stored run: the simulation's `workloadVersion` when it was saved. By default, the current one. */
   readonly workloadVersion?: number | undefined;
+  /** By default `full`. A light run has few steps, so a small workload suits it. */
+  readonly tier?: 'light' | 'full' | undefined;
   /** Whether nodes lose their memory in this run. */
   readonly forgets?: boolean | undefined;
   /** Whether the `date` or the `reboot` fault is on in this run. */
   readonly wrongDates?: boolean | undefined;
-  /** A plant's choices for cluster parameters, which replace those that the seed draws; see `drawNumbers`. */
+  /** Parameters that a plant or a light run chooses, in place of those that the seed draws; see `drawNumbers`. */
   readonly parameters?: ParameterChoices | undefined;
 }
 
@@ -171,6 +174,10 @@ export interface SimulatedSystem<T extends SystemTypes> {
    * Saved counterexamples, regressions and plant seeds then replay as they were. Default 1.
    */
   readonly workloadVersion?: number | undefined;
+  /** Lets light runs draw parameters at their bounds. They skip a value if one of the mistakes names its parameter. */
+  readonly declaredParameters?:
+    | { readonly table: ParameterTable; mistakesIn(constants: T['constants']): readonly string[] }
+    | undefined;
   /** The system's own, for runs that have a `store`. */
   readonly snapshots?: SnapshotParts<T['state']> | undefined;
   /** Whether the packet is from someone without the right to send it, so that it must change nothing. */

@@ -27,7 +27,9 @@ import {
   allFaultNames,
   drawStrengths,
   type FaultName,
+  type FaultParts,
   Faults,
+  type RunFaults,
   selectedFaults,
   steerStrengths,
   storageFaults,
@@ -46,13 +48,16 @@ import { GuidedRun } from './guidance/guided-run.js';
 import { ownSeedOf } from './guidance/mutation.js';
 import { controlOf } from './host-gate.js';
 import { stopSomeLibraries } from './libraries.js';
+import { LightNetwork } from './light/light-network.js';
+import { drawLightCluster, drawLightStrengths, withLightFaults } from './light/light-run.js';
+import { LightScheduler } from './light/scheduler.js';
 import { type Healed, noProgress, type Progress } from './progress.js';
 import { QuotaOffers } from './quota-offers.js';
 import { Random } from './random.js';
 import { RoleBudget } from './role-budget.js';
 import { type Found, OutOfTime, type RunOptions, type RunResult } from './run-result.js';
 import { describeStep } from './shown-step.js';
-import { type SimulatedDatagram, SimulatedNetwork } from './simulated-network.js';
+import { type RunNetwork, type SimulatedDatagram, SimulatedNetwork } from './simulated-network.js';
 import { SimulatedNode } from './simulated-node.js';
 import type { SimulatedCluster, SimulatedSystem } from './simulated-system.js';
 import type { Steering } from './steering.js';
@@ -96,7 +101,7 @@ export const simulate = async <T extends SystemTypes>(
   system: SimulatedSystem<T>,
   options: RunOptions,
 ): Promise<RunResult> => {
-  const run = new Run(system, options);
+  const run = new Run(system, options.tier === 'light' ? withLightFaults(options) : options);
   await run.open();
   run.go();
   return run.close();
@@ -111,8 +116,10 @@ class Run<T extends SystemTypes> {
   readonly #time = new VirtualTime();
   readonly #cluster: SimulatedCluster<T>;
   readonly #judge: ClusterJudge<T>;
-  readonly #network: SimulatedNetwork;
-  readonly #faults: Faults;
+  readonly #network: RunNetwork;
+  readonly #faults: RunFaults;
+  /** The same as `#faults` in a light run, and otherwise absent. */
+  readonly #scheduler: LightScheduler | undefined;
   readonly #triggerList: readonly Trigger[];
   /** Absent unless the system or the run asks for some. */
   readonly #triggers: Triggers | undefined;
@@ -160,27 +167,26 @@ class Run<T extends SystemTypes> {
     this.#random = new Random(options.seed);
     const ofCluster = this.#random.fork();
     const allowed = selectedFaults(options);
-    const drawn = drawStrengths(this.#random.fork(), allowed);
+    const drawn = (this.#isLight ? drawLightStrengths : drawStrengths)(this.#random.fork(), allowed);
     const strengths = { ...steerStrengths(drawn, allowed, this.#steering), ...options.strengths };
-    this.#triggerList = triggersOf(system, options);
+    this.#triggerList = triggersOf(this.#isLight ? {} : system, options);
     // Two sources of crashes could together stop a majority.
     if (this.#crashesByTrigger) strengths.crash = 0;
-    this.#cluster = system.draw(ofCluster, {
-      ...options,
-      forgets: strengths.forget > 0,
-      wrongDates: strengths.date > 0 || strengths.reboot > 0,
-    });
+    this.#cluster = this.#isLight
+      ? drawLightCluster(system, ofCluster, options)
+      : system.draw(ofCluster, {
+          ...options,
+          forgets: strengths.forget > 0,
+          wrongDates: strengths.date > 0 || strengths.reboot > 0,
+        });
     const { constants, hosts } = this.#cluster;
     this.#roles = new RoleBudget(this.#cluster.roles);
     const { protocol, codec } = system.definition.refinement;
     this.#judge = new ClusterJudge(system.model(constants), protocol, constants, this.#participants, codec.encode);
-    const detours = this.#checks.includes('differentialTests') ? system.detours : undefined;
+    const detours = this.#checks.includes('differentialTests') && !this.#isLight ? system.detours : undefined;
     this.#detours =
       detours && new DetoursOfRun(detours, system.conduct, constants, ownSeedOf(options), this.#cluster.libraries);
-    this.#network = new SimulatedNetwork((datagram) => {
-      if (this.#triggers?.takes(datagram) !== true && this.#guided?.takes(datagram) !== true)
-        this.#faults.send(datagram);
-    });
+    this.#network = this.#networkOfRun(strengths.loss > 0 || strengths.partition > 0);
     this.#environment = new Environment({
       codec,
       network: this.#network,
@@ -202,24 +208,17 @@ class Run<T extends SystemTypes> {
     };
     this.#births = new Births(hosts, livingAt, letsForgottenIn(system.definition));
     const hasMembershipChanges = letsForgottenIn(system.definition) && this.#cluster.losses !== undefined;
-    this.#faults = new Faults({
+    const faultParts: FaultParts = {
       strengths: withoutCompetingLosses(strengths, hasMembershipChanges),
       alwaysCorruptsDisks: this.#steering.alwaysCorruptsDisks,
       random: this.#random.fork(),
       time: this.#time,
       hosts,
-      control: {
-        ...controlOf(this.#nodes),
-        crash: (host) => this.#crash(host),
-        forget: (host) => this.#forget(host),
-        restart: (host, losesPower, isClean) => this.#restart(host, losesPower, isClean),
-        spoil: (host, fault) => this.#spoil(host, fault),
-        damage: (host) => this.#damage(host),
-        copyDisk: (host) => this.#storageLosses?.copyDisk(host),
-        truncateWal: (host) => this.#storageLosses?.truncateWal(host),
-      },
+      control: this.#control(),
       deliver: (datagram) => this.#deliver(datagram),
-    });
+    };
+    this.#scheduler = this.#isLight ? new LightScheduler(faultParts, this.#participants, codec) : undefined;
+    this.#faults = this.#scheduler ?? new Faults(faultParts);
     this.#versions = VersionOffers.of(system.definition, options, this.#random, (packet) => this.#offer(packet));
     this.#upgrades = this.#upgradesOfRun();
     this.#quotas = this.#quotasOfRun();
@@ -229,6 +228,31 @@ class Run<T extends SystemTypes> {
     this.#store = this.#storeChecks();
     this.#actions = new Map(actionNamesOf(system.definition).map((name) => [name, 0]));
     this.#declareGoals(faultsBeside(options.faults, hasMembershipChanges));
+  }
+
+  get #isLight(): boolean {
+    return this.#options.tier === 'light';
+  }
+
+  #networkOfRun(mayDrop: boolean): RunNetwork {
+    const send = (datagram: SimulatedDatagram): void => {
+      if (this.#triggers?.takes(datagram) !== true && this.#guided?.takes(datagram) !== true)
+        this.#faults.send(datagram);
+    };
+    return this.#isLight ? new LightNetwork(send, mayDrop) : new SimulatedNetwork(send);
+  }
+
+  #control(): FaultParts['control'] {
+    return {
+      ...controlOf(this.#nodes),
+      crash: (host) => this.#crash(host),
+      forget: (host) => this.#forget(host),
+      restart: (host, losesPower, isClean) => this.#restart(host, losesPower, isClean),
+      spoil: (host, fault) => this.#spoil(host, fault),
+      damage: (host) => this.#damage(host),
+      copyDisk: (host) => this.#storageLosses?.copyDisk(host),
+      truncateWal: (host) => this.#storageLosses?.truncateWal(host),
+    };
   }
 
   #declareGoals(possibleFaults: readonly FaultName[]): void {
@@ -306,7 +330,8 @@ class Run<T extends SystemTypes> {
 
   #guidedRun(): GuidedRun<T> | undefined {
     const { mutations = [], recordCoverage = false, faults, strengths } = this.#options;
-    if (mutations.length === 0 && !recordCoverage) return undefined;
+    const timed = this.#faults;
+    if (!(timed instanceof Faults) || (mutations.length === 0 && !recordCoverage)) return undefined;
     return new GuidedRun({
       mutations,
       recordsCoverage: recordCoverage,
@@ -316,7 +341,7 @@ class Run<T extends SystemTypes> {
       allows: (fault) =>
         faults.includes(fault) && strengths?.[fault] !== 0 && (this.#isDurable || !storageFaults.includes(fault)),
       control: { ...controlOf(this.#nodes), restart: (host, losesPower) => this.#restart(host, losesPower) },
-      calm: () => this.#faults.calm(),
+      calm: () => timed.calm(),
       onStrike: (fault) => {
         this.#faults.fired[fault]++;
       },
@@ -372,6 +397,7 @@ class Run<T extends SystemTypes> {
         upgrades: this.#upgrades,
         steering: this.#steering,
         durable: isMember && this.#isDurable,
+        keepsState: isMember && this.#isLight && this.#canRestore,
         guarded: isGuarded ? { mayRejoin, onGoal: (goal) => this.#count(goal) } : undefined,
         crashPoints: this.#crashPoints,
         comparesAll: this.#checks.includes('fullComparison'),
@@ -470,6 +496,7 @@ class Run<T extends SystemTypes> {
     const { reboot: reboots, ...faultsFired } = this.#faults.fired;
     return {
       seed: this.#options.seed,
+      ...(this.#isLight && { tier: 'light' as const }),
       steps: this.#steps,
       stepsChecked,
       specSteps: this.#judge.specSteps,
@@ -627,9 +654,14 @@ class Run<T extends SystemTypes> {
 
   /** Whether nodes have disks: only where something may happen to them, since records cost time. */
   get #isDurable(): boolean {
-    const { restore, understudy } = this.#system.definition;
+    if (this.#isLight) return false;
     const isNeeded = storageFaults.some((name) => this.#faults.strengths[name] > 0) || needDisks(this.#triggerList);
-    return isNeeded && (restore ?? understudy) !== undefined;
+    return isNeeded && this.#canRestore;
+  }
+
+  get #canRestore(): boolean {
+    const { restore, understudy } = this.#system.definition;
+    return (restore ?? understudy) !== undefined;
   }
 
   #restart(host: EndPoint, losesPower: boolean, isClean = false): (() => void) | undefined {
@@ -703,6 +735,11 @@ class Run<T extends SystemTypes> {
   #onStep(me: EndPoint, record: StepRecord<T['action']>): void {
     this.#steps++;
     this.#lastStepMs = this.#time.nowMs;
+    if (this.#scheduler !== undefined) {
+      this.#hash.addSends(record, this.#time.nowMs);
+      this.#scheduler.stepped(me);
+      return;
+    }
     this.#hash.add(me, record, this.#time.nowMs);
     for (const event of record.events)
       if (event.tag === 'send' && event.target !== me && this.#nodes.has(event.target)) this.#overheard.push(event);
@@ -724,7 +761,11 @@ class Run<T extends SystemTypes> {
     this.#actions.set(transition.step.tag, (this.#actions.get(transition.step.tag) ?? 0) + 1);
     const consumed = this.#system.definition.refinement.protocol.consumes(transition.step);
     this.#guided?.observe(transition, consumed);
-    this.#cluster.history?.handled?.({ ...transition, consumed });
+    this.#scheduler?.observe(transition);
+    const { host, before, step, after, sends } = transition;
+    // Spreading the transition would cost several percent of a light run.
+    const change = { host, before, step, after, sends, consumed };
+    this.#cluster.history?.handled?.(change);
     // Where packets still wait, the stranger's may be among them.
     if (this.#nodes.get(transition.host)?.pending === 0) this.#fromStranger.delete(transition.host);
     const version = this.#versions?.reached(transition);

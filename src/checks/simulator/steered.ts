@@ -43,7 +43,7 @@ export const steered = <T extends SystemTypes>(
     draw: (random, run) =>
       system.draw(random, {
         ...run,
-        parameters,
+        parameters: run.parameters === undefined ? parameters : { ...run.parameters, ...parameters },
         clients: run.clients ?? clients,
         ...withAliases({ systemOptions: { ...steering.systemOptions, ...systemOptionsOf(run) } }),
       }),

@@ -10,6 +10,7 @@ import { conclude, exitCodes, UsageError, wholeFlag } from '../../system/tools/o
 import { violationWords } from '../output/violation-words.js';
 import { moduleOf, systemHelp, systemNames, systemOf } from '../systems/systems.js';
 import { NotExecutable, openCounterexample, readJson } from './counterexamples/counterexample-file.js';
+import { tierFlag } from './simulate/tier-flag.js';
 import { runSimulation } from './simulate.js';
 
 interface ReplayFlags {
@@ -111,6 +112,7 @@ export const registerReplay = (program: Command): void => {
     )
     .option('--seed <n>', 'with a system: the seed to run', wholeFlag('--seed', 0))
     .option('--steps <n>', 'with a system: host steps before the faults heal', wholeFlag('--steps', 1), 1000)
+    .option('--tier <tier>', 'with a system: light or full (default: full)', tierFlag)
     .option('--system <module>', systemHelp)
     .option('--json', 'print one JSON object as the last line')
     .action(async (what: string, flags: ReplayFlags) => {

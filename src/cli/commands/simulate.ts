@@ -24,6 +24,7 @@ import { faultOptionsFor } from './simulate/fault-flags.js';
 import { type CampaignFlags, faultsFor, isGuided, sameRun, stepsFor, withCampaignFlags } from './simulate/flags.js';
 import { runCampaign } from './simulate/run-campaign.js';
 import { parseSystemOptions } from './simulate/system-options.js';
+import { tiersFor } from './simulate/tier-flag.js';
 
 /** The flags of `simulate`. */
 export interface SimulateFlags extends CampaignFlags {
@@ -93,6 +94,8 @@ export const tell = (system: string, result: CampaignResult, seed: number, repla
   say(
     `${system}: ${runs} runs from seed ${seed}, ${steps} steps, ${stepsChecked} checked, ${Math.round(simulatedMs / 1000)} simulated seconds`,
   );
+  if (result.lightRuns !== undefined)
+    say(`tiers: ${result.lightRuns} light runs, ${runs - result.lightRuns} full runs`);
   say(`faults: ${counts(result.faultsFired)}`);
   for (const line of checksLine(result)) say(line);
   if (result.crashPoints > 0) say(`crash points: ${result.crashPoints}${found ? '' : ', all recoverable'}`);
@@ -124,16 +127,17 @@ const save = async (system: string, flags: SimulateFlags, run: RunOptions | unde
     : saveCounterexample({ system, application, run, plant, path, shrinkSeconds: shrink ? shrinkLimit : undefined });
 };
 
-const campaignOf = (flags: SimulateFlags, seed: number, faults: readonly AnyFaultName[]): CampaignOptions => {
-  const { runs, simulatedMs, nodes, rate, shard, timeLimit, stepLimit, everyCrashPoint } = flags;
+const campaignOf = (
+  flags: SimulateFlags,
+  seed: number,
+  faults: readonly AnyFaultName[],
+): Omit<CampaignOptions, 'runs'> => {
+  const { simulatedMs, nodes, rate, shard, timeLimit, stepLimit, everyCrashPoint } = flags;
   const { checkDeterminism: twice } = flags;
   const ms = (seconds: number | undefined): number | undefined => (seconds === undefined ? undefined : seconds * 1000);
   const limits = { timeLimitMs: ms(timeLimit), stepMsMax: ms(stepLimit) };
-  if (shard !== undefined && shard.index >= runs)
-    throw new UsageError(`This --shard contains none of the ${runs} seeds. Raise --runs, or use fewer shards.`);
   return {
     seed,
-    runs,
     steps: stepsFor(flags),
     simulatedMs,
     nodes,
@@ -181,7 +185,10 @@ export const planSimulation = async (system: string, flags: SimulateFlags) => {
   const ofFaults = faultOptionsFor(flags, faults, simulation.events ?? []);
   const directory = flags.thorough === true ? undefined : cacheDirectory('self-tests');
   const selfTestCache = directory === undefined ? undefined : { directory, subject: named };
-  const options = { ...campaignOf(flags, seed, faults), ...ofFaults, systemOptions, selfTestCache };
+  const shared = { ...campaignOf(flags, seed, faults), ...ofFaults, systemOptions, selfTestCache };
+  const options = { ...shared, ...tiersFor(flags, shared, steering !== undefined) };
+  if (flags.shard !== undefined && flags.shard.index >= options.runs)
+    throw new UsageError(`This --shard contains none of the ${options.runs} seeds. Raise --runs, or use fewer shards.`);
   return { named, simulation, seed, options };
 };
 
@@ -201,7 +208,7 @@ export const runSimulation = async (command: string, system: string, flags: Simu
   const saved = await save(system, flags, foundIn);
   conclude({
     command,
-    exitCode: exitCodeOf(result, flags.runs),
+    exitCode: exitCodeOf(result, options.runs),
     json: flags.json === true,
     fields: saved === undefined ? fields : { ...fields, saved },
   });

@@ -1,6 +1,6 @@
 /** Lists the two kinds of files that are JSON: counterexamples and node traces. */
 import { readFileSync } from 'node:fs';
-import { isCounterexample, readCounterexample } from '../../checks/counterexamples/counterexample.js';
+import { fileVersionOf, isCounterexample, readCounterexample } from '../../checks/counterexamples/counterexample.js';
 import type { StepRecord } from '../../host/step/step-io.js';
 import { isNodeTrace, readNodeTrace } from '../../refinement/host/node-trace.js';
 import { fromPlain } from '../../refinement/values/index.js';
@@ -13,9 +13,9 @@ type Inspected = E.Either<string, InspectedFile>;
 const inspectCounterexample = (path: string, parsed: unknown): Inspected => {
   const file = readCounterexample(parsed);
   if (E.isLeft(file)) return E.left(`${path} ${file.left}`);
-  const { format: _, version, schedule, ...header } = file.right;
+  const { format: _, version: _version, schedule, ...header } = file.right;
   const records = (schedule ?? []).map((step, i): InspectedRecord => ({ type: 'step', step: i + 1, ...step }));
-  return E.right({ kind: 'counterexample', version, header, records: () => records });
+  return E.right({ kind: 'counterexample', version: fileVersionOf(file.right), header, records: () => records });
 };
 
 const isStep = (value: unknown): value is StepRecord<unknown> => {

@@ -2,6 +2,7 @@
 
 import { Guide } from '../guidance/guide.js';
 import { OutOfTime, type RunOptions } from '../run-result.js';
+import type { Mix } from './mix.js';
 import { patienceOf, runsOf, type Seeds, seedsOf } from './plan.js';
 import { runOnceOrTwice } from './run.js';
 import { runSelfTests, type SelfTestCache } from './self-test-cache.js';
@@ -14,7 +15,7 @@ export { type Simulation, simulationOf } from './simulation.js';
 export { type CampaignResult, CampaignSums } from './sums.js';
 
 /** What a campaign is asked for. */
-export interface CampaignOptions extends RunOptions, Seeds {
+export interface CampaignOptions extends RunOptions, Seeds, Mix {
   /** Real time after which the campaign ends, incomplete. */
   readonly timeLimitMs?: number | undefined;
   /** Runs every seed twice, and compares the traces. */
@@ -38,7 +39,8 @@ export const campaign = async (simulation: Simulation, options: CampaignOptions)
   try {
     const { silent, untried, violating, cached } = await runSelfTests(simulation, patience, options.selfTestCache);
     const runs = runsOf(options, silent, violating);
-    sums = new CampaignSums(runs.length + (violating === undefined ? 0 : 1), untried, cached);
+    const ofSelfTests = violating === undefined ? 0 : 1;
+    sums = new CampaignSums(runs.length + ofSelfTests, untried, cached, seedsOf(options).length + ofSelfTests);
     if (violating !== undefined) sums.add(runs.length, { ...violating, same: undefined });
     for (const [place, plain] of runs.entries()) {
       const run = guide?.plan(place, plain) ?? plain;

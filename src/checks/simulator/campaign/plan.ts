@@ -3,6 +3,7 @@ import type { RunOptions, RunResult } from '../run-result.js';
 import { withAliases } from '../system-options.js';
 import { type Patience, realNowMs } from '../watchdog.js';
 import { SilentCanaries } from './failure.js';
+import { type Mix, runAt } from './mix.js';
 
 /** A part of a campaign: of every `count` seeds the one at `index`, from 0. */
 export interface Shard {
@@ -36,15 +37,24 @@ export const patienceOf = (options: Patience & { readonly timeLimitMs?: number |
  * violation is a step without an end, since it would take as long again. Throws `SilentCanaries`.
  */
 export const runsOf = (
-  options: Seeds & RunOptions,
+  options: Seeds & RunOptions & Mix,
   silent: readonly string[],
   violating: { readonly result: Pick<RunResult, 'endless'> } | undefined,
 ): readonly RunOptions[] => {
   if (silent.length > 0) throw new SilentCanaries(silent);
+  const seeds = seedsOf({ ...options, runs: options.runs + (options.spareRuns ?? 0) });
+  const wanted = violating === undefined ? seeds : seeds.slice(0, violating.result.endless === true ? 0 : 1);
+  const first = sharedOptionsOf(options);
+  return wanted.map((seed) => runAt(first, seed - first.seed, options));
+};
+
+/** The options that all runs of a campaign share, with its first seed. */
+export const sharedOptionsOf = (options: RunOptions): RunOptions => {
   const { steps, simulatedMs, faults, strengths, nodes, rate, clients, requests } = options;
   const { everyCrashPoint, holdVersion, workloadVersion, triggers, drawChecks, mutations, reboots } = options;
   const ofCluster = { nodes, rate, clients, requests, ...withAliases(options) };
-  const same = {
+  return {
+    seed: options.seed,
     steps,
     simulatedMs,
     faults,
@@ -54,14 +64,9 @@ export const runsOf = (
     holdVersion,
     workloadVersion,
     ...ofCluster,
-  };
-  const seeds = seedsOf(options);
-  const wanted = violating === undefined ? seeds : seeds.slice(0, violating.result.endless === true ? 0 : 1);
-  return wanted.map((seed) => ({
-    seed,
-    ...same,
+    ...(options.tier === 'light' && { tier: options.tier }),
     ...(reboots === true && { reboots }),
     ...(drawChecks === true && { drawChecks }),
     ...(mutations && { mutations }),
-  }));
+  };
 };

@@ -5,6 +5,8 @@ import type { Found, RunOptions, RunResult } from '../run-result.js';
 /** What a campaign showed. */
 export interface CampaignResult {
   readonly runs: number;
+  /** How many of the runs were light; absent if none was. */
+  readonly lightRuns?: number;
   readonly steps: number;
   readonly stepsChecked: number;
   readonly specSteps: number;
@@ -72,13 +74,16 @@ export class CampaignSums {
   readonly #givenUpIn: string[] = [];
   readonly #untried: readonly string[];
   readonly #runsAsked: number;
+  readonly #runsMin: number;
   readonly #selfTestsCached: boolean;
   #violating: CampaignRun | undefined;
   #traceHash: string | undefined;
   #runs = 0;
+  #lightRuns = 0;
 
-  /** `untried`: what the canaries said of checks that they could not try. */
-  constructor(runsAsked: number, untried: readonly string[] = [], selfTestsCached = false) {
+  /** `untried`: the checks that the self-tests could not try. After `runsMin` runs, reaching every goal is enough. */
+  constructor(runsAsked: number, untried: readonly string[] = [], selfTestsCached = false, runsMin = runsAsked) {
+    this.#runsMin = runsMin;
     this.#selfTestsCached = selfTestsCached;
     this.#runsAsked = runsAsked;
     this.#untried = untried;
@@ -91,7 +96,8 @@ export class CampaignSums {
 
   /** Whether nothing more can change the result. */
   get complete(): boolean {
-    return this.#violating !== undefined || this.#runs === this.#runsAsked;
+    if (this.#violating !== undefined || this.#runs === this.#runsAsked) return true;
+    return this.#runs >= this.#runsMin && this.goals.reached === this.goals.all;
   }
 
   /** Host steps so far. */
@@ -127,6 +133,7 @@ export class CampaignSums {
     const violating = this.#violating ?? early.find(({ result }) => result.found !== undefined);
     return {
       runs: this.#runs,
+      ...(this.#lightRuns > 0 && { lightRuns: this.#lightRuns }),
       ...this.#sums,
       ...this.#max,
       faultsFired: this.#faultsFired,
@@ -149,6 +156,7 @@ export class CampaignSums {
   #addNext(run: CampaignRun): void {
     const { result, same } = run;
     this.#runs++;
+    if (result.tier === 'light') this.#lightRuns++;
     for (const name of summed) this.#sums[name] += result[name];
     this.#max.livenessStepsMax = Math.max(this.#max.livenessStepsMax, result.livenessSteps);
     this.#max.livenessMsMax = Math.max(this.#max.livenessMsMax, result.livenessMs);

@@ -125,7 +125,13 @@ class Crew {
     if (this.#begun) return;
     this.#begun = true;
     this.#runs = [...runs];
-    this.#sums = new CampaignSums(runs.length + (violating === undefined ? 0 : 1), untried, cached);
+    const ofSelfTests = violating === undefined ? 0 : 1;
+    this.#sums = new CampaignSums(
+      runs.length + ofSelfTests,
+      untried,
+      cached,
+      seedsOf(this.#options).length + ofSelfTests,
+    );
     if (violating !== undefined) await this.#count(runs.length, violating.options, violating);
   }
 

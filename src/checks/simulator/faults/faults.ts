@@ -167,6 +167,12 @@ export interface FaultParts {
   readonly deliver: (datagram: SimulatedDatagram) => void;
 }
 
+/** The faults of a run of either tier. */
+export type RunFaults = Pick<
+  Faults,
+  'fired' | 'strengths' | 'healed' | 'clockGainMs' | 'isPartitioned' | 'send' | 'heal'
+>;
+
 /** The faults that `calm` ends: those that keep a connected majority from making progress. */
 const disruptive: readonly AnyFaultName[] = [
   'partition',

@@ -55,6 +55,8 @@ export class Guide {
   readonly #mutable: Feature[] = [];
   /** Runs that have ended, and that the plan may not use yet. */
   readonly #ended = new Map<number, { readonly run: RunOptions; readonly coverage: Coverage | undefined }>();
+  /** The places of the full runs that were planned. Light runs are not guided. */
+  readonly #fullPlaces: number[] = [];
   #learned = 0;
   #keptRuns = 0;
   #mutatedRuns = 0;
@@ -64,9 +66,13 @@ export class Guide {
    * end first. Places must be planned in order, each once.
    */
   plan(place: number, plain: RunOptions): RunOptions | undefined {
+    if (plain.tier === 'light') return plain;
     const recorded = { ...plain, recordCoverage: true };
-    if (place < plainRunsFirst || place % plainPeriod === 0) return recorded;
-    if (!this.#learnBefore(knownBefore(place))) return undefined;
+    const fullRuns = this.#fullPlaces.length;
+    const isPlain = fullRuns < plainRunsFirst || fullRuns % plainPeriod === 0;
+    if (!isPlain && !this.#learnBefore(this.#fullPlaces[knownBefore(fullRuns)] as number)) return undefined;
+    this.#fullPlaces.push(place);
+    if (isPlain) return recorded;
     const start = this.#chooseStart(new Random(seedOffset + plain.seed));
     if (start === undefined) return recorded;
     const { run, at } = start;

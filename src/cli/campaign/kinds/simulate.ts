@@ -3,7 +3,8 @@
 import type { Kind, LocalNames, Outcome, Plan, Report, Tally } from '../../../campaign/kind.js';
 import { writeCounterexample } from '../../../checks/counterexamples/counterexample.js';
 import { SilentCanaries } from '../../../checks/simulator/campaign/failure.js';
-import { runsOf } from '../../../checks/simulator/campaign/plan.js';
+import { type Mix, runAt } from '../../../checks/simulator/campaign/mix.js';
+import { runsOf, sharedOptionsOf } from '../../../checks/simulator/campaign/plan.js';
 import { runOnceOrTwice } from '../../../checks/simulator/campaign/run.js';
 import { runSelfTests } from '../../../checks/simulator/campaign/self-test-cache.js';
 import { CampaignSums } from '../../../checks/simulator/campaign/sums.js';
@@ -13,17 +14,18 @@ import { exitCodes, UsageError } from '../../../system/tools/outcome.js';
 import { cacheDirectory } from '../../cache-directory.js';
 import { makeCounterexample, shrinkSecondsDefault } from '../../commands/counterexamples/save-counterexample.js';
 import { runnerOf } from '../../commands/run-flag.js';
+import { seedFlags } from '../../commands/simulate/flags.js';
 import { exitCodeOf, planSimulation, replayCommand, type SimulateFlags, tell } from '../../commands/simulate.js';
 import { plantNamed, steeringOf } from '../../plants/plants.js';
 import { simulationNamed } from '../../systems/systems.js';
 import { digestsOf, localName } from '../local-code.js';
 
-interface Settings {
+interface Settings extends Mix {
   readonly system: string;
   readonly isModule: boolean;
   readonly flags: Pick<SimulateFlags, 'plant' | 'application' | 'run'>;
   readonly runs: number;
-  /** The first seed's run, and the command for it. */
+  /** The first seed with the options that all runs share, and the command for that. */
   readonly first: RunOptions;
   readonly firstReplay: string;
   readonly twice: boolean;
@@ -49,17 +51,20 @@ type Value = Ran | SelfTests;
 
 /** Checks the flags against the system, and describes the campaign. */
 export const planSeeds = async (system: string, flags: SimulateFlags): Promise<Plan> => {
-  const { plant, application, run, runs, shrink = true, shrinkLimit = shrinkSecondsDefault } = flags;
+  const { plant, application, run, shrink = true, shrinkLimit = shrinkSecondsDefault } = flags;
   const { simulation, seed, options } = await planSimulation(system, flags);
   if (plant !== undefined && (await plantNamed(`${system}/${plant}`)) === undefined)
     throw new UsageError(`The system ${system} has no plant "${plant}".`);
-  const first = runsOf({ ...options, runs: 1 }, [], undefined)[0] as RunOptions;
+  const first = sharedOptionsOf(options);
+  const { runs, mixed, drawLightSteps } = options;
   const modules = digestsOf([system, application]);
   const settings: Settings = {
     system,
     isModule: Object.hasOwn(modules, system),
     flags: { plant, application, run },
     runs,
+    mixed,
+    drawLightSteps,
     first,
     firstReplay: replayCommand(system, flags, first, simulation.claims),
     twice: options.twice === true,
@@ -75,7 +80,7 @@ export const planSeeds = async (system: string, flags: SimulateFlags): Promise<P
   };
 };
 
-const seedOf = ({ first }: Settings, item: number): number => first.seed + Math.max(0, item - 1);
+const runOf = (settings: Settings, item: number): RunOptions => runAt(settings.first, Math.max(0, item - 1), settings);
 
 const open = async (settings: Settings, names: LocalNames): Promise<(item: number) => Promise<Outcome<Value>>> => {
   const { flags, first, twice, stepMsMax, shrinkSeconds } = settings;
@@ -105,7 +110,7 @@ const open = async (settings: Settings, names: LocalNames): Promise<(item: numbe
 
   return async (item) => {
     if (item === 0) return selfTests();
-    const run = { ...first, seed: seedOf(settings, item) };
+    const run = runOf(settings, item);
     const ran = await runOnceOrTwice(simulation, { options: { ...run, stepMsMax }, twice });
     return ran.result.found === undefined
       ? { value: ran }
@@ -164,8 +169,8 @@ export const simulateKind: Kind<Settings, Value> = {
   unit: 'runs',
   preparatoryItems: 1,
   startsProcesses: false,
-  label: (settings, item) => (item === 0 ? 'self-tests' : `seed ${seedOf(settings, item)}`),
-  replay: (settings, item) => settings.firstReplay.replace(/ --seed \d+/, ` --seed ${seedOf(settings, item)}`),
+  label: (settings, item) => (item === 0 ? 'self-tests' : `seed ${runOf(settings, item).seed}`),
+  replay: (settings, item) => settings.firstReplay.replace(seedFlags(settings.first), seedFlags(runOf(settings, item))),
   plantOf: ({ system, flags: { plant } }, names) => {
     // The loader takes everything before the last slash for a module.
     if (plant?.includes('/')) throw new UsageError(`it names "${plant}", which is not the ID of a plant.`);

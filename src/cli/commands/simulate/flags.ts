@@ -1,6 +1,7 @@
 /** The flags that say what a campaign runs, for every command that runs one. */
 import type { Command } from 'commander';
 import type { Shard } from '../../../checks/simulator/campaign/campaign.js';
+import { fullRunsMin } from '../../../checks/simulator/campaign/mix.js';
 import { type AnyFaultName, allFaultNames, selectedFaults } from '../../../checks/simulator/faults/faults.js';
 import { allFaultsOf, safeFaults } from '../../../checks/simulator/faults/faults-of-network.js';
 import type { Mutation } from '../../../checks/simulator/guidance/mutation.js';
@@ -12,13 +13,11 @@ import { UsageError, wholeFlag } from '../../../system/tools/outcome.js';
 import { type FaultFlags, faultFlagsOf } from './fault-flags.js';
 import { mutationFlagOf, mutationsIn } from './mutation-flag.js';
 import { type SystemOptionFlags, systemOptionFlags } from './system-options.js';
+import { runsDefault, type TierFlags, tierFlag } from './tier-flag.js';
 
 /** What a campaign runs. */
-export interface CampaignFlags extends SystemOptionFlags, FaultFlags {
+export interface CampaignFlags extends SystemOptionFlags, FaultFlags, TierFlags {
   readonly seed: number | undefined;
-  readonly runs: number;
-  /** 1,000 unless given; without a bound where simulated time has one. */
-  readonly steps?: number | undefined;
   /** All under which the system claims to be safe, unless given. */
   readonly faults?: readonly AnyFaultName[] | undefined;
   readonly network?: readonly AnyFaultName[] | undefined;
@@ -32,7 +31,6 @@ export interface CampaignFlags extends SystemOptionFlags, FaultFlags {
   readonly stepLimit?: number | undefined;
   readonly checkDeterminism?: boolean | undefined;
   readonly everyCrashPoint?: boolean | undefined;
-  readonly thorough?: boolean | undefined;
   readonly guidance?: boolean | undefined;
   readonly mutations?: readonly Mutation[] | undefined;
   readonly holdVersion?: number | undefined;
@@ -69,8 +67,8 @@ export const stepsFor = ({ steps, simulatedMs }: CampaignFlags): number =>
   steps ?? (simulatedMs === undefined ? 1000 : Number.MAX_SAFE_INTEGER);
 
 /** Whether a campaign is guided. Shards are not, because together they must run exactly the seeds of the whole. */
-export const isGuided = ({ guidance, thorough, shard, mutations }: CampaignFlags): boolean =>
-  guidance !== false && thorough !== true && shard === undefined && mutations === undefined;
+export const isGuided = ({ guidance, thorough, shard, mutations, tier }: CampaignFlags): boolean =>
+  tier !== 'light' && guidance !== false && thorough !== true && shard === undefined && mutations === undefined;
 
 /** The faults of a campaign. */
 export const faultsFor = ({ faults, network }: CampaignFlags, claims: Claims): readonly AnyFaultName[] => {
@@ -79,13 +77,17 @@ export const faultsFor = ({ faults, network }: CampaignFlags, claims: Claims): r
   return faults ?? network ?? safeFaults(claims, allFaultNames);
 };
 
+/** The flags in which the unguided runs of a campaign differ. */
+export const seedFlags = ({ seed, steps, tier }: RunOptions): string =>
+  `--seed ${seed} --runs 1 --steps ${steps}${tier === 'light' ? ' --tier light' : ''}`;
+
 /** The flags of a command line that asks for that run again, without the faults where they are the usual ones. */
 export const sameRun = (run: RunOptions, claims: Claims): string => {
-  const { seed, steps, simulatedMs, nodes, rate, holdVersion } = run;
+  const { simulatedMs, nodes, rate, holdVersion } = run;
   const faults = selectedFaults(run);
   const usual = faults.join() === safeFaults(claims, allFaultNames).join();
   return [
-    `--seed ${seed} --runs 1 --steps ${steps}`,
+    seedFlags(run),
     ...(usual ? [] : [`--faults ${faults.join(',') || 'none'}`]),
     ...(nodes === undefined ? [] : [`--nodes ${nodes}`]),
     ...(simulatedMs === undefined ? [] : [`--simulated-ms ${simulatedMs}`]),
@@ -104,8 +106,21 @@ const repeated = (text: string, earlier: readonly string[] = []): readonly strin
 export const withCampaignFlags = (command: Command): Command =>
   command
     .option('--seed <n>', 'first seed (default: random)', wholeFlag('--seed', 0))
-    .option('--runs <n>', 'number of seeds to run', wholeFlag('--runs', 1), 100)
-    .option('--steps <n>', 'host steps per run before the faults heal (default: 1000)', wholeFlag('--steps', 1))
+    .option(
+      '--runs <n>',
+      `number of seeds to run (default: ${runsDefault.mixed}, or ${runsDefault.full} if all runs are full)`,
+      wholeFlag('--runs', 1),
+    )
+    .option(
+      '--tier <tier>',
+      `light: fast runs with dense faults, without transport and disk; full: the whole node (default: a mix, with at least ${fullRunsMin} full runs)`,
+      tierFlag,
+    )
+    .option(
+      '--steps <n>',
+      'host steps per run before the faults heal (default: 1000, or 250 to 800 in a light run)',
+      wholeFlag('--steps', 1),
+    )
     .option(
       '--simulated-ms <n>',
       'heal the faults after this much simulated time, unless --steps is reached first',

@@ -33,9 +33,9 @@ const progressOn = (line: ProgressLine, total: number): ((sums: CampaignSums) =>
     line.show(
       () => {
         const rate = Math.round((1000 * sums.steps) / (performance.now() - startMs));
-        return `${sums.runs} of ${total} runs, ${rate} steps/s, ${sums.goals.reached} of ${sums.goals.all} goals`;
+        return `${sums.runs} of ${Math.max(total, sums.runs)} runs, ${rate} steps/s, ${sums.goals.reached} of ${sums.goals.all} goals`;
       },
-      { done: sums.runs, total },
+      { done: Math.min(sums.runs, total), total },
     );
 };
 

@@ -91,7 +91,7 @@ type Cluster = SimulatedCluster<ServiceTypes>;
 const clientsOf = (scenario: Scenario, c: Configuration, random: Random, parts: MachineParts, options: DrawOptions) => {
   const { rate, requests: requestsMax = Infinity } = options;
   // Drawn in any case: a run with fewer clients is that run otherwise.
-  const drawn = scenario.machines ?? random.int(1, 3);
+  const drawn = scenario.machines ?? (options.tier === 'light' ? random.pick([1, 1, 2]) : random.int(1, 3));
   const machines = options.clients ?? drawn;
   const { sessionWindow, sessionsMax } = c.parameters;
   const sessions =

@@ -1,0 +1,39 @@
+/** Which runs of a campaign are light. That depends only on their number, and never on time or threads. */
+import { lightStepsOf } from '../light/light-run.js';
+import type { RunOptions } from '../run-result.js';
+
+/** How a campaign chooses the tier and the length of its runs. */
+export interface Mix {
+  /** Mixes light and full runs. By default, every run has the campaign's `tier`. */
+  readonly mixed?: boolean | undefined;
+  /** Whether each light run's seed decides its length, instead of `steps`. */
+  readonly drawLightSteps?: boolean | undefined;
+  /** Further full runs, which are made only while some goal is unreached. */
+  readonly spareRuns?: number | undefined;
+}
+
+/** Only full runs reach the goals of storage and transport, so a campaign of up to this many runs has no others. */
+export const fullRunsMin = 30;
+
+/** At this ratio, the two tiers take similar CPU time. */
+export const runsPerFullRun = 8;
+
+/** Each block begins with its light runs, which find most bugs sooner. */
+const blockRuns = 80;
+
+const isFull = (index: number, runs: number): boolean => {
+  if (index >= runs) return true;
+  const fullRuns = Math.min(runs, Math.max(fullRunsMin, Math.ceil(runs / runsPerFullRun)));
+  const fullBefore = (end: number): number => Math.floor((end * fullRuns) / runs);
+  const start = index - (index % blockRuns);
+  const end = Math.min(runs, start + blockRuns);
+  return end - index <= fullBefore(end) - fullBefore(start);
+};
+
+/** The run at `index` of a campaign, from 0. `first` has the first seed, and the options that all runs share. */
+export const runAt = (first: RunOptions, index: number, mix: Mix & { readonly runs: number }): RunOptions => {
+  const seed = first.seed + index;
+  const isLight = mix.mixed === true ? !isFull(index, mix.runs) : first.tier === 'light';
+  if (!isLight) return { ...first, seed };
+  return { ...first, seed, tier: 'light', steps: mix.drawLightSteps === true ? lightStepsOf(seed) : first.steps };
+};

@@ -1,0 +1,98 @@
+/** What a light run's seed decides before the run starts: its faults, its cluster, and whether it checks liveness. */
+import type { SystemTypes } from '../../../refinement/system-types.js';
+import { choicesOf, type ParameterTable } from '../../../spec/constants.js';
+import { type AnyFaultName, noFaults, type PerFault } from '../faults/faults.js';
+import { Random } from '../random.js';
+import type { RunOptions } from '../run-result.js';
+import type { SimulatedCluster, SimulatedSystem } from '../simulated-system.js';
+
+/** The faults of light runs, each with the share of the seeds that use it. */
+const faultShares = {
+  loss: 0.6,
+  duplicate: 0.6,
+  delay: 0.75,
+  reorder: 0.4,
+  partition: 0.9,
+  'one-way': 0.5,
+  clog: 0.5,
+  pause: 0.4,
+  crash: 0.3,
+  jump: 0.85,
+  restart: 0.35,
+} as const satisfies Partial<PerFault>;
+
+/** Whether light runs can inject this fault. */
+export const isLightFault = (name: AnyFaultName): name is keyof typeof faultShares => name in faultShares;
+
+/** The options without the faults that only full runs have. */
+export const withLightFaults = (options: RunOptions): RunOptions => ({
+  ...options,
+  faults: options.faults.filter(isLightFault),
+  reboots: undefined,
+  strengths: Object.fromEntries(Object.entries(options.strengths ?? {}).filter(([name]) => name in faultShares)),
+});
+
+/** As `drawStrengths`. Leaving a fault out does not change the others, which shrinking relies on. */
+export const drawLightStrengths = (random: Random, allowed: readonly AnyFaultName[]): PerFault => {
+  const strengths = noFaults();
+  for (const [name, share] of Object.entries(faultShares) as [AnyFaultName, number][]) {
+    const [isOn, strength] = [random.chance(share), random.between(0.1, 1)];
+    if (isOn && allowed.includes(name)) strengths[name] = strength;
+  }
+  return strengths;
+};
+
+/** A higher bound is not drawn: a short run never reaches it, and clients may size their values by it. */
+const upperBoundMax = 4096;
+
+/** A named choice has no bounds, and may select weaker guarantees. Extreme times mostly waste steps, so they are rare. */
+const drawBounds = (random: Random, table: ParameterTable): Readonly<Record<string, number>> => {
+  const numbers = Object.entries(table).filter(([, parameter]) => choicesOf(parameter) === undefined);
+  const share = Math.max(0.2, 1 / (numbers.length + 1));
+  return Object.fromEntries(
+    numbers
+      .filter(([name]) => random.chance(/Ms(?![a-z])/.test(name) ? share / 4 : share))
+      .map(([name, [, least, most]]) => [name, most <= upperBoundMax && random.chance(0.3) ? most : least]),
+  );
+};
+
+const attemptsAtBounds = 3;
+
+const drawAtBounds = <T extends SystemTypes>(
+  { draw, declaredParameters: declared }: SimulatedSystem<T>,
+  random: Random,
+  options: RunOptions,
+): SimulatedCluster<T> | undefined => {
+  for (let attempt = 0; declared !== undefined && attempt < attemptsAtBounds; attempt++) {
+    const parameters = drawBounds(random, declared.table);
+    const names = Object.keys(parameters);
+    if (names.length === 0) continue;
+    try {
+      const cluster = draw(random.fork(), { ...options, parameters });
+      const mistakes = declared.mistakesIn(cluster.constants);
+      if (!mistakes.some((mistake) => names.some((name) => mistake.includes(name)))) return cluster;
+    } catch {
+      // A system rejects a combination of parameters by throwing. Any other error recurs in the draw without bounds.
+    }
+  }
+  return undefined;
+};
+
+/**
+ * The cluster of a light run. Of three consecutive seeds, one draws parameters at their bounds, and another checks
+ * liveness: a system's deadlines for progress only hold for the parameters that it draws itself.
+ */
+export const drawLightCluster = <T extends SystemTypes>(
+  system: SimulatedSystem<T>,
+  random: Random,
+  options: RunOptions,
+): SimulatedCluster<T> => {
+  const variant = options.seed % 3;
+  const atBounds = variant === 2 ? drawAtBounds(system, random.fork(), options) : undefined;
+  // The checks against real time assume that delays are bounded.
+  const { progress, store: _store, judgeTiming: _timing, ...cluster } = atBounds ?? system.draw(random, options);
+  return variant === 1 && progress !== undefined ? { ...cluster, progress } : cluster;
+};
+
+/** The default length of a light run. Most are short, because most bugs need few steps in the right order. */
+export const lightStepsOf = (seed: number): number => new Random(seed + 2 ** 48).pick([250, 250, 400, 400, 800]);
