@@ -52,7 +52,14 @@ describe('the demo', () => {
   afterEach(() => bench.clean());
 
   it('kills the leader and moves a shard under load, loses nothing, and ends by itself', async () => {
-    const { code, stdout, stderr } = await bench.start('demo', '--seconds', '4', '--json').ended;
+    // As on Windows, every signal to a child kills it at once.
+    const abrupt = bench.file(
+      'abrupt.cjs',
+      `const { prototype } = require('node:child_process').ChildProcess, { kill } = prototype;
+      prototype.kill = function () { return kill.call(this, 'SIGKILL'); };`,
+    );
+    const words = ['demo', '--seconds', '4', '--json'];
+    const { code, stdout, stderr } = await bench.startWith({ execArgv: ['--require', abrupt] }, words).ended;
     expect({ code, stderr }).toMatchObject({ code: 0 });
     const result = lastJson(stdout);
     expect(result).toMatchObject({ ok: true, command: 'demo', violations: 0, lost: 0, contradictions: 0, nodes: 3 });

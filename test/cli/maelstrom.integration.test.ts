@@ -1,6 +1,8 @@
 /** Nodes under Maelstrom's protocol: a driver in its place starts them, loses some of what they say, and asks. */
+
 import { type ChildProcessWithoutNullStreams, spawn } from 'node:child_process';
 import { createInterface } from 'node:readline';
+import { fileURLToPath } from 'node:url';
 import { afterEach, describe, expect, it } from 'vitest';
 import {
   checkLinearizability,
@@ -12,7 +14,7 @@ import {
 import { Random } from '../../src/checks/simulator/random.js';
 import { campaignOnly } from '../campaign-size.js';
 
-const bin = new URL('../../bin/ironkeel.js', import.meta.url).pathname;
+const bin = fileURLToPath(new URL('../../bin/ironkeel.js', import.meta.url));
 
 interface Message {
   readonly src: string;

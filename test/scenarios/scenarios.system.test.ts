@@ -1,13 +1,15 @@
 /** Runs the scenarios of every system, and tests the commands and their errors. */
+
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { fileURLToPath } from 'node:url';
 import { describe, expect, it } from 'vitest';
 import { systemNamed } from '../../src/cli/systems/systems.js';
 import { scenarioSuite } from '../../src/vitest/index.js';
 import { lock } from '../../systems/lock/system.js';
 import { lockServ } from '../../systems/lockserv/system.js';
 
-const systems = new URL('../../systems/', import.meta.url).pathname;
+const systems = fileURLToPath(new URL('../../systems/', import.meta.url));
 
 for (const name of readdirSync(systems)) scenarioSuite(await systemNamed(name), join(systems, name, 'scenarios'));
 

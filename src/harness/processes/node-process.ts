@@ -6,7 +6,7 @@ import type { Runner } from '../../system/define-system.js';
 import type { NodeStats } from '../../system/serve.js';
 import { binFile } from '../package-root.js';
 import { withoutEnvironmentFlags } from './environment.js';
-import { type NodeMessage, statsRequest } from './parent.js';
+import { type NodeMessage, statsRequest, stopRequest } from './parent.js';
 import { withPlant } from './planted-process.js';
 
 const alive = new Set<ChildProcess>();
@@ -83,6 +83,8 @@ export class NodeProcess {
   readonly exited: Promise<NodeExit>;
   readonly #child: ChildProcess;
   readonly #logFile: string;
+  /** A node listens to its parent only once it is ready, and another build may not know the request. */
+  #takesStopRequest = false;
   #stats: NodeStats | undefined;
   #exit: NodeExit | undefined;
   #onStats: (() => void)[] = [];
@@ -130,7 +132,11 @@ export class NodeProcess {
       });
     });
     this.ready = new Promise((resolve, reject) => {
-      child.on('message', (message) => this.#onMessage(message as NodeMessage, resolve));
+      const onReady = (): void => {
+        this.#takesStopRequest = options.bin === undefined;
+        resolve();
+      };
+      child.on('message', (message) => this.#onMessage(message as NodeMessage, onReady));
       child.once('error', reject);
       void this.exited.then(({ code }) => {
         reject(new Error(`the node ${this.id} exited with code ${code} before it was ready:\n${this.logTail()}`));
@@ -188,7 +194,9 @@ export class NodeProcess {
    * stopped compares all that it holds once more.
    */
   async end(signal: 'SIGTERM' | 'SIGKILL', graceMs = graceMsDefault): Promise<NodeExit> {
-    this.#child.kill(signal);
+    if (signal === 'SIGTERM' && this.#takesStopRequest && this.#child.connected)
+      this.#child.send(stopRequest, (error) => error && this.#child.kill(signal));
+    else this.#child.kill(signal);
     const timer = setTimeout(() => this.#child.kill('SIGKILL'), graceMs);
     const exit = await this.exited;
     clearTimeout(timer);

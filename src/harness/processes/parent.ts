@@ -12,6 +12,9 @@ export type NodeMessage =
 /** What the program may send: it is answered with `stats`. */
 export const statsRequest = 'stats';
 
+/** Has the effect of SIGTERM. Windows cannot deliver that signal, and kills the process instead. */
+export const stopRequest = 'stop';
+
 /** What a parent may cause. */
 export interface ParentEvents {
   readonly stats: () => NodeStats | undefined;
@@ -25,6 +28,7 @@ export class Parent {
   listen(events: ParentEvents): void {
     if (process.send === undefined) return;
     process.on('message', (message) => {
+      if (message === stopRequest) process.emit('SIGTERM', 'SIGTERM');
       if (message !== statsRequest) return;
       const stats = events.stats();
       if (stats !== undefined) this.#send({ tag: 'stats', stats });

@@ -1,5 +1,5 @@
 /** Explorations that go on from a file: what stands there is judged again. */
-import { mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
@@ -246,7 +246,7 @@ describe('an exploration that goes on from a file', () => {
     for (const [explored, words] of otherwise) await expect(explored()).rejects.toThrow(words);
   });
 
-  it('is not complete where the disk is full', async () => {
+  it.runIf(existsSync('/dev/full'))('is not complete where the disk is full', async () => {
     symlinkSync('/dev/full', `${file}.part`);
     const full = explore(twoPhaseCommit(4), { checkpoint: file, statesMax: 100 });
     await expect(full).rejects.toThrow(ExploreRefusal);
