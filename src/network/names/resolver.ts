@@ -1,10 +1,10 @@
 /**
  * Resolves host names with the system's resolver, so that the hosts file and search domains apply. Each lookup blocks a
- * thread of libuv's pool, which also syncs the write-ahead log. Lookups therefore wait in one queue per process.
+ * thread of libuv's small pool, so lookups wait in one queue per process.
  */
-import { lookup } from 'node:dns/promises';
 import { canonicalIpv6, isLoopback, joinAddress, namelessProblem } from '../../spec/endpoint.js';
 import { E } from '../../spec/prelude.js';
+import { LookupProcess } from './lookup-process.js';
 
 /** The IP addresses of a host name. Rejects with an error that has a `code`, as `dns.lookup` does. */
 export type Resolver = (host: string, signal?: AbortSignal) => Promise<readonly string[]>;
@@ -62,12 +62,19 @@ export const limitedResolver = (resolve: Resolver, threads: number, nowMs: () =>
 /** Two threads, or one if that would be more than half of a pool of `poolSize` (libuv's default is 4). */
 export const lookupThreads = (poolSize: string | undefined): number => (Number(poolSize ?? 4) >= 4 ? 2 : 1);
 
-/** The resolver of this process. */
-export const systemResolver: Resolver = limitedResolver(
-  async (host) => (await lookup(host, { all: true })).map(({ address }) => address),
+const lookups = new LookupProcess();
+
+const queuedLookup = limitedResolver(
+  (host) => lookups.lookUp(host),
   lookupThreads(process.env.UV_THREADPOOL_SIZE),
   () => performance.now(),
 );
+
+/** The resolver of this process. A lookup keeps the process alive until it ends, or until its signal aborts. */
+export const systemResolver: Resolver = (host, signal) => {
+  const keepAlive = setInterval(() => signal?.aborted && clearInterval(keepAlive), 100);
+  return queuedLookup(host, signal).finally(() => clearInterval(keepAlive));
+};
 
 /** The `code` of a system error, or else its text. */
 export const errorCode = (error: unknown): string =>

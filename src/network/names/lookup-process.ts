@@ -1,0 +1,69 @@
+/**
+ * Runs the system's resolver in a child process. `getaddrinfo` cannot be cancelled, and Node.js waits for it even in
+ * `process.exit`, so a name server that does not answer would delay the exit of this process.
+ */
+import { type ChildProcess, spawn } from 'node:child_process';
+import { lookup } from 'node:dns/promises';
+
+type Answer = { readonly addresses: readonly string[] } | { readonly code: string };
+
+/** The child outlasts the signals to its process group, because a stopping node still talks to its peers. */
+const program = `
+  process.title = 'ironkeel-dns';
+  const end = () => process.kill(process.pid, 'SIGKILL');
+  for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP']) process.on(signal, () => {});
+  process.on('disconnect', end).on('error', end).on('message', ([id, host]) =>
+    require('node:dns').lookup(host, { all: true }, (error, found) =>
+      process.send([id, error ? { code: error.code } : { addresses: found.map(({ address }) => address) }])));`;
+
+/** Starts its child for the first lookup. Neither the child nor a lookup keeps this process alive. */
+export class LookupProcess {
+  /** Each gets `undefined` if the child ends first. */
+  readonly #waiting = new Map<number, (answer: Answer | undefined) => void>();
+  readonly #executable: string;
+  #child: ChildProcess | undefined;
+  #nextId = 0;
+
+  constructor(executable: string = process.execPath) {
+    this.#executable = executable;
+  }
+
+  /** The addresses of `host`. Rejects with an error that has a `code`. */
+  async lookUp(host: string): Promise<readonly string[]> {
+    const answer = await this.#ask(host).catch(() => undefined);
+    // Names must also resolve in a sandbox that forbids processes, or at the limit of processes.
+    if (answer === undefined) return (await lookup(host, { all: true })).map(({ address }) => address);
+    if ('code' in answer) throw Object.assign(new Error(`getaddrinfo ${answer.code} ${host}`), answer);
+    return answer.addresses;
+  }
+
+  #ask(host: string): Promise<Answer | undefined> {
+    return new Promise((resolve) => {
+      this.#child ??= this.#start();
+      this.#waiting.set(this.#nextId, resolve);
+      this.#child.send([this.#nextId++, host]);
+    });
+  }
+
+  #start(): ChildProcess {
+    const child = spawn(this.#executable, ['--eval', program], {
+      stdio: ['ignore', 'ignore', 'ignore', 'ipc'],
+      env: { ...process.env, NODE_OPTIONS: undefined, NODE_EXTRA_CA_CERTS: undefined, ELECTRON_RUN_AS_NODE: '1' },
+      windowsHide: true,
+    });
+    const onEnd = (): void => {
+      if (this.#child !== child) return;
+      this.#child = undefined;
+      for (const resolve of this.#waiting.values()) resolve(undefined);
+      this.#waiting.clear();
+    };
+    child.on('error', onEnd).on('disconnect', onEnd);
+    child.on('message', ([id, answer]: [number, Answer]) => {
+      this.#waiting.get(id)?.(answer);
+      this.#waiting.delete(id);
+    });
+    child.unref();
+    child.channel?.unref();
+    return child;
+  }
+}
