@@ -1,7 +1,7 @@
 /** The NATS server's address and credentials. Passwords and tokens have no flags, because `ps` would show them. */
 import { UsageError } from '../system/tools/outcome.js';
 
-/** The flags of every `campaign` command. All but `server` are paths. */
+/** The flags of every `campaign` command. All texts but `server` are paths. */
 export interface ServerFlags {
   readonly server?: string | undefined;
   readonly creds?: string | undefined;
@@ -9,6 +9,8 @@ export interface ServerFlags {
   readonly tlsCa?: string | undefined;
   readonly tlsCert?: string | undefined;
   readonly tlsKey?: string | undefined;
+  readonly streamReplicas?: number | undefined;
+  readonly streamMib?: number | undefined;
 }
 
 /** Everything that a connection needs. */
@@ -59,6 +61,8 @@ export const serverSettingsOf = (flags: ServerFlags, env: NodeJS.ProcessEnv = pr
     tlsCa,
     tlsCert,
     tlsKey,
+    streamReplicas: flags.streamReplicas,
+    streamMib: flags.streamMib,
     user: (isToken ? undefined : inUrl?.user) ?? (env.NATS_USER || undefined),
     password: inUrl?.password || env.NATS_PASSWORD || undefined,
     token: isToken ? inUrl?.user : env.NATS_TOKEN || undefined,

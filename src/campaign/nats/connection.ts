@@ -2,6 +2,7 @@
 import { readFileSync } from 'node:fs';
 import { isIP } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { checkServerIdentity, type PeerCertificate } from 'node:tls';
 import { JetStreamApiError } from '@nats-io/jetstream';
 import {
   type Authenticator,
@@ -16,12 +17,15 @@ import {
 } from '@nats-io/transport-node';
 import { UsageError } from '../../system/tools/outcome.js';
 import type { ServerSettings } from '../server-settings.js';
-import { causesOf, isJetStreamOff, isTransient } from './errors.js';
+import { causesOf, isJetStreamOff, isOverLimit, isStreamFull, isTransient } from './errors.js';
 
 const retryPauseMs = 250;
 
 /** A connection that does not reconnect gives up after this many attempts. */
 const attemptsMax = 3;
+
+/** In a cluster it also waits this long, because a stream does not answer while it elects a leader. */
+const electionMsMax = 45_000;
 
 const read = (flag: string, path: string): Buffer => {
   try {
@@ -60,13 +64,18 @@ const authenticatorsOf = ({ creds, nkey, user, password, token }: ServerSettings
 const tlsOf = ({ requiresTls, tlsCa, tlsCert, tlsKey, hosts }: ServerSettings): Pick<ConnectionOptions, 'tls'> => {
   if (!requiresTls) return {};
   const pem = (flag: string, path: string | undefined): string | undefined => path && read(flag, path).toString();
-  const address = hosts.length === 1 ? hosts[0]?.replace(/:\d+$|[[\]]/g, '') : undefined;
+  const addresses = hosts.map((host) => host.replace(/:\d+$|[[\]]/g, '')).filter((host) => isIP(host) !== 0);
   const options = {
     ca: pem('--tls-ca', tlsCa),
     cert: pem('--tls-cert', tlsCert),
     key: pem('--tls-key', tlsKey),
     // Given only an IP address, the client would check the certificate against the name "localhost".
-    host: address !== undefined && isIP(address) !== 0 ? address : undefined,
+    host: addresses[0],
+    // The client does not say which address it has dialed. All are trusted alike, so the certificate may name any.
+    checkServerIdentity: (name: string, certificate: PeerCertificate): Error | undefined => {
+      const problems = (isIP(name) === 0 ? [name] : addresses).map((one) => checkServerIdentity(one, certificate));
+      return problems.includes(undefined) ? undefined : checkServerIdentity(name, certificate);
+    },
   };
   return { tls: Object.fromEntries(Object.entries(options).filter(([, value]) => value !== undefined)) };
 };
@@ -122,6 +131,11 @@ export class Connection {
     }
   }
 
+  /** Whether the server is part of a cluster. */
+  get isClustered(): boolean {
+    return this.nats.info?.cluster !== undefined;
+  }
+
   /** From now on, requests wait out an outage of any length. `log` reports its start and its end. */
   persist(log: (line: string) => void): void {
     this.#attemptsMax = Number.POSITIVE_INFINITY;
@@ -137,13 +151,16 @@ export class Connection {
   }
 
   /** Returns after a pause if `error` may pass. Otherwise throws it, as a `UsageError` if the server caused it. */
-  async pauseAfter(error: unknown, attempt = 1): Promise<void> {
+  async pauseAfter(error: unknown, attempt = 1, waitedMs = 0): Promise<void> {
     const denied = causesOf(error).find((cause) => cause instanceof errors.PermissionViolationError);
     const fail = (problem: string): UsageError => new UsageError(`The NATS server at ${this.server} ${problem}.`);
     if (denied !== undefined) throw fail(`denies this user access to ${denied.subject}, so extend its permissions`);
     if (this.nats.isClosed())
       throw fail(`closed the connection (${(await this.nats.closed())?.message ?? 'no reason given'})`);
-    if (isTransient(error) && attempt < this.#attemptsMax) return sleep(retryPauseMs);
+    if (isOverLimit(error)) throw fail(`refused a request (${error.message}), so raise that limit`);
+    if (isStreamFull(error)) throw fail('has a full stream, so delete old campaigns or raise --stream-mib');
+    const mayBeElecting = this.isClustered && this.nats.info?.jetstream === true && waitedMs < electionMsMax;
+    if (isTransient(error) && (attempt < this.#attemptsMax || mayBeElecting)) return sleep(retryPauseMs);
     if (isJetStreamOff(error)) throw fail('has no JetStream for this user, so start it with -js');
     if (error instanceof JetStreamApiError) throw fail(`refused a request (${error.message})`);
     throw isTransient(error) ? fail('stopped answering, so repeat the command when it is back') : error;
@@ -151,11 +168,12 @@ export class Connection {
 
   /** Repeats a request until it has an answer. It may take effect more than once. */
   async retrying<A>(request: () => Promise<A>): Promise<A> {
+    const startMs = performance.now();
     for (let attempt = 1; ; attempt++) {
       try {
         return await this.attempt(request());
       } catch (error) {
-        await this.pauseAfter(error, attempt);
+        await this.pauseAfter(error, attempt, performance.now() - startMs);
       }
     }
   }

@@ -3,23 +3,23 @@
  * stored only if its job has none yet, so each job counts exactly once.
  */
 import { randomUUID } from 'node:crypto';
-import {
-  AckPolicy,
-  type Consumer,
-  type JetStreamClient,
-  type JetStreamManager,
-  type JsMsg,
-  jetstreamManager,
-  RetentionPolicy,
-} from '@nats-io/jetstream';
-import { type KV, Kvm } from '@nats-io/kv';
-import { type ObjectStore, Objm } from '@nats-io/obj';
+import { AckPolicy, type Consumer, type JsMsg } from '@nats-io/jetstream';
 import { nanos } from '@nats-io/transport-node';
 import { UsageError } from '../../system/tools/outcome.js';
 import { type Campaign, campaignFormat, isCampaign, isCampaignName, type JobResult, jobsUpTo } from '../records.js';
 import type { ServerSettings } from '../server-settings.js';
 import { Connection } from './connection.js';
-import { isConflict, isConsumerGone, isStreamGone } from './errors.js';
+import { isConflict, isConsumerGone } from './errors.js';
+import {
+  campaignBucket,
+  jobStream,
+  jobSubject,
+  objectBucket,
+  openStores,
+  resultBucket,
+  type Stores,
+  unreplicatedStreams,
+} from './stores.js';
 import { tail } from './tail.js';
 
 /** A job that a worker holds. The worker sends heartbeats for it until one of the methods is called. */
@@ -44,20 +44,6 @@ export interface CampaignChange {
 /** `isStored` means that further results are already waiting to be read. */
 export type ResultUpdate = { readonly result: JobResult; readonly isStored: boolean } | 'quiet';
 
-interface Stores {
-  readonly manager: JetStreamManager;
-  readonly client: JetStreamClient;
-  readonly campaigns: KV;
-  readonly results: KV;
-  readonly objects: ObjectStore;
-}
-
-const jobStream = 'ironkeel-jobs';
-const campaignBucket = 'ironkeel-campaigns';
-const resultBucket = 'ironkeel-results';
-const objectBucket = 'ironkeel-objects';
-
-const jobSubject = (id: string): string => `ironkeel.jobs.${id}`;
 const resultSubjects = ({ id }: Campaign): string => `$KV.${resultBucket}.${id}.*`;
 
 /** The shortest wait that the client allows. */
@@ -87,20 +73,6 @@ const campaignIn = (text: string): Campaign | 'unreadable' => {
   }
 };
 
-/** Creates only what is missing, so an operator may create the streams beforehand, with replicas or limits. */
-const openStores = async ({ nats }: Connection): Promise<Stores> => {
-  const manager = await jetstreamManager(nats, { timeout: 20_000 });
-  const client = manager.jetstream();
-  await manager.streams.info(jobStream).catch((error: unknown) => {
-    if (!isStreamGone(error)) throw error;
-    return manager.streams.add({ name: jobStream, subjects: [jobSubject('*')], retention: RetentionPolicy.Workqueue });
-  });
-  // A direct get may be answered by a replica that is behind.
-  const bucket = (name: string): Promise<KV> => new Kvm(client).create(name, { allow_direct: false });
-  const [campaigns, results] = [await bucket(campaignBucket), await bucket(resultBucket)];
-  return { manager, client, campaigns, results, objects: await new Objm(client).create(objectBucket) };
-};
-
 /** The queue on one server or cluster. Every method throws a `UsageError` if the server refuses it. */
 export class Queue {
   readonly #connection: Connection;
@@ -117,7 +89,8 @@ export class Queue {
     const connection = await Connection.open(settings);
     try {
       // Of two clients that create a stream at the same moment, one may be refused.
-      const stores = await openStores(connection).catch(() => connection.retrying(() => openStores(connection)));
+      const open = (): Promise<Stores> => openStores(connection, settings);
+      const stores = await open().catch(() => connection.retrying(open));
       if (log !== undefined) connection.persist(log);
       return new Queue(connection, stores);
     } catch (error) {
@@ -128,6 +101,11 @@ export class Queue {
 
   close(): Promise<void> {
     return this.#connection.close();
+  }
+
+  /** Whether the server is part of a cluster, but the loss of one server would stop the queue. */
+  async lacksReplicas(): Promise<boolean> {
+    return this.#connection.isClustered && (await this.#retrying(() => unreplicatedStreams(this.#stores.manager))) > 0;
   }
 
   /** Stores a campaign whose status is `submitting`, and queues all its jobs. */

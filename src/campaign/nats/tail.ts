@@ -27,6 +27,7 @@ export async function* tail(
   let nextSequence = 1;
   let consumer: Consumer | undefined;
   let delivered = 0;
+  let batch = fetchMax;
   while (!signal.aborted) {
     try {
       if (consumer === undefined) {
@@ -41,9 +42,11 @@ export async function* tail(
         const info = await connection.attempt(manager.consumers.add(stream, config));
         consumer = manager.jetstream().consumers.getConsumerFromInfo(info);
         delivered = 0;
+        // The server copies its `max_request_batch` into each consumer.
+        batch = Math.min(fetchMax, info.config.max_batch || fetchMax);
       }
       const before = delivered;
-      const messages = await consumer.fetch({ max_messages: fetchMax, expires: quietMs });
+      const messages = await consumer.fetch({ max_messages: batch, expires: quietMs });
       const stop = (): void => messages.stop();
       signal.addEventListener('abort', stop);
       try {

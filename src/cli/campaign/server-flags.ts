@@ -1,5 +1,6 @@
 /** The flags that name a campaign's NATS server. */
 import { type Command, Option } from 'commander';
+import { wholeFlag } from '../../system/tools/outcome.js';
 
 /** Adds the flags to a command. */
 export const withServerFlags = (command: Command): Command =>
@@ -9,4 +10,10 @@ export const withServerFlags = (command: Command): Command =>
     .addOption(new Option('--nkey <file>', "file with a NATS user's NKey seed").env('NATS_NKEY'))
     .addOption(new Option('--tls-ca <file>', "certificate of the server's authority").env('NATS_CA'))
     .addOption(new Option('--tls-cert <file>', 'client certificate, for mutual TLS').env('NATS_CERT'))
-    .addOption(new Option('--tls-key <file>', 'private key of the client certificate').env('NATS_KEY'));
+    .addOption(new Option('--tls-key <file>', 'private key of the client certificate').env('NATS_KEY'))
+    .option(
+      '--stream-replicas <n>',
+      'copies of each stream (default: 3 in a cluster)',
+      wholeFlag('--stream-replicas', 1, 5),
+    )
+    .option('--stream-mib <n>', 'size limit of each stream; it never shrinks', wholeFlag('--stream-mib', 1, 2 ** 30));

@@ -124,6 +124,16 @@ describeWithNats('a NATS server', () => {
     expect(await sentenceOf('--server', `tls://${address}`)).toContain('TLS with the NATS server');
   });
 
+  it('that limits batches and requires sizes runs a campaign', async () => {
+    await start(`jetstream { max_file_store: 30MB, limits { max_request_batch: 2 } }
+      accounts { ci { jetstream { max_bytes_required: true }, users: [{ user: ci, password: x }] } }
+      no_auth_user: ci`);
+    await server?.succeed('submit walks two-phase-commit --runs 5 --random 2 --name c');
+    await server?.succeed('work c --jobs 1');
+    expect((await server?.watch('c'))?.json).toMatchObject({ complete: true, results: 5 });
+    expect((await server?.run('cancel c --stream-mib 100'))?.stderr).toContain('insufficient storage');
+  });
+
   it('takes an NKey', async () => {
     const [user, other] = [nkeys.createUser(), nkeys.createUser()];
     const address = await start(`jetstream: enabled\nauthorization { users: [{ nkey: ${user.getPublicKey()} }] }`);
@@ -169,6 +179,8 @@ describeWithNats('a NATS server', () => {
     const own = ['--tls-cert', cert, '--tls-key', key];
     expect(await sentenceOf(...flags, ...own, '--tls-ca', serverCert)).toContain(connected);
     expect(await sentenceOf(...flags, ...own, '--tls-ca', cert)).toContain('TLS with the NATS server');
+    const list = ['--server', `tls://${address},tls://${address}`];
+    expect(await sentenceOf(...list, ...own, '--tls-ca', serverCert)).toContain(connected);
     // The client notices this refusal only at its timeout, after 20 s.
     if (isCampaign) expect(await sentenceOf(...flags, '--tls-ca', serverCert)).toContain('--tls-cert');
   });

@@ -52,7 +52,13 @@ const submit = async ({ summary, ...plan }: Plan, flags: SubmitFlags): Promise<v
     status: 'submitting',
     lastItem: plan.items - 1,
   };
-  await withQueue(flags, (queue) => queue.submit(campaign));
+  await withQueue(flags, async (queue) => {
+    if (flags.streamReplicas === undefined && (await queue.lacksReplicas()))
+      process.stderr.write(
+        'warning: The loss of one NATS server would stop this campaign. With three servers up, pass --stream-replicas 3.\n',
+      );
+    await queue.submit(campaign);
+  });
   process.stdout.write(`submitted campaign ${name}: ${summary}\n`);
   const fields = { campaign: name, kind: plan.kind, jobs, build: campaign.build };
   conclude({ command: 'campaign submit', exitCode: exitCodes.ok, json: flags.json === true, fields });
