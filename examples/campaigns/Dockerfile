@@ -1,6 +1,9 @@
-# A worker's image. Build it in your project's directory, from the commit that submits the campaigns:
-#   docker build -t campaign-worker:COMMIT -f Dockerfile .
-# The project needs the NATS client in its devDependencies. List node_modules in .dockerignore.
+# A worker's image. Copy this file and Dockerfile.dockerignore into your project, and build it there, from the commit
+# that submits the campaigns:
+#   docker build -t campaign-worker:COMMIT .
+# The project needs the NATS client in its devDependencies. The build sees only the project's directory, so if
+# package.json installs ironkeel from a file elsewhere, bring that file in first:
+#   cp /path/to/ironkeel-VERSION.tgz . && npm install ./ironkeel-VERSION.tgz
 FROM node:24-bookworm-slim
 WORKDIR /project
 COPY . .

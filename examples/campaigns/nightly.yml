@@ -1,5 +1,6 @@
 # A nightly campaign. Copy this file to .github/workflows/ in a project whose system is ./system.ts.
 # The project needs the NATS client in its devDependencies, and the secrets NATS_URL and NATS_CREDS.
+# If package.json installs ironkeel from a file, that file must be in the repository, as the Dockerfile explains.
 name: nightly campaign
 
 on:

@@ -1,9 +1,10 @@
 # Three replicas of the key-value store, each with a Redis gateway. Start them with: docker compose up --build
 # They use --trust-network because their network is private. On a shared network, see docs/guides/secure.md.
 x-node: &node
+  # No "image": the services build in parallel, and would compete for one tag.
   build: .
-  image: ironkeel
-  restart: on-failure
+  # "on-failure" would leave the nodes down after a restart of Docker or of the machine.
+  restart: unless-stopped
   stop_grace_period: 60s
 
 services:

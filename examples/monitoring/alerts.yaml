@@ -3,7 +3,11 @@ groups:
   - name: ironkeel
     rules:
       - alert: IronkeelNodeDown
-        expr: up == 0 and on (job, instance) last_over_time(ironkeel_info[1h])
+        # A target is a node if its job is named ironkeel, or if it has exported ironkeel_info. The alert's own series
+        # keeps it firing once that sample is older than the range.
+        expr: >-
+          up == 0 and on (job, instance)
+          (up{job="ironkeel"} or last_over_time(ironkeel_info[1d]) or ALERTS{alertname="IronkeelNodeDown"})
         for: 1m
         labels: { severity: critical }
         annotations:

@@ -1,0 +1,82 @@
+/** The alert rules under promtool: each fires for as long as its cause lasts, and resolves afterwards. */
+import { spawnSync } from 'node:child_process';
+import { readFileSync } from 'node:fs';
+import { expect, it, onTestFinished } from 'vitest';
+import { parse } from 'yaml';
+import { Bench } from '../cli/command-line.js';
+
+const rules = readFileSync(new URL('../../examples/monitoring/alerts.yaml', import.meta.url), 'utf8');
+
+/** One sample a minute. The cause lasts from minute 5 to minute 95. */
+const gauge = (healthy: number, faulty: number): string => `${healthy}x4 ${faulty}x90 ${healthy}x20`;
+const counter = '0x4 0+1x90 90x20';
+
+/** By alert, the series that cause it. A name is followed by its own labels, if any. */
+const causes: Readonly<Record<string, Readonly<Record<string, string>>>> = {
+  NodeDown: { up: gauge(1, 0), ironkeel_info: '1x4 stale' },
+  NodeNotReady: { ironkeel_ready: gauge(1, 0) },
+  Violation: { ironkeel_violations_total: gauge(0, 1) },
+  RequestsStalled: { ironkeel_requests_owed: '1x115', ironkeel_requests_total: '0+1x4 5x90 6+1x20' },
+  PeerUnreachable: { 'ironkeel_peer_up peer="b"': gauge(1, 0) },
+  FrequentLeaderChanges: { ironkeel_leader: `0x4 ${'1 0 '.repeat(45)}0x20` },
+  ReplicaBehind: { ironkeel_behind_batches: gauge(0, 9) },
+  SlowDisk: {
+    'ironkeel_sync_seconds_bucket le="0.1"': '0x115',
+    'ironkeel_sync_seconds_bucket le="+Inf"': counter,
+  },
+  StorageSetAside: { ironkeel_storage_set_aside: gauge(0, 1) },
+  Overloaded: { 'ironkeel_dropped_total reason="InboxFull"': counter },
+  SessionsEvicted: { ironkeel_sessions_missed_total: counter },
+  MemoryQuota: { ironkeel_store_used_bytes: gauge(1, 9), ironkeel_store_quota_bytes: '10x115' },
+  ConnectionLimit: { ironkeel_gateway_connections: gauge(1, 10), ironkeel_gateway_connections_max: '10x115' },
+};
+
+const seriesOf = (values: Readonly<Record<string, string>>, job: string): readonly object[] =>
+  Object.entries(values).map(([key, samples]) => {
+    const [name, labels = ''] = key.split(' ');
+    return { series: `${name}{job="${job}",instance="a",${labels}}`, values: samples };
+  });
+
+const firing = (time: string, alerts: readonly (readonly [alert: string, job: string])[]): object => ({
+  expr: 'count by (alertname, job) (ALERTS{alertstate="firing"})',
+  eval_time: time,
+  exp_samples: alerts.map(([alert, job]) => ({ labels: `{alertname="Ironkeel${alert}",job="${job}"}`, value: 1 })),
+});
+
+it('has a cause for every alert', () => {
+  const { groups } = parse(rules) as { groups: { rules: { alert: string }[] }[] };
+  const alerts = groups.flatMap((group) => group.rules.map(({ alert }) => alert.replace('Ironkeel', '')));
+  expect(alerts).toEqual(Object.keys(causes));
+});
+
+it.runIf(spawnSync('promtool', ['--version']).status === 0)('each alert fires while its cause lasts (promtool)', () => {
+  const bench = new Bench();
+  onTestFinished(() => bench.clean());
+  bench.file('alerts.yaml', rules);
+  const all = Object.keys(causes).map((alert) => [alert, alert] as const);
+  const eachCause = {
+    interval: '1m',
+    input_series: Object.entries(causes).flatMap(([alert, values]) => seriesOf(values, alert)),
+    promql_expr_test: [firing('4m', []), firing('25m', all), firing('90m', all), firing('114m', [])],
+  };
+  const longOutages = {
+    interval: '1m',
+    input_series: [
+      ...seriesOf({ up: '1 0x1500', ironkeel_info: '1 stale' }, 'pods'),
+      ...seriesOf({ up: '0x1500' }, 'ironkeel'),
+      ...seriesOf({ up: '0x1500' }, 'another-service'),
+    ],
+    promql_expr_test: [
+      firing(
+        '25h',
+        ['pods', 'ironkeel'].map((job) => ['NodeDown', job]),
+      ),
+    ],
+  };
+  const file = bench.file(
+    'test.yaml',
+    JSON.stringify({ rule_files: ['alerts.yaml'], tests: [eachCause, longOutages] }),
+  );
+  const { status, stdout, stderr } = spawnSync('promtool', ['test', 'rules', file], { encoding: 'utf8' });
+  expect(status, stdout + stderr).toBe(0);
+});
