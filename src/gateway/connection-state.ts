@@ -3,6 +3,7 @@ import { E } from '../spec/prelude.js';
 import { type Args, databaseError, notAnInteger, quoted } from './arguments.js';
 import type { StoreAt } from './backing.js';
 import type { KeyCommand, KeyPositions } from './commands.js';
+import type { ScriptPipeline } from './lua/pipeline.js';
 import type { Caller, Scripts } from './lua/scripts.js';
 import { array, errorReply, loadingReply, type Reply, type RespVersion } from './resp-reply.js';
 import type { Transaction } from './transaction.js';
@@ -38,6 +39,7 @@ export interface ConnectionState extends Caller {
   readonly transaction: Transaction<ServedCommand>;
   readonly figures: GatewayFigures;
   readonly scripts: Scripts;
+  readonly pipeline: ScriptPipeline;
   /** Where the client reached the gateway. */
   readonly address: { readonly host: string; readonly port: number };
   /** Bytes of the largest reply. */

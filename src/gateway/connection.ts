@@ -7,9 +7,10 @@ import type { Command } from '../key-value/commands.js';
 import { unmapped } from './address.js';
 import { type Backing, StoreAccess, type StoreAt } from './backing.js';
 import type { ConnectionState, GatewayFigures } from './connection-state.js';
-import { courseOf } from './dispatch.js';
+import { courseOf, runsScript } from './dispatch.js';
 import { type ExecutionIo, execute, executeTogether, isOfOne, refusalOf, replyOfOne } from './execution.js';
 import type { HeldBytes } from './held-bytes.js';
+import { ScriptPipeline } from './lua/pipeline.js';
 import type { Scripts } from './lua/scripts.js';
 import type { Plan } from './plans.js';
 import { argumentBytes, type Parsed, type RespLimits, RespParser } from './resp-parser.js';
@@ -114,9 +115,12 @@ export class RespConnection {
   readonly #writer = new ReplyWriter();
   readonly #state: ConnectionState;
   #slots = new Slots();
-  /** The command that what follows has to wait for. */
-  #waitsFor: Slot | undefined;
-  /** Called once that command is the only one without a reply. */
+  /** What later commands have to wait for: one command, or several scripts. */
+  readonly #waitsFor = new Set<Slot>();
+  #waitsForScripts = false;
+  /** The command behind those scripts, if it has been parsed. */
+  #deferred: Extract<Parsed, { tag: 'command' }> | undefined;
+  /** Called once the commands before `#waitsFor` have been answered. */
   #onEarlierAnswered: (() => void) | undefined;
   #turning = false;
   /** No further command is read; the connection ends with the last reply. */
@@ -142,6 +146,7 @@ export class RespConnection {
       transaction: new Transaction(),
       figures,
       scripts: parts.scripts,
+      pipeline: new ScriptPipeline(),
       address: { host: unmapped(socket.localAddress ?? ''), port: socket.localPort ?? 0 },
       replyBytesMax: limits.replyBytesMax,
       end: () => {
@@ -171,7 +176,7 @@ export class RespConnection {
   get heldBytes(): number {
     const waiting = this.#slots.heldBytes + this.#state.transaction.heldBytes + this.#state.name.length;
     const unsent = this.#writer.bytes + this.#parts.socket.writableLength;
-    return this.#parser.heldBytes + waiting + this.#store.heldBytes + unsent;
+    return this.#parser.heldBytes + (this.#deferred?.bytes ?? 0) + waiting + this.#store.heldBytes + unsent;
   }
 
   /** Takes nothing more once all that came is taken, and ends the connection with the last reply. */
@@ -208,6 +213,7 @@ export class RespConnection {
     // What waited for EXEC is not executed.
     this.#state.transaction.end();
     this.#parser.clear();
+    this.#deferred = undefined;
     this.#store.close();
     this.#parts.all.tell(this, 0);
   }
@@ -229,7 +235,7 @@ export class RespConnection {
     if (this.#released) return;
     this.#slots.keep(this.#parser.takeViewedBytes());
     this.#writeReplies();
-    if (this.#onEarlierAnswered !== undefined && this.#slots.length === 1) {
+    if (this.#onEarlierAnswered !== undefined && this.#isWaitedForNext()) {
       this.#onEarlierAnswered();
       this.#onEarlierAnswered = undefined;
     }
@@ -240,10 +246,18 @@ export class RespConnection {
     if (this.#ending && this.#slots.length === 0) this.#end();
   };
 
+  /** Scripts also wait for a client that does not read, because the size of their replies is unknown. */
+  #isWaitedForNext(): boolean {
+    const { socket, limits, all } = this.#parts;
+    const isBacklogged = socket.writableNeedDrain && (all.crowded || socket.writableLength >= limits.heldBytesMax);
+    return this.#waitsFor.has(this.#slots.first as Slot) && !isBacklogged;
+  }
+
   /** Whether all input was taken: what is held then waits for more of it. */
   #startCommands(): boolean {
     while (!this.#ending && this.#hasRoom()) {
-      const parsed = this.#parser.next();
+      const parsed = this.#deferred ?? this.#parser.next();
+      this.#deferred = undefined;
       if (parsed.tag === 'more') return true;
       if (parsed.tag === 'http') {
         // Without a word: a page in a browser sends it, and must not learn what answers here.
@@ -254,13 +268,14 @@ export class RespConnection {
       if (parsed.tag === 'error') {
         this.#ending = true;
         this.#finish(this.#newSlot(0), errorReply(parsed.message));
-      } else this.#start(parsed);
+      } else if (this.#waitsFor.size > 0 && !runsScript(parsed.args)) this.#deferred = parsed;
+      else this.#start(parsed);
     }
     return false;
   }
 
   #hasRoom(): boolean {
-    if (this.#waitsFor !== undefined) return false;
+    if (this.#waitsFor.size > 0 && (!this.#waitsForScripts || this.#deferred !== undefined)) return false;
     const { limits, socket, all } = this.#parts;
     const heldBytes = this.#slots.heldBytes + this.#slots.roomBytes + this.#writer.bytes + socket.writableLength;
     // A reply or the socket's drain goes on with what has to wait.
@@ -285,7 +300,8 @@ export class RespConnection {
         this.#finish(slot, course.reply);
         break;
       case 'later':
-        this.#waitsFor = slot;
+        this.#waitsFor.add(slot);
+        this.#waitsForScripts = runsScript(words);
         this.#slots.gather(slot, course.bytes ?? 0);
         void course.reply.then(this.#finishing(slot));
         break;
@@ -343,10 +359,7 @@ export class RespConnection {
     const bytes = replyBytes(reply);
     if (this.#hasRoomFor(bytes)) this.#slots.answer(slot, reply, bytes);
     else this.#slots.answer(slot, tooMuchReply, replyBytes(tooMuchReply));
-    if (this.#waitsFor === slot) {
-      this.#waitsFor = undefined;
-      this.#store.reads.clear();
-    }
+    if (this.#waitsFor.size > 0 && this.#waitsFor.delete(slot)) this.#store.reads.clear();
     this.#turnSoon();
   }
 

@@ -16,7 +16,7 @@ import { executeTransaction, pipelinedPlans } from './exec.js';
 import { keyTooLong, refusalOf, valueTooLarge } from './execution.js';
 import { type CommandTable, introspection } from './introspection.js';
 import { keySpaceCommands } from './key-space-commands.js';
-import { scriptCommands } from './lua/commands.js';
+import { evalNames, scriptCommands } from './lua/commands.js';
 import { executeDependent } from './optimistic.js';
 import type { Plan } from './plans.js';
 import { errorReply, loadingReply, type Reply } from './resp-reply.js';
@@ -57,6 +57,9 @@ export const commandTable: CommandTable = new Map<string, ServedCommand>([
 ]);
 
 const names = new CommandNames(commandTable.keys());
+
+/** Whether the command runs a script. Such commands need not wait for each other, since their pipeline orders them. */
+export const runsScript = (words: Args): boolean => evalNames.has(names.find(words[0] as Uint8Array) ?? '');
 
 const unknownCommand = (name: Uint8Array, args: Args): Reply => {
   let shown = '';

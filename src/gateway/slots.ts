@@ -56,6 +56,11 @@ export class Slots {
     return this.#slots.length;
   }
 
+  /** The oldest slot. */
+  get first(): Slot | undefined {
+    return this.#slots[0];
+  }
+
   /** Bytes that are held. */
   get heldBytes(): number {
     return this.#held;

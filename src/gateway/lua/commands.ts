@@ -55,13 +55,9 @@ const evalCommand = (name: string): ConnectionCommand => ({
     const keys = keysAmong(words.slice(1));
     return 'tag' in keys ? [] : keys;
   },
-  run: onceReady(async (args, at, connection) => {
-    const step = await stepOfEval(name, args, connection);
-    if ('tag' in step) return step;
-    const reply = (replies: readonly Reply[]): Reply => replies[0] as Reply;
-    const task = { steps: [step], reply, watched: [], at, bytesMax: connection.replyBytesMax };
-    return connection.scripts.execute(task, connection);
-  }),
+  run: onceReady((args, _at, connection) =>
+    connection.pipeline.add(() => stepOfEval(name, args, connection), connection),
+  ),
 });
 
 const subcommands = new Map(Object.entries({ load: 3, exists: -3, flush: -2, kill: 2, debug: 3, help: 2 }));

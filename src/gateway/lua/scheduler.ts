@@ -21,7 +21,7 @@ import type { ScriptWorkers } from './workers.js';
 const keysMax = 32_768;
 
 /** A round takes no further task after this time, because a longer round is more likely to conflict. */
-const roundMsMax = 50;
+export const roundMsMax = 50;
 
 /** A task that writes more commits alone, so that the store's size limit cannot fail other tasks with it. */
 const sharedBytesMax = 16 * 1024;

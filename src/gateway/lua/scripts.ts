@@ -11,7 +11,7 @@ import { ScriptWorkers } from './workers.js';
 /** The connection that sent a script. */
 export interface Caller {
   isClosed(): boolean;
-  /** Resolves when the connection's commands before the current one have been answered. */
+  /** Resolves when the connection's earlier commands have been answered, and it has room for more replies. */
   earlierCommands(): Promise<void>;
 }
 

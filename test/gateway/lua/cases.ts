@@ -130,6 +130,45 @@ return {bit.lshift(1, 33), bit.rshift(-1, 1), bit.rshift(-1, 0), bit.arshift(-8,
 return {bit.tohex(255), bit.tohex(255, -4), bit.tohex(-1, 20), bit.tohex(1, 0)}
 return bit.band()
 `),
+  'large numbers': lines(`
+local t = {} for e = 30, 90, 3 do t[#t + 1] = {bit.tobit(1.37 * 2^e), bit.bxor(-1.91 * 2^e, 5), bit.tohex(2^e - 1)} end return t
+return {bit.band(123456789 * 2654435761, 0xffffffff), bit.tobit(1/0), bit.lshift(1, 2^53 + 6)}
+return {cjson.encode({[1700000000123]=1}), cjson.encode({[2^31]=1}), cjson.encode({1, 2, [2^40]=3})}
+return cjson.encode({[2^31 - 1]=1})
+return cjson.encode({2^53, -2^63, 1e14, 99999999999999, 1e308, cjson.decode('[9007199254740993, 123456789012345678901234567890]')})
+`),
+  cmsgpack: lines(String.raw`
+local t = {} for e = 0, 65 do t[e + 1] = cmsgpack.pack(2^e - 1, 2^e, -2^e, -2^e - 1) end return t
+local t = {} for e = 0, 65 do t[e + 1] = cjson.encode({cmsgpack.unpack(cmsgpack.pack(2^e - 1, 2^e, -2^e, -2^e - 1))}) end return t
+return cmsgpack.pack(0.5, 0.1, 1/0, nil, true, false, type, cjson.null, {}, {1, {a='\0\255'}}, {1, nil, 3}, {[1.5]=1})
+local t = {} for i, n in ipairs({31, 32, 255, 256, 65535, 65536}) do local s = cmsgpack.pack(('x'):rep(n)) t[i] = {s:sub(1, 6), #cmsgpack.unpack(s)} end return t
+local a, m = {}, {} for i = 1, 16 do a[i] = i m['k' .. i] = i end local s = cmsgpack.pack(a, m) a, m = cmsgpack.unpack(s) return {s:sub(1, 22), a, m.k16}
+local t = {} t[1] = t return cmsgpack.pack(t)
+local s = cmsgpack.pack(1, 'a', {2}) return {{cmsgpack.unpack_one(s)}, {cmsgpack.unpack_one(s, 3)}, {cmsgpack.unpack_limit(s, 2)}, {cmsgpack.unpack_limit(s, 9, 1)}, {cmsgpack.unpack('')}}
+return tostring(cmsgpack.unpack('\207\255\255\255\255\255\255\255\255'))
+return cmsgpack.pack()
+return cmsgpack.unpack('\221\255\255\255\255\1')
+return cmsgpack.unpack('\196\1a')
+return cmsgpack.unpack('\129\192\1')
+return cmsgpack.unpack_one('a', 2)
+return cmsgpack.unpack_one('a', -1)
+`),
+  'read-only tables': lines(`
+redis.call = 1
+string.len = nil
+cmsgpack.pack = 1
+tostring = 1
+KEYS = {}
+KEYS[1] = 'b' table.insert(ARGV, 'c') return {KEYS, ARGV}
+rawset(math, 'pi', 3)
+rawset(_G, 'x', 3)
+setmetatable(_G, nil)
+table.insert(cjson, 1)
+getmetatable('').__index.len = 1
+local _, t = pairs(bit) t.band = 1
+local n = 0 for _ in pairs(bit) do n = n + 1 end return {n, type(next(bit)), type(rawget(_G, 'redis')), type(getmetatable(bit))}
+return pairs(1)
+`),
   cjson: lines(String.raw`
 return cjson.encode({1, 2, nil, 4, {}, 'a/\127\1\200"\\\n', 1e15, 0.1, 1/3, -0.5, {[1.5]=1}, cjson.null, true, {a={false}}})
 return cjson.encode({a=1, b=2, c=3, [1]=4})
@@ -299,9 +338,8 @@ const results = (scriptsByTopic.results ?? []).map(exchangeOf).join('');
 const differences: Readonly<Record<string, string>> = {
   "redis.call('set', 'a', 1) error('x')": 'a script that fails writes nothing',
   "return redis.call('keys', 'none')": 'a commit validates only named keys',
-  'return cmsgpack.pack(1)': 'cmsgpack and struct are missing',
+  "return struct.pack('b', 1)": 'struct is missing',
   'return cjson.encode_max_depth()': 'cjson has no settings',
-  'redis.call = 1 return redis.call': 'an existing field of a library can be overwritten for one run',
 };
 
 /** The cases for the comparison with redis-server. */

@@ -74,7 +74,7 @@ describe('the sandbox', () => {
     const names =
       "local all = {} for name in pairs(_G) do all[#all + 1] = name end table.sort(all) return table.concat(all, ' ')";
     expect(await redis.eval(names, 0)).toBe(
-      'ARGV KEYS _G _VERSION assert bit cjson collectgarbage coroutine error gcinfo getmetatable ipairs load loadstring ' +
+      'ARGV KEYS _G _VERSION assert bit cjson cmsgpack collectgarbage coroutine error gcinfo getmetatable ipairs load loadstring ' +
         'math next pairs pcall rawequal rawget rawset redis select setmetatable string table tonumber tostring type unpack xpcall',
     );
   });
@@ -93,11 +93,11 @@ describe('the sandbox', () => {
   it('shows a script nothing of the scripts before it', async () => {
     const redis = (await start())();
     const look = `return {
-      rawget(_G, 'left') or 'none', ('a'):upper(), #ARGV, gcinfo(), type(redis.call('get', 'a')), (pcall(function() x = 1 end))}`;
+      getmetatable('').left or 'none', ('a'):upper(), #ARGV, gcinfo(), type(redis.call('get', 'a')), (pcall(function() x = 1 end))}`;
     const fresh = await redis.eval(look, 0);
     const meddle = `
-      rawset(_G, 'left', ARGV[1]) redis.setresp(3) redis.call = nil
-      getmetatable('').__index = {} setmetatable(_G, nil) collectgarbage('stop')`;
+      getmetatable('').left = ARGV[1] redis.setresp(3)
+      getmetatable('').__index = {} collectgarbage('stop')`;
     await redis.eval(meddle, 0, 'secret');
     expect(await redis.eval(look, 0)).toEqual(fresh);
     await expect(redis.eval(`${meddle} error('stop')`, 0, 'secret')).rejects.toThrow('stop');
@@ -288,5 +288,55 @@ describe('a commit', () => {
     await expect(redis.eval("return redis.call('mget', 'a', 'z')", 0)).rejects.toThrow(/^ERR KEYS_APART/);
     expect(await redis.exists('a', 'z')).toBe(0);
     expect(await redis.eval(both, 2, 'z', 'zz')).toBe('OK');
+  });
+});
+
+describe('pipelined scripts', () => {
+  const pipelined = async (redis: Redis, commands: readonly (readonly unknown[])[]): Promise<unknown[]> =>
+    ((await redis.pipeline(commands as unknown[][]).exec()) ?? []).map(([error, value]) => error?.message ?? value);
+  const increments = (keys: Iterable<string>): unknown[][] => Array.from(keys, (key) => ['eval', increment, 1, key]);
+
+  it.each([1, 200])('on %i keys share commits', async (keyCount) => {
+    let commits = 0;
+    const connect = await start({}, (proceed) => {
+      commits++;
+      return proceed();
+    });
+    const keys = Array.from({ length: 200 }, (_, i) => `k${i % keyCount}`);
+    expect(await pipelined(connect(), increments(keys))).toEqual(keys.map((_, i) => Math.floor(i / keyCount) + 1));
+    expect(commits).toBeLessThan(100);
+  });
+
+  it('keep their order and their own errors, across hosts, undeclared keys and plain commands', async () => {
+    const replies = await pipelined((await start())(), [
+      ['set', 'a', 10],
+      ...increments('az'),
+      ['eval', `${write} error('stop')`, 1, 'a'],
+      ['eval', "return redis.call('incrby', 'b', redis.call('get', 'a'))", 0],
+      ['eval', "return redis.call('mset', 'a', 0, 'z', 0)", 2, 'a', 'z'],
+      ...increments('ab'),
+      ['incr', 'a'],
+      ...increments('az'),
+    ]);
+    const [raised, apart] = [expect.stringContaining('stop'), expect.stringContaining('KEYS_APART')];
+    expect(replies).toEqual(['OK', 11, 1, raised, 11, apart, 12, 12, 13, 14, 2]);
+  });
+
+  it('are not repeated after a commit whose outcome is unknown', async () => {
+    const connect = await start({}, async (proceed) => {
+      await proceed();
+      return { tag: 'failed', error: { message: 'no answer' } };
+    });
+    expect(await pipelined(connect(), increments('aab'))).toEqual(Array(3).fill('ERR no answer'));
+    expect(await connect().mget('a', 'b')).toEqual(['2', '1']);
+  });
+
+  it('do not wait for a later script whose key keeps changing', async () => {
+    const connect = await start({}, async (proceed) => {
+      if ((await other.exists('a')) === 0) await other.set('b', 5);
+      return proceed();
+    });
+    const other = connect();
+    expect(await pipelined(connect(), increments('ab'))).toEqual([1, 6]);
   });
 });

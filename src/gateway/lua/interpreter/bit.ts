@@ -4,7 +4,13 @@ import type { Lua, LuaFunction } from './lua.js';
 /** Adding this number rounds to the nearest integer, with ties to even. */
 const rounder = 2 ** 52 + 2 ** 51;
 
-const bitsAt = (lua: Lua, at: number): number => (lua.checkNumber(at) + rounder - rounder) | 0;
+const double = new DataView(new ArrayBuffer(8));
+
+/** LuaBitOp takes the low word of the sum's representation. Beyond 2^51 that is not the number modulo 2^32. */
+const bitsAt = (lua: Lua, at: number): number => {
+  double.setFloat64(0, lua.checkNumber(at) + rounder);
+  return double.getInt32(4);
+};
 
 const unary =
   (operate: (bits: number) => number): LuaFunction =>

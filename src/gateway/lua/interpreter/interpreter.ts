@@ -9,6 +9,7 @@ import { encodeResult, errorLine, pushList, textField } from './conversions.js';
 import { globals, Lua, type LuaFunction, LuaType } from './lua.js';
 import { Machine } from './machine.js';
 import { LuaRandom } from './random.js';
+import { pushContents } from './read-only.js';
 import type { Run } from './redis-library.js';
 import { openSandbox } from './sandbox.js';
 
@@ -73,10 +74,12 @@ export class Interpreter {
     this.#run = run;
     this.#errorPlace = undefined;
     this.#random.seed(call.seed);
+    pushContents(lua, globals);
     for (const [name, words] of Object.entries({ KEYS: call.keys, ARGV: call.args })) {
       pushList(lua, words, (word) => lua.push(word));
-      lua.setField(globals, name);
+      lua.setField(lua.top - 1, name);
     }
+    lua.pop();
     if (lua.c.lua_pcall(lua.state, 0, 1, handlerAt) !== 0) {
       const place = this.#errorPlace === undefined ? '' : ` script: ${call.sha}, on ${this.#errorPlace}.`;
       return { tag: 'raised', message: errorLine(messageOf(lua, lua.top)) + place };

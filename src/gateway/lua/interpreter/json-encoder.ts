@@ -81,11 +81,12 @@ class JsonEncoder {
     lua.forEachPair(table, () => {
       const key = lua.type(-2) === LuaType.number ? lua.number(-2) : 0;
       isArray &&= Number.isInteger(key) && key >= 1;
-      length = Math.max(length, key);
+      // CJSON keeps the length in a 32-bit int. A key such as a timestamp overflows it, which makes the table an object.
+      if (key > length) length = key < 2 ** 31 ? key : -1;
       count++;
     });
     if (isArray && length > 10 && length > 2 * count) this.#refuse(table, 'excessively sparse array');
-    return isArray ? length : 0;
+    return isArray ? Math.max(length, 0) : 0;
   }
 
   #table(table: number, depth: number): void {

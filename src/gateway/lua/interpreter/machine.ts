@@ -23,7 +23,7 @@ export type CFunction = (...args: number[]) => number;
 type LuaName =
   | `lua_${'call' | 'checkstack' | 'concat' | 'createtable' | 'error' | 'gc' | 'getinfo' | 'getstack' | 'gettop'}`
   | `lua_${'insert' | 'isnumber' | 'next' | 'pcall' | 'rawget' | 'rawgeti' | 'rawset' | 'rawseti' | 'replace'}`
-  | `lua_${'setmetatable' | 'settop' | 'type' | 'typename'}`
+  | `lua_${'getmetatable' | 'setmetatable' | 'settop' | 'type' | 'typename'}`
   | `lua_push${'boolean' | 'cclosure' | 'lightuserdata' | 'lstring' | 'nil' | 'number' | 'value'}`
   | `lua_to${'boolean' | 'cfunction' | 'lstring' | 'number'}`
   | `luaL_${'argerror' | 'checkinteger' | 'checklstring' | 'checknumber' | 'checkstack' | 'checktype'}`

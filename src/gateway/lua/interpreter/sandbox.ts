@@ -6,8 +6,10 @@ import { decodeJson } from './json-decoder.js';
 import { encodeJson } from './json-encoder.js';
 import { globals, type Lua, type LuaFunction, LuaType, registry } from './lua.js';
 import type { CFunction } from './machine.js';
+import { msgpackLibrary } from './msgpack.js';
 import { formatField, wideFormat, wideToNumber } from './numbers.js';
 import type { LuaRandom } from './random.js';
+import { makeReadOnly, wrapRawAccess } from './read-only.js';
 import { type Run, redisLibrary } from './redis-library.js';
 
 const removedGlobals = ['dofile', 'loadfile', 'print', 'getfenv', 'setfenv', 'newproxy'];
@@ -54,21 +56,12 @@ const unwrappingPcall =
     return count;
   };
 
-const refuseWrite: LuaFunction = (lua) => lua.fail('Attempt to modify a readonly table');
-
 const refuseRead: LuaFunction = (lua) =>
   lua.fail(
     lua.isTextual(2)
       ? `Script attempted to access nonexistent global variable '${lua.text(2)}'`
       : 'Second argument to luaProtectedTableError must be a string or number',
   );
-
-/** Reports the mistakes that Redis reports. Isolation does not depend on this, because each run starts afresh. */
-const guard = (lua: Lua, table: number, metamethods: Readonly<Record<string, LuaFunction>>): void => {
-  lua.pushTable();
-  lua.setFields(lua.top, metamethods);
-  lua.c.lua_setmetatable(lua.state, table);
-};
 
 /** Creates the globals in a new state. */
 export const openSandbox = (lua: Lua, random: LuaRandom, current: () => Run): void => {
@@ -91,6 +84,7 @@ export const openSandbox = (lua: Lua, random: LuaRandom, current: () => Run): vo
   lua.setField(registry, formatField);
   lua.pop();
 
+  wrapRawAccess(lua);
   const libraries = {
     string: { format: wideFormat(format) },
     math: { random: random.random, randomseed: random.randomseed },
@@ -98,6 +92,7 @@ export const openSandbox = (lua: Lua, random: LuaRandom, current: () => Run): vo
     coroutine: {},
     bit: bitLibrary,
     cjson: { encode: encodeJson, decode: decodeJson },
+    cmsgpack: msgpackLibrary,
     redis: redisLibrary(current),
   };
   for (const [name, fields] of Object.entries(libraries)) {
@@ -110,8 +105,11 @@ export const openSandbox = (lua: Lua, random: LuaRandom, current: () => Run): vo
       c.lua_pushlightuserdata(lua.state, 0);
       lua.setField(1, 'null');
     }
-    guard(lua, 1, { __newindex: refuseWrite });
+    makeReadOnly(lua, 1);
     lua.setField(globals, name);
   }
-  guard(lua, globals, { __newindex: refuseWrite, __index: refuseRead });
+  lua.pushTable();
+  lua.setFields(1, { __index: refuseRead });
+  c.lua_setmetatable(lua.state, globals);
+  makeReadOnly(lua, globals);
 };
