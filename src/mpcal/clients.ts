@@ -11,10 +11,12 @@ import { requestArgumentsIn } from './deployment/client-section.js';
 import type { ClusterLayout } from './deployment/cluster-layout.js';
 import type { Entry } from './deployment/entry.js';
 import type { NodeMessage } from './shared/messages.js';
+import { isErrorText } from './shared/rejection.js';
 import { dataIn, isModelValue, show } from './values/index.js';
 
 /** A reply's result for a client: a model value is null, and a compound value is its TLA+ text. */
 export const resultIn = (text: string): Result | undefined => {
+  if (isErrorText(text)) return { error: text };
   const value = dataIn(text);
   if (typeof value !== 'object') return value;
   return isModelValue(value) ? null : show(value);
@@ -50,7 +52,7 @@ export const clientWords = (
       : undefined,
 });
 
-/** For a deployment that names no model. It refuses only errors, which only the checker's self-test records. */
+/** For a deployment that names no model. It refuses only errors, since simulated clients send valid requests. */
 const anyResult: CallModel<null, Call, Result> = {
   name: 'any result',
   init: null,

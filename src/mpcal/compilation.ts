@@ -4,6 +4,7 @@ import type { ClusterDescription } from '../refinement/definition.js';
 import { E } from '../spec/prelude.js';
 import { importModule } from '../system/modules.js';
 import { TlaError } from '../tla/syntax/source.js';
+import { explained } from './deployment/ambiguities.js';
 import { ClusterLayout } from './deployment/cluster-layout.js';
 import type { Deployment } from './deployment/deployment.js';
 import type { LoweredSpec } from './deployment/lowered-spec.js';
@@ -70,7 +71,7 @@ export class Compilation {
       clusterModelOf(this.layoutOf(constants), constants.nodes);
       return E.right(constants);
     } catch (error) {
-      if (error instanceof TlaError) return E.left([error.message]);
+      if (error instanceof TlaError) return E.left([explained(error, this.deployment.file).message]);
       throw error;
     }
   }

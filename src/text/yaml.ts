@@ -1,6 +1,8 @@
 /** Reads one YAML document, with bounded nesting and the line of every value. */
 import {
   type Document,
+  isAlias,
+  isCollection,
   isMap,
   isPair,
   isScalar,
@@ -18,11 +20,21 @@ import { excerpt, TextError } from './text-error.js';
 /** The keys and indices that lead from the root of a document to a value. */
 export type Path = readonly (string | number)[];
 
+/** A scalar as it was typed. */
+export interface Spelling {
+  /** With its quotes, or with the header of its block. */
+  readonly text: string;
+  /** The rest of its last line, from the `#` of a comment on. */
+  readonly comment: string | undefined;
+}
+
 /** A parsed document. */
 export interface YamlDocument {
   readonly value: unknown;
   /** The line of the value at `path`, or of the deepest part of the path that exists. */
   lineOf(path: Path): number;
+  /** `undefined` unless there is a scalar at `path`. */
+  spellingOf(path: Path): Spelling | undefined;
 }
 
 /** Parsing time and memory follow the number of tokens. A line such as `name: value` has up to eight. */
@@ -60,6 +72,28 @@ const offsetAt = (root: unknown, path: Path): number => {
     } else break;
   }
   return offset;
+};
+
+const spellingAt = (document: Document.Parsed, text: string, path: Path): Spelling | undefined => {
+  let at: unknown = document.contents;
+  for (const key of path) {
+    at = isCollection(at) ? at.get(key, true) : undefined;
+    if (isAlias(at)) at = at.resolve(document);
+  }
+  if (!isScalar(at) || !at.range) return undefined;
+  const typed = text.slice(at.range[0], at.range[1]);
+  return { text: typed, comment: /^[ \t]+(#.*)/.exec(text.slice(at.range[1]))?.[1] };
+};
+
+/** The likely cause of a syntax error, from the lines up to it. The library describes only the symptom. */
+const causeIn = (lines: readonly string[]): string | undefined => {
+  const line = lines.at(-1) ?? '';
+  const address = /(?<!["'])\[[\da-f.]*:[\da-f:.]*(?:%\w+)?\]:\d+/i.exec(line)?.[0];
+  if (address !== undefined)
+    return `YAML reads "[" as the start of a list; put the IPv6 address in quotes: "${address}"`;
+  if (/"[^"]*\\[^"\\]/.test(line)) return 'a backslash in double quotes starts an escape; use single quotes';
+  const cut = lines.findLast((one, i) => i >= lines.length - 2 && /^[^#'"]*[[{][^\]}#'"]*\s#.*[\]}]/.test(one));
+  return cut && `" #" starts a comment in ${excerpt(cut.trim())}; put the value in single quotes`;
 };
 
 const isEmpty = ({ contents }: Document.Parsed): boolean =>
@@ -104,12 +138,18 @@ export const parseYaml = (text: string, isText: (keys: readonly string[]) => boo
   const lineAt = (offset: number): number => Math.max(1, lineCounter.linePos(offset).line);
   const documents = parseAllDocuments(text, { lineCounter, prettyErrors: false, stringKeys: true });
   const [error] = documents.flatMap(({ errors }) => errors);
-  if (error !== undefined) throw new TextError(lineAt(error.pos[0]), `not YAML: ${error.message.split('\n')[0]}`);
+  if (error !== undefined) {
+    const line = lineAt(error.pos[0]);
+    // The patterns backtrack, so they get only the start of a long line.
+    const cause = causeIn(text.split('\n', line).map((one) => one.slice(0, 300)));
+    throw new TextError(line, `not YAML: ${error.message.split('\n')[0]}${cause === undefined ? '' : ` (${cause})`}`);
+  }
   const [document, second] = documents.filter((one) => !isEmpty(one));
   if (second !== undefined)
     throw new TextError(lineAt(second.range[0]), 'found a second YAML document; expected one. Remove the "---"');
   return {
     value: document === undefined ? null : valueIn(document, lineAt, isText),
     lineOf: (path) => lineAt(offsetAt(document?.contents, path)),
+    spellingOf: (path) => document && spellingAt(document, text, path),
   };
 };

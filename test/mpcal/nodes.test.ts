@@ -81,7 +81,7 @@ describe.each(['host', 'protocol'] as const)('a node that runs its %s', (runner)
     cluster.request(3, 'next');
     cluster.run();
     expect([cluster.stateOf(1).dropped, cluster.stateOf(2).dropped]).toEqual([2, payloads.length + 1]);
-    expect(cluster.results).toEqual(['0']);
+    expect(cluster.results).toEqual(['BAD_REQUEST: there is no such request', 'BAD_REQUEST: expected "next"', '0']);
   });
 
   it('parks a loop of two labels that has no effect, and leaves it for a request', async () => {
@@ -103,12 +103,15 @@ describe.each(['host', 'protocol'] as const)('a node that runs its %s', (runner)
     expect(cluster.results).toEqual(['1', '1', '2']);
   });
 
-  it('drops a request that the macro of its input cannot yield', async () => {
+  it('refuses a request that the macro of its input cannot yield', async () => {
     const system = await loopOf('replies := requests;', 'with (x \\in STRING \\ {"b"}) { yield x; }');
     const cluster = await JudgedCluster.start(system, 1, runner);
     for (const [seqno, key] of ['a', 'b', 'c'].entries()) cluster.request(seqno, 'put', key);
     cluster.run();
-    expect([cluster.results, cluster.stateOf(1).dropped]).toEqual([['"a"', '"c"'], 1]);
+    expect([cluster.results.sort(), cluster.stateOf(1).dropped]).toEqual([
+      ['"a"', '"c"', expect.stringContaining('cannot yield')],
+      1,
+    ]);
   });
 
   it('names the label and the line of a failed assertion', async () => {

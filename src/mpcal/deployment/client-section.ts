@@ -1,6 +1,7 @@
 /** Reads the `clients` part of a deployment section. */
-import type { ClientSettings } from '../shared/resource.js';
-import { isFieldName } from '../values/data.js';
+import type { ClientSettings, RequestForm } from '../shared/resource.js';
+import { mismatch } from '../values/contents.js';
+import { type Data, DataError, isFieldName } from '../values/data.js';
 import type { Entry } from './entry.js';
 import type { Formulas } from './formulas.js';
 
@@ -12,7 +13,7 @@ const argumentsMax = 24;
 export const requestArgumentsIn = (clients: Entry): ReadonlyMap<string, readonly string[]> => {
   clients.entries(['requests', 'sessions', 'result', 'model']);
   const argumentsOf = (entry: Entry): string[] => {
-    if (entry.isMap) entry.entries(['arguments', 'value']);
+    if (entry.isMap) entry.entries(['arguments', 'types', 'value']);
     const items = (entry.isMap ? entry.at('arguments') : entry).items();
     if (items.length > argumentsMax) entry.refuse(`found ${items.length} arguments; expected at most ${argumentsMax}`);
     const names = items.map((item) => item.text());
@@ -35,13 +36,40 @@ export const requestArgumentsIn = (clients: Entry): ReadonlyMap<string, readonly
   );
 };
 
+/** The values that a client may mean by a word. */
+const readingsOf = (word: string): readonly Data[] => {
+  if (/^[-+]?\d+$/.test(word) && Number.isSafeInteger(Number(word))) return [word, Number(word) + 0];
+  return /^(true|false)$/i.test(word) ? [word, word.toLowerCase() === 'true'] : [word];
+};
+
+const converterOf = (name: string, type: Entry, formulas: Formulas): ((word: string) => Data) => {
+  if (!type.isGiven) return (word) => word;
+  const contains = formulas.membership(type);
+  const fits = (value: Data): boolean => {
+    try {
+      return contains(value) === true;
+    } catch (error) {
+      if (error instanceof DataError) return false;
+      throw error;
+    }
+  };
+  return (word) => readingsOf(word).find(fits) ?? mismatch(word, `${name} \\in ${type.source()}`);
+};
+
+const conversionIn = (types: Entry, names: readonly string[], formulas: Formulas): RequestForm['convert'] => {
+  if (types.entries(names).length === 0) return undefined;
+  const converters = names.map((name) => converterOf(name, types.at(name), formulas));
+  return (args) => converters.map((convert, i) => convert(args[i] as string));
+};
+
 /** Throws a `TlaError`. */
 export const clientSettingsIn = (clients: Entry, formulas: Formulas): ClientSettings => {
   const formulaIn = (entry: Entry, parameters: readonly string[]) =>
     entry.isGiven ? formulas.formula(entry, parameters) : undefined;
   const requests = [...requestArgumentsIn(clients)].map(([name, names]) => {
     const value = formulaIn(clients.at('requests').at(name).at('value'), [...names, 'client', 'seqno']);
-    return [name, { arguments: names, value }] as const;
+    const convert = conversionIn(clients.at('requests').at(name).at('types'), names, formulas);
+    return [name, { arguments: names, value, convert }] as const;
   });
   return {
     requests: new Map(requests),

@@ -2,9 +2,11 @@
 import { dirname, resolve } from 'node:path';
 import { parseYaml } from '../../text/yaml.js';
 import { withinStack } from '../../tla/model/spec.js';
+import { TlaError } from '../../tla/syntax/source.js';
 import { variableResources } from '../program/instances.js';
 import { kindNamed } from '../resources/kinds.js';
 import type { ResourceKind, Use } from '../shared/resource.js';
+import { explained } from './ambiguities.js';
 import { type Assignment, assignmentsOf, defaultAssignments, deployedInstances } from './assignments.js';
 import { Entry } from './entry.js';
 import { linkSpec } from './linked-spec.js';
@@ -80,9 +82,7 @@ const groupsOf = async (assignments: readonly Assignment[], uses: readonly Use[]
   return groups;
 };
 
-/** Loads the cluster configuration at `path`, whose contents are `text`. Throws a `TlaError` or a `TextError`. */
-export const loadDeployment = async (path: string, text: string): Promise<Deployment> => {
-  const file = new Entry(path, parseYaml(text));
+const deploymentIn = async (file: Entry): Promise<Deployment> => {
   const section = file.at('deployment');
   if (!section.isGiven)
     file
@@ -93,7 +93,7 @@ export const loadDeployment = async (path: string, text: string): Promise<Deploy
   const { value: semantics = 1 } = section.at('semantics');
   if (semantics !== 1 && semantics !== 2)
     return section.at('semantics').refuse(`found ${JSON.stringify(semantics)}; expected 1 or 2`);
-  const specPath = resolve(dirname(path), file.at('system').text());
+  const specPath = resolve(dirname(file.file), file.at('system').text());
   const spec = withinStack(() =>
     linkSpec(specPath, section.at('constants'), section.at('simulation').at('constants'), semantics),
   );
@@ -103,6 +103,14 @@ export const loadDeployment = async (path: string, text: string): Promise<Deploy
   const { uses } = lowered;
   const persistent = [...new Set(assignments.filter((one) => one.isPersistent).map((one) => one.parameter.name.text))];
   return { name: spec.name, file, section, lowered, uses, groups: await groupsOf(assignments, uses), persistent };
+};
+
+/** Loads the cluster configuration at `path`, whose contents are `text`. Throws a `TlaError` or a `TextError`. */
+export const loadDeployment = async (path: string, text: string): Promise<Deployment> => {
+  const file = new Entry(path, parseYaml(text));
+  return deploymentIn(file).catch((error: unknown) => {
+    throw error instanceof TlaError ? explained(error, file) : error;
+  });
 };
 
 /** Lowers every instance of the spec at `path`, for generating code without a deployment. Throws a `TlaError`. */

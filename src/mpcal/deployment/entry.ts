@@ -1,6 +1,6 @@
 /** A value in the deployment section, with the line that error messages name. */
 import { nearest } from '../../system/cluster-file/nearest.js';
-import type { Path, YamlDocument } from '../../text/yaml.js';
+import type { Path, Spelling, YamlDocument } from '../../text/yaml.js';
 import { Cursor } from '../../tla/syntax/cursor.js';
 import { ExpressionParser } from '../../tla/syntax/expressions.js';
 import { tokenize } from '../../tla/syntax/lexer.js';
@@ -45,8 +45,18 @@ export class Entry {
     return `${this.file}:${this.#document.lineOf(this.#path)}`;
   }
 
+  /** How the value was typed, if it is a scalar. */
+  get spelling(): Spelling | undefined {
+    return this.#document.spellingOf(this.#path);
+  }
+
+  /** `sentence`, preceded by the value's place and keys. */
+  about(sentence: string): string {
+    return `${this.place}: ${this.#path.join('.')}: ${sentence}`;
+  }
+
   refuse(sentence: string): never {
-    throw new TlaError(undefined, `${this.place}: ${this.#path.join('.')}: ${sentence}`);
+    throw new TlaError(undefined, this.about(sentence));
   }
 
   at(key: string): Entry {
@@ -88,9 +98,10 @@ export class Entry {
     return this.#mismatch('a TLA+ expression. Put it in single quotes if it starts with a bracket or a brace');
   }
 
-  expression(): Expression {
+  /** Parses the value, or another `text` in its place. */
+  expression(text: string = this.source()): Expression {
     // The empty lines make positions in the expression name its line in the file.
-    const source = new Source(this.file, '\n'.repeat(this.#document.lineOf(this.#path) - 1) + this.source());
+    const source = new Source(this.file, '\n'.repeat(this.#document.lineOf(this.#path) - 1) + text);
     const cursor = new Cursor(tokenize({ source, start: 0, end: source.text.length }).tokens);
     const expression = new ExpressionParser(cursor).expression();
     if (cursor.peek().kind !== 'end') throw cursor.unexpected('the end of the expression');

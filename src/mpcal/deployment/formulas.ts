@@ -64,14 +64,21 @@ export class Formulas implements SpecRuntime {
   }
 
   /** The expression in `entry`, as a function of `parameters`. */
-  formula(entry: Entry, parameters: readonly string[]): Formula {
+  formula(entry: Entry, parameters: readonly string[], expression = entry.expression()): Formula {
     const slots = parameters.map((name) => ({ name }));
     const names = slots.reduce(
       (outer, slot) => outer.withValue(slot.name, slotOf(slot)),
       this.#deployment.lowered.deploymentNames,
     );
-    const run = this.evaluator.function(names.value(entry.expression()), slots);
+    const run = this.evaluator.function(names.value(expression), slots);
     return (...args) => run(noContext, ...args);
+  }
+
+  /** The test for the set in `entry`, which may be infinite. */
+  membership(entry: Entry): Formula {
+    const set = entry.expression();
+    const element = { kind: 'apply', name: 'element#', args: [], span: set.span } as const;
+    return this.formula(entry, [element.name], { ...element, name: '\\in', args: [element, set] });
   }
 
   /** The whole number that `entry` gives for these arguments. Throws a `TlaError` unless it is from `min` to `max`. */

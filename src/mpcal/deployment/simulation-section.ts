@@ -26,11 +26,18 @@ const sizesIn = (entry: Entry, fallback: number): readonly [number, number] => {
   return entry.refuse(`expected a number of nodes from 1 to ${nodesMax}, or a range such as [3, 5]`);
 };
 
-const asksIn = (entry: Entry, requests: ReadonlyMap<string, readonly string[]>): string[] => {
+const asksIn = (entry: Entry, clients: Entry): string[] => {
+  const requests = requestArgumentsIn(clients);
+  const wordsFor = (name: string, argument: string): readonly string[] => {
+    const { value = 'STRING' } = clients.at('requests').at(name).at('types').at(argument);
+    return value === 'STRING' ? ['a', 'b'] : value === 'BOOLEAN' ? ['true', 'false'] : ['1', '2'];
+  };
   if (!entry.isGiven)
     return [
       ...new Set(
-        [...requests].flatMap(([name, args]) => ['a', 'b'].map((word) => askedOf([name, ...args.map(() => word)]))),
+        [...requests].flatMap(([name, args]) =>
+          [0, 1].map((i) => askedOf([name, ...args.map((arg) => wordsFor(name, arg)[i] as string)])),
+        ),
       ),
     ];
   return entry.items().map((item) => {
@@ -50,7 +57,7 @@ export const simulationSettingsOf = ({ file, section }: Deployment): SimulationS
   return {
     least,
     most,
-    asks: asksIn(simulation.at('requests'), requestArgumentsIn(section.at('clients'))),
+    asks: asksIn(simulation.at('requests'), section.at('clients')),
     tolerates: simulation.at('tolerates').choice(['none', 'minority', 'allButOne']),
     eventually: eventually.isGiven ? eventually : undefined,
   };

@@ -2,7 +2,11 @@
 
 import type { Term } from '../../tla/modules/terms.js';
 import { placeOf, type Span, TlaError } from '../../tla/syntax/source.js';
+import { type Expr, expressionsIn, expressionsOf, statementsIn } from '../program/tree.js';
+import { ambiguitiesIn } from './ambiguities.js';
+import { requestArgumentsIn } from './client-section.js';
 import type { ClusterLayout } from './cluster-layout.js';
+import type { Deployment } from './deployment.js';
 
 const isFalse = ({ deployment, formulas }: ClusterLayout, assumption: Term): boolean => {
   const { lowered } = deployment;
@@ -19,9 +23,35 @@ const isFalse = ({ deployment, formulas }: ClusterLayout, assumption: Term): boo
 
 const conjunctsOf = (term: Term): readonly Term[] => (term.kind === 'and' ? term.args.flatMap(conjunctsOf) : [term]);
 
+const arithmetic = ['add', 'subtract', 'multiply', 'divide', 'modulo', 'less', 'atMost', 'greater', 'atLeast'];
+
+const operandsOf = (expr: Expr, operators: readonly string[]): readonly Expr[] =>
+  expr.kind === 'operator' && operators.includes(expr.name) ? expr.args : [];
+
+/** A request that has reached another process cannot be rejected any more, so a string there would stop the node. */
+const untypedNumbersIn = ({ section, lowered }: Deployment): string[] => {
+  const statements = lowered.instances.flatMap(({ labels }) => labels.flatMap(({ body }) => statementsIn(body)));
+  const numeric = [...statements.flatMap(expressionsOf), ...lowered.labelLowering.definitions.map(({ body }) => body)]
+    .flatMap(expressionsIn)
+    .flatMap((expr) => operandsOf(expr, arithmetic))
+    .flatMap((operand) => operandsOf(operand, ['field']))
+    .flatMap((name) => (name.kind === 'literal' ? [name.value] : []));
+  return [...requestArgumentsIn(section.at('clients'))].flatMap(([name, args]) => {
+    const entry = section.at('clients').at('requests').at(name);
+    return args
+      .filter((arg) => numeric.includes(arg) && !entry.at('value').isGiven && !entry.at('types').at(arg).isGiven)
+      .map((arg) =>
+        entry.about(
+          `${arg} is a string, but the spec computes with a field of that name; write { arguments: [${args.join(', ')}], types: { ${arg}: Nat } }`,
+        ),
+      );
+  });
+};
+
 /** Sentences without a final period, each with its place. */
 export const warningsOf = (layout: ClusterLayout): string[] => {
   const {
+    file,
     section,
     lowered: { spec, labelLowering, deploymentNames },
   } = layout.deployment;
@@ -32,6 +62,8 @@ export const warningsOf = (layout: ClusterLayout): string[] => {
   const textOf = ({ source, start, end }: Span): string => source.text.slice(start, end).replace(/\s+/g, ' ');
   return [
     ...new Set([
+      ...ambiguitiesIn(file, (name) => spec.scope.lookUp(name) !== undefined),
+      ...untypedNumbersIn(layout.deployment),
       ...broken.map(
         ({ span }) =>
           `${placeOf(span)}: ASSUME ${textOf(span)} is false for this cluster; change its nodes or deployment.constants`,

@@ -85,9 +85,12 @@ export class CompiledNode implements Host<NodeMessage, ActionRecord> {
         if (payload === undefined || resources.all[message.resource]?.receive?.(node, payload) !== true) this.#drop();
         return 'deliver';
       }
-      case 'request':
-        if (resources.all.find(({ request }) => request)?.request?.(requestOf(source, message)) !== true) this.#drop();
-        return 'request';
+      case 'request': {
+        const [clients, request] = [resources.all.find((one) => one.request), requestOf(source, message)];
+        if (clients?.request?.(request) === true) return 'request';
+        this.#drop();
+        return clients?.refuse?.(request) === true ? 'refuse' : 'request';
+      }
       case 'statusRequest':
         resources.sends.push([source, statusOf(message.nonce, this.#layout, this.processStates, resources.dropped)]);
         return 'status';

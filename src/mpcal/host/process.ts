@@ -3,6 +3,7 @@ import type { ActionRecord } from '../../host/action-record.js';
 import { Choices } from '../shared/choices.js';
 import { failAssertion, inLabel } from '../shared/failure.js';
 import { actionOf, type NodeLayout, type PlacedProcess, type ProcessState, type Variables } from '../shared/layout.js';
+import { reasonFor, rejectionMark } from '../shared/rejection.js';
 import type { HostResource, Use } from '../shared/resource.js';
 import { elementsOf } from '../values/contents.js';
 import { type Data, DataError } from '../values/data.js';
@@ -10,6 +11,7 @@ import { same } from '../values/order.js';
 import { textOf } from '../values/text.js';
 import type { Attempt, CompiledLabel, CompiledLabels } from './compiled.js';
 import type { NodeResources } from './resources.js';
+import { tryLabels } from './trial.js';
 
 interface Parameter {
   readonly use: Use;
@@ -48,6 +50,8 @@ export class HostProcess implements Attempt<Record<string, Data>, Record<string,
   #choices: Choices | undefined = undefined;
   #witness: (number | string)[] = [];
   #start = 0;
+  /** The resource from which the current attempt has read a request. */
+  #input: HostResource<unknown> | undefined = undefined;
 
   constructor(layout: NodeLayout, index: number, labels: CompiledLabels, resources: NodeResources) {
     const { instance, self, initial } = layout.processes[index] as PlacedProcess;
@@ -84,6 +88,7 @@ export class HostProcess implements Attempt<Record<string, Data>, Record<string,
     do {
       const state = this.#attempt(label.run, variables);
       if (state === undefined) continue;
+      if (typeof state === 'string') return this.#reject(label.action, state, variables);
       const hasChanged = !same(this.variables, variables);
       const hasEffect = this.#commit(state) || hasChanged;
       const isLoop = !hasEffect && visited.some(({ pc, locals }) => pc === state.pc && same(locals, state.locals));
@@ -97,6 +102,7 @@ export class HostProcess implements Attempt<Record<string, Data>, Record<string,
   read(parameter: string, path: readonly Data[]): Data | undefined {
     const { use, resource, isObserved } = this.#enter(parameter);
     const value = resource.read({ use, self: this.self, path });
+    if (value !== undefined && resource.reject !== undefined) this.#input = resource;
     if (isObserved && value !== undefined) this.#witness.push(textOf(value));
     return value;
   }
@@ -119,19 +125,33 @@ export class HostProcess implements Attempt<Record<string, Data>, Record<string,
     return failAssertion(assertion, place);
   }
 
-  #attempt(run: CompiledLabel, variables: Variables): ProcessState | undefined {
+  #reject(action: string, reason: string, variables: Variables): Completed {
+    this.#input?.reject?.(reason);
+    const witness = this.#witness.toSpliced(1, 0, rejectionMark, reason);
+    return { record: { action, witness }, state: this.state, variables, hasEffect: true };
+  }
+
+  readonly #laterLabel = (pc: string): CompiledLabel | undefined =>
+    pc === this.state.pc ? undefined : this.#labels.get(pc)?.run;
+
+  /** The next state. Otherwise the attempt is undone, and the result is the reason to reject its request, if any. */
+  #attempt(run: CompiledLabel, variables: Variables): ProcessState | string | undefined {
+    let reason: string | undefined;
+    this.#input = undefined;
     this.locals = { ...this.state.locals };
     this.variables = { ...variables };
     this.#witness = [this.#index];
     try {
       const pc = run(this as unknown as Attempt<never, never>);
-      if (pc !== undefined) return { pc, locals: this.locals };
+      if (pc !== undefined && this.#input !== undefined) reason = tryLabels(this.#laterLabel, pc, this);
+      if (pc !== undefined && reason === undefined) return { pc, locals: this.locals };
     } catch (error) {
-      throw inLabel(error, this.#instance, this.self, this.state.pc);
+      if (this.#input !== undefined) reason = reasonFor(error, this.state.pc);
+      if (reason === undefined) throw inLabel(error, this.#instance, this.self, this.state.pc);
     }
     while (this.#used.length > 0) this.#used.pop()?.abort();
     this.#resources.sends.length = 0;
-    return undefined;
+    return reason;
   }
 
   /** Returns whether a resource has changed or sent something. */

@@ -4,10 +4,13 @@ import { lineOf, type Run } from '../interpreter/blocks.js';
 import type { Place } from '../program/tree.js';
 import { inLabel } from '../shared/failure.js';
 import type { PlacedProcess, ProcessState, Variables } from '../shared/layout.js';
+import { reasonFor } from '../shared/rejection.js';
 import type { ResourceKind, Use } from '../shared/resource.js';
 import type { Data } from '../values/data.js';
 import { same } from '../values/order.js';
+import type { Machine } from './state.js';
 import type { NodeSuccessor, Transaction } from './transaction.js';
+import { failureAhead } from './trial.js';
 
 /** Decides what a label leaves open. */
 export interface Decisions {
@@ -28,6 +31,9 @@ export class LabelRun implements Run {
   cell: Data = false;
   span: Span | undefined = undefined;
   readonly transaction: Transaction;
+  /** After `run(true)`: why the request that the label has read must be rejected. */
+  rejection: string | undefined = undefined;
+  #hasReadRequest = false;
   readonly #process: number;
   readonly #start: ProcessState;
   readonly #decisions: Decisions;
@@ -47,22 +53,40 @@ export class LabelRun implements Run {
 
   /** Whether other processes or nodes can tell that the label has run. */
   get hasEffect(): boolean {
-    return this.transaction.hasEffect || !same(this.variables, this.transaction.before.variables);
+    return (
+      this.rejection !== undefined ||
+      this.transaction.hasEffect ||
+      !same(this.variables, this.transaction.before.variables)
+    );
   }
 
-  /** `undefined` if the label blocks. Throws if it fails an assertion or has an expression without a value. */
-  run(): NodeSuccessor | undefined {
+  /**
+   * `undefined` if the label blocks. Throws if it fails an assertion or has an expression without a value. With
+   * `mayReject`, a request that leads to such an expression blocks it instead, and sets `rejection`.
+   */
+  run(mayReject = false): NodeSuccessor | undefined {
     const { transaction } = this;
     const { machine, before } = transaction;
     try {
       const pc = machine.labels[this.#process]?.get(this.#start.pc)?.run(this);
       if (typeof pc !== 'string') return undefined;
+      if (mayReject && this.#hasReadRequest) {
+        const labels = machine.labels[this.#process] as Machine['labels'][number];
+        this.rejection = failureAhead(labels, this.self, this.#start.pc, {
+          pc,
+          locals: this.locals,
+          variables: this.variables,
+        });
+        if (this.rejection !== undefined) return undefined;
+      }
       if (this.#committing !== undefined)
         for (const index of this.#committing)
           transaction.keep(transaction.enter(index).commit?.(transaction.state, transaction));
       if (machine.followers[this.#process]?.length) this.#tellFollowers(pc);
       return transaction.finish(before.processes.with(this.#process, { pc, locals: this.locals }), this.variables);
     } catch (error) {
+      if (mayReject && this.#hasReadRequest) this.rejection = reasonFor(error, this.#start.pc);
+      if (this.rejection !== undefined) return undefined;
       const { instance } = machine.layout.processes[this.#process] as PlacedProcess;
       throw inLabel(error, instance, this.self, this.#start.pc, this.span && lineOf(this.span));
     }
@@ -93,6 +117,7 @@ export class LabelRun implements Run {
     const result = model.read(transaction.state, access, transaction, observed);
     if (result === undefined || (observed !== undefined && !same(observed, result.value))) return undefined;
     transaction.keep(result.state);
+    if (model.reject !== undefined) this.#hasReadRequest = true;
     if (kind.isObserved) this.#decisions.onObserved(result.value);
     if (kind.runsMacros) return result.value;
     if (observed !== undefined) return transaction.cells.tryRead(access, observed) ? observed : undefined;

@@ -1,6 +1,7 @@
 /** The actions that run labels: replaying a witness, and finding one when the protocol runs without a host. */
 import { Choices, scrambled } from '../shared/choices.js';
 import { idleLabelsMax, type ProcessState } from '../shared/layout.js';
+import { rejectionMark } from '../shared/rejection.js';
 import type { Data } from '../values/data.js';
 import { same } from '../values/order.js';
 import { dataIn } from '../values/parse.js';
@@ -38,6 +39,11 @@ class Replay implements Decisions {
   onObserved(): void {}
 }
 
+const rejected = (t: Transaction, reason: string): NodeSuccessor | undefined => {
+  const index = t.machine.layout.resources.findIndex(({ resource }) => resource.model.reject !== undefined);
+  return t.keep(t.enter(index).reject?.(t.state, reason, t)) ? t.finish() : undefined;
+};
+
 /** Where `witness` leads; `undefined` if the label does not allow it. */
 export const replayLabel = (
   machine: Machine,
@@ -45,6 +51,12 @@ export const replayLabel = (
   nowMs: number,
   witness: LabelWitness,
 ): NodeSuccessor | undefined => {
+  if (witness[1] === rejectionMark) {
+    const run = new LabelRun(new Transaction(machine, s, nowMs), witness[0] as number, new Replay(witness.slice(2)));
+    run.run(true);
+    // The host words the reason, because it may evaluate two faulty operands in the other order.
+    return run.rejection === undefined ? undefined : rejected(new Transaction(machine, s, nowMs), String(witness[2]));
+  }
   const replay = new Replay(witness);
   const next = new LabelRun(new Transaction(machine, s, nowMs), witness[0] as number, replay).run();
   return replay.isUsedUp ? next : undefined;
@@ -71,7 +83,15 @@ function* attemptsOf(
       observed: () => undefined,
       onObserved: (value) => witness.push(textOf(value)),
     });
-    yield [run, run.run(), witness];
+    const next = run.run(true);
+    const { rejection } = run;
+    if (rejection === undefined) yield [run, next, witness];
+    else
+      yield [
+        run,
+        rejected(new Transaction(machine, s, nowMs), rejection),
+        witness.toSpliced(1, 0, rejectionMark, rejection),
+      ];
   } while (choices.advance());
 }
 

@@ -47,6 +47,14 @@ const packetActions = (machineOf: MachineOf) => ({
     const isTaken = payload !== undefined && t.keep(t.enter(message.resource).receive?.(t.state, node, payload, t));
     return isTaken ? t.finish() : droppedIn(t.machine, s, nowMs);
   }),
+  // `request` may still drop an invalid request silently, because the logs of release 0.2.0 hold such steps.
+  refuse: onAt('request', (s, { source, message }, nowMs) => {
+    const t = new Transaction(machineOf(s.place), s, nowMs);
+    const clients = t.machine.layout.resources.find(({ resource }) => resource.model.request !== undefined);
+    if (clients?.resource.model.refuse?.(requestOf(source, message), t) !== true) return undefined;
+    t.countDropped();
+    return t.finish();
+  }),
   request: onAt('request', (s, { source, message }, nowMs) => {
     const t = new Transaction(machineOf(s.place), s, nowMs);
     const index = t.machine.layout.resources.findIndex(({ resource }) => resource.model.request !== undefined);

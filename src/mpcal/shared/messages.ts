@@ -7,6 +7,7 @@ import { E } from '../../spec/prelude.js';
 import { brief, mismatch } from '../values/contents.js';
 import { textOf } from '../values/text.js';
 import type { NodeLayout, ProcessState } from './layout.js';
+import { errorTextOf } from './rejection.js';
 import type { ClientReply, ClientRequest } from './resource.js';
 
 /** The longest value, such as a snapshot, in characters of JSON. */
@@ -57,7 +58,7 @@ export const replyOf = (client: string, seqno: number, reply: ClientReply): read
   const message: NodeMessage =
     'node' in reply
       ? { tag: 'redirect', session, seqno, node: reply.node }
-      : { tag: 'reply', session, seqno, result: textOf(reply.result) };
+      : { tag: 'reply', session, seqno, result: errorTextOf(reply.result) ?? textOf(reply.result) };
   return [target as EndPoint, message];
 };
 

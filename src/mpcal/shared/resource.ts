@@ -53,6 +53,8 @@ export interface RequestForm {
   readonly arguments: readonly string[];
   /** Builds the value that `input` yields from the arguments. By default it is a record of them. */
   readonly value: Formula | undefined;
+  /** Converts the arguments to their declared types. Throws a `DataError` if one does not fit. */
+  readonly convert?: ((args: readonly string[]) => readonly Data[]) | undefined;
 }
 
 /** The `clients` part of the deployment section. */
@@ -133,6 +135,10 @@ export interface HostResource<S> {
   receive?(node: number, payload: Data): boolean;
   /** Like `receive`, for a client's request. */
   request?(request: ClientRequest): boolean;
+  /** Answers a request that `request` has dropped with an error, if it is invalid. Returns whether it is. */
+  refuse?(request: ClientRequest): boolean;
+  /** Removes the request that the next read would yield, and answers it with an error. */
+  reject?(reason: string): void;
   /** The time of the next `tick`, or `Infinity`. */
   dueAtMs?(): number;
   /** Called once the clock has reached `dueAtMs`, which it must move into the future. */
@@ -183,6 +189,8 @@ export interface ResourceModel<S> {
   commit?(state: S, io: ModelIo): S;
   receive?(state: S, node: number, payload: Data, io: ModelIo): S | undefined;
   request?(state: S, request: ClientRequest, io: ModelIo): S | undefined;
+  refuse?(request: ClientRequest, io: ModelIo): boolean;
+  reject?(state: S, reason: string, io: ModelIo): S | undefined;
   dueAtMs?(state: S): number;
   tick?(state: S, io: ModelIo): S;
   acquire?(state: S, wanted: Data, io: ModelIo): S | undefined;

@@ -1,5 +1,6 @@
 /** The host side of client input and output. */
 import { UndoLog } from '../../host/undo-log.js';
+import { errorResult } from '../../shared/rejection.js';
 import type { Access, ClientRequest, HostResource, ResourceIo } from '../../shared/resource.js';
 import type { Data } from '../../values/index.js';
 import {
@@ -66,6 +67,20 @@ export class ClientsHost implements HostResource<ClientsState> {
       : !this.#queue.some((queued) => queued.seqno === seqno && queued.client === client);
     if (isNew) this.#queue.push({ client, seqno, value });
     return true;
+  }
+
+  refuse(request: ClientRequest): boolean {
+    const problem = this.#settings.problemOf(request);
+    if (problem !== undefined) this.#io.reply(request.client, request.seqno, { result: errorResult(problem) });
+    return problem !== undefined;
+  }
+
+  reject(reason: string): void {
+    const [{ client, seqno }] = this.#queue.splice(0, 1) as [QueuedRequest];
+    const error = { result: errorResult(reason) };
+    this.#io.reply(client, seqno, error);
+    const at = this.#sessions.findIndex((one) => one.client === client && one.seqno === seqno);
+    if (at >= 0) this.#sessions[at] = { client, seqno, ...error };
   }
 
   state(): ClientsState {

@@ -1,4 +1,5 @@
 /** The model of client input and output. In the spec, the model's own clients fill and drain these variables. */
+import { errorResult } from '../../shared/rejection.js';
 import type { Access, Cells, ModelIo, ResourceModel } from '../../shared/resource.js';
 import { type Data, functionOf, setOf } from '../../values/index.js';
 import {
@@ -9,6 +10,7 @@ import {
   processKeyOf,
   type QueuedRequest,
   queueLengthMax,
+  type RequestId,
   sessionsMax,
 } from './settings.js';
 
@@ -32,6 +34,9 @@ const checkInput = (cells: Cells, access: Access, request: Data): void => {
   if (!isYielded) cells.read(access, request);
 };
 
+const withResult = ({ sessions }: ClientsState, { client, seqno }: RequestId, result: Data): ClientsState['sessions'] =>
+  sessions.map((session) => (session.client === client && session.seqno === seqno ? { ...session, result } : session));
+
 const answered = (
   settings: ClientsSettings,
   s: ClientsState,
@@ -43,10 +48,7 @@ const answered = (
   if (request === undefined) return s;
   const result = settings.resultOf(output);
   io.reply(request.client, request.seqno, { result });
-  const sessions = s.sessions.map((session) =>
-    session.client === request.client && session.seqno === request.seqno ? { ...session, result } : session,
-  );
-  return { ...s, sessions, serving };
+  return { ...s, sessions: withResult(s, request, result), serving };
 };
 
 const withSession = (s: ClientsState, request: QueuedRequest, io: ModelIo): ClientsState => {
@@ -78,6 +80,19 @@ export const clientsModel = (settings: ClientsSettings): ResourceModel<ClientsSt
     const addressed = settings.replyIn(output);
     if (addressed !== undefined) io.reply(addressed.client, addressed.seqno, addressed.reply);
     return s;
+  },
+  refuse: (request, io) => {
+    const problem = settings.problemOf(request);
+    if (problem === undefined) return false;
+    io.reply(request.client, request.seqno, { result: errorResult(problem) });
+    return true;
+  },
+  reject: (s, reason, io) => {
+    const [request, ...queue] = s.queue;
+    if (request === undefined) return undefined;
+    const result = errorResult(reason);
+    io.reply(request.client, request.seqno, { result });
+    return { ...s, queue, sessions: withResult(s, request, result) };
   },
   request: (s, request, io) => {
     const { client, seqno } = request;

@@ -48,17 +48,23 @@ export interface ClientsSettings {
   readonly keepsSessions: boolean;
   /** What `input` yields for a request; `undefined` if the request has the wrong shape, or nothing here reads it. */
   inputOf(request: ClientRequest): Data | undefined;
+  /** Why a request is invalid; `undefined` if it is valid, or if nothing here reads it. */
+  problemOf(request: ClientRequest): string | undefined;
   resultOf(output: Data): Data;
   /** For a spec that keeps the sessions: the reply that `output` stands for; `undefined` if it names no client. */
   replyIn(output: Data): (RequestId & { readonly reply: ClientReply }) | undefined;
 }
 
-const builderOf = (name: string, { arguments: names, value }: RequestForm): ((request: ClientRequest) => Data) => {
-  if (value !== undefined) return ({ args, client, seqno }) => value(...args, client, seqno);
+const builderOf = (
+  name: string,
+  { arguments: names, value, convert = (args) => args }: RequestForm,
+): ((request: ClientRequest) => Data) => {
+  if (value !== undefined) return ({ args, client, seqno }) => value(...convert(args), client, seqno);
   const template = recordOf(Object.fromEntries(['op', 'client', 'seqno', ...names].map((field) => [field, name])));
   return ({ args, client, seqno }) => {
     const record: Record<string, Data> = { ...(template as object), client, seqno };
-    for (let i = 0; i < names.length; i++) record[names[i] as string] = args[i] as string;
+    const values = convert(args);
+    for (let i = 0; i < names.length; i++) record[names[i] as string] = values[i] as Data;
     return record;
   };
 };
@@ -76,18 +82,25 @@ export const settingsOf = (setup: ResourceSetup): ClientsSettings => {
     );
   const tests = own.flatMap((use) => setup.yieldable(use) ?? []);
   const builders = new Map([...requests].map(([name, form]) => [name, builderOf(name, form)]));
+  const read = (request: ClientRequest): { readonly value?: Data; readonly problem?: string } => {
+    if (own.length === 0) return {};
+    const names = requests.get(request.name)?.arguments;
+    if (names === undefined) return { problem: 'there is no such request' };
+    if (names.length !== request.args.length) return { problem: `expected "${[request.name, ...names].join(' ')}"` };
+    try {
+      const value = builders.get(request.name)?.(request) as Data;
+      return tests.every((test) => test(value) === true)
+        ? { value }
+        : { problem: "the mapping macro of the spec's input cannot yield this request" };
+    } catch (error) {
+      if (error instanceof DataError) return { problem: error.message };
+      throw error;
+    }
+  };
   return {
     keepsSessions: sessions === 'node',
-    inputOf: (request) => {
-      if (own.length === 0 || requests.get(request.name)?.arguments.length !== request.args.length) return undefined;
-      try {
-        const value = builders.get(request.name)?.(request) as Data;
-        return tests.every((test) => test(value) === true) ? value : undefined;
-      } catch (error) {
-        if (error instanceof DataError) return undefined;
-        throw error;
-      }
-    },
+    inputOf: (request) => read(request).value,
+    problemOf: (request) => read(request).problem,
     resultOf: (output) => result?.(output) ?? output,
     replyIn: (output) => {
       if (!isRecord(output) || output.client === undefined) return undefined;

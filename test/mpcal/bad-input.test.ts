@@ -1,0 +1,126 @@
+/** Requests of the wrong type, and deployment sections that YAML reads differently from their authors. */
+import { describe, expect, it, onTestFinished, vi } from 'vitest';
+import { resultIn } from '../../src/mpcal/clients.js';
+import { ClientsHost } from '../../src/mpcal/resources/clients/host.js';
+import { mismatch } from '../../src/mpcal/values/index.js';
+import { parseYaml } from '../../src/text/yaml.js';
+import { constantsOf, JudgedCluster, systemWith } from './judged-cluster.js';
+
+const adding = 'r := requests; n := n + r.amount; replies := n;';
+const typed = 'add: { arguments: [amount], types: { amount: Nat } }';
+
+/** The text `more` starts in line 6 of the configuration. */
+const counter = (body: string, requests: string, more = '') =>
+  systemWith(
+    `---- MODULE spec ----
+EXTENDS Naturals, Sequences
+CONSTANT C
+Limit == 9
+(* --mpcal spec {
+  archetype A(ref requests, ref replies) variables n = 0, r; { loop: while (TRUE) { ${body} } }
+  variables input, output;
+  process (P = 1) == instance A(ref input, ref output);
+} *)
+====`,
+    `deployment:
+  processes: { P: 1 }
+  resources: { requests: input, replies: output }
+  clients: { sessions: node, requests: { ${requests} } }
+${more}`,
+  );
+
+describe.each(['host', 'protocol'] as const)('a node that runs its %s', (runner) => {
+  it.each([
+    ['loop', adding],
+    ['sum', 'r := requests; bump: n := n + 1; sum: n := (n - 1) + r.amount; replies := n;'],
+    [
+      'sum',
+      'either { await FALSE } or { r := requests }; sum: either { await FALSE } or { n := n + r.amount }; replies := n;',
+    ],
+  ])('answers a request that fails in the label %s with an error, and goes on', async (label, body) => {
+    const cluster = await JudgedCluster.start(await counter(body, `${typed}, text: [amount]`), 1, runner);
+    const requests = [
+      [1, 'add', '2'],
+      [2, 'text', 'x'],
+      [2, 'text', 'x'],
+      [3, 'add', 'x'],
+      [4, 'add', '-1'],
+      [5, 'add', '3'],
+    ] as const;
+    for (const [seqno, name, amount] of requests) {
+      cluster.request(seqno, name, amount);
+      cluster.run();
+    }
+    const rejected = {
+      error: `BAD_REQUEST: the spec cannot evaluate the label ${label} for this request: found "x"; expected an integer`,
+    };
+    const refused = ['x', '-1'].map((word) => ({ error: `BAD_REQUEST: found "${word}"; expected amount \\in Nat` }));
+    expect(cluster.results.map(resultIn)).toEqual([2, rejected, rejected, ...refused, 5]);
+  });
+});
+
+it('the judge refuses a host that rejects a valid request', async () => {
+  const cluster = await JudgedCluster.start(await counter(adding, typed), 1);
+  const write = vi.spyOn(ClientsHost.prototype, 'write').mockImplementation(() => mismatch(1, 'a bug'));
+  onTestFinished(() => write.mockRestore());
+  cluster.request(1, 'add', '2');
+  expect(() => cluster.run()).toThrow(/"code":/);
+  expect(cluster.results).toEqual([]);
+});
+
+describe('a deployment section', () => {
+  const warningsOf = async (more: string, requests = typed) => (await counter(adding, requests, more)).warnings?.(1);
+  const constant = (text: string): string => `  constants:\n    C: ${text}`;
+
+  it.each([
+    ['"1234"', 'removes the quotes'],
+    ["'2024-01-01'", 'removes the quotes'],
+    ['"C"', 'removes the quotes'],
+    ['007', 'as the number 7'],
+    ['1e3', 'as the number 1000'],
+    ['NodeCount # 1', 'as a comment'],
+    ['1 # Limit # a real comment', 'as a comment'],
+    ['>\n      1 \\* one\n      + 2', 'joins these lines'],
+    ['"1 +\\t2"', 'backslash'],
+  ])('with the constant %s gets a warning with its line', async (text, words) => {
+    expect(await warningsOf(constant(text))).toEqual([expect.stringMatching(`cluster.yaml:7: .*${words}`)]);
+  });
+
+  it.each([
+    '1234',
+    `'"1234"'`,
+    '!!str 1234',
+    '3 # replicas',
+    '3 # 3 is enough',
+    "'1 # 2'",
+    '"{1, 2}"',
+    '|\n      1 \\* one\n      + 2',
+  ])('with the constant %s gets none', async (text) => {
+    expect(await warningsOf(constant(text))).toEqual([]);
+  });
+
+  it('gets a warning for a node id that is another position, and for a number that has no type', async () => {
+    expect(await warningsOf('nodes: [{ id: 0 }, { id: 1 }]', 'add: [amount]')).toEqual([
+      expect.stringContaining('write 2 for the node whose id is 1'),
+      expect.stringContaining('types: { amount: Nat }'),
+    ]);
+  });
+
+  it.each([
+    [constant('"hello"'), `write '"hello"' for a string`],
+    ['  invariants:\n    - IF n # 1 THEN TRUE ELSE FALSE', 'as a comment'],
+  ])('names the cause of the error in %s', async (more, words) => {
+    await expect(counter(adding, typed, more).then((system) => constantsOf(system, 1))).rejects.toThrow(words);
+  });
+});
+
+it.each([
+  ['address: [::1]:7001', 'in quotes: "[::1]:7001"'],
+  ['nodes:\n  - { id: a, address: [fd00::1]:7001 }', 'in quotes: "[fd00::1]:7001"'],
+  ['administrators:\n  - [::1]:7100\n', 'in quotes: "[::1]:7100"'],
+  ['administrators: [[::1]:7100]', 'in quotes: "[::1]:7100"'],
+  ['a: "x \\in S"', 'use single quotes'],
+  ['a: { accepts: message # 1 }\nb: 1', 'starts a comment'],
+])('the YAML error in %j names its cause', (text, words) => {
+  expect(() => parseYaml(text)).toThrow(words);
+});
