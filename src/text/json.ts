@@ -1,6 +1,7 @@
 /** A streaming JSON parser. Unlike `JSON.parse`, it reports lines, bounds nesting and can keep every digit. */
 import { decodeChunks } from './decode.js';
 import { fileChunks } from './file.js';
+import { withinHeap } from './heap.js';
 import { checkDepth, fileKinds } from './limits.js';
 import { Scanner } from './scanner.js';
 import { excerpt, TextError } from './text-error.js';
@@ -121,7 +122,7 @@ export class JsonReader {
 
 /** Reads a file that holds one JSON value, such as a trace or a counterexample. Throws a `TextError`. */
 export const readJsonFile = (path: string): unknown => {
-  const chunks = decodeChunks(fileChunks(path, fileKinds.json));
+  const chunks = decodeChunks(withinHeap(fileChunks(path, fileKinds.json)));
   try {
     const reader = new JsonReader(new Scanner(chunks));
     const value = reader.value();

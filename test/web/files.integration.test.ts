@@ -121,6 +121,8 @@ describe('an ITF trace', () => {
     const states = [1, 2, 1].map((n) => ({ x: int(n), all: { '#unserializable': 'Int' }, e: { tag: 'A', value: n } }));
     const { view, details } = await traceOf(bench.file('a.json', JSON.stringify({ vars: ['x'], loop: 0, states })));
     expect(view).toMatchObject({ labels: ['init', 'next'], loopFrom: 0 });
+    const finite = await traceOf(bench.file('b.json', JSON.stringify({ vars: ['x'], loop: null, states })));
+    expect(finite.view.loopFrom).toBeUndefined();
     expect(changes(details[2], 'State')).toEqual(['x: 2 => 1', 'e: A(2) => A(1)']);
   });
 
@@ -164,7 +166,7 @@ describe('a file that cannot be shown', () => {
   it.each<[string, () => string, RegExp]>([
     ['is empty', () => '', /the file is empty/],
     ['is prose', () => 'Dear reader', /expected a Jepsen, Porcupine or Ironkeel history/],
-    ['has no states', () => '{"vars": [], "states": 3}', /damaged ITF trace: its field "states"/],
+    ['has no states', () => '{"vars": [], "states": 3}', /an ITF trace: its field "states"/],
     ['has a state that is none', () => '{"states": [{}, null]}', /"states.1" is not an object/],
     ['loops to nowhere', () => '{"states": [{}], "loop": 4}', /"loop" is 4, but must be from 0 to 0/],
     [

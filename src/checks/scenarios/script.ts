@@ -143,8 +143,15 @@ const lineIn = (raw: string, line: number): Line | undefined => {
   return { line, text: `${sign} ${command}`, order, isTold: sign === '>' };
 };
 
+/** Each line becomes an object, so the size of the file alone does not bound the memory. */
+const linesMax = 1_000_000;
+
 /** Library callers may pass the text of a file as it was saved. */
-const linesOf = (text: string): readonly string[] => withLineFeeds(text.replace(/^\ufeff/, '')).split('\n');
+const linesOf = (text: string): readonly string[] => {
+  const lines = withLineFeeds(text.replace(/^\ufeff/, '')).split('\n', linesMax + 2);
+  if (lines.length > linesMax + 1) throw new ScenarioFault(`found more than ${linesMax} lines, which is the limit`);
+  return lines;
+};
 
 /** `text` with the blanks that `tellScenario` writes, to be compared with its result. Throws a `ScenarioFault`. */
 export const normalScenario = (text: string): string => {

@@ -56,7 +56,7 @@ const openJson = async (path: string, options: OpenOptions): Promise<Viewable> =
   }
   if (isItf(parsed)) {
     const trace = itfTrace(parsed, basename(path));
-    if (E.isLeft(trace)) throw new UsageError(`${path} is a damaged ITF trace: ${trace.left}.`);
+    if (E.isLeft(trace)) throw new UsageError(`${path} cannot be shown as an ITF trace: ${trace.left}.`);
     return layOut(trace.right);
   }
   if (isNodeTrace(parsed)) return layOut(await openNodeTrace(path, parsed, options.system));

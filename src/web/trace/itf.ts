@@ -1,4 +1,5 @@
 /** Reads a trace in the Informal Trace Format (Apalache's ADR-015), as Ironkeel, Quint and Apalache write it. */
+import { getHeapStatistics } from 'node:v8';
 import { E } from '../../spec/prelude.js';
 import type { StatePane } from '../viewer-model.js';
 import { stateRows, type ValueReader, valueLengthMax } from './state-rows.js';
@@ -100,6 +101,9 @@ const panesOf = (before: Fields, after: Fields, picks: Fields): readonly StatePa
   ];
 };
 
+/** The heap that a step of the diagram needs, however small its state is. */
+const stepBytes = 1536;
+
 const sharedLane = 'system';
 
 const stepOf = (state: Fields, at: number, states: readonly Fields[]): TraceStep => {
@@ -121,8 +125,14 @@ export const isItf = (parsed: unknown): parsed is Fields =>
 
 /** `Left`: what is wrong with the file, as the end of a sentence. */
 export const itfTrace = (file: Fields, source: string): E.Either<string, Trace> => {
-  const { states, loop } = file;
+  const { states } = file;
+  const loop = file.loop ?? undefined;
   if (!Array.isArray(states) || states.length === 0) return E.left('its field "states" is not a list of states');
+  const heapBytes = getHeapStatistics().heap_size_limit;
+  if (states.length * stepBytes > heapBytes)
+    return E.left(
+      `its ${states.length} states do not fit the heap; set NODE_OPTIONS=--max-old-space-size=${Math.ceil((states.length * stepBytes) / 2 ** 20)}`,
+    );
   const bad = states.findIndex((state) => !isFields(state));
   if (bad >= 0) return E.left(`its field "states.${bad}" is not an object`);
   if (loop !== undefined && !(typeof loop === 'number' && loop in states))
