@@ -73,6 +73,11 @@ const newProgram = async (argv: readonly string[]): Promise<Command> => {
   return program;
 };
 
+/** Indented lines, such as an excerpt of a spec, stay lines. Any other line break is the user's, and is escaped. */
+const printError = (sentence: string): void => {
+  process.stderr.write(`ironkeel: ${sentence.split('\n  ').map(printable).join('\n  ')}\n`);
+};
+
 const exitWith = (code: number): void => {
   // Lets what was written reach a pipe first.
   process.stdout.write('', () => process.exit(code));
@@ -102,11 +107,16 @@ export const runCommand = async (argv: readonly string[], planted = runPlanted):
     return Number(process.exitCode ?? exitCodes.ok);
   } catch (error) {
     if (error instanceof PlantNeeded) return planted(error.plant, argv);
-    if (error instanceof CommanderError) return error.exitCode === 0 ? exitCodes.ok : exitCodes.usage;
+    if (error instanceof CommanderError && error.exitCode === 0) return exitCodes.ok;
+    if (argv.some((word) => word.startsWith('--junit')))
+      await import('./output/junit.js')
+        .then(({ invalidateReport }) => invalidateReport(argv))
+        .catch(({ message }: Error) => printError(message));
+    if (error instanceof CommanderError) return exitCodes.usage;
     const mistakes = mistakesIn(error);
     if (mistakes === undefined) throw error;
     const notes = program === undefined ? [] : environmentNotes(program, mistakes.join(' '));
-    for (const sentence of [...mistakes, ...notes]) process.stderr.write(`ironkeel: ${printable(sentence)}\n`);
+    for (const sentence of [...mistakes, ...notes]) printError(sentence);
     return exitCodes.usage;
   }
 };

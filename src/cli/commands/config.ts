@@ -8,8 +8,10 @@ import { groupWarnings } from '../../system/cluster-file/groups.js';
 import { pastedSecrets } from '../../system/cluster-file/pasted-secrets.js';
 import { nodeKeyFile, readersOf } from '../../system/key-file.js';
 import { conclude, exitCodes, UsageError } from '../../system/tools/outcome.js';
+import { printable } from '../../text/printable.js';
 import { clusterFrom, configText } from '../cluster-config.js';
 import { reviewOf } from '../systems/deployed.js';
+import { registerConfigParameters } from './config-parameters.js';
 
 interface ConfigFlags {
   readonly json?: boolean;
@@ -43,7 +45,7 @@ export const registerConfig = (program: Command): void => {
       if (pasted.length > 0) throw new UsageError(...pasted);
       const readable = nodes.flatMap(({ id }) => (keys && readersOf(nodeKeyFile(file, id))) ?? []);
       const warnings = [...readable, ...groupWarnings(nodes), ...(loaded.system.warnings?.(nodes.length) ?? [])];
-      for (const sentence of warnings) process.stderr.write(`ironkeel: ${sentence}.\n`);
+      for (const sentence of warnings) process.stderr.write(`ironkeel: ${printable(sentence)}.\n`);
       const json = flags.json === true;
       const what = application === undefined ? system : `${system} with ${application}`;
       if (!json) process.stdout.write(`${file} is valid: cluster ${cluster}, ${what}, ${nodes.length} nodes.\n`);
@@ -61,4 +63,5 @@ export const registerConfig = (program: Command): void => {
       };
       conclude({ command: 'config check', exitCode: exitCodes.ok, json, fields });
     });
+  registerConfigParameters(config);
 };

@@ -129,6 +129,7 @@ export const builtInExamples: Readonly<Record<string, readonly string[]>> = {
   'ironkeel prove': ['ironkeel prove lock', 'ironkeel prove Lock.tla --invariant Inv --safety Mutex'],
   'ironkeel compile': ['ironkeel compile examples/mpcal/locksvc/locksvc.tla --out generated'],
   'ironkeel config check': ['ironkeel config check examples/three-replicas.yaml'],
+  'ironkeel config parameters': ['ironkeel config parameters raft'],
   'ironkeel new': [
     'ironkeel new tickets',
     '# In a source checkout of Ironkeel',

@@ -1,5 +1,5 @@
 /** `--junit FILE`: a command's result as JUnit XML, derived from the fields that `--json` prints. */
-import { mkdirSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { dirname } from 'node:path';
 import type { Command } from 'commander';
 import { takeConclusion, UsageError } from '../../system/tools/outcome.js';
@@ -47,6 +47,23 @@ const write = (path: string, suite: TestSuite, seconds: number): void => {
   }
 };
 
+const incomplete = (name: string): TestSuite => ({
+  name,
+  cases: [{ name: 'completes', problem: { kind: 'error', type: 'INCOMPLETE', text: 'The command did not finish.' } }],
+});
+
+/**
+ * Replaces the earlier report of a command line that was refused. Other files stay as they are: if the value of
+ * `--junit` was forgotten, the next word may be the user's spec.
+ */
+export const invalidateReport = (argv: readonly string[]): void => {
+  for (const [i, word] of argv.entries()) {
+    const path = word === '--junit' ? argv[i + 1] : /^--junit=(.*)/s.exec(word)?.[1];
+    if (path === undefined || !existsSync(path) || !statSync(path).isFile()) continue;
+    if (/^<\?xml[^>]*>\s*<testsuite/.test(readFileSync(path, 'utf8'))) write(path, incomplete(argv[0] as string), 0);
+  }
+};
+
 /** Adds `--junit` to a command. */
 export const withJunit = (command: Command): Command => {
   const path = (): string | undefined => command.opts<{ junit?: string }>().junit;
@@ -58,8 +75,7 @@ export const withJunit = (command: Command): Command => {
       takeConclusion();
       startMs = performance.now();
       // A wrong path shows before hours of work, and a killed command cannot leave an earlier green report behind.
-      const problem = { kind: 'error', type: 'INCOMPLETE', text: 'The command did not finish.' } as const;
-      if (file !== undefined) write(file, { name: command.name(), cases: [{ name: 'completes', problem }] }, 0);
+      if (file !== undefined) write(file, incomplete(command.name()), 0);
     })
     .hook('postAction', () => {
       const [file, conclusion] = [path(), takeConclusion()];

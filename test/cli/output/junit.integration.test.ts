@@ -37,9 +37,20 @@ it.each([
   expect(await reportOf(line)).toEqual([code, expect.stringMatching(report)]);
 });
 
-it('replaces an earlier green report if the command does not finish', async () => {
-  await reportOf('explore two-phase-commit --size 2');
-  expect(await reportOf('explore no-such-model')).toEqual([2, expect.stringContaining('<error type="INCOMPLETE"')]);
+it.each(['no-such-model', 'lockserv --size two', 'lockserv --typo'])(
+  'replaces an earlier green report after "explore %s"',
+  async (words) => {
+    await reportOf('explore two-phase-commit --size 2');
+    expect(await reportOf(`explore ${words}`)).toEqual([2, expect.stringContaining('<error type="INCOMPLETE"')]);
+  },
+);
+
+it('keeps a spec that follows a --junit without its value', async () => {
+  const spec = bench.file('Spec.tla', 'mine');
+  expect([(await bench.run('explore', '--typo', '--junit', spec)).code, readFileSync(spec, 'utf8')]).toEqual([
+    2,
+    'mine',
+  ]);
 });
 
 it('refuses a path that cannot be written before it starts the work', async () => {

@@ -1,0 +1,36 @@
+/** `ironkeel config parameters`: the settings that a system takes under `parameters`. */
+import type { Command } from 'commander';
+import { choicesOf } from '../../spec/constants.js';
+import { conclude, exitCodes } from '../../system/tools/outcome.js';
+import { table } from '../../system/tools/table.js';
+import { systemArgumentHelp, systemNamed } from '../systems/systems.js';
+
+const listParameters = async (system: string, { json = false }: { readonly json?: boolean }): Promise<void> => {
+  const parameters = Object.entries((await systemNamed(system)).parameters).map(([name, parameter]) => {
+    const [value, min, max, meaning, whose] = parameter;
+    const choices = choicesOf(parameter);
+    const scope = whose === 'own' ? 'node' : 'cluster';
+    return { name, default: choices?.[value] ?? value, min, max, choices, scope, meaning };
+  });
+  const rows = parameters.map((one) => [
+    one.name,
+    String(one.default),
+    one.choices?.join(', ') ?? `${one.min} to ${one.max}`,
+    one.scope,
+    one.meaning,
+  ]);
+  const text =
+    rows.length === 0 ? `${system} has no parameters.` : table(['name', 'default', 'values', 'scope', 'meaning'], rows);
+  if (!json) process.stdout.write(`${text.trimEnd()}\n`);
+  conclude({ command: 'config parameters', exitCode: exitCodes.ok, json, fields: { system, parameters } });
+};
+
+/** Adds `parameters` to the `config` command. */
+export const registerConfigParameters = (config: Command): void => {
+  config
+    .command('parameters')
+    .description("List a system's parameters. Those whose scope is the cluster must be equal on all nodes.")
+    .argument('<system>', systemArgumentHelp())
+    .option('--json', 'print one JSON object as the last line')
+    .action(listParameters);
+};
