@@ -19,11 +19,11 @@ describe('the CLI reference', () => {
     expect(check(reference)).toEqual({ status: 0, stderr: '' });
   });
 
-  it('is reported as out of date when a flag is missing', () => {
+  it('is reported as out of date when a command is missing', () => {
     const directory = mkdtempSync(join(tmpdir(), 'ironkeel-cli-reference-'));
     onTestFinished(() => rmSync(directory, { recursive: true }));
     const stale = join(directory, 'cli.md');
-    writeFileSync(stale, readFileSync(reference, 'utf8').replace(/^\| `--data-dir .*\n/m, ''));
+    writeFileSync(stale, readFileSync(reference, 'utf8').replace(/^\| `serve` .*\n/m, ''));
     expect(check(stale)).toEqual({ status: 1, stderr: expect.stringContaining('does not match the commands') });
   });
 });

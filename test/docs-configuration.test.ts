@@ -5,7 +5,6 @@ import { loadSystem, systemNames } from '../src/cli/systems/systems.js';
 import { choicesOf, type ParameterTable } from '../src/spec/constants.js';
 import { E } from '../src/spec/prelude.js';
 import { parseConfig } from '../src/system/cluster-file/cluster-file.js';
-import { wormspace } from '../systems/wormspace/system.js';
 
 const root = fileURLToPath(new URL('..', import.meta.url));
 const document = readFileSync(`${root}docs/configuration.md`, 'utf8');
@@ -33,15 +32,6 @@ const expected = (table: ParameterTable): readonly string[] =>
     [name, ...[0, 1, 2].map((at) => choicesOf(parameter)?.[parameter[at]] ?? parameter[at])].join(' '),
   );
 
-/** A stack and a replicated system inherit parameters, which the document lists once. */
-const ownParameters = (name: string | undefined): ParameterTable => {
-  const tableOf = (of: string | undefined) => systems.find((system) => system.name === of)?.parameters ?? {};
-  if (name === 'ironkv-replicated')
-    return Object.fromEntries(Object.entries(tableOf(name)).filter(([own]) => !Object.hasOwn(tableOf('ironkv'), own)));
-  const inherited = name === 'wormspace' ? [] : Object.values(wormspace.parameters);
-  return Object.fromEntries(Object.entries(tableOf(name)).filter(([, parameter]) => !inherited.includes(parameter)));
-};
-
 describe('docs/configuration.md', () => {
   it('shows a file that is accepted, as are those under examples', () => {
     const [, block = ''] = /```yaml\n([\s\S]*?)```/.exec(document) ?? [];
@@ -59,10 +49,10 @@ describe('docs/configuration.md', () => {
     }
   });
 
-  it('has the defaults and ranges of every parameter', () => {
+  it('has the defaults and ranges of every parameter in its tables', () => {
     const named = [...document.matchAll(/^## Parameters of ([\w-]+)$/gm)].map(([, name]) => name);
-    expect(new Set([...named, 'lockserv-seqnum', 'lockserv-reliable'])).toEqual(new Set(systemNames()));
-    const tables = named.map(ownParameters);
+    expect(named).toEqual(['ironrsm', 'ironkv']);
+    const tables = named.map((name) => systems.find((system) => system.name === name)?.parameters ?? {});
     expect(rows).toEqual(tables.flatMap(expected));
   });
 

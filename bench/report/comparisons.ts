@@ -55,18 +55,13 @@ const besideEtcd = (system: string, change: Partial<BenchRun>) => async (): Prom
   };
 };
 
-const etcdRow = (title: string, target?: number): Row => ({
-  title,
-  peer: 'etcd',
-  unit: '/s',
-  ...(target !== undefined && { target }),
-});
+const etcdRow = (title: string): Row => ({ title, peer: 'etcd', unit: '/s' });
 
 const storeKeys = 300_000;
 const storeRows: readonly (readonly [keyof LargeStore, Row])[] = [
-  ['load', { title: 'IronRSM, loading 300,000 keys', peer: 'Redis', unit: 's', target: 1.5 }],
-  ['memory', { title: 'IronRSM, memory after the load', peer: 'Redis', unit: 'MB', target: 2.5 }],
-  ['restart', { title: 'IronRSM, restart after SIGKILL', peer: 'Redis', unit: 's', target: 2.5 }],
+  ['load', { title: 'IronRSM, loading 300,000 keys', peer: 'Redis', unit: 's' }],
+  ['memory', { title: 'IronRSM, memory after the load', peer: 'Redis', unit: 'MB' }],
+  ['restart', { title: 'IronRSM, restart after SIGKILL', peer: 'Redis', unit: 's' }],
   ['memoryAfterRestart', { title: 'IronRSM, memory after the restart', peer: 'Redis', unit: 'MB' }],
 ];
 
@@ -92,11 +87,11 @@ const raftkvsYcsb = async (): Promise<Pair> => {
 
 /** By the name that `--only` takes. */
 export const comparisons: Readonly<Record<string, Comparison>> = {
-  version: single({ title: '`ironkeel --version`', peer: '`node -e 0`', unit: 'ms', target: 2 }, measureVersion),
-  client: single({ title: '`ironkeel client get`', peer: '`node -e 0`', unit: 'ms', target: 2.5 }, measureClientGet),
-  first: single(etcdRow('IronRSM, first 5 s', 1), besideEtcd('ironrsm', firstSeconds)),
-  warm: single(etcdRow('IronRSM, warm', 2), besideEtcd('ironrsm', {})),
-  durable: single(etcdRow('IronRSM, warm and durable', 1.5), besideEtcd('ironrsm', { durable: true })),
+  version: single({ title: '`ironkeel --version`', peer: '`node -e 0`', unit: 'ms' }, measureVersion),
+  client: single({ title: '`ironkeel client get`', peer: '`node -e 0`', unit: 'ms' }, measureClientGet),
+  first: single(etcdRow('IronRSM, first 5 s'), besideEtcd('ironrsm', firstSeconds)),
+  warm: single(etcdRow('IronRSM, warm'), besideEtcd('ironrsm', {})),
+  durable: single(etcdRow('IronRSM, warm and durable'), besideEtcd('ironrsm', { durable: true })),
   unjudged: single(etcdRow('IronRSM, warm, `--check off`'), besideEtcd('ironrsm', { check: 'off' })),
   batching: single(
     etcdRow('IronRSM, warm, `--clients 8 --bundle 128`'),
@@ -105,8 +100,8 @@ export const comparisons: Readonly<Record<string, Comparison>> = {
   one: single(etcdRow('IronRSM, warm, `--clients 1`'), besideEtcd('ironrsm', { clients: 1 })),
   store: largeStore,
   raft: single(etcdRow('Raft, warm'), besideEtcd('raft', {})),
-  wormpaxos: single(etcdRow('WormPaxos, warm', 1), besideEtcd('wormpaxos', {})),
+  wormpaxos: single(etcdRow('WormPaxos, warm'), besideEtcd('wormpaxos', {})),
   groups: single(etcdRow('Replicated IronKV, one group, warm'), besideEtcd('ironkv-replicated', {})),
-  raftkvs: single(etcdRow('raftkvs, YCSB A, warm', 0.5), raftkvsYcsb),
+  raftkvs: single(etcdRow('raftkvs, YCSB A, warm'), raftkvsYcsb),
   ironkv: single({ title: 'IronKV, one host, SET', peer: 'Redis', unit: '/s' }, ironkvSets),
 };

@@ -19,8 +19,6 @@ export interface Row {
   readonly title: string;
   readonly peer: string;
   readonly unit: '/s' | 'ms' | 's' | 'MB';
-  /** The ratio to the peer that the project aims for. */
-  readonly target?: number;
 }
 
 /** A number with three significant digits. */
@@ -37,12 +35,6 @@ const figureText = (figures: readonly Figure[], unit: Row['unit']): string => {
   return cpu.length === 0 ? value : `${value} (${cpuText(medianOf(cpu))})`;
 };
 
-const targetText = ({ unit, target }: Row, ratio: number): string => {
-  if (target === undefined) return '';
-  const isMet = unit === '/s' ? ratio >= target : ratio <= target;
-  return `${unit === '/s' ? '≥' : '≤'} ${target}, ${isMet ? 'met' : 'missed'}`;
-};
-
 /** A Markdown table. The first of `lines` is its head. */
 export const markdownTable = ([head = [], ...body]: readonly (readonly string[])[]): string => {
   const line = (cells: readonly string[]): string => `| ${cells.join(' | ')} |`.replaceAll('  ', ' ');
@@ -54,7 +46,7 @@ export const markdownTable = ([head = [], ...body]: readonly (readonly string[])
  */
 export const comparisonTable = (rounds: ReadonlyMap<Row, readonly Pair[]>): string =>
   markdownTable([
-    ['Measurement', 'Ironkeel (CPU time)', 'Peer (CPU time)', 'Ratio (range)', 'Target'],
+    ['Measurement', 'Ironkeel (CPU time)', 'Peer (CPU time)', 'Ratio (range)'],
     ...[...rounds].map(([row, pairs]) => {
       const ratios = pairs.map(({ ours, peer }) => ours.value / peer.value);
       const range = `${rounded(Math.min(...ratios))}–${rounded(Math.max(...ratios))}`;
@@ -64,13 +56,7 @@ export const comparisonTable = (rounds: ReadonlyMap<Row, readonly Pair[]>): stri
           row.unit,
         );
       const ratio = medianOf(ratios);
-      return [
-        row.title,
-        side('ours'),
-        `${row.peer}: ${side('peer')}`,
-        `${rounded(ratio)} (${range})`,
-        targetText(row, ratio),
-      ];
+      return [row.title, side('ours'), `${row.peer}: ${side('peer')}`, `${rounded(ratio)} (${range})`];
     }),
   ]);
 

@@ -6,17 +6,17 @@ const pair = (ours: number, peer: number, cpuMicros?: number) => ({
   peer: { value: peer },
 });
 
-it('takes the median of the ratios, and holds a rate above its target and a time below it', () => {
-  const rate: Row = { title: 'Writes', peer: 'etcd', unit: '/s', target: 1.5 };
-  const time: Row = { title: 'Restart', peer: 'Redis', unit: 's', target: 1.5 };
+it('takes the median of the ratios', () => {
+  const rate: Row = { title: 'Writes', peer: 'etcd', unit: '/s' };
+  const time: Row = { title: 'Restart', peer: 'Redis', unit: 's' };
   const pairs = [pair(2000, 1000, 1500), pair(3000, 3000, 900), pair(12_345, 2000, 2500)];
   expect(
     comparisonTable(new Map([rate, time].map((row) => [row, pairs])))
       .split('\n')
       .slice(2),
   ).toEqual([
-    '| Writes | 3,000/s (1.5 ms) | etcd: 2,000/s | 2 (1–6.17) | ≥ 1.5, met |',
-    '| Restart | 3,000 s (1.5 ms) | Redis: 2,000 s | 2 (1–6.17) | ≤ 1.5, missed |',
+    '| Writes | 3,000/s (1.5 ms) | etcd: 2,000/s | 2 (1–6.17) |',
+    '| Restart | 3,000 s (1.5 ms) | Redis: 2,000 s | 2 (1–6.17) |',
   ]);
 });
 
