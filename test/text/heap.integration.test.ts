@@ -9,7 +9,7 @@ it.each([
 ])('ironkeel %s', async (command, text, words) => {
   const bench = new Bench();
   onTestFinished(() => bench.clean());
-  const file = bench.file('input', text());
+  const file = bench.file('input.json', text());
   const args = [...command.split(' '), file, ...(command === 'view' ? ['--out', `${file}.html`] : [])];
   const { ended } = bench.startWith({ execArgv: ['--max-old-space-size=96', '--max-semi-space-size=16'] }, args);
   expect(await ended).toMatchObject({ code: 2, stderr: expect.stringContaining(words) });
