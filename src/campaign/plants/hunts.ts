@@ -1,7 +1,7 @@
 /** Hunts for one plant: replaying its recorded seed, searching, and finding a seed to record. */
 
 import { existsSync } from 'node:fs';
-import { kindOf, type Plant } from '../../checks/plants/plant.js';
+import { type Hunt, kindOf, type Plant } from '../../checks/plants/plant.js';
 import type { CheckKind } from '../../spec/check.js';
 import type { LocatedPlant } from './located-plant.js';
 import { type Catch, isCaughtBy, type Trial, type TrialAnswer, tryInChild } from './trial.js';
@@ -76,6 +76,31 @@ export const search = async (located: LocatedPlant, seed: number, thorough = fal
     if (!mayNeedMore || 'failure' in drawn.answer || drawn.answer.found !== undefined) return drawn;
   }
   return { ...(await attempt(located, plant, { ...seeds, selfTests: 'last' })), neededThorough: !thorough };
+};
+
+/** More runs than any CPU limit allows. */
+const defaultHunt: Hunt = { runs: 1e9, steps: 1000, mixed: true };
+
+/** Searches as `ironkeel simulate` does, without the plant's hunt. Any check may report the bug, unless it crashed. */
+export const searchWithDefaults = async (
+  located: LocatedPlant,
+  seed: number,
+  cpuSecondsMax: number,
+): Promise<Verdict> => {
+  const { patches, plant } = located;
+  const verdict = await attempt({ ...located, bug: { ...plant, hunt: defaultHunt } }, plant, {
+    patches,
+    hunt: defaultHunt,
+    seed,
+    runs: defaultHunt.runs,
+    cpuSecondsMax,
+    expected: plant.checks,
+    selfTests: 'never',
+    drawChecks: true,
+    guided: true,
+  });
+  const found = foundIn(verdict.answer);
+  return { ...verdict, asExpected: found !== undefined && found.check !== 'JUDGE' };
 };
 
 /** Runs one seed. For a check fault, the seed must catch the bug alone, and must not once the fault is added. */

@@ -18,7 +18,8 @@ export interface RecordedSeed {
   readonly digest: string;
 }
 
-const version = 1;
+/** Version 2 adds `tier`. It is written only if needed: an older reader would replay the full run of a light seed. */
+const versions: readonly unknown[] = [1, 2];
 
 const isObject = (value: unknown): value is Readonly<Record<string, unknown>> =>
   typeof value === 'object' && value !== null && !Array.isArray(value);
@@ -34,6 +35,7 @@ const isEntry = (value: unknown): value is Entry =>
   isObject(value) &&
   numberFields.every((field) => isNatural(value[field])) &&
   isNatural(value.workloadVersion ?? 1) &&
+  (value.tier ?? 'light') === 'light' &&
   typeof value.digest === 'string';
 
 /** The seeds in the file, by plant id; none if there is no such file. Throws a `UsageError` if it is malformed. */
@@ -44,19 +46,26 @@ export const readSeeds = (file: string): Map<string, RecordedSeed> => {
     new UsageError(`${file} ${problem}. Fix it, or delete it and run "ironkeel plants --record".`);
   const parsed = fromFile(file, readJsonFile);
   if (!isObject(parsed) || !isNatural(parsed.version)) throw malformed('has no "version"');
-  if (parsed.version !== version)
-    throw new UsageError(`${file} has format version ${parsed.version}, but this release reads version ${version}.`);
+  if (!versions.includes(parsed.version))
+    throw new UsageError(
+      `${file} has format version ${parsed.version}, but this release reads versions ${versions.join(' and ')}.`,
+    );
   if (!isObject(parsed.plants)) throw malformed('has no "plants" object');
   for (const [id, entry] of Object.entries(parsed.plants)) {
     if (!isEntry(entry)) throw malformed(`has no valid ${numberFields.join(', ')} and digest for the plant "${id}"`);
-    const { seed, steps, faultKinds, protocolVersion, workloadVersion, digest } = entry;
-    seeds.set(id, { seed, steps, scope: { faultKinds, protocolVersion, workloadVersion }, digest });
+    const { seed, steps, faultKinds, protocolVersion, workloadVersion, tier, digest } = entry;
+    seeds.set(id, {
+      seed,
+      steps,
+      scope: { faultKinds, protocolVersion, workloadVersion, ...(tier && { tier }) },
+      digest,
+    });
   }
   return seeds;
 };
 
-const workloadField = ({ workloadVersion = 1 }: SeedScope): string =>
-  workloadVersion > 1 ? `"workloadVersion": ${workloadVersion}, ` : '';
+const optionalFields = ({ workloadVersion = 1, tier }: SeedScope): string =>
+  (workloadVersion > 1 ? `"workloadVersion": ${workloadVersion}, ` : '') + (tier ? `"tier": "${tier}", ` : '');
 
 /** Replaces the file. Each plant has one line, in the order of the ids, so that changes merge well. */
 export const writeSeeds = (file: string, seeds: ReadonlyMap<string, RecordedSeed>): void => {
@@ -64,8 +73,9 @@ export const writeSeeds = (file: string, seeds: ReadonlyMap<string, RecordedSeed
     .sort(([a], [b]) => (a < b ? -1 : 1))
     .map(
       ([id, { seed, steps, scope, digest }]) =>
-        `    ${JSON.stringify(id)}: { "seed": ${seed}, "steps": ${steps}, "faultKinds": ${scope.faultKinds}, "protocolVersion": ${scope.protocolVersion}, ${workloadField(scope)}"digest": ${JSON.stringify(digest)} }`,
+        `    ${JSON.stringify(id)}: { "seed": ${seed}, "steps": ${steps}, "faultKinds": ${scope.faultKinds}, "protocolVersion": ${scope.protocolVersion}, ${optionalFields(scope)}"digest": ${JSON.stringify(digest)} }`,
     );
+  const version = [...seeds.values()].some(({ scope }) => scope.tier !== undefined) ? 2 : 1;
   try {
     writeFileSync(`${file}.new`, `{\n  "version": ${version},\n  "plants": {\n${lines.join(',\n')}\n  }\n}\n`);
     renameSync(`${file}.new`, file);

@@ -1,6 +1,7 @@
 /** The simulations of a trial, inside its child process. */
 
 import type { Hunt } from '../../checks/plants/plant.js';
+import { runAt } from '../../checks/simulator/campaign/mix.js';
 import type { Simulation } from '../../checks/simulator/campaign/simulation.js';
 import { type AnyFaultName, allFaultNames, selectFaults } from '../../checks/simulator/faults/faults.js';
 import { safeFaults } from '../../checks/simulator/faults/faults-of-network.js';
@@ -14,6 +15,11 @@ import { type Catch, isCaughtBy, type SeedScope, type SystemRegistry, type Trial
 /** A run of this many steps costs less than starting its process, so a shorter one is not worth looking for. */
 const cheapSteps = 1000;
 
+const cpuSeconds = (): number => {
+  const { user, system } = process.cpuUsage();
+  return (user + system) / 1e6;
+};
+
 const faultNamed = (name: string): AnyFaultName => {
   const fault = allFaultNames.find((known) => known === name);
   if (fault === undefined)
@@ -24,6 +30,7 @@ const faultNamed = (name: string): AnyFaultName => {
 const runOf = (hunt: Hunt, { claims }: Simulation, scope: SeedScope): Omit<RunOptions, 'seed'> => ({
   steps: hunt.steps,
   nodes: hunt.nodes,
+  tier: scope.tier,
   ...selectFaults(
     (hunt.faults?.map(faultNamed) ?? safeFaults(claims, allFaultNames)).filter(
       (fault) => allFaultNames.indexOf(fault) < scope.faultKinds,
@@ -34,11 +41,11 @@ const runOf = (hunt: Hunt, { claims }: Simulation, scope: SeedScope): Omit<RunOp
   ...withAliases(hunt),
 });
 
-const catchIn = ({ seed, steps, found }: RunResult, scope: SeedScope): Catch | undefined =>
+const catchIn = ({ seed, steps, found, tier }: RunResult, scope: SeedScope): Catch | undefined =>
   found && {
     seed,
     steps,
-    scope,
+    scope: { ...scope, ...(tier && { tier }) },
     check: found.check,
     rule: found.rule,
     stoppedBeforeRelease: found.stoppedBeforeRelease,
@@ -54,7 +61,8 @@ const runSeed = async (simulation: Simulation, run: RunOptions, trial: Trial, sc
 };
 
 const runSeeds = async (simulation: Simulation, trial: Trial, scope: SeedScope): Promise<TrialResult> => {
-  const { cheapestOf } = trial;
+  const { cheapestOf, cpuSecondsMax = Infinity } = trial;
+  const mix = { runs: trial.runs, mixed: trial.scope === undefined && trial.hunt.mixed, drawLightSteps: true };
   const run = runOf(trial.hunt, simulation, scope);
   const guide = trial.guided === true ? new Guide() : undefined;
   let first: Catch | undefined;
@@ -62,8 +70,8 @@ const runSeeds = async (simulation: Simulation, trial: Trial, scope: SeedScope):
   let runs = 0;
   let steps = 0;
   let stepsSinceCatch = 0;
-  while (runs < trial.runs) {
-    const plain = { ...run, seed: trial.seed + runs };
+  while (runs < trial.runs && (runs === 0 || cpuSeconds() < cpuSecondsMax)) {
+    const plain = runAt({ ...run, seed: trial.seed }, runs, mix);
     const planned = guide?.plan(runs, plain) ?? plain;
     const result = await runSeed(simulation, planned, trial, scope);
     guide?.add(runs, planned, result.coverage);
@@ -81,7 +89,7 @@ const runSeeds = async (simulation: Simulation, trial: Trial, scope: SeedScope):
     // Lets the process notice that its parent has gone.
     await new Promise(setImmediate);
   }
-  return { runs, steps, found: best ?? first, selfTestFailed: false };
+  return { runs, steps, found: best ?? first, selfTestFailed: false, cpuSeconds: cpuSeconds() };
 };
 
 /** The self-tests simulate clusters of their own, in which the planted bug may show too. */

@@ -17,6 +17,8 @@ export interface SeedScope {
   readonly protocolVersion: number;
   /** The version of the system's simulated workload; 1 if absent. */
   readonly workloadVersion?: number | undefined;
+  /** Absent for a full run. The seed of a light run also decides its length. */
+  readonly tier?: 'light' | undefined;
 }
 
 /** Finds systems by name. A trial imports it in its own process, after the patches are registered. */
@@ -24,7 +26,7 @@ export interface SystemRegistry {
   systemNamed(name: string): Promise<System>;
 }
 
-/** What a trial runs. Only counts bound it, so its result does not depend on the speed of the machine. */
+/** What a trial runs. Without `cpuSecondsMax`, its result does not depend on the speed of the machine. */
 export interface Trial {
   /** The URL of a module that is a `SystemRegistry`. */
   readonly registry: string;
@@ -36,6 +38,8 @@ export interface Trial {
   /** The first seed. */
   readonly seed: number;
   readonly runs: number;
+  /** No further run starts once the process has used this much CPU time. */
+  readonly cpuSecondsMax?: number;
   /** By default, everything that exists now. */
   readonly scope?: SeedScope | undefined;
   /** Whether each seed draws its expensive checks, as in `ironkeel simulate`. By default, every run makes all. */
@@ -68,6 +72,8 @@ export interface TrialResult {
   readonly found: Catch | undefined;
   /** A self-test showed that some checker does not report what it should. */
   readonly selfTestFailed: boolean;
+  /** The CPU time of the whole process at the end of the last run. */
+  readonly cpuSeconds?: number;
 }
 
 /** A trial that crashed, or whose patches do not apply, has shown nothing. */

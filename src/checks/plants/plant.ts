@@ -22,6 +22,8 @@ export interface Hunt<P = Record<string, number>, O = SystemOptions> extends Ste
   /** Seeds tried for one search, at most. */
   readonly runs: number;
   readonly steps: number;
+  /** Mixes light and full runs, as `ironkeel simulate` does. `steps` then applies only to the full runs. */
+  readonly mixed?: boolean;
   readonly nodes?: number;
   /** Names of faults; all unless given. */
   readonly faults?: readonly string[];

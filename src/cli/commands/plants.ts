@@ -1,7 +1,7 @@
 /** `ironkeel plants`: injects each known bug in turn, and reports which check caught it. */
 
 import { type Command, Option } from 'commander';
-import { findSeed, replay, search, type Verdict } from '../../campaign/plants/hunts.js';
+import { findSeed, replay, search, searchWithDefaults, type Verdict } from '../../campaign/plants/hunts.js';
 import type { LocatedPlant } from '../../campaign/plants/located-plant.js';
 import { digestOf, hasChanged, readSeeds, recordedSeedOf, writeSeeds } from '../../campaign/plants/seeds.js';
 import { kindOf, type PlantKind } from '../../checks/plants/plant.js';
@@ -12,7 +12,7 @@ import { locatedPlants, plants } from '../plants/plants.js';
 import { loadTimeDefault, runEverywhere } from './plants/everywhere.js';
 import { inParallel } from './plants/in-parallel.js';
 import { listPlants } from './plants/list.js';
-import { progressLine, type Row, rowOf, rowsTable } from './plants/rows.js';
+import { defaultsRowOf, progressLine, type Row, rowOf, rowsTable } from './plants/rows.js';
 
 /** The flags of `plants`. */
 export interface PlantsFlags {
@@ -24,6 +24,8 @@ export interface PlantsFlags {
   readonly replayOnly: boolean | undefined;
   readonly changed: boolean | undefined;
   readonly thorough?: boolean | undefined;
+  readonly defaults?: boolean | undefined;
+  readonly cpuLimit?: number | undefined;
   readonly jobs: number;
   readonly json: boolean | undefined;
   readonly everywhere: boolean | undefined;
@@ -33,6 +35,8 @@ export interface PlantsFlags {
 
 /** The distance between the first seeds of two searches for one plant, so that they share no seed. */
 export const seedStride = 1_000_000;
+
+const cpuLimitDefault = 45;
 
 const plantsOfSystem = async (system: string): Promise<readonly LocatedPlant[]> => {
   const located = await locatedPlants(system);
@@ -55,7 +59,11 @@ export const chosen = async (
   const unknown = ids?.find((id) => !exists(id));
   if (unknown !== undefined)
     throw new UsageError(`There is no planted bug "${unknown}"; \`ironkeel plants --list\` lists all.`);
-  const named = all.filter(({ plant }) => ids?.includes(plant.id) ?? true);
+  const named = all.filter(
+    ({ plant }) => (ids?.includes(plant.id) ?? true) && (flags.defaults !== true || kindOf(plant) === 'bug'),
+  );
+  if (named.length === 0)
+    throw new UsageError('--defaults searches only for bugs. Run controls and check faults without it.');
   if (flags.record !== true && flags.replayOnly !== true && flags.changed !== true) return named;
   const seeded = named.filter(({ plant }) => kindOf(plant) !== 'control');
   if (seeded.length === 0)
@@ -84,6 +92,10 @@ export const huntFor = async (
   flags: Partial<PlantsFlags>,
 ): Promise<Row> => {
   const begunMs = performance.now();
+  if (flags.defaults === true) {
+    const verdict = await searchWithDefaults(located, seed, flags.cpuLimit ?? cpuLimitDefault);
+    return defaultsRowOf(located, verdict, performance.now() - begunMs);
+  }
   // Taken before the runs: a file that is edited meanwhile must count as changed.
   const digest = digestOf(located);
   const recorded = isFresh || kindOf(located.plant) === 'control' ? undefined : recordedSeedOf(located);
@@ -134,6 +146,7 @@ export const report = (
 };
 
 const runPlants = async (system: string | undefined, flags: PlantsFlags, command: Command): Promise<void> => {
+  if (flags.cpuLimit !== undefined && flags.defaults !== true) throw new UsageError('--cpu-limit needs --defaults.');
   const some = await chosen(system, flags);
   if (flags.list === true) return listPlants(some, flags);
   if (flags.everywhere === true)
@@ -194,6 +207,17 @@ export const registerPlants = (program: Command): void => {
     .option('--seeds <n>', 'ignore recorded seeds, and search n times per plant', wholeFlag('--seeds', 1, 1000), 1)
     .option('--seed <n>', 'ignore recorded seeds, and search from this seed', wholeFlag('--seed', 0), 1)
     .option('--thorough', 'make every expensive check in every run of a search')
+    .addOption(
+      new Option(
+        '--defaults',
+        'search for each bug as plain simulate would, without its hunt, and report the CPU time',
+      ).conflicts(['record', 'replayOnly', 'thorough', 'everywhere']),
+    )
+    .option(
+      '--cpu-limit <s>',
+      `with --defaults: CPU seconds for each bug (default: ${cpuLimitDefault})`,
+      wholeFlag('--cpu-limit', 1),
+    )
     .option('--jobs <n>', 'plants to run at the same time', wholeFlag('--jobs', 1, 256), 2)
     .option('--everywhere', 'plant each host bug in every node of a real cluster, which must keep serving')
     .option(

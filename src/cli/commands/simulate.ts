@@ -186,7 +186,7 @@ export const planSimulation = async (system: string, flags: SimulateFlags) => {
   const directory = flags.thorough === true ? undefined : cacheDirectory('self-tests');
   const selfTestCache = directory === undefined ? undefined : { directory, subject: named };
   const shared = { ...campaignOf(flags, seed, faults), ...ofFaults, systemOptions, selfTestCache };
-  const options = { ...shared, ...tiersFor(flags, shared, steering !== undefined) };
+  const options = { ...shared, ...tiersFor(flags, shared, steering !== undefined && steering.mixed !== true) };
   if (flags.shard !== undefined && flags.shard.index >= options.runs)
     throw new UsageError(`This --shard contains none of the ${options.runs} seeds. Raise --runs, or use fewer shards.`);
   return { named, simulation, seed, options };

@@ -8,8 +8,7 @@ import { dirname, extname, join, relative } from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
 import { birthPlants } from '../../birth/checks/plants.js';
 import type { LocatedPlant } from '../../campaign/plants/located-plant.js';
-import type { ExplorationPlant, Patch, Plant } from '../../checks/plants/plant.js';
-import type { Steering } from '../../checks/simulator/steering.js';
+import type { ExplorationPlant, Hunt, Patch, Plant } from '../../checks/plants/plant.js';
 import { packageRoot } from '../../harness/package-root.js';
 import { E } from '../../spec/prelude.js';
 import { importModule, isDeployed } from '../../system/modules.js';
@@ -133,7 +132,7 @@ export const patchesOf = async (name: string): Promise<readonly Patch[]> => {
 };
 
 /** The steering of the plant `id`, if one is given. A check fault is steered like the bug that it must miss. */
-export const steeringOf = async (system: string, id: string | null | undefined): Promise<Steering | undefined> => {
+export const steeringOf = async (system: string, id: string | null | undefined): Promise<Hunt | undefined> => {
   if (id === undefined || id === null) return undefined;
   return (await locatedPlants(system))?.find(({ plant }) => plant.id === id)?.bug.hunt;
 };

@@ -3,6 +3,7 @@
 import type { Verdict } from '../../../campaign/plants/hunts.js';
 import type { LocatedPlant } from '../../../campaign/plants/located-plant.js';
 import { kindOf, type Plant, type PlantKind } from '../../../checks/plants/plant.js';
+import type { Tier } from '../../../checks/simulator/run-result.js';
 import { table } from '../../../system/tools/table.js';
 
 /** One hunt for one plant. */
@@ -27,6 +28,9 @@ export interface Row {
   readonly steps: number;
   readonly stoppedBeforeRelease: boolean | undefined;
   readonly seconds: number;
+  /** Only with `--defaults`: the CPU time of the search, and the tier of the run that caught the bug. */
+  readonly cpuSeconds?: number;
+  readonly tier?: Tier;
 }
 
 const expectation = (plant: Plant): string => {
@@ -68,7 +72,18 @@ export const rowOf = (
   };
 };
 
-const how = ({ replay, searched, neededThorough }: Row): string => {
+/** The row for a search with default settings. */
+export const defaultsRowOf = (located: LocatedPlant, verdict: Verdict, elapsedMs: number): Row => {
+  const { cpuSeconds = 0, found } = 'failure' in verdict.answer ? {} : verdict.answer;
+  return {
+    ...rowOf(located, verdict, undefined, true, elapsedMs),
+    cpuSeconds: Math.round(cpuSeconds * 10) / 10,
+    ...(found && { tier: found.scope.tier ?? 'full' }),
+  };
+};
+
+const how = ({ replay, searched, neededThorough, cpuSeconds, tier }: Row): string => {
+  if (cpuSeconds !== undefined) return `${tier === undefined ? 'gave up' : `${tier} run`} after ${cpuSeconds} CPU s`;
   const search = neededThorough === true ? 'searched again with every check' : 'searched';
   if (replay === 'missed') return searched ? `replay missed, ${search}` : 'replay missed';
   if (replay === 'caught') return 'replayed';
