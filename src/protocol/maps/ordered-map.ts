@@ -6,7 +6,7 @@
 import { MapValue } from './map-value.js';
 import { Edit, Leaf, leafFor, type Node, positionIn, sizeOf } from './ordered-map/node.js';
 import { insert, remove, update } from './ordered-map/update.js';
-import { diffTrees, equalTrees, leavesFrom } from './ordered-map/walk.js';
+import { diffTrees, equalTrees, keyAtRank, leavesFrom, rankOf } from './ordered-map/walk.js';
 
 /** A map under change inside `withMutations`. Every use after that throws. */
 export interface OrderedDraft<V> {
@@ -97,6 +97,16 @@ export class OrderedMap<V> extends MapValue<string, V> {
   override equals(other: MapValue<string, V>, equal: (a: V, b: V) => boolean): boolean {
     if (!(other instanceof OrderedMap)) return super.equals(other, equal);
     return equalTrees(this.root, other.root as Node<V>, equal);
+  }
+
+  /** The number of keys below `key`. It costs one path. */
+  rank(key: string): number {
+    return rankOf(this.root, key);
+  }
+
+  /** The key that has `rank` keys below it, if any. It costs one path. */
+  keyAt(rank: number): string | undefined {
+    return keyAtRank(this.root, rank);
   }
 
   /** The entries with keys at or above `from`, ascending. What it takes to begin is one path. */

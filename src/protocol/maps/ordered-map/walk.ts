@@ -11,6 +11,7 @@ import {
   type Node,
   positionIn,
   rankIn,
+  sizeOf,
 } from './node.js';
 
 /** Puts the children of a branch from the one at `rank` on on a stack, the lowest last. */
@@ -46,6 +47,34 @@ export function* leavesFrom<V>(root: Node<V>, from: string): Generator<{ leaf: L
   }
   return undefined;
 }
+
+/** The number of keys below `key`. */
+export const rankOf = <V>(root: Node<V>, key: string): number => {
+  const found = leavesFrom(root, key).next().value;
+  if (found === undefined) return sizeOf(root);
+  const successor = found.leaf.keys[found.at] as string;
+  let rank = found.at;
+  for (let at = root; isBranch(at); ) {
+    const index = rankIn(at.digits, digitAt(successor, at.place));
+    for (let i = 0; i < index; i++) rank += sizeOf(at.children[i] as Node<V>);
+    at = at.children[index] as Node<V>;
+  }
+  return rank;
+};
+
+/** The key that has `rank` keys below it, if any. */
+export const keyAtRank = <V>(root: Node<V>, rank: number): string | undefined => {
+  if (rank >= sizeOf(root)) return undefined;
+  let [at, left] = [root, rank];
+  while (isBranch(at)) {
+    for (const child of at.children) {
+      at = child;
+      if (left < sizeOf(at)) break;
+      left -= sizeOf(at);
+    }
+  }
+  return at.keys[left];
+};
 
 const diffLeaves = <V>(a: Leaf<V>, b: Leaf<V>, into: string[]): void => {
   const sameKeys = a.keys === b.keys;
