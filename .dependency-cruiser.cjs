@@ -130,9 +130,17 @@ module.exports = {
     layer(
       'replication-stands-on-system',
       'src/replication',
-      ['src/replication', ...belowTools],
+      ['src/replication', 'src/etcd', ...belowTools],
       'src/replication/tools',
     ),
+    layer('etcd-stands-on-replication', 'src/etcd', ['src/etcd', 'src/replication', ...belowTools]),
+    {
+      name: 'etcd-loads-on-use',
+      comment: 'other clusters must not pay for loading protobuf and gRPC: reach src/etcd through import(...)',
+      severity: 'error',
+      from: { path: '^(src|systems)/', pathNot: '^src/etcd/' },
+      to: { path: '^src/etcd/', dynamic: false, dependencyTypesNot: ['type-only'] },
+    },
     layer('replication-tools-use-the-harness', 'src/replication/tools', [
       'src/replication',
       'src/harness',

@@ -163,6 +163,8 @@ const breaches = [
     'key-value-knows-network-and-spec',
   ],
   ['a system imports a command', 'src/system/a.ts', imports('../cli/b.js'), 'system-stands-below-the-command-line'],
+  ['the etcd gateway imports a command', 'src/etcd/a.ts', imports('../cli/b.js'), 'etcd-stands-on-replication'],
+  ['a command always loads the etcd gateway', 'src/cli/etcd.ts', imports('../etcd/a.js'), 'etcd-loads-on-use'],
   ['a stack imports a command', 'src/layers/a.ts', imports('../cli/b.js'), 'layers-stand-on-system'],
   ['the wrapper imports a stack', 'src/compose/a.ts', imports('../layers/a.js'), 'compose-stands-on-system'],
   [

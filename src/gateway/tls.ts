@@ -20,6 +20,14 @@ export interface TlsFiles {
   readonly clientAuthorities?: PemFile | undefined;
 }
 
+/** What differs between the protocols behind TLS. */
+export interface TlsProtocol {
+  /** How a client turns TLS on. */
+  readonly advice: string;
+  /** For ALPN, in the order of preference. */
+  readonly protocols?: readonly string[];
+}
+
 /** Wraps a listener for connections, which then gets each one after its handshake. */
 export type Handshake = (onSecure: (socket: Socket) => void) => (socket: Socket) => void;
 
@@ -78,13 +86,16 @@ const validityWarning = (file: PemFile, { validFrom, validTo }: X509Certificate)
 };
 
 const handshakeFailures: Readonly<Record<string, string>> = {
-  ERR_SSL_WRONG_VERSION_NUMBER: 'the client does not use TLS; pass --tls to redis-cli, or use a rediss:// URL',
   ERR_SSL_PEER_DID_NOT_RETURN_A_CERTIFICATE: 'the client sent no certificate',
   ERR_SSL_TLSV1_ALERT_UNKNOWN_CA: "the client does not trust the gateway's certificate",
   ERR_TLS_HANDSHAKE_TIMEOUT: `the client did not complete it within ${handshakeMsMax} ms`,
 };
 
-const setUp = (files: TlsFiles, onFailure: (reason: string) => void): GatewayTls => {
+const setUp = (
+  files: TlsFiles,
+  { advice, protocols }: TlsProtocol,
+  onFailure: (reason: string) => void,
+): GatewayTls => {
   const chain = certificatesIn(files.certificate);
   const key = keyIn(files.key);
   if (!chain[0].checkPrivateKey(key))
@@ -98,12 +109,14 @@ const setUp = (files: TlsFiles, onFailure: (reason: string) => void): GatewayTls
     key: key.export({ type: 'pkcs8', format: 'pem' }),
     minVersion: 'TLSv1.2',
     handshakeTimeout: handshakeMsMax,
+    ...(protocols && { ALPNProtocols: [...protocols] }),
     ...(authorities && { ca: authorities.map(String), requestCert: true, rejectUnauthorized: true }),
   });
   server.on('tlsClientError', (error: Error, socket: TLSSocket) => {
     const code = codeOf(error);
     // Node.js reports a client whose certificate it has rejected as a reset.
     if (socket.authorizationError) onFailure(`the client's certificate was rejected (${socket.authorizationError})`);
+    else if (code === 'ERR_SSL_WRONG_VERSION_NUMBER') onFailure(`the client does not use TLS; ${advice}`);
     // A load balancer's health check connects and leaves.
     else if (code !== 'ECONNRESET') onFailure(handshakeFailures[code] ?? code);
     socket.destroy();
@@ -118,9 +131,13 @@ const setUp = (files: TlsFiles, onFailure: (reason: string) => void): GatewayTls
 };
 
 /** Reads and checks the files. `Left`: what is wrong, in one sentence. `onFailure` is called for failed handshakes. */
-export const gatewayTls = (files: TlsFiles, onFailure: (reason: string) => void): E.Either<string, GatewayTls> =>
+export const gatewayTls = (
+  files: TlsFiles,
+  protocol: TlsProtocol,
+  onFailure: (reason: string) => void,
+): E.Either<string, GatewayTls> =>
   E.tryCatch(
-    () => setUp(files, onFailure),
+    () => setUp(files, protocol, onFailure),
     (error) =>
       error instanceof FileProblem
         ? error.message

@@ -30,6 +30,7 @@ import type { AuditJournal } from './audit-journal.js';
 import { DurableClock } from './durable-clock.js';
 import { type Environment, every, type NodeStorage, type Recovered } from './environment.js';
 import { hostGuard } from './host-guard.js';
+import type { JudgedSteps } from './judged-steps.js';
 import { MemberWatch } from './member-watch.js';
 import { MemoryQuota } from './memory-quota.js';
 import { diskFailure, type NodeListener } from './node-events.js';
@@ -81,6 +82,7 @@ export class Node<T extends HostTypes> {
   readonly #witness: Witness;
   readonly #healthOfHost: () => NodeHealth | undefined;
   readonly #handsOver: () => boolean;
+  readonly #stepListeners: (() => void)[] = [];
   #phase: Phase = 'recovering';
   #recovery: Recovery<T> | undefined;
   #kept: KeptNode<T> | undefined;
@@ -154,6 +156,18 @@ export class Node<T extends HostTypes> {
   /** Connects a client in the node's own process. Nobody else may listen on `client`. */
   openDoor(client: EndPoint, listener: DoorListener): LocalDoor<T['message']> {
     return this.#doors.open(client, listener, () => this.#loop?.wake());
+  }
+
+  /** For a gateway that reads the state of this node. */
+  get judgedSteps(): JudgedSteps {
+    return {
+      onStep: (listener) => void this.#stepListeners.push(listener),
+      afterSync: (callback) => {
+        if (this.isStopped) return;
+        if (this.#kept === undefined) callback();
+        else this.#kept.gate.hold(callback);
+      },
+    };
   }
 
   get isStopped(): boolean {
@@ -556,6 +570,7 @@ export class Node<T extends HostTypes> {
         journal?.append(record);
         kept?.keep(record);
         this.#clock?.stepped();
+        for (const listener of this.#stepListeners) listener();
       },
       gate: kept && (journal?.marking(kept.gate, (error) => this.diskFailed(error)) ?? kept.gate),
       understudy: (violation) => {

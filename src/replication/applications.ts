@@ -12,6 +12,9 @@ import { heldToContract } from './shared/contract.js';
 /** The applications that a configuration may name. Tests hold them to their contract, so that no request needs to. */
 export const applications: Readonly<Record<string, AnyApplication>> = { kv, counter };
 
+/** The name of the built-in application that is not in `applications`, because it loads on use. */
+export const etcdApplication = 'etcd';
+
 /** The state as text, for applications that say nothing else: in one piece, so not for states of many megabytes. */
 const asText = wholeState<unknown>(
   (state) => new TextEncoder().encode(JSON.stringify(toPlain(state))),
@@ -38,6 +41,7 @@ const applicationIn = (exported: unknown): E.Either<string, AnyApplication> => {
  * copy of its own with all that it loads. `Left`: one sentence.
  */
 export const applicationApart = async (place: string, copy: string): Promise<E.Either<string, AnyApplication>> => {
+  if (place === etcdApplication) return E.right((await import('../etcd/store/application.js')).etcd);
   const isOwn = Object.hasOwn(applications, place);
   const file = isOwn ? `./shared/applications/${place}${extname(import.meta.url)}` : place;
   const [path = '', exported = isOwn ? place : 'default'] = file.split('#');

@@ -1,7 +1,7 @@
 /** The parts of a system that every engine shares. */
 import { handOversOption } from '../checks/simulator/system-options.js';
 import type { SystemParts } from '../system/define-system.js';
-import { applications } from './applications.js';
+import { applications, etcdApplication } from './applications.js';
 import type { ServiceRoles } from './host/service-host.js';
 import type { EngineTypes, ServiceTypes } from './refinement/types.js';
 import { kv } from './shared/applications/kv.js';
@@ -28,15 +28,21 @@ export type ServiceParts<T extends EngineTypes> = Required<Pick<SystemParts<T>, 
 export interface EngineParts<H> {
   /** Why the replica has not caught up since it started. Its gateway answers LOADING until this is `undefined`. */
   readonly loading?: (host: H) => string | undefined;
+  /**
+   * Whether the engine offers `application: etcd`. A failover must then never shorten a TTL, and a read must see every
+   * batch that any replica has executed.
+   */
+  readonly hasEtcd?: boolean;
 }
 
 /** Spread the result into an engine's `defineSystem`. */
 export const serviceParts = <T extends EngineTypes & { readonly host: ServiceRoles }>({
   loading = () => undefined,
+  hasEtcd = false,
 }: EngineParts<T['host']> = {}): ServiceParts<T> => {
   const parts: ServiceParts<ServiceTypes & { readonly host: T['host'] }> = {
     wireName: serviceWireName,
-    applications: Object.keys(applications),
+    applications: [...Object.keys(applications), ...(hasEtcd ? [etcdApplication] : [])],
     applicationFiles: true,
     administrators: 'own',
     changesAdministrators: true,
@@ -54,6 +60,9 @@ export const serviceParts = <T extends EngineTypes & { readonly host: ServiceRol
     },
     gateway: {
       open: async (node) => (await import('./client/resp-store.js')).rsmRespStore<T['host']>(node, loading),
+      ...(hasEtcd && {
+        service: async (node) => (await import('./client/local-service.js')).openLocalService<T['host']>(node),
+      }),
       problem: ({ application }) =>
         application === kv.name
           ? undefined

@@ -54,7 +54,7 @@ import { withNetworks } from './explored-networks.js';
 import type { MemberOffice } from './member-office.js';
 import type { ExploredHosts, ExploredProtocol, Models } from './models.js';
 import { ModuleFault, whyOf } from './modules.js';
-import { type GatewayParts, type ServedNode, type ServeOptions, serveNode } from './serve.js';
+import { type GatewayParts, type RespStoreParts, type ServedNode, type ServeOptions, serveNode } from './serve.js';
 import { type ShortExploration, shortExploration } from './short-exploration.js';
 import type { ShortSimulation } from './short-simulation.js';
 import type { Snapshots } from './snapshots/snapshots.js';
@@ -391,11 +391,16 @@ class DefinedSystem<T extends ActionTypes & SystemTypes> implements TypedSystem<
     const { gateway } = this.parts;
     if (runner === 'host') return serveNode(await this.definition(), this, config, options, gateway);
     // As behind an understudy, the gateway gets a host that does not act.
-    const open: GatewayParts<Alone<T>>['open'] = async (parts) => {
+    const withHost = async (parts: RespStoreParts<Alone<T>>): Promise<RespStoreParts<T>> => {
       const host = (await this.definition()).createHost(parts.constants, parts.me);
-      return (gateway as GatewayParts<T>).open({ ...parts, host, hostActs: () => false });
+      return { ...parts, host, hostActs: () => false };
     };
-    return serveNode(alone(this.#nodes), this, config, options, gateway && { open });
+    const service = gateway?.service;
+    const hostless: GatewayParts<Alone<T>> | undefined = gateway && {
+      open: async (parts) => gateway.open(await withHost(parts)),
+      ...(service && { service: async (parts) => service(await withHost(parts)) }),
+    };
+    return serveNode(alone(this.#nodes), this, config, options, hostless);
   }
 
   gatewayProblem(config: ClusterConfig): string | undefined {
@@ -421,7 +426,7 @@ class DefinedSystem<T extends ActionTypes & SystemTypes> implements TypedSystem<
   async simulation(runner: Runner, application?: string, steering?: Steering): Promise<Simulation> {
     const { simulationOf } = await import('../checks/simulator/campaign/simulation.js');
     const { steered } = await import('../checks/simulator/steered.js');
-    const simulated = steered(await this.simulated(application), steering);
+    const simulated = steered(await this.simulated(application ?? steering?.application), steering);
     if (runner === 'host') return simulationOf(simulated);
     // Of all parts, the definition alone knows whose steps are taken.
     return simulationOf({ ...simulated, definition: alone(this.#nodes) } as unknown as SimulatedSystem<T>);
@@ -430,7 +435,7 @@ class DefinedSystem<T extends ActionTypes & SystemTypes> implements TypedSystem<
   async counterexamples(application?: string, steering?: Steering): Promise<Counterexamples> {
     const { counterexamplesOf } = await import('../checks/counterexamples/counterexamples.js');
     const { steered } = await import('../checks/simulator/steered.js');
-    const { plain = this.parts.plain, ...simulated } = await this.simulated(application);
+    const { plain = this.parts.plain, ...simulated } = await this.simulated(application ?? steering?.application);
     return counterexamplesOf(steered(simulated, steering), plain);
   }
 

@@ -3,8 +3,10 @@
 import type { Understudy } from '../birth/messages.js';
 import type { Peer } from '../birth/peer-watch.js';
 import type { OpenDoor } from '../client/gateway-sessions.js';
+import type { LocalService } from '../client/local-service.js';
 import type { RespStore } from '../gateway/store.js';
 import { type HostGuard, hostGuard } from '../node/host-guard.js';
+import type { JudgedSteps } from '../node/judged-steps.js';
 import type { VersionStatus } from '../node/node-versions.js';
 import type { SystemDefinition } from '../refinement/definition.js';
 import type { NodeHealth } from '../refinement/health.js';
@@ -57,6 +59,11 @@ export interface ServedNode {
    * where the system has none.
    */
   readonly openRespStore?: (timeoutMs: number) => Promise<E.Either<string, RespStore>>;
+  /** Like `openRespStore`, for the etcd gateway. Its `figures` become part of the node's health. */
+  readonly openService?: (
+    timeoutMs: number,
+    figures: () => NodeHealth['figures'],
+  ) => Promise<E.Either<string, { readonly service: LocalService; readonly steps: JudgedSteps }>>;
 }
 
 /** A node as its operators see it. */
@@ -98,6 +105,8 @@ export interface RespStoreParts<T extends HostTypes> {
 export interface GatewayParts<T extends HostTypes> {
   /** Opens it; `Left`: one sentence. */
   readonly open: (parts: RespStoreParts<T>) => Promise<E.Either<string, RespStore>>;
+  /** Opens the replicated application for the etcd gateway; `Left`: one sentence. */
+  readonly service?: (parts: RespStoreParts<T>) => Promise<E.Either<string, LocalService>>;
   /** Why a cluster can have none all the same. */
   readonly problem?: (config: ClusterConfig) => string | undefined;
 }
@@ -118,21 +127,30 @@ export const serveNode = async <T extends HostTypes>(
   const { judge } = node;
   const guard = hostGuard(options.onHostThrew);
   const counters = guard(() => definition.counters?.(judge.host) ?? {}, {});
+  const gatewayParts = (timeoutMs: number): RespStoreParts<T> => ({
+    config: { ...config, ...(config.keys && { keys: { ...config.keys, ...access.memberKeys?.forClients } }) },
+    constants,
+    host: judge.host,
+    hostActs: () => judge.hostActs,
+    state: () => judge.state,
+    activeVersion: () => node.versions?.active ?? 1,
+    guard,
+    me: options.me,
+    openDoor: (client, listener) => node.openDoor(client, listener),
+    timeoutMs,
+  });
+  const openService = gateway?.service;
+  let gatewayFigures: (() => NodeHealth['figures']) | undefined;
   return E.right({
     ...(gateway && {
-      openRespStore: (timeoutMs) =>
-        gateway.open({
-          config: { ...config, ...(config.keys && { keys: { ...config.keys, ...access.memberKeys?.forClients } }) },
-          constants,
-          host: judge.host,
-          hostActs: () => judge.hostActs,
-          state: () => judge.state,
-          activeVersion: () => node.versions?.active ?? 1,
-          guard,
-          me: options.me,
-          openDoor: (client, listener) => node.openDoor(client, listener),
-          timeoutMs,
-        }),
+      openRespStore: (timeoutMs) => gateway.open(gatewayParts(timeoutMs)),
+    }),
+    ...(openService && {
+      openService: async (timeoutMs, figures) => {
+        gatewayFigures = figures;
+        const service = await openService(gatewayParts(timeoutMs));
+        return E.isLeft(service) ? service : E.right({ service: service.right, steps: node.judgedSteps });
+      },
     }),
     stats: () => ({
       steps: node.steps,
@@ -143,7 +161,8 @@ export const serveNode = async <T extends HostTypes>(
       host: counters(),
     }),
     observed: () => {
-      const { health, peers, understudy, versions } = node;
+      const { health: own, peers, understudy, versions } = node;
+      const health = own && gatewayFigures ? { ...own, figures: { ...own.figures, ...gatewayFigures() } } : own;
       return { health, peers, isUnderstudy: understudy !== undefined, understudy, ...(versions && { versions }) };
     },
     askPeers: () => node.askPeers(),

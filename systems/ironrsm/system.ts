@@ -14,7 +14,7 @@ import { rsmSchema } from './shared/messages.js';
 
 /** A log that all replicas execute. */
 export const ironrsm = defineSystem({
-  ...serviceParts<RsmTypes>({ loading: rsmLoading }),
+  ...serviceParts<RsmTypes>({ loading: rsmLoading, hasEtcd: true }),
   ...ironrsmNodes,
   schema: rsmSchema,
   wire2: () => import('./earlier/wire-2.js'),

@@ -30,6 +30,7 @@ const counterOnRaft = raft(
 /** Any IronRSM application, replicated with Raft. */
 export const raftSystem = systemOf<ReplicaTypes>({
   ...serviceParts<ReplicaTypes>({
+    hasEtcd: true,
     loading: ({ readyIndex, executor: { opsComplete } }) => {
       if (readyIndex === undefined) return 'the replica is waiting for a leader';
       if (opsComplete >= readyIndex) return undefined;

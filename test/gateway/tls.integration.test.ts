@@ -92,7 +92,7 @@ describe('a port with TLS', () => {
       key: { flag: '--resp-key', path: key },
       clientAuthorities: { flag: '--resp-ca', path: ca },
     };
-    const tls = gatewayTls(files, (reason) => failures.push(reason));
+    const tls = gatewayTls(files, { advice: 'pass --tls' }, (reason) => failures.push(reason));
     if (E.isLeft(tls)) throw new Error(tls.left);
     const { handshake } = tls.right;
     const taken = await RespPort.take({ host: '127.0.0.1', port: 0 }, undefined, { handshake, connectionsMax });
@@ -142,7 +142,7 @@ describe('a port with TLS', () => {
       certificate: { flag: '--resp-cert', path: bench.file('expired.pem', expired.cert) },
       key: { flag: '--resp-key', path: bench.file('expired.key', expired.key) },
     };
-    expect(gatewayTls(files, () => undefined)).toMatchObject({
+    expect(gatewayTls(files, { advice: 'pass --tls' }, () => undefined)).toMatchObject({
       right: { warning: expect.stringMatching(/expired\.pem \(--resp-cert\) is valid only from .* to /) },
     });
   });

@@ -34,12 +34,16 @@ const tones: Readonly<Partial<Record<NodeState, string>>> = { up: 'good', down: 
 
 const figuresOf = (node: NodeView): readonly (readonly [string, string])[] => {
   const version = [node.release, node.protocolVersion && `protocol ${node.protocolVersion}`].filter(Boolean).join(', ');
+  const { etcd_revision: revision, etcd_leases: leases, etcd_watchers: watchers } = node.figures ?? {};
   const all = [
     ['Lag', node.lag && amount(node.lag)],
     ['Requests', node.requestsPerSecond !== undefined && `${count(node.requestsPerSecond)} per second`],
     ['Steps checked', node.stepsChecked !== undefined && count(node.stepsChecked)],
     ['Disk sync', node.latency?.sync && milliseconds(node.latency.sync.meanMs)],
     ['Holds', node.size && amount(node.size)],
+    ['Revision', revision !== undefined && count(revision)],
+    ['Leases', leases !== undefined && count(leases)],
+    ['Watchers', watchers !== undefined && count(watchers)],
     ['Storage', node.steps !== undefined && (node.storageBytes === undefined ? 'in memory' : bytes(node.storageBytes))],
     ['Version', version],
   ] as const;

@@ -22,6 +22,8 @@ export interface Steering<P = Record<string, number>, O = SystemOptions> extends
   readonly parameters?: ParameterChoices<P>;
   /** The system's own simulation options. */
   readonly systemOptions?: O;
+  /** The application that is simulated, as for `--application`. */
+  readonly application?: string;
   /** The number of clients, for a system that reads `DrawOptions.clients`. */
   readonly clients?: number;
   /** Triggers in addition to the system's own. A trigger whose fault the run does not allow stays off. */

@@ -2,6 +2,7 @@
 import { writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import type { Command } from 'commander';
+import type { EtcdPort } from '../../etcd/server/port.js';
 import type { RespGateway, RespPort } from '../../gateway/server.js';
 import { packageVersion } from '../../harness/package-root.js';
 import { Parent } from '../../harness/processes/parent.js';
@@ -34,6 +35,7 @@ import { runHelp, runnerOf } from './run-flag.js';
 import { connectionBudget, processDescriptors } from './serve/connection-budget.js';
 import { drained } from './serve/drain.js';
 import { tuneEngine } from './serve/engine.js';
+import { checkEtcdFlags, type EtcdFlags, openEtcdPort } from './serve/etcd-port.js';
 import { checkGatewayFlags, type GatewayFlags, openGatewayPort } from './serve/gateway-port.js';
 import { assertDistinctAddresses, logNameEvents } from './serve/host-names.js';
 import { maxMemoryOption } from './serve/max-memory.js';
@@ -46,7 +48,7 @@ import { trustedNetwork } from './serve/trust.js';
 
 type ClusterNode = LoadedCluster['config']['nodes'][number];
 
-interface ServeFlags extends GatewayFlags {
+interface ServeFlags extends GatewayFlags, EtcdFlags {
   readonly config: string;
   readonly node: string;
   readonly dataDir?: string;
@@ -101,6 +103,7 @@ class NodeLife {
   #node: ServedNode | undefined;
   #port: RespPort | undefined;
   #gateway: RespGateway | undefined;
+  #etcd: EtcdPort | undefined;
   #observer: NodeObserver | undefined;
   #metrics: MetricsPort | undefined;
   #takingPart: TakingPart | undefined;
@@ -143,6 +146,7 @@ class NodeLife {
     this.#port = port;
     port?.loading(takingPart.waitingWords);
     try {
+      this.#etcd = await openEtcdPort(this.#flags, gatewayParts, node.address);
       if (metrics !== undefined) {
         const measured = { about: aboutOf(loaded, node), me: node.address, observer, gateway: port?.counts, dataDir };
         this.#metrics = await openMetricsPort(metrics, measured, connectionBudget(descriptors).metrics, this.#log);
@@ -182,7 +186,7 @@ class NodeLife {
       reloadOnHangUp(started.right, config, this.#flags, this.#log);
     } catch (error) {
       takingPart.end();
-      await Promise.all([port?.close(), this.#metrics?.close()]);
+      await Promise.all([port?.close(), this.#etcd?.close(), this.#metrics?.close()]);
       if (!(error instanceof InitViolation)) throw error;
       this.#tell(`Node ${node.id} did not start`, error.violation, 0);
       return exitCodes.violation;
@@ -271,6 +275,8 @@ class NodeLife {
   /** The node takes part. */
   async #ready({ config, system }: LoadedCluster, node: ClusterNode, taken: TakenPart, port?: RespPort): Promise<void> {
     if (port !== undefined) await this.#openGateway(port);
+    const served = this.#node && (await this.#etcd?.serve(this.#node));
+    if (served !== undefined && E.isLeft(served)) throw new UsageError(`The gateway cannot start: ${served.left}.`);
     if (this.#ending || this.#stopping) return;
     if (this.#node !== undefined) this.#observer?.enter(this.#node);
     const { id, address } = node;
@@ -278,6 +284,7 @@ class NodeLife {
     this.#log('info', 'ready', {
       address,
       ...(port !== undefined && { resp: port.port }),
+      ...(this.#etcd !== undefined && { etcd: this.#etcd.port }),
       cluster,
       system: system.name,
       ...groupOf(node),
@@ -391,7 +398,7 @@ class NodeLife {
     this.#stopping = true;
     this.#log('info', 'stopping', { why });
     this.#observer?.stop();
-    const draining = drained({ node, gateway: this.#port, isOver: () => this.#ending });
+    const draining = drained({ node, gateway: this.#port ?? this.#etcd, isOver: () => this.#ending });
     void draining.then(() => this.#stop(why));
   }
 
@@ -415,7 +422,12 @@ class NodeLife {
     this.#observer?.stop();
     const stats = this.#node?.stats();
     this.#log(code === exitCodes.ok ? 'info' : 'error', 'stopped', { exitCode: code, ...stats });
-    const closed = Promise.all([this.#gateway?.close(), this.#node?.close(), this.#metrics?.close()]);
+    const closed = Promise.all([
+      this.#gateway?.close(),
+      this.#etcd?.close(),
+      this.#node?.close(),
+      this.#metrics?.close(),
+    ]);
     void closed.then(() => this.#parent.farewell(stats)).then(() => this.#end(code));
   }
 }
@@ -435,6 +447,33 @@ const clusterToServe = async (path: string, isInMemory: boolean): Promise<Loaded
   throw new UsageError(
     `--in-memory cannot keep the persistent variables ${persistent.join(', ')}. Remove it, or change their resource to "variable".`,
   );
+};
+
+const serve = async (flags: ServeFlags): Promise<void> => {
+  startLog(flags.node, logLevelOf(flags.logLevel));
+  const level = checkLevelOf(flags.check);
+  if (!['stop', 'understudy'].includes(flags.onViolation))
+    throw new UsageError(`--on-violation takes stop or understudy, not "${flags.onViolation}".`);
+  checkGatewayFlags(flags);
+  checkEtcdFlags(flags);
+  if (flags.metrics !== undefined) metricsAddress(flags.metrics);
+  const loaded = await clusterToServe(flags.config, flags.inMemory === true);
+  const runner = loaded.system.hosted ? runnerOf(flags.run) : 'protocol';
+  // The judge would run the same protocol beside it.
+  const check = runner === 'protocol' ? 'off' : level;
+  if (flags.inMemory === true && flags.dataDir !== undefined)
+    throw new UsageError('--in-memory cannot be combined with --data-dir.');
+  if (flags.journal !== undefined && flags.dataDir !== undefined && resolve(flags.journal) === resolve(flags.dataDir))
+    throw new UsageError(
+      '--journal and --data-dir must be different directories, because a node deletes old files from its data directory.',
+    );
+  if (flags.inMemory === true && flags.join === true)
+    throw new UsageError('--join cannot be combined with --in-memory. An in-memory node rejoins without it.');
+  if (flags.inMemory !== true && flags.forget === true)
+    throw new UsageError(
+      '--forget requires --in-memory. To start a new durable cluster, remove the data directories of all nodes.',
+    );
+  process.exitCode = await new NodeLife(flags, check, runner).run(loaded).catch(resourceFaultAtStart);
 };
 
 /** Adds `serve` to the command line. */
@@ -477,37 +516,13 @@ export const registerServe = (program: Command): void => {
     .option('--resp-cert <file>', 'require TLS on the Redis port, with this certificate chain (PEM)')
     .option('--resp-key <file>', 'private key of --resp-cert (PEM)')
     .option('--resp-ca <file>', 'accept only Redis clients with a certificate from these authorities (PEM)')
+    .option('--etcd <port>', "serve etcd's v3 API on this loopback port, or on ADDRESS:PORT (application: etcd)")
+    .option('--etcd-cert <file>', 'require TLS on the etcd port, with this certificate chain (PEM)')
+    .option('--etcd-key <file>', 'private key of --etcd-cert (PEM)')
+    .option('--etcd-ca <file>', 'accept only etcd clients with a certificate from these authorities (PEM)')
     .option('--metrics <port>', 'serve /livez, /readyz and /metrics on this loopback port, or on ADDRESS:PORT')
     .option('--journal <dir>', 'record every step in this directory, for ironkeel audit')
     .option('--trace-dir <dir>', 'directory for the traces of violations', '.')
     .option('--log-level <level>', 'log only events of this level and above: info, warn or error', 'info')
-    .action(async (flags: ServeFlags) => {
-      startLog(flags.node, logLevelOf(flags.logLevel));
-      const level = checkLevelOf(flags.check);
-      if (!['stop', 'understudy'].includes(flags.onViolation))
-        throw new UsageError(`--on-violation takes stop or understudy, not "${flags.onViolation}".`);
-      checkGatewayFlags(flags);
-      if (flags.metrics !== undefined) metricsAddress(flags.metrics);
-      const loaded = await clusterToServe(flags.config, flags.inMemory === true);
-      const runner = loaded.system.hosted ? runnerOf(flags.run) : 'protocol';
-      // The judge would run the same protocol beside it.
-      const check = runner === 'protocol' ? 'off' : level;
-      if (flags.inMemory === true && flags.dataDir !== undefined)
-        throw new UsageError('--in-memory cannot be combined with --data-dir.');
-      if (
-        flags.journal !== undefined &&
-        flags.dataDir !== undefined &&
-        resolve(flags.journal) === resolve(flags.dataDir)
-      )
-        throw new UsageError(
-          '--journal and --data-dir must be different directories, because a node deletes old files from its data directory.',
-        );
-      if (flags.inMemory === true && flags.join === true)
-        throw new UsageError('--join cannot be combined with --in-memory. An in-memory node rejoins without it.');
-      if (flags.inMemory !== true && flags.forget === true)
-        throw new UsageError(
-          '--forget requires --in-memory. To start a new durable cluster, remove the data directories of all nodes.',
-        );
-      process.exitCode = await new NodeLife(flags, check, runner).run(loaded).catch(resourceFaultAtStart);
-    });
+    .action(serve);
 };

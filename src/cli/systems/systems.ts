@@ -163,6 +163,8 @@ export const simulationNamed = async (
 ): Promise<Simulation> => {
   const system = await checkedAlone(await systemNamed(name));
   if (application === undefined) return system.simulation(runner, undefined, steering);
+  if (application === 'etcd' && system.applications.includes(application))
+    return system.simulation(runner, application, steering);
   if (!system.applicationFiles || !isModulePath(application))
     throw new UsageError('--application applies only to ironrsm, and takes a module path such as ./application.ts.');
   return system.simulation(runner, placeFrom(process.cwd(), application), steering);

@@ -22,6 +22,7 @@ export interface LogLine {
   readonly event: string;
   readonly message?: string;
   readonly resp?: number;
+  readonly etcd?: number;
 }
 
 /** How a node process ended. `code` is null after a signal. */
@@ -44,6 +45,8 @@ export interface NodeProcessOptions {
   readonly dataDir?: string | undefined;
   /** Whether it serves clients of Redis, on a port that `respPort` tells. */
   readonly resp?: boolean | undefined;
+  /** Further flags of `serve`. */
+  readonly serveFlags?: readonly string[] | undefined;
   /** The highest protocol version that it proposes. */
   readonly holdVersion?: number | undefined;
   /** Its `--max-memory`. */
@@ -112,6 +115,7 @@ export class NodeProcess {
       ...(options.journal === undefined ? [] : ['--journal', options.journal]),
       ...(options.join === true ? ['--join'] : []),
       ...(options.resp === true ? ['--resp', '0'] : []),
+      ...(options.serveFlags ?? []),
       ...(options.memoryBytesMax === undefined ? [] : ['--max-memory', String(options.memoryBytesMax)]),
       ...(options.holdVersion === undefined ? [] : ['--hold-version', String(options.holdVersion)]),
     ];

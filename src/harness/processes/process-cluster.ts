@@ -57,6 +57,8 @@ export interface ProcessClusterOptions {
   readonly keys?: boolean | undefined;
   /** Whether its nodes serve clients of Redis. */
   readonly resp?: boolean | undefined;
+  /** Further flags of `serve` for the node with this index. */
+  readonly serveFlags?: ((index: number) => readonly string[]) | undefined;
   /** The highest protocol version that its nodes propose. */
   readonly holdVersion?: number | undefined;
   /** The nodes' `--max-memory`. */
@@ -185,7 +187,7 @@ export class ProcessCluster {
     const { name, check, run, journal, traceDir, plant, durable, resp } = options;
     writeFileSync(configFile, stringify(configurationOf(options, configFile, described, administrators, members)));
     const made = described.map(
-      (node): NodeProcessOptions => ({
+      (node, i): NodeProcessOptions => ({
         ...node,
         configFile,
         check,
@@ -193,6 +195,7 @@ export class ProcessCluster {
         journal,
         traceDir,
         resp,
+        serveFlags: options.serveFlags?.(i),
         holdVersion: options.holdVersion,
         memoryBytesMax: options.memoryBytesMax,
         logFile: join(folder, `${node.id}.log`),

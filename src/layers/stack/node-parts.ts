@@ -6,7 +6,7 @@ import { holds } from '../../spec/check.js';
 import { E } from '../../spec/prelude.js';
 import type { Beginning, NodeThen, PortableSnapshots, SnapshotParts } from '../../storage/snapshot-parts.js';
 import type { SystemParts } from '../../system/define-system.js';
-import type { GatewayParts } from '../../system/serve.js';
+import type { GatewayParts, RespStoreParts } from '../../system/serve.js';
 import { layerCluster } from './configuration.js';
 import { type AnyLayer, type AnyStack, inLayer, layerTransition, type Stack } from './layer.js';
 import { type Layers, type Side, sides } from './routes.js';
@@ -81,15 +81,17 @@ const versionsOf = ({ systems }: Stack): Parts => {
   };
 };
 
-const gatewayOf = (gateway: GatewayParts<AnyLayer>): GatewayParts<AnyStack> => ({
+const upperParts = ({ constants, host, state, ...same }: RespStoreParts<AnyStack>): RespStoreParts<AnyLayer> => ({
+  ...same,
+  constants: constants.upper,
+  host: host.upper,
+  ...(state && { state: () => state()?.upper }),
+});
+
+const gatewayOf = ({ service, ...gateway }: GatewayParts<AnyLayer>): GatewayParts<AnyStack> => ({
   ...gateway,
-  open: ({ constants, host, state, ...same }) =>
-    gateway.open({
-      ...same,
-      constants: constants.upper,
-      host: host.upper,
-      ...(state && { state: () => state()?.upper }),
-    }),
+  open: (parts) => gateway.open(upperParts(parts)),
+  ...(service && { service: (parts) => service(upperParts(parts)) }),
 });
 
 /** The old nodes that belonged to the layer `side`, whose part of the cluster `was` is `cluster`. */

@@ -4,6 +4,7 @@
 import { StopNode } from '../../host/host.js';
 import { bothDigests, Digestion, valueDigest } from '../../protocol/maps/value-digest.js';
 import type { EndPoint } from '../../spec/endpoint.js';
+import type { AnyApplication } from '../shared/application.js';
 import type { Cluster } from './cluster.js';
 
 /** The log's time between two comparisons. */
@@ -50,6 +51,7 @@ export class Comparison {
   /** What is to be told to the others, the oldest first. */
   readonly untold: StateDigest[] = [];
   readonly #cluster: Cluster;
+  readonly #comparedPart: NonNullable<AnyApplication['comparedPart']>;
   /** By the number of batches, the digests by replica. */
   readonly #digests = new Map<number, Map<EndPoint, number>>();
   /** Which comparison comes next. */
@@ -61,7 +63,8 @@ export class Comparison {
   /** Whether no batch was executed since the last heartbeat. */
   #isIdle = true;
 
-  constructor(cluster: Cluster) {
+  constructor(cluster: Cluster, comparedPart: AnyApplication['comparedPart'] = (app) => app) {
+    this.#comparedPart = comparedPart;
     this.#cluster = cluster;
   }
 
@@ -112,7 +115,7 @@ export class Comparison {
       this.#underWay = {
         opn,
         replies: this.#replies,
-        state: new Digestion([sessions.uses, sessions.nextId, app], turn),
+        state: new Digestion([sessions.uses, sessions.nextId, this.#comparedPart(app, turn)], turn),
       };
     this.#turn = turn;
     this.#replies = 0;

@@ -82,7 +82,7 @@ export class Executor {
     this.app = application.initial;
     this.members = members;
     this.sessions = new Sessions(cluster, scope, members.current.limits);
-    this.comparison = new Comparison(cluster);
+    this.comparison = new Comparison(cluster, application.comparedPart);
     this.#application = application;
     this.#cluster = cluster;
     this.#scope = scope;

@@ -23,7 +23,7 @@ export interface HealthParts {
   /** Reads that were answered without the log. Only host code counts them. */
   readonly readsAnswered?: number;
   /** The application and its state, for the replica's size. */
-  readonly application?: Pick<AnyApplication, 'sizeOf' | 'quota'>;
+  readonly application?: Pick<AnyApplication, 'sizeOf' | 'quota' | 'healthFigures'>;
   readonly app?: unknown;
 }
 
@@ -71,6 +71,7 @@ export const healthFrom = (parts: HealthParts): NodeHealth => {
       batches_executed_total: [opsComplete, 'Log batches that the replica has executed'],
       requests_executed_total: [parts.uses, 'Client requests executed, plus sessions opened'],
       sessions: [parts.sessions, 'Live client sessions'],
+      ...parts.application?.healthFigures?.(parts.app),
     },
   };
 };

@@ -4,7 +4,7 @@ import { quotaVersion } from '../../key-value/quota.js';
 import { type ClusterDescription, foundersOf, type NodeDefinition } from '../../refinement/definition.js';
 import { defaultsIn, memberMistakes, type ParameterTable, parameterMistakes } from '../../spec/constants.js';
 import { E } from '../../spec/prelude.js';
-import { applicationApart, applications } from '../applications.js';
+import { applicationApart, applications, etcdApplication } from '../applications.js';
 import { comingBack, isMember } from '../protocol/members.js';
 import type { AnyApplication } from '../shared/application.js';
 import { type Configuration, defaultServiceParameters, type ServiceParameters } from '../shared/configuration.js';
@@ -36,6 +36,9 @@ const notLoaded = (name: string): AnyApplication => {
   return { name, initial: null, apply: refuse, piece: refuse, join: refuse };
 };
 
+/** Room for etcd's largest request, which has 1.5 MiB. */
+const etcdDefaults: Partial<ServiceParameters> = { requestBytesMax: 1_638_400 };
+
 const configurationOf = (
   engine: Omit<EngineNodes<ServiceTypes>, 'hasLeft'>,
   cluster: ClusterDescription,
@@ -50,7 +53,12 @@ const configurationOf = (
   ];
   if (replicas.length < 1 || replicas.length > replicasMax)
     mistakes.push(`a cluster must have 1 to ${replicasMax} replicas, not ${replicas.length}`);
-  const parameters = { ...defaultServiceParameters, ...defaultsIn(engine.parameters), ...cluster.parameters };
+  const parameters = {
+    ...defaultServiceParameters,
+    ...defaultsIn(engine.parameters),
+    ...(cluster.application === etcdApplication && etcdDefaults),
+    ...cluster.parameters,
+  };
   // Of parameters out of their ranges nothing else can be said.
   if (mistakes.length === 0) mistakes.push(...(engine.mistakes?.(parameters) ?? []), ...mistakesIn(parameters));
   if (mistakes.length > 0) return E.left(mistakes);
@@ -83,8 +91,8 @@ const constantsOf = (
   const name = cluster.application ?? '';
   if (Object.hasOwn(applications, name)) return configurationOf(engine, cluster, applications[name] as AnyApplication);
   const others = configurationOf(engine, cluster, notLoaded(name));
-  // The path of a module.
-  if (name.includes('/')) return others;
+  // A name with a slash is the path of a module.
+  if (name.includes('/') || name === etcdApplication) return others;
   const known = `application must be one of ${Object.keys(applications).join(', ')}`;
   return E.left([known, ...(E.isLeft(others) ? others.left : [])]);
 };

@@ -111,4 +111,8 @@ export interface AnyApplication extends Application<unknown> {
   readonly expiry?: Expiry<unknown>;
   /** Built-in applications only. */
   readonly quota?: QuotaAccess<unknown>;
+  /** Built-in applications only: the bounded part of the state that replicas compare in a turn. */
+  comparedPart?(state: unknown, turn: number): unknown;
+  /** Built-in applications only: further metrics, each with its description. */
+  healthFigures?(state: unknown): Readonly<Record<string, readonly [number, string]>>;
 }

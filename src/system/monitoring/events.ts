@@ -41,6 +41,7 @@ export interface EventFields {
   ready: {
     address: EndPoint;
     resp?: number;
+    etcd?: number;
     cluster: string;
     system: string;
     group?: string;

@@ -75,6 +75,9 @@ export const openCounterexample = async (
   const steering = await steeringOf(module ?? system, plant);
   return {
     file,
-    of: await (await checkedAlone(of)).counterexamples(isModulePath(application) ? application : undefined, steering),
+    of: await (await checkedAlone(of)).counterexamples(
+      isModulePath(application) || application === 'etcd' ? application : undefined,
+      steering,
+    ),
   };
 };

@@ -22,7 +22,7 @@ const after = (ms: number): Promise<void> => new Promise((resolve) => setTimeout
 /** What is to stop. */
 export interface Draining {
   readonly node: ServedNode;
-  readonly gateway: RespPort | undefined;
+  readonly gateway: Pick<RespPort, 'drain'> | undefined;
   /** Whether it has ended meanwhile, or is to end at once. */
   readonly isOver: () => boolean;
 }

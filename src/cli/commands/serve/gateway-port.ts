@@ -1,7 +1,7 @@
 /** `serve --resp`: checks the gateway's flags, and opens its port. */
 import { type GatewayAddress, gatewayAddressOf } from '../../../gateway/address.js';
 import type { RespPort } from '../../../gateway/server.js';
-import type { Handshake } from '../../../gateway/tls.js';
+import type { Handshake, TlsProtocol } from '../../../gateway/tls.js';
 import { packageVersion } from '../../../harness/package-root.js';
 import { monotonicNowMs } from '../../../host/real-time.js';
 import { isLoopback } from '../../../spec/endpoint.js';
@@ -37,7 +37,8 @@ export interface GatewayPortParts {
 /** A misconfigured client may reconnect without end, so each kind of mistake is logged once in this time. */
 const repeatMs = 60_000;
 
-const throttled = (report: (detail: string) => void): ((detail: string) => void) => {
+/** `report`, but silent for a while after each call. */
+export const throttled = (report: (detail: string) => void): ((detail: string) => void) => {
   let reportedMs = Number.NEGATIVE_INFINITY;
   return (detail) => {
     const nowMs = monotonicNowMs();
@@ -53,31 +54,42 @@ const respAddress = (text: string): GatewayAddress => {
   return address;
 };
 
+/** Throws a `UsageError` for the first flag that is given without the other one in its row. */
+export const checkRequirements = (rows: readonly (readonly [string, unknown, string, unknown])[]): void => {
+  for (const [flag, value, other, otherValue] of rows)
+    if (value !== undefined && otherValue === undefined) throw new UsageError(`${flag} requires ${other}.`);
+};
+
 /** Throws a `UsageError` if the flags do not fit together. */
 export const checkGatewayFlags = ({ resp, respTimeout, respCert, respKey, respCa }: GatewayFlags): void => {
   if (resp !== undefined) respAddress(resp);
-  const requirements = [
+  checkRequirements([
     ['--resp-timeout', respTimeout, '--resp', resp],
     ['--resp-cert', respCert, '--resp', resp],
     ['--resp-cert', respCert, '--resp-key', respKey],
     ['--resp-key', respKey, '--resp-cert', respCert],
     ['--resp-ca', respCa, '--resp-cert', respCert],
-  ] as const;
-  for (const [flag, value, other, otherValue] of requirements)
-    if (value !== undefined && otherValue === undefined) throw new UsageError(`${flag} requires ${other}.`);
+  ]);
 };
 
-const handshakeOf = async ({ respCert, respKey, respCa }: GatewayFlags, log: Log): Promise<Handshake | undefined> => {
-  if (respCert === undefined || respKey === undefined) return undefined;
+const tlsPort = { name: 'Redis', flag: '--resp', advice: 'pass --tls to redis-cli, or use a rediss:// URL' };
+
+/** Sets up TLS for a port, if it has a certificate. Throws a `UsageError` for a bad file. */
+export const handshakeOf = async (
+  port: TlsProtocol & { readonly name: string; readonly flag: string },
+  { cert, key, ca }: Readonly<Record<'cert' | 'key' | 'ca', string | undefined>>,
+  log: Log,
+): Promise<Handshake | undefined> => {
+  if (cert === undefined || key === undefined) return undefined;
   const { gatewayTls } = await import('../../../gateway/tls.js');
   const files = {
-    certificate: { flag: '--resp-cert', path: respCert },
-    key: { flag: '--resp-key', path: respKey },
-    clientAuthorities: respCa === undefined ? undefined : { flag: '--resp-ca', path: respCa },
+    certificate: { flag: `${port.flag}-cert`, path: cert },
+    key: { flag: `${port.flag}-key`, path: key },
+    clientAuthorities: ca === undefined ? undefined : { flag: `${port.flag}-ca`, path: ca },
   };
   const onFailure = (reason: string): void =>
-    log('warn', 'tls', { message: `a TLS handshake on the Redis port failed: ${reason}` });
-  const tls = gatewayTls(files, throttled(onFailure));
+    log('warn', 'tls', { message: `a TLS handshake on the ${port.name} port failed: ${reason}` });
+  const tls = gatewayTls(files, port, throttled(onFailure));
   if (E.isLeft(tls)) throw new UsageError(`The gateway cannot start: ${tls.left}.`);
   if (tls.right.warning !== undefined) log('warn', 'tls', { message: tls.right.warning });
   return tls.right.handshake;
@@ -93,7 +105,7 @@ export const openGatewayPort = async (flags: GatewayFlags, parts: GatewayPortPar
   if (lowLimit !== undefined) log('warn', 'connectionLimit', { message: lowLimit, connectionsMax });
   const problem = system.gatewayProblem(config, runner);
   if (problem !== undefined) throw new UsageError(`The gateway cannot start: ${problem}.`);
-  const handshake = await handshakeOf(flags, log);
+  const handshake = await handshakeOf(tlsPort, { cert: flags.respCert, key: flags.respKey, ca: flags.respCa }, log);
   const listenAt = await listenAddress(respAddress(flags.resp), '--resp', log);
   if (handshake === undefined && config.users !== undefined && !isLoopback(listenAt.host)) {
     const message =

@@ -8,12 +8,15 @@ interface TrustFlags {
   readonly config: string;
   readonly resp?: string;
   readonly respCa?: string;
+  readonly etcd?: string;
+  readonly etcdCa?: string;
   readonly metrics?: string;
   readonly trustNetwork?: boolean;
 }
 
 const ofNodes = "anyone who can send packets from a node's address can modify or stop the cluster";
 const ofGateway = 'anyone who can reach the Redis port can read and write all data';
+const ofEtcd = 'anyone who can reach the etcd port can read and write all data';
 const ofMetrics = "anyone who can reach the metrics port can read this node's status and peer list";
 
 /** What a node trusts, and what could be done instead. */
@@ -42,7 +45,10 @@ export const trustedNetwork = (config: ClusterConfig, flags: TrustFlags): string
 };
 
 /** All that has to be trusted. */
-const trustsIn = (config: ClusterConfig, { config: file, resp, respCa, metrics }: TrustFlags): readonly Trust[] => {
+const trustsIn = (
+  config: ClusterConfig,
+  { config: file, resp, respCa, etcd, etcdCa, metrics }: TrustFlags,
+): readonly Trust[] => {
   const trusts: Trust[] = [];
   const open = config.nodes.map(({ address }) => addressOf(address)).find((address) => !isLoopback(address));
   if (config.keys === undefined && !isLocal(config))
@@ -57,6 +63,13 @@ const trustsIn = (config: ClusterConfig, { config: file, resp, respCa, metrics }
       meaning: ofGateway,
       lack: `${file} has no users, and ${gateway}`,
       mend: 'Add users with passwords from ironkeel keys password',
+    });
+  const etcdHost = publicHostIn(etcd);
+  if (etcdCa === undefined && etcdHost !== undefined)
+    trusts.push({
+      meaning: ofEtcd,
+      lack: `The etcd port has no authentication, and ${etcdHost}`,
+      mend: 'Require client certificates with --etcd-cert, --etcd-key and --etcd-ca',
     });
   const watched = publicHostIn(metrics);
   if (watched !== undefined)

@@ -53,6 +53,9 @@ const commonColumns: readonly Column[] = [
   ['protocol', ({ view }) => shownValue(view.protocolVersion)],
   ['lag', ({ view }) => shownAmount(view.lag)],
   ['size', ({ view }) => shownAmount(view.size)],
+  ['revision', ({ view }) => shownValue(view.figures?.etcd_revision)],
+  ['leases', ({ view }) => shownValue(view.figures?.etcd_leases)],
+  ['watchers', ({ view }) => shownValue(view.figures?.etcd_watchers)],
   ['on disk', ({ view }) => shownBytes(view.storageBytes)],
   ['requests/s', ({ view }) => view.requestsPerSecond?.toFixed(0)],
 ];

@@ -17,6 +17,7 @@ import { type EndPoint, endPoint } from '../../../spec/endpoint.js';
 import { natMax } from '../../../spec/nat.js';
 import { E } from '../../../spec/prelude.js';
 import { ModuleFault } from '../../../system/modules.js';
+import { etcdApplication } from '../../applications.js';
 import type { EngineTypes, ServiceTypes } from '../../refinement/types.js';
 import type { AnyApplication } from '../../shared/application.js';
 import { counter } from '../../shared/applications/counter.js';
@@ -276,6 +277,28 @@ export const serviceSimulationOf = <T extends EngineTypes>(
   return { ...(simulation as unknown as ServiceSimulation<T>), ...passed };
 };
 
+/** The etcd application, with gateways whose watches and leases are checked against their own spec. */
+const etcdSimulation = async <T extends EngineTypes>(engine: SimulatedEngine<T>): Promise<ServiceSimulation<T>> => {
+  const { etcdGoals, tracedEtcd: application, withGateways } = await import('../../../etcd/checks/simulation.js');
+  const goals = [...(engine.applicationGoals ?? []), ...etcdGoals];
+  const general = { ...engine, detours: undefined, goals } as unknown as SimulatedEngine<ServiceTypes>;
+  const parameters = { sessionsMax: 8 };
+  const base = serviceSimulationOf(general, {
+    application,
+    parameters,
+    sessions: 1,
+    machines: 1,
+    users: 1,
+    wellBehaved: true,
+  });
+  const simulation: ServiceSimulation<ServiceTypes> = {
+    ...base,
+    draw: (random, options) => withGateways(base.draw(random, options)),
+    plain: servicePlain(engine.defaultParameters, { place: etcdApplication, application }),
+  };
+  return simulation as unknown as ServiceSimulation<T>;
+};
+
 /**
  * The `simulation` part of an engine. `place` is the path of an application of the user's; the function throws, in one
  * sentence, if that cannot be simulated.
@@ -284,6 +307,7 @@ export const serviceSimulation =
   <T extends EngineTypes>(engine: SimulatedEngine<T>) =>
   async (place?: string): Promise<ServiceSimulation<T>> => {
     if (place === undefined) return serviceSimulationOf(engine, {});
+    if (place === etcdApplication) return etcdSimulation(engine);
     const loaded = await simulatedApplication(place);
     if (E.isLeft(loaded)) throw new ModuleFault(loaded.left);
     const application = loaded.right;

@@ -15,6 +15,7 @@ import { churnPlants } from './churn.js';
 import { clockPlants } from './clocks.js';
 import { controlPlants } from './controls.js';
 import { diskLossPlants } from './disk-losses.js';
+import { etcdPlants } from './etcd.js';
 import { executionPlants } from './execution.js';
 import { ironrsmExplorationPlants } from './exploration.js';
 import { handOverPlants } from './hand-overs.js';
@@ -51,6 +52,7 @@ export const plants: readonly Plant[] = [
   ...lifecyclePlants,
   ...changePlants,
   ...handOverPlants,
+  ...etcdPlants,
   ...controlPlants,
 ];
 

@@ -1,0 +1,81 @@
+/** `serve --etcd`: checks the flags, and opens the port. */
+import type { EtcdPort } from '../../../etcd/server/port.js';
+import { type GatewayAddress, gatewayAddressOf } from '../../../gateway/address.js';
+import { measuredVersion } from '../../../replication/shared/measured-time.js';
+import { addressOf, type EndPoint } from '../../../spec/endpoint.js';
+import { UsageError } from '../../../system/tools/outcome.js';
+import { connectionBudget } from './connection-budget.js';
+import { checkRequirements, type GatewayPortParts, handshakeOf, throttled } from './gateway-port.js';
+import { listenAddress } from './host-names.js';
+import { nodeEvents } from './node-process.js';
+
+/** The flags that concern the etcd gateway. */
+export interface EtcdFlags {
+  readonly etcd?: string;
+  readonly etcdCert?: string;
+  readonly etcdKey?: string;
+  readonly etcdCa?: string;
+  readonly holdVersion?: number;
+}
+
+const etcdAddress = (text: string): GatewayAddress => {
+  const address = gatewayAddressOf(text);
+  if (address === undefined) throw new UsageError(`--etcd takes PORT, HOST:PORT or [IPV6]:PORT, not "${text}".`);
+  return address;
+};
+
+/** Throws a `UsageError` if the flags do not fit together. */
+export const checkEtcdFlags = ({ etcd, etcdCert, etcdKey, etcdCa }: EtcdFlags): void => {
+  if (etcd !== undefined) etcdAddress(etcd);
+  checkRequirements([
+    ['--etcd-cert', etcdCert, '--etcd', etcd],
+    ['--etcd-cert', etcdCert, '--etcd-key', etcdKey],
+    ['--etcd-key', etcdKey, '--etcd-cert', etcdCert],
+    ['--etcd-ca', etcdCa, '--etcd-cert', etcdCert],
+  ]);
+};
+
+/** gRPC clients offer only h2. Probes offer both protocols, and must get the first. */
+const tlsPort = { name: 'etcd', flag: '--etcd', advice: 'use an https:// endpoint', protocols: ['http/1.1', 'h2'] };
+
+/** Opens the port of `--etcd` for the node at `me`, if that flag is given. Throws a `UsageError` if it cannot. */
+export const openEtcdPort = async (
+  flags: EtcdFlags,
+  { loaded: { config }, descriptors, log, onAnswered }: GatewayPortParts,
+  me: EndPoint,
+): Promise<EtcdPort | undefined> => {
+  if (config.application === 'etcd' && (flags.holdVersion ?? Infinity) < measuredVersion)
+    throw new UsageError(
+      `The leases of the application etcd need protocol version ${measuredVersion}. Raise or remove --hold-version.`,
+    );
+  if (flags.etcd === undefined) return undefined;
+  if (config.application !== 'etcd')
+    throw new UsageError('--etcd requires "application: etcd" in the cluster configuration, with IronRSM or Raft.');
+  const handshake = await handshakeOf(tlsPort, { cert: flags.etcdCert, key: flags.etcdKey, ca: flags.etcdCa }, log);
+  const written = etcdAddress(flags.etcd);
+  const address = await listenAddress(written, '--etcd', log);
+  const host = ['0.0.0.0', '::'].includes(written.host) ? addressOf(me) : written.host;
+  const { EtcdPort } = await import('../../../etcd/server/port.js');
+  const port = new EtcdPort({
+    cluster: config.cluster,
+    me,
+    nameOf: (member) => config.nodes.find((node) => node.address === member)?.id ?? member,
+    advertisedHost: host.includes(':') ? `[${host}]` : host,
+    connectionsMax: connectionBudget(descriptors).gateway,
+    handshake,
+    onAnswered,
+  });
+  const onError = throttled((reason) => {
+    const message = `the etcd port could not accept a connection: ${reason}`;
+    log('warn', 'connectionLimit', { message, connectionsMax: connectionBudget(descriptors).gateway });
+  });
+  await port
+    .listen(address, ({ message }) => onError(message))
+    .catch(({ code }: NodeJS.ErrnoException) => {
+      throw new UsageError(`The gateway cannot listen on ${flags.etcd} (${code}). Choose another address with --etcd.`);
+    });
+  nodeEvents.subscribe(({ event }) => {
+    if (event === 'quorumLost' || event === 'quorumBack') port.quorumChanged(event === 'quorumBack');
+  });
+  return port;
+};

@@ -1,0 +1,141 @@
+/** Adds a gateway for each replica, and the gateways' clients, to an engine's simulated cluster. */
+import { DrivenClients } from '../../checks/simulator/driven-clients.js';
+import { followedBy } from '../../checks/simulator/progress.js';
+import type { ClientIo, ClientProgram, SimulatedCluster } from '../../checks/simulator/simulated-system.js';
+import { answersTo } from '../../checks/simulator/simulated-users.js';
+import type { LocalService } from '../../client/local-service.js';
+import { ClientCore } from '../../replication/client/core.js';
+import type { ServiceTypes } from '../../replication/refinement/types.js';
+import { measuredVersion } from '../../replication/shared/measured-time.js';
+import { type ServiceMessage, versionOf } from '../../replication/shared/messages.js';
+import type { EndPoint } from '../../spec/endpoint.js';
+import type { Packet } from '../../spec/packet.js';
+import { Gateway } from '../gateway/gateway.js';
+import { timeoutMs } from '../gateway/replica.js';
+import { type EtcdState, initialState } from '../store/state.js';
+import { Caller, Watcher, type World } from './clients.js';
+import { EtcdMonitor } from './monitor.js';
+import { speedUp } from './traced.js';
+
+export { etcdGoals } from './monitor.js';
+export { tracedEtcd } from './traced.js';
+
+type Cluster = SimulatedCluster<ServiceTypes>;
+
+/** The gateways of a run. They send their commands through one session, and each reads its own replica. */
+class Gateways implements ClientProgram<ServiceMessage> {
+  readonly monitor = new EtcdMonitor();
+  /** Set when the faults heal. */
+  running: readonly EndPoint[] | undefined;
+  readonly #cluster: Cluster;
+  readonly #states = new Map<EndPoint, EtcdState>();
+  readonly #onStep = new Map<EndPoint, () => void>();
+  #driven: DrivenClients<ServiceMessage> | undefined;
+  #watchers: readonly Watcher[] = [];
+  /** A real cluster reaches this protocol version right after its bootstrap. Some runs hold an earlier one. */
+  #measuresTime = false;
+  #nowMs = (): number => 0;
+
+  constructor(cluster: Cluster) {
+    this.#cluster = cluster;
+  }
+
+  start(io: ClientIo<ServiceMessage>): void {
+    const { random, nowMs, after } = io;
+    const { hosts } = this.#cluster;
+    const request = this.#openSession(io);
+    const gateways = hosts.map(
+      (host) =>
+        new Gateway(
+          { request, state: () => this.#states.get(host) ?? initialState },
+          // The simulator reports a step only once it is durable.
+          { onStep: (listener) => this.#onStep.set(host, listener), afterSync: (callback) => callback() },
+          { soon: (callback) => after(random.int(0, 2), callback), nowMs: () => nowMs() * speedUp },
+        ),
+    );
+    const tick = (): void => {
+      for (const { replica } of gateways) replica.tick();
+      after(1000 / speedUp, tick);
+    };
+    tick();
+    const world: World = {
+      random,
+      nowMs,
+      after,
+      monitor: this.monitor,
+      pickGateway: () => gateways[hosts.indexOf(random.pick(this.running ?? hosts))] as Gateway,
+      hasLeases: () => this.#measuresTime,
+      isHealed: () => this.running !== undefined,
+    };
+    this.#nowMs = nowMs;
+    this.#watchers = Array.from({ length: 3 }, () => new Watcher(world));
+    new Caller(world).start();
+  }
+
+  receive(packet: Packet<ServiceMessage>): void {
+    this.#driven?.receive(packet);
+  }
+
+  stepped(host: EndPoint, { executor: { machine } }: ServiceTypes['state']): void {
+    const state = machine.app as EtcdState;
+    this.#measuresTime ||= versionOf(machine.membership) >= measuredVersion;
+    this.monitor.committed(state, this.#nowMs());
+    this.#states.set(host, state);
+    this.#onStep.get(host)?.();
+  }
+
+  /** What must still happen after the heal. */
+  waitingFor(): readonly string[] {
+    const { spec, hasFailed } = this.monitor;
+    if (hasFailed) return [];
+    const behind = this.#watchers.filter(({ watch }) => watch.next <= spec.revision);
+    return [
+      ...spec.leases.map(({ id }) => `lease ${id} to expire`),
+      ...behind.map(({ watch }) => `a watch to get from revision ${watch.next - 1} to ${spec.revision}`),
+    ];
+  }
+
+  #openSession(io: ClientIo<ServiceMessage>): LocalService['request'] {
+    const { hosts: replicas, constants } = this.#cluster;
+    const { requestBytesMax, sessionWindow: window } = constants.parameters;
+    const waiting = new Map<number, Parameters<LocalService['request']>[2]>();
+    // The tokens of unauthorized senders are odd.
+    const drawn = { random: () => io.random.next(), token: () => 2 * io.random.int(0, 2 ** 50) };
+    const core = new ClientCore(
+      { replicas, ordered: false, requestBytesMax, window, retryMs: 60, retryMsMax: 200, membersMs: 100, ...drawn },
+      {
+        send: (targets, message) => targets.map((target) => io.send(target, message)).every(Boolean),
+        settled: (id, outcome) =>
+          io.after(0, () => waiting.get(id)?.(outcome.tag === 'reply' ? outcome.value : 'unavailable')),
+      },
+    );
+    this.#driven = new DrivenClients(io, () => [core]);
+    return (command, reads, done) => {
+      waiting.set(core.request(io.nowMs(), reads ? { reads: command } : command, timeoutMs / speedUp), done);
+      this.#driven?.wake(core);
+    };
+  }
+}
+
+/** `cluster` with gateways. After the heal, every lease must expire, and every watch must reach the last revision. */
+export const withGateways = (cluster: Cluster): Cluster => {
+  const gateways = new Gateways(cluster);
+  const settled = () =>
+    answersTo([], { reached: () => gateways.waitingFor().length === 0, waitingFor: () => gateways.waitingFor() });
+  return {
+    ...cluster,
+    clients: [...cluster.clients, gateways],
+    tally: {
+      observe: (transition, isPartitioned) => {
+        cluster.tally?.observe(transition, isPartitioned);
+        gateways.stepped(transition.host, transition.after);
+      },
+      counts: () => ({ ...cluster.tally?.counts(), ...gateways.monitor.counts }),
+    },
+    judgeTiming: (clockGainMs) => gateways.monitor.judge(clockGainMs),
+    progress: (healed) => {
+      gateways.running = healed.running;
+      return cluster.progress ? followedBy(cluster.progress(healed), settled) : settled();
+    },
+  };
+};

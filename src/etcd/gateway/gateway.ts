@@ -1,0 +1,172 @@
+/** The KV, Lease and Watch services without sockets or timers. The gRPC server and the simulator both run this. */
+import type { LocalService } from '../../client/local-service.js';
+import type { JudgedSteps } from '../../node/judged-steps.js';
+import { attempt, EtcdError, errors } from '../api/errors.js';
+import {
+  compactRequest,
+  grantRequest,
+  leaseRequest,
+  leaseResponse,
+  leasesResponse,
+  noLease,
+  type Operation,
+} from '../api/messages.js';
+import type { Chunks } from '../api/protobuf.js';
+import { leavesOf, operationIn } from '../api/validate.js';
+import { type CommandKind, clockReading } from '../store/commands.js';
+import { isPurged, isTight } from '../store/compaction.js';
+import { keysOf } from '../store/leases.js';
+import { execute } from '../store/operations.js';
+import type { EtcdState } from '../store/state.js';
+import { Budget, type Work } from '../store/work.js';
+import { type Done, onSuccess, Replica } from './replica.js';
+import { Scheduler, type Turns } from './scheduler.js';
+import { WatchHub } from './watch-hub.js';
+import type { Response } from './watch-stream.js';
+
+/** A unary call. Its handler throws an `EtcdError` if the request is invalid, and otherwise calls `done`. */
+export interface Call {
+  readonly request: Uint8Array;
+  readonly done: Done<Response>;
+  /** Whether the client has given up. */
+  readonly isCanceled?: () => boolean;
+}
+
+/** gRPC copies a response in one piece, which must take much less time than an election timeout. */
+const readBytesMax = 128 * 2 ** 20;
+
+/** After so many slices a read counts as long. Long reads run one at a time, which bounds their memory. */
+const shortSlicesMax = 4;
+
+function* encodeEach(items: Iterable<string>, encode: (some: readonly string[]) => Uint8Array): Work<Chunks> {
+  const budget = new Budget();
+  const chunks: Uint8Array[] = [];
+  const some: string[] = [];
+  for (const item of items) {
+    some.push(item);
+    if (!budget.visit(item.length)) continue;
+    chunks.push(encode(some.splice(0)));
+    yield;
+  }
+  return [...chunks, encode(some)];
+}
+
+function* describeLease(state: EtcdState, id: string, withKeys: boolean, timeMs: number): Work<Chunks> {
+  const lease = state.leases.get(id);
+  if (lease === undefined) return [leaseResponse.encode({ id, ttl: -1 })];
+  // The state may have a renewal that is later than `timeMs`.
+  const ttl = Math.max(0, Math.min(lease.ttl, Math.floor((lease.endsAtMs - timeMs) / 1000)));
+  const attached = yield* encodeEach(withKeys ? keysOf(state, id) : [], (keys) => leaseResponse.encode({ keys }));
+  return [leaseResponse.encode({ id, ttl, grantedTtl: lease.ttl }), ...attached];
+}
+
+/** Runs at most `slices` of a read. Returns whether the call has ended. */
+function* settle({ done, isCanceled }: Call, revision: number, work: Work<Chunks>, slices: number): Work<boolean> {
+  for (let left = slices; left > 0; left--) {
+    const step = isCanceled?.() ? errors.timeout : attempt(() => work.next());
+    if (step instanceof EtcdError) done(step);
+    else if (step.done) done({ revision, body: step.value });
+    else {
+      yield;
+      continue;
+    }
+    return true;
+  }
+  return false;
+}
+
+/** One node's gateway. A `WatchStream` takes it as its parts. */
+export class Gateway {
+  readonly replica: Replica;
+  readonly scheduler: Scheduler;
+  readonly hub: WatchHub;
+  /** The first one is running. */
+  readonly #longReads: Work<void>[] = [];
+
+  constructor(service: Omit<LocalService, 'close'>, steps: JudgedSteps, turns: Turns) {
+    this.replica = new Replica(service, steps, turns);
+    this.scheduler = new Scheduler(turns);
+    this.hub = new WatchHub(this.replica, this.scheduler);
+  }
+
+  /** Range, Put, DeleteRange or Txn. A request that cannot write does not enter the log. */
+  operate(kind: keyof Operation, call: Call): void {
+    const operation = operationIn(kind, call.request);
+    const leaves = leavesOf(operation);
+    if (kind !== 'range' && leaves.some(({ range }) => range === undefined)) {
+      this.forward(kind, call);
+      return;
+    }
+    const read = this.#reader(call, (state) => execute({ ...state }, operation, new Budget(Infinity, readBytesMax)));
+    if (leaves.length > 0 && leaves.every(({ range }) => range?.serializable)) this.replica.local(read);
+    else this.replica.linearizable(read);
+  }
+
+  /** Compact. In a store that is nearly full, it also waits for the memory, so that the client's next write fits. */
+  compact({ request, done }: Call): void {
+    const { revision } = compactRequest.decode(request);
+    const isFreed = (state: EtcdState): boolean =>
+      state.compacted >= revision && (!isTight(state) || isPurged(state, revision));
+    // The compaction has taken effect even if this wait times out.
+    this.forward('compact', {
+      request,
+      done: onSuccess(done, (response) => this.replica.when(isFreed, () => done(response))),
+    });
+  }
+
+  /** LeaseGrant. `newId` is used unless the client has chosen one. */
+  grant({ request, done }: Call, newId: string): void {
+    const { id, ttl } = grantRequest.decode(request);
+    this.forward('grant', { request: grantRequest.encode({ id: id === noLease ? newId : id, ttl }), done });
+  }
+
+  /** LeaseRevoke, or one request of LeaseKeepAlive. */
+  changeLease(kind: 'renew' | 'revoke', { request, done }: Call): void {
+    this.forward(kind, { request: leaseRequest.encode(leaseRequest.decode(request)), done });
+  }
+
+  /** LeaseTimeToLive. The application's clock advances only with the log. */
+  timeToLive(call: Call): void {
+    const { id, keys } = leaseRequest.decode(call.request);
+    this.replica.command(
+      'clock',
+      undefined,
+      onSuccess(call.done, ({ body }) => {
+        const { timeMs } = clockReading.decode(body);
+        this.replica.local(this.#reader(call, (state) => describeLease(state, id, keys, timeMs)));
+      }),
+    );
+  }
+
+  /** LeaseLeases. */
+  leases(call: Call): void {
+    const encode = (ids: readonly string[]): Uint8Array => leasesResponse.encode({ leases: ids.map((id) => ({ id })) });
+    this.replica.linearizable(this.#reader(call, ({ deadlines }) => encodeEach(deadlines.values(), encode)));
+  }
+
+  /** Executes a call as a command of the log. */
+  forward(kind: CommandKind, { request, done }: Call): void {
+    this.replica.command(
+      kind,
+      request,
+      onSuccess(done, ({ revision, body }) => done({ revision, body: [body] })),
+    );
+  }
+
+  #reader(call: Call, read: (state: EtcdState) => Work<Chunks>): Done<EtcdState> {
+    return onSuccess(call.done, (state) => this.scheduler.add(this.#read(call, state.revision, () => read(state))));
+  }
+
+  *#read(call: Call, revision: number, start: () => Work<Chunks>): Work<void> {
+    if (yield* settle(call, revision, start(), shortSlicesMax)) return;
+    // It starts again in its turn, so that it holds no partial response while it waits.
+    const long = this.#readLong(call, revision, start());
+    if (this.#longReads.push(long) === 1) this.scheduler.add(long);
+  }
+
+  *#readLong(call: Call, revision: number, work: Work<Chunks>): Work<void> {
+    yield* settle(call, revision, work, Infinity);
+    this.#longReads.shift();
+    if (this.#longReads[0] !== undefined) this.scheduler.add(this.#longReads[0]);
+  }
+}

@@ -1,0 +1,149 @@
+/** The gateway's access to the store: commands through the log, and reads of the local replica's durable state. */
+import type { CommandFailure, LocalService } from '../../client/local-service.js';
+import type { JudgedSteps } from '../../node/judged-steps.js';
+import { EtcdError, errors } from '../api/errors.js';
+import { type CommandKind, type CommandReply, commandOf, commandReply } from '../store/commands.js';
+import { type EtcdState, initialState } from '../store/state.js';
+import type { Turns } from './scheduler.js';
+
+/** Receives a result, once. */
+export type Done<A> = (result: A | EtcdError) => void;
+
+/** Passes a result to `next`, and an error to `done`. */
+export const onSuccess =
+  <A>(done: (error: EtcdError) => void, next: (result: A) => void): Done<A> =>
+  (result) =>
+    result instanceof EtcdError ? done(result) : next(result);
+
+/** etcd's request timeout with its default settings. */
+export const timeoutMs = 7000;
+
+const failures: Readonly<Record<CommandFailure, EtcdError>> = {
+  'too large': errors.tooLarge,
+  overloaded: errors.tooManyRequests,
+  unavailable: errors.timeout,
+};
+
+interface Waiter {
+  readonly isReady: (state: EtcdState) => boolean;
+  readonly done: Done<EtcdState>;
+  readonly untilMs: number;
+}
+
+/** Follows the replica in this process. */
+export class Replica {
+  /** The latest state that is known to be judged and durable. It advances only on demand. */
+  state: EtcdState = initialState;
+  /** While it is set, `state` follows every revision, and this is called after each advance. */
+  onAdvance: (() => void) | undefined;
+  /** Without a quorum, commands fail at once. */
+  hasQuorum = true;
+  readonly #service: Omit<LocalService, 'close'>;
+  readonly #steps: JudgedSteps;
+  readonly #turns: Turns;
+  readonly #waiters = new Set<Waiter>();
+  #executed: EtcdState;
+  #syncing: EtcdState = initialState;
+  /** The highest sequence number in a reply to this gateway. */
+  #acknowledged = 0;
+  /** While a barrier is in flight, the reads that wait for the next one. */
+  #nextBarrier: Done<EtcdState>[] | undefined;
+
+  constructor(service: Omit<LocalService, 'close'>, steps: JudgedSteps, turns: Turns) {
+    this.#service = service;
+    this.#steps = steps;
+    this.#turns = turns;
+    this.#executed = service.state() as EtcdState;
+    steps.onStep(() => {
+      this.#executed = service.state() as EtcdState;
+      this.follow();
+    });
+  }
+
+  /** Executes a command on the cluster. */
+  command(kind: CommandKind, request: Uint8Array | undefined, done: Done<CommandReply>): void {
+    if (!this.hasQuorum) {
+      done(errors.noLeader);
+      return;
+    }
+    this.#service.request(commandOf(kind, request), kind === 'barrier', (outcome) => {
+      if (typeof outcome === 'string') return done(failures[outcome]);
+      const reply = commandReply.decode(outcome);
+      this.#acknowledged = Math.max(this.#acknowledged, reply.sequence);
+      done(reply.code === 0 ? reply : new EtcdError(reply.code, reply.details));
+    });
+  }
+
+  /** Gets a state with all that this replica has executed and this gateway has acknowledged. It needs no quorum. */
+  local(done: Done<EtcdState>): void {
+    const needed = Math.max(this.#acknowledged, this.#executed.sequence);
+    this.when(({ sequence }) => sequence >= needed, done);
+  }
+
+  /** Gets a state with every write that any client has seen. */
+  linearizable(done: Done<EtcdState>): void {
+    // The barrier in flight may have been answered before a write that this read must see.
+    if (this.#nextBarrier !== undefined && this.hasQuorum) this.#nextBarrier.push(done);
+    else if (this.hasQuorum) this.#barrier([done]);
+    else done(errors.noLeader);
+  }
+
+  /** Gets the first durable state that satisfies `isReady`, or a timeout. */
+  when(isReady: Waiter['isReady'], done: Done<EtcdState>): void {
+    if (isReady(this.state)) done(this.state);
+    else {
+      this.#waiters.add({ isReady, done, untilMs: this.#turns.nowMs() + timeoutMs });
+      this.follow();
+    }
+  }
+
+  /** Times out waiters. Call it about once a second. */
+  tick(): void {
+    for (const waiter of this.#waiters) {
+      if (waiter.untilMs > this.#turns.nowMs()) break;
+      this.#waiters.delete(waiter);
+      waiter.done(errors.timeout);
+    }
+    // An old state would keep purged history in memory.
+    this.#sync();
+  }
+
+  /** Lets `state` catch up, if anybody needs it. */
+  follow(): void {
+    const isWatched = this.onAdvance !== undefined && this.#executed.revision > this.#syncing.revision;
+    if (isWatched || this.#waiters.size > 0) this.#sync();
+  }
+
+  /** A replica may execute a batch on the strength of its own vote. A power loss before the sync would undo both. */
+  #sync(): void {
+    const state = this.#executed;
+    if (state.sequence <= this.#syncing.sequence) return;
+    this.#syncing = state;
+    this.#steps.afterSync(() => this.#turns.soon(() => this.#publish(state)));
+  }
+
+  #publish(state: EtcdState): void {
+    if (state.sequence <= this.state.sequence) return;
+    this.state = state;
+    this.onAdvance?.();
+    for (const waiter of this.#waiters) {
+      if (!waiter.isReady(state)) continue;
+      this.#waiters.delete(waiter);
+      waiter.done(state);
+    }
+  }
+
+  #barrier(reads: readonly Done<EtcdState>[]): void {
+    const next: Done<EtcdState>[] = [];
+    this.#nextBarrier = next;
+    const answer: Done<EtcdState> = (result) => {
+      for (const done of reads) done(result);
+    };
+    this.command('barrier', undefined, (reply) => {
+      this.#nextBarrier = undefined;
+      if (next.length > 0) this.#barrier(next);
+      if (reply instanceof EtcdError) answer(reply);
+      else this.when(({ sequence }) => sequence >= reply.sequence, answer);
+    });
+  }
+}

@@ -1,0 +1,124 @@
+/** The cluster in etcd's terms: response headers, Status, Alarm and MemberList. */
+import { hash } from 'node:crypto';
+import type { NodeHealth } from '../../refinement/health.js';
+import { codes, EtcdError, errors } from '../api/errors.js';
+import {
+  alarmActions,
+  alarmRequest,
+  alarmResponse,
+  alarmTypes,
+  headerOnly,
+  membersRequest,
+  membersResponse,
+  statusResponse,
+} from '../api/messages.js';
+import type { Call, Gateway } from '../gateway/gateway.js';
+import { onSuccess } from '../gateway/replica.js';
+import type { Response } from '../gateway/watch-stream.js';
+import { alarms } from '../store/state.js';
+
+/** The release of etcd whose behavior clients may assume. It is the first whose progress requests they can trust. */
+export const apiVersion = { etcdserver: '3.5.13', etcdcluster: '3.5.0' } as const;
+
+/** What the gateway knows of its node. */
+export interface NodeFacts {
+  readonly cluster: string;
+  /** The node's address. */
+  readonly me: string;
+  readonly nameOf: (address: string) => string;
+  readonly health: () => NodeHealth | undefined;
+}
+
+const idOf = (name: string): string => String(hash('sha256', name, 'buffer').readBigUInt64BE() >> 1n);
+
+/** Views restart with each membership change, and etcd's term never decreases. */
+const termOf = (health: NodeHealth | undefined): number => {
+  const { configuration = [1], view = [0] } = health?.figures ?? {};
+  return (configuration[0] - 1) * 2 ** 32 + view[0] + 1;
+};
+
+/** Describes one node and its cluster. */
+export class ClusterInfo {
+  readonly #facts: NodeFacts;
+  readonly #clusterId: string;
+  readonly #memberId: string;
+  #term = 1;
+
+  constructor(facts: NodeFacts) {
+    this.#facts = facts;
+    this.#clusterId = idOf(facts.cluster);
+    this.#memberId = idOf(facts.me);
+  }
+
+  /** Reads the term for the headers again. */
+  refresh(): void {
+    this.#term = termOf(this.#facts.health());
+  }
+
+  /** A response with its header. */
+  encode({ revision, body }: Response): Buffer {
+    const header = { clusterId: this.#clusterId, memberId: this.#memberId, revision, term: this.#term };
+    return Buffer.concat([headerOnly.encode({ header }), ...body]);
+  }
+
+  /** Maintenance.Status. */
+  status({ replica }: Gateway, { done }: Call): void {
+    replica.local(
+      onSuccess(done, ({ revision, usedBytes, alarm }) => {
+        const health = this.#facts.health();
+        const leader = replica.hasQuorum ? health?.leader?.address : undefined;
+        const body = statusResponse.encode({
+          version: apiVersion.etcdserver,
+          dbSize: usedBytes,
+          dbSizeInUse: usedBytes,
+          leader: leader && idOf(leader),
+          index: health?.applied?.value,
+          appliedIndex: health?.applied?.value,
+          term: termOf(health),
+          errors: [
+            ...(leader === undefined ? [errors.noLeader.details] : []),
+            ...(alarm === alarms.none ? [] : [`memberID:${this.#memberId} alarm:NOSPACE `]),
+          ],
+        });
+        done({ revision, body: [body] });
+      }),
+    );
+  }
+
+  /** Maintenance.Alarm. */
+  alarm(gateway: Gateway, call: Call): void {
+    const { action, alarm: type } = alarmRequest.decode(call.request);
+    const changes = action === alarmActions.activate || action === alarmActions.deactivate;
+    if (changes && type === alarmTypes.noSpace) {
+      gateway.forward('alarm', call);
+      return;
+    }
+    if (action === alarmActions.activate && type !== alarmTypes.none)
+      throw new EtcdError(codes.unimplemented, 'ironkeel: NOSPACE is the only alarm');
+    gateway.replica.linearizable(
+      onSuccess(call.done, ({ revision, alarm }) => {
+        const isListed = !changes && alarm !== alarms.none && type <= alarmTypes.noSpace;
+        const listed = isListed ? [{ memberId: this.#memberId, alarm: alarmTypes.noSpace }] : [];
+        call.done({ revision, body: [alarmResponse.encode({ alarms: listed })] });
+      }),
+    );
+  }
+
+  /** Cluster.MemberList. Without a quorum it reports what this node knows, unless the request forbids that. */
+  members({ replica }: Gateway, { request, done }: Call): void {
+    const { linearizable } = membersRequest.decode(request);
+    replica[linearizable ? 'linearizable' : 'local'](
+      onSuccess(done, ({ revision, gateways }) => {
+        const { members: voters = [], joining = [] } = this.#facts.health() ?? {};
+        const members = [...voters, ...joining].map((address) => ({
+          id: idOf(address),
+          name: this.#facts.nameOf(address),
+          peerUrls: [`udp://${address}`],
+          clientUrls: [gateways.get(address) ?? []].flat(),
+          isLearner: joining.includes(address),
+        }));
+        done({ revision, body: [membersResponse.encode({ members })] });
+      }),
+    );
+  }
+}

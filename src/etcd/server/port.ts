@@ -1,0 +1,169 @@
+/** The port of `serve --etcd`, which carries both gRPC and HTTP/1 probes. */
+import { once } from 'node:events';
+import { createServer as createHttpServer } from 'node:http';
+import { type AddressInfo, createServer, type Socket } from 'node:net';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { type ConnectionInjector, ServerCredentials } from '@grpc/grpc-js';
+import type { LocalService } from '../../client/local-service.js';
+import type { GatewayAddress } from '../../gateway/address.js';
+import type { Handshake } from '../../gateway/tls.js';
+import type { JudgedSteps } from '../../node/judged-steps.js';
+import type { NodeHealth } from '../../refinement/health.js';
+import { E } from '../../spec/prelude.js';
+import type { ServedNode } from '../../system/serve.js';
+import { EtcdError, errors } from '../api/errors.js';
+import { Gateway } from '../gateway/gateway.js';
+import { timeoutMs } from '../gateway/replica.js';
+import { announcement } from '../store/commands.js';
+import { ClusterInfo, type NodeFacts } from './cluster.js';
+import { probes } from './probes.js';
+import { Services } from './services.js';
+
+/** What a port needs. */
+export interface PortOptions extends Omit<NodeFacts, 'health'> {
+  readonly handshake: Handshake | undefined;
+  readonly connectionsMax: number;
+  /** The host in the URL that MemberList reports. */
+  readonly advertisedHost: string;
+  readonly onAnswered: (ms: number) => void;
+}
+
+const tickMs = 1000;
+const ticksPerNotification = 5;
+
+/** A connection that does not speak gRPC is closed after this time. */
+const probeMsMax = 10_000;
+
+/** The first bytes of an HTTP/2 connection. No HTTP/1 method starts with them. */
+const preface = 'PRI';
+
+/** It listens from the start of the node, and answers UNAVAILABLE until `serve`. */
+export class EtcdPort {
+  readonly #options: PortOptions;
+  readonly #info: ClusterInfo;
+  readonly #services: Services;
+  readonly #grpc: ConnectionInjector;
+  readonly #http = createHttpServer(probes(() => this.#services.gateway));
+  readonly #listener = createServer({ noDelay: true });
+  readonly #sockets = new Set<Socket>();
+  #node: ServedNode | undefined;
+  #service: LocalService | undefined;
+  #gateway: Gateway | undefined;
+  #timer: NodeJS.Timeout | undefined;
+  #ticks = 0;
+  #mustAnnounce = true;
+  #port = 0;
+
+  constructor(options: PortOptions) {
+    this.#options = options;
+    this.#info = new ClusterInfo({ ...options, health: () => this.#node?.observed().health });
+    this.#services = new Services(this.#info, options.onAnswered);
+    this.#grpc = this.#services.server.createConnectionInjector(ServerCredentials.createInsecure());
+    this.#http.maxRequestsPerSocket = 1;
+    const accept = options.handshake?.(this.#route) ?? this.#route;
+    this.#listener.maxConnections = options.connectionsMax;
+    this.#listener.on('connection', (socket) => {
+      this.#sockets.add(socket);
+      socket.on('close', () => this.#sockets.delete(socket));
+      accept(socket);
+    });
+  }
+
+  /** The port number, after `listen`. */
+  get port(): number {
+    return this.#port;
+  }
+
+  /** Rejects with the system's error. `onError` gets later failures to accept a connection. */
+  async listen(address: GatewayAddress, onError: (error: Error) => void): Promise<void> {
+    await once(this.#listener.listen(address), 'listening');
+    this.#listener.on('error', onError);
+    this.#port = (this.#listener.address() as AddressInfo).port;
+  }
+
+  /** Starts to execute calls, once the node has joined its cluster. `Left`: one sentence. */
+  async serve(node: ServedNode): Promise<E.Either<string, void>> {
+    const opened =
+      (await node.openService?.(timeoutMs, () => this.#figures())) ?? E.left('this system has no etcd gateway');
+    if (E.isLeft(opened)) return opened;
+    if (!this.#listener.listening) return E.right(await opened.right.service.close());
+    this.#node = node;
+    this.#start(opened.right.service, opened.right.steps);
+    return E.right(undefined);
+  }
+
+  /** Without a quorum, calls fail and the streams that require a leader end, so that their clients try another node. */
+  quorumChanged(hasQuorum: boolean): void {
+    if (this.#gateway !== undefined) this.#gateway.replica.hasQuorum = hasQuorum;
+    for (const [stream, requiresLeader] of this.#services.streams)
+      if (requiresLeader && !hasQuorum) stream.fail(errors.noLeader);
+  }
+
+  /** Sends clients to other nodes, and resolves once the calls in flight are answered. */
+  async drain(): Promise<void> {
+    this.#listener.close();
+    this.#grpc.drain(timeoutMs);
+    for (const stream of this.#services.streams.keys()) stream.fail(errors.stopped);
+    // Clients do not retry a write, so calls that were sent before the GOAWAY arrived are still served.
+    do await sleep(10);
+    while (this.#services.calls > 0 && this.#sockets.size > 0);
+  }
+
+  /** Closes all connections. May be called again. */
+  async close(): Promise<void> {
+    clearInterval(this.#timer);
+    this.#services.gateway = errors.stopped;
+    this.#listener.close();
+    this.#services.server.forceShutdown();
+    for (const socket of this.#sockets) socket.destroy();
+    await this.#service?.close();
+  }
+
+  #start(service: LocalService, steps: JudgedSteps): void {
+    const gateway = new Gateway(service, steps, { soon: setImmediate, nowMs: () => performance.now() });
+    this.#service = service;
+    this.#gateway = gateway;
+    this.#services.gateway = gateway;
+    this.#timer = setInterval(() => this.#tick(gateway), tickMs);
+    this.#tick(gateway);
+  }
+
+  #figures(): NodeHealth['figures'] {
+    return {
+      etcd_watchers: [this.#gateway?.hub.size ?? 0, 'Watches on this node'],
+      etcd_streams: [this.#services.streams.size, 'Watch and LeaseKeepAlive streams on this node'],
+      etcd_connections: [this.#sockets.size, 'Open connections to the etcd port'],
+    };
+  }
+
+  #tick({ replica }: Gateway): void {
+    replica.tick();
+    this.#info.refresh();
+    if (++this.#ticks % ticksPerNotification === 0)
+      for (const { watches } of this.#services.streams.keys()) watches?.notify();
+    if (!this.#mustAnnounce) return;
+    this.#mustAnnounce = false;
+    const { me: address, handshake, advertisedHost } = this.#options;
+    const url = `${handshake ? 'https' : 'http'}://${advertisedHost}:${this.port}`;
+    replica.command('announce', announcement.encode({ address, url }), (result) => {
+      this.#mustAnnounce = result instanceof EtcdError;
+    });
+  }
+
+  readonly #route = (socket: Socket): void => {
+    const deadline = setTimeout(() => socket.destroy(), probeMsMax);
+    socket.on('close', () => clearTimeout(deadline));
+    socket.on('error', () => socket.destroy());
+    const peek = (): void => {
+      const first: Buffer | null = socket.read(preface.length);
+      if (first === null) return;
+      socket.off('readable', peek);
+      socket.unshift(first);
+      if (first.toString('latin1') === preface) {
+        clearTimeout(deadline);
+        this.#grpc.injectConnection(socket);
+      } else this.#http.emit('connection', socket);
+    };
+    socket.on('readable', peek);
+  };
+}

@@ -1,0 +1,114 @@
+/** The Watch and LeaseKeepAlive streams, with back pressure in both directions. */
+import type { ServerDuplexStream } from '@grpc/grpc-js';
+import { attempt, EtcdError, errors } from '../api/errors.js';
+import { watchRequest } from '../api/messages.js';
+import { requestBytesMax } from '../api/validate.js';
+import type { Gateway } from '../gateway/gateway.js';
+import { type Done, onSuccess } from '../gateway/replica.js';
+import { type Response, type Sink, WatchStream } from '../gateway/watch-stream.js';
+import type { Work } from '../store/work.js';
+
+/** A gRPC stream of encoded messages. */
+export type Duplex = ServerDuplexStream<Buffer, Buffer>;
+
+/** A stream with more unsent bytes takes no requests and gets no events. */
+const unsentBytesMax = 64 * 1024;
+
+/** A client renews all its leases on one stream, and each renewal waits for the log. */
+const renewalsInFlightMax = 128;
+
+/** One open stream. */
+export class Stream implements Sink {
+  /** Absent on a LeaseKeepAlive stream. */
+  readonly watches: WatchStream | undefined;
+  readonly #call: Duplex;
+  readonly #gateway: Gateway;
+  readonly #encode: (response: Response) => Buffer;
+  /** The requests in flight, oldest first, each with its response once it has one. */
+  readonly #inFlight: { response?: Response }[] = [];
+  #unsentBytes = 0;
+  #isReading = false;
+  #hasEnded = false;
+
+  constructor(kind: 'watch' | 'keepAlive', call: Duplex, gateway: Gateway, encode: (response: Response) => Buffer) {
+    this.watches = kind === 'watch' ? new WatchStream(gateway, this) : undefined;
+    this.#call = call;
+    this.#gateway = gateway;
+    this.#encode = encode;
+    call.on('readable', this.#continue);
+    call.on('end', this.#continue);
+    call.on('close', () => this.#stop());
+  }
+
+  get isFull(): boolean {
+    return this.#unsentBytes > unsentBytesMax;
+  }
+
+  send(response: Response): void {
+    if (this.#hasEnded) return;
+    const encoded = this.#encode(response);
+    this.#unsentBytes += encoded.length;
+    this.#call.write(encoded, () => {
+      const wasFull = this.isFull;
+      this.#unsentBytes -= encoded.length;
+      if (!wasFull || this.isFull) return;
+      this.#continue();
+      this.watches?.resume();
+    });
+  }
+
+  /** Ends the stream with an error. */
+  readonly fail = (error: EtcdError): void => {
+    if (this.#hasEnded) return;
+    this.#stop();
+    this.#call.emit('error', error);
+  };
+
+  #stop(): void {
+    this.#hasEnded = true;
+    this.watches?.close();
+  }
+
+  readonly #continue = (): void => {
+    if (this.#isReading) return;
+    this.#isReading = true;
+    this.#gateway.scheduler.add(this.#read());
+  };
+
+  *#read(): Work<void> {
+    while (!this.#hasEnded && !this.isFull && this.#inFlight.length < (this.watches ? 1 : renewalsInFlightMax)) {
+      const request: Buffer | null = this.#call.read();
+      if (request === null) break;
+      const error = attempt(() => this.#handle(request));
+      if (error instanceof EtcdError) this.fail(error);
+      yield;
+    }
+    this.#isReading = false;
+    // Watches outlive the end of the client's requests.
+    if (this.watches || this.#hasEnded || !this.#call.readableEnded || this.#inFlight.length > 0) return;
+    this.#stop();
+    this.#call.end();
+  }
+
+  #handle(request: Buffer): void {
+    if (request.length > requestBytesMax) throw errors.tooLarge;
+    const slot: { response?: Response } = {};
+    this.#inFlight.push(slot);
+    if (this.watches) {
+      this.watches.handle(
+        watchRequest.decode(request, 4),
+        onSuccess(this.fail, () => {
+          this.#inFlight.shift();
+          this.#continue();
+        }),
+      );
+      return;
+    }
+    const done: Done<Response> = onSuccess(this.fail, (response) => {
+      slot.response = response;
+      for (; this.#inFlight[0]?.response !== undefined; this.#inFlight.shift()) this.send(this.#inFlight[0].response);
+      this.#continue();
+    });
+    this.#gateway.changeLease('renew', { request, done });
+  }
+}

@@ -1,0 +1,121 @@
+/** `application: etcd`: etcd's data model as a deterministic state machine. */
+import type { AnyApplication, Application, Applied } from '../../replication/shared/application.js';
+import { attempt, EtcdError, errors } from '../api/errors.js';
+import {
+  alarmActions,
+  alarmRequest,
+  alarmResponse,
+  compactRequest,
+  grantRequest,
+  leaseRequest,
+  leaseResponse,
+} from '../api/messages.js';
+import type { Chunks } from '../api/protobuf.js';
+import { operationIn } from '../api/validate.js';
+import { announcement, type CommandKind, clockReading, commandKinds, commandReply } from './commands.js';
+import { compact, isPurgeDue, isPurged, purge } from './compaction.js';
+import { expire, firstExpired, grant, renew, revoke } from './leases.js';
+import { execute } from './operations.js';
+import { alarms, type Draft, draftOf, type EtcdState, initialState, storeVersion } from './state.js';
+import { join, piece, sample } from './transfer.js';
+import { Budget, completed } from './work.js';
+
+/** A command runs within one step of every replica, so its reads must not take as long as an election timeout. */
+const readKeysMax = 50_000;
+const replyBytesMax = 8 * 2 ** 20;
+
+const run = (draft: Draft, kind: CommandKind | undefined, request: Uint8Array, timeMs: number): Chunks => {
+  switch (kind) {
+    case 'put':
+    case 'deleteRange':
+    case 'txn':
+      return completed(execute(draft, operationIn(kind, request), new Budget(readKeysMax, replyBytesMax)));
+    case 'compact':
+      compact(draft, compactRequest.decode(request).revision, timeMs);
+      return [];
+    case 'grant': {
+      const { id, ttl } = grantRequest.decode(request);
+      return [leaseResponse.encode({ id, ttl: grant(draft, id, ttl, timeMs) })];
+    }
+    case 'renew': {
+      const { id } = leaseRequest.decode(request);
+      return [leaseResponse.encode({ id, ttl: renew(draft, id, timeMs) })];
+    }
+    case 'revoke':
+      revoke(draft, leaseRequest.decode(request).id);
+      return [];
+    case 'alarm': {
+      const { action, ...alarm } = alarmRequest.decode(request);
+      const wasRaised = draft.alarm !== alarms.none;
+      draft.alarm = action === alarmActions.activate ? alarms.operator : alarms.none;
+      return wasRaised || draft.alarm !== alarms.none ? [alarmResponse.encode({ alarms: [alarm] })] : [];
+    }
+    case 'announce': {
+      const { address, url } = announcement.decode(request);
+      if (!/^[!-~]{1,300}$/.test(address) || url.length > 300) throw errors.malformed;
+      draft.gateways = draft.gateways.set(address, url);
+      return [];
+    }
+    default:
+      throw errors.malformed;
+  }
+};
+
+const answer = (state: EtcdState, result: Chunks | EtcdError, timeless = false): Applied<EtcdState> => {
+  const { sequence, revision } = state;
+  const reply =
+    result instanceof EtcdError
+      ? { sequence, revision, code: result.code, details: result.details }
+      : { sequence, revision, body: result.length > 1 ? Buffer.concat(result) : result[0] };
+  return { state, reply: commandReply.encode(reply), timeless };
+};
+
+const apply = (state: EtcdState, command: Uint8Array, timeMs: number): Applied<EtcdState> => {
+  const kind = commandKinds[command[0] ?? -1];
+  if (kind === 'barrier') return answer(state, [], true);
+  if (kind === 'clock') return answer(state, [clockReading.encode({ timeMs })]);
+  const draft = draftOf(state);
+  const result = attempt(() => run(draft, kind, command.subarray(1), timeMs));
+  if (!(result instanceof EtcdError)) return answer(draft, result);
+  const raisesAlarm = result === errors.noSpace && state.alarm === alarms.none;
+  return answer(raisesAlarm ? { ...draftOf(state), alarm: alarms.refusedWrite } : state, result);
+};
+
+const hasBacklog = (state: EtcdState, timeMs: number): boolean =>
+  firstExpired(state, timeMs) !== undefined || isPurgeDue(state, timeMs);
+
+/** The application. Its stored name is not `etcd`, which a user's own module may already have. */
+export const etcd = {
+  name: 'etcd-v3',
+  version: storeVersion,
+  initial: initialState,
+  takesTime: true,
+  apply,
+  piece,
+  join,
+  comparedPart: sample,
+  sizeOf: ({ live }: EtcdState) => ({ value: live.size, unit: 'keys' }),
+  healthFigures: ({ revision, compacted, leases }: EtcdState) => ({
+    etcd_revision: [revision, 'Current revision of the etcd store'],
+    etcd_compacted_revision: [Math.max(0, compacted), 'Revision of the last compaction'],
+    etcd_leases: [leases.size, 'Leases that have not ended'],
+  }),
+  expiry: {
+    isPending: (state: EtcdState): boolean => state.leases.size > 0 || !isPurged(state, state.compacted),
+    hasBacklog,
+    sweep: (state: EtcdState, timeMs: number): EtcdState => {
+      if (!hasBacklog(state, timeMs)) return state;
+      const draft = draftOf(state);
+      expire(draft, timeMs);
+      purge(draft, timeMs);
+      return draft;
+    },
+  },
+  quota: {
+    of: ({ limitBytes, usedBytes }: EtcdState) => (limitBytes < 0 ? undefined : { limitBytes, usedBytes }),
+    set: (state: EtcdState, limitBytes: number): EtcdState => {
+      const isRelieved = limitBytes > state.limitBytes && state.alarm === alarms.refusedWrite;
+      return { ...draftOf(state), limitBytes, alarm: isRelieved ? alarms.none : state.alarm };
+    },
+  },
+} satisfies Application<EtcdState> & AnyApplication;

@@ -1,0 +1,128 @@
+/** Writes versions of keys, and finds them again by revision. */
+import { BytePool } from '../../network/codec/byte-pool.js';
+import { eventTypes, type KeyRange, type KeyValue, noLease, type WatchResponse } from '../api/messages.js';
+import type { Sparse } from '../api/protobuf.js';
+import {
+  attachment,
+  type Change,
+  changeBytes,
+  type Draft,
+  type EtcdState,
+  pastPrefix,
+  position,
+  versionBytes,
+} from './state.js';
+
+/** Sorts after every key and position. */
+const afterAll = '\u0100';
+
+/** The exclusive upper bound of a range. */
+export const endOf = ({ key, rangeEnd }: KeyRange): string => {
+  if (rangeEnd === '') return `${key}\0`;
+  return rangeEnd === '\0' ? afterAll : rangeEnd;
+};
+
+const pool = new BytePool();
+
+/** A copy of `value` for the state. A view would keep its whole batch in memory. */
+export const stored = (value: Uint8Array): Uint8Array => pool.copy(value);
+
+/** The writes of one revision. The draft's revision advances with the first of them. */
+export class Revision {
+  readonly draft: Draft;
+  readonly #number: number;
+  #changes = 0;
+
+  constructor(draft: Draft) {
+    this.draft = draft;
+    this.#number = draft.revision + 1;
+  }
+
+  /** `previous` is the key's live version. */
+  put(key: string, value: Uint8Array, lease: string, previous: KeyValue | undefined): void {
+    const { draft } = this;
+    const kv: KeyValue = {
+      key,
+      createRevision: previous?.createRevision ?? this.#number,
+      modRevision: this.#number,
+      version: (previous?.version ?? 0) + 1,
+      value,
+      lease,
+    };
+    this.#record(key, previous, false);
+    draft.live = draft.live.set(key, kv);
+    draft.usedBytes += versionBytes(kv);
+    if (lease !== noLease) draft.attached = draft.attached.set(attachment(lease, key), true);
+  }
+
+  /** Deletes a live version. */
+  delete(previous: KeyValue): void {
+    this.#record(previous.key, previous, true);
+    this.draft.live = this.draft.live.delete(previous.key);
+  }
+
+  #record(key: string, previous: KeyValue | undefined, isDelete: boolean): void {
+    const { draft } = this;
+    const at = position(this.#number, this.#changes++);
+    draft.revision = this.#number;
+    draft.changes = draft.changes.set(at, { revision: this.#number, key, isDelete });
+    draft.usedBytes += changeBytes(key);
+    if (previous === undefined) return;
+    draft.past = draft.past.set(pastPrefix(key) + at, previous);
+    if (previous.lease !== noLease) draft.attached = draft.attached.delete(attachment(previous.lease, key));
+  }
+}
+
+const firstPast = ({ past }: EtcdState, from: string): KeyValue | undefined => past.entriesFrom(from).next().value?.[1];
+
+/** The oldest version of `key` that was not replaced before the position `at`. */
+const survivor = (state: EtcdState, key: string, at: string): KeyValue | undefined => {
+  const replaced = firstPast(state, pastPrefix(key) + at);
+  return replaced?.key === key ? replaced : state.live.get(key);
+};
+
+const versionAt = (state: EtcdState, key: string, revision: number): KeyValue | undefined => {
+  const kv = survivor(state, key, position(revision + 1));
+  return kv !== undefined && kv.modRevision <= revision ? kv : undefined;
+};
+
+/** The live versions in a range, by ascending key. */
+export function* liveIn({ live }: EtcdState, range: KeyRange): Generator<KeyValue, void> {
+  const end = endOf(range);
+  for (const [key, kv] of live.entriesFrom(range.key)) {
+    if (key >= end) return;
+    yield kv;
+  }
+}
+
+/** The versions in a range at a revision, by ascending key. It yields `undefined` for a key that did not exist then. */
+export function* versionsIn(
+  state: EtcdState,
+  range: KeyRange,
+  revision: number,
+): Generator<KeyValue | undefined, void> {
+  const end = endOf(range);
+  const current = liveIn(state, range);
+  let live = current.next().value;
+  let replaced = firstPast(state, pastPrefix(range.key))?.key ?? end;
+  for (;;) {
+    const key = live && live.key < replaced ? live.key : replaced;
+    if (key >= end) return;
+    yield live?.key === key && live.modRevision <= revision ? live : versionAt(state, key, revision);
+    if (live?.key === key) live = current.next().value;
+    if (replaced === key) replaced = firstPast(state, pastPrefix(key) + afterAll)?.key ?? end;
+  }
+}
+
+/** The watch event of the change at the position `at`. */
+export const eventOf = (
+  state: EtcdState,
+  at: string,
+  { key, revision, isDelete }: Change,
+  withPrevious: boolean,
+): Sparse<WatchResponse['events'][number]> => {
+  const put = isDelete ? undefined : survivor(state, key, `${at}\0`);
+  // A key that one transaction deleted and created again has no previous version either.
+  const prevKv = withPrevious && put?.createRevision !== revision ? versionAt(state, key, revision - 1) : undefined;
+  return { type: isDelete ? eventTypes.delete : eventTypes.put, kv: put ?? { key, modRevision: revision }, prevKv };
+};

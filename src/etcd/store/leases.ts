@@ -1,0 +1,76 @@
+/** Leases on the application's clock, which counts only time that a leader has measured (docs/clocks.md). */
+import { errors } from '../api/errors.js';
+import { type KeyValue, noLease } from '../api/messages.js';
+import { Revision } from './history.js';
+import { checkSpace } from './operations.js';
+import { attachment, type Draft, type EtcdState, type Lease, leaseBytes, sortable } from './state.js';
+
+/** etcd's bounds with its default election timeout, in seconds. A shorter TTL is raised. */
+const ttlMin = 2;
+const ttlMax = 9_000_000_000;
+
+/** A tick starts no further revocation after so many leases and keys. */
+const expiredPerTick = 1024;
+
+const deadlineOf = (id: string, { endsAtMs }: Lease): string => sortable(endsAtMs) + id;
+
+const start = (draft: Draft, id: string, ttl: number, timeMs: number): number => {
+  const lease = { ttl, endsAtMs: timeMs + ttl * 1000 };
+  draft.leases = draft.leases.set(id, lease);
+  draft.deadlines = draft.deadlines.set(deadlineOf(id, lease), id);
+  return ttl;
+};
+
+/** Creates a lease, and returns its TTL. */
+export const grant = (draft: Draft, id: string, ttl: number, timeMs: number): number => {
+  if (id === noLease) throw errors.leaseNotFound;
+  if (ttl > ttlMax) throw errors.ttlTooLarge;
+  if (draft.leases.has(id)) throw errors.leaseExists;
+  draft.usedBytes += leaseBytes;
+  checkSpace(draft);
+  return start(draft, id, Math.max(ttl, ttlMin), timeMs);
+};
+
+/** Restarts a lease's TTL, and returns it; 0 if the lease has ended. */
+export const renew = (draft: Draft, id: string, timeMs: number): number => {
+  const lease = draft.leases.get(id);
+  if (lease === undefined) return 0;
+  draft.deadlines = draft.deadlines.delete(deadlineOf(id, lease));
+  return start(draft, id, lease.ttl, timeMs);
+};
+
+/** The keys that are attached to a lease, in ascending order. */
+export function* keysOf({ attached }: EtcdState, id: string): Generator<string, void> {
+  const prefix = attachment(id, '');
+  for (const entry of attached.keysFrom(prefix)) {
+    if (!entry.startsWith(prefix)) return;
+    yield entry.slice(prefix.length);
+  }
+}
+
+/** Ends a lease, and deletes its keys in one revision. */
+export const revoke = (draft: Draft, id: string): void => {
+  const lease = draft.leases.get(id);
+  if (lease === undefined) throw errors.leaseNotFound;
+  const revision = new Revision(draft);
+  for (const key of keysOf(draft, id)) revision.delete(draft.live.get(key) as KeyValue);
+  draft.leases = draft.leases.delete(id);
+  draft.deadlines = draft.deadlines.delete(deadlineOf(id, lease));
+  draft.usedBytes -= leaseBytes;
+};
+
+/** The ID of the lease that has been overdue longest. Clocks round down, so the last millisecond must pass in full. */
+export const firstExpired = ({ deadlines, leases }: EtcdState, timeMs: number): string | undefined => {
+  const [id] = deadlines.values();
+  return id !== undefined && (leases.get(id) as Lease).endsAtMs < timeMs ? id : undefined;
+};
+
+/** Revokes a bounded number of overdue leases. */
+export const expire = (draft: Draft, timeMs: number): void => {
+  const sizeMin = draft.leases.size + draft.live.size - expiredPerTick;
+  while (draft.leases.size + draft.live.size > sizeMin) {
+    const id = firstExpired(draft, timeMs);
+    if (id === undefined) return;
+    revoke(draft, id);
+  }
+};

@@ -1,0 +1,136 @@
+/** Executes the operations of the KV service. An `EtcdError` leaves the draft half changed, so the caller drops it. */
+import { errors } from '../api/errors.js';
+import {
+  type Compare,
+  compareResults,
+  compareTargets,
+  type DeleteRequest,
+  deleteResponse,
+  headerOnly,
+  type KeyValue,
+  keyValue,
+  noLease,
+  type Operation,
+  operationFields,
+  type PutRequest,
+  putResponse,
+  type TxnRequest,
+  txnResponse,
+  txnResponsesField,
+} from '../api/messages.js';
+import { type Chunks, nested } from '../api/protobuf.js';
+import { liveIn, Revision, stored } from './history.js';
+import { checkRevision, readRange } from './range.js';
+import { alarms, type Draft, type EtcdState } from './state.js';
+import type { Budget, Work } from './work.js';
+
+/** Throws if a request that adds data has left the store above its quota. */
+export const checkSpace = ({ usedBytes, limitBytes, alarm }: EtcdState): void => {
+  if (alarm === alarms.operator || (limitBytes >= 0 && usedBytes > limitBytes)) throw errors.noSpace;
+};
+
+const checkLease = ({ leases }: EtcdState, { lease }: PutRequest): void => {
+  if (lease !== noLease && !leases.has(lease)) throw errors.leaseNotFound;
+};
+
+const checkPrevious = ({ ignoreValue, ignoreLease }: PutRequest, previous: KeyValue | undefined): void => {
+  if ((ignoreValue || ignoreLease) && previous === undefined) throw errors.keyNotFound;
+};
+
+const writePut = (revision: Revision, request: PutRequest, budget: Budget): Chunks => {
+  const previous = revision.draft.live.get(request.key);
+  checkLease(revision.draft, request);
+  checkPrevious(request, previous);
+  const value = request.ignoreValue && previous ? previous.value : stored(request.value);
+  const { lease } = request.ignoreLease && previous ? previous : request;
+  revision.put(previous?.key ?? request.key, value, lease, previous);
+  checkSpace(revision.draft);
+  if (!request.prevKv || previous === undefined) return [];
+  budget.reply(previous);
+  return [putResponse.encode({ prevKv: previous })];
+};
+
+const writeDelete = (revision: Revision, request: DeleteRequest, budget: Budget): Chunks => {
+  const found = [...liveIn(revision.draft, request)];
+  const prevKvs = request.prevKv ? found : [];
+  for (const kv of prevKvs) budget.reply(kv);
+  for (const kv of found) revision.delete(kv);
+  return [deleteResponse.encode({ deleted: found.length, prevKvs })];
+};
+
+const absentKey = keyValue.decode(new Uint8Array());
+
+const satisfies = (kv: KeyValue, compare: Compare): boolean => {
+  const target = compareTargets[compare.target] ?? 'version';
+  let order: number;
+  if (target === 'value') order = Buffer.compare(kv.value, compare.value);
+  else order = target === 'lease' ? Number(BigInt(kv.lease) - BigInt(compare.lease)) : kv[target] - compare[target];
+  return { '=': order === 0, '>': order > 0, '<': order < 0, '!=': order !== 0 }[compareResults[compare.result] ?? '='];
+};
+
+function* allHold(state: EtcdState, compares: readonly Compare[], budget: Budget): Work<boolean> {
+  for (const compare of compares) {
+    let isEmpty = true;
+    for (const kv of liveIn(state, compare)) {
+      if (!satisfies(kv, compare)) return false;
+      isEmpty = false;
+      if (budget.visit(compare.value.length)) yield;
+    }
+    if (isEmpty && (compareTargets[compare.target] === 'value' || !satisfies(absentKey, compare))) return false;
+  }
+  return true;
+}
+
+/** The transactions whose comparisons hold, and the operations that will run. */
+interface Plan {
+  readonly succeeded: Set<TxnRequest>;
+  readonly operations: Operation[];
+}
+
+/** As in etcd, nested comparisons also see the state from before the outermost transaction. */
+function* addToPlan(plan: Plan, state: EtcdState, txn: TxnRequest, budget: Budget): Work<void> {
+  if (yield* allHold(state, txn.compare, budget)) plan.succeeded.add(txn);
+  for (const operation of plan.succeeded.has(txn) ? txn.success : txn.failure) {
+    if (operation.txn) yield* addToPlan(plan, state, operation.txn, budget);
+    else plan.operations.push(operation);
+  }
+}
+
+function* runTxn(revision: Revision, txn: TxnRequest, plan: Plan, budget: Budget): Work<Chunks> {
+  const { draft } = revision;
+  const succeeded = plan.succeeded.has(txn);
+  const chunks = [txnResponse.encode({ succeeded })];
+  const respond = (kind: keyof Operation, body: Chunks): void => {
+    const header = headerOnly.encode({ header: kind === 'txn' ? {} : { revision: draft.revision } });
+    for (const chunk of nested(txnResponsesField, nested(operationFields[kind], [header, ...body]))) chunks.push(chunk);
+  };
+  for (const { range, put, deleteRange, txn: inner } of succeeded ? txn.success : txn.failure) {
+    if (range) respond('range', yield* readRange(draft, range, budget));
+    if (put) respond('put', writePut(revision, put, budget));
+    if (deleteRange) respond('deleteRange', writeDelete(revision, deleteRange, budget));
+    if (inner) respond('txn', yield* runTxn(revision, inner, plan, budget));
+  }
+  return chunks;
+}
+
+/** Executes a valid operation as at most one revision. Returns its response without the header. */
+export function* execute(draft: Draft, operation: Operation, budget: Budget): Work<Chunks> {
+  const revision = new Revision(draft);
+  if (operation.put) return writePut(revision, operation.put, budget);
+  if (operation.deleteRange) return writeDelete(revision, operation.deleteRange, budget);
+  if (operation.range) {
+    checkRevision(draft, operation.range.revision);
+    return yield* readRange(draft, operation.range, budget);
+  }
+  if (operation.txn === undefined) throw errors.malformed;
+  const plan: Plan = { succeeded: new Set(), operations: [] };
+  yield* addToPlan(plan, draft, operation.txn, budget);
+  // This order decides which error a transaction with several mistakes gets.
+  for (const { put } of plan.operations) {
+    if (put === undefined) continue;
+    checkPrevious(put, draft.live.get(put.key));
+    checkLease(draft, put);
+  }
+  for (const { range } of plan.operations) if (range) checkRevision(draft, range.revision);
+  return yield* runTxn(revision, operation.txn, plan, budget);
+}

@@ -1,0 +1,107 @@
+/** The replicated state of the etcd application. Checkpoints and snapshots hold it as it is defined here. */
+import { OrderedMap } from '../../protocol/maps/ordered-map.js';
+import type { KeyValue } from '../api/messages.js';
+
+/** Raise it with any change to the state, the commands or their results. A node refuses data of another version. */
+export const storeVersion = 1;
+
+/** A lease. `ttl` is in seconds, and `endsAtMs` is on the application's clock. */
+export interface Lease {
+  readonly ttl: number;
+  readonly endsAtMs: number;
+}
+
+/** A put or a delete in the history. Its values are in `live` or `past`. */
+export interface Change {
+  readonly revision: number;
+  readonly key: string;
+  readonly isDelete: boolean;
+}
+
+/** The NOSPACE alarm. A refused write raises it until memory is freed. An operator's alarm also blocks writes. */
+export const alarms = { none: 0, refusedWrite: 1, operator: 2 } as const;
+
+/** A state that is being changed. Its maps are persistent, so a shallow copy is a draft. */
+export interface Draft {
+  /** Counts the changes of the state, including those that make no revision. */
+  sequence: number;
+  revision: number;
+  /** Requests for earlier revisions fail. It is -1 before the first compaction. */
+  compacted: number;
+  /** The compaction that is being freed, or was freed last. The history after it is complete. */
+  purged: number;
+  /** The position at which freeing continues; empty if it is done. */
+  purgeFrom: string;
+  /** While `purged` is below `purgeNext`: when that compaction starts to be freed. */
+  purgeAtMs: number;
+  purgeNext: number;
+  usedBytes: number;
+  /** -1 until the log sets a quota. */
+  limitBytes: number;
+  alarm: number;
+  /** The current version of each key. */
+  live: OrderedMap<KeyValue>;
+  /** Earlier versions, by `pastPrefix` of their key and the position of the change that replaced them. */
+  past: OrderedMap<KeyValue>;
+  /** By position. */
+  changes: OrderedMap<Change>;
+  /** By ID. */
+  leases: OrderedMap<Lease>;
+  /** The IDs of the leases, in the order in which they end. */
+  deadlines: OrderedMap<string>;
+  /** A set of `attachment` entries. */
+  attached: OrderedMap<boolean>;
+  /** The URL of each node's gateway, by the node's address. */
+  gateways: OrderedMap<string>;
+}
+
+/** The state. Each value is in exactly one map, because a checkpoint does not preserve sharing. */
+export type EtcdState = Readonly<Draft>;
+
+/** An empty store. */
+export const initialState: EtcdState = {
+  sequence: 0,
+  revision: 1,
+  compacted: -1,
+  purged: 0,
+  purgeFrom: '',
+  purgeAtMs: 0,
+  purgeNext: 0,
+  usedBytes: 0,
+  limitBytes: -1,
+  alarm: alarms.none,
+  live: OrderedMap.empty(),
+  past: OrderedMap.empty(),
+  changes: OrderedMap.empty(),
+  leases: OrderedMap.empty(),
+  deadlines: OrderedMap.empty(),
+  attached: OrderedMap.empty(),
+  gateways: OrderedMap.empty(),
+};
+
+/** The draft of the state that follows `state`. */
+export const draftOf = (state: EtcdState): Draft => ({ ...state, sequence: state.sequence + 1 });
+
+/** A natural number as text that sorts numerically: its length, then its digits. */
+export const sortable = (n: number): string => {
+  const digits = String(n);
+  return String.fromCharCode(0x60 + digits.length) + digits;
+};
+
+/** The place in the history of a revision's change number `index`. */
+export const position = (revision: number, index = 0): string => sortable(revision) + sortable(index);
+
+/** Escapes and terminates a key, so that `past` sorts by key first, even if one key is a prefix of another. */
+export const pastPrefix = (key: string): string => `${key.includes('\0') ? key.replaceAll('\0', '\0\x01') : key}\0\0`;
+
+/** The entry of `attached` for a key with a lease. */
+export const attachment = (lease: string, key: string): string => `${lease} ${key}`;
+
+/** What a version counts toward the quota. Its key is stored again in `past` or `attached`. */
+export const versionBytes = ({ key, value }: KeyValue): number => 2 * key.length + value.length + 320;
+
+/** What a change counts toward the quota. */
+export const changeBytes = (key: string): number => key.length + 128;
+
+/** What a lease counts toward the quota. */
+export const leaseBytes = 256;

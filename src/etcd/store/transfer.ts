@@ -1,0 +1,128 @@
+/** The state in pieces, for a replica that lags, and in samples, for the comparison between replicas. */
+import type { OrderedMap } from '../../protocol/maps/ordered-map.js';
+import type { Piece } from '../../replication/shared/application.js';
+import { E } from '../../spec/prelude.js';
+import { attempt, EtcdError, errors } from '../api/errors.js';
+import { type KeyValue, keyValue } from '../api/messages.js';
+import { bool, bytes, int, type Kind, key, list, message, text } from '../api/protobuf.js';
+import { stored } from './history.js';
+import { type EtcdState, storeVersion } from './state.js';
+
+const scalars = message({
+  sequence: [1, int],
+  revision: [2, int],
+  compacted: [3, int],
+  purged: [4, int],
+  purgeFrom: [5, key],
+  purgeAtMs: [6, int],
+  purgeNext: [7, int],
+  usedBytes: [8, int],
+  limitBytes: [9, int],
+  alarm: [10, int],
+});
+
+const ownVersion: Kind<KeyValue | undefined> = {
+  ...keyValue,
+  read: (input, wireType, before) => {
+    const kv = keyValue.read(input, wireType, before);
+    return kv && { ...kv, value: stored(kv.value) };
+  },
+};
+
+type MapName = { [Name in keyof EtcdState]: EtcdState[Name] extends object ? Name : never }[keyof EtcdState];
+
+const valueKinds: Readonly<Record<MapName, Kind<unknown>>> = {
+  live: ownVersion,
+  past: ownVersion,
+  changes: message({ revision: [1, int], key: [2, key], isDelete: [3, bool] }),
+  leases: message({ ttl: [1, int], endsAtMs: [2, int] }),
+  deadlines: text,
+  attached: bool,
+  gateways: text,
+};
+
+const tables = Object.entries(valueKinds).map(([name, kind]) => ({
+  name: name as MapName,
+  entry: message({ key: [1, key], value: [2, kind] }),
+}));
+
+const cursor = message({ table: [1, int], rank: [2, int] });
+
+const pieceMessage = message({
+  version: [1, int],
+  scalars: [2, scalars],
+  parts: [3, list(message({ table: [1, int], entries: [2, list(bytes)] }))],
+});
+
+/** See `Application.piece`. */
+export const piece = (state: EtcdState, after: Uint8Array | null, bytesMax: number): Piece | undefined => {
+  const start = attempt(() => cursor.decode(after ?? bytes.absent));
+  if (start instanceof EtcdError || tables[start.table] === undefined) return undefined;
+  const parts: { table: number; entries: Uint8Array[] }[] = [];
+  const encoded = (): Uint8Array => pieceMessage.encode({ version: storeVersion, scalars: state, parts });
+  let length = 0;
+  for (const [table, { name, entry }] of tables.entries()) {
+    if (table < start.table) continue;
+    const entries: Uint8Array[] = [];
+    parts.push({ table, entries });
+    // The cursor is a rank, because a key can be longer than a cursor may be.
+    let rank = table === start.table ? start.rank : 0;
+    const first = state[name].keyAt(rank);
+    for (const [at, value] of first === undefined ? [] : state[name].entriesFrom(first)) {
+      const one = entry.encode({ key: at, value });
+      if (length > 0 && length + one.length > bytesMax)
+        return { bytes: encoded(), next: cursor.encode({ table, rank }) };
+      entries.push(one);
+      length += one.length + 4;
+      rank++;
+    }
+  }
+  return { bytes: encoded(), next: null };
+};
+
+const joined = (before: EtcdState, encoded: Uint8Array): E.Either<string, EtcdState> => {
+  const { version, scalars: numbers, parts } = pieceMessage.decode(encoded);
+  if (version !== storeVersion)
+    return E.left(`the piece has format version ${version}, but this release reads ${storeVersion}`);
+  let state = { ...before, ...numbers };
+  for (const part of parts) {
+    const table = tables[part.table];
+    if (table === undefined) throw errors.malformed;
+    const map = (state[table.name] as OrderedMap<unknown>).withMutations((draft) => {
+      for (const one of part.entries) {
+        const entry = table.entry.decode(one);
+        if (entry.value === undefined) throw errors.malformed;
+        draft.set(entry.key, entry.value);
+      }
+    });
+    state = { ...state, [table.name]: map };
+  }
+  return E.right(state);
+};
+
+/** See `Application.join`. */
+export const join = (state: EtcdState, encoded: Uint8Array): E.Either<string, EtcdState> => {
+  const result = attempt(() => joined(state, encoded));
+  return result instanceof EtcdError ? E.left('the piece is malformed') : result;
+};
+
+const sampledEntries = 64;
+
+/** A digest reads all of a key, but only a part of a value. */
+const sampledKeyBytesMax = 64 * 1024;
+
+/** The numbers of the state, and a window of each map that moves with `turn`. */
+export const sample = (state: EtcdState, turn: number): unknown => [
+  scalars.encode(state),
+  ...tables.map(({ name }) => {
+    const map = state[name];
+    const first = map.keyAt((turn % Math.max(1, Math.ceil(map.size / sampledEntries))) * sampledEntries);
+    const window: unknown[] = [map.size];
+    let keyBytes = 0;
+    for (const [at, value] of map.entriesFrom(first ?? '')) {
+      keyBytes += typeof value === 'object' && 'key' in value ? value.key.length : at.length;
+      if (keyBytes > sampledKeyBytesMax || window.push([at, value]) > sampledEntries) break;
+    }
+    return window;
+  }),
+];

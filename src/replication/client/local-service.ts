@@ -1,0 +1,42 @@
+/** Connects a gateway to the replica in its process. */
+import type { CommandFailure, LocalService } from '../../client/local-service.js';
+import { E } from '../../spec/prelude.js';
+import { clientSocketFor } from '../../system/cluster-file/cluster-file.js';
+import type { RespStoreParts } from '../../system/serve.js';
+import type { ServiceRoles } from '../host/service-host.js';
+import type { ServiceTypes } from '../refinement/types.js';
+import { openRsmGateway } from './gateway.js';
+import type { Outcome } from './outcome.js';
+
+const replyIn = (outcome: Outcome): Uint8Array | CommandFailure => {
+  if (outcome.tag === 'reply') return outcome.value;
+  const { tag } = outcome.error;
+  if (tag === 'TooLarge') return 'too large';
+  return tag === 'NoRoom' ? 'overloaded' : 'unavailable';
+};
+
+/** Opens two sessions, so that reads do not queue behind writes. `Left`: one sentence. */
+export const openLocalService = async <H extends ServiceRoles>(
+  parts: RespStoreParts<ServiceTypes & { readonly host: H }>,
+): Promise<E.Either<string, LocalService>> => {
+  const { config, constants, host, state, me, openDoor, timeoutMs } = parts;
+  const cluster = { ...clientSocketFor(config), replicas: [...constants.replicas, ...(constants.joined ?? [])] };
+  const opened = await openRsmGateway({ cluster, configuration: constants, me, openDoor, timeoutMs });
+  if (E.isLeft(opened)) return opened;
+  const gateway = opened.right;
+  const [reader, writer] = [gateway.session(), gateway.session()];
+  return E.right({
+    request: (command, reads, done) =>
+      (reads ? reader : writer).request(reads ? { reads: command } : command, (outcome) => {
+        if (outcome.tag === 'reply' || outcome.error.tag !== 'ReplyTooLarge') return done(replyIn(outcome));
+        // The commands that shared a request had too long a reply together, and none of them executed.
+        const alone = gateway.session();
+        alone.request(command, (second) => {
+          queueMicrotask(() => alone.close());
+          done(replyIn(second));
+        });
+      }),
+    state: () => state?.()?.executor.machine.app ?? host.executor.app,
+    close: () => gateway.close(),
+  });
+};
