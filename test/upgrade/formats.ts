@@ -24,6 +24,7 @@ import { version as snapshotVersion } from '../../src/system/snapshots/snapshot-
 import { ironkvNodes } from '../../systems/ironkv/refinement/nodes.js';
 import { ironrsmNodes } from '../../systems/ironrsm/nodes.js';
 import { requestsSchema, sessionsSchema } from '../../systems/ironrsm/shared/messages.js';
+import { etcdFormat } from '../etcd/format.js';
 import { sampledFormats } from './file-formats.js';
 import { formsOfFields, inBraces } from './form-of-type.js';
 
@@ -177,7 +178,13 @@ const nodeFormats = (stored: Forms): readonly Format[] => {
 /** Every format that another build may meet. */
 export const formatsOfThisBuild = async (): Promise<readonly Format[]> => {
   const stored = formsOfFields(fileURLToPath(new URL('./stored.ts', import.meta.url)), 'Stored');
-  return [...nodeFormats(stored), ...(await systemFormats(stored)), ...checkerFormats(stored), ...sampledFormats()];
+  return [
+    ...nodeFormats(stored),
+    ...(await systemFormats(stored)),
+    ...checkerFormats(stored),
+    ...sampledFormats(),
+    etcdFormat(),
+  ];
 };
 
 /** The text that the repository keeps of a format. */

@@ -1,0 +1,110 @@
+/** The gateway against real etcd. Whatever this test leaves out of the comparison is listed in docs/etcd.md. */
+import { isDeepStrictEqual } from 'node:util';
+import { expect, test, vi } from 'vitest';
+import { Random } from '../../src/checks/simulator/random.js';
+import { sized } from '../campaign-size.js';
+import { expectHealthy } from '../quota/processes.js';
+import type { Reply, TestClient, TestStream } from './client.js';
+import { connect, gatewaysForTest, isInstalled, portOf, startEtcd } from './processes.js';
+import { RandomCalls } from './random-calls.js';
+
+const callsPerRound = 250;
+
+/** Without the server's identity, the order of sets, and the seconds that a lease has already used. */
+const comparable = (reply: Reply): unknown =>
+  JSON.parse(
+    JSON.stringify(reply, (name, value) => {
+      if (name === 'header') return value.revision ?? '0';
+      if (name === 'keys' || name === 'leases') return value.map((item: unknown) => JSON.stringify(item)).sort();
+      return name === 'TTL' && reply.grantedTTL !== undefined ? Math.ceil(value / 1000) : value;
+    }),
+  );
+
+/** What each watch has received, however it was divided into responses. */
+const received = ({ replies }: TestStream): Record<string, unknown[]> => {
+  const byWatch: Record<string, unknown[]> = {};
+  for (const { watchId = '0', events = [], compactRevision } of replies)
+    byWatch[String(watchId)] = [
+      ...(byWatch[String(watchId)] ?? []),
+      ...events,
+      ...(compactRevision ? [{ compactRevision }] : []),
+    ];
+  return byWatch;
+};
+
+const sideOf = (client: TestClient) => ({
+  client,
+  watch: client.stream(),
+  renewals: client.stream('Lease/LeaseKeepAlive'),
+});
+
+test.skipIf(!isInstalled('etcd')).each(sized([1], [1, 2, 3, 4]))(
+  'random calls get the same replies, revisions and events from etcd and from the gateway (seed %i)',
+  async (seed) => {
+    const [cluster, port] = await Promise.all([gatewaysForTest({ nodes: 1, durable: false }), startEtcd()]);
+    const [gateway, etcd] = await Promise.all([connect(portOf(cluster.node('r1'))), connect(port)]);
+    const random = new Random(seed);
+    const calls = new RandomCalls(random);
+    const errors = new Set<string | undefined>();
+    let [compacted, events] = [0, 0];
+    for (let round = 0; round < sized(750, 12_500) / callsPerRound; round++) {
+      const [ours, theirs] = [sideOf(gateway), sideOf(etcd)];
+      const both = async (request: unknown, ask: (side: typeof ours) => Promise<Reply>): Promise<Reply> => {
+        const [actual, expected] = await Promise.all([ask(ours), ask(theirs)]);
+        expect(comparable(actual), `round ${round}: ${JSON.stringify(request)}`).toEqual(comparable(expected));
+        return expected;
+      };
+      const watchesAgree = async (): Promise<void> => {
+        // Both sides may still lack the last events. A write to the marker's watch flushes them.
+        const { header } = await both('marker', ({ client }) => client.call('KV/Put', { key: 'c' }));
+        const isFlushed = (): boolean => theirs.watch.events.some(({ kv }) => kv.modRevision === header?.revision);
+        const count = ({ watch }: typeof ours): number =>
+          watch.events.length + watch.replies.filter(({ canceled }) => canceled).length;
+        await vi
+          .waitUntil(
+            () =>
+              isFlushed() &&
+              count(ours) === count(theirs) &&
+              isDeepStrictEqual(received(ours.watch), received(theirs.watch)),
+            { timeout: 20_000, interval: 5 },
+          )
+          .catch(() => expect(received(ours.watch)).toEqual(received(theirs.watch)));
+      };
+      for (let i = 0; i < 8; i++) {
+        const start = random.pick([0, calls.nearby(), calls.nearby() + 10]);
+        const createRequest = {
+          ...calls.keyRange(),
+          // Older releases of etcd lose the deletes of the compacted revision itself.
+          startRevision: start === compacted ? 0 : start,
+          prevKv: random.chance(0.5),
+          filters: random.pick([[], [], [0], [1]]),
+          // etcd keeps the ID of a watch that it has canceled.
+          watchId: start < compacted && start > 0 ? 100 + i : random.pick([0, 0, 2, 50]),
+        };
+        await both(createRequest, ({ watch }) => watch.ask({ createRequest }, ({ created }) => created));
+      }
+      // etcd catches up on old revisions in the background. Once this last watch has its event, all have caught up.
+      const marker = await both('marker', ({ client }) => client.call('KV/Put', { key: 'c' }));
+      const last = { createRequest: { key: 'c', startRevision: marker.header?.revision, watchId: 99 } };
+      await both(last, ({ watch }) => watch.ask(last, (reply) => reply.watchId === '99' && reply.events));
+      for (let i = 0; i < callsPerRound; i++) {
+        const [name, request] = calls.next();
+        // etcd looks up previous values only when it sends an event.
+        if (name === 'KV/Compact') await watchesAgree();
+        const reply = await both([name, request], ({ client }) => client.call(name, request));
+        calls.revision = Number(reply.header?.revision ?? calls.revision);
+        if (name === 'KV/Compact' && !reply.error) compacted = (request as { revision: number }).revision;
+        errors.add(reply.error);
+      }
+      const renewal = { ID: calls.lease() };
+      await both(renewal, ({ renewals }) => renewals.ask(renewal));
+      await watchesAgree();
+      events += theirs.watch.events.length;
+      for (const { watch, renewals } of [ours, theirs]) for (const { call } of [watch, renewals]) call.cancel();
+    }
+    expect(events).toBeGreaterThan(100);
+    expect(errors.size).toBeGreaterThanOrEqual(9);
+    expectHealthy(cluster.nodes);
+  },
+  sized(180_000, 900_000),
+);

@@ -1,0 +1,28 @@
+/** What the etcd application stores and sends, as samples for the format guard. */
+import { etcd } from '../../src/etcd/store/application.js';
+import { commandKinds } from '../../src/etcd/store/commands.js';
+import { toPlain } from '../../src/protocol/values/plain.js';
+import { LocalStore, sampleCommands } from './local-store.js';
+
+const hex = (bytes: Uint8Array = new Uint8Array()): string => Buffer.from(bytes).toString('hex');
+
+/** Commands with their replies, and the state before and after the ticks. */
+export const etcdFormat = () => {
+  const store = new LocalStore();
+  const log = sampleCommands.map((command) => `${hex(command)} -> ${hex(store.apply(command))}`).join('\n');
+  const { state } = store;
+  store.wait(2001);
+  return {
+    name: `${etcd.name}-application`,
+    version: etcd.version,
+    versionIn: 'storeVersion, src/etcd/store/state.ts',
+    parts: {
+      kinds: commandKinds.join(' '),
+      log,
+      state: JSON.stringify(toPlain(state)),
+      piece: hex(etcd.piece(state, null, 4096)?.bytes),
+      cursor: hex(etcd.piece(state, null, 1)?.next ?? undefined),
+      swept: JSON.stringify(toPlain(store.state)),
+    },
+  };
+};

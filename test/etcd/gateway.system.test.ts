@@ -1,0 +1,129 @@
+/** Watches and long reads, step by step. */
+import { expect, test } from 'vitest';
+import { EtcdError } from '../../src/etcd/api/errors.js';
+import {
+  deleteRequest,
+  rangeRequest,
+  rangeResponse,
+  type WatchCreate,
+  type WatchResponse,
+  watchRequest,
+  watchResponse,
+} from '../../src/etcd/api/messages.js';
+import { type Response, WatchStream } from '../../src/etcd/gateway/watch-stream.js';
+import { LocalStore } from './local-store.js';
+
+/** A stream with one watch, whose client takes `room` more responses. */
+const watching = (store: LocalStore, create: Partial<WatchCreate> = {}) => {
+  const client = {
+    room: Infinity,
+    responses: [] as (WatchResponse & { revision: number })[],
+    get isFull(): boolean {
+      return this.room <= 0;
+    },
+    send: ({ revision, body }: Response): void => {
+      client.room--;
+      client.responses.push({ ...watchResponse.decode(Buffer.concat(body)), revision });
+    },
+    revisions: (): unknown[] => client.responses.flatMap(({ events }) => events.map(({ kv }) => kv?.modRevision)),
+    ask: (request: object): void => {
+      stream.handle(watchRequest.decode(watchRequest.encode(request)), (error) => expect(error).toBeUndefined());
+      store.settle();
+    },
+    take: (room: number): void => {
+      client.room = room;
+      stream.resume();
+      store.settle();
+    },
+  };
+  const stream: WatchStream = new WatchStream(store.gateway, client);
+  client.ask({ create: { key: 'k', rangeEnd: 'l', ...create } });
+  client.responses.length = 0;
+  return client;
+};
+
+test('an event waits for the disk, and an idle watch causes no work', () => {
+  const store = new LocalStore();
+  const client = watching(store);
+  store.put('k');
+  store.settle(false);
+  expect(client.responses).toEqual([]);
+  store.settle();
+  expect(client.revisions()).toEqual([2]);
+  store.install(store.state);
+  store.gateway.replica.tick();
+  expect([store.settle(), store.requests]).toEqual([0, 0]);
+});
+
+test('a slow watch gets bounded responses, delays no other, and has its progress reported last', () => {
+  const store = new LocalStore();
+  const [slow, fast] = [watching(store), watching(store)];
+  slow.take(1);
+  for (let i = 0; i < 20; i++) store.put('k', 100_000);
+  slow.ask({ progress: {} });
+  expect([slow.responses.length, slow.revisions().length, fast.revisions().length]).toEqual([1, 2, 20]);
+  slow.take(Infinity);
+  expect(slow.revisions()).toEqual(fast.revisions());
+  expect(slow.responses.at(-1)).toMatchObject({ watchId: '-1', revision: 21 });
+});
+
+test('a compaction cancels only the watches that still need its history', () => {
+  const store = new LocalStore();
+  const [slow, fast, idle] = [watching(store), watching(store), watching(store, { key: 'kz' })];
+  slow.take(0);
+  for (let i = 0; i < 3; i++) store.put('k');
+  store.compact();
+  store.settle();
+  store.wait(1000);
+  store.put('kz');
+  store.settle();
+  slow.take(Infinity);
+  expect(slow.responses).toMatchObject([{ canceled: true, compactRevision: 4 }]);
+  expect([fast.revisions(), idle.revisions()]).toEqual([[2, 3, 4, 5], [5]]);
+});
+
+test('a state transfer over compacted revisions cancels a watch instead of skipping its events', () => {
+  const [store, leader] = [new LocalStore(), new LocalStore()];
+  const client = watching(store);
+  for (const key of ['k', 'other']) leader.put(key);
+  leader.compact();
+  leader.wait(1000);
+  store.install(leader.state);
+  store.settle();
+  expect(client.responses).toMatchObject([{ canceled: true, compactRevision: 3 }]);
+});
+
+test('a large revision is split only for a watch that accepts fragments', () => {
+  const store = new LocalStore();
+  for (const key of ['k1', 'k2', 'k3']) store.put(key, 600_000);
+  const clients = [false, true].map((fragment) => watching(store, { prevKv: true, fragment }));
+  store.run('deleteRange', deleteRequest.encode({ key: 'k', rangeEnd: 'l' }));
+  store.settle();
+  expect(
+    clients.map(({ responses }) => responses.map(({ events, fragment }) => `${events.length} ${fragment}`)),
+  ).toEqual([['3 false'], ['2 true', '1 false']]);
+});
+
+test('a watch beyond the limit is refused, until another one is canceled', () => {
+  const client = watching(new LocalStore());
+  const create = { key: 'k'.repeat(999 * 512) };
+  for (let i = 0; i < 100; i++) client.ask({ create });
+  expect(client.responses.filter(({ canceled }) => canceled)).toMatchObject([
+    { cancelReason: expect.stringContaining('100000 watches') },
+  ]);
+  client.ask({ cancel: { watchId: '1' } });
+  client.ask({ create });
+  expect(client.responses.at(-1)).toMatchObject({ created: true, canceled: false });
+});
+
+test('a long read takes many turns, and a short one overtakes it', () => {
+  const store = new LocalStore();
+  for (let i = 0; i < 5000; i++) store.put(`k${i}`);
+  const firstKeys: unknown[] = [];
+  const done = (result: Response | EtcdError) =>
+    firstKeys.push(result instanceof EtcdError || rangeResponse.decode(Buffer.concat(result.body)).kvs[0]?.key);
+  for (const request of [{ key: 'k', rangeEnd: 'l', sortTarget: 3, sortOrder: 2 }, { key: 'k7' }])
+    store.gateway.operate('range', { request: rangeRequest.encode(request), done });
+  expect(store.settle()).toBeGreaterThan(20);
+  expect(firstKeys).toEqual(['k7', 'k4999']);
+});

@@ -1,0 +1,79 @@
+/** TLS on the etcd port, its flags, and a full store. */
+import { once } from 'node:events';
+import { writeFileSync } from 'node:fs';
+import { get } from 'node:https';
+import { join } from 'node:path';
+import { expect, test } from 'vitest';
+import { loadCluster } from '../../src/cli/cluster-config.js';
+import { checkEtcdFlags } from '../../src/cli/commands/serve/etcd-port.js';
+import { trustedNetwork } from '../../src/cli/commands/serve/trust.js';
+import { type Issued, issue } from '../gateway/certificates.js';
+import { patiently } from './client.js';
+import { connect, etcdctl, gatewaysForTest, ironkeel, isInstalled, portOf, scratch } from './processes.js';
+
+const saved = (text: string): string => {
+  const path = join(scratch(), 'file');
+  writeFileSync(path, text);
+  return path;
+};
+
+test.skipIf(!isInstalled('etcdctl'))(
+  'with --etcd-ca, only clients with a certificate of that authority are served',
+  async () => {
+    const authority = issue('authority');
+    const [server, client, ca] = [issue('server', authority), issue('client', authority), saved(authority.cert)];
+    const flags = ['--etcd', '0', '--etcd-cert', saved(server.cert), '--etcd-key', saved(server.key), '--etcd-ca', ca];
+    const port = portOf((await gatewaysForTest({ nodes: 1, serveFlags: () => flags })).node('r1'));
+    const url = `https://127.0.0.1:${port}`;
+    const health = async (own?: Issued) => {
+      const options = {
+        ca: authority.cert,
+        cert: own?.cert,
+        key: own?.key,
+        agent: false,
+        ALPNProtocols: ['h2', 'http/1.1'],
+      };
+      return (await once(get(`${url}/health`, options), 'response'))[0].resume().statusCode;
+    };
+    await expect.poll(() => health(client), patiently).toBe(200);
+    await expect(health()).rejects.toThrow();
+    await expect(health(issue('client', issue('other')))).rejects.toThrow();
+    await expect(fetch(`http://127.0.0.1:${port}/health`)).rejects.toThrow();
+    expect(
+      await etcdctl(url, `--cacert ${ca} --cert ${saved(client.cert)} --key ${saved(client.key)} put a 1`).ended,
+    ).toBe('OK\n');
+  },
+);
+
+test('flags that are unsafe or do not fit are refused', async () => {
+  const file = saved('{ cluster: c, system: ironrsm, application: kv, nodes: [{ id: a, address: "127.0.0.1:7001" }] }');
+  const { config } = await loadCluster(file);
+  const open = { config: file, etcd: '0.0.0.0:2379' };
+  expect(() => trustedNetwork(config, open)).toThrow(/--etcd-ca, or pass --trust-network/);
+  expect(trustedNetwork(config, { ...open, etcdCa: 'ca.pem' })).toBeUndefined();
+  expect(() => checkEtcdFlags({ etcd: 'x' })).toThrow('--etcd takes PORT');
+  expect(() => checkEtcdFlags({ etcd: '0', etcdCa: 'ca.pem' })).toThrow('--etcd-ca requires --etcd-cert');
+  await expect(
+    ironkeel('serve', '--config', file, '--node', 'a', '--data-dir', scratch(), '--etcd', '0'),
+  ).rejects.toThrow('--etcd requires "application: etcd"');
+});
+
+test('a full store raises NOSPACE, and takes writes again after a compaction', async () => {
+  const port = portOf((await gatewaysForTest({ nodes: 1, memoryBytesMax: 2 ** 20 })).node('r1'));
+  const client = await connect(port);
+  const put = () => client.call('KV/Put', { key: 'k', value: Buffer.alloc(300_000) });
+  await expect.poll(put, patiently).toEqual({ error: '8 etcdserver: mvcc: database space exceeded' });
+  expect(await client.call('Maintenance/Alarm')).toMatchObject({ alarms: [{ alarm: 1 }] });
+  expect(await (await fetch(`http://127.0.0.1:${port}/health`)).json()).toEqual({
+    health: 'false',
+    reason: 'ALARM NOSPACE',
+  });
+  const { header } = await client.call('KV/DeleteRange', { key: 'k' });
+  await client.call('KV/Compact', { revision: header?.revision });
+  expect(await put()).not.toHaveProperty('error');
+  expect(await client.call('Maintenance/Alarm')).not.toHaveProperty('alarms');
+  await client.call('Maintenance/Alarm', { action: 1, alarm: 1 });
+  expect(await put()).toHaveProperty('error');
+  await client.call('Maintenance/Alarm', { action: 2, alarm: 1 });
+  expect(await put()).not.toHaveProperty('error');
+});

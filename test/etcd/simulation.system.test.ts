@@ -1,0 +1,48 @@
+/** Watches and leases refine their spec under faults. IronRSM's plants ET1 to ET5 show that these checks can fail. */
+import { expect, test } from 'vitest';
+import { faultNames } from '../../src/checks/simulator/faults/faults.js';
+import { simulate } from '../../src/checks/simulator/simulator.js';
+import { loadSystem } from '../../src/cli/systems/systems.js';
+import { grantRequest, keyValue, watchResponse } from '../../src/etcd/api/messages.js';
+import { EtcdMonitor, etcdGoals } from '../../src/etcd/checks/monitor.js';
+import { tracedEtcd } from '../../src/etcd/checks/traced.js';
+import { commandOf } from '../../src/etcd/store/commands.js';
+import { type EtcdState, initialState } from '../../src/etcd/store/state.js';
+import { sized } from '../campaign-size.js';
+import type { AnySystem } from '../upgrade/behavior.js';
+
+test.each(['ironrsm', 'raft'])('the gateways of %s keep the spec', async (name) => {
+  const system = await ((await loadSystem(name)) as AnySystem).simulated('etcd');
+  const missing = new Set<string>(sized(['watch event', 'lease expired'], [...etcdGoals]));
+  for (let seed = 1; seed <= sized(1, 40) || (missing.size > 0 && seed <= 20); seed++) {
+    const { found, reached } = await simulate(system, {
+      seed,
+      steps: 1000,
+      nodes: undefined,
+      faults: faultNames,
+      drawChecks: true,
+    });
+    expect(found && { ...found, seed, trace: [] }).toBeUndefined();
+    for (const goal of Object.keys(reached)) missing.delete(goal);
+  }
+  expect([...missing]).toEqual([]);
+});
+
+const expiresAtOnce = (monitor: EtcdMonitor): void => {
+  const { state } = tracedEtcd.apply(initialState, commandOf('grant', grantRequest.encode({ id: '1', ttl: 2 })), 0);
+  monitor.promised('1', 200);
+  monitor.committed(tracedEtcd.expiry?.sweep(state, 10_000) as EtcdState, 1);
+};
+
+const canceled = watchResponse.decode(watchResponse.encode({ canceled: true, compactRevision: 5 }));
+
+test.each<[string, (monitor: EtcdMonitor) => void]>([
+  ['no lease expires before', expiresAtOnce],
+  ['a read returns', (monitor) => monitor.read(1, [keyValue.decode(keyValue.encode({ key: 'k' }))])],
+  ['a watch ends only', (monitor) => monitor.watched({ key: 'a', end: 'b', next: 1 }, 0, canceled)],
+  ['a replica installs only', (monitor) => monitor.committed({ ...initialState, sequence: 1 }, 0)],
+])('the rule "%s ..." can fail', (rule, act) => {
+  const monitor = new EtcdMonitor();
+  act(monitor);
+  expect(monitor.judge(0)).toMatchObject({ left: { rule: expect.stringContaining(rule) } });
+});
