@@ -2,6 +2,7 @@
 import { spawnSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
+import { isInstalled } from '../etcd/processes.js';
 import { type Step, stepsIn } from './page-steps.js';
 import { follow } from './reader-shell.js';
 
@@ -43,6 +44,10 @@ const sessions: Readonly<Record<string, () => readonly Step[]>> = {
   'changing members': () => [...localCluster(), ...guide('change-members')],
   'running IronKV': () => page('docs/ironkv.md'),
 };
+
+it.skipIf(!isInstalled('etcdctl'))('the manual has working commands for etcdctl and etcd3', async () => {
+  expect(await follow(guide('use-etcd-clients'))).toEqual([]);
+});
 
 describe.skipIf(missing.length > 0)(`the manual${missing.map((program) => ` (no ${program})`).join('')}`, () => {
   it.each(Object.entries(sessions))('has working commands for %s', { timeout: 300_000 }, async (_, stepsOf) => {
