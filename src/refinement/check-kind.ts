@@ -59,7 +59,11 @@ const kinds: Readonly<Record<string, CheckKind>> = {
   HOST_THREW: 'HOST',
   HOST_ENDLESS: 'HOST',
   JUDGE_THREW: 'JUDGE',
+  OUT_OF_BUDGET: 'JUDGE',
 };
+
+/** The code of a check that gave up. The checkers report it as inconclusive, not as a violation. */
+export const outOfBudget = 'OUT_OF_BUDGET';
 
 /** The check that reports `code`, or of which kind it says to be; a code that nobody knows is a fault of the judge. */
 export const checkOf = (code: string, kind?: CheckKind): CheckKind => kind ?? kinds[code] ?? 'JUDGE';

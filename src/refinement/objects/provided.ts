@@ -1,5 +1,7 @@
 /** Holds a cluster to the object that it provides: the monitor, as ghost history and one more invariant. */
 import type { CallMessage, ReturnMessage } from '../../network/codec/object-schema.js';
+import { violated } from '../../spec/check.js';
+import { outOfBudget } from '../check-kind.js';
 import { type ClusterModel, ofHistory, type Tagged } from '../cluster/cluster.js';
 import { type MonitorState, monitorOf } from './monitor.js';
 import type { AtomicObject } from './object.js';
@@ -30,6 +32,10 @@ export const providing = <S, M extends Tagged, G, Spec, SpecStep>(
     `the spec of the object ${object.name}`,
     ({ history }) => (history as Monitored).objectMonitor.broken ?? undefined,
   );
+  const check: typeof linearizable.check = (cluster) => {
+    const { broken, isUndecided } = (cluster.history as Monitored).objectMonitor;
+    return isUndecided ? violated(outOfBudget, linearizable.name, { ...broken }) : linearizable.check(cluster);
+  };
   return {
     ...model,
     history: (hosts) => {
@@ -54,6 +60,6 @@ export const providing = <S, M extends Tagged, G, Spec, SpecStep>(
         monitored.objectMonitor = monitor.returned(monitored.objectMonitor, `${target} ${host} ${id}`, result);
       }
     },
-    invariants: [...model.invariants, linearizable],
+    invariants: [...model.invariants, { ...linearizable, check, checkChange: check }],
   };
 };

@@ -51,8 +51,9 @@ export class RegisterHistory implements ClientHistory<WormMessage> {
   }
 
   judge(): HistoryVerdict {
-    const { broken } = this.#state;
+    const { broken, isUndecided } = this.#state;
     if (broken === null) return { answer: 'linearizable' };
+    if (isUndecided) return { answer: 'unknown', why: 'the monitor of the registers ran out of its budget' };
     const rule = 'the outcomes that clients report are those of write-once registers';
     return { answer: 'not', violation: { code: 'NOT_LINEARIZABLE', rule, evidence: { ...broken } } };
   }
