@@ -7,6 +7,7 @@ import {
   serviceReached,
   serviceSimulation,
 } from '../../../src/replication/checks/index.js';
+import { entriesFrom } from '../protocol/log.js';
 import { votersIn } from '../refinement/history.js';
 import type { ReplicaTypes } from '../refinement/replica-types.js';
 import { defaultParameters, raftSchemaOf } from '../shared/replica.js';
@@ -40,6 +41,13 @@ export const replicaSimulation = serviceSimulation<ReplicaTypes>({
   }),
   proposedIn: (m) =>
     m.tag === 'append' ? m.entries.map(({ data }, i) => ({ opn: m.prevIndex + i, batch: data })) : [],
+  appendedIn: ({ raft: { log: before } }, { raft: { log, lead } }) =>
+    lead === null || log.last <= before.last
+      ? []
+      : entriesFrom(log, before.last + 1, log.last - before.last).map(({ data }, i) => ({
+          opn: before.last + i,
+          batch: data,
+        })),
   goals: [
     // Raft's own snapshot transfer replaces the library's.
     ...serviceGoals.filter((goal) => goal !== 'state transfer'),

@@ -18,7 +18,7 @@ import type { Configuration } from '../../shared/configuration.js';
 import type { ServiceMessage } from '../../shared/messages.js';
 import { operationsIn } from '../../spec.js';
 import type { KeyVersions } from './key-versions.js';
-import { LogOrder, type ProposedIn } from './log-order.js';
+import { type AppendedIn, LogOrder, type ProposedIn } from './log-order.js';
 import { type Recording, recordingOf } from './recording.js';
 
 /** A request under way. */
@@ -47,12 +47,13 @@ export class RsmClientHistory implements ClientHistory<ServiceMessage, ServiceRe
     versions?: KeyVersions,
     proposedIn: ProposedIn = () => [],
     keepsDeadlines = true,
+    appendedIn?: AppendedIn,
   ) {
     this.#keepsDeadlines = keepsDeadlines;
     this.#versions = versions;
     const recording = recordingOf(configuration.app);
     this.#recording = recording;
-    this.#order = new LogOrder(configuration, recording, this.#guesses, proposedIn, versions);
+    this.#order = new LogOrder(configuration, recording, this.#guesses, proposedIn, versions, appendedIn);
     this.#recorder = new HistoryRecorder(() => this.#nowMs * 1e6);
   }
 

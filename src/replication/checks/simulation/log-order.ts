@@ -27,7 +27,11 @@ export interface Proposal {
 /** The proposals in one of an engine's messages. */
 export type ProposedIn<M = { readonly tag: string }> = (message: M) => readonly Proposal[];
 
+/** The proposals that a step added to its replica's own log. */
+export type AppendedIn<S = ServiceReplica> = (before: S, after: S) => readonly Proposal[];
+
 export class LogOrder {
+  readonly #appendedIn: AppendedIn | undefined;
   readonly #proposedIn: ProposedIn;
   readonly #recording: Recording;
   readonly #guesses: EffectGuesses;
@@ -51,7 +55,9 @@ export class LogOrder {
     guesses: EffectGuesses,
     proposedIn: ProposedIn,
     versions?: KeyVersions,
+    appendedIn?: AppendedIn,
   ) {
+    this.#appendedIn = appendedIn;
     this.#proposedIn = proposedIn;
     this.#versions = versions;
     this.#configuration = configuration;
@@ -62,6 +68,7 @@ export class LogOrder {
 
   handled({ before, after, consumed, sends }: Change<ServiceReplica, ServiceMessage>): void {
     for (const { message: m } of sends) for (const proposal of this.#proposedIn(m)) this.#propose(proposal);
+    if (before && after) for (const proposal of this.#appendedIn?.(before, after) ?? []) this.#propose(proposal);
     if (consumed?.message.tag === 'read') {
       const name = readName(consumed.source, consumed.message);
       if (!this.#cameAt.has(name)) this.#cameAt.set(name, this.#guesses.now());

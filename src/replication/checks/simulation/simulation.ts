@@ -29,7 +29,7 @@ import { clientMachine, type MachineParts, type SessionHabits } from './client.j
 import { drawLimits, drawSizes, increment, keys, kvCommands, requestsOf } from './draw.js';
 import { RsmClientHistory } from './history.js';
 import { KeyVersions } from './key-versions.js';
-import type { ProposedIn } from './log-order.js';
+import type { AppendedIn, ProposedIn } from './log-order.js';
 import { MemberLosses } from './losses.js';
 import { Misuser } from './misuser.js';
 import { simulatedApplication } from './module-application.js';
@@ -145,6 +145,11 @@ export interface SimulatedEngine<T extends EngineTypes>
   readonly drawParameters: (random: Random) => T['constants']['parameters'];
   /** It helps the linearizability check to guess when a request took effect. */
   readonly proposedIn: ProposedIn<T['message']>;
+  /**
+   * The same, for an engine whose leader may append a batch long before it sends it. The client can give up in between,
+   * and the guess would then miss its request.
+   */
+  readonly appendedIn?: AppendedIn<T['state']>;
   /** By default `serviceProgress`. */
   readonly progress?: (
     constants: T['constants'],
@@ -190,7 +195,8 @@ const drawCluster = (
   const founded: Configuration = { replicas, app: application, parameters };
   const usesVersions = application === kv && options.holdVersion !== 1 && scenario.workload === undefined;
   const versions = usesVersions ? new KeyVersions() : undefined;
-  const history = new RsmClientHistory(founded, versions, engine.proposedIn as ProposedIn, engine.keepsDeadlines);
+  const { proposedIn, keepsDeadlines, appendedIn } = engine;
+  const history = new RsmClientHistory(founded, versions, proposedIn as ProposedIn, keepsDeadlines, appendedIn);
   const plainValue = application.requests
     ? requestsOf(application.requests)
     : counts
@@ -259,6 +265,7 @@ export const serviceSimulationOf = <T extends EngineTypes>(
     defaultParameters,
     drawParameters,
     proposedIn,
+    appendedIn,
     progress,
     changes,
     keepsDeadlines,
