@@ -247,3 +247,4 @@ export {
   systemOptionsOf,
   type WithSystemOptions,
 } from './simulator/system-options.js';
+export { serviceUsers } from './simulator/users/service-users.js';

@@ -41,9 +41,13 @@ interface Question<Asked> extends Request<Asked>, Retry {
   readonly sentAtMs: number;
 }
 
+/** Chooses the node for a request's first transmission or for a timed retry; `undefined` leaves it to the client. */
+type Route = (transmission: 'first' | 'retry') => EndPoint | undefined;
+
 /** The client as a deterministic state machine: a `SessionPort` drives it on a socket, `askingUsers` in simulation. */
 export class AskingCore<M, Asked, Answer> extends RequestCore<M, Asked, AskingOutcome<Answer>> {
   readonly #words: ClientWords<M, Asked, Answer>;
+  readonly #route: Route | undefined;
   #outstanding: Question<Asked> | undefined;
   /** The index of the target that is asked. */
   #target = 0;
@@ -58,10 +62,12 @@ export class AskingCore<M, Asked, Answer> extends RequestCore<M, Asked, AskingOu
     seqno: number,
     effects: ClientEffects<M, AskingOutcome<Answer>>,
     retries: RetryOptions,
+    route?: Route,
   ) {
     super(retries, effects, seqno);
     if (words.targets.length === 0) throw new RangeError('a client needs at least one target node');
     this.#words = words;
+    this.#route = route;
     this.#transmission = seqno;
   }
 
@@ -90,6 +96,7 @@ export class AskingCore<M, Asked, Answer> extends RequestCore<M, Asked, AskingOu
     const waitMs = this.clock.firstWaitMs;
     this.#outstanding = { sentAtMs: nowMs, waitMs, retryAtMs: this.clock.after(nowMs, waitMs), ...request };
     this.#redirects = 0;
+    this.#reroute('first');
     this.#send(this.#outstanding);
   }
 
@@ -107,6 +114,7 @@ export class AskingCore<M, Asked, Answer> extends RequestCore<M, Asked, AskingOu
     this.#askNext();
     this.clock.backOff(question, nowMs);
     this.#redirects = 0;
+    this.#reroute('retry');
     this.#send(question);
   }
 
@@ -133,7 +141,13 @@ export class AskingCore<M, Asked, Answer> extends RequestCore<M, Asked, AskingOu
     this.#send(question);
   }
 
-  /** Who was asked is silent. */
+  #reroute(transmission: 'first' | 'retry'): void {
+    const target = this.#route?.(transmission);
+    if (target !== undefined && this.#words.targets.includes(target))
+      this.#target = this.#words.targets.indexOf(target);
+  }
+
+  /** The current target has not replied. */
   #askNext(): void {
     this.#target = (this.#target + 1) % this.#words.targets.length;
     this.clock.spreadAnew();

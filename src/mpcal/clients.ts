@@ -1,10 +1,10 @@
 /** The clients of a compiled system: their messages, and how their histories are checked. */
 import { type Call, type CallModel, type ModelName, modelNames, type Result } from '../checks/linearizability/index.js';
-import { callKey, callText } from '../checks/linearizability/value.js';
+import { uncheckedModel } from '../checks/linearizability/models/unchecked.js';
 import { checkedBy } from '../checks/simulator/asking-users.js';
 import type { ClientWords } from '../client/asking.js';
 import type { EndPoint } from '../spec/endpoint.js';
-import { E, O } from '../spec/prelude.js';
+import { O } from '../spec/prelude.js';
 import { wordsOf } from '../system/ask-words.js';
 import type { ClientParts } from '../system/asked-system.js';
 import { requestArgumentsIn } from './deployment/client-section.js';
@@ -54,15 +54,8 @@ export const clientWords = (
 
 /** For a deployment that names no model. It refuses only errors, since simulated clients send valid requests. */
 const anyResult: CallModel<null, Call, Result> = {
-  name: 'any result',
-  init: null,
+  ...uncheckedModel,
   step: (_, __, output) => (typeof output === 'object' && output !== null ? O.none : O.some(null)),
-  stateKey: () => '',
-  partition: callKey,
-  operationKey: callKey,
-  describe: callText,
-  describeState: () => 'any',
-  read: (op, output) => E.right({ op, output }),
 };
 
 /** The linearizability model that the `clients` part names. Throws a `TlaError`. */

@@ -1,13 +1,15 @@
 /** The simulation of a compiled system, from the `simulation` part of its deployment section. */
-import { askingUsers } from '../checks/simulator/asking-users.js';
+
 import { followedBy, type Healed, type Progress } from '../checks/simulator/progress.js';
 import { drawNodes } from '../checks/simulator/simulated-system.js';
+import { serviceUsers } from '../checks/simulator/users/service-users.js';
 import { networks } from '../protocol/network.js';
 import { E } from '../spec/prelude.js';
 import { roleGroups } from '../spec/roles.js';
 import type { SimulationParts } from '../system/define-system.js';
 import { clientPartsOf } from './clients.js';
 import type { Compilation } from './compilation.js';
+import { requestArgumentsIn } from './deployment/client-section.js';
 import { simulationSettingsOf } from './deployment/simulation-section.js';
 import { predicateIn } from './predicates.js';
 import type { NodeState } from './protocol/state.js';
@@ -18,9 +20,12 @@ const bounds = { withinSteps: 30_000, withinMs: 30_000 };
 
 export const simulationOf = (compilation: Compilation): SimulationParts<NodeTypes> => {
   const { deployment } = compilation;
-  const { least, most, asks, tolerates, eventually } = simulationSettingsOf(deployment);
+  const { least, most, asks, tolerates, eventually, exceptions } = simulationSettingsOf(deployment);
+  const askArguments = Object.fromEntries(requestArgumentsIn(deployment.section.at('clients')));
   return {
+    ...(asks.length > 0 && { workloadVersion: 2 }),
     exceptions: {
+      ...exceptions,
       uncompared: {
         'resources.cells': 'Ghost state: only the judge runs the mapping macros, on its own copy of their variables.',
         'resources.states.*.ghost': 'Ghost state: it relates the model of a resource to the variables of its macro.',
@@ -47,12 +52,12 @@ export const simulationOf = (compilation: Compilation): SimulationParts<NodeType
       const users =
         asks.length === 0
           ? undefined
-          : askingUsers(random, options, { ...parts, asks, words: parts, result: (answer) => answer });
+          : serviceUsers(random, options, { clients: parts, asks, askArguments, exceptions });
       const isReached = eventually && predicateIn(eventually, layout, hosts);
-      const progress = ({ stateOf }: Healed<NodeState>): Progress => {
+      const progress = ({ stateOf, running }: Healed<NodeState>): Progress => {
         const waitingFor = (): string[] => [`${eventually?.source()} to hold`];
         const own = { ...bounds, reached: () => isReached?.(stateOf) ?? true, waitingFor };
-        return users === undefined ? own : followedBy({ ...users.progress(), ...bounds }, () => own);
+        return users === undefined ? own : followedBy({ ...users.progress({ running }), ...bounds }, () => own);
       };
       const roles = roleGroups({ node: { min: 1, max: Infinity, tolerates } }, nodes);
       return { constants: drawn.right, hosts, roles, clients: [], ...users, ...((users || isReached) && { progress }) };

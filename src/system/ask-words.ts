@@ -1,23 +1,8 @@
-/** A request as one line of text, such as `put greeting "hello world"`: the form in which clients are asked. */
+/** The requests that a system accepts, each as one line of text. */
+import { askedOf, wordsOf } from '../client/request-words.js';
 import { fitsArguments } from './tools/operations.js';
 
-const quoted = /"(?:[^"\\]|\\.)*"/;
-const word = new RegExp(`${quoted.source}(?=\\s|$)|\\S+`, 'g');
-
-const unquoted = (text: string): string => {
-  try {
-    return text.startsWith('"') ? (JSON.parse(text) as string) : text;
-  } catch {
-    return text;
-  }
-};
-
-/** The words of a request: its name, then its arguments. A word in double quotes is a JSON string. */
-export const wordsOf = (asked: string): readonly string[] => (asked.match(word) ?? []).map(unquoted);
-
-/** The inverse of `wordsOf`. */
-export const askedOf = (words: readonly string[]): string =>
-  words.map((one) => (/^[^\s"]\S*$/.test(one) ? one : JSON.stringify(one))).join(' ');
+export { askedOf, wordsOf };
 
 /** The names of each request's arguments, by its name. `[NAME]` is optional, and a last `NAME...` takes the rest. */
 export type AskArguments = Readonly<Record<string, readonly string[]>>;

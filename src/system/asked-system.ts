@@ -1,20 +1,13 @@
 /** Clients of a system without sessions, from one description: the command's, and the simulated users. */
 
 import type { Result } from '../checks/linearizability/index.js';
-import type { AskingWords } from '../checks/simulator/asking-users.js';
-import type { ClientWords } from '../client/asking.js';
+import type { ClientParts } from '../checks/simulator/users/service.js';
 import type { Codec } from '../network/codec/codec.js';
 import { E } from '../spec/prelude.js';
 import { askForms, isAsk, type KnownAsks } from './ask-words.js';
 import { type ClusterConfig, clientSocketFor } from './cluster-file/cluster-file.js';
 
-/** How named requests map to messages, and to the operations of a linearizability model. */
-export interface ClientParts<M>
-  extends ClientWords<M, string, Result>,
-    Pick<AskingWords<M, string, Result>, 'model' | 'ownModel' | 'call'> {
-  /** Extracts what the simulator records of a reply for the linearizability check. By default, its `answer`. */
-  readonly recorded?: ClientWords<M, string, Result>['answer'];
-}
+export type { ClientParts };
 
 /** What came of a request; `known` is what is known of one without an answer. */
 export type Told = E.Either<{ readonly message: string }, Result>;

@@ -537,7 +537,18 @@ class DefinedSystem<T extends ActionTypes & SystemTypes> implements TypedSystem<
       ...(typeof simulation === 'function'
         ? await simulation(application)
         : {
-            ...shortSimulation<T>(this.parts.constants, asks, clients, simulation, roles),
+            ...shortSimulation<T>(
+              this.parts.constants,
+              {
+                asks,
+                askArguments: this.askArguments,
+                encode: this.#nodes.codec.encode,
+                exceptions: simulation.exceptions,
+              },
+              clients,
+              simulation,
+              roles,
+            ),
             exceptions: simulation.exceptions,
           }),
       declaredParameters: {

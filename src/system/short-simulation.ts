@@ -1,6 +1,5 @@
 /** A simulation of which a system states little: its clients are those that it describes. */
-import { modelNames } from '../checks/linearizability/index.js';
-import { askingUsers } from '../checks/simulator/asking-users.js';
+
 import type { CheckExceptions } from '../checks/simulator/exceptions.js';
 import type { Trigger } from '../checks/simulator/faults/triggers.js';
 import type { Healed, Progress } from '../checks/simulator/progress.js';
@@ -8,6 +7,8 @@ import type { Random } from '../checks/simulator/random.js';
 import { type DrawOptions, drawNodes, type SimulatedSystem } from '../checks/simulator/simulated-system.js';
 import { drawNumbers } from '../checks/simulator/steering.js';
 import { type SystemOptions, systemOptionsOf } from '../checks/simulator/system-options.js';
+import type { SimulatedService } from '../checks/simulator/users/service.js';
+import { serviceUsers } from '../checks/simulator/users/service-users.js';
 import { type NetworkSemantics, networks } from '../protocol/network.js';
 import type { ClusterDescription } from '../refinement/definition.js';
 import type { Transition } from '../refinement/host/transition.js';
@@ -15,7 +16,7 @@ import type { SystemTypes } from '../refinement/system-types.js';
 import { E } from '../spec/prelude.js';
 import { type RoleTable, roleGroups } from '../spec/roles.js';
 import type { ClientParts } from './asked-system.js';
-import { ModuleFault } from './modules.js';
+import { checkedClients } from './checked-clients.js';
 
 /** The short form of a simulation. The simulated clients are derived from the system's `clients` and `asks`. */
 export interface ShortSimulation<T extends SystemTypes> {
@@ -63,24 +64,15 @@ const both = (one: Progress, other: Progress): Progress => ({
   waitingFor: () => [...one.waitingFor(), ...other.waitingFor()],
 });
 
-/** Modules are loaded without a type check, so a required field can be missing. */
-const assertCheckable = <M>({ model, call }: ClientParts<M>): void => {
-  if (!modelNames.includes(model))
-    throw new ModuleFault(
-      `the clients of a system need "model" for the linearizability check, and it is ${JSON.stringify(model)}: choose from ${modelNames.join(', ')}, or write ...checkedBy(yourModel)`,
-    );
-  if (typeof call !== 'function')
-    throw new ModuleFault('the clients of a system need "call": a function from a request to an operation of "model"');
-};
-
 /** The long form. Throws where the parameters drawn are none that the system allows. */
 export const shortSimulation = <T extends SystemTypes>(
   constantsOf: (cluster: ClusterDescription) => E.Either<readonly string[], T['constants']>,
-  asks: readonly string[],
+  service: Omit<SimulatedService<T['message']>, 'clients'>,
   clientsOf: ((constants: T['constants']) => ClientParts<T['message']>) | undefined,
   { nodes: [least, most], parameters, safeUnder = networks, liveUnder, progress, roles }: ShortSimulation<T>,
   roleTable?: RoleTable,
-): Pick<SimulatedSystem<T>, 'draw' | 'claims'> => ({
+): Pick<SimulatedSystem<T>, 'draw' | 'claims' | 'workloadVersion'> => ({
+  ...(clientsOf && { workloadVersion: 2 }),
   claims: { safeUnder, liveUnder },
   draw: (random: Random, options: DrawOptions) => {
     const hosts = drawNodes(random, options, least, most);
@@ -99,14 +91,13 @@ export const shortSimulation = <T extends SystemTypes>(
     const own = (healed: Healed<T['state']>): Progress | undefined => progress?.(constants.right, healed);
     const cluster = { constants: constants.right, hosts, ...(roleTable && { roles: roleGroups(roleTable, nodes) }) };
     if (clientsOf === undefined) return { ...cluster, clients: [], ...(progress && { progress: own as never }) };
-    const parts = clientsOf(constants.right);
-    assertCheckable(parts);
-    const words = { ...parts, answer: parts.recorded ?? parts.answer };
-    const users = askingUsers(random, options, { ...parts, asks, words, result: (answer) => answer });
+    const handsOver = options.workloadVersion !== 1 && random.chance(0.2);
+    const clients = checkedClients(clientsOf(constants.right), service.asks);
+    const users = serviceUsers(random, options, { ...service, clients });
     const demanded = (healed: Healed<T['state']>): Progress => {
-      const [one, other] = [users.progress(), own(healed)];
+      const [one, other] = [users.progress(healed), own(healed)];
       return other === undefined ? one : both(one, other);
     };
-    return { ...cluster, ...users, progress: demanded };
+    return { ...cluster, ...users, handsOver, progress: demanded };
   },
 });

@@ -47,7 +47,8 @@ export interface HandlerClients<In, Out> {
   readonly parse: (words: readonly string[]) => In;
   /** An output as `ironkeel client` prints it, and as the linearizability model sees it. */
   readonly result: (output: Out) => Result;
-  readonly model: ModelName | CallModel<unknown, Call, Result>;
+  /** The sequential behavior that replies must have; `'none'` for a service that is not linearizable. */
+  readonly model: ModelName | 'none' | CallModel<unknown, Call, Result>;
   /** An input as an operation of the model. */
   readonly call: (input: In) => Call | undefined;
 }
@@ -102,9 +103,10 @@ const clientParts = <M extends Tagged, In, Out>(
     },
     call: ({ message }) => {
       const request = as('input', message);
-      return request && call(request.input);
+      if (request === undefined) return undefined;
+      return model === 'none' && call === undefined ? { op: 'request', args: [] } : call(request.input);
     },
-    ...(typeof model === 'string' ? { model } : checkedBy(model)),
+    ...(typeof model === 'string' && model !== 'none' ? { model } : checkedBy(model)),
   };
 };
 

@@ -116,7 +116,8 @@ export const raft = <A>(machine: StateMachine<A>, options: RaftOptions = {}): Ty
     clients,
     audit: async () => ({ clientMessages: ['request'], requestsIn: () => 1 }),
     claims: { safeUnder: networks, liveUnder: networks },
-    simulation: async () => (await import('./checks/machine-simulation.js')).machineSimulation(asks, clients),
+    simulation: async () =>
+      (await import('./checks/machine-simulation.js')).machineSimulation(asks, clients, askArguments),
     simulationOptions: { handOvers: handOversOption },
     explorations: (models) =>
       machineExplorations(protocol, cluster, models, (i) => words.request(asks[i % asks.length] as string, 1)),

@@ -18,7 +18,13 @@ import type { Call, Result } from './value.js';
 
 /** The answer for a run: `unknown` says which limit was reached. */
 export type HistoryVerdict =
-  | { readonly answer: 'linearizable' }
+  | {
+      readonly answer: 'linearizable';
+      /** The name of the model. */
+      readonly model?: string;
+      /** The number of answered requests of each operation that was called. */
+      readonly completed?: Readonly<Record<string, number>>;
+    }
   | { readonly answer: 'not'; readonly violation: Violation }
   | { readonly answer: 'unknown'; readonly why: string };
 
@@ -59,6 +65,12 @@ export const judgeRecordedBy = <S, Op extends Call, Out extends Result>(
   return verdictOn(model.name, history, judgeHistory(model, history, limits));
 };
 
+const completedIn = ({ operations }: RecordedHistory): Record<string, number> => {
+  const counts = new Map<string, number>();
+  for (const { call, answer } of operations) counts.set(call.op, (counts.get(call.op) ?? 0) + (answer ? 1 : 0));
+  return Object.fromEntries(counts);
+};
+
 const verdictOn = (
   model: string,
   history: RecordedHistory,
@@ -66,7 +78,7 @@ const verdictOn = (
 ): HistoryVerdict => {
   if (E.isLeft(judged)) return violation({ model, operation: judged.left.index, why: judged.left.why });
   const { result, words } = judged.right;
-  if (result.answer === 'linearizable') return result;
+  if (result.answer === 'linearizable') return { ...result, model, completed: completedIn(history) };
   if (result.answer === 'unknown')
     return { answer: 'unknown', why: `the linearizability check ran out of ${result.limit}` };
   const shown = history.operations.map(({ client, calledAt, answer }, i) => {

@@ -17,6 +17,7 @@ import {
   type Result,
   spoil,
 } from '../linearizability/index.js';
+import { selfTestError, uncheckedModel } from '../linearizability/models/unchecked.js';
 import type { Progress } from './progress.js';
 import type { Random } from './random.js';
 import type { ClientHistory, ClientProgram, DrawOptions } from './simulated-system.js';
@@ -36,13 +37,16 @@ export interface AskingWords<M, Asked, Answer> {
   readonly result: (answer: Answer) => Result | undefined;
 }
 
-/** The parts of a system's `clients` that check its histories against a model of its own: `...checkedBy(model)`. */
+/**
+ * The parts of a system's `clients` that check its histories against a model of its own: `...checkedBy(model)`. A
+ * service that is not linearizable passes `'none'`.
+ */
 export const checkedBy = <S, Op extends Call, Out extends Result>(
-  model: CallModel<S, Op, Out>,
+  model: CallModel<S, Op, Out> | 'none',
 ): Pick<AskingWords<unknown, unknown, unknown>, 'model' | 'ownModel'> => ({
   // Never used, but the field is required, and programs of earlier releases read it as a name.
   model: 'register',
-  ownModel: model as unknown as CallModel<unknown, Call, Result>,
+  ownModel: (model === 'none' ? uncheckedModel : model) as unknown as CallModel<unknown, Call, Result>,
 });
 
 /** Parts of a `SimulatedCluster`. */
@@ -53,7 +57,8 @@ export interface AskingUsers<M> {
   readonly progress: () => Progress;
 }
 
-class AskingHistory<M, Asked, Answer> implements ClientHistory<M> {
+/** Records what the users of one run asked, and the answers. */
+export class AskingHistory<M, Asked, Answer> implements ClientHistory<M> {
   readonly #asking: AskingWords<M, Asked, Answer>;
   readonly #recorder = new HistoryRecorder<Call, Result>(() => this.#nowMs * 1e6);
   #nowMs = 0;
@@ -107,7 +112,7 @@ class AskingHistory<M, Asked, Answer> implements ClientHistory<M> {
     // Nothing is known of such a model, except that it has no reason to expect this error.
     const [target] = words.targets as readonly [EndPoint];
     const asked = call({ source: target, target, message: words.request(asks[0] as Asked, 0) }) as Call;
-    this.#recorder.returned(this.#recorder.call('canary', asked), { error: 'canary' });
+    this.#recorder.returned(this.#recorder.call('canary', asked), selfTestError);
   }
 
   /** What was given up may still be executed at any time: nobody promised otherwise. */
@@ -117,7 +122,12 @@ class AskingHistory<M, Asked, Answer> implements ClientHistory<M> {
   }
 }
 
-const drawHabits = (random: Random, machines: number, { rate, requests = Infinity }: DrawOptions): UserHabits => ({
+/** The habits of the users on one of `machines` machines. */
+export const drawHabits = (
+  random: Random,
+  machines: number,
+  { rate, requests = Infinity }: DrawOptions,
+): UserHabits => ({
   users: random.pick([1, 1, 2]),
   startMsMax: 30,
   thinkMsMax: rate === undefined ? random.pick([5, 15, 60]) : (2 * 1000 * machines) / rate,
@@ -127,7 +137,10 @@ const drawHabits = (random: Random, machines: number, { rate, requests = Infinit
   changeShare: random.pick([0, 0, 0.05]),
 });
 
-/** Clients as the seed draws them, each on a machine of its own, what they record, and what is demanded for them. */
+/**
+ * Clients that stay with a node while it answers, each on its own machine, with their history and their liveness goal.
+ * `serviceUsers` finds more bugs.
+ */
 export const askingUsers = <M, Asked, Answer>(
   random: Random,
   options: DrawOptions,

@@ -13,7 +13,14 @@ export interface CheckExceptions {
   readonly uncompared?: Reasons;
   /** Turns off the default differential tests. */
   readonly differentialTests?: string;
+  /** Allows a node to accept a request and never finish it, as long as the client is served by another node. */
+  readonly abandonedRequests?: string;
+  /** Makes the default clients write only the values of the example requests. */
+  readonly uniqueValues?: string;
 }
+
+/** The exceptions that have a single reason. */
+const wholeChecks = ['differentialTests', 'abandonedRequests', 'uniqueValues'];
 
 /** The exceptions of an inner system, with its actions' names and its state's path in the system around it. */
 type Inherited = readonly [
@@ -44,15 +51,15 @@ export const inheritedExceptions = (...inner: readonly Inherited[]): CheckExcept
 
 /** What is wrong with the exceptions of a protocol with these `actions`, and how to fix it; `undefined` if nothing. */
 export const exceptionsMistake = (exceptions: CheckExceptions, actions: readonly string[]): string | undefined => {
-  const { discards = {}, lazyTimers = {}, uncompared = {}, differentialTests, ...others } = exceptions;
-  const [other] = Object.keys(others);
+  const { discards = {}, lazyTimers = {}, uncompared = {}, ...others } = exceptions;
+  const other = Object.keys(others).find((check) => !wholeChecks.includes(check));
   if (other !== undefined)
-    return `there is no check "${other}": choose from discards, lazyTimers, uncompared, differentialTests`;
+    return `there is no check "${other}": choose from discards, lazyTimers, uncompared, ${wholeChecks.join(', ')}`;
   const reasons = [...Object.entries(discards), ...Object.entries(lazyTimers)];
   const [unknown] = reasons.find(([action]) => !actions.includes(action)) ?? [];
   if (unknown !== undefined) return `there is no action "${unknown}": choose from ${actions.join(', ')}`;
   reasons.push(...Object.entries(uncompared));
-  if (differentialTests !== undefined) reasons.push(['differentialTests', differentialTests]);
+  reasons.push(...Object.entries(others).filter(([, reason]) => reason !== undefined));
   const [bare] = reasons.find(([, reason]) => typeof reason !== 'string' || reason.trim() === '') ?? [];
   return bare && `"${bare}" has no reason: give a sentence that says why the check does not apply`;
 };

@@ -128,6 +128,8 @@ export interface SimulatedCluster<T extends HostTypes> {
   readonly store?: StoreUnderTest | undefined;
   /** Whether the nodes get small memory quotas. The clients must expect refused writes then. */
   readonly hasQuotas?: boolean | undefined;
+  /** Whether leaders transfer leadership periodically, unless the run sets the option `handOvers`. */
+  readonly handsOver?: boolean | undefined;
 }
 
 /** Options of a system's own, such as the number of nodes. */

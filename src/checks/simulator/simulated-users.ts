@@ -3,6 +3,7 @@
  * rest with an answer.
  */
 import type { ClientEffects } from '../../client/session-port.js';
+import { showValue } from '../../refinement/values/index.js';
 import type { EndPoint } from '../../spec/endpoint.js';
 import type { Packet } from '../../spec/packet.js';
 import { type DrivenClient, DrivenClients } from './driven-clients.js';
@@ -69,6 +70,7 @@ interface User {
 
 interface UnderWay<O> {
   readonly user: User;
+  readonly asked: unknown;
   readonly record: (outcome: O, nowMs: number) => Ending;
   /** Whether its answer is the last that the user wants. */
   readonly last: boolean;
@@ -82,6 +84,7 @@ class Users<M, A, O, C extends UsedClient<M, A>> {
   readonly #underWay = new Map<number, UnderWay<O>>();
   readonly #wake: (client: C) => void;
   client: C;
+  #lastTargets: readonly EndPoint[] = [];
   #requests = 0;
   #unknown = 0;
   #resting = false;
@@ -111,7 +114,11 @@ class Users<M, A, O, C extends UsedClient<M, A>> {
 
   toString(): string {
     const waiting = this.#users.filter((user) => !user.rests).map(({ name }) => name);
-    return `users ${waiting.join(', ')} without a reply, ${this.#underWay.size} requests in flight`;
+    const requests = [...this.#underWay.values()].map(({ asked }) =>
+      typeof asked === 'string' ? `'${asked}'` : showValue(asked),
+    );
+    const sent = `last sent to ${this.#lastTargets.join(', ') || 'no node'}`;
+    return `users ${waiting.join(', ')} without a reply to ${requests.join(', ') || 'their next request'}, ${sent}`;
   }
 
   get #isPatient(): boolean {
@@ -135,7 +142,7 @@ class Users<M, A, O, C extends UsedClient<M, A>> {
     const timeoutMs = this.#isPatient ? Infinity : Math.ceil(habits.timeoutMs * random.between(1, 2));
     const recordEnd = record(this.#io, user.name, asked, nowMs + timeoutMs);
     const id = this.client.request(nowMs, asked, timeoutMs);
-    this.#underWay.set(id, { user, record: recordEnd, last: this.#resting });
+    this.#underWay.set(id, { user, asked, record: recordEnd, last: this.#resting });
     this.#wake(this.client);
   }
 
@@ -154,8 +161,11 @@ class Users<M, A, O, C extends UsedClient<M, A>> {
   #newClient(before: C | undefined): C {
     const { send, random } = this.#io;
     const effects: ClientEffects<M, O> = {
-      // Only one can say that it did not take it.
-      send: (targets, message) => targets.map((target) => send(target, message)).every(Boolean),
+      send: (targets, message) => {
+        this.#lastTargets = targets;
+        // Only the host in the client's own process can refuse a message.
+        return targets.map((target) => send(target, message)).every(Boolean);
+      },
       settled: this.#settled,
     };
     return this.#parts.client(effects, random, before);

@@ -378,7 +378,11 @@ class Run<T extends SystemTypes> {
 
   async open(): Promise<void> {
     const sizes = drawTransportSizes(this.#options.seed);
-    const { handOvers } = { ...this.#steering.systemOptions, ...systemOptionsOf(this.#options) };
+    const byDefault = this.#cluster.handsOver === true && this.#system.definition.handOver !== undefined;
+    const { handOvers = byDefault } = {
+      ...this.#steering.systemOptions,
+      ...systemOptionsOf(this.#options),
+    };
     const isGuarded = this.#storageLosses !== undefined || this.#start === 'full';
     // If the run changes the members, its operator replaces a damaged node.
     const mayRejoin = letsForgottenIn(this.#system.definition) && this.#cluster.losses === undefined;

@@ -52,7 +52,11 @@ export const splitAliases = (
   const hasAlias = (value: unknown): boolean => value === undefined || typeof value === 'boolean';
   return {
     aliases: { ...(typeof changes === 'boolean' && { changes }), ...(handOvers === true && { handOvers }) },
-    others: { ...others, ...(!hasAlias(changes) && { changes }), ...(!hasAlias(handOvers) && { handOvers }) },
+    others: {
+      ...others,
+      ...(!hasAlias(changes) && { changes }),
+      ...((!hasAlias(handOvers) || handOvers === false) && { handOvers }),
+    },
   };
 };
 

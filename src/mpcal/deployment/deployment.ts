@@ -49,7 +49,7 @@ const sectionKeys = [
   'simulation',
 ];
 
-const simulationKeys = ['nodes', 'constants', 'requests', 'tolerates', 'eventually'];
+const simulationKeys = ['nodes', 'constants', 'requests', 'tolerates', 'eventually', 'exceptions'];
 
 const addOptions = ({ options, kind, name }: ResourceGroup, entry: Entry): void => {
   for (const [key, option] of entry.isMap ? entry.entries(['resource', ...kind.options]) : []) {

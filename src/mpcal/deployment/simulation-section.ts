@@ -13,6 +13,8 @@ export interface SimulationSettings {
   /** How many nodes may be lost for good. */
   readonly tolerates: 'none' | 'minority' | 'allButOne';
   readonly eventually: Entry | undefined;
+  /** The reason for each exception to the default clients' checks. */
+  readonly exceptions: Readonly<Record<string, string>>;
 }
 
 const nodesMax = 64;
@@ -54,11 +56,13 @@ export const simulationSettingsOf = ({ file, section }: Deployment): SimulationS
   const simulation = section.at('simulation');
   const [least, most] = sizesIn(simulation.at('nodes'), Math.max(1, file.at('nodes').items().length));
   const eventually = simulation.at('eventually');
+  const exceptions = simulation.at('exceptions').entries(['abandonedRequests', 'uniqueValues']);
   return {
     least,
     most,
     asks: asksIn(simulation.at('requests'), section.at('clients')),
     tolerates: simulation.at('tolerates').choice(['none', 'minority', 'allButOne']),
     eventually: eventually.isGiven ? eventually : undefined,
+    exceptions: Object.fromEntries(exceptions.map(([check, reason]) => [check, reason.text()])),
   };
 };

@@ -1,9 +1,9 @@
 /** `raft(stateMachine)` under simulation. */
-import { askingUsers, drawNumbers } from '../../../src/checks/index.js';
-import { type ClientParts, endPoint, networks, type SimulationParts } from '../../../src/index.js';
+import { drawNumbers, serviceUsers } from '../../../src/checks/index.js';
+import { type AskArguments, type ClientParts, endPoint, networks, type SimulationParts } from '../../../src/index.js';
 import type { MachineTypes } from '../refinement/machine-types.js';
 import type { MachineConstants, MachineMessage } from '../shared/machine.js';
-import { drawCoreParameters } from './draw.js';
+import { drawCoreParameters, withinCapacity } from './draw.js';
 import { coreEvents, coreTriggers, reachedBy } from './goals.js';
 import { thenAgreement } from './progress.js';
 
@@ -11,17 +11,26 @@ import { thenAgreement } from './progress.js';
 export const machineSimulation = <A>(
   asks: readonly string[],
   clientsOf: (constants: MachineConstants) => ClientParts<MachineMessage>,
+  askArguments?: AskArguments,
 ): SimulationParts<MachineTypes<A>> => ({
   claims: { safeUnder: networks, liveUnder: networks },
+  workloadVersion: 2,
   draw: (random, options) => {
     const size = options.nodes ?? random.pick([3, 3, 4, 5]);
     const nodes = Array.from({ length: size }, (_, i) => endPoint(`10.0.0.${i + 1}:7000`));
-    const drawn = { ...drawCoreParameters(random), requestsHeldMax: random.pick([2, 256]) };
+    const isFirstVersion = options.workloadVersion === 1;
+    const core = drawCoreParameters(random);
+    const drawn = { ...(isFirstVersion ? core : withinCapacity(core)), requestsHeldMax: random.pick([2, 256]) };
     const constants = { nodes, parameters: { ...drawn, ...drawNumbers(random, options.parameters) } };
-    const parts = clientsOf(constants);
-    const words = { ...parts, answer: parts.recorded ?? parts.answer };
-    const users = askingUsers(random, options, { ...parts, asks, words, result: (answer) => answer });
-    return { ...users, constants, hosts: nodes, progress: (healed) => thenAgreement(users.progress(), healed) };
+    const handsOver = !isFirstVersion && random.chance(0.2);
+    const users = serviceUsers(random, options, { asks, askArguments, clients: clientsOf(constants) });
+    return {
+      ...users,
+      constants,
+      hosts: nodes,
+      handsOver,
+      progress: (healed) => thenAgreement(users.progress(healed), healed),
+    };
   },
   goals: ['execute', 'compact', 'promote', ...Object.keys(coreEvents)],
   goalsOfFaults: { promote: 'forget' },

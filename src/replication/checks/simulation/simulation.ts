@@ -4,7 +4,7 @@ import type { PlainConstants } from '../../../checks/counterexamples/plain-const
 import { arbitraryOf } from '../../../checks/simulator/arbitrary.js';
 import { drawsProbe } from '../../../checks/simulator/probed-cluster.js';
 import type { Healed, Progress } from '../../../checks/simulator/progress.js';
-import { drawsQuotas, quotaWorkload } from '../../../checks/simulator/quota-offers.js';
+import { drawsQuotas } from '../../../checks/simulator/quota-offers.js';
 import type { Random } from '../../../checks/simulator/random.js';
 import type { DrawOptions, SimulatedCluster, SimulatedSystem } from '../../../checks/simulator/simulated-system.js';
 import type { Resting } from '../../../checks/simulator/simulated-users.js';
@@ -249,6 +249,9 @@ const drawCluster = (
   return { ...cluster, hasQuotas: scenario.workload === undefined && drawsQuotas(random, options, quotaVersion) };
 };
 
+/** The `workloadVersion` from which some runs transfer leadership. */
+const handOverWorkload = 3;
+
 /** The parts of an engine's simulation. It also has the fields that the engine passed. */
 export type ServiceSimulation<T extends EngineTypes> = Pick<
   SimulatedSystem<T>,
@@ -274,8 +277,11 @@ export const serviceSimulationOf = <T extends EngineTypes>(
   } = engine;
   const general = engine as unknown as SimulatedEngine<ServiceTypes>;
   const simulation: ServiceSimulation<ServiceTypes> = {
-    draw: (random, options) => drawCluster(general, fixed, random, options),
-    workloadVersion: quotaWorkload,
+    draw: (random, options) => ({
+      ...drawCluster(general, fixed, random, options),
+      handsOver: (options.workloadVersion ?? handOverWorkload) >= handOverWorkload && random.chance(0.2),
+    }),
+    workloadVersion: handOverWorkload,
     claims: { safeUnder: networks, liveUnder: networks },
     scheduledClients: (constants) => new RsmScheduledClients(constants),
     strangers: arbitraryOf(general.schema).map(unauthorized),

@@ -1,0 +1,84 @@
+/** The default users of a service without sessions (docs/simulation.md, "Clients"). */
+import { AskingCore, type AskingOutcome } from '../../../client/asking.js';
+import type { EndPoint } from '../../../spec/endpoint.js';
+import type { Result } from '../../linearizability/index.js';
+import { AskingHistory, type AskingUsers, askingUsers, drawHabits } from '../asking-users.js';
+import type { Progress } from '../progress.js';
+import type { Random } from '../random.js';
+import type { DrawOptions } from '../simulated-system.js';
+import { answersTo, SimulatedUsers, type UserHabits } from '../simulated-users.js';
+import { AcceptedRequest, type ObservedStep } from './accepted-request.js';
+import type { SimulatedService } from './service.js';
+import { Workload } from './workload.js';
+
+/** Parts of a `SimulatedCluster`. */
+interface ServiceUsers<M> extends Omit<AskingUsers<M>, 'progress'> {
+  readonly progress: (healed: { readonly running: readonly EndPoint[] }) => Progress;
+  readonly tally?: { readonly observe: (step: ObservedStep<M>) => void; readonly counts: () => Record<string, number> };
+}
+
+/** The share of runs in which clients wait for the node that accepted their request. */
+const waitingShare = 0.4;
+
+const habitsOf = (random: Random, machines: number, options: DrawOptions, waits: boolean): UserHabits => ({
+  ...drawHabits(random, machines, options),
+  // Without a pause, a request reaches the next node before the packets of the previous request do.
+  ...(options.rate === undefined && random.chance(0.4) && { thinkMsMax: 0 }),
+  // Writes of different values with unknown outcomes multiply the orders that the linearizability check must try.
+  unknownMax: 3,
+  ...(waits && { timeoutMs: Infinity, changeShare: 0 }),
+});
+
+/**
+ * Clients that use every node, follow redirects and write unique values. Spread the result into a simulated cluster,
+ * and declare a `workloadVersion` of at least 2: version 1 has the clients of `askingUsers`.
+ */
+export const serviceUsers = <M>(
+  random: Random,
+  options: DrawOptions,
+  service: SimulatedService<M>,
+): ServiceUsers<M> => {
+  const { clients: parts, asks, exceptions } = service;
+  const words = { ...parts, answer: parts.recorded ?? parts.answer };
+  const asking = { ...parts, asks, words, result: (answer: Result) => answer };
+  if (options.workloadVersion === 1) return askingUsers(random, options, asking);
+  const history = new AskingHistory(asking);
+  const workload = new Workload(service, random);
+  const waits = random.chance(waitingShare) && exceptions?.abandonedRequests === undefined && parts.targets.length > 1;
+  const movingShare = random.pick([0.1, 0.5, 1]);
+  const drawn = random.pick([1, 2, 3, 3, 4]);
+  const requests = Array.from({ length: options.clients ?? drawn }, () => new AcceptedRequest(words));
+  const clients = requests.map((request) => {
+    const retries = { retryMs: random.int(10, 60), retryMsMax: random.int(60, 200) };
+    return new SimulatedUsers<M, string, AskingOutcome<Result>, AskingCore<M, string, Result>>([
+      {
+        habits: habitsOf(random, requests.length, options, waits),
+        client: (effects, own, before) => {
+          before?.close();
+          const timing = { ...retries, random: () => own.next() };
+          return new AskingCore(request.words, before?.nextId ?? 1, effects, timing, (transmission) => {
+            if (transmission === 'retry') return request.node;
+            return own.chance(movingShare) ? own.pick(parts.targets) : undefined;
+          });
+        },
+        next: (own) => workload.next(own),
+        record: (io, user, asked) => {
+          request.client = io.me;
+          return history.asked(io.me, user, asked, io.nowMs());
+        },
+      },
+    ]);
+  });
+  const observe = (step: ObservedStep<M>): void => {
+    for (const request of requests) request.observe(step);
+  };
+  return {
+    clients,
+    history,
+    ...(waits && { tally: { observe, counts: () => ({}) } }),
+    progress: ({ running }) => {
+      for (const request of requests) request.running = running;
+      return answersTo(clients, { reached: () => true, waitingFor: () => requests.flatMap((one) => one.waitingFor()) });
+    },
+  };
+};

@@ -1,0 +1,25 @@
+/** A service without sessions, as the simulated and the explored clients see it. */
+import type { ClientWords } from '../../../client/asking.js';
+import type { Result } from '../../linearizability/index.js';
+import type { AskingWords } from '../asking-users.js';
+import type { CheckExceptions } from '../exceptions.js';
+
+/** How named requests map to messages, and to the operations of a linearizability model. */
+export interface ClientParts<M>
+  extends ClientWords<M, string, Result>,
+    Pick<AskingWords<M, string, Result>, 'model' | 'ownModel' | 'call'> {
+  /** Extracts what the checkers record of a reply for the linearizability check. By default, its `answer`. */
+  readonly recorded?: ClientWords<M, string, Result>['answer'];
+}
+
+/** The requests of a service, and the clients of one of its clusters. */
+export interface SimulatedService<M> {
+  readonly clients: ClientParts<M>;
+  /** Example requests, such as `put a 1`. */
+  readonly asks: readonly string[];
+  /** The names of each request's arguments. Only these requests are sent with other values than the examples'. */
+  readonly askArguments?: Readonly<Record<string, readonly string[]>> | undefined;
+  /** Throws if the schema does not allow the message. */
+  readonly encode?: ((message: M) => unknown) | undefined;
+  readonly exceptions?: CheckExceptions | undefined;
+}

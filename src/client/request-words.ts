@@ -1,0 +1,19 @@
+/** A request as one line of text, such as `put greeting "hello world"`: the form in which clients are asked. */
+
+const quoted = /"(?:[^"\\]|\\.)*"/;
+const word = new RegExp(`${quoted.source}(?=\\s|$)|\\S+`, 'g');
+
+const unquoted = (text: string): string => {
+  try {
+    return text.startsWith('"') ? (JSON.parse(text) as string) : text;
+  } catch {
+    return text;
+  }
+};
+
+/** The words of a request: its name, then its arguments. A word in double quotes is a JSON string. */
+export const wordsOf = (asked: string): readonly string[] => (asked.match(word) ?? []).map(unquoted);
+
+/** The inverse of `wordsOf`. */
+export const askedOf = (words: readonly string[]): string =>
+  words.map((one) => (/^[^\s"]\S*$/.test(one) ? one : JSON.stringify(one))).join(' ');
