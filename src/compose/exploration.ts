@@ -1,5 +1,6 @@
 /** The models of a transformed system: the inner system's clusters, bounded by the packets between two nodes. */
 
+import type { ExploredClients } from '../checks/explorer/client-requests.js';
 import type { StateProperty } from '../checks/explorer/index.js';
 import type { ExploredCluster } from '../checks/explorer/protocol-model.js';
 import { PersistentMap } from '../protocol/maps/persistent-map.js';
@@ -39,11 +40,24 @@ export const liftedProperty = <Inner, Outer>(
 
 const shown = (value: unknown): unknown => (value instanceof PersistentMap ? Object.fromEntries(value) : value);
 
+const liftedClients = <M, OM>(
+  clients: ExploredClients<M>,
+  unwrap: (outer: OM) => M | undefined,
+): ExploredClients<OM> => {
+  const innermost = (outer: OM): M | undefined => {
+    const message = unwrap(outer);
+    return message === undefined || clients.unwrap === undefined ? message : clients.unwrap(message);
+  };
+  // The words stay those of the innermost system, and only ever see what `unwrap` returns.
+  return { ...clients, unwrap: innermost } as unknown as ExploredClients<OM>;
+};
+
 /** No symmetry is carried over: it would have to permute the layer's state too. */
 const liftedParts = <T extends SystemTypes, OS extends Wrapped<T['state']>, OM extends Tagged, OH>(
   {
     canonical: _,
     clientPackets = [],
+    clients,
     within,
     properties = [],
     fair,
@@ -70,6 +84,7 @@ const liftedParts = <T extends SystemTypes, OS extends Wrapped<T['state']>, OM e
     ...same,
     name: `${same.name}, up to ${packetsMax} numbered packets between two`,
     clientPackets: clientPackets.map((packet, number) => ({ ...packet, message: layer.wrap(packet.message, number) })),
+    clients: clients && liftedClients(clients, layer.unwrap),
     within: (state) =>
       [...state.hosts.values()].every((host) => layer.sentMax(host) <= packetsMax) &&
       (within === undefined || within(innerOf(state))),

@@ -373,8 +373,17 @@ class DefinedSystem<T extends ActionTypes & SystemTypes> implements TypedSystem<
 
   explorationsOf(models: Models<T>): Readonly<Record<string, ExplorationEntry>> {
     const { explorations = () => ({}), asks = [], clients } = this.parts;
-    if (typeof explorations === 'function') return explorations(models);
+    if (typeof explorations === 'function')
+      return explorations({
+        hostModel: (parts) => models.hostModel(parts),
+        protocolModel: (parts) => models.protocolModel({ ...parts, clients: this.#exploredClients(parts) }),
+      });
     return shortExploration(this.name, models, asks, clients, this.hosted, explorations);
+  }
+
+  #exploredClients({ clients: given, constants }: ExploredProtocol<T>): ExploredProtocol<T>['clients'] {
+    const { clients } = this.parts;
+    return given ?? (clients && { words: clients(constants), asks: this.asks });
   }
 
   check(config: ClusterConfig): E.Either<readonly string[], void> {
@@ -510,7 +519,10 @@ class DefinedSystem<T extends ActionTypes & SystemTypes> implements TypedSystem<
     const { enabledSteps } = protocol;
     const cluster = clusterModelOf(this.parts)(parts.constants);
     const copyHistory = this.parts.provides === undefined ? parts.copyHistory : copyingMonitor(parts.copyHistory);
-    const explored = { ...parts, copyHistory, protocol, enabledSteps, encode: codec.encode, cluster };
+    const { checkedClients } = await import('./checked-clients.js');
+    const given = this.#exploredClients(parts);
+    const clients = given && { ...given, words: checkedClients(given.words, given.asks) };
+    const explored = { ...parts, clients, copyHistory, protocol, enabledSteps, encode: codec.encode, cluster };
     const { uses } = this.parts;
     if (uses === undefined) return protocolModel(explored);
     return (await import('../checks/explorer/object-model.js')).objectModel(uses, explored);

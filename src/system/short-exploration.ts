@@ -19,7 +19,7 @@ type Protocol<T extends SystemTypes> = ProtocolModelParts<
 
 /**
  * The short form of a model for the model checker. By default, each of the system's `asks` is sent once, by a client of
- * its own.
+ * its own, to any node.
  */
 export interface ShortExploration<T extends SystemTypes> {
   /** The range and default of `--size`, the number of nodes. */
@@ -41,13 +41,11 @@ const stepsMaxDefault = 6;
 const nodesOf = (size: number): readonly EndPoint[] =>
   Array.from({ length: size }, (_, i) => endPoint(`10.0.0.${i + 1}:7000`));
 
-/** One client, and a packet for each thing that it may ask. */
+/** Each request comes from its own client, and is offered to each of `targets`. */
 const requestsOf = <M>(asks: readonly string[], { targets, request }: ClientParts<M>): readonly Packet<M>[] =>
-  asks.map((asked, i) => ({
-    source: endPoint(`10.0.1.${i + 1}:9000`),
-    target: targets[0] as EndPoint,
-    message: request(asked, 1),
-  }));
+  asks.flatMap((asked, i) =>
+    targets.map((target) => ({ source: endPoint(`10.0.1.${i + 1}:9000`), target, message: request(asked, 1) })),
+  );
 
 /** The long form. */
 export const shortExploration = <T extends SystemTypes>(
@@ -61,8 +59,10 @@ export const shortExploration = <T extends SystemTypes>(
   const partsOf = (count: number) => {
     const nodes = nodesOf(count);
     const parts = model(nodes);
-    const clientPackets = clients === undefined ? [] : requestsOf(asks, clients(parts.constants));
-    return { name: `${system} with ${count} nodes`, hosts: nodes, clientPackets, ...parts };
+    const words = clients?.(parts.constants);
+    const clientPackets = words === undefined ? [] : requestsOf(asks, words);
+    const explored = words && { words, asks, oneNodeAtATime: parts.clientPackets === undefined };
+    return { name: `${system} with ${count} nodes`, hosts: nodes, clientPackets, clients: explored, ...parts };
   };
   return {
     [system]: entry({
@@ -74,7 +74,11 @@ export const shortExploration = <T extends SystemTypes>(
           size,
           bound: { what: 'steps per host', min: 1, max: 100, default: stepsMaxDefault },
           make: (count, stepsMax) => {
-            const { name, constants, hosts: nodes, clientPackets } = partsOf(count);
+            const { name, constants, hosts: nodes, clientPackets: offered, clients: explored } = partsOf(count);
+            // A model of host code has too many states for a copy of each request at each node.
+            const clientPackets = offered.filter(
+              ({ target }) => !explored?.oneNodeAtATime || target === explored.words.targets[0],
+            );
             const bounds = { receiveMax: 2, stepsMax, properties: [] };
             return models.hostModel({
               name: `host code of ${name}`,

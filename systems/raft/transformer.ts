@@ -120,6 +120,12 @@ export const raft = <A>(machine: StateMachine<A>, options: RaftOptions = {}): Ty
       (await import('./checks/machine-simulation.js')).machineSimulation(asks, clients, askArguments),
     simulationOptions: { handOvers: handOversOption },
     explorations: (models) =>
-      machineExplorations(protocol, cluster, models, (i) => words.request(asks[i % asks.length] as string, 1)),
+      machineExplorations(
+        protocol,
+        cluster,
+        models,
+        (i) => words.request(asks[i % asks.length] as string, 1),
+        (constants) => ({ words: clients(constants), asks }),
+      ),
   });
 };

@@ -10,7 +10,9 @@ import { type CountsV1, countsOfV1, markAllAsFinal } from './checkpoint-v1.js';
 import { ExploreRefusal } from './exploration.js';
 import { errorWords } from './fault.js';
 import type { ActionValue, StateModel } from './model.js';
-import { fillSlots, type TableMemory, tableMemory } from './state-table.js';
+import { StateKey } from './state-key.js';
+import { fillSlots, StateTable, type TableMemory, tableMemory } from './state-table.js';
+import { initialStatesOf } from './steps.js';
 import type { ActionCount, Totals } from './totals.js';
 
 /** The first bytes of a checkpoint. */
@@ -142,6 +144,19 @@ export const readCheckpointFile = (path: string): CheckpointFile => {
   return { header, memory };
 };
 
+const startsAlike = <S, A extends ActionValue>(
+  memory: TableMemory,
+  model: StateModel<S, A>,
+  symmetry: boolean,
+): boolean => {
+  const key = new StateKey(model, symmetry);
+  const table = new StateTable(memory, false);
+  return initialStatesOf(model).every((state) => {
+    key.of(state);
+    return table.find(key.hi, key.lo) >= 0;
+  });
+};
+
 /** The warning for a checkpoint for which `loadCheckpoint` returns nothing. */
 export const outdatedCheckpoint =
   'the checkpoint is from a release whose fingerprints could hide states of this model, so its states were searched again';
@@ -161,8 +176,10 @@ export const loadCheckpoint = <S, A extends ActionValue>(
     return refuse(path, `was explored ${header.symmetry ? 'with' : 'without'} symmetry: resume with the same setting`);
   // Before version 3, a state beyond the bounds could take another state's key, and TLA+ symmetry had weak hashes.
   if (header.version < 3 && model.key !== undefined && model.within !== undefined) return undefined;
-  const { head, levelEnd, level, depth, seconds } = header;
   fillSlots(memory);
+  // Up to release 0.2.0, states did not hold the clients' history, so even the initial state had another key.
+  if (model.scope?.requests !== undefined && !startsAlike(memory, model, symmetry)) return undefined;
+  const { head, levelEnd, level, depth, seconds } = header;
   if (header.version === 1) markAllAsFinal(memory, head);
   const { generated, actions } = 'counts' in header ? countsOfV1(header, model) : header;
   const counts = { generated, actions: new Map(actions) };

@@ -16,6 +16,7 @@ import { type FoundAt, Judge } from './judge.js';
 import type { Escape, LabelledStep, Starvation } from './lasso.js';
 import { judgeLeadsTo } from './liveness.js';
 import type { ActionValue, StateModel } from './model.js';
+import { scopeOf } from './scope.js';
 import { shownAction, shownState } from './shown.js';
 import { inSlices, rest } from './slices.js';
 import { type StateGraph, stateGraph } from './state-graph.js';
@@ -246,14 +247,17 @@ export const conclude = async <S, A extends ActionValue>(explored: Explored<S, A
   const { model, totals, depth, exact, stopped, diskFailure } = explored;
   const conclusion = new Conclusion(explored);
   await conclusion.run();
-  const { found, open, fault, witnesses, warnings } = conclusion;
+  const { open, fault, witnesses, warnings } = conclusion;
+  const actions = coverageOf(totals);
+  const taken = actions.flatMap(({ action, generated }) => (generated > 0 ? [action] : []));
+  const scope = scopeOf(model, taken, [...totals.classes.keys()], conclusion.found);
   const ended = fault !== undefined ? 'fault' : (stopped ?? conclusion.stopped);
   return {
     model: model.name,
     generated: totals.generated,
     distinct: totals.distinct,
     depth,
-    complete: ended === undefined && open.length === 0,
+    complete: ended === undefined && open.length === 0 && scope.inconclusive === undefined,
     stopped: ended,
     ...(diskFailure !== undefined && { diskFailure }),
     ...(warnings.length > 0 && { warnings }),
@@ -261,11 +265,11 @@ export const conclude = async <S, A extends ActionValue>(explored: Explored<S, A
     ends: totals.ends,
     seconds: explored.seconds(),
     collisionProbability: collisionProbability(totals.distinct + totals.cut, exact),
-    actions: coverageOf(totals),
+    actions,
     classes: Object.fromEntries(totals.classes),
     reached: Object.fromEntries(totals.reached),
     witnesses,
-    found,
+    ...scope,
     open,
     fault,
   };

@@ -1,6 +1,7 @@
 /** What an exploration answers, and what it may be told. */
 import type { Violation } from '../../spec/check.js';
 import type { FaultKind } from './fault.js';
+import type { SearchScope } from './scope.js';
 
 /** Where an exploration stands. */
 export interface Progress {
@@ -92,7 +93,7 @@ export interface ActionCoverage {
 }
 
 /** `S` and `A` are the model's states and actions. */
-export interface Exploration<S = unknown, A = unknown> {
+export interface Exploration<S = unknown, A = unknown> extends SearchScope {
   readonly model: string;
   /** Initial states and successors, known ones and those that change nothing included. */
   readonly generated: number;

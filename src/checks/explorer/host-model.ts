@@ -111,6 +111,7 @@ class HostExplorer<T extends HostTypes> {
         ),
         ...this.#parts.properties.map(property),
       ],
+      scope: { notChecked: ['invariants, the spec and replies (the model of the protocol checks them)'] },
       key: (state) => this.#key(state),
       show: ({ hosts, sent, refused }) => ({ hosts, sent: [...sent.values()], refused }),
       showAction: ({ host, taken }) =>

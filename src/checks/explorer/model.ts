@@ -100,6 +100,18 @@ interface SearchMonitor<S> {
   expanded(state: S): boolean;
 }
 
+/** What a model expects to happen, and how its report describes its checks. */
+interface ModelScope {
+  /** The names of all actions. */
+  readonly actions?: readonly string[] | undefined;
+  /** The clients' requests. The model's `stateClass` must then be `answeredClass`. */
+  readonly requests?: readonly string[] | undefined;
+  /** Properties that the report leaves out, because they repeat another or hold trivially. */
+  readonly unlisted?: readonly string[];
+  /** Checks that a reader would expect, each with the reason for its absence. */
+  readonly notChecked?: readonly string[];
+}
+
 /** What every model has. States are immutable values; equal states have equal keys. */
 interface ModelParts<S, A> {
   readonly name: string;
@@ -148,6 +160,8 @@ interface ModelParts<S, A> {
   readonly fair?: (action: A) => Fairness;
   /** For models that read the progress of their own check, as TLA+ specs do with `TLCGet`. */
   readonly monitor?: SearchMonitor<S>;
+  /** What the report of a search compares its coverage with. */
+  readonly scope?: ModelScope;
   /** A kind of state, counted as coverage. */
   readonly stateClass?: (state: S) => string;
   /** How people see a state; by default as it is. */

@@ -13,7 +13,7 @@ export const hasNumericStates = <S, A extends ActionValue>(
   try {
     return typeof watch(() => initialStatesOf(model))[0] === 'number';
   } catch {
-    // Whoever enters the initial states tells.
+    // The search computes the initial states again, and reports this error as a fault of the model.
     return false;
   }
 };

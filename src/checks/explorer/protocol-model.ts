@@ -3,6 +3,8 @@
  * that every packet may be delivered never, once or often, in any order; or under another network that the model names.
  * Judged in every state and on every step: the cluster's invariants, and the refinement of its service.
  */
+
+import { ignoring } from '../../protocol/actions.js';
 import type { EnabledSteps } from '../../protocol/behavior.js';
 import {
   type PacketKey,
@@ -23,8 +25,10 @@ import { type Check, firstViolation, holds, violated } from '../../spec/check.js
 import type { EndPoint } from '../../spec/endpoint.js';
 import type { Packet } from '../../spec/packet.js';
 import { E, O } from '../../spec/prelude.js';
+import { ClientRequests, type ExploredClients, type RequestStates } from './client-requests.js';
 import { type ActionModel, always, alwaysStep, type Fairness, type Property, type StateProperty } from './model.js';
 import { arriving, hasFewCopies, type InFlight, tracksPackets, withoutOne, withSends } from './model-network.js';
+import { answeredClass } from './scope.js';
 
 /** A state of the model: hosts, packets, and the ghost history, which is part of it. */
 export interface ExploredCluster<S, M, G> extends SystemState<S, M> {
@@ -35,6 +39,8 @@ export interface ExploredCluster<S, M, G> extends SystemState<S, M> {
   readonly crashed?: readonly EndPoint[];
   /** Only for a protocol with `onBoot`: the hosts that have not started yet, and the reboots that may still happen. */
   readonly boots?: { readonly waiting: readonly EndPoint[]; readonly rebootsLeft: number };
+  /** Only for a model with `clients`: their history. */
+  readonly requests?: RequestStates;
 }
 
 /** A step of one host. */
@@ -70,6 +76,8 @@ export interface ProtocolModelParts<C, S, M extends Tagged, Step extends Tagged,
   readonly encode: (message: M) => Uint8Array;
   /** What clients have sent, from the start: whether and when it arrives is a free choice. */
   readonly clientPackets?: readonly Packet<M>[];
+  /** Checks the replies to `clientPackets` for linearizability. `defineSystem` supplies it. */
+  readonly clients?: ExploredClients<M> | undefined;
   /** Invariants, ghost history and the refinement of the service. */
   readonly cluster: ClusterModel<S, M, G, Spec, SpecStep>;
   /** A copy of the history that shares nothing that `remember` changes. */
@@ -90,9 +98,15 @@ interface View<S, M extends Tagged, G, Spec> {
   readonly spec: Spec;
 }
 
+const justifiedRule = 'every packet sent is justified by the service';
+const refinesRule = (service: string): string => `every step refines steps of the service ${service}`;
+const byChange = (invariant: string): string => `${invariant}, by change`;
+
 class ProtocolExplorer<C, S, M extends Tagged, Step extends Tagged, G, Spec, SpecStep> {
   readonly #parts: ProtocolModelParts<C, S, M, Step, G, Spec, SpecStep>;
   readonly #keyOf: PacketKey<M>;
+  /** Absent if the model has no client requests. */
+  readonly #requests: ClientRequests<M> | undefined;
   /** The network, if states hold the packets in flight. */
   readonly #tracked: NetworkSemantics | undefined;
   /** Views of the states looked at last: the one explored, and a successor. */
@@ -100,6 +114,8 @@ class ProtocolExplorer<C, S, M extends Tagged, Step extends Tagged, G, Spec, Spe
 
   constructor(parts: ProtocolModelParts<C, S, M, Step, G, Spec, SpecStep>) {
     this.#parts = parts;
+    const requests = parts.clients && new ClientRequests(parts.clients, parts.clientPackets ?? []);
+    this.#requests = requests?.labels.checked.length ? requests : undefined;
     this.#keyOf = cachedKeys(packetKeyBy(parts.encode));
     this.#tracked = parts.network && tracksPackets(parts.network) ? parts.network : undefined;
   }
@@ -113,11 +129,17 @@ class ProtocolExplorer<C, S, M extends Tagged, Step extends Tagged, G, Spec, Spe
       init: () => [this.#initial()],
       actions: (state) => this.#actions(state),
       next: (state, action) => this.#next(state, action),
-      properties: [...this.#judges(), ...properties],
+      properties: [...this.#judges(), ...this.#replyChecks(), ...properties],
+      scope: this.#scope(),
+      ...(this.#requests && {
+        stateClass: ({ requests = [] }) => answeredClass(this.#requests?.answered(requests) ?? []),
+      }),
       ...(within === undefined ? {} : { within }),
       ...(fair === undefined ? {} : { fair }),
       // A symmetry of the system's own does not permute the fields of faults.
-      ...(canonical === undefined || hasFaults ? {} : { canonical }),
+      ...(canonical === undefined || hasFaults
+        ? {}
+        : { canonical: (state) => ({ ...canonical(state), ...(state.requests && { requests: state.requests }) }) }),
       ...(hasFaults && {
         within: (state) => hasFewCopies(state.inFlight ?? []) && (within?.(state) ?? true),
         fair: (action) => this.#fairness(action),
@@ -131,6 +153,34 @@ class ProtocolExplorer<C, S, M extends Tagged, Step extends Tagged, G, Spec, Spe
     };
   }
 
+  #scope(): NonNullable<ActionModel<never, never>['scope']> {
+    const { protocol, cluster, clients } = this.#parts;
+    const { service } = cluster.refinement;
+    const whyNot =
+      this.#requests === undefined
+        ? 'the model has no requests like those of the clients'
+        : 'the service does not claim it';
+    return {
+      actions: (protocol as { readonly names?: readonly string[] }).names?.filter((name) => name !== ignoring),
+      requests: this.#requests?.labels.checked,
+      unlisted: [
+        ...cluster.invariants.map(({ name }) => byChange(name)),
+        ...(service.unspecified === true ? [justifiedRule, refinesRule(service.name)] : []),
+      ],
+      notChecked: [
+        ...(this.#requests?.labels.unchecked ?? []).map((label) => `the reply to ${label} (no client sends it)`),
+        ...(service.unspecified === true ? ['refinement (the system has no spec)'] : []),
+        ...(clients !== undefined && this.#requests?.model === undefined ? [`linearizability (${whyNot})`] : []),
+      ],
+    };
+  }
+
+  #replyChecks(): readonly StateProperty<ExploredCluster<S, M, G>>[] {
+    const clients = this.#requests;
+    if (clients?.model === undefined) return [];
+    return [always(`replies are linearizable (${clients.model})`, ({ requests = [] }) => clients.check(requests))];
+  }
+
   #initial(): ExploredCluster<S, M, G> {
     const { protocol, constants, hosts, clientPackets = [], cluster, network, rebootsMax = 1 } = this.#parts;
     const system = systemInit(protocol, constants, hosts);
@@ -140,6 +190,7 @@ class ProtocolExplorer<C, S, M extends Tagged, Step extends Tagged, G, Spec, Spe
     return {
       ...withSent(system, clientPackets, this.#keyOf),
       history,
+      ...(this.#requests && { requests: this.#requests.initial }),
       ...(this.#tracked && { inFlight: withSends(this.#tracked, [], clientPackets.map(this.#keyOf)) }),
       ...(network?.crashes && { crashed: [] }),
       ...(protocol.boot && { boots: { waiting: hosts, rebootsLeft } }),
@@ -152,7 +203,14 @@ class ProtocolExplorer<C, S, M extends Tagged, Step extends Tagged, G, Spec, Spe
     return this.#tracked?.drops === true ? 'strong' : true;
   }
 
-  *#actions({ hosts, sent, inFlight, crashed, boots }: ExploredCluster<S, M, G>): Iterable<HostStep<Step>> {
+  *#actions({
+    hosts,
+    sent,
+    inFlight,
+    crashed,
+    boots,
+    requests = [],
+  }: ExploredCluster<S, M, G>): Iterable<HostStep<Step>> {
     const { enabledSteps, timeMs = 0 } = this.#parts;
     const network = this.#tracked;
     const all =
@@ -165,7 +223,7 @@ class ProtocolExplorer<C, S, M extends Tagged, Step extends Tagged, G, Spec, Spe
         yield* this.#boots(host, state);
         continue;
       }
-      const inbox = packets.filter(({ target }) => target === host);
+      const inbox = packets.filter((one) => one.target === host && this.#requests?.mayArrive(requests, one) !== false);
       for (const step of enabledSteps(state, { inbox, nowMs: timeMs })) yield { tag: step.tag, host, step };
       const fault = (tag: 'lose' | 'crash', fields: object): HostStep<Step> => ({
         tag,
@@ -174,7 +232,9 @@ class ProtocolExplorer<C, S, M extends Tagged, Step extends Tagged, G, Spec, Spe
         fault: tag,
       });
       // A node consumes its packets to itself within its step, so they cannot be lost.
-      if (network?.drops) for (const packet of inbox) if (packet.source !== host) yield fault('lose', { packet });
+      if (network?.drops)
+        for (const packet of inbox)
+          if (packet.source !== host && !this.#requests?.isAlternative(packet)) yield fault('lose', { packet });
       if (crashed && 2 * (crashed.length + 1) < hosts.size) yield fault('crash', {});
       if (boots && boots.rebootsLeft > 0)
         for (const boot of this.#boots(host, state)) yield { ...boot, fault: 'reboot' };
@@ -207,7 +267,8 @@ class ProtocolExplorer<C, S, M extends Tagged, Step extends Tagged, G, Spec, Spe
     // A stutter keeps the very same hosts and packets, so that nothing is judged again.
     if (sent === state.sent && equalValues(taken.value.before, taken.value.after)) return inNetwork;
     const history = copyHistory(state.history);
-    const next = { ...inNetwork, hosts, sent, history };
+    const requests = state.requests && this.#requests?.after(state.requests, consumed, taken.value.sends);
+    const next = { ...inNetwork, hosts, sent, history, ...(requests && { requests }) };
     cluster.remember(history, this.#change(state, action, next), this.#clusterOf(next));
     return next;
   }
@@ -256,18 +317,16 @@ class ProtocolExplorer<C, S, M extends Tagged, Step extends Tagged, G, Spec, Spe
       ...invariants.map(({ name, check }) =>
         always<ExploredCluster<S, M, G>>(name, (state) => check(this.#viewOf(state).cluster)),
       ),
-      always<ExploredCluster<S, M, G>>('every packet sent is justified by the service', (state) =>
-        this.#justified(state),
-      ),
+      always<ExploredCluster<S, M, G>>(justifiedRule, (state) => this.#justified(state)),
       ...invariants.map(({ name, checkChange }) =>
         alwaysStep<ExploredCluster<S, M, G>, HostStep<Step>>(
-          `${name}, by change`,
+          byChange(name),
           (before, action, after) =>
             isStutter(before, after) || checkChange(this.#viewOf(after).cluster, this.#change(before, action, after)),
         ),
       ),
       alwaysStep<ExploredCluster<S, M, G>, HostStep<Step>>(
-        `every step refines steps of the service ${refinement.service.name}`,
+        refinesRule(refinement.service.name),
         (before, action, after) => isStutter(before, after) || this.#refines(before, action, after),
       ),
     ];

@@ -9,6 +9,7 @@ import { ModelFault } from './fault.js';
 import { follow } from './follow.js';
 import { isWithin, Judge } from './judge.js';
 import type { ActionValue, StateModel } from './model.js';
+import { type SearchScope, scopeOf } from './scope.js';
 import { nameOfAction, shownAction, shownState } from './shown.js';
 import { inSlices } from './slices.js';
 import { StateKey } from './state-key.js';
@@ -31,7 +32,7 @@ export interface WalkOptions {
 }
 
 /** What random walks saw. */
-export interface Walked<S = unknown, A = unknown> {
+export interface Walked<S = unknown, A = unknown> extends SearchScope {
   /** Behaviors that were begun, and the steps of all. */
   readonly walks: number;
   readonly steps: number;
@@ -76,6 +77,7 @@ class Walks<S, A extends ActionValue> {
   readonly #key: StateKey<S, A>;
   /** Where the last behavior began. */
   #first: S;
+  readonly #taken = new Set<string>();
   #walks = 0;
   #steps = 0;
   #isInterrupted = false;
@@ -113,7 +115,16 @@ class Walks<S, A extends ActionValue> {
     }
     const reached = Object.fromEntries(this.#judge.totals.reached);
     const found = broken === undefined ? [] : [yield* this.#shortest(broken)];
-    return { walks: this.#walks, steps: this.#steps, reached, found, ...(isLate ? { stopped: 'time' as const } : {}) };
+    const { temporal: _, ...model } = this.#model;
+    const properties = model.properties.filter(({ kind }) => kind !== 'leadsTo');
+    const scope = scopeOf({ ...model, properties }, [...this.#taken], [...this.#judge.totals.classes.keys()], found);
+    return {
+      walks: this.#walks,
+      steps: this.#steps,
+      reached,
+      ...scope,
+      ...(isLate ? { stopped: 'time' as const } : {}),
+    };
   }
 
   /** The actions of a behavior, where they lead to a violation. */
@@ -128,6 +139,7 @@ class Walks<S, A extends ActionValue> {
       this.#isInterrupted = this.#model.monitor?.expanded(state) === false;
       if (next === undefined) break;
       taken.push(next.action);
+      if (this.#model.scope !== undefined) this.#taken.add(nameOfAction(this.#model, next.action));
       state = next.next;
       this.#steps++;
       yield;

@@ -22,6 +22,7 @@ import {
 import { type ExploreFlags, optionsOf, stopWords, workersFlag } from './explore/flags.js';
 import { runInduction } from './explore/induction.js';
 import { runRandom } from './explore/random.js';
+import { scopeLines } from './explore/scope-lines.js';
 import { plainTrace, tellTrace, tellViolations, writeTraces } from './explore/traces.js';
 
 const say = (line: string): void => {
@@ -144,6 +145,7 @@ const tell = (result: Exploration, replay: string): void => {
     );
     tellTrace({ trace, loopFrom: undefined });
   }
+  if (result.found.length === 0 && result.fault === undefined) for (const line of scopeLines(result)) say(line);
   if (result.found.length === 0 && result.complete) say(`0 violations; complete${cut === 0 ? '' : ' within bounds'}`);
   else if (result.found.length === 0 && result.open.length > 0)
     say(`0 violations; properties undecided within these bounds: ${result.open.length}`);

@@ -52,6 +52,7 @@ interface Fields {
   readonly differing?: readonly number[];
   readonly undecided?: readonly { readonly seed: number; readonly why: string }[];
   readonly untried?: readonly string[];
+  readonly inconclusive?: string;
   readonly complete?: boolean;
   readonly stopped?: string;
   readonly failure?: string;
@@ -105,6 +106,7 @@ const doubtsOf = (fields: Fields): readonly string[] => {
     differing.length > 0 ? `not deterministic: seed ${differing.join(', ')}` : undefined,
     ...undecided.map(({ seed, why }) => `seed ${seed}: ${why}`),
     ...untried,
+    fields.inconclusive,
     unreached.length > 0 ? `never reached ${unreached.join(', ')}` : undefined,
   ].filter((doubt) => doubt !== undefined);
 };

@@ -38,7 +38,7 @@ export interface SpecResult
   readonly exited?: true;
 }
 
-export interface SpecWalks extends Pick<Walked, 'walks' | 'steps' | 'stopped'> {
+export interface SpecWalks extends Pick<Walked, 'walks' | 'steps' | 'stopped' | 'checked'> {
   readonly found: readonly SpecViolation[];
 }
 
@@ -174,6 +174,7 @@ export class PreparedSpec {
       cut,
       ...(exited && { exited }),
       actions,
+      unreachedActions: actions.flatMap(({ action, generated }) => (generated === 0 ? [action] : [])),
       found: violations,
       fault: isSpecError ? undefined : fault?.sentence,
     };

@@ -3,6 +3,7 @@ import { protocolModel, sometimes } from '../../../src/checks/index.js';
 import {
   type ActionProtocol,
   type ActionStep,
+  type ClientParts,
   codecOf,
   defaultsIn,
   type EnabledSteps,
@@ -111,6 +112,10 @@ export const machineExplorations = <A>(
   clusterOf: (constants: MachineConstants) => ModelOf<MachineTypes<A>>,
   models: Models<MachineTypes<A>>,
   requestOf: (client: number) => MachineMessage,
+  clientsOf: (constants: MachineConstants) => {
+    readonly words: ClientParts<MachineMessage>;
+    readonly asks: readonly string[];
+  },
 ): Readonly<Record<string, ExplorationEntry>> => {
   const numbers = {
     size: { what: 'servers', min: 2, max: 5, default: 2 },
@@ -134,6 +139,7 @@ export const machineExplorations = <A>(
           encode: codecOf(machineSchema).encode,
           cluster: clusterOf(parts.constants),
           clientPackets: [...parts.clientPackets, ...timeouts(parts.hosts, terms)],
+          clients: clientsOf(parts.constants),
           rebootsMax: 0,
         });
       },

@@ -2,7 +2,9 @@
 
 import type { Kind, LocalNames, Outcome, Plan, Report, Tally } from '../../../campaign/kind.js';
 import { type FoundViolation, ModelFault, randomWalks, traceItf, type Walked } from '../../../checks/explorer/index.js';
+import { jointScope, type SearchScope } from '../../../checks/explorer/scope.js';
 import { exitCodes, UsageError } from '../../../system/tools/outcome.js';
+import { scopeLines } from '../../commands/explore/scope-lines.js';
 import { tellViolations } from '../../commands/explore/traces.js';
 import { again, type ModelFlags, modelOf, requestOf } from '../../commands/explore.js';
 import { explorationPlantNamed } from '../../plants/plants.js';
@@ -99,6 +101,7 @@ class WalkTally implements Tally<Value> {
   readonly #sums = { runs: 0, walks: 0, steps: 0 };
   readonly #reached: Record<string, number> = {};
   #violation: { readonly item: number; readonly found: readonly FoundViolation[] } | undefined;
+  #scope: SearchScope | undefined;
   #fault: string | undefined;
 
   constructor(settings: Settings) {
@@ -110,6 +113,7 @@ class WalkTally implements Tally<Value> {
       this.#fault ??= value.fault;
       return;
     }
+    this.#scope = jointScope(this.#scope ?? value, value);
     this.#sums.runs++;
     this.#sums.walks += value.walks;
     this.#sums.steps += value.steps;
@@ -137,8 +141,12 @@ class WalkTally implements Tally<Value> {
       return { exitCode: exitCodes.internal, fields: { ...fields, fault: this.#fault } };
     }
     if (this.#violation === undefined) {
+      if (this.#scope !== undefined) for (const line of scopeLines(this.#scope)) process.stdout.write(`${line}\n`);
       process.stdout.write('0 violations; random sampling does not cover every state\n');
-      return { exitCode: exitCodes.ok, fields };
+      return {
+        exitCode: this.#scope?.inconclusive === undefined ? exitCodes.ok : exitCodes.inconclusive,
+        fields: { ...fields, ...this.#scope },
+      };
     }
     const { item } = this.#violation;
     const replay = replayOf(this.#settings, item);

@@ -2,6 +2,7 @@
 import { type ActionValue, ModelFault, randomWalks, type StateModel } from '../../../checks/explorer/index.js';
 import { conclude, exitCodes } from '../../../system/tools/outcome.js';
 import { onInterrupt } from '../../output/interrupt.js';
+import { scopeLines } from './scope-lines.js';
 import { plainTrace, tellViolations, writeTraces } from './traces.js';
 
 /** What to do, and the command that does it again. */
@@ -35,11 +36,13 @@ export const runRandom = async (
     tellViolations(walked.found, replay);
     const { found, ...counts } = walked;
     if (traces !== undefined) await writeTraces(system, { model: model.name, found, witnesses: {} }, traces);
+    if (found.length === 0) for (const line of scopeLines(walked)) say(line);
     if (found.length === 0) say('0 violations; random sampling does not cover every state');
     if (walked.stopped === 'time') say('incomplete: reached --time-limit');
     const shown = found.map((violation) => ({ ...violation, trace: plainTrace(violation.trace), replay }));
     const fields = { system, seed, random: true, ...counts, violations: found.length, found: shown };
-    const ended = walked.stopped === 'time' ? exitCodes.inconclusive : exitCodes.ok;
+    const ended =
+      walked.stopped === 'time' || walked.inconclusive !== undefined ? exitCodes.inconclusive : exitCodes.ok;
     const stopped = interrupted.signal.aborted ? exitCodes.interrupted : ended;
     conclude({ command: 'explore', exitCode: found.length > 0 ? exitCodes.violation : stopped, json, fields });
   } catch (error) {

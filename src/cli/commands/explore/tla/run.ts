@@ -1,4 +1,5 @@
 /** `ironkeel explore FILE.tla`. */
+
 import { runInNewContext } from 'node:vm';
 import { ExploreRefusal } from '../../../../checks/explorer/exploration.js';
 import { ModelFault } from '../../../../checks/explorer/fault.js';
@@ -8,6 +9,7 @@ import type { Weakenings } from '../../../../tla/pluscal/program/weaken.js';
 import { TlaError } from '../../../../tla/syntax/source.js';
 import { ProgressLine } from '../../../output/progress.js';
 import { type ExploreFlags, optionsOf, stopWords } from '../flags.js';
+import { scopeLines } from '../scope-lines.js';
 import { complain, exitCodeFor, printCounts, printViolations, say, violationFields, writeItfFiles } from './output.js';
 import { weakeningsOf } from './weaken.js';
 
@@ -130,6 +132,7 @@ const search = async (prepared: PreparedSpec, { flags, stepMsMax, endMs, replay 
   printViolations(found, replay);
   if (traces !== undefined) writeItfFiles(model, found, traces);
   if (fault !== undefined) complain(`the spec cannot be explored: ${fault}`);
+  if (found.length === 0 && fault === undefined && generated > 0) for (const line of scopeLines(result)) say(line);
   if (found.length === 0 && complete)
     say(
       generated === 0
@@ -169,6 +172,7 @@ const walk = async (
     say(`not checked on random behaviors: the liveness of ${prepared.livenessProperties.join(', ')}`);
   printViolations(found, replay);
   if (traces !== undefined) writeItfFiles(name, found, traces);
+  if (found.length === 0) for (const line of scopeLines(counts)) say(line);
   if (found.length === 0) say('0 violations; random sampling does not cover every state');
   if (counts.stopped === 'time') say(`incomplete: ${stopWords.time}`);
   const ended = counts.stopped === 'time' ? exitCodes.inconclusive : exitCodes.ok;

@@ -1,0 +1,64 @@
+/** What a search without a violation has checked, and what never happened in it. */
+import { outOfBudget } from '../../refinement/check-kind.js';
+import type { Violation } from '../../spec/check.js';
+import type { ActionValue, StateModel } from './model.js';
+
+/** The limits of a search's result. */
+export interface SearchScope {
+  /** The names of the properties. */
+  readonly checked?: readonly string[];
+  readonly notChecked?: readonly string[];
+  readonly unreachedActions?: readonly string[];
+  /** Client requests that got a reply in no state. */
+  readonly unansweredRequests?: readonly string[];
+  /** Why the search proves nothing, although it found no violation. */
+  readonly inconclusive?: string;
+}
+
+const vacuous = "no client request completed; check the model's requests and bounds, and set its timer periods to 0";
+
+/** The class of the states in which these requests have replies. */
+export const answeredClass = (isAnswered: readonly boolean[]): string =>
+  ['answered:', ...isAnswered.flatMap((is, i) => (is ? [i + 1] : []))].join(' ');
+
+/** The scope of a search that took the `actions` and saw states of the `classes`, and its violations. */
+export const scopeOf = <S, A extends ActionValue, F extends Violation>(
+  { properties, temporal, scope = {} }: StateModel<S, A>,
+  actions: readonly string[],
+  classes: readonly string[],
+  reports: readonly F[],
+): SearchScope & { readonly found: readonly F[] } => {
+  const found = reports.filter(({ code }) => code !== outOfBudget);
+  const undecided = reports.find(({ code }) => code === outOfBudget);
+  const { requests = [], unlisted = [], notChecked = [] } = scope;
+  const answered = new Set(classes.flatMap((name) => name.split(' ')));
+  const unansweredRequests = requests.filter((_, i) => !answered.has(String(i + 1)));
+  const isVacuous = found.length === 0 && requests.length > 0 && unansweredRequests.length === requests.length;
+  return {
+    checked: [...properties.filter(({ kind }) => kind !== 'sometimes'), ...(temporal?.properties ?? [])]
+      .map(({ name }) => name)
+      .filter((name) => !unlisted.includes(name)),
+    notChecked,
+    unreachedActions: (scope.actions ?? []).filter((action) => !actions.includes(action)),
+    unansweredRequests,
+    ...(isVacuous && { inconclusive: vacuous }),
+    ...(undecided && { inconclusive: `a check ran out of its budget: ${undecided.rule}` }),
+    found,
+  };
+};
+
+/** The scope of two searches of one model together. */
+export const jointScope = (one: SearchScope, other: SearchScope): SearchScope => {
+  const inBoth = (list: 'unreachedActions' | 'unansweredRequests'): readonly string[] =>
+    (one[list] ?? []).filter((item) => other[list]?.includes(item));
+  const { checked = [], notChecked = [] } = one;
+  const reasons = [one.inconclusive, other.inconclusive];
+  const inconclusive = reasons.find((why) => why !== undefined && (why !== vacuous || reasons[0] === reasons[1]));
+  return {
+    checked,
+    notChecked,
+    unreachedActions: inBoth('unreachedActions'),
+    unansweredRequests: inBoth('unansweredRequests'),
+    ...(inconclusive !== undefined && { inconclusive }),
+  };
+};
