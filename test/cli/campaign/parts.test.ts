@@ -43,25 +43,40 @@ describe("a module's digest", () => {
   const files = {
     'src/system.ts': "import 'dependency';\nimport './host.js';\nnew URL('Spec.tla', import.meta.url);\n",
     'src/host.ts': "await import('../shared/codec.js');\nimport './system.js';\n",
-    'src/plants.ts': '',
+    'src/plants.ts': [
+      "// The system's data.",
+      "read('limits.txt'); read(join(here, 'data', 'table.csv')); require('./legacy'); load('../deploy/cluster.yaml');",
+      `await import(\`./rules/\${name}.js\`);`,
+    ].join('\n'),
+    'src/limits.txt': '',
+    'src/data/table.csv': '',
+    'src/legacy.js': '',
+    'src/rules/strict.ts': '',
+    'deploy/cluster.yaml': 'system: ./Lock.tla # the spec\nkey: ./node.key\nresources: { cart: ./my cart.ts#kind }\n',
+    'deploy/Lock.tla': '',
+    'deploy/my cart.ts': '',
     'src/Spec.tla': '',
     'src/Extended.tla': '',
     'shared/codec.ts': '',
     'node_modules/dependency/package.json': '{ "version": "1" }',
   };
-  const digestWith = (changes: Readonly<Record<string, string>>, exported = ''): string | undefined => {
+  const digestWith = (changes: Readonly<Record<string, string>>, entry = 'src/system.ts'): string | undefined => {
     const directory = mkdtempSync(join(tmpdir(), 'ironkeel-digest-'));
     for (const [path, text] of Object.entries({ ...files, ...changes })) {
       mkdirSync(dirname(join(directory, path)), { recursive: true });
       writeFileSync(join(directory, path), text);
     }
-    const digest = moduleDigest(join(directory, 'src/system.ts') + exported);
+    const digest = moduleDigest(join(directory, entry));
     rmSync(directory, { recursive: true });
     return digest;
   };
 
   it('ignores its directory, line endings and unrelated files', () => {
-    const changes = { 'src/system.test.ts': 'x', 'src/host.ts': files['src/host.ts'].replaceAll('\n', '\r\n') };
+    const changes = {
+      'src/system.test.ts': 'x',
+      'deploy/node.key': 'x',
+      'src/host.ts': files['src/host.ts'].replaceAll('\n', '\r\n'),
+    };
     expect(digestWith(changes)).toBe(digestWith({}));
   });
 
@@ -69,8 +84,12 @@ describe("a module's digest", () => {
     expect(digestWith({ [path]: '{ "version": "2" }' })).not.toBe(digestWith({}));
   });
 
+  it('of a spec changes with the configuration beside it', () => {
+    expect(digestWith({ 'deploy/cluster.yaml': '' }, 'deploy/Lock.tla')).not.toBe(digestWith({}, 'deploy/Lock.tla'));
+  });
+
   it('changes with the export', () => {
-    expect(digestWith({}, '#other')).not.toBe(digestWith({}));
+    expect(digestWith({}, 'src/system.ts#other')).not.toBe(digestWith({}));
   });
 });
 
