@@ -260,6 +260,8 @@ export interface Hosted<T extends HostTypes> {
 export interface SystemDefinition<T extends HostTypes> {
   readonly name: string;
   readonly wireName?: string;
+  /** Set if the nodes run the protocol itself, so that there is no host code to check. */
+  readonly runsProtocol?: true;
   readonly refinement: HostRefinement<T>;
   readonly createHost: (constants: T['constants'], me: EndPoint) => HostOf<T>;
   readonly constants: NodeDefinition<T>['constants'];

@@ -1,6 +1,6 @@
 /** Notes the schedule of a simulated run, by watching its hosts and clients. */
 import type { Codec } from '../../network/codec/codec.js';
-import type { SystemTypes } from '../../refinement/system-types.js';
+import type { HostOf, SystemTypes } from '../../refinement/system-types.js';
 import type { EndPoint } from '../../spec/endpoint.js';
 import type { ClientIo, ClientProgram, SimulatedSystem } from '../simulator/simulated-system.js';
 import type { Received, Schedule, ScheduledStep } from './schedule.js';
@@ -13,11 +13,24 @@ export interface DrawnCluster<C> {
   readonly hosts: readonly EndPoint[];
 }
 
+/** How a node continued after a restart. */
+export interface Restart<S> {
+  /** The recovered state. It lacks the steps that had not reached the disk. */
+  readonly state: S;
+  /** Whether the protocol ran in the host's place. */
+  readonly byProtocol: boolean;
+}
+
 /** What a run did, for one run only. */
 export class Recorder<T extends SystemTypes> {
   readonly #steps: ScheduledStep[] = [];
   readonly #hash = new ScheduleHash();
   readonly #hashWithClients = new ScheduleHash();
+  readonly #earlierHash = new ScheduleHash();
+  readonly #restarts = new Map<number, Restart<T['state']>>();
+  /** Restored hosts that have not stepped yet. Most never do, because they only test a recovery. */
+  readonly #restored = new WeakMap<object, Restart<T['state']>>();
+  #libraries: readonly EndPoint[] = [];
   readonly #lastMs = new Map<EndPoint, number>();
   /** Lives in which hosts came back, and took no step yet. */
   readonly #lives = new Map<EndPoint, number>();
@@ -54,6 +67,21 @@ export class Recorder<T extends SystemTypes> {
     return this.#hash.digest();
   }
 
+  /** `traceHash` as release 0.2.0 saved it: without the steps of a restarted protocol that has no boot action. */
+  get earlierTraceHash(): string {
+    return this.#earlierHash.digest();
+  }
+
+  /** By the ID of the node's first step after the restart. */
+  get restarts(): ReadonlyMap<number, Restart<T['state']>> {
+    return this.#restarts;
+  }
+
+  /** The judged client libraries, whose steps are in `scheduleWithClients`. */
+  get libraries(): readonly EndPoint[] {
+    return this.#libraries;
+  }
+
   /** Of `scheduleWithClients`. */
   get traceHashWithClients(): string {
     return this.#hashWithClients.digest();
@@ -78,13 +106,23 @@ export class Recorder<T extends SystemTypes> {
   /** `system` with hosts and clients that this recorder watches: run it once. */
   watch(system: SimulatedSystem<T>): SimulatedSystem<T> {
     const { definition } = system;
-    const { returning, refinement, understudy } = definition;
+    const { returning, refinement, understudy, restore } = definition;
     const { codec } = refinement;
     const keepsSettled = (): boolean => {
       this.#hasSettledSends = true;
       return this.#keepsSettled;
     };
-    // Who comes back is made at once after its first state.
+    const watch = (host: HostOf<T>, me: EndPoint, isInEarlierHash: boolean): HostOf<T> => {
+      const onStep = (step: WatchedStep<T['action']>): void => {
+        const restart = this.#restored.get(host);
+        if (restart !== undefined) this.#restarts.set(this.#steps.length, restart);
+        this.#restored.delete(host);
+        if (isInEarlierHash) this.#earlierHash.add(step);
+        this.#add(step);
+      };
+      return watched(host, me, codec, onStep, keepsSettled);
+    };
+    // The host of a new incarnation is created right after its first state.
     let returned: number | undefined;
     const from: NonNullable<typeof returning>['from'] = (initial, life) => {
       returned = life;
@@ -95,26 +133,34 @@ export class Recorder<T extends SystemTypes> {
       definition: {
         ...definition,
         ...(returning && { returning: { ...returning, from } }),
-        // Without `restore`, the protocol runs after a restart. Its boot step belongs in the schedule.
-        ...(understudy &&
-          refinement.protocol.boot && {
-            understudy: (me, state) => {
-              this.#isFromDisk = true;
-              const runner = understudy(me, state);
-              return watched(runner as never, me, codec, (step) => this.#add(step), keepsSettled) as typeof runner;
-            },
-          }),
+        ...(restore && {
+          restore: (host, state) => {
+            this.#restored.set(host as HostOf<T>, { state, byProtocol: false });
+            restore(host, state);
+          },
+        }),
+        // Without `restore`, the protocol runs after a restart.
+        ...(understudy && {
+          understudy: (me, state) => {
+            this.#isFromDisk = true;
+            const runner = understudy(me, state);
+            this.#restored.set(runner, { state, byProtocol: true });
+            watch(runner as never, me, refinement.protocol.boot !== undefined);
+            return runner;
+          },
+        }),
         createHost: (constants, me) => {
           if (returned !== undefined) this.#lives.set(me, returned);
           else if (this.#made.has(me)) this.#isFromDisk = true;
           this.#made.add(me);
           returned = undefined;
-          return watched(definition.createHost(constants, me), me, codec, (step) => this.#add(step), keepsSettled);
+          return watch(definition.createHost(constants, me), me, true);
         },
       },
       draw: (random, options) => {
         const drawn = system.draw(random, options);
         this.#cluster = { constants: drawn.constants, hosts: drawn.hosts };
+        this.#libraries = drawn.libraries ?? [];
         this.#clients = drawn.clients.length;
         return { ...drawn, clients: drawn.clients.map((client) => this.#watchedClient(client, codec)) };
       },
@@ -123,10 +169,11 @@ export class Recorder<T extends SystemTypes> {
 
   #watchedClient<M>(client: ClientProgram<M>, codec: Codec<M>): ClientProgram<M> {
     let io: ClientIo<M> | undefined;
-    const { bind, beside } = client;
+    const { bind, beside, source } = client;
     return {
       ...(bind === undefined ? {} : { bind }),
       beside,
+      source,
       start: (given) => {
         io = given;
         client.start(given);

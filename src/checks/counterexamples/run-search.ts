@@ -12,6 +12,8 @@ export type FindIn = (options: RunOptions) => Promise<Found | undefined>;
 export interface DrawnSizes {
   readonly nodes: number;
   readonly clients: number;
+  /** Whether the system has clusters of this size; by default, from two nodes on. */
+  readonly allowsNodes?: (count: number) => boolean;
 }
 
 /** What the search came to. */
@@ -41,13 +43,13 @@ class RunSearch {
     this.#more = more;
   }
 
-  async go({ nodes, clients }: DrawnSizes): Promise<SmallerRun> {
+  async go({ nodes, clients, allowsNodes = () => true }: DrawnSizes): Promise<SmallerRun> {
     for (let before: RunOptions | undefined; before !== this.#best && !this.#spent; ) {
       before = this.#best;
       await this.#fewerMutations();
       await this.#fewerSteps();
       await this.#fewerFaults();
-      await this.#fewer('nodes', upTo(2, this.#best.nodes ?? nodes));
+      await this.#fewer('nodes', upTo(2, this.#best.nodes ?? nodes).filter(allowsNodes));
       await this.#fewer('clients', upTo(1, this.#best.clients ?? clients));
       if (clients > 0)
         await this.#fewer(

@@ -3,6 +3,7 @@ import type { StepRecord } from '../../host/step/step-io.js';
 import { reported, stopsNode } from '../../refinement/check-kind.js';
 import { ClusterJudge } from '../../refinement/cluster/cluster-judge.js';
 import type { Transition } from '../../refinement/host/transition.js';
+import { continuedAlone } from '../../refinement/run/alone.js';
 import type { SystemTypes } from '../../refinement/system-types.js';
 import { type Check, type CheckKind, holds, type Violation } from '../../spec/check.js';
 import type { EndPoint } from '../../spec/endpoint.js';
@@ -14,7 +15,7 @@ import { stranger } from '../simulator/environment.js';
 import type { ScheduledClients, SimulatedSystem } from '../simulator/simulated-system.js';
 import { type Pace, Watchdog } from '../simulator/watchdog.js';
 import { PacketsOfRun } from './packets-of-run.js';
-import type { DrawnCluster } from './recorder.js';
+import type { DrawnCluster, Restart } from './recorder.js';
 import { packetKey, type Received, type Schedule, type ScheduledStep } from './schedule.js';
 import { ScheduleHash } from './schedule-hash.js';
 import { ScheduledNode } from './scheduled-node.js';
@@ -81,6 +82,11 @@ export interface ExecutionOptions<T extends SystemTypes> {
    * could have sent, and their history is judged at the end.
    */
   readonly clients?: boolean;
+  /**
+   * The restarts of the recorded run, by step ID. They undo steps that the cluster's judge has seen, so pass them only
+   * with `changes of hosts`.
+   */
+  readonly restarts?: ReadonlyMap<number, Restart<T['state']>>;
   /** Of equal packets, which one a step is shown to receive: the first that was sent, unless given. */
   readonly origin?: 'first' | 'last';
   /** Real time after which a step, or its judgement, counts as one without an end, as in a simulated run. */
@@ -118,7 +124,7 @@ class Run<T extends SystemTypes> {
   /** None where only hosts are judged. */
   readonly #judge: ClusterJudge<T> | undefined;
   readonly #nodes: Map<EndPoint, ScheduledNode<T>>;
-  readonly #nodeOf: (me: EndPoint, state?: T['state']) => ScheduledNode<T>;
+  readonly #nodeOf: (me: EndPoint, state?: T['state'], byProtocol?: boolean) => ScheduledNode<T>;
   readonly #packets: PacketsOfRun<T['message']>;
   readonly #clients: ScheduledClients<T['message']> | undefined;
   readonly #fromOutside = new Set<string>();
@@ -164,7 +170,8 @@ class Run<T extends SystemTypes> {
         this.#onViolation(me, violation),
       onRelease: (target: EndPoint, bytes: Uint8Array) => this.#onRelease(target, bytes),
     };
-    this.#nodeOf = (me, state) => new ScheduledNode({ ...parts, me }, state);
+    this.#nodeOf = (me, state, byProtocol) =>
+      new ScheduledNode({ ...parts, me, ...(byProtocol && { definition: continuedAlone(definition, state) }) }, state);
     this.#nodes = new Map(hosts.map((me) => [me, this.#nodeOf(me)]));
   }
 
@@ -222,7 +229,7 @@ class Run<T extends SystemTypes> {
     this.#watched = undefined;
     this.#happened.push(scheduled);
     const before = last.state;
-    const node = step.life === undefined ? last : this.#comesBack(step.node, step.life);
+    const node = this.#restarted(step) ?? (step.life === undefined ? last : this.#comesBack(step.node, step.life));
     const sides = this.#happened.length > (this.#options.sidesFrom ?? Infinity) ? node.sides : undefined;
     node.step(step.timeMs, receives);
     this.#idle.push(this.#released === 0 && node.state === before && this.#found === undefined);
@@ -237,6 +244,13 @@ class Run<T extends SystemTypes> {
       refused: this.#found !== undefined,
       ...(sides && { sides: { before: sides, after: node.sides } }),
     });
+  }
+
+  #restarted({ id, node: me }: ScheduledStep): ScheduledNode<T> | undefined {
+    const restart = this.#options.restarts?.get(id);
+    const node = restart && this.#nodeOf(me, restart.state, restart.byProtocol);
+    if (node !== undefined) this.#nodes.set(me, node);
+    return node;
   }
 
   /** The host without its memory, in another life: as it was where its system lets nobody in again. */

@@ -5,6 +5,7 @@
 import type { SystemTypes } from '../../refinement/system-types.js';
 import type { EndPoint } from '../../spec/endpoint.js';
 import { E } from '../../spec/prelude.js';
+import { Random } from '../simulator/random.js';
 import type { Found, RunOptions, RunResult } from '../simulator/run-result.js';
 import type { SimulatedSystem } from '../simulator/simulated-system.js';
 import { simulate } from '../simulator/simulator.js';
@@ -22,7 +23,13 @@ import { headOf, runOptionsOf, violationOf } from './plain-form.js';
 import { Recorder } from './recorder.js';
 import { smallerRun } from './run-search.js';
 import { receivesIn, type Schedule } from './schedule.js';
-import { type ExecutedStep, execute, type FoundInSchedule } from './scheduled-run.js';
+import {
+  type ExecutedStep,
+  type Execution,
+  type ExecutionOptions,
+  execute,
+  type FoundInSchedule,
+} from './scheduled-run.js';
 
 /** Steps that are shown of a whole run, at most: states of thousands help nobody. */
 const windowSteps = 200;
@@ -46,7 +53,8 @@ export class WholeRuns<T extends SystemTypes> {
     const endMs = limits === undefined ? 0 : limits.nowMs() + limits.msMax;
     const find = async (options: RunOptions) => (await simulate(this.#system, options)).found;
     const more = () => limits !== undefined && limits.nowMs() < endMs;
-    const { run: small, attempts, minimal } = await smallerRun(find, run, found, { nodes, clients }, more);
+    const allowsNodes = (count: number): boolean => this.#canDraw({ ...run, nodes: count });
+    const { run: small, attempts, minimal } = await smallerRun(find, run, found, { nodes, clients, allowsNodes }, more);
     const recorder = new Recorder<T>();
     const again = await simulate(recorder.watch(this.#system), small);
     const twice = await simulate(this.#system, small);
@@ -81,6 +89,11 @@ export class WholeRuns<T extends SystemTypes> {
     };
   }
 
+  /** A system refuses a cluster size by throwing in `draw`. */
+  #canDraw(run: RunOptions): boolean {
+    return E.isRight(E.tryCatch(() => this.#system.draw(new Random(run.seed).fork(), run), String));
+  }
+
   /** Runs it twice. `Left`: why the file does not fit. */
   async replay(file: Counterexample): Promise<E.Either<string, ReplayedCounterexample>> {
     const options = runOptionsOf(file.run);
@@ -92,8 +105,8 @@ export class WholeRuns<T extends SystemTypes> {
     return E.right({
       found: violation,
       steps: one.schedule.length,
-      traceHash: one.traceHash,
-      same: one.traceHash === file.traceHash && isSame(violation, file),
+      traceHash: one.earlierTraceHash === file.traceHash ? file.traceHash : one.traceHash,
+      same: [one.traceHash, one.earlierTraceHash].includes(file.traceHash) && isSame(violation, file),
       partedAt: one.traceHash === two.traceHash ? undefined : one.schedule.length,
     });
   }
@@ -105,27 +118,37 @@ export class WholeRuns<T extends SystemTypes> {
     const recorder = recorderFor<T>(file);
     const result = await simulate(recorder.watch(this.#system), options.right);
     const withClients = this.#system.scheduledClients !== undefined;
-    const schedule = withClients ? recorder.scheduleWithClients : recorder.schedule;
-    const window = new Window<T>(windowSteps);
-    // Every step was judged in full a moment ago.
-    const execution = execute(this.#system, recorder.cluster, schedule, {
-      judged: 'changes',
-      clients: withClients,
-      // Hosts that wait repeat themselves, and the network loses little once it has healed.
-      origin: 'last',
-      sidesFrom: schedule.length - windowSteps,
-      onStep: (step) => window.add(step),
-    });
-    if (execution.traceHash !== (withClients ? recorder.traceHashWithClients : recorder.traceHash))
+    const cluster = { ...recorder.cluster, hosts: [...recorder.cluster.hosts, ...recorder.libraries] };
+    const schedule = recorder.scheduleWithClients.filter(({ node }) => withClients || cluster.hosts.includes(node));
+    const replayed = (
+      how: ExecutionOptions<T>,
+    ): { readonly window: Window<T>; readonly execution: Execution } | undefined => {
+      const window = new Window<T>(windowSteps);
+      const execution = execute(this.#system, cluster, schedule, {
+        ...how,
+        clients: withClients,
+        // Hosts that wait repeat themselves, and the network loses little once it has healed.
+        origin: 'last',
+        sidesFrom: schedule.length - windowSteps,
+        onStep: (step) => window.add(step),
+      });
+      const expected = withClients ? recorder.traceHashWithClients : recorder.traceHash;
+      return execution.traceHash === expected ? { window, execution } : undefined;
+    };
+    // The run has just judged every step in full. Only the first way also shows the spec's states.
+    const shown =
+      replayed({ judged: 'changes' }) ?? replayed({ judged: 'changes of hosts', restarts: recorder.restarts });
+    if (shown === undefined)
       return E.left('the run cannot be exported, because replaying its schedule gives different steps');
+    const { window, execution } = shown;
     const { found } = result;
     const steps = window.steps;
     const at = steps.length - 1;
     return E.right({
-      ...shownIn(this.#system, recorder.cluster, steps, window.before, window.specBefore),
+      ...shownIn(this.#system, cluster, steps, window.before, window.specBefore),
       window: {
         leftOut: execution.happened.length - steps.length,
-        healedAfter: placeAfter(schedule, stepsBeforeHeal(result), new Set(recorder.cluster.hosts)),
+        healedAfter: placeAfter(schedule, stepsBeforeHeal(result), new Set(cluster.hosts)),
       },
       found: found && { ...found, check: found.check as FoundInSchedule['check'], at },
     });

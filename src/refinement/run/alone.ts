@@ -4,6 +4,7 @@
 import type { ActionRecord } from '../../host/action-record.js';
 import type { ActionProtocol, ActionStep } from '../../protocol/actions.js';
 import { hostedBy, type NodeDefinition, type SystemDefinition } from '../definition.js';
+import type { Component } from '../host/host-refinement.js';
 import type { HostTypes } from '../system-types.js';
 import { ProtocolRunner } from './protocol-runner.js';
 
@@ -11,6 +12,26 @@ import { ProtocolRunner } from './protocol-runner.js';
 export type Alone<T extends HostTypes> = Omit<T, 'host' | 'action'> & {
   readonly host: ProtocolRunner<T['constants'], T['state'], T['message']>;
   readonly action: ActionRecord;
+};
+
+const wholeState = <S>(): Component<{ readonly state: S }, S> => ({
+  kind: 'persistent',
+  name: 'state',
+  host: ({ state }) => state,
+  protocol: (state) => state,
+});
+
+/** `definition` for a node whose protocol continues from `state` in the place of its host. */
+export const continuedAlone = <T extends HostTypes>(
+  definition: SystemDefinition<T>,
+  state: T['state'],
+): SystemDefinition<T> => {
+  const { restore: _, understudy, refinement, ...same } = definition;
+  return {
+    ...same,
+    createHost: (_constants, me) => understudy?.(me, state) as never,
+    refinement: { ...refinement, components: [wholeState() as never] },
+  };
 };
 
 /** The system whose nodes run their protocol. */
@@ -22,8 +43,9 @@ export const alone = <T extends HostTypes>(nodes: NodeDefinition<T>): SystemDefi
     T['message'],
     ActionStep<T['message']>
   >;
-  return hostedBy(definition, {
+  const hosted = hostedBy(definition, {
     createHost: (constants, me) => new ProtocolRunner(protocol, me, protocol.init(constants, me), nodes.answersFirst),
-    components: [{ kind: 'persistent', name: 'state', host: ({ state }) => state, protocol: (state) => state }],
+    components: [wholeState()],
   });
+  return { ...hosted, runsProtocol: true };
 };
