@@ -36,6 +36,28 @@ describe('the monitor of an object', () => {
     ['a return without a call', 'a:1', false],
   ])('judges %s', (_, history, isLinearizable) => expect(accepts(history)).toBe(isLinearizable));
 
+  it('stays bounded if many calls never return, and rejects only after a complete search', () => {
+    const sum = monitorOf(
+      defineObject({
+        name: 'sum',
+        call: schema((S) => S.nat),
+        result: schema((S) => S.nullable(S.nat)),
+        partOf: () => 0,
+        init: 0,
+        outcomes: (total: number, added) => [[total + added, added === 0 ? total : null]],
+      }),
+    );
+    const verdictOn = (openCalls: number, ...totals: readonly number[]): string => {
+      let state = sum.init;
+      for (let i = 0; i < openCalls; i++) state = sum.called(state, `add ${i}`, 1);
+      for (const total of totals) state = sum.returned(sum.called(state, 'read', 0), 'read', total);
+      return state.broken === null ? 'accepted' : state.isUndecided ? 'undecided' : 'rejected';
+    };
+    expect(verdictOn(40, 0, 1, 5)).toBe('accepted');
+    expect(verdictOn(8, 2, 1)).toBe('rejected');
+    expect(verdictOn(40, 41)).toBe('undecided');
+  });
+
   /** Flags that can be read, raised in a range, and read in a batch. */
   const flags = monitorOf(
     defineObject({

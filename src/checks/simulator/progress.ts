@@ -50,8 +50,13 @@ export const onceEach = (
   };
 };
 
-/** The violation of a run that ended without what was demanded. */
-export const noProgress = (progress: Progress, steps: number, ms: number): Violation => ({
+/** The violation of a run that missed its liveness goal. `nodeLines` follow it in the report. */
+export const noProgress = (
+  progress: Progress,
+  steps: number,
+  ms: number,
+  nodeLines: readonly string[] = [],
+): Violation => ({
   code: 'NO_PROGRESS',
   rule: 'after the faults heal, what was asked for happens within a bound',
   evidence: {
@@ -60,6 +65,7 @@ export const noProgress = (progress: Progress, steps: number, ms: number): Viola
     simulatedMs: Math.round(ms),
     withinSteps: progress.withinSteps,
     withinMs: progress.withinMs,
+    picture: nodeLines,
   },
 });
 

@@ -82,6 +82,13 @@ export interface RunResult {
   /** Of the expensive checks that apply to the system, whether the run made each. */
   readonly checks?: Readonly<Partial<Record<ExpensiveCheck, boolean>>>;
   readonly reached: Readonly<Record<string, number>>;
+  /** Whether each kind of check applied to the run, such as `liveness`. */
+  readonly checked?: Readonly<Record<string, boolean>>;
+  /**
+   * The clients' completed requests, by operation. If they record no operations, `reply` counts the packets to them.
+   * Absent without clients.
+   */
+  readonly completed?: Readonly<Record<string, number>>;
   /** How often each action of the protocol was taken. */
   readonly actions?: Readonly<Record<string, number>>;
   readonly coverage?: Coverage | undefined;

@@ -4,7 +4,7 @@
  */
 
 import type { StepRecord } from '../../host/step/step-io.js';
-import { reported, stopsNode } from '../../refinement/check-kind.js';
+import { outOfBudget, reported, stopsNode } from '../../refinement/check-kind.js';
 import { ClusterJudge } from '../../refinement/cluster/cluster-judge.js';
 import { letsForgottenIn } from '../../refinement/definition.js';
 import type { Transition } from '../../refinement/host/transition.js';
@@ -55,6 +55,7 @@ import { type Healed, noProgress, type Progress } from './progress.js';
 import { QuotaOffers } from './quota-offers.js';
 import { Random } from './random.js';
 import { RoleBudget } from './role-budget.js';
+import { RunActivity } from './run-activity.js';
 import { type Found, OutOfTime, type RunOptions, type RunResult } from './run-result.js';
 import { describeStep } from './shown-step.js';
 import { type RunNetwork, type SimulatedDatagram, SimulatedNetwork } from './simulated-network.js';
@@ -130,6 +131,7 @@ class Run<T extends SystemTypes> {
   readonly #nodes = new Map<EndPoint, SimulatedNode<T>>();
   readonly #hash = new TraceHash();
   readonly #births: Births;
+  readonly #activity: RunActivity<T>;
   readonly #roles: RoleBudget;
   /** Absent unless disks lose durable data in this run. */
   readonly #storageLosses: StorageLosses<T> | undefined;
@@ -180,6 +182,7 @@ class Run<T extends SystemTypes> {
           wrongDates: strengths.date > 0 || strengths.reboot > 0,
         });
     const { constants, hosts } = this.#cluster;
+    this.#activity = new RunActivity(system, this.#cluster);
     this.#roles = new RoleBudget(this.#cluster.roles);
     const { protocol, codec } = system.definition.refinement;
     this.#judge = new ClusterJudge(system.model(constants), protocol, constants, this.#participants, codec.encode);
@@ -497,6 +500,10 @@ class Run<T extends SystemTypes> {
       await node.close();
     }
     await this.#environment.close();
+    if (this.#found?.code === outOfBudget) {
+      this.#inconclusive = `a check ran out of its budget: ${this.#found.rule}`;
+      this.#found = undefined;
+    }
     const { reboot: reboots, ...faultsFired } = this.#faults.fired;
     return {
       seed: this.#options.seed,
@@ -516,6 +523,7 @@ class Run<T extends SystemTypes> {
         ...(this.#system.detours && { differentialTests: this.#detours !== undefined }),
       },
       reached: { ...this.#reached, ...this.#cluster.tally?.counts(), ...this.#store?.counts },
+      ...this.#activity.result(),
       actions: Object.fromEntries(this.#actions),
       ...(this.#options.recordCoverage === true && { coverage: this.#guided?.coverage() }),
       traceHash: this.#hash.digest(),
@@ -567,6 +575,7 @@ class Run<T extends SystemTypes> {
   #judgeHistory(): void {
     if (this.#found !== undefined) return;
     const verdict = this.#cluster.history?.judge(this.#faults.fired.skew === 0);
+    this.#activity.history = verdict;
     if (verdict?.answer === 'not') this.#onViolation(wholeCluster, { kind: 'LIN', ...verdict.violation }, undefined);
     if (verdict?.answer === 'unknown') this.#inconclusive = verdict.why;
   }
@@ -587,6 +596,7 @@ class Run<T extends SystemTypes> {
     this.#quotas?.lift();
     if (this.#upgrades !== undefined) yield* this.#awaitProgress(this.#upgrades.settled());
     const progress = this.#cluster.progress?.(this.#running);
+    this.#activity.checksLiveness = progress !== undefined;
     if (progress !== undefined) yield* this.#awaitProgress(progress);
   }
 
@@ -616,7 +626,10 @@ class Run<T extends SystemTypes> {
     const [steps, ms] = [this.#steps - fromSteps, this.#time.nowMs - fromMs];
     this.#liveness = { steps: before.steps + steps, ms: before.ms + ms };
     if (this.#found !== undefined) return;
-    if (!progress.reached()) this.#onViolation(wholeCluster, noProgress(progress, steps, ms), undefined);
+    if (!progress.reached()) {
+      const nodeLines = this.#activity.nodeLines(this.#running, this.#time.nowMs);
+      this.#onViolation(wholeCluster, noProgress(progress, steps, ms, nodeLines), undefined);
+    }
     const check = progress.check?.();
     if (check !== undefined && E.isLeft(check))
       this.#onViolation(wholeCluster, { kind: 'LIVE', ...check.left }, undefined);
@@ -762,6 +775,7 @@ class Run<T extends SystemTypes> {
     this.#triggers?.observe(transition.host, [transition.step.tag, reached, this.#isDurable ? syncEvent : []].flat());
     const isPartitioned = this.#faults.isPartitioned || this.#triggers?.cuts === true || this.#guided?.cuts === true;
     this.#cluster.tally?.observe(transition, isPartitioned);
+    this.#activity.observe(transition, this.#time.nowMs);
     this.#actions.set(transition.step.tag, (this.#actions.get(transition.step.tag) ?? 0) + 1);
     const consumed = this.#system.definition.refinement.protocol.consumes(transition.step);
     this.#guided?.observe(transition, consumed);

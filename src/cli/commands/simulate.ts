@@ -19,7 +19,7 @@ import { plantNamed, steeringOf } from '../plants/plants.js';
 import { simulationNamed, systemArgumentHelp, systemNamed } from '../systems/systems.js';
 import { type Saved, saveCounterexample, shrinkSecondsDefault } from './counterexamples/save-counterexample.js';
 import { runHelp, runnerOf } from './run-flag.js';
-import { checksLine, coverageLines } from './simulate/coverage-lines.js';
+import { checksLine, coverageLines, scopeLines } from './simulate/coverage-lines.js';
 import { faultOptionsFor } from './simulate/fault-flags.js';
 import { type CampaignFlags, faultsFor, isGuided, sameRun, stepsFor, withCampaignFlags } from './simulate/flags.js';
 import { runCampaign } from './simulate/run-campaign.js';
@@ -60,7 +60,7 @@ export const exitCodeOf = (result: CampaignResult, runs: number): ExitCode => {
   if (result.found.some((found) => found.check === 'JUDGE')) return exitCodes.internal;
   if (result.found.length > 0) return exitCodes.violation;
   const undecided = result.differing.length > 0 || result.undecided.length > 0 || result.untried.length > 0;
-  if (!result.complete || undecided) return exitCodes.inconclusive;
+  if (!result.complete || undecided || result.inconclusive !== undefined) return exitCodes.inconclusive;
   // One run cannot reach everything; a campaign that did not has shown less than it seems.
   return runs > 1 && result.unreached.length > 0 ? exitCodes.inconclusive : exitCodes.ok;
 };
@@ -101,14 +101,16 @@ export const tell = (system: string, result: CampaignResult, seed: number, repla
   if (result.crashPoints > 0) say(`crash points: ${result.crashPoints}${found ? '' : ', all recoverable'}`);
   say(`reached: ${counts(result.reached)}`);
   for (const line of coverageLines(result)) say(line);
-  if (found === undefined)
+  if (found === undefined && result.checked?.liveness !== 0)
     say(
       `liveness: met within ${result.livenessStepsMax} steps and ${result.livenessMsMax} simulated ms after the faults healed`,
     );
   if (result.differing.length > 0)
     say(`not deterministic: a second run of seed ${result.differing.join(', ')} differs`);
   if (found === undefined) {
-    for (const line of ['0 violations', ...doubts(result)]) say(line);
+    for (const line of [...scopeLines(result), '0 violations', ...doubts(result)]) say(line);
+    if (result.inconclusive !== undefined) say(`inconclusive: ${result.inconclusive}`);
+    if (replay !== undefined) say(`reproduce: ${replay}`);
     return;
   }
   const where = found.step > 0 ? `step ${found.step} of ${found.node}` : found.node;

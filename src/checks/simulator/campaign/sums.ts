@@ -24,12 +24,18 @@ export interface CampaignResult {
   readonly reached: Readonly<Record<string, number>>;
   /** Violations, at most one a run; a campaign ends with its first, that of the lowest seed. */
   readonly found: readonly Found[];
-  /** The run of the violation: one of the seeds asked for, or of those in which canaries are tried. */
+  /** The run that ended the campaign early: one of its seeds, or a run of the self-tests. */
   readonly foundIn: RunOptions | undefined;
   /** Goals that no run reached: what the campaign shows about them is nothing. */
   readonly unreached: readonly string[];
   /** Actions of the protocol that no run took. */
   readonly unreachedActions?: readonly string[];
+  /** For each kind of check, the number of runs to which it applied. */
+  readonly checked?: Readonly<Record<string, number>>;
+  /** The clients' completed requests, by operation; absent without clients. */
+  readonly completed?: Readonly<Record<string, number>>;
+  /** Why the campaign proves nothing, although it found no violation. */
+  readonly inconclusive?: string;
   /** Absent unless the campaign was guided. */
   readonly guidance?: GuidanceResult;
   /** Of the single run of a campaign of one. */
@@ -60,6 +66,14 @@ const addTo = (sums: Record<string, number>, more: Readonly<Record<string, numbe
   for (const [name, count] of Object.entries(more)) sums[name] = (sums[name] ?? 0) + count;
 };
 
+/** A check that exceeds the step limit may only be slow, so it ends the campaign without a verdict. */
+const timeoutOfCheck = (result: RunResult | undefined): CampaignResult['undecided'][number] | undefined => {
+  if (result?.endless !== true || result.found?.check !== 'JUDGE') return undefined;
+  const { node, evidence } = result.found;
+  const why = `a check of ${node} was ${evidence.message}; raise --step-limit, or look for an infinite loop in the protocol, its checks or its clients`;
+  return { seed: result.seed, why };
+};
+
 /** Adds up runs, given in any order, up to the first violation in the order of their places. */
 export class CampaignSums {
   readonly #early = new Map<number, CampaignRun>();
@@ -69,6 +83,8 @@ export class CampaignSums {
   readonly #checkedRuns: Record<string, number> = {};
   readonly #reached: Record<string, number> = {};
   readonly #actions: Record<string, number> = {};
+  readonly #checked: Record<string, number> = {};
+  #completed: Record<string, number> | undefined;
   readonly #differing: number[] = [];
   readonly #undecided: { readonly seed: number; readonly why: string }[] = [];
   readonly #givenUpIn: string[] = [];
@@ -130,7 +146,11 @@ export class CampaignSums {
     const reached = this.#reached;
     // Where the campaign was given up, runs before a violation may be missing: it is one all the same.
     const early = [...this.#early].sort(([a], [b]) => a - b).map(([, run]) => run);
-    const violating = this.#violating ?? early.find(({ result }) => result.found !== undefined);
+    const last = this.#violating ?? early.find(({ result }) => result.found !== undefined);
+    const timedOut = timeoutOfCheck(last?.result);
+    const violating = timedOut === undefined ? last : undefined;
+    const completed = this.#completed;
+    const isVacuous = last === undefined && completed !== undefined && Object.values(completed).every((n) => n === 0);
     return {
       runs: this.#runs,
       ...(this.#lightRuns > 0 && { lightRuns: this.#lightRuns }),
@@ -141,13 +161,16 @@ export class CampaignSums {
       selfTestsCached: this.#selfTestsCached,
       reached,
       found: violating?.result.found === undefined ? [] : [violating.result.found],
-      foundIn: violating?.options,
+      foundIn: last?.options,
       unreached: Object.keys(reached).filter((goal) => reached[goal] === 0),
       unreachedActions: Object.keys(this.#actions).filter((action) => this.#actions[action] === 0),
       traceHash: this.#runs === 1 ? this.#traceHash : undefined,
       complete: this.complete,
       differing: this.#differing,
-      undecided: this.#undecided,
+      undecided: timedOut === undefined ? this.#undecided : [...this.#undecided, timedOut],
+      checked: this.#checked,
+      ...(completed && { completed }),
+      ...(isVacuous && { inconclusive: 'no client request completed; check that the clients recognize the replies' }),
       untried: this.#untried,
       givenUpIn: this.#givenUpIn,
     };
@@ -166,6 +189,12 @@ export class CampaignSums {
     addTo(this.#actions, result.actions ?? {});
     for (const [check, wasMade] of Object.entries(result.checks ?? {}))
       addTo(this.#checkedRuns, { [check]: Number(wasMade) });
+    for (const [check, applied] of Object.entries(result.checked ?? {}))
+      addTo(this.#checked, { [check]: Number(applied) });
+    if (result.completed !== undefined) {
+      this.#completed ??= {};
+      addTo(this.#completed, result.completed);
+    }
     this.#traceHash = result.traceHash;
     if (result.found !== undefined) this.#violating = run;
     if (result.inconclusive !== undefined) this.#undecided.push({ seed: result.seed, why: result.inconclusive });

@@ -25,3 +25,25 @@ export const coverageLines = ({ guidance, unreachedActions = [] }: CampaignResul
       ]),
   ...(unreachedActions.length === 0 ? [] : [`actions never taken: ${unreachedActions.join(', ')}`]),
 ];
+
+/** What a campaign without a violation has checked, and what its clients completed. */
+export const scopeLines = ({ checked = {}, completed = {}, runs }: CampaignResult): readonly string[] => {
+  const line = (title: string, items: readonly string[]): readonly string[] =>
+    items.length === 0 ? [] : [`${title}: ${items.join(', ')}`];
+  const never = (counts: Readonly<Record<string, number>>): readonly string[] =>
+    Object.keys(counts).filter((name) => counts[name] === 0);
+  const requests = Object.entries(completed).filter(([, count]) => count > 0);
+  const checks = Object.entries(checked).filter(([, count]) => count > 0);
+  return [
+    ...line(
+      'requests completed',
+      requests.map(([operation, count]) => `${operation} ${count}`),
+    ),
+    ...line('requests never completed', never(completed)),
+    ...line(
+      'checked',
+      checks.map(([check, count]) => (count === runs ? check : `${check} in ${count} of ${runs} runs`)),
+    ),
+    ...line('not checked', never(checked)),
+  ];
+};
