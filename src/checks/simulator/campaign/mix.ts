@@ -30,10 +30,20 @@ const isFull = (index: number, runs: number): boolean => {
   return end - index <= fullBefore(end) - fullBefore(start);
 };
 
+/** Few seeds lose durable data, because `forget` turns those faults off. Half of the spare runs aim at their goals. */
+const forStorageGoals = ({ faults, strengths }: RunOptions): Pick<RunOptions, 'strengths'> => {
+  const wanted = Object.entries({ forget: 0, rollback: 1, truncate: 0.3 });
+  const allowed = wanted.filter(([name]) => faults.some((fault) => fault === name));
+  return allowed.some(([, strength]) => strength > 0)
+    ? { strengths: { ...Object.fromEntries(allowed), ...strengths } }
+    : {};
+};
+
 /** The run at `index` of a campaign, from 0. `first` has the first seed, and the options that all runs share. */
 export const runAt = (first: RunOptions, index: number, mix: Mix & { readonly runs: number }): RunOptions => {
   const seed = first.seed + index;
   const isLight = mix.mixed === true ? !isFull(index, mix.runs) : first.tier === 'light';
+  if (index >= mix.runs && index % 2 === 0) return { ...first, seed, ...forStorageGoals(first) };
   if (!isLight) return { ...first, seed };
   return { ...first, seed, tier: 'light', steps: mix.drawLightSteps === true ? lightStepsOf(seed) : first.steps };
 };

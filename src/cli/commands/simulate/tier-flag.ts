@@ -18,6 +18,9 @@ export interface TierFlags {
 /** The default of `--runs`. */
 export const runsDefault = { mixed: fullRunsMin * runsPerFullRun, full: 100 } as const;
 
+/** With this many, a goal that one full run in 50 reaches is missed by one campaign in 5,000. */
+const spareRunsDefault = 400;
+
 /** Parses `--tier`. */
 export const tierFlag = (text: string): Tier => {
   if (text === 'light' || text === 'full') return text;
@@ -53,6 +56,6 @@ export const tiersFor = (
   }
   const isTuned = isSteered || thorough === true || run.strengths !== undefined;
   if (tier === 'full' || need !== undefined || isTuned) return { runs: runs ?? runsDefault.full };
-  const spareRuns = runs === undefined ? runsDefault.full - fullRunsMin : 0;
+  const spareRuns = runs === undefined ? spareRunsDefault : 0;
   return { mixed: true, drawLightSteps, spareRuns, runs: runs ?? runsDefault.mixed };
 };
