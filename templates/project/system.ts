@@ -4,8 +4,9 @@ import { ticketCluster } from './invariants.js';
 import { ticketSchema } from './messages.js';
 import { ticketProtocol } from './protocol.js';
 
-/** The clients in the model checker. Each sends two requests. */
+/** The clients in the model checker. The first sends two requests, and the second one. */
 const clients = ['10.0.1.1:9000', '10.0.1.2:9000'].map(endPoint);
+const take = (seqno: number) => ({ tag: 'take', seqno }) as const;
 
 export const tickets = defineSystem({
   // The system has no parameters, and a cluster has two to seven nodes.
@@ -34,8 +35,8 @@ export const tickets = defineSystem({
     size: { what: 'nodes', min: 2, max: 4, default: 3 },
     model: (nodes) => ({
       constants: { nodes, parameters: {} },
-      clientPackets: clients.flatMap((source) =>
-        [1, 2].map((seqno) => ({ source, target: nodes[0] ?? source, message: { tag: 'take', seqno } as const })),
+      clientPackets: clients.flatMap((source, i) =>
+        [1, 2].slice(i).map((seqno) => ({ source, target: nodes[0] ?? source, message: take(seqno) })),
       ),
     }),
   },

@@ -31,7 +31,7 @@ describe('a system in a module', () => {
   it('is explored', async () => {
     for (const workers of ['1', ...campaignOnly('2')]) {
       const { stdout } = await bench.run('explore', system, '--size', '2', '--workers', workers, '--json');
-      expect(lastJson(stdout)).toMatchObject({ ok: true, complete: true, distinct: 913 });
+      expect(lastJson(stdout)).toMatchObject({ ok: true, complete: true, distinct: 238 });
     }
   });
 

@@ -55,7 +55,7 @@ describe('a new project', () => {
     expect(status?.code).toBe(0);
     expect(explored).toMatchObject({
       code: 0,
-      said: expect.stringMatching(/\d{4} distinct[\s\S]*0 violations; complete/),
+      said: expect.stringMatching(/\d{3} distinct[\s\S]*0 violations; complete/),
     });
   });
 
