@@ -4,6 +4,7 @@
  */
 import { readdirSync, readFileSync, realpathSync, statSync } from 'node:fs';
 import { dirname, extname, isAbsolute, join, resolve, sep } from 'node:path';
+import { packageRoot } from '../harness/package-root.js';
 
 const statOf = (path: string): ReturnType<typeof statSync> => {
   try {
@@ -41,7 +42,9 @@ const filesCalled = (directory: string, name: string): readonly string[] => {
   const isRelative = /^\.\.?\/.*\w/.test(name);
   const endings = isRelative ? ['.js', '.ts', '.json'] : [];
   const files = [path, path.replace(/js$/, 'ts'), ...endings.map((ending) => path + ending)].filter(isFile);
-  return [...files, ...(isRelative ? filesBelow(path).filter((file) => source.test(file)) : [])];
+  // Ironkeel's build has a digest of its own. JSON files in a directory are more often results than inputs.
+  const below = isRelative && path !== join(packageRoot, 'dist') ? filesBelow(path) : [];
+  return [...files, ...below.filter((file) => source.test(file) && !file.endsWith('.json'))];
 };
 
 /** The files that a computed path may mean, such as `./rules/${name}.js` or `'./rules/' + name`. */

@@ -114,7 +114,7 @@ export class ClientRequests<M extends Tagged> {
   /** The name of the clients' model; `undefined` for a service that is not linearizable. */
   get model(): string | undefined {
     const { model, ownModel } = this.#clients.words;
-    return ownModel === uncheckedModel ? undefined : (ownModel?.name ?? model);
+    return ownModel?.name === uncheckedModel.name ? undefined : (ownModel?.name ?? model);
   }
 
   get initial(): RequestStates {

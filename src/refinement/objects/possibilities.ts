@@ -44,7 +44,7 @@ const keptShare = 1 / 32;
 const fewCalls = 6;
 
 /** The budget of all attempts to explain one return: how often they may try a call in a state. */
-const triesMax = 200_000;
+const triesMax = 100_000;
 
 /** What a call can do in a state: the results that leave the state alone, and the other outcomes. */
 interface Outcomes<S> {

@@ -79,7 +79,10 @@ describe('the default clients', () => {
 
 describe('a campaign is inconclusive', () => {
   it('if no request completes', async () => {
-    const result = await campaignOf(registerWith(redirecting, { onInput: (s) => s, simulation: { liveUnder: [] } }));
+    const result = await campaignOf(registerWith(redirecting, { onInput: (s) => s, simulation: { liveUnder: [] } }), {
+      faults: ['reorder'],
+      strengths: { reorder: 1 },
+    });
     expect(result.inconclusive).toContain('no client request completed');
     expect(exitCodeOf(result, 1)).toBe(4);
   });
@@ -110,12 +113,19 @@ describe('a liveness counterexample', () => {
 
   it('replays and shows a run in which power failures undo steps', async () => {
     const files = await system.counterexamples();
-    const run = { ...short, steps: 150, faults: ['power'], strengths: { power: 5 } } as const;
+    const run = {
+      ...short,
+      steps: 100,
+      clients: 4,
+      faults: ['power', 'disk'],
+      strengths: { power: 10, disk: 10 },
+    } as const;
     const { counterexample } = right(await files.make(run, { plant: undefined, shrink: undefined }));
     expect(right(await files.replay(counterexample)).same).toBe(true);
     const { steps, found } = right(await files.show(counterexample));
     expect(found?.code).toBe('NO_PROGRESS');
-    expect(steps.length).toBeGreaterThanOrEqual(150);
+    expect(steps.length).toBeGreaterThanOrEqual(100);
+    // Only the replay that follows the recorded restarts has no spec states.
     expect(steps.at(-1)?.spec).toBeUndefined();
   });
 });
