@@ -45,8 +45,11 @@ export const checkInitialState = async (context: Context): Promise<string[]> => 
 /** A warning for each action that is shown to be disabled in every state that satisfies the invariant. */
 export const deadActions = async (context: Context): Promise<string[]> => {
   const warnings: string[] = [];
-  for (const [name, situations] of context.problem.actions)
-    if ((await check(context, `${name} enabled`, 0.03, anyOf(situations))) === 'unsat')
+  const { actions } = context.problem;
+  const stepsOf = (name: string): Situation[] =>
+    [...actions.values()].flat().filter(({ path }) => path.name === name || path.within.includes(name));
+  for (const name of actions.keys())
+    if ((await check(context, `${name} enabled`, 0.03, anyOf(stepsOf(name)))) === 'unsat')
       warnings.push(`the action ${name} can never run: it is disabled in every state that satisfies the invariant`);
   return warnings;
 };

@@ -18,7 +18,6 @@ import {
   same,
   select,
   substitute,
-  symbol,
   TRUE,
   variable,
 } from '../logic/expr.js';
@@ -146,28 +145,25 @@ const sizeAxioms = (sets: readonly NamedSet[], isFull: boolean): Expr[] =>
     return facts.map((fact) => always([a], fact));
   });
 
-const boxAxioms = (boxes: readonly Expr[], isFull: boolean): Expr[] => {
-  const known = new Set(boxes.filter(({ args }) => args[0]?.kind === 'literal'));
-  if (boxes.some((box) => box.args[0]?.sort === 'Str' && !known.has(box)))
-    for (const literal of allTexts()) known.add(boxed(scalar(literal)));
-  const facts = [...known].flatMap((a, i, all) => all.slice(0, i).map((b) => not(same(a, b))));
-  if (!isFull) return facts;
-  const constructors = [...new Map(boxes.filter(({ args }) => args.length > 0).map((box) => [box.op, box])).values()];
-  for (const [i, a] of constructors.entries())
-    for (const b of constructors.slice(i)) {
-      const [x, y] = [copiesOf(a.args), copiesOf(b.args)];
-      const areEqual = same(symbol(a.op, 'Any', x), symbol(b.op, 'Any', y));
-      facts.push(forall([...x, ...y], a === b ? implies(areEqual, allSame(x, y)) : not(areEqual)));
-    }
-  return facts;
+/** Boxing is injective. A quantified axiom would rule out finite models, so this covers only closed terms. */
+const boxAxioms = (boxes: readonly Expr[]): Expr[] => {
+  const terms = new Set(boxes.filter(({ free }) => free.size === 0));
+  if (boxes.some(({ args: [content] }) => content?.sort === 'Str' && content.kind !== 'literal'))
+    for (const literal of allTexts()) terms.add(boxed(scalar(literal)));
+  // The empty tuple, which has no arguments, equals the empty string.
+  const list = [...terms].filter(({ args }) => args.length > 0);
+  return list.flatMap((a, i) =>
+    list.slice(0, i).map((b) => (a.op === b.op ? implies(same(a, b), allSame(a.args, b.args)) : not(same(a, b)))),
+  );
 };
 
 /** The nodes of the formulas, and of the definitions of the named sets in them. */
 export const nodesBehind = (formulas: readonly Expr[], named: NamedSets): Expr[] => {
   const nodes = new Set(nodesOf(formulas));
   for (const e of nodes) {
-    const member = named.meaningOf(e)?.[0].member;
-    if (member !== undefined && !nodes.has(member)) for (const inner of nodesOf([member])) nodes.add(inner);
+    const [set] = named.meaningOf(e) ?? [];
+    for (const part of set === undefined ? [] : [set.member, named.bases.get(set)?.size ?? TRUE])
+      if (!nodes.has(part)) for (const inner of nodesOf([part])) nodes.add(inner);
   }
   return [...nodes];
 };
@@ -181,10 +177,12 @@ export const axiomsFor = (formulas: readonly Expr[], named: NamedSets, isFull: b
   ];
   const chosen = setsWith((measure) => measure.startsWith('choice'));
   const counted = setsWith((measure) => !measure.startsWith('choice'));
+  const bases = counted.flatMap((set) => named.bases.get(set) ?? []);
   return [
     ...choiceAxioms(chosen, isFull),
-    ...sizeAxioms(counted, isFull),
+    ...bases.map(({ set, size }) => same(instanceOf(set).size, size)),
+    ...sizeAxioms([...new Set([...bases.map(({ set }) => set), ...counted])], isFull),
     ...(isFull ? setsWith((measure) => measure === 'nth').flatMap(orderAxioms) : []),
-    ...boxAxioms(nodes.filter(isBox), isFull),
+    ...boxAxioms(nodes.filter(isBox)),
   ].filter((fact) => fact !== TRUE);
 };

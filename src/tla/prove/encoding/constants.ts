@@ -7,7 +7,17 @@ import { boxed, combinations, flatCases, isFlat } from '../symbolic/flat.js';
 import { generated, has } from '../symbolic/operations.js';
 import { pick, powerSet } from '../symbolic/sets.js';
 import { type Supply, symbols } from '../symbolic/supply.js';
-import { cases, type Guarded, mapSet, type Scalar, type Symbolic, scalar, truth, type Use } from '../symbolic/value.js';
+import {
+  cases,
+  type Guarded,
+  mapSet,
+  type Scalar,
+  type Symbolic,
+  scalar,
+  stored,
+  truth,
+  type Use,
+} from '../symbolic/value.js';
 import { builtinOf, type Closure, closed, headOf, partOf } from './closure.js';
 
 /** The structure of a constant, as its uses show it: scalars of a sort, within `depth` levels of sets. */
@@ -24,7 +34,7 @@ export const isDefining = (term: Term): boolean => ['=', '\\in', '\\subseteq'].i
 
 /** An arbitrary `x` that satisfies a defining term whose right side is `right`. */
 export const solve = (term: Term, right: Symbolic, supply: Supply): Guarded => {
-  if (builtinOf(term) === '=') return [TRUE, right];
+  if (builtinOf(term) === '=') return [TRUE, stored(right)];
   return pick(builtinOf(term) === '\\in' ? right : mapSet(right, powerSet), supply);
 };
 
@@ -34,6 +44,11 @@ export const everything = (sort: Shape['sort'], traits: Partial<Scalar> = {}): S
     (supply) => [[TRUE, { ...traits, ...scalar(supply.get(sort)) }]],
     () => (sort === 'Any' ? TRUE : undefined),
   );
+
+const excluded = (value: Scalar, sets: readonly (() => Symbolic)[]): Scalar => ({
+  ...value,
+  exclusions: sets.map((set) => ({ constant: value.expr, set })),
+});
 
 const depthMax = 3;
 
@@ -68,10 +83,11 @@ export class Constants {
   valueOf(constant: Operator): Symbolic {
     const known = this.values.get(constant);
     if (known !== undefined) return known;
-    const defines = (term: Term): boolean => {
-      const left = isDefining(term) ? headOf(partOf(closed(term), 0)).term : undefined;
-      return left?.kind === 'call' && left.operator === constant;
+    const isAbout = (term: Term): boolean => {
+      const left = headOf(partOf(closed(term), 0)).term;
+      return left.kind === 'call' && left.operator === constant;
     };
+    const defines = (term: Term): boolean => isDefining(term) && isAbout(term);
     const given = this.#open.has(constant) ? undefined : [...this.#pending].find(defines);
     this.#open.add(constant);
     const supply = this.#supplyFor({}, constant.name);
@@ -83,8 +99,11 @@ export class Constants {
     if (this.values.has(constant)) return this.valueOf(constant);
     if (given !== undefined) this.#pending.delete(given);
     this.facts.push(fact);
-    this.values.set(constant, value);
-    return value;
+    const sets = [...this.#pending]
+      .filter((term) => builtinOf(term) === '\\notin' && isAbout(term))
+      .map((term) => () => this.#evaluate(partOf(closed(term), 1)));
+    this.values.set(constant, value.kind === 'scalar' ? excluded(value, sets) : value);
+    return this.valueOf(constant);
   }
 
   /** An application of a constant operator, which is an arbitrary function of its arguments. */
@@ -108,8 +127,8 @@ export class Constants {
     // Equal sets give equal choices, but a vague formula does not identify its set.
     const value = scalar(this.#supplyFor(member.isVague ? term : print(member, [x]), 'outsider').get('Any'));
     this.facts.push(not(has(set, value)));
-    this.outsiders.set(term, value);
-    return value;
+    this.outsiders.set(term, excluded(value, [() => set]));
+    return this.outsiderOf(term, set);
   }
 
   #supplyFor(key: object | string, name: string): Supply {

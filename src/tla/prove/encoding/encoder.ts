@@ -15,6 +15,7 @@ import {
   only,
   type Symbolic,
   scalar,
+  stored,
   struct,
   truth,
   unspecified,
@@ -164,13 +165,13 @@ export class Encoder {
       case 'case':
         return this.#arms(partsOf(closure), frame);
       case 'set':
-        return listed(values());
+        return listed(values().map(stored));
       case 'tuple':
-        return struct(values());
+        return struct(values().map(stored));
       case 'product':
         return product(values());
       case 'record':
-        return struct(values(1), fieldsOf(term));
+        return struct(values(1).map(stored), fieldsOf(term));
       case 'recordSet':
         return product(values(1), fieldsOf(term));
       case 'functionSet':
@@ -271,7 +272,7 @@ export class Encoder {
   }
 
   #binder(term: TermOf<'binder'>, scope: Bindings, frame: Frame, domains: readonly Symbolic[]): Symbolic {
-    const body = (...row: Symbolic[]): Symbolic => this.value(bodyOf(term, scope, row), frame);
+    const body = (...row: Symbolic[]): Symbolic => stored(this.value(bodyOf(term, scope, row), frame));
     const holds = (...row: Symbolic[]): Expr => this.formula(bodyOf(term, scope, row), frame);
     const quantified = (quantifier: typeof some, row: readonly Symbolic[]): Expr => {
       const domain = domains[row.length];

@@ -47,6 +47,7 @@ import {
   only,
   type Sequence,
   type Symbolic,
+  type SymbolicSet,
   scalar,
   sequence,
   withInteger,
@@ -70,6 +71,7 @@ export const measureOf = (set: NamedSet, measure: Measure, sort: Sort, args: rea
   symbol(`${set.name}!${measure}`, sort, args);
 
 interface Described {
+  readonly set: NamedSet;
   readonly element: Flat;
   readonly isNotEmpty: Expr;
   measure(measure: Measure, sort: Sort, ...more: Expr[]): Expr;
@@ -79,6 +81,9 @@ interface Described {
 export class NamedSets {
   readonly #byText = new Map<string, NamedSet>();
   readonly #byName = new Map<string, NamedSet>();
+
+  /** For a counted set, the interval, listed set or product that it is drawn from, with the size of that. */
+  readonly bases = new Map<NamedSet, { readonly set: NamedSet; readonly size: Expr }>();
 
   /** The set and the measure that a symbol stands for, if any. */
   meaningOf({ op, kind }: Expr): readonly [NamedSet, Measure] | undefined {
@@ -109,9 +114,10 @@ export class NamedSets {
           const added = choice(has(listed(all.slice(0, i)), v), integer(0), integer(1));
           return withInteger(count, (m) => withInteger(added, (n) => scalar(arithmetic('+', m, n))));
         }, integer(0));
-      return this.#describe(set, 'Cardinality', ({ measure }) =>
-        only(isFiniteSet(set) ? TRUE : measure('finite', 'Bool'), () => scalar(measure('size', 'Int'))),
-      );
+      return this.#describe(set, 'Cardinality', ({ set: named, element, measure }) => {
+        this.#noteBase(named, element, set.base ?? set);
+        return only(isFiniteSet(set) ? TRUE : measure('finite', 'Bool'), () => scalar(measure('size', 'Int')));
+      });
     });
   }
 
@@ -132,6 +138,20 @@ export class NamedSets {
     );
   }
 
+  #noteBase(named: NamedSet, element: Flat, base: SymbolicSet): void {
+    if ((base.interval ?? base.listed ?? base.factors) === undefined) return;
+    const fits = (v: Symbolic): boolean =>
+      flatCases(v).some(([guard, flat]) => guard === TRUE && layoutOf(flat) === layoutOf(element));
+    if (!samplesOf(base).every(fits)) return;
+    const size = (base.factors ?? [base])
+      .map((factor) => this.cardinality(factor))
+      .reduce((a, b) => withInteger(a, (m) => withInteger(b, (n) => scalar(arithmetic('*', m, n)))));
+    const member = has(base, element);
+    if (!isOfSort(size, 'Int') || size.expr.free.size > 0 || member.isVague) return;
+    const { set, args } = this.#name(element, simplify(member), true);
+    if (args.length === 0) this.bases.set(named, { set, size: size.expr });
+  }
+
   /** The result is specified only where the elements of the set are known exactly. */
   #describe(s: Symbolic, operator: string, use: (described: Described) => Symbolic): Symbolic {
     const samples = samplesOf(s);
@@ -149,7 +169,7 @@ export class NamedSets {
       const member = simplify(must(isIn));
       const { set, args } = this.#name(element, member, isFiniteSet(s));
       const measure: Described['measure'] = (name, sort, ...more) => measureOf(set, name, sort, [...args, ...more]);
-      return use({ element, isNotEmpty: exists(leaves, member), measure });
+      return use({ set, element, isNotEmpty: exists(leaves, member), measure });
     });
   }
 

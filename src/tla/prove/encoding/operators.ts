@@ -29,6 +29,7 @@ import {
   type Symbolic,
   scalar,
   sequence,
+  stored,
   truth,
   withInteger,
 } from '../symbolic/value.js';
@@ -46,11 +47,6 @@ const onSequences =
   (f: (s: Sequence, t: Sequence) => Symbolic): Builtin =>
   (a, b) =>
     withSequence(a, (s) => withSequence(b, (t) => f(s, t)));
-
-const ifNotEmpty =
-  (f: (s: Sequence) => Symbolic): Builtin =>
-  (v) =>
-    withSequence(v, (s) => only(le(num(1), s.length), () => f(s)));
 
 /** For `b > 0`. Solvers are weak at a variable divisor, so the cases that occur in a ring are written out. */
 const modulo = (a: Expr, b: Expr): Expr => {
@@ -116,14 +112,14 @@ const numbers: Builtins = {
   '..': onIntegers(interval),
 };
 
-const rangeOf: Builtin = (f) => image([domainOf(f)], ([key]) => apply(f, key as Symbolic));
-
 const functions: Builtins = {
   Seq: sequenceSet,
   Len: (v) => withSequence(v, (s) => scalar(s.length)),
-  Append: (v, x) => withSequence(v, (s) => sequence(plus(s.length, 1), (i) => choice(le(i, s.length), s.at(i), x))),
+  Append: (v, x) =>
+    withSequence(v, (s) => sequence(plus(s.length, 1), (i) => choice(le(i, s.length), s.at(i), stored(x)))),
   Head: (v) => apply(v, integer(1)),
-  Tail: ifNotEmpty((s) => sequence(plus(s.length, -1), (i) => s.at(plus(i, 1)))),
+  Tail: (v) =>
+    withSequence(v, (s) => only(le(num(1), s.length), () => sequence(plus(s.length, -1), (i) => s.at(plus(i, 1))))),
   '\\o': onSequences((s, t) =>
     sequence(arithmetic('+', s.length, t.length), (i) =>
       choice(le(i, s.length), s.at(i), t.at(arithmetic('-', i, s.length))),
@@ -137,12 +133,8 @@ const functions: Builtins = {
         ),
       ),
     )(from, to),
-  Last: ifNotEmpty((s) => s.at(s.length)),
-  Front: ifNotEmpty((s) => sequence(plus(s.length, -1), s.at)),
-  IsPrefix: onSequences((s, t) => scalar(and(le(s.length, t.length), equal(s, sequence(s.length, t.at))))),
-  Range: rangeOf,
-  ToSet: rangeOf,
-  ':>': (key, v) => mapping(listed([key]), () => v),
+  Range: (f) => image([domainOf(f)], ([key]) => apply(f, key as Symbolic)),
+  ':>': (key, v) => mapping(listed([key]), () => stored(v)),
   '@@': (f, g) =>
     mapping(union(domainOf(f), domainOf(g)), (key) => choice(has(domainOf(f), key), apply(f, key), apply(g, key))),
 };

@@ -20,6 +20,8 @@ export interface Path {
   /** The innermost definition that covers the whole path, and its place. */
   readonly name: string;
   readonly span: Span;
+  /** The names of the other definitions that cover it. */
+  readonly within: readonly string[];
   readonly guards: readonly Expr[];
   /** The values of the existential quantifiers on the path. */
   readonly parameters: readonly (readonly [string, Symbolic])[];
@@ -59,6 +61,11 @@ const assigned = (path: Path, variable: Variable, value: Symbolic): Path => ({
   ...path,
   state: new Map(path.state).set(variable, value),
 });
+
+const namedAfter = (path: Path, term: Term): Path =>
+  term.kind === 'call' && term.operator.body !== undefined
+    ? { ...path, name: term.operator.name, span: term.operator.span, within: [...path.within, path.name] }
+    : path;
 
 const unchanged = ({ term, scope }: Closure): Closure => ({ term: formOf('unchanged', [term], term.span), scope });
 
@@ -133,8 +140,7 @@ class Splitter {
     const isWholeAction = before !== undefined && isLast && path.state.size === 0;
     const inner = unfold(closure);
     if (inner !== undefined) {
-      const { name, span } = isWholeAction && term.kind === 'call' ? term.operator : path;
-      return [[{ ...path, name, span }, inner]];
+      return [[isWholeAction ? namedAfter(path, term) : path, inner]];
     }
     if (term.kind === 'and') return [[path, ...partsOf(closure)]];
     const target = isDefining(term) ? this.#targetOf(partOf(closure, 0)) : undefined;
@@ -193,9 +199,7 @@ class Splitter {
           const parameters = [...path.parameters, ...row.map((v, i) => [names[i] as string, v] as const)];
           return [{ ...guarded(path, guard), parameters }, bodyOf(term, scope, row)];
         });
-        const body = argOf(term, -1);
-        const { name, span } = body.kind === 'call' && body.operator.body !== undefined ? body.operator : path;
-        return branches.length > 0 ? branches : [[{ ...guarded(path, FALSE), name, span }]];
+        return branches.length > 0 ? branches : [[namedAfter(guarded(path, FALSE), argOf(term, -1))]];
       }
       default:
         return undefined;
@@ -219,6 +223,6 @@ export const pathsOf = (request: PathRequest): Path[] => {
   const { name, conjuncts } = request;
   const splitter = new Splitter(request);
   const { span } = conjuncts[0] as Term;
-  splitter.run([{ name, span, guards: [], parameters: [], state: new Map() }, ...conjuncts.map(closed)]);
+  splitter.run([{ name, span, within: [], guards: [], parameters: [], state: new Map() }, ...conjuncts.map(closed)]);
   return splitter.paths;
 };

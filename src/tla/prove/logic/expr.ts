@@ -213,6 +213,12 @@ const opened = (quantifier: Expr): { readonly copies: Expr[]; readonly body: Exp
   return { copies, body: substitute(operand(quantifier, 0), quantifier.bound, copies) };
 };
 
+/** An equation that follows from `left = right`, without a positive factor on the left. */
+const isolated = (left: Expr, right: Expr): readonly [Expr, Expr] => {
+  const at = left.op === '*' ? left.args.findIndex(({ value }) => Number(value) > 0) : -1;
+  return at < 0 ? [left, right] : [operand(left, 1 - at), arithmetic('div', right, operand(left, at))];
+};
+
 /** Existential quantification. It eliminates Boolean variables, and variables that an equation determines. */
 export const exists = (variables: readonly Expr[], body: Expr): Expr => {
   if (!variables.some((v) => body.free.has(v))) return body;
@@ -221,8 +227,10 @@ export const exists = (variables: readonly Expr[], body: Expr): Expr => {
   const bound = variables.filter((v) => body.free.has(v));
   for (const { op, args } of parts)
     if (op === '=')
-      for (const [v, value] of [args, args.toReversed()] as [Expr, Expr][])
+      for (const [left, right] of [args, args.toReversed()] as [Expr, Expr][]) {
+        const [v, value] = isolated(left, right);
         if (bound.includes(v) && !value.free.has(v)) return exists(bound, substitute(body, [v], [value]));
+      }
   const inside = parts.filter((part) => bound.some((v) => part.free.has(v)));
   const nested = inside.find(({ op }) => op === 'exists');
   if (nested !== undefined) {

@@ -49,7 +49,9 @@ const packagedZ3 = (): SolverProcess => {
       'the solver is not installed; run "npm install --save-dev --save-exact z3-solver@5.5.0", or name an installed z3 or cvc5 with --solver',
     );
   }
-  packaged ??= new SolverProcess(process.execPath, [fileURLToPath(new URL('./z3-main.js', import.meta.url)), library]);
+  const main = fileURLToPath(new URL('./z3-main.js', import.meta.url));
+  // By default, V8 spends as long on optimizing Z3 as a short proof spends on running it.
+  packaged ??= new SolverProcess(process.execPath, ['--wasm-tiering-budget=100000000', main, library]);
   return packaged;
 };
 
@@ -77,13 +79,15 @@ export class Solver {
   /** Whether the assertions of `script` can hold. */
   async check(script: string, { label, budget, seed = 0, matches = false }: Query): Promise<Answer> {
     const scaled = budget * (this.#options.effort ?? 1);
+    // Z3 hardly counts the work of building candidate models, so their number has a limit of its own.
+    const rounds = Math.ceil(10 + 40 * Math.sqrt(scaled));
     const settings = this.#isCvc
       ? [
           'produce-models true',
           `${matches ? 'full-saturate-quant' : 'finite-model-find'} true`,
           `rlimit-per ${Math.ceil(scaled * 1e5)}`,
         ]
-      : [`smt.random_seed ${seed}`, `smt.ematching ${matches}`, 'rlimit 0'];
+      : [`smt.random_seed ${seed}`, `smt.ematching ${matches}`, `smt.mbqi.max_iterations ${rounds}`, 'rlimit 0'];
     // Z3's limit is set last, so that it cannot interrupt an assertion.
     const body = this.#isCvc
       ? ['(set-logic ALL)', script, '(check-sat)']

@@ -15,7 +15,7 @@ import {
   UNKNOWN,
 } from '../logic/expr.js';
 import { unsupported } from '../refusal.js';
-import { boxed, flatCases } from './flat.js';
+import { boxed, flatCases, isFlat } from './flat.js';
 import { binder, type Supply } from './supply.js';
 import {
   cases,
@@ -30,6 +30,7 @@ import {
   map,
   mapping,
   only,
+  type Scalar,
   type Sequence,
   type Symbolic,
   type SymbolicSet,
@@ -171,9 +172,12 @@ export const acrossKinds = (x: Definite, isOtherFunction: boolean): Expr => {
   return isOtherFunction && empty !== undefined && isOfSort(x, 'Str') ? and(same(x.expr, empty), UNKNOWN) : FALSE;
 };
 
-/** Applies a predicate on the sort `Any` to a value. It is unknown unless the value is flat. */
-export const testBoxed = (v: Symbolic, p: (any: Expr) => Expr): Expr =>
-  flatCases(v).reduceRight((rest, [guard, x]) => ite(guard, p(boxed(x)), rest), UNKNOWN);
+/** Only flat values can be boxed. Another value is known to differ only through a fact such as `Nil \notin S`. */
+const equalToAny = ({ expr, exclusions = [] }: Scalar, v: Definite): Expr => {
+  const differences = isFlat(v) ? [] : exclusions.map(({ constant, set }) => and(same(expr, constant), has(set(), v)));
+  const otherwise = and(not(or(...differences)), UNKNOWN);
+  return flatCases(v).reduceRight((rest, [guard, x]) => ite(guard, same(expr, boxed(x)), rest), otherwise);
+};
 
 const lengthOf = (v: Definite): Expr | undefined => {
   if (v.kind === 'sequence') return v.length;
@@ -194,7 +198,7 @@ const equalFunctions = (a: Definite, b: Definite): Expr => {
 const equalDefinite = (a: Definite, b: Definite): Expr => {
   if (a === b) return TRUE;
   if (a.kind === 'scalar' && isOfSort(b, a.expr.sort)) return same(a.expr, b.expr);
-  if (isOfSort(a, 'Any')) return testBoxed(b, (any) => same(a.expr, any));
+  if (isOfSort(a, 'Any')) return equalToAny(a, b);
   if (isOfSort(b, 'Any')) return equalDefinite(b, a);
   if (a.kind === 'set' && b.kind === 'set') return and(subset(a, b), subset(b, a));
   if (isFunction(a) && isFunction(b)) return equalFunctions(a, b);

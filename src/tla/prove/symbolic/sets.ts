@@ -35,6 +35,7 @@ import {
   itemAt,
   keyAt,
   mapping,
+  oneOf,
   type Scalar,
   type Symbolic,
   type SymbolicSet,
@@ -60,7 +61,7 @@ const compactForms = (s: Symbolic, supply: Supply): Guarded[] => {
   for (const sort of ['Any', 'Str', 'Int', 'Bool']) {
     const alike = forms.flatMap(([, v]) => (isOfSort(v, sort) ? [v] : []));
     if (alike.length < 2) continue;
-    const v: Scalar = { ...alike[0], ...scalar(supply.sub('c').get(sort)) };
+    const v = oneOf(alike, supply.sub('c').get(sort));
     const part = generated((inner) => formsOf(s, inner).filter(([, w]) => isOfSort(w, sort)));
     const others = forms.filter(([, w]) => !isOfSort(w, sort));
     forms = [[has(others.length === 0 ? s : part, v), v], ...others];
@@ -96,6 +97,7 @@ export const filter = (s: Symbolic, p: Predicate): SymbolicSet => ({
   },
   forms: (supply) => formsOf(s, supply).map(([guard, v]) => [and(guard, p(v)), v]),
   isFinite: isFiniteSet(s),
+  base: s.kind === 'set' ? (s.base ?? s) : undefined,
 });
 
 /** `a \cup b`. */
@@ -104,6 +106,7 @@ export const union = (a: Symbolic, b: Symbolic): SymbolicSet => ({
   has: (x) => or(has(a, x), has(b, x)),
   forms: (supply) => [...formsOf(a, supply.sub('l')), ...formsOf(b, supply.sub('r'))],
   isFinite: isFiniteSet(a) && isFiniteSet(b),
+  base: a.kind === 'set' ? a.base : undefined,
 });
 
 /** `{f(x, y) : x \in S, y \in T}`. */
@@ -122,6 +125,7 @@ export const product = (sets: readonly Symbolic[], fields?: readonly string[]): 
   const all = image(sets, (row) => struct(row, fields));
   return {
     ...all,
+    factors: sets,
     has: (x) => {
       if (x.kind === 'struct')
         return shapeOf(x) === shapeOf(like) ? and(...sets.map((s, i) => has(s, itemAt(x, i)))) : FALSE;

@@ -14,6 +14,8 @@ export interface Scalar {
   readonly expr: Expr;
   /** Called if the structure of an `Any` is needed. It throws, to restart the encoding or to refuse the module. */
   readonly onUse?: ((use: Use) => void) | undefined;
+  /** Constants that it may equal, each with a set that is known not to contain that constant. */
+  readonly exclusions?: readonly { readonly constant: Expr; readonly set: () => Symbolic }[];
   /** Whether its sort was inferred from the use of a constant. */
   readonly isInferred?: boolean | undefined;
 }
@@ -56,6 +58,9 @@ export interface SymbolicSet {
   /** Whether it is a power set, so that a test for membership uses its operand as a set. */
   readonly isOfSets?: boolean;
   readonly interval?: readonly [low: Expr, high: Expr];
+  /** A set from which its elements are probably drawn. It only guides the choice of axioms. */
+  readonly base?: SymbolicSet | undefined;
+  readonly factors?: readonly Symbolic[];
   readonly listed?: readonly Symbolic[];
   /** Whether it is a constant that is a set only according to its use. */
   readonly isInferred?: boolean;
@@ -114,11 +119,22 @@ export const isOfSort = <S extends string>(v: Symbolic, sort: S): v is Scalar & 
 export const under = <T>(condition: Expr, list: readonly Guarded<T>[]): Guarded<T>[] =>
   list.map(([guard, value]) => [and(condition, guard), value]);
 
+/** The scalar `expr`, which equals one of `sources` and inherits what is known about them. */
+export const oneOf = (sources: readonly Scalar[], expr: Expr): Scalar => ({
+  ...scalar(expr),
+  onUse: sources.find(({ onUse }) => onUse !== undefined)?.onUse,
+  exclusions: [...new Set(sources.flatMap(({ exclusions = [] }) => exclusions))],
+  isInferred: sources.some(({ isInferred }) => isInferred),
+});
+
+/** A value in a variable or a collection. Its uses say nothing about its source, which may be a placeholder like Nil. */
+export const stored = (v: Symbolic): Symbolic =>
+  v.kind === 'scalar' && v.onUse !== undefined ? { ...v, onUse: undefined } : v;
+
 /** `IF c THEN a ELSE b` for values of one shape. */
 const merged = (c: Expr, a: Definite, b: Definite): Definite => {
   if (a === b) return a;
-  if (a.kind === 'scalar' && b.kind === 'scalar')
-    return { ...scalar(ite(c, a.expr, b.expr)), onUse: a.onUse ?? b.onUse, isInferred: a.isInferred ?? b.isInferred };
+  if (a.kind === 'scalar' && b.kind === 'scalar') return oneOf([a, b], ite(c, a.expr, b.expr));
   if (a.kind === 'struct' && b.kind === 'struct')
     return { ...a, items: a.items.map((item, i) => choice(c, item, itemAt(b, i))) };
   if (a.kind === 'sequence' && b.kind === 'sequence')
@@ -131,6 +147,8 @@ const merged = (c: Expr, a: Definite, b: Definite): Definite => {
     has: (x) => ite(c, a.has(x), b.has(x)),
     forms: (supply) => [...under(c, a.forms(supply.sub('t'))), ...under(not(c), b.forms(supply.sub('e')))],
     isFinite: a.isFinite === true && b.isFinite === true,
+    base: a.base ?? b.base,
+    isInferred: a.isInferred === true || b.isInferred === true,
   };
 };
 
