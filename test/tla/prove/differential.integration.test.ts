@@ -1,0 +1,57 @@
+/** The prover agrees with the explicit model checker on random modules, for every model of their assumptions. */
+import { expect, it } from 'vitest';
+import { Random } from '../../../src/checks/simulator/random.js';
+import { EvaluationError } from '../../../src/tla/compiler/compiler.js';
+import type { State } from '../../../src/tla/compiler/emitter.js';
+import { proveTla } from '../../../src/tla/index.js';
+import { loadSpec } from '../../../src/tla/model/spec.js';
+import { Source } from '../../../src/tla/syntax/source.js';
+import { sized } from '../../campaign-size.js';
+import { termOf } from '../specs.js';
+import { data, type Family, questions, quorums, randomModule } from './random-modules.js';
+
+/** The result that a complete prover would give; `undefined` if an expression has no value. */
+const truthOf = (text: string, { configurations }: Family): string | undefined => {
+  let truth = 'refused';
+  try {
+    for (const constants of configurations) {
+      const spec = loadSpec(new Source('M.tla', text), { configText: `CONSTANTS ${constants}`, isLenient: true });
+      const predicate = (name: string) => spec.compiler.predicate(termOf(spec, name));
+      const [invariant, safety, step] = [predicate('Inv'), predicate('Safety'), predicate('Step')];
+      const next = spec.compiler.generator(termOf(spec, 'Next'), false, 'Next');
+      const states: State[] = [];
+      spec.compiler.generator(termOf(spec, 'Inv'), true, 'Init')([], (state) => states.push(state) < 0);
+      if (states.some((s) => !safety(s) || next(s, (t) => !invariant(t) || !step(s, t)))) return 'counterexample';
+      if (states.length > 0) truth = 'proved';
+    }
+  } catch (error) {
+    if (error instanceof EvaluationError) return undefined;
+    throw error;
+  }
+  return truth;
+};
+
+/** Most random claims are false or have no value, so modules are generated until one has the wanted result. */
+const moduleWith = (truth: string, ...args: Parameters<typeof randomModule>): string => {
+  const text = randomModule(...args);
+  return truthOf(text, args[1]) === truth ? text : moduleWith(truth, ...args);
+};
+
+const options = { invariant: 'Inv', safety: 'Safety', refines: 'Abstract', effort: 0.1 };
+
+it.each([
+  ['data', 'proved', data, sized(2, 20)],
+  ['data', 'counterexample', data, sized(2, 40)],
+  ['quorums', 'proved', quorums, sized(1, 10)],
+  ['quorums', 'counterexample', quorums, sized(1, 20)],
+])('random modules with %s give "%s" where the model checker does', async (_, truth, family, rounds) => {
+  const random = new Random(1);
+  let undecided = 0;
+  for (const question of Array.from({ length: rounds }, () => questions).flat()) {
+    const text = moduleWith(truth, random, family, question);
+    const proof = await proveTla('M.tla', { text, ...options });
+    expect([truth, 'unknown'], `${text}\n${proof.text}`).toContain(proof.result);
+    if (proof.result === 'unknown') undecided++;
+  }
+  expect(undecided).toBeLessThanOrEqual(rounds);
+});
