@@ -88,6 +88,8 @@ const spellingAt = (document: Document.Parsed, text: string, path: Path): Spelli
 /** The likely cause of a syntax error, from the lines up to it. The library describes only the symptom. */
 const causeIn = (lines: readonly string[]): string | undefined => {
   const line = lines.at(-1) ?? '';
+  if (line.startsWith('```')) return 'remove the Markdown fence';
+  if (line.includes('\u00a0')) return 'the line has a no-break space; replace it with a space';
   const address = /(?<!["'])\[[\da-f.]*:[\da-f:.]*(?:%\w+)?\]:\d+/i.exec(line)?.[0];
   if (address !== undefined)
     return `YAML reads "[" as the start of a list; put the IPv6 address in quotes: "${address}"`;

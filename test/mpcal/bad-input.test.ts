@@ -115,6 +115,8 @@ describe('a deployment section', () => {
 });
 
 it.each([
+  ['```yaml\na: 1\n```', 'Markdown fence'],
+  ['a:\u00a01\nb: 2', 'no-break space'],
   ['address: [::1]:7001', 'in quotes: "[::1]:7001"'],
   ['nodes:\n  - { id: a, address: [fd00::1]:7001 }', 'in quotes: "[fd00::1]:7001"'],
   ['administrators:\n  - [::1]:7100\n', 'in quotes: "[::1]:7100"'],

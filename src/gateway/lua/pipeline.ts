@@ -11,7 +11,8 @@ import { type NeedsKeys, type Stopped, stopped } from './jobs.js';
 import { roundMsMax } from './scheduler.js';
 import { replyStep, type Step, type StepContext } from './steps.js';
 
-const batchKeysMax = 256;
+/** A batch reads all its keys, and their sizes are unknown. It starts with few, and grows while they are small. */
+const [batchKeysFirst, batchKeysMax, readBytesMax] = [8, 256, 1024 * 1024];
 
 /** A batch takes no further script once its writes or its replies have this size. */
 const batchBytesMax = 64 * 1024;
@@ -37,6 +38,8 @@ const keysOf = ({ step }: Call): readonly string[] => [...(step?.keys ?? [])];
 class Batch implements Step {
   /** Those of the last attempt. They count only if it has committed. */
   replies: Reply[] = [];
+  /** The size of the values that it has read. */
+  readBytes = 0;
   readonly #calls: readonly Call[];
   #attemptsLeft: number;
 
@@ -52,6 +55,7 @@ class Batch implements Step {
   async run(changes: Changes, context: StepContext): Promise<Reply | NeedsKeys | Stopped> {
     this.replies = [];
     if (this.#attemptsLeft-- <= 0) return stopped('conflicted with other clients');
+    this.readBytes = [...new Set(this.keys)].reduce((sum, key) => sum + (changes.get(key)?.value?.length ?? 0), 0);
     const endMs = performance.now() + roundMsMax;
     let bytes = 0;
     for (const call of this.#calls) {
@@ -85,16 +89,18 @@ export class ScriptPipeline {
   async #run(connection: ConnectionState): Promise<void> {
     this.#isRunning = true;
     let sharing: Sharing = 'anyKeys';
+    let keysMax = batchKeysFirst;
     while (this.#calls.length > 0) {
       // The connection reads the rest of its pipeline meanwhile.
       await connection.earlierCommands();
-      const calls = await this.#nextCalls(sharing);
+      const calls = await this.#nextCalls(sharing, keysMax);
       const batch = new Batch(calls, sharing);
       const at = connection.store();
       const task = { steps: [batch], reply: () => ok, watched: [], bytesMax: connection.replyBytesMax };
       const ended = E.isLeft(at)
         ? loadingReply(at.left)
         : await connection.scripts.execute({ ...task, at: at.right }, connection);
+      keysMax = batch.readBytes > readBytesMax ? 1 : Math.min(2 * keysMax, batchKeysMax);
       if (ended.tag !== 'error') this.#answer(batch.replies);
       else if (calls.length === 1) this.#answer([ended]);
       else if (batch.replies.length > 0 && !hadNoEffect.test(ended.message))
@@ -108,15 +114,15 @@ export class ScriptPipeline {
     for (const reply of replies) this.#calls.shift()?.resolve(reply);
   }
 
-  async #nextCalls(sharing: Sharing): Promise<readonly Call[]> {
+  async #nextCalls(sharing: Sharing, keysMax: number): Promise<readonly Call[]> {
     const keys = new Set<string>();
     let count = 0;
     for (const call of sharing === 'nothing' ? this.#calls.slice(0, 1) : this.#calls) {
       const prepared = call.step ?? (await call.prepare());
       call.step = 'tag' in prepared ? replyStep(prepared) : prepared;
-      const keysMax = sharing === 'anyKeys' ? batchKeysMax : keys.size;
+      const room = Math.max(sharing === 'anyKeys' ? keysMax : 0, keys.size);
       for (const key of keysOf(call)) keys.add(key);
-      if (count > 0 && keys.size > keysMax) break;
+      if (count > 0 && keys.size > room) break;
       count++;
     }
     return this.#calls.slice(0, count);
