@@ -4,7 +4,7 @@ import { type Confirmed, type Context, Search } from './counterexample/search.js
 import { axiomsFor } from './encoding/axioms.js';
 import { and, conjuncts, type Expr, must, nodesOf, not, TRUE } from './logic/expr.js';
 import { relaxedScriptOf } from './logic/relax.js';
-import { alternates, needsInteger, simplify, witnessed } from './logic/rewrite.js';
+import { alternates, simplify, witnessed } from './logic/rewrite.js';
 import { print, scriptOf } from './logic/smt.js';
 import type { Goal, Obligation } from './obligations.js';
 
@@ -86,9 +86,7 @@ export const decide = async (
   if (await proves(shortAttempts)) return { result: 'proved' };
   const search = new Search(context, obligation, goal);
   const small = await search.run(sizes.slice(0, 3));
-  // With Nat cut off, the evaluator may have missed the integer that makes the goal true.
-  const isSettled = small !== undefined && (small.integersMax === undefined || !needsInteger(target));
-  if (!isSettled && (await proves(longAttempts))) return { result: 'proved' };
+  if (small === undefined && (await proves(longAttempts))) return { result: 'proved' };
   const confirmed = small ?? (await search.run(sizes.slice(3)));
   if (confirmed !== undefined) return { result: 'counterexample', confirmed };
   return { result: 'unknown', doubt: search.doubt, isSatisfiable };

@@ -33,6 +33,11 @@ it('a counterexample that the evaluator cannot confirm is unknown', async () => 
   expect(proof).toMatchObject({ result: 'unknown', reason: expect.stringMatching(/evaluated: M.tla:4:.*domain/) });
 });
 
+it('a true claim has no counterexample merely because its witness is large', async () => {
+  const proof = await proveRow(claim('', '', r`\A a \in Nat : \E b \in Nat : b * b > a + 100`), { effort: 0.01 });
+  expect(['proved', 'unknown']).toContain(proof.result);
+});
+
 it.each([
   claim('M.tla:4:.*recursive operator F', 'RECURSIVE F(_) F(n) == F(n) + 1 P == F(0) = 0', 'P'),
   claim('M.tla:4:.*recursive function f', r`f[n \in Nat] == f[n] + 1`, 'f[0] = 0'),

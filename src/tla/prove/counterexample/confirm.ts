@@ -15,7 +15,7 @@ export type Evaluated = boolean | TlaError;
 
 /** A counterexample has true hypotheses and a false goal. */
 export interface Evaluation {
-  readonly hypotheses: Evaluated;
+  readonly hypotheses: readonly Evaluated[];
   readonly goal: Evaluated;
 }
 
@@ -34,30 +34,30 @@ export const evaluate = (claim: Claim, obligation: Obligation, scene: Scene, int
     if (value !== undefined) define(operator, value);
     else if (isConstant) {
       const error = new TlaError(term.span, `the evaluator has no definition of the constant ${operator.name}`);
-      return { hypotheses: error, goal: error };
+      return { hypotheses: [error], goal: error };
     } else if (integersMax !== undefined && operator.native !== undefined && ['Nat', 'Int'].includes(operator.name))
       define(operator, range(operator.name === 'Nat' ? 0 : -2, integersMax));
   }
   const { atoms, variables, substitutedVariables } = claim.modules;
   const layout = { slotCount: variables.length + substitutedVariables.length, levelSlot: undefined, readsFiles: false };
   const [before, after] = [scene.before && [...scene.before.values()], [...scene.after.values()]];
-  const holds = (conjuncts: readonly Conjunct[], state: Value[], next?: Value[]): Evaluated => {
+  const holds = ({ term }: Conjunct, state: Value[], next?: Value[]): Evaluated => {
     const compiler = new Compiler(new Analysis(), newRuntime(atoms, { isLenient: true }), variables, layout);
     try {
-      return conjuncts.map(({ term }) => compiler.predicate(term)).every((predicate) => predicate(state, next));
+      return compiler.predicate(term)(state, next);
     } catch (error) {
       if (error instanceof TlaError) return error;
       throw error;
     }
   };
   const { assumptions, invariant, spec } = claim;
-  const goal = [obligation.conjunctIn(claim)];
+  const goal = obligation.conjunctIn(claim);
   if (before === undefined) {
     const given = obligation.kind === 'safety' ? invariant : spec.init;
-    return { hypotheses: holds([...assumptions, ...given], after), goal: holds(goal, after) };
+    return { hypotheses: [...assumptions, ...given].map((part) => holds(part, after)), goal: holds(goal, after) };
   }
   return {
-    hypotheses: holds([...assumptions, ...invariant, ...spec.next], before, after),
+    hypotheses: [...assumptions, ...invariant, ...spec.next].map((part) => holds(part, before, after)),
     goal: obligation.kind === 'refinement' ? holds(goal, before, after) : holds(goal, after),
   };
 };

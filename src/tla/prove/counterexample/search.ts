@@ -2,7 +2,7 @@
 import { TlaError } from '../../syntax/source.js';
 import type { Claim } from '../claim.js';
 import { Restart } from '../encoding/constants.js';
-import { and, conjuncts, type Expr, may, must, not } from '../logic/expr.js';
+import { and, conjuncts, type Expr, isArithmetic, may, must, nodesOf, not } from '../logic/expr.js';
 import { simplify } from '../logic/rewrite.js';
 import type { Goal, Obligation, Problem } from '../obligations.js';
 import { Refusal } from '../refusal.js';
@@ -26,6 +26,16 @@ export interface Confirmed {
   /** Where the evaluator cut off Nat and Int, if it had to. */
   readonly integersMax: number | undefined;
 }
+
+/** Whether the expression may be more than a step or two away from the numbers in a small state. */
+const isFar = ({ op, args, value }: Expr): boolean =>
+  isArithmetic(op) ? op === '*' || args.every(({ kind }) => kind !== 'literal') : Math.abs(Number(value)) > 2;
+
+/** Whether the goal asks for an integer that may lie beyond the cut, so that the evaluator would wrongly refute it. */
+const mayNeedLargeWitness = (e: Expr, isPositive = true): boolean =>
+  isPositive && e.bound.some(({ sort }) => sort === 'Int')
+    ? nodesOf([e]).some((inner) => inner.sort === 'Int' && isFar(inner))
+    : e.args.some((arg) => mayNeedLargeWitness(arg, isPositive !== (e.op === 'not')));
 
 /** The search for a counterexample to one goal. */
 export class Search {
@@ -66,7 +76,8 @@ export class Search {
 
   #confirm(model: Model, formulas: readonly Expr[]): Confirmed | undefined {
     const { problem, reload } = this.#context;
-    const isViolation = ({ hypotheses, goal }: Evaluation): boolean => hypotheses === true && goal === false;
+    const isViolation = ({ hypotheses, goal }: Evaluation): boolean =>
+      hypotheses.every((holds) => holds === true) && goal === false;
     try {
       const read = sceneReader(problem, this.#goal.situation, formulas);
       for (const separates of [true, false]) {
@@ -77,9 +88,11 @@ export class Search {
         if (exact.goal === true) continue;
         const integersMax = model.universe.size.top + 2;
         const cut = evaluate(claim, this.#obligation, scene, integersMax);
-        if (isViolation(cut)) return { scene, integersMax };
-        const error = [cut.hypotheses, cut.hypotheses && cut.goal].find((result) => result instanceof TlaError);
-        if (!separates) this.doubt ??= error?.message;
+        const hypotheses = cut.hypotheses.map((holds, i) => exact.hypotheses[i] === true || holds);
+        const goal = exact.goal !== false && mayNeedLargeWitness(this.#goal.formula) ? exact.goal : cut.goal;
+        if (isViolation({ hypotheses, goal })) return { scene, integersMax };
+        const error = [...hypotheses, goal].find((result) => result instanceof TlaError);
+        if (!separates && !hypotheses.includes(false)) this.doubt ??= error?.message;
       }
     } catch (error) {
       if (error instanceof Refusal) this.doubt ??= error.message;

@@ -59,7 +59,7 @@ const power = (base: Expr, { value }: Expr): Symbolic => {
   if (typeof value !== 'number' || value < 0 || value > 64)
     return unsupported('this exponent', 'use a number from 0 to 64');
   const result = new Array<Expr>(value).fill(base).reduce((a, b) => arithmetic('*', a, b), num(1));
-  return only(not(same(base, num(0))), () => scalar(result));
+  return only(value > 0 ? TRUE : not(same(base, num(0))), () => scalar(result));
 };
 
 /** The sort `Str` has only the module's literals, so an arbitrary string is an `Any`. */

@@ -59,11 +59,6 @@ export const alternates = (e: Expr, isPositive = true, isUnderForall = false): b
   return e.args.some((arg) => alternates(arg, isPositive !== (e.op === 'not'), isUnder));
 };
 
-/** Whether the formula claims that some integer exists. */
-export const needsInteger = (e: Expr, isPositive = true): boolean =>
-  (isPositive && e.bound.some(({ sort }) => sort === 'Int')) ||
-  e.args.some((arg) => needsInteger(arg, isPositive !== (e.op === 'not')));
-
 const instancesMax = 400;
 
 /** A stronger goal, whose outermost existential quantifiers range over those `terms` that `facts` put in the domain. */

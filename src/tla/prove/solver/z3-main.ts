@@ -16,6 +16,7 @@ let output = '';
 
 /** Arguments are copied to the WebAssembly stack, so a long script is passed in pieces. Each line is whole commands. */
 const pieceLength = 100_000;
+const lineLengthMax = 4_000_000;
 
 for await (const line of createInterface({ input: process.stdin })) {
   if (line === '(reset)') {
@@ -23,7 +24,8 @@ for await (const line of createInterface({ input: process.stdin })) {
     context = Z3.mk_context(config);
     continue;
   }
-  pending += `${line}\n`;
+  if (line.length <= lineLengthMax) pending += `${line}\n`;
+  else output += '(error "a formula exceeds the resource limit of the stack")\n';
   const isLast = line.startsWith('(echo');
   if (!isLast && pending.length < pieceLength) continue;
   // The package's asynchronous wrapper of this function sometimes passes corrupted text.
