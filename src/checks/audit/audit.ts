@@ -2,7 +2,9 @@
  * An audit: the journals of a cluster's nodes, merged into one behavior of atomic steps without trusting any clock, and
  * judged step by step (docs/audit.md; docs/reduction.md, "Merging journals").
  */
+
 import type { JournalHeader } from '../../host/journal/index.js';
+import { outOfBudget } from '../../refinement/check-kind.js';
 import { clusterIn } from '../../refinement/definition.js';
 import type { SystemTypes } from '../../refinement/system-types.js';
 import { showValue } from '../../refinement/values/index.js';
@@ -161,6 +163,10 @@ class Audit<T extends SystemTypes> implements RunningAudit {
       while (this.#found === undefined && lane.ready()) this.#take(lane);
     if (this.#found === undefined) this.#explain(open);
     if (this.#found === undefined) this.#full();
+    if (this.#found?.violation.code === outOfBudget) {
+      open.push(`The audit stopped, because a check ran out of its budget: ${this.#found.violation.rule}.`);
+      this.#found = undefined;
+    }
     for (const lane of this.#lanes) lane.close();
     const { stepsChecked, specSteps, requests, fullChecks } = this.#judge;
     return {
