@@ -73,6 +73,10 @@ describe('random walks', () => {
 
   it('do not report a limit that they did not reach', async () => {
     expect(await randomWalks(endless, { walks: 2, steps: 3, timeLimitMs: 1e9 })).toEqual({
+      checked: expect.any(Array),
+      notChecked: expect.any(Array),
+      unreachedActions: expect.any(Array),
+      unansweredRequests: [],
       walks: 2,
       steps: 6,
       reached: {},
