@@ -22,6 +22,7 @@ export const ironkv = defineSystem({
   capabilities: { deadlines: true, ttls: true, quota: true },
   tools: () => import('./tools/tools.js'),
   cluster: ironkvCluster,
+  proofs: async () => (await import('./proof/link.js')).proofs,
   gateway: { open: async (parts) => (await import('./client/resp-store.js')).kvRespStore(parts) },
   snapshots: ironkvSnapshots,
   members: async () => (await import('./client/office.js')).ironkvOffice,

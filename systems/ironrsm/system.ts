@@ -23,6 +23,7 @@ export const ironrsm = defineSystem({
   capabilities: { deadlines: true, ttls: true, quota: true },
   tools: () => import('./tools/tools.js'),
   cluster: ironrsmCluster,
+  proofs: async () => (await import('./proof/link.js')).proofs,
   snapshots: ironrsmSnapshots,
   simulation: async (application) => {
     const { ironrsmSimulation, simulationWith } = await import('./checks/simulation/simulation.js');

@@ -16,6 +16,7 @@ export const lock = defineSystem({
   host: () => import('./refinement.js'),
   tools: () => import('./tools.js'),
   cluster: lockCluster,
+  proofs: async () => (await import('./proof/link.js')).proofs,
   status: {
     request: (nonce) => ({ tag: 'statusRequest', nonce }) as const,
     fieldsIn: (message, nonce) =>

@@ -41,6 +41,7 @@ export const lockServ = defineSystem({
   fixed: ['place'],
   host: () => import('./refinement.js'),
   cluster: lockServCluster,
+  proofs: async () => (await import('./proof/link.js')).proofs,
   simulation: {
     nodes: [2, 5],
     parameters: (random) => ({ holdMs: random.int(1, 40), restMs: random.int(1, 40) }),

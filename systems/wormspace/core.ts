@@ -30,6 +30,7 @@ export const core = defineSystem({
   fixed: ['me', 'constants'],
   host: () => import('./refinement/host.js'),
   cluster: wormCluster,
+  proofs: async () => (await import('./proof/link.js')).proofs,
   health: protocolHealth,
   // Time only triggers retries and reconfigurations.
   toleratesClockLeap: () => true,

@@ -27,6 +27,10 @@ interface CheckOptions {
   readonly everyCrashPoint?: boolean | undefined;
 }
 
+/** Whether a run is checked against the system's proved modules. These seeds make no other expensive check. */
+export const checksProvedModules = (run: CheckOptions): boolean =>
+  run.drawChecks !== true || ownSeedOf(run) % drawPeriod === expensiveChecks.length + 1;
+
 /** The expensive checks that a run makes. */
 export const checksOf = (run: CheckOptions): readonly ExpensiveCheck[] =>
   expensiveChecks.filter(

@@ -80,7 +80,7 @@ export interface RunResult {
   /** Crashes of durable nodes that were tried beside the run, each at a call to the disk. */
   readonly crashPoints: number;
   /** Of the expensive checks that apply to the system, whether the run made each. */
-  readonly checks?: Readonly<Partial<Record<ExpensiveCheck, boolean>>>;
+  readonly checks?: Readonly<Partial<Record<ExpensiveCheck | 'provedModules', boolean>>>;
   readonly reached: Readonly<Record<string, number>>;
   /** Whether each kind of check applied to the run, such as `liveness`. */
   readonly checked?: Readonly<Record<string, boolean>>;

@@ -6,6 +6,7 @@
 import type { StepRecord } from '../../host/step/step-io.js';
 import { outOfBudget, reported, stopsNode } from '../../refinement/check-kind.js';
 import { ClusterJudge } from '../../refinement/cluster/cluster-judge.js';
+import { RunRecord } from '../../refinement/cluster/proved-module.js';
 import { letsForgottenIn } from '../../refinement/definition.js';
 import type { Transition } from '../../refinement/host/transition.js';
 import type { HostOf, SystemTypes } from '../../refinement/system-types.js';
@@ -20,7 +21,7 @@ import { blamed, tookWithoutRight } from './blame.js';
 import { ConductJudge } from './conduct.js';
 import { DefaultObligations } from './default-obligations.js';
 import { DetoursOfRun } from './detours.js';
-import { checksOf, type ExpensiveCheck } from './drawn-checks.js';
+import { checksOf, checksProvedModules, type ExpensiveCheck } from './drawn-checks.js';
 import { endless, whereItWas } from './endless.js';
 import { Environment, stranger } from './environment.js';
 import {
@@ -105,6 +106,7 @@ export const simulate = async <T extends SystemTypes>(
   const run = new Run(system, options.tier === 'light' ? withLightFaults(options) : options);
   await run.open();
   run.go();
+  await run.checkProvedModules();
   return run.close();
 };
 
@@ -121,6 +123,8 @@ class Run<T extends SystemTypes> {
   readonly #faults: RunFaults;
   /** The same as `#faults` in a light run, and otherwise absent. */
   readonly #scheduler: LightScheduler | undefined;
+  /** Absent unless the run is checked against proved modules. */
+  #record: RunRecord<T, Pick<Found, 'node' | 'step' | 'timeMs'>> | undefined;
   readonly #triggerList: readonly Trigger[];
   /** Absent unless the system or the run asks for some. */
   readonly #triggers: Triggers | undefined;
@@ -165,6 +169,7 @@ class Run<T extends SystemTypes> {
     this.#options = options;
     this.#steering = system.steering ?? {};
     this.#checks = checksOf(options);
+    if (system.proofs && (this.#steering.provedModules ?? checksProvedModules(options))) this.#record = new RunRecord();
     this.#watchdog = new Watchdog(options);
     this.#random = new Random(options.seed);
     const ofCluster = this.#random.fork();
@@ -493,6 +498,16 @@ class Run<T extends SystemTypes> {
     });
   }
 
+  /** A refusal only says that the proof does not cover the run, so any other violation takes precedence. */
+  async checkProvedModules(): Promise<void> {
+    if (this.#found !== undefined && this.#steering.provedModules !== true) this.#record = undefined;
+    const proofs = (this.#record && (await this.#system.proofs?.())) ?? [];
+    if (!proofs.some(({ checkRun }) => checkRun !== undefined)) this.#record = undefined;
+    const refusal = this.#record?.firstRefusal(proofs, this.#cluster.constants, this.#participants);
+    if (refusal)
+      this.#found = { ...reported(refusal.violation), ...refusal.place, seed: this.#options.seed, trace: [] };
+  }
+
   async close(): Promise<RunResult> {
     let stepsChecked = this.#endedSteps;
     for (const node of this.#nodes.values()) {
@@ -521,6 +536,7 @@ class Run<T extends SystemTypes> {
         fullComparison: this.#checks.includes('fullComparison'),
         ...(this.#isDurable && { crashPoints: this.#crashPoints !== 'none' }),
         ...(this.#system.detours && { differentialTests: this.#detours !== undefined }),
+        ...(this.#system.proofs && { provedModules: this.#record !== undefined }),
       },
       reached: { ...this.#reached, ...this.#cluster.tally?.counts(), ...this.#store?.counts },
       ...this.#activity.result(),
@@ -770,6 +786,8 @@ class Run<T extends SystemTypes> {
   }
 
   #onTransition(transition: Transition<T>): Check {
+    const { host: node } = transition;
+    this.#record?.add(transition, { node, step: this.#nodes.get(node)?.steps ?? 0, timeMs: this.#time.nowMs });
     const reached = this.#system.reached(transition) ?? [];
     for (const goal of typeof reached === 'string' ? [reached] : reached) this.#count(goal);
     this.#triggers?.observe(transition.host, [transition.step.tag, reached, this.#isDurable ? syncEvent : []].flat());

@@ -48,6 +48,7 @@ export const steered = <T extends SystemTypes>(
         ...withAliases({ systemOptions: { ...steering.systemOptions, ...systemOptionsOf(run) } }),
       }),
     model: (constants) => withoutInvariants<T>(system.model(constants), invariants),
+    proofs: steering.provedModules === true ? system.proofs : undefined,
     conduct: withoutChecks.includes('conduct') ? undefined : system.conduct,
     detours: withoutChecks.includes('detours') ? undefined : system.detours,
   };

@@ -32,6 +32,11 @@ export interface Steering<P = Record<string, number>, O = SystemOptions> extends
   readonly datagramBytesMax?: number;
   /** Names of cluster invariants that are not checked. */
   readonly withoutInvariants?: readonly string[];
+  /**
+   * Checks every run against the system's proved modules, and reports a refusal instead of any other violation. Without
+   * it, a steered run is not checked against them: they would stand in for the check under test.
+   */
+  readonly provedModules?: boolean;
   readonly withoutChecks?: readonly OptionalCheck[];
 }
 

@@ -1,17 +1,18 @@
 /** The lines of a campaign's report that say what it checked and covered. */
 import type { CampaignResult } from '../../../checks/simulator/campaign/campaign.js';
-import { type ExpensiveCheck, expensiveChecks } from '../../../checks/simulator/drawn-checks.js';
+import type { ExpensiveCheck } from '../../../checks/simulator/drawn-checks.js';
 
-const names: Readonly<Record<ExpensiveCheck, string>> = {
+const names: Readonly<Record<ExpensiveCheck | 'provedModules', string>> = {
   fullComparison: 'full comparison',
   crashPoints: 'crash points',
   differentialTests: 'differential tests',
+  provedModules: 'proved modules',
 };
 
 /** No line if no run has ended. */
 export const checksLine = ({ checkedRuns = {}, runs }: CampaignResult): readonly string[] => {
-  const counts = expensiveChecks.flatMap((check) =>
-    checkedRuns[check] === undefined ? [] : [`${names[check]} in ${checkedRuns[check]}`],
+  const counts = Object.entries(names).flatMap(([check, name]) =>
+    checkedRuns[check] === undefined ? [] : [`${name} in ${checkedRuns[check]}`],
   );
   return counts.length === 0 ? [] : [`expensive checks: ${counts.join(', ')} of ${runs} runs`];
 };
