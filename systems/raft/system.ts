@@ -59,6 +59,7 @@ export const raftSystem = systemOf<ReplicaTypes>({
   capabilities: { deadlines: true, ttls: true, quota: true },
   tools: () => import('./tools.js'),
   cluster: replicaCluster,
+  proofs: async () => (await import('./proof/link.js')).proofs,
   snapshots: replicaSnapshots,
   simulation: async (application) => (await import('./checks/replica-simulation.js')).replicaSimulation(application),
   plain: servicePlain(defaultParameters),

@@ -1,4 +1,5 @@
 /** What can be done with a system's counterexamples: find and shrink, run again, look at. */
+import { moduleStepRefused } from '../../refinement/cluster/proved-module.js';
 import { clusterIn } from '../../refinement/definition.js';
 import { E } from '../../spec/prelude.js';
 import type { RunOptions } from '../simulator/run-result.js';
@@ -18,7 +19,13 @@ import type { PlainConstants } from './plain-constants.js';
 import { clusterOf, headOf, plainSchedule, readSchedule, runOptionsOf, violationOf } from './plain-form.js';
 import { type DrawnCluster, Recorder } from './recorder.js';
 import { receivesIn, type Schedule } from './schedule.js';
-import { type ExecutedStep, type Execution, execute, type FoundInSchedule } from './scheduled-run.js';
+import {
+  type ExecutedStep,
+  type Execution,
+  execute,
+  type FoundInSchedule,
+  type ScheduledSystem,
+} from './scheduled-run.js';
 import { type Failing, kindOfViolation, type SearchLimits } from './search.js';
 import { type Shrunk, shrink } from './shrink.js';
 import { subjectOf } from './subject.js';
@@ -83,7 +90,8 @@ class Maker<T extends SystemTypes> implements Counterexamples {
     const schedule = clients ? recorder.scheduleWithClients : recorder.schedule;
     const traceHash = clients ? recorder.traceHashWithClients : recorder.traceHash;
     const recorded = { steps: schedule.length, receives: receivesIn(schedule) };
-    const execution = execute(this.#system, cluster, schedule, { clients });
+    const system = await this.#systemFor(found.code);
+    const execution = execute(system, cluster, schedule, { clients });
     const shows = execution.found?.code === found.code && execution.found.rule === found.rule;
     // The clients of a schedule are not the run's own: what they make of it counts only where every step is the same.
     if (!shows || (clients && execution.traceHash !== traceHash)) {
@@ -91,11 +99,12 @@ class Maker<T extends SystemTypes> implements Counterexamples {
       return E.right(await this.#wholeRuns.make(run, found, options, recorded, recorder.clients, hosts.length));
     }
     const start: Failing<DrawnCluster<T['constants']>> = { cluster, schedule: execution.happened, execution };
-    const again = execute(this.#system, cluster, execution.happened, { clients });
+    const again = execute(system, cluster, execution.happened, { clients });
     // A schedule leaves out what disks lost, and so need not lead to the same steps where a node came back from one.
     const sameSteps = execution.traceHash === traceHash || recorder.isFromDisk;
     const deterministic = sameSteps && partedAt(execution, again) === undefined;
-    const small = deterministic && options.shrink !== undefined ? this.#shrunk(start, options.shrink) : undefined;
+    const small =
+      deterministic && options.shrink !== undefined ? this.#shrunk(system, start, options.shrink) : undefined;
     const { cluster: kept, execution: last, schedule: steps } = small ?? start;
     return E.right({
       counterexample: {
@@ -125,10 +134,8 @@ class Maker<T extends SystemTypes> implements Counterexamples {
     if (E.isLeft(read)) return read;
     if (read.right === undefined) return this.#wholeRuns.replay(file);
     const { cluster, schedule, clients } = read.right;
-    const [one, two] = [0, 1].map(() => execute(this.#system, cluster, schedule, { clients })) as [
-      Execution,
-      Execution,
-    ];
+    const system = await this.#systemFor(file.violation.code);
+    const [one, two] = [0, 1].map(() => execute(system, cluster, schedule, { clients })) as [Execution, Execution];
     return E.right({
       found: one.found,
       steps: one.happened.length,
@@ -143,13 +150,20 @@ class Maker<T extends SystemTypes> implements Counterexamples {
     if (E.isLeft(read)) return read;
     if (read.right === undefined) return this.#wholeRuns.show(file);
     const { cluster, schedule, clients } = read.right;
+    const system = await this.#systemFor(file.violation.code);
     const steps: ExecutedStep<T>[] = [];
-    const { found } = execute(this.#system, cluster, schedule, {
+    const { found } = execute(system, cluster, schedule, {
       clients,
       sidesFrom: schedule.length - stepsWithSidesMax,
       onStep: (step) => steps.push(step),
     });
     return E.right({ ...shownIn(this.#system, cluster, steps), window: undefined, found });
+  }
+
+  /** The system, with its proved modules if the violation is theirs. */
+  async #systemFor(code: string): Promise<ScheduledSystem<T>> {
+    const loadedProofs = code === moduleStepRefused ? await this.#system.proofs?.() : undefined;
+    return loadedProofs === undefined ? this.#system : { ...this.#system, loadedProofs };
   }
 
   /** The schedule of a file, and its cluster; none where the whole run is the counterexample. */
@@ -170,15 +184,16 @@ class Maker<T extends SystemTypes> implements Counterexamples {
    * all.
    */
   #shrunk(
+    system: ScheduledSystem<T>,
     start: Failing<DrawnCluster<T['constants']>>,
     limits: SearchLimits,
   ): Shrunk<DrawnCluster<T['constants']>> | undefined {
-    const subject = subjectOf(this.#system, this.#plain);
+    const subject = subjectOf(system, this.#plain);
     const found = start.execution.found as FoundInSchedule;
     for (const everything of [false, true]) {
       const small = shrink(subject, start, found, limits, everything);
       const clients = found.check === 'LIN';
-      const execution = execute(this.#system, small.cluster, small.schedule, { clients });
+      const execution = execute(system, small.cluster, small.schedule, { clients });
       if (execution.found === undefined || kindOfViolation(execution.found) !== kindOfViolation(found)) continue;
       return { ...small, schedule: execution.happened, execution };
     }

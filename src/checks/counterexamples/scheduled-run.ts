@@ -1,7 +1,9 @@
 /** Runs a schedule: the same host code and the same judges as in the simulator, and no choice left to chance. */
+
 import type { StepRecord } from '../../host/step/step-io.js';
 import { reported, stopsNode } from '../../refinement/check-kind.js';
 import { ClusterJudge } from '../../refinement/cluster/cluster-judge.js';
+import { RunRecord, type SystemProof } from '../../refinement/cluster/proved-module.js';
 import type { Transition } from '../../refinement/host/transition.js';
 import { continuedAlone } from '../../refinement/run/alone.js';
 import type { SystemTypes } from '../../refinement/system-types.js';
@@ -93,6 +95,11 @@ export interface ExecutionOptions<T extends SystemTypes> {
   readonly stepMsMax?: number;
 }
 
+/** A schedule runs synchronously, so it is checked only against proved modules that are loaded already. */
+export type ScheduledSystem<T extends SystemTypes> = SimulatedSystem<T> & {
+  readonly loadedProofs?: readonly SystemProof<T>[];
+};
+
 /** Protocol steps between two judgements of everything from scratch; everything is judged once more at the end. */
 const fullJudgementPeriod = 400;
 
@@ -118,7 +125,8 @@ export const executeInParts = <T extends SystemTypes>(
 };
 
 class Run<T extends SystemTypes> {
-  readonly #system: SimulatedSystem<T>;
+  readonly #system: ScheduledSystem<T>;
+  readonly #record = new RunRecord<T, Pick<FoundInSchedule, 'node' | 'at'>>();
   readonly #constants: T['constants'];
   readonly #options: ExecutionOptions<T>;
   /** None where only hosts are judged. */
@@ -177,6 +185,7 @@ class Run<T extends SystemTypes> {
 
   go(schedule: Schedule): Execution {
     if (this.#watchdog.watch(this.#phases(schedule)) !== undefined) this.#onEndless();
+    this.#checkProvedModules();
     const found = this.#found;
     return {
       // The step that was refused has returned, and was the last: nothing more of it can leave.
@@ -201,6 +210,13 @@ class Run<T extends SystemTypes> {
     }
     if (this.#found === undefined) this.#check('cluster', this.#judge?.full() ?? holds);
     yield* this.#judgeHistory();
+  }
+
+  #checkProvedModules(): void {
+    const { loadedProofs = [], steering } = this.#system;
+    if (this.#found !== undefined && steering?.provedModules !== true) return;
+    const refusal = this.#record.firstRefusal(loadedProofs, this.#constants, [...this.#nodes.keys()]);
+    if (refusal !== undefined) this.#found = { ...reported(refusal.violation), ...refusal.place };
   }
 
   /** The step that did not end is the last that happened. */
@@ -336,6 +352,8 @@ class Run<T extends SystemTypes> {
 
   #onTransition(transition: Transition<T>): Check {
     this.#transitions.push(transition);
+    if (this.#system.loadedProofs)
+      this.#record.add(transition, { node: transition.host, at: this.#happened.length - 1 });
     if (this.#judge === undefined) return holds;
     const check = this.#judge.observe(transition);
     if (E.isLeft(check)) return check;
