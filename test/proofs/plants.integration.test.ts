@@ -1,0 +1,25 @@
+/** The link to a proved module catches bugs that are in both protocol and host, without the system's own invariants. */
+import { describe, expect, it } from 'vitest';
+import type { LocatedPlant } from '../../src/campaign/plants/located-plant.js';
+import { type RecordedSeed, recordedSeedOf } from '../../src/campaign/plants/seeds.js';
+import { tryInChild } from '../../src/campaign/plants/trial.js';
+import { locatedPlants } from '../../src/cli/plants/plants.js';
+import { ironkvInvariants } from '../../systems/ironkv/refinement/invariants/invariants.js';
+import { ironrsmInvariants } from '../../systems/ironrsm/refinement/invariants/invariants.js';
+import { campaignOnly } from '../campaign-size.js';
+
+describe.each([
+  ['ironrsm', 'MultiPaxos', ironrsmInvariants, ['M1', ...campaignOnly('R20', 'R21', 'R22')]],
+  ['ironkv', 'Handover', ironkvInvariants, ['K2', ...campaignOnly('K10', 'K22', 'K23')]],
+])('the link from %s to %s', (system, module, invariants, ids) => {
+  it.each(ids)('refuses the plant %s', async (id) => {
+    const located = (await locatedPlants(system))?.find(({ plant }) => plant.id === id) as LocatedPlant;
+    const { registry, patches, plant } = located;
+    const { seed, scope } = recordedSeedOf(located) as RecordedSeed;
+    const hunt = { ...plant.hunt, provedModules: true, withoutInvariants: invariants.map(({ name }) => name) };
+    const run = { seed, scope, runs: 1, drawChecks: true, selfTests: 'never' } as const;
+    expect(await tryInChild({ registry, system, patches, hunt, steering: hunt, ...run })).toMatchObject({
+      found: { check: 'REF', rule: `every protocol step is allowed by the proved module ${module}` },
+    });
+  });
+});
