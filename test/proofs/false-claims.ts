@@ -169,8 +169,8 @@ const unspecified = {
   ),
   'CHOOSE is stable in a subset': all(
     'SUBSET S',
-    tla`Any(S) \in x => Any(x) = Any(S)`,
-    tla`${sets} Any(p) == CHOOSE s \in p : TRUE`,
+    tla`Pick(S) \in x => Pick(x) = Pick(S)`,
+    tla`${sets} Pick(p) == CHOOSE s \in p : TRUE`,
   ),
   'a value outside one set is outside all': all('T', 'x # None', tla`${sets} None == CHOOSE v : v \notin S`),
   'a value outside a set is no number': all('Nat', 'x # None', tla`${sets} None == CHOOSE v : v \notin S`),
