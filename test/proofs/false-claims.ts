@@ -212,6 +212,31 @@ const actions = {
   'one branch assigns for both': twoVariables(tla`[][x' = x + 1 /\ IF x = 0 THEN y' = 0 ELSE TRUE]_<<x, y>>`),
 };
 
+const untyped = {
+  'a constant operator is constant': all('Nat', 'F(x) = F(0)', 'CONSTANT F(_)'),
+  'a constant operator keeps its range everywhere': all(
+    'Int',
+    tla`F(x) \in Nat`,
+    tla`CONSTANT F(_) ASSUME \A n \in Nat : F(n) \in Nat`,
+  ),
+  'a constant operator confuses records and tuples': all('Nat', 'F([a |-> x]) = F(<<x>>)', 'CONSTANT F(_)'),
+  'a constant operator ignores field names': all('Nat', 'F([a |-> x]) = F([b |-> x])', 'CONSTANT F(_)'),
+  'a conditional assumption gives a type': all(
+    'Nat',
+    tla`c \in Nat`,
+    tla`CONSTANTS S, c ASSUME \A s \in S : c \in Nat`,
+  ),
+  'no value is a pair': never(tla`\E v : v = <<1, 2>>`),
+  'no value is a set': all('Nat', tla`\A v : v # {x}`),
+  'an untyped variable is no tuple': step('x = 0', tla`x = <<1>> /\ x' = 1`, 'x # 1'),
+  'a set of model values gains no tuple': step('x = {}', tla`x' = x \cup {<<a, b>>}`, tla`x \subseteq S`, members),
+  'a model value and a tuple count twice': all('Nat', 'Cardinality({a, <<1>>}) = 2', members),
+  'an update at a tuple misses every model value': all('[S -> {0}]', '[x EXCEPT ![<<1>>] = 1] = x', sets),
+  'removing a record leaves every model value': all('SUBSET S', tla`x \ {[k |-> 1]} = x`, sets),
+  'a value outside a set is no record': all('[k : Nat]', 'x # None', tla`${sets} None == CHOOSE v : v \notin S`),
+  'SelectSeq keeps positions': all('Seq(Nat)', 'LET s == SelectSeq(x, LAMBDA n : n > 0) IN s # <<>> => s[1] = x[1]'),
+};
+
 const refinements = {
   'a refinement may start elsewhere': counter(tla`x = 1 /\ [][x' = x + 1]_x`),
   'the abstract action assigns': counter(tla`x = 0 /\ [][x' = x + 2]_x`),
@@ -243,6 +268,7 @@ export const falseClaims: Readonly<Record<string, Claim>> = {
   ...functions,
   ...unspecified,
   ...actions,
+  ...untyped,
   ...refinements,
 };
 

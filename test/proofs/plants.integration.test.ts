@@ -9,14 +9,19 @@ import { ironrsmInvariants } from '../../systems/ironrsm/refinement/invariants/i
 import { campaignOnly } from '../campaign-size.js';
 
 describe.each([
-  ['ironrsm', 'MultiPaxos', ironrsmInvariants, ['M1', ...campaignOnly('R20', 'R21', 'R22')]],
+  ['ironrsm', 'MultiPaxos', ironrsmInvariants, ['M1', ...campaignOnly('R21', 'R22', 'M2')]],
   ['ironkv', 'Handover', ironkvInvariants, ['K2', ...campaignOnly('K10', 'K22', 'K23')]],
 ])('the link from %s to %s', (system, module, invariants, ids) => {
   it.each(ids)('refuses the plant %s', async (id) => {
     const located = (await locatedPlants(system))?.find(({ plant }) => plant.id === id) as LocatedPlant;
     const { registry, patches, plant } = located;
-    const { seed, scope } = recordedSeedOf(located) as RecordedSeed;
-    const hunt = { ...plant.hunt, provedModules: true, withoutInvariants: invariants.map(({ name }) => name) };
+    const { seed, scope, steps } = recordedSeedOf(located) as RecordedSeed;
+    const hunt = {
+      ...plant.hunt,
+      steps: steps + 10,
+      provedModules: true,
+      withoutInvariants: invariants.map(({ name }) => name),
+    };
     const run = { seed, scope, runs: 1, drawChecks: true, selfTests: 'never' } as const;
     expect(await tryInChild({ registry, system, patches, hunt, steering: hunt, ...run })).toMatchObject({
       found: { check: 'REF', rule: `every protocol step is allowed by the proved module ${module}` },
