@@ -23,7 +23,7 @@ export const simulationOf = (compilation: Compilation): SimulationParts<NodeType
   const { least, most, asks, tolerates, eventually, exceptions } = simulationSettingsOf(deployment);
   const askArguments = Object.fromEntries(requestArgumentsIn(deployment.section.at('clients')));
   return {
-    ...(asks.length > 0 && { workloadVersion: 2 }),
+    ...(asks.length > 0 && { workloadVersion: 3 }),
     exceptions: {
       ...exceptions,
       uncompared: {

@@ -72,7 +72,7 @@ export const shortSimulation = <T extends SystemTypes>(
   { nodes: [least, most], parameters, safeUnder = networks, liveUnder, progress, roles }: ShortSimulation<T>,
   roleTable?: RoleTable,
 ): Pick<SimulatedSystem<T>, 'draw' | 'claims' | 'workloadVersion'> => ({
-  ...(clientsOf && { workloadVersion: 2 }),
+  ...(clientsOf && { workloadVersion: 3 }),
   claims: { safeUnder, liveUnder },
   draw: (random: Random, options: DrawOptions) => {
     const hosts = drawNodes(random, options, least, most);

@@ -14,7 +14,7 @@ export const machineSimulation = <A>(
   askArguments?: AskArguments,
 ): SimulationParts<MachineTypes<A>> => ({
   claims: { safeUnder: networks, liveUnder: networks },
-  workloadVersion: 2,
+  workloadVersion: 3,
   draw: (random, options) => {
     const size = options.nodes ?? random.pick([3, 3, 4, 5]);
     const nodes = Array.from({ length: size }, (_, i) => endPoint(`10.0.0.${i + 1}:7000`));

@@ -20,6 +20,9 @@ interface ServiceUsers<M> extends Omit<AskingUsers<M>, 'progress'> {
 /** The share of runs in which clients wait for the node that accepted their request. */
 const waitingShare = 0.4;
 
+/** The share of requests that start at a random node instead of the one that answered last. */
+const movingShareOf = { reader: 0.5, writer: 0.05 } as const;
+
 const habitsOf = (random: Random, machines: number, options: DrawOptions, waits: boolean): UserHabits => ({
   ...drawHabits(random, machines, options),
   // Without a pause, a request reaches the next node before the packets of the previous request do.
@@ -31,7 +34,7 @@ const habitsOf = (random: Random, machines: number, options: DrawOptions, waits:
 
 /**
  * Clients that use every node, follow redirects and write unique values. Spread the result into a simulated cluster,
- * and declare a `workloadVersion` of at least 2: version 1 has the clients of `askingUsers`.
+ * and declare a `workloadVersion` of at least 3. Version 1 has the clients of `askingUsers`, and 2 no dedicated readers.
  */
 export const serviceUsers = <M>(
   random: Random,
@@ -47,21 +50,32 @@ export const serviceUsers = <M>(
   const waits = random.chance(waitingShare) && exceptions?.abandonedRequests === undefined && parts.targets.length > 1;
   const movingShare = random.pick([0.1, 0.5, 1]);
   const drawn = random.pick([1, 2, 3, 3, 4]);
-  const requests = Array.from({ length: options.clients ?? drawn }, () => new AcceptedRequest(words));
-  const clients = requests.map((request) => {
-    const retries = { retryMs: random.int(10, 60), retryMsMax: random.int(60, 200) };
+  // A write that is stuck halfway blocks its client. Only dedicated readers keep observing the nodes meanwhile.
+  const hasRoles = options.workloadVersion !== 2 && random.chance(0.5) && workload.hasRoles;
+  const requests = Array.from(
+    { length: options.clients ?? (hasRoles ? random.int(2, 3) : drawn) },
+    () => new AcceptedRequest(words),
+  );
+  const clients = requests.map((request, i) => {
+    const role = hasRoles ? (i === 0 ? 'writer' : 'reader') : undefined;
+    const retries = { retryMs: role === 'reader' ? 10 : random.int(10, 60), retryMsMax: random.int(60, 200) };
     return new SimulatedUsers<M, string, AskingOutcome<Result>, AskingCore<M, string, Result>>([
       {
-        habits: habitsOf(random, requests.length, options, waits),
+        habits: {
+          ...habitsOf(random, requests.length, options, waits),
+          ...(hasRoles && options.rate === undefined && { thinkMsMax: role === 'reader' ? 0 : 10 }),
+        },
         client: (effects, own, before) => {
           before?.close();
           const timing = { ...retries, random: () => own.next() };
           return new AskingCore(request.words, before?.nextId ?? 1, effects, timing, (transmission) => {
             if (transmission === 'retry') return request.node;
-            return own.chance(movingShare) ? own.pick(parts.targets) : undefined;
+            return own.chance(role === undefined ? movingShare : movingShareOf[role])
+              ? own.pick(parts.targets)
+              : undefined;
           });
         },
-        next: (own) => workload.next(own),
+        next: (own) => workload.next(own, role),
         record: (io, user, asked) => {
           request.client = io.me;
           return history.asked(io.me, user, asked, io.nowMs());

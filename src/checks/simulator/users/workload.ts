@@ -5,6 +5,7 @@
 import { askedOf, wordsOf } from '../../../client/request-words.js';
 import type { EndPoint } from '../../../spec/endpoint.js';
 import type { Call } from '../../linearizability/index.js';
+import { askingOps } from '../../linearizability/value.js';
 import type { Random } from '../random.js';
 import type { SimulatedService } from './service.js';
 
@@ -16,6 +17,11 @@ interface Example {
   readonly asked: string;
   readonly call: Call | undefined;
 }
+
+/** A client that sends only one kind of request. */
+export type Role = 'reader' | 'writer';
+
+const roleOf = ({ call }: Example): Role => (call !== undefined && askingOps.has(call.op) ? 'reader' : 'writer');
 
 export class Workload<M> {
   readonly #service: SimulatedService<M>;
@@ -35,10 +41,16 @@ export class Workload<M> {
     );
   }
 
+  /** Whether the service has requests for both roles. */
+  get hasRoles(): boolean {
+    return new Set(this.#examples.map(roleOf)).size === 2;
+  }
+
   /** The next request of any user. Half of them use the key of the previous one, so that the two conflict. */
-  next(random: Random): string {
-    const related = this.#examples.filter(({ call }) => call?.key === this.#lastKey);
-    const { asked, call } = random.pick(related.length > 0 && random.chance(0.5) ? related : this.#examples);
+  next(random: Random, role?: Role): string {
+    const examples = this.#examples.filter((example) => role === undefined || roleOf(example) === role);
+    const related = examples.filter(({ call }) => call?.key === this.#lastKey);
+    const { asked, call } = random.pick(related.length > 0 && random.chance(0.5) ? related : examples);
     this.#lastKey = call?.key;
     return this.#hasUniqueValues && call !== undefined ? this.#withNewValue(asked, call) : asked;
   }
