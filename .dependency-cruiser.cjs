@@ -75,6 +75,8 @@ module.exports = {
       'src/checks/explorer',
       'src/checks/simulator/random',
       'src/checks/simulator/ends-within',
+      'src/checks/simulator/users/service',
+      'src/checks/linearizability',
       ...judged,
     ]),
     layer('plants-know-the-judges', 'src/checks/plants', ['src/checks/plants', 'src/checks/simulator', ...judged]),

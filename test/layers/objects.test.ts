@@ -44,7 +44,7 @@ describe('the monitor of an object', () => {
         result: schema((S) => S.nullable(S.nat)),
         partOf: () => 0,
         init: 0,
-        outcomes: (total: number, added) => [[total + added, added === 0 ? total : null]],
+        outcomes: (total: number, added: number) => [[total + added, added === 0 ? total : null]],
       }),
     );
     const verdictOn = (openCalls: number, ...totals: readonly number[]): string => {

@@ -34,7 +34,7 @@ const habitsOf = (random: Random, machines: number, options: DrawOptions, waits:
 
 /**
  * Clients that use every node, follow redirects and write unique values. Spread the result into a simulated cluster,
- * and declare a `workloadVersion` of at least 3. Version 1 has the clients of `askingUsers`, and 2 no dedicated readers.
+ * and declare a `workloadVersion` of at least 3. Earlier versions have the clients that their saved runs need.
  */
 export const serviceUsers = <M>(
   random: Random,
