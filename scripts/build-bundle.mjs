@@ -23,7 +23,9 @@ const copied = readdirSync(join(dist, applications))
 const isLeftOut = (importer, file) =>
   importer === 'src/cli/main.js'
     ? !bundledCommands.some((name) => file === `src/cli/commands/${name}.js`)
-    : /\/(checks|proof)\/|\b(simulation|exploration|induction|crashes|bench|bench-judge)\.js$/.test(file);
+    : /^src\/index\.js$|\/(checks|proof)\/|\b(simulation|exploration|induction|crashes|bench|bench-judge)\.js$/.test(
+        file,
+      );
 
 const inputs = new Set();
 

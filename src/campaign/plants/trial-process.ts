@@ -1,13 +1,15 @@
 /**
  * The child process of one trial: it receives a plant's patches and a range of seeds, simulates them, and sends back
- * what the checks reported. It imports the simulator only after the patching hooks are registered.
+ * what the checks reported. It imports patched code only after the hooks are registered.
  */
 import { tuneEngineForSimulation } from '../../checks/simulator/engine.js';
 import { registerPatches } from './plant-hooks.js';
+import { preloadFramework } from './preload.js';
 import type { Trial, TrialAnswer } from './trial.js';
 
 const answerTo = async (trial: Trial): Promise<TrialAnswer> => {
   tuneEngineForSimulation();
+  await preloadFramework(trial.patches, true);
   registerPatches(trial.patches);
   try {
     const { runTrial } = await import('./trial-runs.js');

@@ -3,7 +3,9 @@
  * code in memory.
  */
 import { registerPatches } from '../../campaign/plants/plant-hooks.js';
+import { preloadFramework } from '../../campaign/plants/preload.js';
 import { patchesOf } from './plants.js';
 
 const patches = await patchesOf(process.env.IRONKEEL_PLANT ?? '');
+await preloadFramework(patches, ['simulate', 'replay'].includes(process.argv[2] ?? ''));
 registerPatches(patches);

@@ -110,10 +110,12 @@ const adviceFor = (exports: Exports): string => {
 };
 
 /** The system in a module, or that of a Modular PlusCal spec. */
-export const systemIn = async (module: string): Promise<System> =>
-  isDeployed(module)
-    ? (await import('./deployed.js')).deployedSystemIn(module)
-    : exportOf(module, isSystem, 'system', adviceFor);
+export const systemIn = async (module: string): Promise<System> => {
+  if (isDeployed(module)) return (await import('./deployed.js')).deployedSystemIn(module);
+  // The module will import the package. Its hooks double the time of every import, so this one comes before them.
+  await import('../../index.js');
+  return exportOf(module, isSystem, 'system', adviceFor);
+};
 
 /**
  * The system of that name, or in the module of that path or package, seen from `folder`; `undefined` where there is
