@@ -3,13 +3,15 @@ import { dirname, join, relative, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { defineConfig, type Plugin, type TestProjectInlineConfiguration } from 'vitest/config';
 import type { ProjectConfig } from 'vitest/node';
+import { LongestFirst } from './test/setup/longest-first.ts';
+import { memoryDirectory } from './test/setup/memory-directory.ts';
 
 // No test uses TLS, and with this variable set every Node process that a test starts spends 0.1 s loading certificates.
 delete process.env.NODE_EXTRA_CA_CERTS;
 
 const root = fileURLToPath(new URL('.', import.meta.url));
 
-// Tests share one self-test cache, and leave that of the user alone.
+// Tests share one code cache and one self-test cache, and leave those of the user alone.
 process.env.IRONKEEL_CACHE_DIR = join(root, '.ironkeel', 'cache');
 
 /**
@@ -54,20 +56,24 @@ const unit: TestProjectInlineConfiguration = {
 
 const onBuild = (options: ProjectConfig): TestProjectInlineConfiguration => ({
   plugins: [builtPackage],
-  test: { ...options, globalSetup: ['test/setup/fresh-build.ts'] },
+  test: { ...options, globalSetup: ['test/setup/fresh-build.ts', 'test/setup/shared-directory.ts'] },
 });
 
 export default defineConfig(({ mode }) => {
   // Workers inherit the variable; test/campaign-size.ts reads it.
   if (mode === 'campaign') process.env.IRONKEEL_TEST_SIZE = 'campaign';
+  // Campaigns stay on the disk, whose slower syncs lead to other interleavings.
+  const TMPDIR = mode === 'campaign' || process.env.TMPDIR ? undefined : memoryDirectory();
+  const env = TMPDIR === undefined ? {} : { TMPDIR };
   return {
     test: {
       maxWorkers: 2,
+      sequence: { sequencer: LongestFirst },
       projects: [
         unit,
         onBuild(optionsOf('system', 300_000, 'none')),
-        onBuild(optionsOf('integration', 600_000, 'sockets and processes')),
-        onBuild(optionsOf('package', 600_000, 'sockets and processes')),
+        onBuild({ ...optionsOf('integration', 600_000, 'sockets and processes'), env }),
+        onBuild({ ...optionsOf('package', 600_000, 'sockets and processes'), env }),
         onBuild(optionsOf('campaign', 1_800_000, 'sockets and processes')),
       ],
     },

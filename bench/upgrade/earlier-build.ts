@@ -42,7 +42,17 @@ const compile = (commit: string, directory: string): void => {
     const archive = execFileSync('git', ['archive', commit, ...sources], { cwd: packageRoot, maxBuffer: 2 ** 30 });
     execFileSync('tar', ['-x', '-C', draft], { input: archive });
     const compiler = join(packageRoot, 'node_modules', 'typescript-7', 'bin', 'tsc');
-    const flags = ['-p', 'tsconfig.build.json', '--noCheck', '--declaration', 'false', '--declarationMap', 'false'];
+    const flags = [
+      '-p',
+      'tsconfig.build.json',
+      '--noCheck',
+      '--declaration',
+      'false',
+      '--declarationMap',
+      'false',
+      '--sourceMap',
+      'false',
+    ];
     execFileSync(process.execPath, [compiler, ...flags], { cwd: draft, stdio: 'inherit' });
     renameSync(draft, directory);
   } catch (error) {

@@ -99,7 +99,7 @@ describe('an application that keeps its contract', () => {
     const config = await bench.cluster(1, `system: ironrsm\napplication: ${module}\n`);
     const nodes = await bench.serveAll(config, ['a']);
     const told = async (request: string): Promise<string> =>
-      (await bench.run('client', '--config', config, 'request', request)).stdout.trim();
+      (await bench.run('client', '--config', config, '--timeout', '60000', 'request', request)).stdout.trim();
     expect(await told('deposit ann 10')).toBe('10');
     expect(await told('transfer ann bob 7')).toBe('done');
     expect(await told('transfer ann bob 7')).toBe('ann has 3');

@@ -21,7 +21,7 @@ const hourMs = 3_600_000;
 class Node extends StoreNode {
   constructor(cluster: string, id: string, dateErrorMs = 0, flags: readonly string[] = []) {
     const date = bench.file(`date${dateErrorMs}.cjs`, `const { now } = Date; Date.now = () => now() + ${dateErrorMs};`);
-    super(bench, cluster, id, flags, { execArgv: ['--require', date] });
+    super(bench, cluster, id, flags, { execArgv: ['--require', date], env: { IRONKEEL_BUNDLE: 'on' } });
   }
 }
 

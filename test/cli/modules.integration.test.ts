@@ -53,8 +53,11 @@ describe('a system in a module', () => {
     const config = await bench.cluster(2, 'system: ./tickets/system.ts\n');
     const journal = join(bench.folder, 'journal');
     const nodes = await bench.serveAll(config, ['a', 'b'], '--journal', journal);
-    expect(await bench.run('client', '--config', config, 'take')).toMatchObject({ code: 0, stdout: '1\n' });
-    expect((await bench.run('status', '--config', config)).code).toBe(0);
+    expect(await bench.run('client', '--config', config, '--timeout', '60000', 'take')).toMatchObject({
+      code: 0,
+      stdout: '1\n',
+    });
+    expect((await bench.run('status', '--config', config, '--timeout', '60000')).code).toBe(0);
     for (const { child } of nodes) child.kill('SIGTERM');
     for (const { ended } of nodes) expect((await ended).code).toBe(0);
     const { code, stdout } = await bench.run('audit', journal, '--system', system, '--json');

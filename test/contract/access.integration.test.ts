@@ -78,7 +78,7 @@ test.each([
   await run('ops', 'member', 'remove', 'r2');
   expect((await cluster.node('r2').exited).code).toBe(0);
   await vi.waitUntil(async () => !(await nodeWrites()), patience);
-  await run('ops', 'client', 'set', 'k', 'ops');
+  await run('ops', 'client', 'set', 'k', 'ops', '--timeout', String(patience.timeout));
   expect(await nodeWrites()).toBe(false);
   await run('ops', 'snapshot', 'save', pathOf('backup'));
 });

@@ -1,5 +1,5 @@
 /** Every registered system and compiled example meets the contract on real processes. */
-import { expect } from 'vitest';
+import { describe, expect } from 'vitest';
 import { systemNames } from '../../src/cli/systems/systems.js';
 import { type ContractOptions, contractSuite } from '../../src/vitest/index.js';
 import { exampleFile } from '../mpcal/examples/models.js';
@@ -70,7 +70,18 @@ const options: Readonly<Record<string, ContractOptions>> = {
 /** These take the steps of their spec in client libraries, which write no journals, or need no client at all. */
 const withoutSpecSteps = /^(wormspace|wormlog|lockserv)/;
 
-for (const name of systemNames())
-  await contractSuite(name, { specStepsMin: withoutSpecSteps.test(name) ? 0 : 1, ...options[name] });
-for (const name of ['locksvc', 'dqueue', 'pbkvs', 'raftkvs'] as const)
-  await contractSuite(exampleFile(name, 'cluster.yaml'), options[name]);
+const suites = [
+  ...systemNames().map(
+    (name) => () => contractSuite(name, { specStepsMin: withoutSpecSteps.test(name) ? 0 : 1, ...options[name] }),
+  ),
+  ...(['locksvc', 'dqueue', 'pbkvs', 'raftkvs'] as const).map(
+    (name) => () => contractSuite(exampleFile(name, 'cluster.yaml'), options[name]),
+  ),
+];
+
+// A suite often waits for an election or a timeout, so two run at a time. The halves take about equally long.
+const middle = systemNames().indexOf('raft');
+for (const [name, half] of Object.entries({ first: suites.slice(0, middle), second: suites.slice(middle) }))
+  describe.concurrent(`in the ${name} half,`, async () => {
+    for (const declare of half) await declare();
+  });

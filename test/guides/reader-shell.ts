@@ -50,7 +50,7 @@ const runScript = async (directory: string, script: string, timeoutMs: number): 
   const PATH = [join(directory, 'bin'), dirname(process.execPath), process.env.PATH].join(delimiter);
   const shell = spawn('bash', ['steps.sh'], {
     cwd: directory,
-    env: { PATH, HOME: directory },
+    env: { PATH, HOME: directory, IRONKEEL_CACHE_DIR: process.env.IRONKEEL_CACHE_DIR },
     stdio: ['ignore', 'pipe', 'ignore'],
     detached: true,
   });

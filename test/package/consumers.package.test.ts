@@ -30,13 +30,8 @@ beforeAll(async () => {
   outside = await Outside.make();
   mkdirSync(join(outside.folder, 'mine'));
   ports = await freePorts(3);
-  const lines = [
-    'npm init -y',
-    'npm pkg set type=module',
-    'npm install ironkeel',
-    'npm install -D typescript @types/node vitest',
-  ];
-  for (const line of lines) expect(await outside.run(line, 'mine')).toMatchObject({ code: 0 });
+  file('package.json', '{ "name": "mine", "type": "module" }');
+  expect(await outside.run('npm install ironkeel typescript @types/node vitest', 'mine')).toMatchObject({ code: 0 });
 });
 afterAll(() => {
   releasePorts(ports);
@@ -52,6 +47,15 @@ it('plain JavaScript: the program in the client guide stores a value in three re
     const read = await outside.run('npx ironkeel client --config replicas.yaml get greeting', 'mine');
     expect(read).toEqual({ code: 0, said: 'hello\n' });
   });
+});
+
+it('the installed command starts from the bundle, which has its licenses, and writes nothing to the package', async () => {
+  file('started', '');
+  const check = 'node_modules/.bin/ironkeel config check node_modules/ironkeel/examples/three-replicas.yaml';
+  const { code, said } = await outside.run(`NODE_DEBUG=esm ${check}`, 'mine');
+  expect([code, said.includes('bin/ironkeel.js'), said.includes('cli/main.js')]).toEqual([0, true, false]);
+  expect(await outside.run('find node_modules/ironkeel -newer started', 'mine')).toEqual({ code: 0, said: '' });
+  expect(installed('dist/bundle/THIRD-PARTY-LICENSES.txt')).toMatch(/^commander .*^fp-ts .*^msgpackr .*^yaml /ms);
 });
 
 it('the gateway runs a Lua script', async () => {

@@ -18,7 +18,7 @@ let ports: readonly number[] = [];
 
 const withPorts = (text: string): string => text.replace(/750(\d)/g, (_, i: string) => String(ports[Number(i) - 1]));
 
-const ironkeel = (...args: readonly string[]): Promise<Ended> => new Running(args).ended;
+const ironkeel = (...args: readonly string[]): Promise<Ended> => bench.run(...args);
 const ownCommandLine = (...args: readonly string[]): Promise<Ended> =>
   new Running(args, { program: inProject('cli.mjs') }).ended;
 
@@ -102,7 +102,7 @@ describe('a system that a cluster configuration names by its module', () => {
       `simulationOptions: { writers: { type: 'integer', min: 1, max: 4, description: 'concurrent writers' } },
        simulation: { ...tickets.parts.simulation, parameters: (_, options) => (console.error(JSON.stringify(options)), {}) }`,
     );
-    const simulated = await ironkeel(
+    const simulated = await bench.start(
       'simulate',
       module,
       '--runs',
@@ -113,7 +113,7 @@ describe('a system that a cluster configuration names by its module', () => {
       '1',
       '--option',
       'writers=3',
-    );
+    ).ended;
     expect(simulated).toMatchObject({ code: 0, stderr: expect.stringContaining('{"writers":3}') });
     expect(await ironkeel('simulate', module, '--option', 'readers=3')).toMatchObject({
       code: 2,
@@ -128,8 +128,8 @@ describe('a system that a cluster configuration names by its module', () => {
       "tools: async () => ({ commands: { verify: { description: '', flags: { json: { type: 'boolean' } } } } })",
       'the command verify cannot have a flag "json"',
     ],
-  ])('is reported if its tools %s', async (_, parts, message) => {
-    const config = configOf('broken.yaml', variant('broken.mjs', parts));
+  ])('is reported if its tools %s', async (title, parts, message) => {
+    const config = configOf('broken.yaml', variant(`${title.replaceAll(' ', '-')}.mjs`, parts));
     expect(await ironkeel('verify', '--config', config)).toMatchObject({
       code: 2,
       stderr: expect.stringContaining(message),

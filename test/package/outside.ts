@@ -1,12 +1,17 @@
 /** Folders outside the checkout, in which people use the packed package. */
-import { type ChildProcess, execFile, execFileSync, spawn } from 'node:child_process';
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { type ChildProcess, execFile, spawn } from 'node:child_process';
+import { copyFileSync, existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { join } from 'node:path';
-import { fileURLToPath } from 'node:url';
+import { basename, join } from 'node:path';
+import { isCampaign } from '../campaign-size.js';
 import { LocalRegistry } from './local-registry.js';
+import { packed } from './packed.js';
 
-const root = fileURLToPath(new URL('../..', import.meta.url));
+/** Starting npx takes longer than most commands. CI runs the installed program that npx would find. */
+const withoutNpx = (line: string, cwd: string): string =>
+  line.replace(/^npx (\w+)/, (words, name: string) =>
+    isCampaign || !existsSync(join(cwd, 'node_modules/.bin', name)) ? words : `node_modules/.bin/${name}`,
+  );
 
 export interface Ended {
   readonly code: number;
@@ -20,7 +25,7 @@ class Terminal {
   #said = '';
 
   constructor(line: string, cwd: string, env: NodeJS.ProcessEnv) {
-    this.#child = spawn('sh', ['-c', line], { cwd, env, stdio: ['ignore', 'ignore', 'pipe'] });
+    this.#child = spawn('sh', ['-c', withoutNpx(line, cwd)], { cwd, env, stdio: ['ignore', 'ignore', 'pipe'] });
     this.#child.stderr?.on('data', (data: Buffer) => {
       this.#said += data.toString();
     });
@@ -44,36 +49,22 @@ class Terminal {
   }
 }
 
-interface Packed {
-  readonly name: string;
-  readonly bytes: Buffer;
-}
-
-const pack = (directory: string): Packed => {
-  const words = ['pack', '--ignore-scripts', '--silent', '--pack-destination', directory];
-  const name = execFileSync('npm', words, { cwd: root, encoding: 'utf8' }).trim();
-  return { name, bytes: readFileSync(join(directory, name)) };
-};
-
-/** `npm pack` takes seconds, so a worker runs it once for all its test files. */
-let packed: Packed | undefined;
-
 /** An empty folder, the package in a file beside it, and npm, which asks this machine alone. */
 export class Outside {
   readonly folder = mkdtempSync(join(tmpdir(), 'ironkeel-outside-'));
   readonly #registry: LocalRegistry;
   readonly packageFile: string;
 
-  private constructor(registry: LocalRegistry) {
+  private constructor(registry: LocalRegistry, tarball: string) {
     this.#registry = registry;
-    packed ??= pack(this.folder);
-    this.packageFile = join(this.folder, packed.name);
-    writeFileSync(this.packageFile, packed.bytes);
+    this.packageFile = join(this.folder, basename(tarball));
+    copyFileSync(tarball, this.packageFile);
     registry.publish(this.packageFile);
   }
 
   static async make(): Promise<Outside> {
-    return new Outside(await LocalRegistry.start());
+    const { path } = await packed();
+    return new Outside(await LocalRegistry.start(), path);
   }
 
   /** What npm is told, so that it needs no network and leaves nothing behind. */
@@ -95,9 +86,14 @@ export class Outside {
   run(line: string, folder = '.'): Promise<Ended> {
     const cwd = join(this.folder, folder);
     return new Promise((resolve) => {
-      execFile('sh', ['-c', line], { cwd, env: this.env, maxBuffer: 1 << 26 }, (error, stdout, stderr) => {
-        resolve({ code: error === null ? 0 : Number(error.code ?? 1), said: `${stdout}${stderr}` });
-      });
+      execFile(
+        'sh',
+        ['-c', withoutNpx(line, cwd)],
+        { cwd, env: this.env, maxBuffer: 1 << 26 },
+        (error, stdout, stderr) => {
+          resolve({ code: error === null ? 0 : Number(error.code ?? 1), said: `${stdout}${stderr}` });
+        },
+      );
     });
   }
 

@@ -3,25 +3,13 @@ import { execFileSync } from 'node:child_process';
 import { existsSync, readFileSync, statSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { describe, expect, it } from 'vitest';
+import { packed } from '../package/packed.js';
 
 const root = fileURLToPath(new URL('../..', import.meta.url));
 
 /** Runs `code` as a module in a Node of its own, in the package's folder; what it printed. */
 const run = (code: string): string =>
   execFileSync(process.execPath, ['--input-type=module', '--eval', code], { cwd: root, encoding: 'utf8' });
-
-interface Packed {
-  readonly files: readonly { readonly path: string; readonly mode: number }[];
-}
-
-const packed = (): readonly Packed[] =>
-  JSON.parse(
-    execFileSync('npm', ['pack', '--dry-run', '--json', '--ignore-scripts'], {
-      cwd: root,
-      encoding: 'utf8',
-      stdio: ['ignore', 'pipe', 'ignore'],
-    }),
-  ) as readonly Packed[];
 
 describe('the built package', () => {
   it('is there (the scripts that run tests build it)', () => {
@@ -50,8 +38,8 @@ describe('the built package', () => {
     expect(execFileSync(`${root}bin/ironkeel.js`, ['--version'], { encoding: 'utf8' })).toMatch(/^\d+\.\d+\.\d+\n$/);
   });
 
-  it('carries the command, the code and the documents, and no tests', () => {
-    const [{ files } = { files: [] }] = packed();
+  it('carries the command, the code and the documents, and no tests', async () => {
+    const { files } = await packed();
     const paths = files.map(({ path }) => path);
     const expected = ['bin/ironkeel.js', 'dist/src/index.js', 'dist/src/index.d.ts', 'dist/src/cli/main.js'];
     expect(paths).toEqual(expect.arrayContaining(expected));

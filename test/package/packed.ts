@@ -1,0 +1,37 @@
+/** The package as `npm pack` makes it. That takes seconds, so all test files of a run share one. */
+import { execFileSync } from 'node:child_process';
+import { existsSync, mkdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import { inject, vi } from 'vitest';
+
+const root = fileURLToPath(new URL('../..', import.meta.url));
+
+export interface Packed {
+  readonly path: string;
+  readonly files: readonly { readonly path: string; readonly mode: number }[];
+}
+
+const pack = (directory: string): string => {
+  const words = ['pack', '--ignore-scripts', '--json', '--pack-destination', directory];
+  try {
+    return execFileSync('npm', words, { cwd: root, encoding: 'utf8', stdio: 'pipe', maxBuffer: 1 << 26 });
+  } catch (error) {
+    // Every worker that waits for the package reports this.
+    return JSON.stringify([{ failure: String(error) }]);
+  }
+};
+
+export const packed = async (): Promise<Packed> => {
+  const directory = join(inject('sharedDirectory'), 'packed');
+  const report = join(directory, 'report.json');
+  const isFirst = mkdirSync(directory, { recursive: true }) !== undefined;
+  if (isFirst) {
+    writeFileSync(`${report}.new`, pack(directory));
+    renameSync(`${report}.new`, report);
+  }
+  await vi.waitUntil(() => existsSync(report), { timeout: 500_000 });
+  const [{ failure, filename, files }] = JSON.parse(readFileSync(report, 'utf8'));
+  if (failure !== undefined) throw new Error(failure);
+  return { path: join(directory, filename), files };
+};

@@ -1,0 +1,31 @@
+/** A clean checkout has no timings, and a long file that starts last would leave the other worker idle. */
+import { BaseSequencer, type TestSpecification } from 'vitest/node';
+
+/** From the list that .ci/run prints. */
+const longest = [
+  'contract/processes.integration',
+  'web/pages.integration',
+  'guides/guides.integration',
+  'upgrade/rolling.integration',
+  'package/tutorial.package',
+  'upgrade/switchover.integration',
+  'plants/share.integration',
+  'package/consumers.package',
+  'package/new.package',
+  'contract/refinement.system',
+  'contract/refinement-examples.system',
+  'wormtx/wormtx.system',
+];
+
+const rankOf = ({ moduleId }: TestSpecification): number => {
+  const place = longest.findIndex((name) => moduleId.endsWith(`/test/${name}.test.ts`));
+  return place < 0 ? longest.length : place;
+};
+
+/** Starts each tier with its longest files. Tiers stay together, because a worker is reused only within one. */
+export class LongestFirst extends BaseSequencer {
+  override async sort(files: TestSpecification[]): Promise<TestSpecification[]> {
+    const sorted = await super.sort(files);
+    return sorted.sort((a, b) => a.project.name.localeCompare(b.project.name) || rankOf(a) - rankOf(b));
+  }
+}
