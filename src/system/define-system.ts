@@ -519,7 +519,7 @@ class DefinedSystem<T extends ActionTypes & SystemTypes> implements TypedSystem<
     const { enabledSteps } = protocol;
     const cluster = clusterModelOf(this.parts)(parts.constants);
     const copyHistory = this.parts.provides === undefined ? parts.copyHistory : copyingMonitor(parts.copyHistory);
-    const { checkedClients } = await import('./checked-clients.js');
+    const { checkedClients } = await import('./checks/clients.js');
     const given = this.#exploredClients(parts);
     const clients = given && { ...given, words: checkedClients(given.words, given.asks) };
     const explored = { ...parts, clients, copyHistory, protocol, enabledSteps, encode: codec.encode, cluster };

@@ -16,7 +16,7 @@ import type { SystemTypes } from '../refinement/system-types.js';
 import { E } from '../spec/prelude.js';
 import { type RoleTable, roleGroups } from '../spec/roles.js';
 import type { ClientParts } from './asked-system.js';
-import { checkedClients } from './checked-clients.js';
+import { checkedClients } from './checks/clients.js';
 
 /** The short form of a simulation. The simulated clients are derived from the system's `clients` and `asks`. */
 export interface ShortSimulation<T extends SystemTypes> {
