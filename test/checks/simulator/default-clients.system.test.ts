@@ -43,10 +43,10 @@ describe('the default clients', () => {
   });
 
   it('find a stale read at a follower, unless the service is not linearizable', async () => {
-    const faults = ['loss'] as const;
-    expect((await campaignOf(registerWith(readingLocally), { faults })).found).toMatchObject([{ check: 'LIN' }]);
+    const lossy = { faults: ['loss'], strengths: { loss: 1 } } as const;
+    expect((await campaignOf(registerWith(readingLocally), lossy)).found).toMatchObject([{ check: 'LIN' }]);
     const weak = registerWith(readingLocally, { clients: { ...registerClients, model: 'none' } });
-    expect(await campaignOf(weak, { faults })).toMatchObject({ found: [], checked: { linearizability: 0 } });
+    expect(await campaignOf(weak, lossy)).toMatchObject({ found: [], checked: { linearizability: 0 } });
   });
 
   it('find a node that accepts a request and never finishes it, unless the system allows that', async () => {
@@ -115,6 +115,7 @@ describe('a liveness counterexample', () => {
     const files = await system.counterexamples();
     const run = {
       ...short,
+      workloadVersion: 2,
       steps: 100,
       clients: 4,
       faults: ['power', 'disk'],
