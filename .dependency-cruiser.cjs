@@ -202,6 +202,13 @@ module.exports = {
       to: { path: systemTools, dynamic: false },
     },
     {
+      name: 'proofs-load-on-use',
+      comment: 'nodes and clients must not load the TLA+ compiler: reach proof/ through import(...)',
+      severity: 'error',
+      from: { path: '^systems/', pathNot: '^systems/[^/]+/proof/' },
+      to: { path: '^(systems/[^/]+/proof|src/tla)/', dynamic: false },
+    },
+    {
       name: 'only-tools-use-the-harness',
       comment: 'the harness starts processes and loads, which no layer of a system does',
       severity: 'error',

@@ -257,6 +257,7 @@ const breaches = [
   ],
   ['a host imports the package by its name', 'systems/x/host/c.ts', imports('small'), 'source-never-imports-the-build'],
   ['a system imports its tools eagerly', 'systems/x/system.ts', imports('./tools/tools.js'), 'tools-load-on-use'],
+  ['a system imports its proofs eagerly', 'systems/x/core.ts', imports('./proof/link.js'), 'proofs-load-on-use'],
   [
     'a client imports the harness',
     'systems/lock/client.ts',
@@ -316,6 +317,7 @@ const breaches = [
 const targets = {
   ...layered,
   'systems/x/tools/tools.ts': x,
+  'systems/x/proof/link.ts': x,
   'src/protocol/b.ts': x,
   'src/network/b.ts': `${x}export type T = number;\n`,
   'src/host/b.ts': x,

@@ -115,8 +115,8 @@ export interface SystemParts<T extends ActionTypes & SystemTypes>
   /** The cluster-wide invariants, and the mapping from the protocol to the spec. */
   readonly cluster: (constants: T['constants']) => ModelOf<T>;
   /**
-   * Loads its proved TLA+ modules, each from `provedModule`. `ironkeel prove` proves them, and the simulator checks runs
-   * against them. Nodes and clients never call it.
+   * Loads its proved TLA+ modules, each from `provedModule`. `ironkeel prove` proves them, and the simulator checks
+   * runs against them. Nodes and clients never call it.
    */
   readonly proofs?: () => Promise<readonly SystemProof<NoInfer<T>>[]>;
   /** The object that the system implements. The cluster-wide checks then include its linearizability monitor. */

@@ -10,7 +10,7 @@ export const changedPackage = (folder: string, file: string, change: (source: st
   const copy = join(folder, 'package');
   mkdirSync(copy);
   const options = { recursive: true, filter: (path: string) => !/\.(map|d\.ts)$/.test(path) };
-  for (const part of ['bin', 'dist', 'package.json']) cpSync(join(root, part), join(copy, part), options);
+  for (const part of ['bin', 'dist', 'systems', 'package.json']) cpSync(join(root, part), join(copy, part), options);
   symlinkSync(join(root, 'node_modules'), join(copy, 'node_modules'));
   const path = join(copy, 'dist', file);
   const source = readFileSync(path, 'utf8');

@@ -4,7 +4,7 @@ import { proveTla } from '../../src/tla/index.js';
 import { sized } from '../campaign-size.js';
 import { type Claim, falseClaims, trueClaims } from './false-claims.js';
 
-/** A wrong encoding makes such small claims trivial, so a low limit loses little. The true claims are proved with it. */
+/** A wrong encoding makes such small claims trivial, so a low limit loses little. The true claims pass with it. */
 const effort = sized(0.01, 0.1);
 
 const attempt = ({ body, ...claims }: Claim) => {
@@ -19,7 +19,7 @@ it.each(Object.entries(trueClaims))('proves that %s', async (_, claim) => {
   expect((await attempt(claim)).result).toBe('proved');
 });
 
-const claims = Object.entries(falseClaims).filter((_, i) => sized(i % 2 === 1, true));
+const claims = Object.entries(falseClaims).filter((_, i) => sized(i % 3 === 1, true));
 
 it.each(claims)('does not prove that %s', async (_, claim) => {
   const { result, reason, text } = await attempt(claim);

@@ -135,10 +135,15 @@ describe('the simulator', () => {
 
   it('reports a graver violation instead of a refusal, unless a hunt asks for the refusal', async () => {
     const duplicating = { ...run, steps: 600, nodes: 4, faults: ['duplicate'], strengths: { duplicate: 1 } } as const;
-    const plain = await lockServ.simulation('host');
+    const claimingMore = { ...(await lockServ.simulated()), claims: (await lock.simulated()).claims };
     const hunted = await lockServ.simulation('host', undefined, { provedModules: true });
-    expect((await plain.run(duplicating)).found?.code).toBe('INVARIANT');
+    expect((await simulate(claimingMore, duplicating)).found?.code).toBe('INVARIANT');
     expect((await hunted.run(duplicating)).found?.code).toBe('MODULE_STEP_REFUSED');
+  });
+
+  it('leaves out runs with a fault that the system does not claim to survive', async () => {
+    const { found, checks } = await simulate(await lockServ.simulated(), { ...run, nodes: 2, faults: ['duplicate'] });
+    expect([found, checks?.provedModules]).toEqual([undefined, false]);
   });
 
   it.each(['lock', 'lockserv', 'lockserv-reliable', 'ironrsm', 'ironkv', 'wormspace', 'raft'])(
@@ -151,7 +156,7 @@ describe('the simulator', () => {
         drawChecks: true,
         ...selectFaults(safeFaults(simulation.claims, allFaultNames)),
       };
-      for (let index = 0; index < sized(2, 100); index++) {
+      for (let index = 0; index < sized(1, 100); index++) {
         const { found, checks } = await simulation.run(
           runAt(first, index, { runs: 240, mixed: true, drawLightSteps: true }),
         );

@@ -4,6 +4,7 @@ import { basename } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { systemNamed } from '../../src/cli/systems/systems.js';
 import { checkTla, proveTla } from '../../src/tla/index.js';
+import { sized } from '../campaign-size.js';
 
 const systems = ['lock', 'lockserv', 'ironrsm', 'ironkv', 'wormspace', 'raft'];
 const modules = (await Promise.all(systems.map(async (name) => (await (await systemNamed(name)).proofs?.()) ?? [])))
@@ -37,7 +38,9 @@ describe.each(modules)('%s', (name, { path, ...claims }) => {
     expect(distinct).toBeGreaterThan(50);
   });
 
-  it('has a confirmed counterexample without a guard', async () => {
+  const isSlowToRefute = name === 'Configurations';
+
+  it.runIf(sized(!isSlowToRefute, true))('has a confirmed counterexample without a guard', async () => {
     const [action, guard] = guards[name];
     const source = readFileSync(path, 'utf8');
     const at = source.indexOf(`\n${action}(`);

@@ -74,7 +74,8 @@ describe('LockServ with numbers', () => {
   });
 
   it('has two holders again if its nodes forget what they have seen', async () => {
-    const { host: _, ...parts } = lockServSeqNum.parts;
+    // The proved module would refuse the first duplicate, even in a run in which it does no harm.
+    const { host: _, proofs: _proofs, ...parts } = lockServSeqNum.parts;
     const { protocol } = parts;
     const forgetful: typeof protocol = {
       ...protocol,

@@ -35,7 +35,7 @@ import {
   steerStrengths,
   storageFaults,
 } from './faults/faults.js';
-import { claimsLiveness } from './faults/faults-of-network.js';
+import { claimsLiveness, safeFaults } from './faults/faults-of-network.js';
 import {
   goalOf,
   needDisks,
@@ -169,11 +169,14 @@ class Run<T extends SystemTypes> {
     this.#options = options;
     this.#steering = system.steering ?? {};
     this.#checks = checksOf(options);
-    if (system.proofs && (this.#steering.provedModules ?? checksProvedModules(options))) this.#record = new RunRecord();
     this.#watchdog = new Watchdog(options);
     this.#random = new Random(options.seed);
     const ofCluster = this.#random.fork();
     const allowed = selectedFaults(options);
+    // A proof assumes the network that the system claims, so any other fault would be refused even if harmless.
+    const isCovered = safeFaults(system.claims, allowed).length === allowed.length;
+    if (system.proofs && (this.#steering.provedModules ?? (isCovered && checksProvedModules(options))))
+      this.#record = new RunRecord();
     const drawn = (this.#isLight ? drawLightStrengths : drawStrengths)(this.#random.fork(), allowed);
     const strengths = { ...steerStrengths(drawn, allowed, this.#steering), ...options.strengths };
     this.#triggerList = triggersOf(this.#isLight ? {} : system, options);

@@ -37,7 +37,8 @@ Install(r, c, s) ==
   /\ UNCHANGED <<decided, executed>>
 
 Next == \/ \E c \in Configs, s \in Slots, v \in Values : Decide(c, s, v)
-        \/ \E r \in Replicas, c \in Configs : (\E v \in Values : Execute(r, v, c)) \/ (\E s \in Slots : Install(r, c, s))
+        \/ \E r \in Replicas, c \in Configs : \/ \E v \in Values : Execute(r, v, c)
+                                              \/ \E s \in Slots : Install(r, c, s)
 Spec == Init /\ [][Next]_vars
 
 Safety == \A e, f \in executed : e.slot = f.slot => e = f

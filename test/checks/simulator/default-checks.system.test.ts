@@ -159,7 +159,7 @@ describe('the default differential tests', () => {
     expect(await firstFound(await reliable(lockWith({ createHost, restore })).simulated(), [])).toMatchObject(differs);
     const excepted = lockWith({ createHost, restore }, { differentialTests: 'Peers are trusted.' });
     const { checks } = await simulate(await reliable(excepted).simulated(), runOf(1, []));
-    expect(checks).toEqual({ fullComparison: true });
+    expect(checks).toEqual({ fullComparison: true, provedModules: true });
   });
 });
 
