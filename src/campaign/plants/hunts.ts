@@ -88,7 +88,10 @@ export const searchWithDefaults = async (
   cpuSecondsMax: number,
 ): Promise<Verdict> => {
   const { patches, plant } = located;
-  const verdict = await attempt({ ...located, bug: { ...plant, hunt: defaultHunt } }, plant, {
+  // A bug in an application shows only in runs of that application.
+  const { application } = plant.hunt;
+  const hunt = { ...defaultHunt, ...(application && { application }) };
+  const verdict = await attempt({ ...located, bug: { ...plant, hunt } }, plant, {
     patches,
     hunt: defaultHunt,
     seed,

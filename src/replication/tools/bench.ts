@@ -8,6 +8,8 @@ import { equalBytes } from '../../spec/bytes.js';
 import { E } from '../../spec/prelude.js';
 import type { LoadSettings, MeasuredLoad } from '../../system/tools/bench.js';
 import type { ToolContext } from '../../system/tools/context.js';
+import { UsageError } from '../../system/tools/outcome.js';
+import { etcdApplication } from '../applications.js';
 import * as rsm from '../client/client.js';
 import { decodeCount } from '../shared/applications/counter.js';
 import { decodeReply, encodeCommand } from '../shared/applications/kv.js';
@@ -104,6 +106,8 @@ const operationsFor = ({ op, workload, records, valueBytes }: LoadSettings): Ope
 
 /** Writes the records that will be read, and starts the load. */
 export const startBench = async ({ config, socket }: ToolContext, settings: LoadSettings): Promise<MeasuredLoad> => {
+  if (config.application === etcdApplication)
+    throw new UsageError('bench has no load for the application etcd. Use etcdctl check perf against serve --etcd.');
   const { op, workload, records, valueBytes } = settings;
   const target = { ...socket, replicas: config.nodes.map(({ address }) => address) };
   const isCounter = config.application === 'counter';
