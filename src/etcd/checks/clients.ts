@@ -90,10 +90,9 @@ export class Watcher {
   };
 }
 
-/** Makes a call every few milliseconds, each on any node, until the faults heal. */
+/** Makes some calls every few milliseconds, each on any node, until the faults heal. */
 export class Caller {
-  /** Calls without an outcome. */
-  inFlight = 0;
+  #inFlight = 0;
   readonly #world: World;
   #calls = 0;
   #lease = noLease;
@@ -109,9 +108,9 @@ export class Caller {
   #call(request: Uint8Array, onReply?: (body: Uint8Array, revision: number) => void): Call {
     const { monitor } = this.#world;
     const { seen } = monitor;
-    this.inFlight++;
+    this.#inFlight++;
     const done: Call['done'] = (result) => {
-      this.inFlight--;
+      this.#inFlight--;
       if (result instanceof EtcdError) return;
       monitor.answered(seen, result.revision);
       onReply?.(Buffer.concat(result.body), result.revision);
@@ -135,10 +134,15 @@ export class Caller {
   }
 
   readonly #act = (): void => {
-    const { random, monitor, pickGateway, isHealed, after } = this.#world;
+    const { random, isHealed, after } = this.#world;
     if (isHealed()) return;
-    after(random.int(1, 12), this.#act);
-    if (this.inFlight >= 8) return;
+    after(random.int(5, 40), this.#act);
+    // A burst shares one request, so a run has many more calls than rounds of consensus.
+    for (let left = random.int(1, 8); left > 0 && this.#inFlight < 32; left--) this.#callOnce();
+  };
+
+  readonly #callOnce = (): void => {
+    const { random, monitor, pickGateway } = this.#world;
     const gateway = pickGateway();
     const key = random.pick(keys);
     const put = {

@@ -101,10 +101,15 @@ class Gateways implements ClientProgram<ServiceMessage> {
     const waiting = new Map<number, Parameters<LocalService['request']>[2]>();
     // The tokens of unauthorized senders are odd.
     const drawn = { random: () => io.random.next(), token: () => 2 * io.random.int(0, 2 ** 50) };
-    const core = new ClientCore(
+    const core: ClientCore = new ClientCore(
       { replicas, ordered: false, requestBytesMax, window, retryMs: 60, retryMsMax: 200, membersMs: 100, ...drawn },
       {
         send: (targets, message) => targets.map((target) => io.send(target, message)).every(Boolean),
+        defer: () =>
+          io.after(0, () => {
+            core.flush(io.nowMs());
+            this.#driven?.wake(core);
+          }),
         settled: (id, outcome) =>
           io.after(0, () => waiting.get(id)?.(outcome.tag === 'reply' ? outcome.value : 'unavailable')),
       },

@@ -306,7 +306,7 @@ const etcdSimulation = async <T extends EngineTypes>(engine: SimulatedEngine<T>)
   });
   const simulation: ServiceSimulation<ServiceTypes> = {
     ...base,
-    draw: (random, options) => withGateways(base.draw(random, options)),
+    draw: (random, options) => withGateways(base.draw(random, { ...options, requests: options.requests ?? 3 })),
     plain: servicePlain(engine.defaultParameters, { place: etcdApplication, application }),
   };
   return simulation as unknown as ServiceSimulation<T>;

@@ -10,7 +10,7 @@ const plant = (id: string, title: string, patch: Patch): RsmPlant => ({
   checks: ['REF'],
   patches: [patch],
   simulatedOnly: true,
-  hunt: { ...quick, application: 'etcd' },
+  hunt: { ...quick, steps: 500, nodes: 3, faults: ['crash', 'partition', 'delay'], application: 'etcd' },
 });
 
 const watches = 'src/etcd/gateway/watch-stream.js';
