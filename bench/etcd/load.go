@@ -22,7 +22,7 @@ func must[A any](value A, err error) A {
 }
 
 func main() {
-	ctx, cancel := context.WithTimeout(context.Background(), time.Minute)
+	ctx, cancel := context.WithTimeout(context.Background(), 3*time.Minute)
 	defer cancel()
 	var leader string
 	for _, endpoint := range os.Args[1:] {
@@ -44,7 +44,10 @@ func main() {
 			}
 		}(client)
 	}
-	time.Sleep(10 * time.Second)
+	// Node compiles a function only after many calls, so the warm-up is a count.
+	for start := time.Now(); puts.Load() < 25000 && time.Since(start) < time.Minute; {
+		time.Sleep(100 * time.Millisecond)
+	}
 	warm := puts.Load()
 	time.Sleep(5 * time.Second)
 	rate := (puts.Load() - warm) / 5

@@ -113,7 +113,9 @@ test('a lease ends on an idle cluster, and its key goes with it', async () => {
 
 test('bad requests get their errors, and change nothing', async () => {
   const client = await connect(a);
-  const { header } = await client.call('KV/Put', { key: 'largest', value: Buffer.alloc(1.5 * 2 ** 20 - 20) });
+  const largest = { key: 'largest', value: Buffer.alloc(1.5 * 2 ** 20 - 20) };
+  await expect.poll(() => client.call('KV/Put', largest), patiently).not.toHaveProperty('error');
+  const { header } = await client.call('KV/Range', { key: 'k' });
   const puts = (count: number, prefix = '') =>
     Array.from({ length: count }, (_, i) => ({ requestPut: { key: `${prefix}/${i}` } }));
   let deep = Buffer.alloc(0);

@@ -4,7 +4,12 @@ import { bool, bytes, type Decoded, id, int, key, later, list, type Message, mes
 /** The lease ID of a key that has no lease. */
 export const noLease = '0';
 
-const header = [1, message({ clusterId: [1, id], memberId: [2, id], revision: [3, int], term: [4, int] })] as const;
+/** The header of a response. */
+export const responseHeader = message({ clusterId: [1, id], memberId: [2, id], revision: [3, int], term: [4, int] });
+/** Its field number in every response. */
+export const headerField = 1;
+
+const header = [headerField, responseHeader] as const;
 
 /** The field that every response starts with. */
 export const headerOnly = message({ header });

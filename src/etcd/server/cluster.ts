@@ -7,11 +7,13 @@ import {
   alarmRequest,
   alarmResponse,
   alarmTypes,
-  headerOnly,
+  headerField,
   membersRequest,
   membersResponse,
+  responseHeader,
   statusResponse,
 } from '../api/messages.js';
+import { nested } from '../api/protobuf.js';
 import type { Call, Gateway } from '../gateway/gateway.js';
 import { onSuccess } from '../gateway/replica.js';
 import type { Response } from '../gateway/watch-stream.js';
@@ -40,14 +42,15 @@ const termOf = (health: NodeHealth | undefined): number => {
 /** Describes one node and its cluster. */
 export class ClusterInfo {
   readonly #facts: NodeFacts;
-  readonly #clusterId: string;
+  /** The part of each header that never changes. */
+  readonly #identity: Uint8Array;
   readonly #memberId: string;
   #term = 1;
 
   constructor(facts: NodeFacts) {
     this.#facts = facts;
-    this.#clusterId = idOf(facts.cluster);
     this.#memberId = idOf(facts.me);
+    this.#identity = responseHeader.encode({ clusterId: idOf(facts.cluster), memberId: this.#memberId });
   }
 
   /** Reads the term for the headers again. */
@@ -57,8 +60,8 @@ export class ClusterInfo {
 
   /** A response with its header. */
   encode({ revision, body }: Response): Buffer {
-    const header = { clusterId: this.#clusterId, memberId: this.#memberId, revision, term: this.#term };
-    return Buffer.concat([headerOnly.encode({ header }), ...body]);
+    const header = nested(headerField, [this.#identity, responseHeader.encode({ revision, term: this.#term })]);
+    return Buffer.concat([...header, ...body]);
   }
 
   /** Maintenance.Status. */

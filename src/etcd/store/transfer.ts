@@ -106,7 +106,7 @@ export const join = (state: EtcdState, encoded: Uint8Array): E.Either<string, Et
   return result instanceof EtcdError ? E.left('the piece is malformed') : result;
 };
 
-const sampledEntries = 64;
+const sampledEntries = 32;
 
 /** A digest reads all of a key, but only a part of a value. */
 const sampledKeyBytesMax = 64 * 1024;
