@@ -58,7 +58,10 @@ const journal = join(folder, `${system}-${digest()}.jsonl`);
 const write = (line) => appendFileSync(journal, `${JSON.stringify(line)}\n`);
 const known = linesOf(journal);
 
-const runners = Array.from({ length: Number(values.jobs) }, () => new Runner({ dist, system, steps, mutants }));
+const runners = Array.from(
+  { length: Number(values.jobs) },
+  () => new Runner({ dist, system, seed: firstSeed, runs, steps, mutants }),
+);
 const surveyed = async () => {
   const survey = await takeSurvey(runners[0], firstSeed, runs);
   write({ survey });

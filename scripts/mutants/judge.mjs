@@ -12,7 +12,7 @@ export class Runner {
   #child;
   #asked = 0;
 
-  /** `setup` is `{ dist, system, steps, mutants }`. */
+  /** `setup` is `{ dist, system, seed, runs, steps, mutants }`. */
   constructor(setup) {
     this.#setup = setup;
   }
@@ -113,7 +113,7 @@ export const drawMutants = ({ system, count, seed }) => drawn(allMutants(dist, s
 /** Takes the survey, and returns a function that judges a mutant by its index in `drawMutants`. */
 export const openJudge = async ({ system, count, seed, runs, steps }) => {
   const mutants = drawMutants({ system, count, seed });
-  const runner = new Runner({ dist, system, steps, mutants });
+  const runner = new Runner({ dist, system, seed, runs, steps, mutants });
   const survey = await takeSurvey(runner, seed, runs);
   return (number) => judge(runner, survey, mutants, number);
 };

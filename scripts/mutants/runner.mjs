@@ -1,5 +1,5 @@
 /**
- * A process that judges mutants, one after the other, by simulated runs. It is told `{ dist, system, mutants, steps }`
+ * A process that judges mutants, one after the other, by simulated runs. It is told its setup
  * first, then `{ survey: seeds }` or `{ mutant: N, runs, byProtocol }`, and answers each.
  */
 import { Session } from 'node:inspector/promises';
@@ -54,13 +54,15 @@ const simulationOf = async (number, runner = 'host') => {
 };
 
 /**
- * Runs a seed as `ironkeel simulate --thorough` does, each third one with `--hand-overs`; with more patience again
- * where the processor was only busy elsewhere.
+ * Runs a seed in the tier that `ironkeel simulate` gives it, with every check. Every third has `--hand-overs`. A step
+ * that timed out only because the machine was busy is repeated with a higher limit.
  */
 const runOf = async (simulation, seed) => {
   const { faultsFor } = await import(hrefOf('src/cli/commands/simulate/flags.js'));
   const { selectFaults } = await import(hrefOf('src/checks/simulator/faults/faults.js'));
-  const options = { seed, steps: setup.steps, ...selectFaults(faultsFor({}, simulation.claims)), nodes: undefined };
+  const { runAt } = await import(hrefOf('src/checks/simulator/campaign/mix.js'));
+  const first = { seed: setup.seed, steps: setup.steps, ...selectFaults(faultsFor({}, simulation.claims)) };
+  const options = runAt(first, seed - setup.seed, { mixed: true, runs: setup.runs });
   for (let stepMsMax = 20_000; ; stepMsMax *= 4) {
     alive();
     const begunMs = cpuMs();
