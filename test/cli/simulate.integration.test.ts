@@ -57,11 +57,21 @@ describe('simulate', () => {
   });
 
   it('gives the same result with one thread and with two', async () => {
-    const args = ['simulate', 'lock', '--seed', '5', '--runs', '30', '--steps', '100', '--json'];
+    const args = ['simulate', 'lock', '--seed', '5', '--runs', '36', '--steps', '100', '--json'];
     const one = await bench.run(...args, '--jobs', '1');
     const two = await bench.run(...args, '--jobs', '2');
     expect(json(two.stdout)).toEqual(json(one.stdout));
     expect(one.stdout).toMatch(/^coverage: .* [1-9]\d* were mutated$/m);
+    expect(one.stdout).toContain('6 light runs, 30 full runs');
+  });
+
+  it('starts with light runs, and prints the command that repeats one', async () => {
+    const { found } = json(
+      (await bench.run(...'simulate lockserv --faults duplicate --seed 1 --jobs 1 --json'.split(' '))).stdout,
+    );
+    const [{ replay }] = found as [{ replay: string }];
+    expect(replay).toContain('--tier light');
+    expect(json((await bench.run(...replay.split(' ').slice(1), '--json')).stdout).found).toEqual(found);
   });
 
   it('runs the faults of a network, for a stated simulated time, at a stated rate', async () => {
@@ -82,6 +92,8 @@ describe('simulate', () => {
 
   it.each([
     [['lock', '--mutations', '9:1,3:2'], '--mutations takes STEP:SEED pairs with increasing steps'],
+    [['lock', '--tier', 'heavy'], '--tier takes light or full'],
+    [['lock', '--tier', 'light', '--faults', 'power'], '--faults power needs full runs'],
     [['lock', '--shard', '5/4'], '--shard takes I/N'],
     [['lock', '--network', 'quantum'], 'Unknown network "quantum" in --network'],
     [['lock', '--faults', 'gremlins'], 'Unknown fault "gremlins" in --faults'],

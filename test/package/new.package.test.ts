@@ -63,7 +63,7 @@ describe('a new project', () => {
     const [simulated] = await follow('The host', async () => {
       expect(await take()).toEqual({ code: 0, said: '3\n' });
     });
-    expect(simulated).toMatchObject({ code: 0, said: expect.stringContaining('100 runs') });
+    expect(simulated).toMatchObject({ code: 0, said: expect.stringContaining('240 runs') });
     expect(simulated?.said).toContain('\n0 violations');
   });
 

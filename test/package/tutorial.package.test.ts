@@ -51,7 +51,7 @@ it('leads from an empty folder to a system whose protocol runs, and then its hos
   const [first, explored, simulated] = await follow('Run the protocol');
   expect(first).toEqual({ code: 0, said: '1\n' });
   expect(explored).toMatchObject({ code: 0, said: expect.stringContaining('0 violations; complete') });
-  expect(simulated).toMatchObject({ code: 0, said: expect.stringContaining(sized('6 runs', '100 runs')) });
+  expect(simulated).toMatchObject({ code: 0, said: expect.stringContaining(sized('6 runs', '240 runs')) });
   const [again] = await follow('Write the host');
   expect(again).toMatchObject(fine);
   for (const ended of await follow('Add tests')) expect(ended).toMatchObject(fine);

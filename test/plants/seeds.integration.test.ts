@@ -52,6 +52,27 @@ it('records seeds, replays them, and replays again only the plants whose files c
   expect(seeds().both?.digest).not.toBe(recorded.both?.digest);
 });
 
+it('ignores the hunt with --defaults, reports the CPU time, and fails if the limit comes first', async () => {
+  edit('plants.ts', 'runs: ', "faults: ['no such fault'], runs: ");
+  edit('plants.ts', "replace: ''", `replace: "this.highest++; io.touch('highest');"`);
+  const { code, json } = await plants('--defaults', '--cpu-limit', '1');
+  expect(code).toBe(1);
+  expect(json.rows).toMatchObject([
+    { id: 'host', caughtBy: 'nothing', asExpected: false },
+    { id: 'both', tier: 'light', runs: 1, asExpected: true, cpuSeconds: expect.any(Number) },
+  ]);
+});
+
+it('records and replays a light run for a mixed hunt', async () => {
+  edit('plants.ts', 'runs: ', 'mixed: true, runs: 100 + ');
+  expect((await plants('--record', '--only', 'host')).code).toBe(0);
+  expect(JSON.parse(readFileSync(seedsFile, 'utf8'))).toMatchObject({
+    version: 2,
+    plants: { host: { tier: 'light' } },
+  });
+  expect((await plants('--replay-only', '--only', 'host')).json.rows).toMatchObject([{ replay: 'caught' }]);
+});
+
 it('searches when the recorded seed misses, fails with --replay-only, and records another seed', async () => {
   // The bug now needs more than two nodes, and seed 1 draws two.
   edit('plants.ts', "replace: ''", `replace: "if (this.nodes.length === 2) { this.highest++; io.touch('highest'); }"`);
@@ -105,7 +126,7 @@ it('fails a plant that has no seed to replay, or that names a file that does not
 
 it.each([
   ['<<<<<<<', 'plant-seeds.json:1'],
-  ['{ "version": 2 }', 'has format version 2'],
+  ['{ "version": 3 }', 'has format version 3'],
   ['{ "version": 1, "plants": { "host": { "seed": -1 } } }', 'for the plant "host"'],
 ])('refuses the seeds file %s', async (text, problem) => {
   writeFileSync(seedsFile, text);
