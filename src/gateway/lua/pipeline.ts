@@ -3,12 +3,13 @@
  * its disk syncs. Each script gets the reply that it would get alone: a batch that is refused as a whole is split.
  */
 import { E } from '../../spec/prelude.js';
-import type { ConnectionState } from '../connection-state.js';
+import type { StoreAt } from '../backing.js';
 import { errorReply, loadingReply, ok, type Reply } from '../resp-reply.js';
 import { replyBytes } from '../slots.js';
 import type { Changes } from './changes.js';
 import { type NeedsKeys, type Stopped, stopped } from './jobs.js';
 import { roundMsMax } from './scheduler.js';
+import type { Caller, Scripts } from './scripts.js';
 import { replyStep, type Step, type StepContext } from './steps.js';
 
 /** A batch reads all its keys, and their sizes are unknown. It starts with few, and grows while they are small. */
@@ -22,6 +23,13 @@ const attemptsMax = 2;
 
 /** The errors that rule out an effect. After any other, the commit may have happened, and must not be repeated. */
 const hadNoEffect = /^OOM |nothing was (executed|written)|was not executed/;
+
+/** What a pipeline needs of its connection. */
+interface Connection extends Caller {
+  readonly scripts: Scripts;
+  readonly replyBytesMax: number;
+  store(): E.Either<string, StoreAt>;
+}
 
 interface Call {
   readonly prepare: () => Promise<Step | Reply>;
@@ -79,14 +87,14 @@ export class ScriptPipeline {
   #isRunning = false;
 
   /** Queues a script. `prepare` is called in order, because an EVALSHA may depend on the EVAL before it. */
-  add(prepare: Call['prepare'], connection: ConnectionState): Promise<Reply> {
+  add(prepare: Call['prepare'], connection: Connection): Promise<Reply> {
     return new Promise((resolve) => {
       this.#calls.push({ prepare, resolve });
       if (!this.#isRunning) void this.#run(connection);
     });
   }
 
-  async #run(connection: ConnectionState): Promise<void> {
+  async #run(connection: Connection): Promise<void> {
     this.#isRunning = true;
     let sharing: Sharing = 'anyKeys';
     let keysMax = batchKeysFirst;

@@ -81,7 +81,7 @@ class JsonEncoder {
     lua.forEachPair(table, () => {
       const key = lua.type(-2) === LuaType.number ? lua.number(-2) : 0;
       isArray &&= Number.isInteger(key) && key >= 1;
-      // CJSON keeps the length in a 32-bit int. A key such as a timestamp overflows it, which makes the table an object.
+      // CJSON keeps the length in a 32-bit int. A larger key overflows it, which makes the table an object.
       if (key > length) length = key < 2 ** 31 ? key : -1;
       count++;
     });

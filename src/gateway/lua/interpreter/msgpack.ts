@@ -1,4 +1,4 @@
-/** The `cmsgpack` library. A general MessagePack package cannot serve: strings are bytes, and scripts see the errors. */
+/** The `cmsgpack` library. A general package cannot serve: strings are bytes, and scripts see the errors. */
 import { ByteSink } from './byte-sink.js';
 import { type Lua, type LuaFunction, LuaType } from './lua.js';
 

@@ -7,7 +7,7 @@ import type { CFunction } from './machine.js';
 
 const refusal = 'Attempt to modify a readonly table';
 
-/** Pushes the contents of the value at `at` if it is a read-only table, and otherwise nil. Returns whether it is one. */
+/** Returns whether the value at `at` is a read-only table. Pushes its contents if so, and otherwise nil. */
 export const pushContents = (lua: Lua, at: number): boolean => {
   if (lua.type(at) !== LuaType.table) lua.push(null);
   else {
