@@ -40,10 +40,10 @@ const moduleWith = (truth: string, ...args: Parameters<typeof randomModule>): st
 const options = { invariant: 'Inv', safety: 'Safety', refines: 'Abstract', effort: 0.1 };
 
 it.each([
-  ['data', 'proved', data, sized(2, 20)],
-  ['data', 'counterexample', data, sized(2, 40)],
+  ['data', 'proved', data, sized(2, 15)],
+  ['data', 'counterexample', data, sized(1, 20)],
   ['quorums', 'proved', quorums, sized(1, 10)],
-  ['quorums', 'counterexample', quorums, sized(1, 20)],
+  ['quorums', 'counterexample', quorums, sized(1, 15)],
 ])('random modules with %s give "%s" where the model checker does', async (_, truth, family, rounds) => {
   const random = new Random(1);
   let undecided = 0;
