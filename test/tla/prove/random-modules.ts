@@ -7,7 +7,7 @@ const r = String.raw;
 type Table = Readonly<Record<string, string>>;
 
 /**
- * Alternatives are separated by semicolons. `?T` is an expression of the type T, `$` is a new name, and `?$T` may use it
+ * Alternatives are separated by semicolons. `?T` is an expression of type T, `$` is a new name, and `?$T` may use it
  * as a value of the type `bound`. B is the type of formulas.
  */
 export interface Family {

@@ -127,7 +127,7 @@ export const oneOf = (sources: readonly Scalar[], expr: Expr): Scalar => ({
   isInferred: sources.some(({ isInferred }) => isInferred),
 });
 
-/** A value in a variable or a collection. Its uses say nothing about its source, which may be a placeholder like Nil. */
+/** A value in a variable or collection. Its uses say nothing about its source, which may be a placeholder like Nil. */
 export const stored = (v: Symbolic): Symbolic =>
   v.kind === 'scalar' && v.onUse !== undefined ? { ...v, onUse: undefined } : v;
 
