@@ -19,13 +19,14 @@ const copied = readdirSync(join(dist, applications))
   .filter((name) => name.endsWith('.js'))
   .map((name) => `${applications}/${name}`);
 
-/** Whether only commands outside the bundle can reach this `import()`. */
-const isLeftOut = (importer, file) =>
-  importer === 'src/cli/main.js'
-    ? !bundledCommands.some((name) => file === `src/cli/commands/${name}.js`)
-    : /^src\/index\.js$|\/(checks|proof)\/|\b(simulation|exploration|induction|crashes|bench|bench-judge)\.js$/.test(
-        file,
-      );
+const checkingCode = /\/(checks|proof)\/|\b(simulation|exploration|induction|crashes|bench|bench-judge)\.js$/;
+
+/** Whether only commands outside the bundle can reach an `import()` of `file`. */
+const isLeftOut = (file) => {
+  const command = /^src\/cli\/commands\/([\w-]+)\.js$/.exec(file)?.[1];
+  if (command !== undefined) return !bundledCommands.includes(command);
+  return ['src/index.js', 'src/cli/system-commands.js'].includes(file) || checkingCode.test(file);
+};
 
 const inputs = new Set();
 
@@ -51,7 +52,7 @@ const plugin = {
     const code = readFileSync(path, 'utf8')
       .replaceAll('import.meta.url', `bundleRuntime.urlOf(${JSON.stringify(file)})`)
       .replace(/(?<![.\w])import\((?=(?:'([^']+)'\))?)/g, (call, target) =>
-        target === undefined || (target.startsWith('.') && isLeftOut(file, inDist(resolve(dirname(path), target))))
+        target === undefined || (target.startsWith('.') && isLeftOut(inDist(resolve(dirname(path), target))))
           ? 'bundleRuntime.importUrl('
           : call,
       );
