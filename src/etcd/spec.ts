@@ -1,4 +1,4 @@
-/** What clients of the etcd application may observe of revisions, leases and watches. It shares no code with the store. */
+/** What clients may observe of revisions, leases and watches. It shares no code with the store. */
 
 /** A put, or a delete if `value` is null. */
 export interface SpecEvent {
