@@ -76,7 +76,7 @@ describe('drawn checks', () => {
   it('are counted by a campaign', async () => {
     const run = options(1, { steps: 50, strengths: { restart: 1 } });
     const { checkedRuns } = await campaign(simulationOf(lockSimulation), { ...run, runs: 2 * drawPeriod });
-    expect(checkedRuns).toEqual({ fullComparison: 2, crashPoints: 2, differentialTests: 2 });
+    expect(checkedRuns).toEqual({ fullComparison: 2, crashPoints: 2, differentialTests: 2, provedModules: 2 });
   });
 
   it('still report an undeclared change, and a campaign then reports what every check finds', async () => {
