@@ -33,7 +33,7 @@ interface Packed extends Uint8Array {
 
 let isReleaseDue = false;
 
-/** A step encodes a large value several times, and fresh memory costs more than a copy. So the buffer outlives the step. */
+/** A step encodes a large value several times, and fresh memory is slow, so the buffer is kept until its end. */
 const releaseBufferSoon = (packr: Packr): void => {
   if (isReleaseDue) return;
   isReleaseDue = true;

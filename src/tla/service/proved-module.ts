@@ -79,8 +79,8 @@ const firstRefused = <T extends HostTypes>(
     } catch (error) {
       if (!(error instanceof Refusal)) throw error;
       const rule = `every protocol step is allowed by the proved module ${basename(path, '.tla')}`;
-      const step = showValue(transition.step, evidenceLengthMax);
-      const evidence = { step, reason: error.message, ...error.evidence };
+      const protocolStep = showValue(transition.step, evidenceLengthMax);
+      const evidence = { protocolStep, reason: error.message, ...error.evidence };
       return { index, violation: { code: moduleStepRefused, rule, evidence } };
     }
   }
