@@ -13,9 +13,9 @@ import type { AnySystem } from '../upgrade/behavior.js';
 
 test.each(['ironrsm', 'raft'])('the gateways of %s keep the spec', async (name) => {
   const system = await ((await loadSystem(name)) as AnySystem).simulated('etcd');
-  const missing = new Set<string>(sized(['watch event', 'lease expired'], [...etcdGoals]));
+  const missing = new Set<string>(sized(['request', 'watch event', 'lease expired'], [...etcdGoals]));
   for (let seed = 1; seed <= sized(1, 40) || (missing.size > 0 && seed <= 20); seed++) {
-    const { found, reached } = await simulate(system, {
+    const { found, reached, completed } = await simulate(system, {
       seed,
       steps: 1000,
       nodes: undefined,
@@ -23,7 +23,7 @@ test.each(['ironrsm', 'raft'])('the gateways of %s keep the spec', async (name) 
       drawChecks: true,
     });
     expect(found && { ...found, seed, trace: [] }).toBeUndefined();
-    for (const goal of Object.keys(reached)) missing.delete(goal);
+    for (const [goal, count] of Object.entries({ ...reached, ...completed })) if (count > 0) missing.delete(goal);
   }
   expect([...missing]).toEqual([]);
 });

@@ -39,6 +39,8 @@ export class RsmClientHistory implements ClientHistory<ServiceMessage, ServiceRe
   readonly #versions: KeyVersions | undefined;
   readonly #keepsDeadlines: boolean;
   #requests = 0;
+  /** An application that takes the time has no calls in the history, so its replies are counted here. */
+  #timedReplies: number | undefined;
   #nowMs = 0;
 
   /** `versions` is for runs whose clients use key versions. */
@@ -51,6 +53,7 @@ export class RsmClientHistory implements ClientHistory<ServiceMessage, ServiceRe
   ) {
     this.#keepsDeadlines = keepsDeadlines;
     this.#versions = versions;
+    this.#timedReplies = configuration.app.takesTime === true ? 0 : undefined;
     const recording = recordingOf(configuration.app);
     this.#recording = recording;
     this.#order = new LogOrder(configuration, recording, this.#guesses, proposedIn, versions, appendedIn);
@@ -74,6 +77,7 @@ export class RsmClientHistory implements ClientHistory<ServiceMessage, ServiceRe
         }
         if (outcome.tag !== 'reply') return outcome.error.known === 'not executed' ? 'not executed' : 'unknown';
         this.#versions?.answered(operation, outcome.value);
+        if (this.#timedReplies !== undefined) this.#timedReplies++;
         return 'answered';
       },
     };
@@ -114,7 +118,11 @@ export class RsmClientHistory implements ClientHistory<ServiceMessage, ServiceRe
     if (defect !== undefined) return { answer: 'not', violation: { code: 'NOT_LINEARIZABLE', ...defect } };
     const inTime = evenClocks && this.#keepsDeadlines;
     for (const [id, place] of this.#guesses.guesses(inTime)) this.#recorder.tookEffect(id, place);
-    return this.#recording.judge(this.#recorder, { inTime });
+    const verdict = this.#recording.judge(this.#recorder, { inTime });
+    const request = this.#timedReplies;
+    return verdict.answer === 'linearizable' && request !== undefined
+      ? { ...verdict, completed: { request } }
+      : verdict;
   }
 
   /** Whether a counter that stands at `count` is exact, once nothing of the clients is under way. */
