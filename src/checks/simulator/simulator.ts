@@ -103,7 +103,7 @@ export const simulate = async <T extends SystemTypes>(
   system: SimulatedSystem<T>,
   options: RunOptions,
 ): Promise<RunResult> => {
-  const run = new Run(system, options.tier === 'light' ? withLightFaults(options) : options);
+  const run = new Run(system, options.tier === 'light' ? withLightFaults(options, system.claims) : options);
   await run.open();
   run.go();
   await run.checkProvedModules();

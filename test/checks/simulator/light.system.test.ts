@@ -46,6 +46,12 @@ describe('light runs', () => {
     expect(report).toEqual({ silent: [], untried: [], violating: undefined });
   });
 
+  it('check the liveness of a system that is safe under more faults than it is live', async () => {
+    const system = await lockServ.simulated();
+    const result = await simulate(system, { ...light, faults: safeFaults(system.claims, faultNames) });
+    expect(result.livenessSteps).toBeGreaterThan(0);
+  });
+
   it('report a host that loses its state at a restart', async () => {
     const definition = { ...lockSimulation.definition, restore: () => undefined };
     const run: RunOptions = { ...light, steps: 1000, faults: ['restart'], strengths: { restart: 2 } };

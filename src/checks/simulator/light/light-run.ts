@@ -2,9 +2,10 @@
 import type { SystemTypes } from '../../../refinement/system-types.js';
 import { choicesOf, type ParameterTable } from '../../../spec/constants.js';
 import { type AnyFaultName, noFaults, type PerFault } from '../faults/faults.js';
+import { claimsLiveness } from '../faults/faults-of-network.js';
 import { Random } from '../random.js';
 import type { RunOptions } from '../run-result.js';
-import type { SimulatedCluster, SimulatedSystem } from '../simulated-system.js';
+import type { Claims, SimulatedCluster, SimulatedSystem } from '../simulated-system.js';
 
 /** The faults of light runs, each with the share of the seeds that use it. */
 const faultShares = {
@@ -24,10 +25,17 @@ const faultShares = {
 /** Whether light runs can inject this fault. */
 export const isLightFault = (name: AnyFaultName): name is keyof typeof faultShares => name in faultShares;
 
-/** The options without the faults that only full runs have. */
-export const withLightFaults = (options: RunOptions): RunOptions => ({
+const checksLiveness = ({ seed }: RunOptions): boolean => seed % 3 === 1;
+
+/**
+ * The options without the faults that only full runs have. A run that checks liveness also omits those under which
+ * the system claims none: faults are so dense that one of them would nearly always strike.
+ */
+export const withLightFaults = (options: RunOptions, claims: Claims): RunOptions => ({
   ...options,
-  faults: options.faults.filter(isLightFault),
+  faults: options.faults
+    .filter(isLightFault)
+    .filter((fault) => !checksLiveness(options) || claims.liveUnder.length === 0 || claimsLiveness(claims, [fault])),
   reboots: undefined,
   strengths: Object.fromEntries(Object.entries(options.strengths ?? {}).filter(([name]) => name in faultShares)),
 });
@@ -45,7 +53,7 @@ export const drawLightStrengths = (random: Random, allowed: readonly AnyFaultNam
 /** A higher bound is not drawn: a short run never reaches it, and clients may size their values by it. */
 const upperBoundMax = 4096;
 
-/** A named choice has no bounds, and may select weaker guarantees. Extreme times mostly waste steps, so they are rare. */
+/** Skips named choices, which may select weaker guarantees. Extreme times mostly waste steps, so they are rare. */
 const drawBounds = (random: Random, table: ParameterTable): Readonly<Record<string, number>> => {
   const numbers = Object.entries(table).filter(([, parameter]) => choicesOf(parameter) === undefined);
   const share = Math.max(0.2, 1 / (numbers.length + 1));
@@ -87,11 +95,10 @@ export const drawLightCluster = <T extends SystemTypes>(
   random: Random,
   options: RunOptions,
 ): SimulatedCluster<T> => {
-  const variant = options.seed % 3;
-  const atBounds = variant === 2 ? drawAtBounds(system, random.fork(), options) : undefined;
+  const atBounds = options.seed % 3 === 2 ? drawAtBounds(system, random.fork(), options) : undefined;
   // The checks against real time assume that delays are bounded.
   const { progress, store: _store, judgeTiming: _timing, ...cluster } = atBounds ?? system.draw(random, options);
-  return variant === 1 && progress !== undefined ? { ...cluster, progress } : cluster;
+  return checksLiveness(options) && progress !== undefined ? { ...cluster, progress } : cluster;
 };
 
 /** The default length of a light run. Most are short, because most bugs need few steps in the right order. */
