@@ -16,35 +16,11 @@ const inHost = (file: string, find: string, replace: string): Patch => ({
   replace,
 });
 
+/** What plain `simulate` does. */
+const defaults: Hunt = { runs: 2000, steps: 1000, mixed: true };
+
 /** These bugs need no disk, and a run without one is much cheaper. */
 const hunt: Hunt = { runs: 100, steps: 1000, faults: ['loss', 'duplicate', 'delay', 'reorder', 'partition', 'clog'] };
-
-/** Isolated leaders keep appending, so logs diverge. */
-const diverging: Hunt = {
-  ...hunt,
-  nodes: 3,
-  faults: ['partition'],
-  strengths: 2,
-  parameters: {
-    electionTimeoutMs: 20,
-    heartbeatPeriodMs: 8,
-    inflightEntriesMax: 1,
-    retainOpsMax: 1024,
-    requestsHeldMax: 256,
-  },
-};
-
-/** Answers arrive several terms late. A shorter timeout ends every election before a vote is synced and returned. */
-const delayed: Hunt = {
-  ...hunt,
-  nodes: 3,
-  faults: ['delay', 'duplicate', 'loss'],
-  strengths: 1.5,
-  parameters: { electionTimeoutMs: { from: 8, to: 14 }, heartbeatPeriodMs: 3 },
-};
-
-/** A short log makes followers need snapshots. */
-const compacting: Hunt = { ...hunt, parameters: { retainOpsMax: 1, pieceBytesMax: 1 << 17 } };
 
 const both = 'protocol and host';
 
@@ -81,7 +57,7 @@ const ofElections: readonly Plant[] = [
       inProtocol('election', '&& !r.votes.includes(source) ?', '?'),
       inHost('elections', '|| s.votes.includes(voter)', ''),
     ],
-    hunt: { ...hunt, nodes: 5 },
+    hunt: defaults,
   },
   {
     id: 'V4',
@@ -90,7 +66,7 @@ const ofElections: readonly Plant[] = [
     planted: both,
     checks: ['INV'],
     patches: acceptsEarlier('voted'),
-    hunt: delayed,
+    hunt: defaults,
   },
   {
     id: 'V5',
@@ -106,7 +82,7 @@ const ofElections: readonly Plant[] = [
         'if (this.lead !== null) this.restartTimer(); this.votedFor = null;',
       ),
     ],
-    hunt,
+    hunt: defaults,
   },
   {
     id: 'V6',
@@ -122,7 +98,7 @@ const ofElections: readonly Plant[] = [
       ),
       inHost('elections', 'lastTerm === log.lastTerm ?', 'true ?'),
     ],
-    hunt: { ...delayed, faults: ['loss', 'partition'], strengths: 2 },
+    hunt: defaults,
   },
   {
     id: 'V15',
@@ -136,19 +112,39 @@ const ofElections: readonly Plant[] = [
       inHost('consensus', "s.send(source, { tag: 'outdated', term: s.term });", '{}'),
       inHost('elections', "s.send(source, { tag: 'outdated', term: s.term });", '{}'),
     ],
-    // A leadership transfer skips the pre-vote, so a successor that is cut off as it campaigns raises its term alone.
-    // Runs are short, because the next election would bring the others up to that term.
-    hunt: {
-      runs: 600,
-      steps: 120,
-      nodes: 3,
-      clients: 1,
-      faults: ['partition'],
-      strengths: { partition: 0 },
-      triggers: [{ after: 'election started', fault: 'isolate', chance: 0.7 }],
-      handOvers: true,
-      parameters: { electionTimeoutMs: 40, heartbeatPeriodMs: 30 },
-    },
+    hunt: defaults,
+  },
+  {
+    id: 'V17',
+    title: 'a late pre-vote is counted as a vote',
+    seenIn: 'canonical/raft 196',
+    planted: both,
+    checks: ['INV'],
+    patches: [
+      inProtocol(
+        'election',
+        "r.role === 'preCandidate' && m.term === r.term + 1",
+        "(r.role === 'preCandidate' && m.term === r.term + 1) || (r.role === 'candidate' && m.term === r.term)",
+      ),
+      inHost(
+        'elections',
+        "s.role === 'preCandidate' && m.term - 1 === s.term",
+        "(s.role === 'preCandidate' && m.term - 1 === s.term) || (s.role === 'candidate' && m.term === s.term)",
+      ),
+    ],
+    hunt: defaults,
+  },
+  {
+    id: 'V18',
+    title: 'a candidate does not record its vote for itself',
+    seenIn: 'nebula 3415',
+    planted: both,
+    checks: ['INV'],
+    patches: [
+      inProtocol('election', 'votedFor: { address: c.me, life: c.life },', ''),
+      inHost('elections', 's.votedFor = { address: s.me, life: s.life };', ''),
+    ],
+    hunt: defaults,
   },
 ];
 
@@ -160,7 +156,7 @@ const ofReplication: readonly Plant[] = [
     planted: both,
     checks: ['INV'],
     patches: countsOlderTerms,
-    hunt,
+    hunt: defaults,
   },
   {
     id: 'V7',
@@ -172,7 +168,7 @@ const ofReplication: readonly Plant[] = [
       inProtocol('follower', '(entry, i) => !hasEntry(', '(entry, i) => m.prevIndex + i >= r.commit || !hasEntry('),
       inHost('appends', 'log.matches(++match, entry.term)', 'log.matches(++match, entry.term) && match <= s.commit'),
     ],
-    hunt,
+    hunt: defaults,
   },
   {
     id: 'V8',
@@ -184,7 +180,7 @@ const ofReplication: readonly Plant[] = [
       inProtocol('follower', 'Math.min(m.commit, match)', 'Math.min(m.commit, log.last)'),
       inHost('appends', 'Math.min(m.commit, match)', 'Math.min(m.commit, log.last)'),
     ],
-    hunt: diverging,
+    hunt: defaults,
   },
   {
     id: 'V9',
@@ -193,7 +189,7 @@ const ofReplication: readonly Plant[] = [
     planted: both,
     checks: ['INV'],
     patches: acceptsEarlier('appended'),
-    hunt: delayed,
+    hunt: defaults,
   },
   {
     id: 'V10',
@@ -207,7 +203,19 @@ const ofReplication: readonly Plant[] = [
       inHost('machine-host', 'last !== undefined && seqno <= last.seqno', 'false'),
       inHost('machine-host', 'equalBytes(log.at(index).data, data)', 'false'),
     ],
-    hunt,
+    hunt: defaults,
+  },
+  {
+    id: 'V16',
+    title: 'a follower acknowledges its last entry instead of the last one that matches',
+    seenIn: 'ravendb 9330',
+    planted: both,
+    checks: ['INV', 'LIVE'],
+    patches: [
+      inProtocol('follower', 'match, round: m.round', 'match: log.last, round: m.round'),
+      inHost('appends', 'match, round: m.round', 'match: log.last, round: m.round'),
+    ],
+    hunt: defaults,
   },
 ];
 
@@ -230,7 +238,7 @@ const ofSnapshots: readonly Plant[] = [
       ...hunt,
       nodes: 5,
       strengths: 1,
-      parameters: { ...compacting.parameters, electionTimeoutMs: 300, heartbeatPeriodMs: 10 },
+      parameters: { retainOpsMax: 1, pieceBytesMax: 1 << 17, electionTimeoutMs: 300, heartbeatPeriodMs: 10 },
     },
   },
   {
@@ -247,7 +255,39 @@ const ofSnapshots: readonly Plant[] = [
       ),
       inHost('appends', 'log.matches(++match, entry.term)', 'log.termAt(++match) === entry.term'),
     ],
-    hunt: compacting,
+    hunt: defaults,
+  },
+  {
+    id: 'V19',
+    title: 'a follower refuses a snapshot that ends within its conflicting log',
+    seenIn: 'RedisLabs/raft 49',
+    planted: both,
+    checks: ['LIVE'],
+    patches: [
+      inProtocol(
+        'snapshots',
+        'if (r.inbound !== null && r.inbound.index >= index)',
+        'if (index < r.log.last) return silent(r); if (r.inbound !== null && r.inbound.index >= index)',
+      ),
+      inHost(
+        'snapshots',
+        'if (s.inbound === null || s.inbound.index < index)',
+        'if (index < s.log.last) return; if (s.inbound === null || s.inbound.index < index)',
+      ),
+    ],
+    hunt: defaults,
+  },
+  {
+    id: 'V20',
+    title: "a conflicting entry at a snapshot's last index survives the installation",
+    seenIn: 'hashicorp/raft 697',
+    planted: both,
+    checks: ['INV', 'LIVE'],
+    patches: [
+      inProtocol('snapshots', 'emptyLogAt(index, lastTerm)', 'emptyLogAt(index, termAt(r.log, index) ?? lastTerm)'),
+      inHost('snapshots', 'resetTo(index, lastTerm,', 'resetTo(index, s.log.termAt(index) ?? lastTerm,'),
+    ],
+    hunt: defaults,
   },
 ];
 

@@ -1,24 +1,5 @@
 /** Bugs of ballots, votes and quorums. */
-import {
-  host,
-  library,
-  long,
-  manyDelays,
-  manyLosses,
-  protocol,
-  quick,
-  type RsmHunt,
-  type RsmPlant,
-  shortEpochs,
-} from './places.js';
-
-/** One operation per request, several at a time, and no 2a is resent: views end with several operations half done. */
-const manyOperations = {
-  batchRequestsMax: 1,
-  pipelineMax: 4,
-  retransmitPeriodMs: 1000,
-  retransmitPeriodMsMax: 1000,
-} satisfies RsmHunt['parameters'];
+import { defaults, host, library, long, manyDelays, protocol, quick, type RsmPlant, shortEpochs } from './places.js';
 
 const hostAlone = 'host';
 const bothSides = 'protocol and host';
@@ -157,15 +138,7 @@ const ballots: readonly RsmPlant[] = [
         replace: 'ballotOrd.compare(vote.ballot, other.ballot) < 0',
       },
     ],
-    hunt: {
-      runs: 400,
-      steps: 1000,
-      nodes: 3,
-      faults: ['loss'],
-      parameters: { ...shortEpochs, ...manyOperations },
-      clients: 5,
-      ...manyLosses,
-    },
+    hunt: defaults,
   },
   {
     id: 'R24',

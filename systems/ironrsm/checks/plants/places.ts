@@ -21,6 +21,8 @@ export const protocolFile = 'systems/ironrsm/protocol/protocol.js';
 
 /** For bugs that show wherever requests are executed. */
 export const quick: RsmHunt = { runs: 60, steps: 1000 };
+/** What plain `simulate` does. */
+export const defaults: RsmHunt = { runs: 2000, steps: 1000, mixed: true };
 /** For bugs that show only where views change often. */
 export const long: RsmHunt = { runs: 400, steps: 3000 };
 /** For bugs that stop progress: short safety phases, since what counts comes after the faults heal. */

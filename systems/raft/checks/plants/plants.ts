@@ -6,6 +6,9 @@ import type { Hunt, Plant } from '../../../../src/checks/index.js';
 
 const hunt: Hunt = { runs: 100, steps: 1000, nodes: 3, faults: ['delay', 'reorder'] };
 
+/** What plain `simulate` does. */
+const defaults: Hunt = { runs: 2000, steps: 1000, mixed: true };
+
 /** The corpus for the system `raft`. */
 export const plants: readonly Plant[] = [
   {
@@ -26,27 +29,7 @@ export const plants: readonly Plant[] = [
         replace: 'opn: server.commit < server.lead.start ? server.commit : server.log.last',
       },
     ],
-    hunt: {
-      ...hunt,
-      faults: ['loss', 'reorder'],
-      strengths: 1.5,
-      parameters: {
-        electionTimeoutMs: 30,
-        heartbeatPeriodMs: 15,
-        commitNoticeMs: 1000,
-        pipelineMax: 4,
-        batchRequestsMax: 1,
-        sessionsMax: 64,
-      },
-      systemOptions: {
-        app: 'kv',
-        workload: 'readers and writers',
-        machines: 3,
-        users: 3,
-        changes: false,
-        handOvers: true,
-      },
-    },
+    hunt: defaults,
   },
   {
     id: 'V14',
@@ -64,6 +47,26 @@ export const plants: readonly Plant[] = [
       parameters: { electionTimeoutMs: 30, heartbeatPeriodMs: 10 },
       systemOptions: { changes: true, handOvers: true },
     },
+  },
+  {
+    id: 'V21',
+    title: 'a configuration stays in effect after its entry is overwritten',
+    seenIn: 'rafter 34',
+    planted: 'protocol and host',
+    checks: ['INV'],
+    patches: [
+      {
+        file: 'systems/raft/protocol/follower.js',
+        find: 'configs = configs.filter(({ index }) => index <= kept);',
+        replace: '',
+      },
+      {
+        file: 'systems/raft/host/log.js',
+        find: 'this.configs.length > 1 && this.config.index >= index',
+        replace: 'false',
+      },
+    ],
+    hunt: defaults,
   },
   {
     id: 'VH1',
