@@ -54,6 +54,7 @@ import { withNetworks } from './explored-networks.js';
 import type { MemberOffice } from './member-office.js';
 import type { ExploredHosts, ExploredProtocol, Models } from './models.js';
 import { ModuleFault, whyOf } from './modules.js';
+import { withOwnProofs } from './own-proofs.js';
 import { type GatewayParts, type RespStoreParts, type ServedNode, type ServeOptions, serveNode } from './serve.js';
 import { type ShortExploration, shortExploration } from './short-exploration.js';
 import type { ShortSimulation } from './short-simulation.js';
@@ -116,7 +117,7 @@ export interface SystemParts<T extends ActionTypes & SystemTypes>
   readonly cluster: (constants: T['constants']) => ModelOf<T>;
   /**
    * Loads its proved TLA+ modules, each from `provedModule`. `ironkeel prove` proves them, and the simulator checks
-   * runs against them. Nodes and clients never call it.
+   * runs against them. Nodes and clients never call it. A copy of the parts with another protocol drops it.
    */
   readonly proofs?: () => Promise<readonly SystemProof<NoInfer<T>>[]>;
   /** The object that the system implements. The cluster-wide checks then include its linearizability monitor. */
@@ -338,7 +339,7 @@ class DefinedSystem<T extends ActionTypes & SystemTypes> implements TypedSystem<
         `${name} has an onBoot action, but no boot message: use joinSchemas(yourSchema, bootSchema)`,
       );
     assertObjectMessages(parts);
-    this.parts = parts;
+    this.parts = withOwnProofs(parts);
     this.#nodes = { ...parts, codec: codecOf(parts.schema) };
     this.name = parts.protocol.name;
     this.wireName = parts.wireName ?? this.name;
@@ -362,7 +363,7 @@ class DefinedSystem<T extends ActionTypes & SystemTypes> implements TypedSystem<
     this.askArguments = parts.clients === undefined ? {} : (parts.askArguments ?? {});
     this.explorations = withNetworks<T>(this, (models) => this.explorationsOf(models));
     if (parts.status !== undefined) this.status = askStatus(this.wireName, this.#nodes.codec, parts.status);
-    const { snapshots, members, proofs } = parts;
+    const { snapshots, members, proofs } = this.parts;
     if (proofs !== undefined) this.proofs = proofs;
     if (members !== undefined) this.members = members;
     if (snapshots !== undefined)
@@ -543,7 +544,6 @@ class DefinedSystem<T extends ActionTypes & SystemTypes> implements TypedSystem<
     const simulated: SimulatedSystem<T> & Pick<SimulationParts<T>, 'plain'> = {
       ...{ definition: await this.definition(), model, strangers: arbitraryOf(schema) },
       snapshots: this.parts.snapshots,
-      proofs: this.parts.proofs,
       ...(libraries && { libraryMessages: libraries.messages }),
       ...shortGoals<T>(actions, typeof simulation === 'function' ? {} : simulation),
       ...(typeof simulation === 'function'
@@ -571,6 +571,7 @@ class DefinedSystem<T extends ActionTypes & SystemTypes> implements TypedSystem<
           return checked !== undefined && E.isLeft(checked) ? checked.left : [];
         },
       },
+      proofs: this.parts.proofs,
     };
     const mistake = exceptionsMistake(simulated.exceptions ?? {}, actions);
     if (mistake !== undefined) throw new ModuleFault(`in the exceptions of ${this.name}, ${mistake}`);

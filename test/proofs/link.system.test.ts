@@ -128,6 +128,13 @@ describe('the simulator', () => {
     expect(await counterexamples.replay(counterexample)).toMatchObject({ right: { same: true } });
   });
 
+  it('drops the modules from a copy of a system with another protocol', async () => {
+    const same = systemOf({ ...lock.parts });
+    const other = systemOf({ ...lock.parts, protocol: { ...lock.parts.protocol }, simulation: () => lock.simulated() });
+    expect((await same.simulated()).proofs).toBeDefined();
+    expect([other.proofs, other.parts.proofs, (await other.simulated()).proofs].filter(Boolean)).toEqual([]);
+  });
+
   it('checks the inner system of a transformer', async () => {
     const system = seqNum(systemOf<TypesOf<typeof lockServ>>({ ...lockServ.parts, proofs: refusing('take') }));
     expect((await simulate(await system.simulated(), run)).found?.code).toBe('MODULE_STEP_REFUSED');

@@ -74,8 +74,7 @@ describe('LockServ with numbers', () => {
   });
 
   it('has two holders again if its nodes forget what they have seen', async () => {
-    // The proved module would refuse the first duplicate, even in a run in which it does no harm.
-    const { host: _, proofs: _proofs, ...parts } = lockServSeqNum.parts;
+    const { host: _, ...parts } = lockServSeqNum.parts;
     const { protocol } = parts;
     const forgetful: typeof protocol = {
       ...protocol,
