@@ -5,7 +5,7 @@
  */
 import { spawnSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
-import { existsSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { cpSync, existsSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 
@@ -57,6 +57,12 @@ const incremental = ['--incremental', '--tsBuildInfoFile', 'dist/.tsbuildinfo'];
 const compiler = ['node_modules/typescript-7/bin/tsc', '-p', 'tsconfig.build.json', ...incremental];
 const sources = sourceDirectories.flatMap((directory) => filesIn(directory, /\.[cm]?ts$/));
 update('dist/.inputs-sha256', [...sources, ...settings], compiler, removeOrphans);
+
+// The simulator reads the proved modules, so a copy of dist without the sources needs them too.
+for (const module of filesIn('systems', /\.tla$/)) {
+  const copy = join('dist', module);
+  if (!existsSync(copy) || !readFileSync(copy).equals(readFileSync(module))) cpSync(module, copy);
+}
 
 const licenses = 'scripts/build-licenses.mjs';
 const cliBundler = 'scripts/build-bundle.mjs';
