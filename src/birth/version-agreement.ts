@@ -51,6 +51,8 @@ export interface AgreementParts {
   readonly current: number;
   /** The highest version that this node proposes, at most `current`. At 1 it only listens. */
   readonly proposed: number;
+  /** A version that every member is known to support, so that it needs no agreement. */
+  readonly versionMin?: number | undefined;
   readonly stored: AgreedVersions;
   /** The nodes in the cluster configuration. */
   readonly contacts: readonly EndPoint[];
@@ -120,7 +122,7 @@ export class VersionAgreement {
     this.#tick++;
     for (const [peer, { tick }] of this.#heard) if (this.#tick - tick > freshTicks) this.#heard.delete(peer);
     for (const [peer, { tick }] of this.#laggards) if (this.#tick - tick > 60) this.#laggards.delete(peer);
-    this.#advance(baseVersion);
+    this.#advance(this.#parts.versionMin ?? baseVersion);
     this.#broadcast();
   }
 

@@ -33,6 +33,7 @@ export interface NodeVersionsParts<T extends HostTypes> {
   /** Absent for a node in memory. */
   readonly store: NodeStore<T> | undefined;
   readonly holdVersion: number | undefined;
+  readonly versionMin: number | undefined;
   readonly listener: Pick<NodeEvents, 'onTooOld' | 'onOutdatedPeer'>;
   readonly contacts: readonly EndPoint[];
   readonly members: () => readonly EndPoint[];
@@ -57,6 +58,7 @@ export class NodeVersions<T extends HostTypes> {
       me: transport.me,
       current,
       proposed: switches ? Math.min(current, holdVersion ?? current) : baseVersion,
+      versionMin: switches ? Math.min(current, parts.versionMin ?? baseVersion) : undefined,
       stored: store?.versions ?? { pinned: baseVersion, agreed: baseVersion },
       contacts,
       members,

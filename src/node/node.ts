@@ -63,6 +63,8 @@ export interface NodeStart<T extends HostTypes> {
   readonly mayRejoin: boolean;
   /** The highest protocol version that the node proposes. */
   readonly holdVersion: number | undefined;
+  /** A version that every member is known to support, so that it needs no agreement. */
+  readonly versionMin?: number | undefined;
 }
 
 /** A node goes through these in order, and may stop in any. */
@@ -407,7 +409,7 @@ export class Node<T extends HostTypes> {
     this.#participation.understudy = this.#understudy;
   }
 
-  #watchCluster({ holdVersion }: NodeStart<T>): void {
+  #watchCluster({ holdVersion, versionMin }: NodeStart<T>): void {
     const { definition, judge } = this.#setup;
     const { transport, timers, askPeriodMs, draw } = this.#environment;
     const listener = this.#listener;
@@ -418,6 +420,7 @@ export class Node<T extends HostTypes> {
       environment: this.#environment,
       store,
       holdVersion,
+      versionMin,
       listener,
       contacts: this.#contacts,
       members: () => this.versionMembers,

@@ -273,7 +273,7 @@ export const startRealNode = async <T extends HostTypes>(
   withKeys: ClusterConfig,
   options: ServeOptions,
 ): Promise<E.Either<string, RealNode<T>>> => {
-  const { dataDir, times, holdVersion, join: joins = false } = options;
+  const { dataDir, times, holdVersion, versionMin, join: joins = false } = options;
   const access = new NodeAccess<T>(withKeys, shape, options.me);
   const given = { definition, config: withKeys, options };
   let node: Node<T> | undefined;
@@ -326,7 +326,14 @@ export const startRealNode = async <T extends HostTypes>(
         );
         storage = storageIn(watch.disk, dataDir, request, judge.constants, outcome);
       }
-      made.start({ storage, joins, hasLostState: objection !== undefined || joins, mayRejoin, holdVersion });
+      made.start({
+        storage,
+        joins,
+        hasLostState: objection !== undefined || joins,
+        mayRejoin,
+        holdVersion,
+        versionMin,
+      });
     });
   };
 

@@ -47,6 +47,8 @@ export interface ServeOptions extends NodeEvents {
   readonly onOtherBuild?: (source: EndPoint, version: number) => void;
   /** The highest protocol version that this node proposes to the cluster; by default that of its build. */
   readonly holdVersion?: number | undefined;
+  /** A version that every member is known to support, so that it needs no agreement. */
+  readonly versionMin?: number | undefined;
   /** How much a key-value store may hold on this node (docs/memory.md). By default it follows the heap limit. */
   readonly memoryBytesMax?: number | undefined;
   /** What the node tells monitoring tools. Without it, their requests are dropped. */

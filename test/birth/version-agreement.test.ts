@@ -20,11 +20,12 @@ class Cluster {
     return this.stored.get(node) ?? { pinned: 1, agreed: 1 };
   }
 
-  start(me: EndPoint, current: number, birth = 7): void {
+  start(me: EndPoint, current: number, birth = 7, versionMin = 1): void {
     const agreement = new VersionAgreement({
       me,
       current,
       proposed: current,
+      versionMin,
       stored: this.versionsOf(me),
       contacts: [a, b, c],
       members: () => this.membersAt(me),
@@ -64,6 +65,12 @@ describe('the agreement on protocol versions', () => {
     const cluster = clusterOf(1, 1, 1);
     for (const node of cluster.nodes.values()) node.tick();
     expect([cluster.inFlight, cluster.stored.size]).toEqual([[], 0]);
+  });
+
+  it('reaches a version that all are known to support without waiting for them', () => {
+    const cluster = new Cluster();
+    for (const node of [a, b]) cluster.start(node, 4, 7, 3);
+    expect(cluster.settle()).toEqual([3, 3, 1]);
   });
 
   it('waits for a silent member, and then reaches the lowest version of all', () => {

@@ -35,7 +35,7 @@ import { runHelp, runnerOf } from './run-flag.js';
 import { connectionBudget, processDescriptors } from './serve/connection-budget.js';
 import { drained } from './serve/drain.js';
 import { tuneEngine } from './serve/engine.js';
-import { checkEtcdFlags, type EtcdFlags, openEtcdPort } from './serve/etcd-port.js';
+import { checkEtcdFlags, type EtcdFlags, openEtcdPort, versionMinOf } from './serve/etcd-port.js';
 import { checkGatewayFlags, type GatewayFlags, openGatewayPort } from './serve/gateway-port.js';
 import { assertDistinctAddresses, logNameEvents } from './serve/host-names.js';
 import { maxMemoryOption } from './serve/max-memory.js';
@@ -175,6 +175,7 @@ class NodeLife {
         ...this.#bootstrapOptions(takingPart),
         memoryBytesMax: this.#flags.maxMemory,
         ...this.#versionOptions(takingPart),
+        versionMin: versionMinOf(config.application),
         ...this.#storageOptions(),
         onHostThrew: (message) => this.#log('error', 'hostThrew', { message }),
         onStateNotWritten: (message) => this.#log('warn', 'stateNotWritten', { message }),

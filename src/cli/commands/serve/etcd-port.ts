@@ -38,6 +38,10 @@ export const checkEtcdFlags = ({ etcd, etcdCert, etcdKey, etcdCa }: EtcdFlags): 
 /** gRPC clients offer only h2. Probes offer both protocols, and must get the first. */
 const tlsPort = { name: 'etcd', flag: '--etcd', advice: 'use an https:// endpoint', protocols: ['http/1.1', 'h2'] };
 
+/** Leases need this protocol version even while a member is down, and no earlier build has the application etcd. */
+export const versionMinOf = (application: string | undefined): number | undefined =>
+  application === 'etcd' ? measuredVersion : undefined;
+
 /** Opens the port of `--etcd` for the node at `me`, if that flag is given. Throws a `UsageError` if it cannot. */
 export const openEtcdPort = async (
   flags: EtcdFlags,
