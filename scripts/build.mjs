@@ -59,7 +59,7 @@ const sources = sourceDirectories.flatMap((directory) => filesIn(directory, /\.[
 update('dist/.inputs-sha256', [...sources, ...settings], compiler, removeOrphans);
 
 // The simulator reads the proved modules, so a copy of dist without the sources needs them too.
-for (const module of filesIn('systems', /\.tla$/)) {
+for (const module of filesIn('systems', /\.(tla|cfg)$/)) {
   const copy = join('dist', module);
   if (!existsSync(copy) || !readFileSync(copy).equals(readFileSync(module))) cpSync(module, copy);
 }
