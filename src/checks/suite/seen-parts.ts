@@ -4,7 +4,7 @@
  */
 import { ComponentComparison } from '../../refinement/host/component-comparison.js';
 import type { SystemTypes } from '../../refinement/system-types.js';
-import { equalValues } from '../../refinement/values/index.js';
+import { equalValues, showValue } from '../../refinement/values/index.js';
 import type { EndPoint } from '../../spec/endpoint.js';
 import { E } from '../../spec/prelude.js';
 import type { SimulatedSystem } from '../simulator/simulated-system.js';
@@ -118,8 +118,12 @@ export class SeenParts<T extends SystemTypes> {
 export const partsCase = <T extends SystemTypes>(parts: SeenParts<T>, runs: Runs): SuiteCase => ({
   name: 'the judge compares every part of the protocol state',
   run: async () => {
-    await runs.all();
-    if (parts.altered.length === 0) throw new SuiteFailure('no run reached a state with parts to compare');
+    const found = (await runs.all()).find((run) => run.found !== undefined)?.found;
+    if (parts.altered.length === 0) {
+      const cause =
+        found === undefined ? '' : `; the first violation was "${found.rule}": ${showValue(found.evidence, 500)}`;
+      throw new SuiteFailure(`no run reached a state with parts to compare${cause}`);
+    }
     if (parts.unseen.length > 0)
       throw new SuiteFailure(
         `no component of the abstraction function detects these changes:\n${parts.unseen.join('\n')}\nAdd a component, or state a reason in the simulation's exceptions.uncompared.`,

@@ -61,6 +61,7 @@ describe('the guide', () => {
 
   it('waits for the earlier runs that a plan depends on', () => {
     const guide = new Guide();
+    for (let place = 0; place < 16; place++) guide.plan(place, plain(place));
     for (let place = 1; place < 16; place++) guide.add(place, plain(place), coverageOf(place));
     expect(guide.plan(16, plain(16))).toBeUndefined();
     guide.add(0, plain(0), coverageOf(0));
