@@ -181,12 +181,18 @@ interface AnyApplication extends Application<unknown> {
   upgraded?(state: unknown, protocolVersion: number): unknown;
   readonly expiry?: Expiry<unknown>;
   readonly quota?: QuotaAccess<unknown>;
+  comparedPart?(state: unknown, turn: number): unknown;
+  healthFigures?(state: unknown): Readonly<Record<string, readonly [
+    number,
+    string
+  ]>>;
 }
 type AnyFaultName = (typeof allFaultNames)[number];
 interface AnyLayer extends ActionTypes, SystemTypes {
   readonly action: ActionRecord;
   readonly step: ActionStep<Tagged>;
 }
+type AppendedIn<S = ServiceReplica> = (before: S, after: S) => readonly Proposal[];
 interface Application<A> {
   readonly name: string;
   readonly version?: number;
@@ -261,7 +267,7 @@ interface AskingClientOptions extends ClientSocketOptions, Partial<RetryOptions>
 declare class AskingCore<M, Asked, Answer> extends RequestCore<M, Asked, AskingOutcome<Answer>> {
   #private;
   protected readonly failed: <E = never, A = never>(e: E) => E.Either<E, A>;
-  constructor(words: ClientWords<M, Asked, Answer>, seqno: number, effects: ClientEffects<M, AskingOutcome<Answer>>, retries: RetryOptions);
+  constructor(words: ClientWords<M, Asked, Answer>, seqno: number, effects: ClientEffects<M, AskingOutcome<Answer>>, retries: RetryOptions, route?: Route);
   onPacket(source: EndPoint, message: M, nowMs: number): void;
   protected isServer(source: EndPoint): boolean;
   protected advance(nowMs: number): void;
@@ -587,10 +593,15 @@ interface CallShape {
   readonly refusable?: boolean;
   readonly wrong?: (args: readonly Value[]) => string | undefined;
 }
+interface Called {
+  readonly after: readonly number[];
+  readonly replies: readonly Result[];
+  readonly node: EndPoint | null;
+}
 declare class CampaignFailure extends Error {
   readonly name: string;
 }
-interface CampaignOptions extends RunOptions, Seeds {
+interface CampaignOptions extends RunOptions, Seeds, Mix {
   readonly timeLimitMs?: number | undefined;
   readonly twice?: boolean | undefined;
   readonly guided?: boolean | undefined;
@@ -599,6 +610,7 @@ interface CampaignOptions extends RunOptions, Seeds {
 }
 interface CampaignResult {
   readonly runs: number;
+  readonly lightRuns?: number;
   readonly steps: number;
   readonly stepsChecked: number;
   readonly specSteps: number;
@@ -614,6 +626,9 @@ interface CampaignResult {
   readonly foundIn: RunOptions | undefined;
   readonly unreached: readonly string[];
   readonly unreachedActions?: readonly string[];
+  readonly checked?: Readonly<Record<string, number>>;
+  readonly completed?: Readonly<Record<string, number>>;
+  readonly inconclusive?: string;
   readonly guidance?: GuidanceResult;
   readonly traceHash: string | undefined;
   readonly complete: boolean;
@@ -632,7 +647,7 @@ interface CampaignRun {
 }
 declare class CampaignSums {
   #private;
-  constructor(runsAsked: number, untried?: readonly string[], selfTestsCached?: boolean);
+  constructor(runsAsked: number, untried?: readonly string[], selfTestsCached?: boolean, runsMin?: number);
   get runs(): number;
   get complete(): boolean;
   get steps(): number;
@@ -729,6 +744,8 @@ interface CheckExceptions {
   readonly lazyTimers?: Reasons;
   readonly uncompared?: Reasons;
   readonly differentialTests?: string;
+  readonly abandonedRequests?: string;
+  readonly uniqueValues?: string;
 }
 type CheckKind = "RC" | "RED" | "INV" | "REF" | "DUR" | "LIN" | "LIVE" | "SEC" | "LOG" | "HOST" | "JUDGE";
 type CheckLevel = "inline" | "off";
@@ -1162,6 +1179,7 @@ interface CommandFailure {
   readonly outOfMemory?: true;
   readonly message: string;
 }
+type CommandFailure$ironkeel = "too large" | "overloaded" | "unavailable";
 type CommandFlag = {
   readonly description: string;
 } & ({
@@ -1194,7 +1212,7 @@ interface ComparedState {
 declare class Comparison {
   #private;
   readonly untold: StateDigest[];
-  constructor(cluster: Cluster$host);
+  constructor(cluster: Cluster$host, comparedPart?: AnyApplication["comparedPart"]);
   replied(reply: Uint8Array): void;
   executed(state: ComparedState): void;
   heartbeat(): void;
@@ -1275,6 +1293,7 @@ interface Constants$ironrsm {
   readonly configuration: Configuration$ironrsm;
   readonly me: EndPoint;
 }
+type Constants$tla = Readonly<Record<string, unknown>>;
 type ConstantsFor<C> = (cluster: ClusterDescription, side: Side) => Promise<E.Either<readonly string[], C>>;
 type Consuming<M extends Tagged$ironkeel, T> = {
   readonly packet: PacketOf<M, T>;
@@ -1594,6 +1613,7 @@ interface DrawOptions extends WithSystemOptions {
   readonly requests?: number | undefined;
   readonly holdVersion?: number | undefined;
   readonly workloadVersion?: number | undefined;
+  readonly tier?: "light" | "full" | undefined;
   readonly forgets?: boolean | undefined;
   readonly wrongDates?: boolean | undefined;
   readonly parameters?: ParameterChoices | undefined;
@@ -1705,6 +1725,7 @@ interface EngineNodes<T extends EngineTypes> {
 }
 interface EngineParts<H> {
   readonly loading?: (host: H) => string | undefined;
+  readonly hasEtcd?: boolean;
 }
 interface EngineSnapshots<S> {
   readonly recovered: (members: readonly NodeThen<S>[], c: Configuration, ahead: S) => E.Either<string, Machine>;
@@ -1889,7 +1910,7 @@ interface Explanation {
   readonly partials: readonly PartialLinearization[];
   readonly unplaced: readonly number[];
 }
-interface Exploration<S = unknown, A = unknown> {
+interface Exploration<S = unknown, A = unknown> extends SearchScope {
   readonly model: string;
   readonly generated: number;
   readonly distinct: number;
@@ -1957,6 +1978,12 @@ interface ExploreOptions {
 declare class ExploreRefusal extends Error {
   readonly name = "ExploreRefusal";
 }
+interface ExploredClients<M> {
+  readonly words: ClientParts<M>;
+  readonly asks: readonly string[];
+  readonly unwrap?: (message: M) => M | undefined;
+  readonly oneNodeAtATime?: boolean;
+}
 interface ExploredCluster<S, M, G> extends SystemState<S, M> {
   readonly history: G;
   readonly inFlight?: InFlight$ironkeel;
@@ -1965,6 +1992,7 @@ interface ExploredCluster<S, M, G> extends SystemState<S, M> {
     readonly waiting: readonly EndPoint[];
     readonly rebootsLeft: number;
   };
+  readonly requests?: RequestStates;
 }
 type ExploredHosts<T extends SystemTypes> = Omit<HostModelParts<T>, "definition">;
 type ExploredProtocol<T extends SystemTypes> = Omit<ProtocolModelParts<T["constants"], T["state"], T["message"], T["step"], T["history"], T["spec"], T["specStep"]>, "protocol" | "enabledSteps" | "encode" | "cluster"> & ObjectModelParts<T["state"]>;
@@ -2189,6 +2217,7 @@ interface FoundViolation<S = unknown, A = unknown> extends Violation {
 }
 interface GatewayParts<T extends HostTypes> {
   readonly open: (parts: RespStoreParts<T>) => Promise<E.Either<string, RespStore>>;
+  readonly service?: (parts: RespStoreParts<T>) => Promise<E.Either<string, LocalService>>;
   readonly problem?: (config: ClusterConfig) => string | undefined;
 }
 interface GatewayPlace<M> {
@@ -2374,6 +2403,7 @@ declare class GroupRouter<T> {
 interface GroupRouterEffects<T> {
   send(member: EndPoint, message: T): void;
   ask(member: EndPoint): void;
+  announce?(member: EndPoint, bytes: number): void;
   know?(member: EndPoint, key: string): void;
   bytesOf?(message: T): number;
 }
@@ -2423,7 +2453,7 @@ interface HandlerClients<In, Out> {
   readonly askArguments?: AskArguments;
   readonly parse: (words: readonly string[]) => In;
   readonly result: (output: Out) => Result;
-  readonly model: ModelName | CallModel<unknown, Call, Result>;
+  readonly model: ModelName | "none" | CallModel<unknown, Call, Result>;
   readonly call: (input: In) => Call | undefined;
 }
 interface HandlerContext<M, Out, P extends ParameterTable> extends NodePlace<P> {
@@ -2497,7 +2527,7 @@ interface HealthParts {
   readonly sessions: number;
   readonly sessionsMissed?: number;
   readonly readsAnswered?: number;
-  readonly application?: Pick<AnyApplication, "sizeOf" | "quota">;
+  readonly application?: Pick<AnyApplication, "sizeOf" | "quota" | "healthFigures">;
   readonly app?: unknown;
 }
 interface Heartbeat {
@@ -2547,6 +2577,8 @@ declare class HistoryRecorder<Op, Out> {
 }
 type HistoryVerdict = {
   readonly answer: "linearizable";
+  readonly model?: string;
+  readonly completed?: Readonly<Record<string, number>>;
 } | {
   readonly answer: "not";
   readonly violation: Violation;
@@ -2688,6 +2720,8 @@ interface HostResource<S> {
   abort(): void;
   receive?(node: number, payload: Data): boolean;
   request?(request: ClientRequest): boolean;
+  refuse?(request: ClientRequest): boolean;
+  reject?(reason: string): void;
   dueAtMs?(): number;
   tick?(): void;
   acquire?(wanted: Data): boolean;
@@ -2779,6 +2813,7 @@ type Hosts = NonNullable<ExplorationEntry["hosts"]>;
 interface Hunt<P = Record<string, number>, O = SystemOptions> extends Steering<P, O> {
   readonly runs: number;
   readonly steps: number;
+  readonly mixed?: boolean;
   readonly nodes?: number;
   readonly faults?: readonly string[];
   readonly changes?: boolean;
@@ -2879,6 +2914,7 @@ interface InnerMessages {
 interface InnerView<T extends SystemTypes, O extends SystemTypes> extends Envelope$transformers<T["message"], O["message"]> {
   readonly constants: (constants: O["constants"]) => T["constants"];
   readonly state: (state: O["state"]) => T["state"];
+  readonly transition?: (transition: Transition<O>) => Transition<T> | undefined;
   readonly transmissionNumber?: (request: O["message"], transmission: number) => number;
 }
 type Input = {
@@ -3124,6 +3160,10 @@ type Judged<T extends HostTypes> = readonly Transition<T>[];
 interface JudgedHistory {
   readonly result: Linearizability;
   readonly words: readonly string[];
+}
+interface JudgedSteps {
+  onStep(listener: () => void): void;
+  afterSync(callback: () => void): void;
 }
 type KeyCommand = Command;
 interface KeyNews {
@@ -3750,6 +3790,15 @@ interface LinkState {
   heardMs: number[];
   heartbeatAtMs: number;
 }
+type LinkTypes<P> = P extends ActionProtocol<infer C, infer S, infer M, infer Step> ? Omit<HostTypes, "constants" | "state" | "message" | "step"> & {
+  readonly constants: C;
+  readonly state: S;
+  readonly message: M;
+  readonly step: Step;
+} : never;
+interface LinkedRun<T extends HostTypes> extends ProtocolRun<T> {
+  readonly start: (constants: Constants$tla, init?: object) => ModuleRun;
+}
 interface LiveKey {
   readonly key: string;
   readonly untilMs: number;
@@ -3807,6 +3856,11 @@ interface LoadSettings extends MeasuredTime {
 interface LocalDoor<M> {
   put(message: M, bytes: Uint8Array): boolean;
   close(): void;
+}
+interface LocalService {
+  request(command: Uint8Array, reads: boolean, done: (reply: Uint8Array | CommandFailure$ironkeel) => void): void;
+  state(): unknown;
+  close(): Promise<void>;
 }
 type LockAction = {
   readonly action: "grant";
@@ -4284,6 +4338,11 @@ type Message$wormlog2<T extends WormMessage["tag"]> = Extract<WormMessage, {
 type Message$wormtx = TypeOf<typeof txSchema>;
 type MessageDecoder = (bytes: Uint8Array) => E.Either<string, unknown>;
 type MessageIn<S, T extends Table<S>> = NonNullable<T[keyof T]["types"]>["message"];
+interface Mix {
+  readonly mixed?: boolean | undefined;
+  readonly drawLightSteps?: boolean | undefined;
+  readonly spareRuns?: number | undefined;
+}
 interface Model<S, Op, Out> {
   readonly name: string;
   readonly init: S;
@@ -4342,9 +4401,16 @@ interface ModelParts<S, A> {
   ];
   readonly fair?: (action: A) => Fairness;
   readonly monitor?: SearchMonitor<S>;
+  readonly scope?: ModelScope;
   readonly stateClass?: (state: S) => string;
   readonly show?: (state: S) => unknown;
   readonly showAction?: (action: A) => string;
+}
+interface ModelScope {
+  readonly actions?: readonly string[] | undefined;
+  readonly requests?: readonly string[] | undefined;
+  readonly unlisted?: readonly string[];
+  readonly notChecked?: readonly string[];
 }
 interface ModelSource {
   readonly module: string;
@@ -4361,6 +4427,11 @@ interface Models<T extends SystemTypes> {
 declare class ModuleFault extends Error {
   readonly name = "ModuleFault";
 }
+interface ModuleRun {
+  take(action: string, ...args: readonly unknown[]): void;
+  expect(name: string, args: readonly unknown[], value: unknown): void;
+  expectIn(name: string, args: readonly unknown[], element: unknown): void;
+}
 interface Monitor<S, C, R> {
   readonly init: MonitorState<S, C>;
   called(state: MonitorState<S, C>, key: string, call: C): MonitorState<S, C>;
@@ -4371,6 +4442,7 @@ interface MonitorState<S = unknown, C = unknown> {
   readonly parts: PersistentMap<number | string, Part<S, C>>;
   readonly ranges: readonly CallEvent<C>[];
   readonly broken: Readonly<Record<string, string>> | null;
+  readonly isUndecided?: true;
 }
 interface Move {
   readonly administrator: EndPoint;
@@ -4572,7 +4644,7 @@ interface NodeDefinition<T extends HostTypes> {
   readonly service?: (constants: T["constants"]) => ServiceCheck<T>;
 }
 interface NodeEvents {
-  readonly onRefused: (refused: RefusedStep) => void;
+  readonly onRefused: (refused: RefusedStep$ironkeel) => void;
   readonly onBirth: (taken: TakenPart) => void;
   readonly onReturning: () => void;
   readonly onOtherBirth?: (members: readonly EndPoint[]) => void;
@@ -4736,6 +4808,13 @@ interface ObservedNode {
   readonly understudy?: Understudy$ironkeel | undefined;
   readonly versions?: VersionStatus;
 }
+interface ObservedStep<M> {
+  readonly host: EndPoint;
+  readonly before: unknown;
+  readonly after: unknown;
+  readonly step: unknown;
+  readonly sends: readonly Packet<M>[];
+}
 type OnReplaced<V> = (aBefore: V, a: V, bBefore: V, b: V) => boolean;
 type OnReplayedStep = (taken: readonly unknown[], before: unknown, after: unknown) => void;
 type Open<W> = [
@@ -4861,6 +4940,8 @@ declare class OrderedMap<V> extends MapValue<string, V> {
   withMutations(change: (draft: OrderedDraft<V>) => void): OrderedMap<V>;
   diff(other: MapValue<string, V>): readonly string[];
   equals(other: MapValue<string, V>, equal: (a: V, b: V) => boolean): boolean;
+  rank(key: string): number;
+  keyAt(rank: number): string | undefined;
   entriesFrom(from: string): Generator<readonly [
     string,
     V
@@ -5034,13 +5115,17 @@ type ParametersIn<T extends ParameterTable> = {
 interface Part<S, C> {
   readonly open: Readonly<Record<string, C>>;
   readonly possible: readonly Possibility<S>[];
+  readonly pruned?: {
+    readonly from: Part<S, C>;
+    readonly events: readonly CallEvent<C>[];
+  };
 }
 interface Part$ironkeel<T> {
   readonly value: T;
   readonly hi: number;
   readonly lo: number;
 }
-type Part$transformers = keyof SystemParts<ActionTypes & SystemTypes>;
+type Part$transformers = Exclude<keyof SystemParts<ActionTypes & SystemTypes>, "proofs">;
 declare class PartPool<T extends object> {
   #private;
   get size(): number;
@@ -5649,6 +5734,7 @@ interface ProtocolModelParts<C, S, M extends Tagged, Step extends Tagged, G, Spe
   readonly bootSeeds?: readonly number[];
   readonly encode: (message: M) => Uint8Array;
   readonly clientPackets?: readonly Packet<M>[];
+  readonly clients?: ExploredClients<M> | undefined;
   readonly cluster: ClusterModel<S, M, G, Spec, SpecStep>;
   readonly copyHistory: (history: G) => G;
   readonly within?: (state: ExploredCluster<S, M, G>) => boolean;
@@ -5656,6 +5742,11 @@ interface ProtocolModelParts<C, S, M extends Tagged, Step extends Tagged, G, Spe
   readonly fair?: (action: HostStep<Step>) => boolean;
   readonly canonical?: (state: ExploredCluster<S, M, G>) => ExploredCluster<S, M, G>;
   readonly showHost?: (state: S) => unknown;
+}
+interface ProtocolRun<T extends HostTypes> {
+  readonly constants: T["constants"];
+  readonly hosts: readonly EndPoint[];
+  readonly transitions: readonly Transition<T>[];
 }
 declare class ProtocolRunner<C, S, M> implements Host<M, ActionRecord> {
   #private;
@@ -5671,6 +5762,17 @@ interface ProtocolStep<S, M> {
   readonly step: ActionStep<M>;
   readonly after: S;
   readonly sends: readonly Packet<M>[];
+}
+interface ProvedModule {
+  readonly path: string;
+  readonly invariant: string;
+  readonly spec?: string;
+  readonly safety?: string;
+  readonly refines?: string;
+  readonly libraries?: readonly string[];
+}
+interface ProvedModuleOptions<T extends HostTypes> extends Omit<ProvedModule, "path"> {
+  readonly link?: (run: LinkedRun<T>) => (transition: Transition<T>) => void;
 }
 type PublicKey = string;
 interface Purpose {
@@ -5976,6 +6078,10 @@ interface Refusal$ironkeel {
 type Refusal$ironkv = (typeof refusals)[number];
 type Refusal$wormspace = (typeof refusals$wormspace)[number];
 interface RefusedStep {
+  readonly index: number;
+  readonly violation: Violation;
+}
+interface RefusedStep$ironkeel {
   readonly goesOn: boolean;
   readonly violation: Violation;
   readonly step: number;
@@ -6262,6 +6368,7 @@ interface RequestFailure {
 interface RequestForm {
   readonly arguments: readonly string[];
   readonly value: Formula$mpcal | undefined;
+  readonly convert?: ((args: readonly string[]) => readonly Data[]) | undefined;
 }
 interface RequestId {
   readonly client: EndPoint;
@@ -6279,6 +6386,7 @@ interface RequestOptions {
 interface RequestOptions$ironkv {
   readonly timeoutMs?: number;
 }
+type RequestStates = readonly (Called | null)[];
 interface Requester {
   request(value: Uint8Array, options?: RequestOptions): Promise<E.Either<ClientError, Uint8Array>>;
 }
@@ -6332,6 +6440,8 @@ interface ResourceModel<S> {
   commit?(state: S, io: ModelIo): S;
   receive?(state: S, node: number, payload: Data, io: ModelIo): S | undefined;
   request?(state: S, request: ClientRequest, io: ModelIo): S | undefined;
+  refuse?(request: ClientRequest, io: ModelIo): boolean;
+  reject?(state: S, reason: string, io: ModelIo): S | undefined;
   dueAtMs?(state: S): number;
   tick?(state: S, io: ModelIo): S;
   acquire?(state: S, wanted: Data, io: ModelIo): S | undefined;
@@ -6498,14 +6608,15 @@ interface Roster {
   readonly version: number;
   readonly hosts: readonly HostEntry[];
 }
-interface Route {
+type Route = (transmission: "first" | "retry") => EndPoint | undefined;
+interface Route$transformer {
   readonly address: EndPoint;
   readonly roster: GroupRoster;
   readonly senders: ReadonlySet<EndPoint>;
 }
 interface Routes {
-  readonly byName: ReadonlyMap<string, Route>;
-  readonly byAddress: ReadonlyMap<EndPoint, Route>;
+  readonly byName: ReadonlyMap<string, Route$transformer>;
+  readonly byAddress: ReadonlyMap<EndPoint, Route$transformer>;
 }
 declare class RsmClient implements Requester {
   #private;
@@ -6517,7 +6628,7 @@ declare class RsmClient implements Requester {
 }
 declare class RsmClientHistory implements ClientHistory<ServiceMessage, ServiceReplica> {
   #private;
-  constructor(configuration: Configuration, versions?: KeyVersions, proposedIn?: ProposedIn, keepsDeadlines?: boolean);
+  constructor(configuration: Configuration, versions?: KeyVersions, proposedIn?: ProposedIn, keepsDeadlines?: boolean, appendedIn?: AppendedIn);
   asked(client: EndPoint, operation: Uint8Array, nowMs: number): Asked$checks;
   mayAsk(client: EndPoint, value: Uint8Array, nowMs: number): void;
   isCommand(operation: Uint8Array): boolean;
@@ -6647,6 +6758,7 @@ interface RunJudgement {
 }
 interface RunOptions extends FaultSelection, Patience, WithSystemOptions {
   readonly seed: number;
+  readonly tier?: "light" | "full" | undefined;
   readonly steps: number;
   readonly simulatedMs?: number | undefined;
   readonly strengths?: Readonly<Partial<PerFault>> | undefined;
@@ -6665,6 +6777,7 @@ interface RunOptions extends FaultSelection, Patience, WithSystemOptions {
 }
 interface RunResult {
   readonly seed: number;
+  readonly tier?: "light";
   readonly steps: number;
   readonly stepsChecked: number;
   readonly specSteps: number;
@@ -6674,8 +6787,10 @@ interface RunResult {
   readonly faultsFired: FaultsFired;
   readonly reboots?: number;
   readonly crashPoints: number;
-  readonly checks?: Readonly<Partial<Record<ExpensiveCheck, boolean>>>;
+  readonly checks?: Readonly<Partial<Record<ExpensiveCheck | "provedModules", boolean>>>;
   readonly reached: Readonly<Record<string, number>>;
+  readonly checked?: Readonly<Record<string, boolean>>;
+  readonly completed?: Readonly<Record<string, number>>;
   readonly actions?: Readonly<Record<string, number>>;
   readonly coverage?: Coverage$ironkeel | undefined;
   readonly traceHash: string;
@@ -6755,6 +6870,13 @@ interface SearchMonitor<S> {
     readonly distinct: number;
   }): void;
   expanded(state: S): boolean;
+}
+interface SearchScope {
+  readonly checked?: readonly string[];
+  readonly notChecked?: readonly string[];
+  readonly unreachedActions?: readonly string[];
+  readonly unansweredRequests?: readonly string[];
+  readonly inconclusive?: string;
 }
 interface Seat<M> {
   claim(message: M): void;
@@ -6891,6 +7013,7 @@ interface ServeOptions extends NodeEvents {
   readonly onUnlocked?: (message: string) => void;
   readonly onOtherBuild?: (source: EndPoint, version: number) => void;
   readonly holdVersion?: number | undefined;
+  readonly versionMin?: number | undefined;
   readonly memoryBytesMax?: number | undefined;
   readonly report?: ReportSource;
   readonly times?: NodeTimes | undefined;
@@ -6907,6 +7030,10 @@ interface ServedNode {
   close(): Promise<void>;
   readonly reload?: (config: ClusterConfig) => E.Either<string, void>;
   readonly openRespStore?: (timeoutMs: number) => Promise<E.Either<string, RespStore>>;
+  readonly openService?: (timeoutMs: number, figures: () => NodeHealth["figures"]) => Promise<E.Either<string, {
+    readonly service: LocalService;
+    readonly steps: JudgedSteps;
+  }>>;
 }
 declare class Server {
   term: number;
@@ -6954,6 +7081,7 @@ declare class Server {
   record(action: ActionRecord): void;
   startMeasuring(): void;
   get measured(): Measurement | undefined;
+  expectRequest(bytes: number): void;
   observeEntry({ stamp, data }: Entry$raft): void;
   observeStamp(stamp: number): void;
   restartTimer(): void;
@@ -7165,6 +7293,15 @@ interface ServiceTool {
   readonly administrators?: number;
   readonly parameters?: Readonly<Record<string, number>>;
   start(context: ToolContext): Promise<RunningService>;
+}
+interface ServiceUsers<M> extends Omit<AskingUsers<M>, "progress"> {
+  readonly progress: (healed: {
+    readonly running: readonly EndPoint[];
+  }) => Progress;
+  readonly tally?: {
+    readonly observe: (step: ObservedStep<M>) => void;
+    readonly counts: () => Record<string, number>;
+  };
 }
 interface Session {
   readonly number: number;
@@ -7477,6 +7614,7 @@ interface SimulatedCluster<T extends HostTypes> {
   readonly judgeTiming?: ((clockGainMs: number, runMs: number) => Check) | undefined;
   readonly store?: StoreUnderTest | undefined;
   readonly hasQuotas?: boolean | undefined;
+  readonly handsOver?: boolean | undefined;
 }
 interface SimulatedDatagram {
   readonly source: EndPoint;
@@ -7489,6 +7627,7 @@ interface SimulatedEngine<T extends EngineTypes> extends Partial<Omit<SimulatedS
   readonly hasExactTtls?: boolean;
   readonly drawParameters: (random: Random) => T["constants"]["parameters"];
   readonly proposedIn: ProposedIn<T["message"]>;
+  readonly appendedIn?: AppendedIn<T["state"]>;
   readonly progress?: (constants: T["constants"], clients: readonly Resting[], history: RsmClientHistory, healed: Healed<T["state"]>, orders?: OrderBook) => Progress;
   readonly changes?: boolean;
   readonly keepsDeadlines?: boolean;
@@ -7499,19 +7638,32 @@ declare class SimulatedNetwork {
   readonly onSend: (datagram: SimulatedDatagram) => void;
   constructor(onSend: (datagram: SimulatedDatagram) => void);
   get dgram(): typeof dgram;
+  open<M>(options: TransportOptions<M>): Promise<Transport<M>>;
   deliver(datagram: SimulatedDatagram): boolean;
   claim(socket: EventEmitter, address: string, port: number): EndPoint | undefined;
   release(bound: EndPoint): void;
+}
+interface SimulatedService<M> {
+  readonly clients: ClientParts<M>;
+  readonly asks: readonly string[];
+  readonly askArguments?: Readonly<Record<string, readonly string[]>> | undefined;
+  readonly encode?: ((message: M) => unknown) | undefined;
+  readonly exceptions?: CheckExceptions | undefined;
 }
 interface SimulatedSystem<T extends SystemTypes> {
   readonly definition: SystemDefinition<T>;
   readonly draw: (random: Random, options: DrawOptions) => SimulatedCluster<T>;
   readonly claims: Claims;
   readonly workloadVersion?: number | undefined;
+  readonly declaredParameters?: {
+    readonly table: ParameterTable;
+    mistakesIn(constants: T["constants"]): readonly string[];
+  } | undefined;
   readonly snapshots?: SnapshotParts<T["state"]> | undefined;
   readonly withoutRight?: (packet: Packet<T["message"]>, constants: T["constants"]) => boolean;
   readonly scheduledClients?: (constants: T["constants"]) => ScheduledClients<T["message"]>;
   readonly model: (constants: T["constants"]) => ModelOf<T>;
+  readonly proofs?: (() => Promise<readonly SystemProof<T>[]>) | undefined;
   readonly conduct?: Conduct<T> | undefined;
   readonly detours?: Detours<T> | undefined;
   readonly exceptions?: CheckExceptions | undefined;
@@ -7731,10 +7883,12 @@ interface StatusWords<M> {
 interface Steering<P = Record<string, number>, O = SystemOptions> extends FaultSteering {
   readonly parameters?: ParameterChoices<P>;
   readonly systemOptions?: O;
+  readonly application?: string;
   readonly clients?: number;
   readonly triggers?: readonly Trigger[];
   readonly datagramBytesMax?: number;
   readonly withoutInvariants?: readonly string[];
+  readonly provedModules?: boolean;
   readonly withoutChecks?: readonly OptionalCheck[];
 }
 interface Step {
@@ -8025,6 +8179,7 @@ interface System extends SystemShape, StoredMessages {
   readonly asks?: readonly string[];
   readonly askArguments?: AskArguments;
   tools?(): Promise<SystemTools>;
+  readonly proofs?: () => Promise<readonly ProvedModule[]>;
   readonly snapshots?: () => Promise<Snapshots>;
   readonly letsForgottenIn: boolean;
   readonly capabilities?: Capabilities;
@@ -8048,6 +8203,7 @@ interface SystemCommand<F extends CommandFlags = CommandFlags> {
 interface SystemDefinition<T extends HostTypes> {
   readonly name: string;
   readonly wireName?: string;
+  readonly runsProtocol?: true;
   readonly refinement: HostRefinement<T>;
   readonly createHost: (constants: T["constants"], me: EndPoint) => HostOf<T>;
   readonly constants: NodeDefinition<T>["constants"];
@@ -8082,6 +8238,7 @@ interface SystemParts<T extends ActionTypes & SystemTypes> extends Omit<NodeDefi
   readonly wire2?: StoredMessages["wire2"];
   readonly host?: () => Promise<Hosted<T>>;
   readonly cluster: (constants: T["constants"]) => ModelOf<T>;
+  readonly proofs?: () => Promise<readonly SystemProof<NoInfer<T>>[]>;
   readonly provides?: AtomicObject;
   readonly uses?: AtomicObject;
   readonly libraries?: {
@@ -8106,6 +8263,9 @@ interface SystemParts<T extends ActionTypes & SystemTypes> extends Omit<NodeDefi
     readonly withoutInvariants?: readonly string[];
   }>;
   readonly explorations?: ShortExploration<T> | ((models: Models<T>) => Readonly<Record<string, ExplorationEntry>>);
+}
+interface SystemProof<T extends HostTypes> extends ProvedModule {
+  readonly checkRun?: (run: ProtocolRun<T>) => RefusedStep | undefined;
 }
 interface SystemShape {
   readonly name: string;
@@ -8327,6 +8487,46 @@ declare class TlaError extends Error {
 interface TlaExpectation extends TlaCheckOptions {
   readonly violates?: string;
   readonly distinct?: number;
+}
+interface TlaObligation {
+  readonly action: string;
+  readonly kind: "invariant" | "safety" | "refinement";
+  readonly conjunct: string;
+  readonly at: string;
+  readonly result: "proved" | "counterexample" | "unknown" | "skipped";
+}
+interface TlaProofCounterexample extends Omit<TlaObligation, "result"> {
+  readonly constants: Readonly<Record<string, string>>;
+  readonly before?: Readonly<Record<string, string>>;
+  readonly parameters: Readonly<Record<string, string>>;
+  readonly after: Readonly<Record<string, string>>;
+  readonly integersMax?: number;
+  readonly itf: string;
+}
+interface TlaProofOptions {
+  readonly invariant: string;
+  readonly spec?: string | undefined;
+  readonly safety?: string | undefined;
+  readonly refines?: string | undefined;
+  readonly assume?: string | undefined;
+  readonly text?: string | undefined;
+  readonly libraries?: readonly string[] | undefined;
+  readonly translate?: boolean | undefined;
+  readonly effort?: number | undefined;
+  readonly timeLimitMs?: number | undefined;
+  readonly all?: boolean | undefined;
+  readonly solver?: string | undefined;
+  readonly dump?: string | undefined;
+  readonly onProgress?: ((obligation: TlaObligation, done: number, total: number) => void) | undefined;
+}
+interface TlaProofResult {
+  readonly result: "proved" | "counterexample" | "refused" | "unknown";
+  readonly reason?: string;
+  readonly assumptions: readonly string[];
+  readonly warnings: readonly string[];
+  readonly obligations: readonly TlaObligation[];
+  readonly counterexample?: TlaProofCounterexample;
+  readonly text: string;
 }
 interface TlaRefinementOptions<S, M extends Tagged, G, V> extends TlaServiceOptions<V> {
   readonly abstract: (cluster: Cluster<S, M, G>) => V;
@@ -8796,7 +8996,7 @@ interface WalkOptions {
   readonly timeLimitMs?: number | undefined;
   readonly signal?: AbortSignal;
 }
-interface Walked<S = unknown, A = unknown> {
+interface Walked<S = unknown, A = unknown> extends SearchScope {
   readonly walks: number;
   readonly steps: number;
   readonly reached: Readonly<Record<string, number>>;
@@ -9161,6 +9361,7 @@ declare const body: t.TypeC<{
       ]>;
     }>,
     t.PartialC<{
+      tier: t.LiteralC<"light">;
       changes: t.BooleanC;
       handOvers: t.BooleanC;
       settledSends: t.BooleanC;
@@ -9267,7 +9468,7 @@ declare const changesSchema: Schema<readonly {
 }[]>;
 declare const checkLinearizability: <S, Op, Out>(model: Model<S, Op, Out>, history: readonly Operation<Op, Out>[], limits?: CheckLimits, witness?: readonly number[]) => Linearizability;
 declare const checkTla: (path: string, options?: TlaCheckOptions) => Promise<TlaCheckResult>;
-declare const checkedBy: <S, Op extends Call, Out extends Result>(model: CallModel<S, Op, Out>) => Pick<AskingWords<unknown, unknown, unknown>, "model" | "ownModel">;
+declare const checkedBy: <S, Op extends Call, Out extends Result>(model: CallModel<S, Op, Out> | "none") => Pick<AskingWords<unknown, unknown, unknown>, "model" | "ownModel">;
 declare const choice: <const N extends string>(names: readonly [
   N,
   ...N[]
@@ -9519,6 +9720,7 @@ declare const exitCodes: {
   readonly inconclusive: 4;
   readonly interrupted: 130;
 };
+declare const expectProved: (path: string, options: TlaProofOptions) => Promise<TlaProofResult>;
 declare const expectTla: (path: string, { violates, distinct, ...options }?: TlaExpectation) => Promise<TlaCheckResult>;
 declare const expectedSchemaOf: ({ keyBytes, valueBytes }: WireBounds) => Schema<Expected>;
 declare const expectsNewcomer: (s: ServiceReplica) => boolean;
@@ -10474,6 +10676,7 @@ declare const ironrsmProtocol: ActionProtocol<Configuration$ironrsm, Replica, Rs
 })>;
 /** @deprecated */
 declare const ironrsmRefinement: HostRefinement<RsmTypes>;
+declare const isAnnouncedSize: (bytes: number) => boolean;
 declare const isConsistent: (record: SessionsRecord, window: number) => boolean;
 declare const isError: (result: Result) => result is {
   readonly error: string;
@@ -11419,6 +11622,7 @@ declare const machineParameterTable: {
   ];
 };
 declare const main: (argv: readonly string[], systems?: Readonly<Record<string, URL>>) => Promise<void>;
+declare const majoritiesOf: <A>(members: readonly A[]) => ReadonlySet<ReadonlySet<A>>;
 declare const measuredSince: (seen: SeenBatch | undefined, nowMs: number, concurrent?: boolean) => Measurement;
 declare const measuredVersion = 3;
 declare const measurementBytes = 12;
@@ -12493,6 +12697,8 @@ declare const projectedComponent: <H, S, OH, OS>(component: Component<H, S>, hos
 declare const protocolModel: <C, S, M extends Tagged, Step extends Tagged, G, Spec, SpecStep>(parts: ProtocolModelParts<C, S, M, Step, G, Spec, SpecStep>) => ActionModel<ExploredCluster<S, M, G>, HostStep<Step>>;
 declare const protocolOf: <C, S, T extends Table<S>, M extends Tagged$ironkeel = MessageIn<S, T>>(name: string, init: (constants: C, me: EndPoint) => S, table: T) => ActionProtocol<C, S, M, StepsIn<T, M>>;
 declare const protocolVersion: number;
+declare const proveTla: (path: string, options: TlaProofOptions) => Promise<TlaProofResult>;
+declare const provedModule: <T extends HostTypes>(file: string | URL, { link, ...claims }: ProvedModuleOptions<T>) => SystemProof<T>;
 declare const put: (f: Data, key: Data, value: Data) => Data;
 declare const putAt: (f: Data, path: readonly Data[], value: Data, depth?: number) => Data;
 declare const putOffMax = 8;
@@ -12805,7 +13011,7 @@ declare const serviceParameterTable: {
 };
 declare const serviceParts: <T extends EngineTypes & {
   readonly host: ServiceRoles;
-}>({ loading, }?: EngineParts<T["host"]>) => ServiceParts<T>;
+}>({ loading, hasEtcd, }?: EngineParts<T["host"]>) => ServiceParts<T>;
 declare const servicePlain: <P extends ServiceParameters & Readonly<Record<string, number>>>(defaults: P, module?: {
   readonly place: string;
   readonly application: AnyApplication;
@@ -12817,6 +13023,7 @@ declare const serviceSimulation: <T extends EngineTypes>(engine: SimulatedEngine
 declare const serviceSimulationOf: <T extends EngineTypes>(engine: SimulatedEngine<T>, fixed: Scenario<T["constants"]["parameters"]>) => ServiceSimulation<T>;
 declare const serviceSnapshots: <S extends ServiceReplica>(engine: EngineSnapshots<S>) => SnapshotParts<S>;
 declare const serviceTools: ({ label, parameters, judge, }: EngineTools) => Required<Pick<SystemTools, "operations" | "store" | "bench" | "service">>;
+declare const serviceUsers: <M>(random: Random, options: DrawOptions, service: SimulatedService<M>) => ServiceUsers<M>;
 declare const serviceWireName = "ironrsm";
 declare const sessionExpired: SessionExpired;
 declare const sessionIdsMax: number;
@@ -17917,6 +18124,7 @@ declare namespace entry_ironkeel {
   export { ignoring };
   export { inspectFile };
   export { interpret };
+  export { isAnnouncedSize };
   export { isError };
   export { isOver as isExpired };
   export { isGroupName };
@@ -18005,6 +18213,7 @@ declare namespace entry_ironkeel {
   export { seedsOf };
   export { selectFaults };
   export { seqNum };
+  export { serviceUsers };
   export { sessionExpired };
   export { showValue };
   export { simulate };
@@ -18278,6 +18487,7 @@ declare namespace entry_ironkeel_checks {
   export { handOversOption };
   export { holds };
   export { hostModel };
+  export { isAnnouncedSize };
   export { isError };
   export { isGroupName };
   export { isOfHostAlone };
@@ -18319,6 +18529,7 @@ declare namespace entry_ironkeel_checks {
   export { roleGroups };
   export { seedsOf$checks as seedsOf };
   export { selectFaults };
+  export { serviceUsers };
   export { simulate };
   export { simulationOf$checks as simulationOf };
   export { sometimes };
@@ -18434,6 +18645,7 @@ declare namespace entry_ironkeel_client {
   export { groupNameOf };
   export { groupsOf };
   export { holds };
+  export { isAnnouncedSize };
   export { isGroupName };
   export { keyTooLong };
   export { libraryCaller };
@@ -18529,6 +18741,7 @@ declare namespace entry_ironkeel_host {
   export { hasKeyCount };
   export { holds };
   export { interpret };
+  export { isAnnouncedSize };
   export { isGroupName };
   export { isInt };
   export { isText };
@@ -18695,6 +18908,7 @@ declare namespace entry_ironkeel_protocol {
   export { groupsOf };
   export { holds };
   export { ignoring };
+  export { isAnnouncedSize };
   export { isGroupName };
   export { libraryCaller };
   export { memberMistakes };
@@ -18827,6 +19041,7 @@ declare namespace entry_ironkeel_refinement {
   export { groupsOf };
   export { holds };
   export { hostedBy };
+  export { isAnnouncedSize };
   export { isGroupName };
   export { itfNone };
   export { itfSome };
@@ -19565,16 +19780,26 @@ declare namespace entry_ironkeel_systems_wormtx {
 }
 export { entry_ironkeel_systems_wormtx as "ironkeel/systems/wormtx" };
 declare namespace entry_ironkeel_tla {
+  export type { LinkTypes };
+  export type { LinkedRun };
+  export type { ModuleRun };
   export type { TlaAction };
   export type { TlaCheckOptions };
   export type { TlaCheckResult };
   export { TlaError };
+  export type { TlaObligation };
+  export type { TlaProofCounterexample };
+  export type { TlaProofOptions };
+  export type { TlaProofResult };
   export type { TlaRefinementOptions };
   export type { TlaServiceOptions };
   export type { TlaStep };
   export type { TlaTraceState };
   export type { TlaViolation };
   export { checkTla };
+  export { majoritiesOf };
+  export { proveTla };
+  export { provedModule };
   export { tlaRefinement };
   export { tlaService };
 }
@@ -19678,6 +19903,7 @@ declare namespace entry_ironkeel_vitest {
   export { arbitraryOf };
   export { contractSuite };
   export { counterexampleSuite };
+  export { expectProved };
   export { expectTla };
   export { refinementSuite };
   export { scenarioSuite };
