@@ -55,6 +55,7 @@ const exportedByDoors = (): ReadonlySet<string> => {
 
 /** Fields, actions and messages that share their name with something inside. */
 const otherThings = [
+  'TooLarge',
   'actionOf',
   'activeVersion',
   'answerAgain',
@@ -66,13 +67,16 @@ const otherThings = [
   'defaultInitValue',
   'deliveriesMax',
   'noRoom',
+  'partOf',
   'protocolVersion',
   'quotaBytes',
   'replyBytes',
+  'requestBytesMax',
   'requestsRedirected',
   'retryMs',
   'sessionsMax',
   'spreadTrim',
+  'timeoutMs',
   'workloadVersion',
 ];
 

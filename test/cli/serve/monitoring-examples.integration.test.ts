@@ -44,7 +44,7 @@ afterAll(() => Promise.all(benches.map((bench) => bench.clean())));
 /** The selectors of a query that match no series. Prometheus itself adds `up`, `ALERTS` and the label `instance`. */
 const unmatchedIn = (query: string): readonly string[] => {
   const bare = query.replace(/ (by|on) \([^)]*\) |\[[^\]]*\]|\b(and|or|unless)\b/g, '');
-  const selectors = [...bare.matchAll(/\b([a-z_]\w*)\b(?!\()(?:\{([^}]*)\})?/g)].filter(
+  const selectors = [...bare.matchAll(/\b(ALERTS|[a-z_]\w*)\b(?!\()(?:\{([^}]*)\})?/g)].filter(
     ([, name]) => name !== 'up' && name !== 'ALERTS',
   );
   if (selectors.length === 0) return ['no metric'];
