@@ -6,6 +6,12 @@ it.each([
   ['replay', () => `[${'[0],'.repeat(4e6)}0]`, 'do not fit a heap of 96 MB'],
   ['view', () => `{"states": [${'{},'.repeat(2e5)}{}]}`, 'states do not fit the heap'],
   ['scenario lock', () => '#\n'.repeat(4e6), 'more than 1000000 lines'],
+  ['scenario lock', () => `> hide${' a'.repeat(4e6)}`, 'line 1: found a command of more than 65536 characters'],
+  [
+    'scenario lock',
+    () => `> cluster 2\n${`#${'x'.repeat(1022)}\n`.repeat(16_380)}${'> show a\n'.repeat(400)}`,
+    'output exceeds 16 MiB',
+  ],
 ])('ironkeel %s', async (command, text, words) => {
   const bench = new Bench();
   onTestFinished(() => bench.clean());

@@ -4,11 +4,11 @@ const isBelow = (line: string, name: string): boolean => line.startsWith(name) &
 
 /** A name is printed unless it is hidden, or an `only` is in effect that does not list it. */
 export class OutputFilter {
-  readonly #hidden: string[] = [];
+  readonly #hidden = new Set<string>();
   #only: readonly string[] = [];
 
   hide(names: readonly string[]): void {
-    this.#hidden.push(...names);
+    for (const name of names) this.#hidden.add(name);
   }
 
   /** Replaces the previous list. An empty list ends the restriction. */
@@ -36,6 +36,6 @@ export class OutputFilter {
   }
 
   #shows(matches: (name: string) => boolean): boolean {
-    return !this.#hidden.some(matches) && (!this.isRestricted || this.#only.some(matches));
+    return ![...this.#hidden].some(matches) && (!this.isRestricted || this.#only.some(matches));
   }
 }

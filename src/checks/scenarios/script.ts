@@ -113,9 +113,13 @@ const checkLimits = (order: Order, line: number): void => {
   if (order.do === 'tick' || order.do === 'wait') check(order.ms, tickMsMax, 'milliseconds');
 };
 
-/** Single blanks between the words. The message of `send` stays as typed, because it may hold text. */
-const spaced = (command: string): string => {
+/** The characters of a command, without the message of `send`. Each of its words becomes a string. */
+const commandLengthMax = 65_536;
+
+/** Single blanks between the words; `undefined` if they are too long. The message of `send` stays as typed. */
+const spaced = (command: string): string | undefined => {
   const [, words = command, message = ''] = /^(send\s+\w+\s*->\s*\w+\s+)(.*)$/s.exec(command) ?? [];
+  if (words.length > commandLengthMax) return undefined;
   return words.replace(/\s*->\s*/, ' -> ').replace(/\s+/g, ' ') + message;
 };
 
@@ -133,6 +137,10 @@ const lineIn = (raw: string, line: number): Line | undefined => {
   if (typed.startsWith('#')) return { line, text: raw.trimEnd(), order: undefined, isTold: true };
   const sign = /^>{0,2}/.exec(typed)?.[0] ?? '';
   const command = spaced(typed.slice(sign.length).trim());
+  if (command === undefined) {
+    if (sign === '') return undefined;
+    throw new ScenarioFault(`line ${line}: found a command of more than ${commandLengthMax} characters; split it`);
+  }
   const order = orderIn(command);
   if (sign === '' && order === undefined) return undefined;
   // An update replaces all output, so it would delete a command that was taken for output.
@@ -144,7 +152,7 @@ const lineIn = (raw: string, line: number): Line | undefined => {
 };
 
 /** Each line becomes an object, so the size of the file alone does not bound the memory. */
-const linesMax = 1_000_000;
+export const linesMax = 1_000_000;
 
 /** Library callers may pass the text of a file as it was saved. */
 const linesOf = (text: string): readonly string[] => {

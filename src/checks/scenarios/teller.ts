@@ -11,6 +11,8 @@ import type { ParameterTable } from '../../spec/constants.js';
 import { type EndPoint, endPoint } from '../../spec/endpoint.js';
 import { libraryCaller } from '../../spec/library.js';
 import { E } from '../../spec/prelude.js';
+import { fileKinds, sizeText } from '../../text/limits.js';
+import { excerpt } from '../../text/text-error.js';
 import { parseYaml } from '../../text/yaml.js';
 import type { DrawnCluster } from '../counterexamples/recorder.js';
 import type { Received, Schedule } from '../counterexamples/schedule.js';
@@ -18,7 +20,7 @@ import { type ExecutedStep, type Execution, executeInParts } from '../counterexa
 import type { SimulatedSystem } from '../simulator/simulated-system.js';
 import { changesBetween } from './changes.js';
 import { OutputFilter } from './filter.js';
-import { type Line, type Order, readScenario, ScenarioFault, type Way } from './script.js';
+import { type Line, linesMax, type Order, readScenario, ScenarioFault, type Way } from './script.js';
 import { scenarioCluster } from './settings.js';
 import { textAsBytes } from './text-as-bytes.js';
 
@@ -59,6 +61,8 @@ const readable = (line: string, abbreviates: boolean): string =>
     .replaceAll('bytes "', '"')
     .replace(/\b0x([0-9a-f]{33,})(?=[,}\]]|$)/g, (_, hex: string) => `(${hex.length / 2} bytes)`)
     .replace(/\b(0x[0-9a-f]{8})[0-9a-f]{9,}/g, abbreviates ? '$1...' : '$&');
+
+const tooMuchOutput = `the output exceeds ${sizeText(fileKinds.scenario.bytesMax)} or ${linesMax} lines; silence commands with ">>"`;
 
 const violation = 'VIOLATION';
 
@@ -243,7 +247,7 @@ class Teller<T extends SystemTypes> {
       // What is no message cannot be read, or not be written down.
     }
     if (bytes === undefined || E.isLeft(codec.decode(bytes)))
-      throw new ScenarioFault(`${words} is not a valid message`);
+      throw new ScenarioFault(`${words.length > messageMax ? excerpt(words) : words} is not a valid message`);
     this.#step(target, [{ source, bytes }]);
   }
 
@@ -379,6 +383,7 @@ class Teller<T extends SystemTypes> {
 export const tellScenario = <T extends SystemTypes>(system: ToldSystem<T>, text: string): string => {
   const teller = new Teller(system);
   const told: string[] = [];
+  let length = 0;
   const lines = readScenario(text);
   if (lines.every(({ order }) => order === undefined))
     throw new ScenarioFault('found no commands; expected lines that start with "> ", first "> cluster N"');
@@ -387,7 +392,13 @@ export const tellScenario = <T extends SystemTypes>(system: ToldSystem<T>, text:
     const isPlain = line.isTold && !isFilter(line.order);
     if (isPlain && /^>/.test(told.at(-1) ?? '')) told.push('');
     try {
-      told.push(...teller.tell(line));
+      for (const output of teller.tell(line)) {
+        told.push(output);
+        length += output.length + 1;
+      }
+      // Such output could not be read back from a file.
+      if (told.length > linesMax + 1 || length > fileKinds.scenario.bytesMax + 1)
+        throw new ScenarioFault(tooMuchOutput);
     } catch (error) {
       if (!(error instanceof ScenarioFault)) throw error;
       throw new ScenarioFault(`line ${line.line}: ${error.message}`);
