@@ -6,6 +6,9 @@
 export * from './checks/index.js';
 export type { Healed, Progress } from './checks/simulator/progress.js';
 export * from './client/index.js';
+export { CallError } from './connect/call-error.js';
+export { connect } from './connect/connect.js';
+export type { Connection, ConnectOptions } from './connect/connection.js';
 export {
   configurationDigest,
   judgeRecorded,

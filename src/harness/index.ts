@@ -34,6 +34,7 @@ export type { ClientOperation, ClientOperations, OperationContext } from '../sys
 export { type ExitCode, exitCodes, UsageError } from '../system/tools/outcome.js';
 export type { RunningService, ServiceTool } from '../system/tools/service.js';
 export type { ShardsReader, ShardsTool } from '../system/tools/shards.js';
+export { withSharedClient } from '../system/tools/shared-clients.js';
 export type { StoreClient, StoreTool } from '../system/tools/store.js';
 export { table as formatTable } from '../system/tools/table.js';
 export type { SystemTools } from '../system/tools/tools.js';

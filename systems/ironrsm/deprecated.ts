@@ -2,6 +2,7 @@
  * Names and calls of earlier releases of `ironkeel/systems/ironrsm`. Each forwards to its successor. Only `index.ts`
  * imports this file.
  */
+import { type WithText, withBytes } from '../../src/key-value/text-arguments.js';
 import type { HostRefinement } from '../../src/refinement/host/host-refinement.js';
 import {
   type CommandError,
@@ -113,7 +114,7 @@ const legacyReplies = (
 export class KvClient extends CurrentKvClient {
   /** Executes `commands` in order, with nothing else in between. Returns the reply to each. */
   override all(
-    commands: readonly KvKeyCommand[],
+    commands: readonly WithText<KvKeyCommand>[],
     options?: RequestOptions,
   ): Promise<E.Either<CommandError, readonly KvKeyReply[]>>;
   /** @deprecated Pass commands of the type `KvKeyCommand`. */
@@ -122,9 +123,10 @@ export class KvClient extends CurrentKvClient {
     options?: RequestOptions,
   ): Promise<E.Either<CommandError, readonly LegacyKvKeyReply[]>>;
   override async all(
-    commands: readonly EitherKeyCommand[],
+    given: readonly WithText<EitherKeyCommand>[],
     options?: RequestOptions,
   ): Promise<E.Either<CommandError, readonly (KvKeyReply | LegacyKvKeyReply)[]>> {
+    const commands = given.map(withBytes<EitherKeyCommand>);
     const isLegacy = commands.some((command) => translated(command) !== undefined);
     const result = await super.all(commands.flatMap(current), options);
     return isLegacy && E.isRight(result) ? E.right(legacyReplies(commands, result.right)) : result;

@@ -11,7 +11,7 @@ import {
   type ToolResult,
   toolResultOf,
   UsageError,
-  withClient,
+  withSharedClient,
 } from '../../src/harness/index.js';
 import { LogClient, type LogReply } from './client.js';
 
@@ -20,6 +20,9 @@ const positionIn = ({ args: [word = ''] }: OperationContext): number => {
   return Number(word);
 };
 
+const open = ({ config, timeoutMs }: OperationContext): ReturnType<typeof LogClient.open> =>
+  LogClient.open(config, { timeoutMs });
+
 const operation = <A>(
   args: readonly string[],
   request: (client: LogClient, context: OperationContext) => LogReply<A>,
@@ -27,8 +30,7 @@ const operation = <A>(
 ): ClientOperation => ({
   args,
   run: async (context) => {
-    const opening = LogClient.open(context.config, { timeoutMs: context.timeoutMs });
-    const reply = await withClient(opening, (client) => request(client, context));
+    const reply = await withSharedClient(context, open, (client) => request(client, context));
     return toolResultOf(reply, (value) => show(value, context), {
       BeyondTail: exitCodes.usage,
       Trimmed: exitCodes.usage,
@@ -37,10 +39,10 @@ const operation = <A>(
 });
 
 const showEntries = (entries: readonly Uint8Array[] | null, { hex }: OperationContext): ToolResult => {
-  if (entries === null) return { text: '(not written)', fields: { entries } };
+  if (entries === null) return { text: '(not written)', fields: { entries }, value: null };
   const shown = entries.map((entry) => showBytes(entry, hex));
   const text = shown.length === 0 ? '(hole)' : shown.map((entry) => entry.text).join('\n');
-  return { text, fields: { entries: shown.map(({ fields }) => fields) } };
+  return { text, fields: { entries: shown.map(({ fields }) => fields) }, value: entries };
 };
 
 export const operations: ClientOperations = {

@@ -2,10 +2,11 @@
 import {
   type ClientOperation,
   type ClientOperations,
+  type OperationContext,
   showValue,
   toolResultOf,
   UsageError,
-  withClient,
+  withSharedClient,
 } from '../../src/harness/index.js';
 import { type Account, TxClient, type TxReply } from './client.js';
 
@@ -21,13 +22,16 @@ const amountIn = (word = ''): number => {
   return Number(word);
 };
 
+const open = ({ config, timeoutMs }: OperationContext): ReturnType<typeof TxClient.open> =>
+  TxClient.open(config, { timeoutMs });
+
 const operation = (
   args: readonly string[],
   request: (client: TxClient, words: readonly string[]) => TxReply<string | number>,
 ): ClientOperation => ({
   args,
-  run: async ({ config, timeoutMs, args: words }) =>
-    toolResultOf(await withClient(TxClient.open(config, { timeoutMs }), (client) => request(client, words)), showValue),
+  run: async (context) =>
+    toolResultOf(await withSharedClient(context, open, (client) => request(client, context.args)), showValue),
 });
 
 export const operations: ClientOperations = {

@@ -67,7 +67,7 @@ describe('a client of IronKV over real sockets', () => {
     expect(textOf(right(await client.get(a)) as Uint8Array)).toBe('2');
     const many = Array.from({ length: 2000 }, () => set(a, '4'));
     expect(await client.all([set(a, '4'), ...many])).toMatchObject(E.left({ tag: 'BadArgument' }));
-    const noValue = { ...set(a, '4'), value: 'text' } as unknown as ReturnType<typeof set>;
+    const noValue = { ...set(a, '4'), value: 1 } as unknown as ReturnType<typeof set>;
     expect(await client.all([set(a, '4'), noValue])).toMatchObject(E.left({ tag: 'BadArgument' }));
   });
 
@@ -85,16 +85,26 @@ describe('a client of IronKV over real sockets', () => {
     expect(cluster.hostAt(0).table.size).toBe(1);
   });
 
+  it('takes strings for keys and values', async () => {
+    cluster = await LoopbackCluster.start(1);
+    const client = await cluster.client();
+    expect(await client.compareAndSet('é', null, '1')).toEqual(E.right(true));
+    const expected = [{ key: 'é', value: '1' }];
+    expect(await client.all([{ tag: 'append', key: 'é', value: '0' }], { expected })).toEqual(E.right(true));
+    expect(await client.increment(Buffer.from('é'))).toEqual(E.right(11));
+    expect(await client.keys('é')).toEqual(E.right([new TextEncoder().encode('é')]));
+  });
+
   it('refuses what is no request by name, and keeps nothing of it', async () => {
     cluster = await LoopbackCluster.start(1);
     const client = await cluster.client({ window: 1 });
     const wrong = [
       ...[0.5, 2 ** 53, Number.NaN, Infinity].map((by) => client.increment(bytes('a'), by)),
-      client.get('a' as unknown as Uint8Array),
-      client.set(bytes('a'), 'x' as unknown as Uint8Array),
+      client.get('\ud800'),
+      client.set(bytes('a'), 1 as unknown as Uint8Array),
       client.set(bytes('a'), bytes('x'), { when: 'sometimes' as 'always' }),
       client.append(bytes('a'), undefined as unknown as Uint8Array),
-      client.compareAndSet(bytes('a'), 'x' as unknown as Uint8Array, bytes('x')),
+      client.compareAndSet(bytes('a'), 1 as unknown as Uint8Array, bytes('x')),
       client.get(bytes('a'), { timeoutMs: Number.NaN }),
       client.get(bytes('a'), { timeoutMs: -1 }),
     ];

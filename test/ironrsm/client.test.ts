@@ -368,6 +368,14 @@ describe('the key-value client', () => {
       expect(await answer).toMatchObject(tooLarge);
   });
 
+  it('takes strings for keys and values', async () => {
+    const client = new KvClient(localService());
+    expect(await client.cas('é', null, '1')).toEqual(E.right(true));
+    expect(await client.swap('é', '2')).toEqual(E.right(new TextEncoder().encode('1')));
+    expect(await client.incr(Buffer.from('é'))).toEqual(E.right(3));
+    expect(await client.keys('é')).toEqual(E.right([new TextEncoder().encode('é')]));
+  });
+
   it('refuses what is no command without asking, by name', async () => {
     const client = new KvClient({ request: () => Promise.reject(new Error('was asked')) });
     const key = new Uint8Array(1);
@@ -377,7 +385,8 @@ describe('the key-value client', () => {
         { tag: 'get', key },
         { tag: 'increment', key, by: 0.5 },
       ]),
-      client.set(key, 'text' as unknown as Uint8Array),
+      client.set(key, 1 as unknown as Uint8Array),
+      client.get('\ud800'),
       client.setIf(key, key, 'sometimes' as 'absent'),
     ];
     for (const answer of await Promise.all(wrong)) {

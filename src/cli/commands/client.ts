@@ -1,15 +1,11 @@
 /** `ironkeel client`: one request to a cluster. The operations are those of the cluster's system. */
 import type { Command } from 'commander';
-import { E } from '../../spec/prelude.js';
-import { askedOf, askForms } from '../../system/ask-words.js';
-import type { System } from '../../system/define-system.js';
 import { bytesOf, type ToolResult } from '../../system/tools/answer.js';
-import { type ClientOperation, type ClientOperations, fitsArguments } from '../../system/tools/operations.js';
-import { conclude, exitCodes, UsageError, wholeFlag } from '../../system/tools/outcome.js';
-import { storeOperations } from '../../system/tools/store.js';
+import { conclude, UsageError, wholeFlag } from '../../system/tools/outcome.js';
 import type { LoadedCluster } from '../cluster-config.js';
+import { chosenOperation, operationsOf, timeoutMsDefault } from '../operations.js';
 import { type ClientClusterFlags, keyFlag, loadAsClient } from '../own-key.js';
-import { contextOf, printResult, toolsOf } from '../tool-context.js';
+import { contextOf, printResult } from '../tool-context.js';
 
 interface ClientFlags extends ClientClusterFlags {
   readonly timeout?: number;
@@ -18,60 +14,13 @@ interface ClientFlags extends ClientClusterFlags {
   readonly json?: boolean;
 }
 
-const timeoutMsDefault = 5000;
-
-/** One of a system's `asks` as an operation. */
-const askOperation = (name: string, argumentNames: readonly string[]): ClientOperation => ({
-  args: argumentNames,
-  timeoutMs: 10_000,
-  run: async ({ ask, args, timeoutMs }) => {
-    const reply = await ask(args.length === 0 ? name : askedOf([name, ...args]), timeoutMs);
-    if (E.isLeft(reply))
-      return { exitCode: exitCodes.inconclusive, text: reply.left.message, fields: { ...reply.left } };
-    const value = reply.right;
-    if (typeof value !== 'object' || value === null) return { text: String(value ?? '(nil)'), fields: { value } };
-    return { exitCode: exitCodes.usage, text: value.error };
-  },
-});
-
-/** The operations of `system`, by name. */
-export const operationsOf = async (system: System): Promise<ClientOperations> => {
-  const { store, operations } = await toolsOf(system);
-  const asks = Object.fromEntries(
-    Object.entries(askForms(system)).map(([name, args]) => [name, askOperation(name, args)]),
-  );
-  return { ...asks, ...(store && storeOperations(store)), ...operations };
-};
-
-const syntaxOf = (name: string, { args = [], argsIfAbsent, hint }: ClientOperation): string => {
-  const otherForm = argsIfAbsent === undefined ? '' : ` (with --absent: ${argsIfAbsent.join(' ')})`;
-  return `${[name, ...args].join(' ')}${otherForm}${hint === undefined ? '' : `, ${hint}.`}`;
-};
-
 const runOperation = async (
   loaded: LoadedCluster,
   name: string,
   args: readonly string[],
   { timeout, absent = false, hex = false }: ClientFlags,
 ): Promise<ToolResult> => {
-  const { config } = loaded;
-  const operations = await operationsOf(loaded.system);
-  const names = Object.keys(operations);
-  if (names.length === 0) throw new UsageError(`The system ${config.system} has no client operations.`);
-  const operation = names.includes(name) ? operations[name] : undefined;
-  if (operation === undefined)
-    throw new UsageError(`There is no operation "${name}": use one of ${names.join(', ')}, status.`);
-  if (operation.application !== undefined && operation.application !== config.application)
-    throw new UsageError(
-      `The operation "${name}" requires the application ${operation.application}, but this cluster runs ${config.application}.`,
-    );
-  const withAbsent = names.filter((other) => operations[other]?.argsIfAbsent !== undefined);
-  // Ignoring the flag could overwrite a key. Operations without a key have always accepted it.
-  const hasKey = operation.args?.includes('KEY') === true;
-  if (absent && hasKey && withAbsent.length > 0 && !withAbsent.includes(name))
-    throw new UsageError(`--absent applies only to ${withAbsent.join(', ')}.`);
-  if (!fitsArguments((absent ? operation.argsIfAbsent : undefined) ?? operation.args ?? [], args.length))
-    throw new UsageError(`Wrong arguments for "${name}". Usage: ${syntaxOf(name, operation)}`);
+  const operation = chosenOperation(await operationsOf(loaded.system), loaded.config, name, args.length, absent);
   return operation.run({
     ...contextOf(loaded),
     args,

@@ -2,6 +2,7 @@
 import { badArgument, type KeyTooLong, keyTooLong, type ValueTooLarge, valueTooLarge } from '../../client/failure.js';
 import { textOfKey, ttlMsMax } from '../../key-value/commands.js';
 import { isOutOfMemory, outOfMemoryError } from '../../key-value/quota.js';
+import { asBytes, type BytesOrText, notBytesOrText, type WithText, withBytes } from '../../key-value/text-arguments.js';
 import { isInt } from '../../network/codec/schema.js';
 import { E } from '../../spec/prelude.js';
 import { decodeCount } from '../shared/applications/counter.js';
@@ -90,7 +91,7 @@ const excessOf = (command: KvCommand): CommandError | undefined => {
 
 const keyCommandProblem = (command: KvKeyCommand): string | undefined => {
   const isBytes = [command.key, ...valuesIn(command)].every((bytes) => bytes instanceof Uint8Array);
-  if (!isBytes) return 'keys and values must be Uint8Arrays';
+  if (!isBytes) return notBytesOrText;
   if (command.tag === 'increment' && !Number.isSafeInteger(command.by))
     return 'the increment must be an integer within ±(2^53 - 1)';
   if (command.tag === 'set' && !['always', 'absent', 'present'].includes(command.when))
@@ -116,7 +117,7 @@ const bytesOf = (command: KvCommand): number =>
     0,
   );
 
-/** Byte strings by key. Each call is one operation; none is executed more than once. */
+/** Byte strings by key. A string stands for its UTF-8 bytes. Each call is one operation, executed at most once. */
 export class KvClient {
   readonly #client: Requester;
 
@@ -126,12 +127,12 @@ export class KvClient {
   }
 
   /** The value of `key`, `null` where there is none. */
-  get(key: Uint8Array, options?: RequestOptions): Result<Uint8Array | null> {
+  get(key: BytesOrText, options?: RequestOptions): Result<Uint8Array | null> {
     return this.#ask({ tag: 'get', key }, 'value', (r) => r.value, options);
   }
 
   /** Stores `value` under `key`; with a TTL, for so many milliseconds of the log's time. */
-  set(key: Uint8Array, value: Uint8Array, options?: RequestOptions & { readonly ttlMs?: number }): Result<void> {
+  set(key: BytesOrText, value: BytesOrText, options?: RequestOptions & { readonly ttlMs?: number }): Result<void> {
     const { ttlMs } = options ?? {};
     const command = { key, value, when: 'always' } as const;
     const asked =
@@ -140,38 +141,38 @@ export class KvClient {
   }
 
   /** Removes `key`; says whether it was there. */
-  del(key: Uint8Array, options?: RequestOptions): Result<boolean> {
+  del(key: BytesOrText, options?: RequestOptions): Result<boolean> {
     return this.#ask({ tag: 'delete', key }, 'done', (r) => r.done, options);
   }
 
   /** Stores `value` if `key` holds `old` (`null`: nothing); says whether it did. */
-  cas(key: Uint8Array, old: Uint8Array | null, value: Uint8Array, options?: RequestOptions): Result<boolean> {
+  cas(key: BytesOrText, old: BytesOrText | null, value: BytesOrText, options?: RequestOptions): Result<boolean> {
     return this.#ask({ tag: 'compareAndSet', key, old, value }, 'done', (r) => r.done, options);
   }
 
   /** Adds one to the decimal integer under `key` (absent counts as 0); the new number. */
-  incr(key: Uint8Array, options?: RequestOptions): Result<number> {
+  incr(key: BytesOrText, options?: RequestOptions): Result<number> {
     return this.add(key, 1, options);
   }
 
   /** Adds `by` to the decimal integer under `key` (absent counts as 0); the sum. */
-  add(key: Uint8Array, by: number, options?: RequestOptions): Result<number> {
+  add(key: BytesOrText, by: number, options?: RequestOptions): Result<number> {
     // A sum may come out as -0, which messages do not know.
     return this.#ask({ tag: 'increment', key, by: by + 0 }, 'number', (r) => r.number, options);
   }
 
   /** The length of the value of `key` in bytes, `null` where there is none. */
-  length(key: Uint8Array, options?: RequestOptions): Result<number | null> {
+  length(key: BytesOrText, options?: RequestOptions): Result<number | null> {
     return this.#ask({ tag: 'length', key }, 'length', (r) => r.length, options);
   }
 
   /** Stores `value` only if `key` is absent, or only if it is present; says whether it did. */
-  setIf(key: Uint8Array, value: Uint8Array, when: 'absent' | 'present', options?: RequestOptions): Result<boolean> {
+  setIf(key: BytesOrText, value: BytesOrText, when: 'absent' | 'present', options?: RequestOptions): Result<boolean> {
     return this.#ask({ tag: 'set', key, value, when }, 'done', (r) => r.done, options);
   }
 
   /** Stores `value` under `key`; the value before, `null` where there was none. */
-  async swap(key: Uint8Array, value: Uint8Array, options?: RequestOptions): Result<Uint8Array | null> {
+  async swap(key: BytesOrText, value: BytesOrText, options?: RequestOptions): Result<Uint8Array | null> {
     const set = { tag: 'set', key, value, when: 'always' } as const;
     const told = await this.all([{ tag: 'get', key }, set], options);
     if (E.isLeft(told)) return told;
@@ -180,12 +181,12 @@ export class KvClient {
   }
 
   /** Appends `value` to that of `key`; the length of the result in bytes. */
-  append(key: Uint8Array, value: Uint8Array, options?: RequestOptions): Result<number> {
+  append(key: BytesOrText, value: BytesOrText, options?: RequestOptions): Result<number> {
     return this.#ask({ tag: 'append', key, value }, 'number', (r) => r.number, options);
   }
 
   /** Executes `commands` in order, and nothing else in between; the reply to each. */
-  all(commands: readonly KvKeyCommand[], options?: RequestOptions): Result<readonly KvKeyReply[]> {
+  all(commands: readonly WithText<KvKeyCommand>[], options?: RequestOptions): Result<readonly KvKeyReply[]> {
     return this.#ask({ tag: 'all', expected: [], commands }, 'all', (r) => r.replies ?? [], options);
   }
 
@@ -198,7 +199,9 @@ export class KvClient {
    * The keys that begin with `prefix`, ascending. The store has no key order, so this reads all keys, a page for each
    * request. A key that is written or deleted meanwhile may or may not be listed.
    */
-  async keys(prefix: Uint8Array, options?: RequestOptions): Result<readonly Uint8Array[]> {
+  async keys(prefix: BytesOrText, options?: RequestOptions): Result<readonly Uint8Array[]> {
+    const start = asBytes(prefix);
+    if (!(start instanceof Uint8Array)) return E.left(badArgument(notBytesOrText));
     const found = new Map<string, Uint8Array>();
     for (let from: number | null = 0; from !== null; ) {
       const page: Awaited<Result<Extract<KvReply, { tag: 'keys' }>>> = await this.#ask(
@@ -209,19 +212,19 @@ export class KvClient {
       );
       if (E.isLeft(page)) return page;
       for (const key of page.right.keys)
-        if (Buffer.compare(key.subarray(0, prefix.length), prefix) === 0)
-          found.set(textOfKey(key), new Uint8Array(key));
+        if (Buffer.compare(key.subarray(0, start.length), start) === 0) found.set(textOfKey(key), new Uint8Array(key));
       from = page.right.next;
     }
     return E.right([...found.values()].sort(Buffer.compare));
   }
 
   async #ask<T extends KvReply['tag'], A>(
-    command: KvCommand,
+    given: WithText<KvCommand>,
     tag: T,
     result: (reply: Extract<KvReply, { tag: T }>) => A,
     options: RequestOptions | undefined,
   ): Result<A> {
+    const command = withBytes<KvCommand>(given);
     const problem = problemOf(command);
     if (problem !== undefined) return E.left(badArgument(problem));
     const excess = excessOf(command);

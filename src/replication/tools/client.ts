@@ -11,6 +11,7 @@ import {
 import type { ToolContext } from '../../system/tools/context.js';
 import type { ClientOperations, OperationContext } from '../../system/tools/operations.js';
 import { exitCodes, UsageError } from '../../system/tools/outcome.js';
+import { withSharedClient } from '../../system/tools/shared-clients.js';
 import type { StoreClient, StoreTool } from '../../system/tools/store.js';
 import * as rsm from '../client/client.js';
 import { defaultServiceParameters } from '../shared/configuration.js';
@@ -67,14 +68,14 @@ const throughLog = (client: rsm.RsmClient, timeoutMs: number): rsm.Requester => 
   request: (value) => client.request(value, { timeoutMs }),
 });
 
-/** Makes one request with a client of its own. */
+/** An operation that makes one request. */
 const once =
   <A>(
     request: (client: rsm.Requester, context: OperationContext) => Promise<E.Either<rsm.CommandError, A>>,
     show: (value: A, hex: boolean) => ToolResult,
   ) =>
   (context: OperationContext): Promise<ToolResult> =>
-    withClient(openClient(context), async (client) =>
+    withSharedClient(context, openClient, async (client) =>
       toolResultOf(
         await request(throughLog(client, context.timeoutMs), context),
         (value) => show(value, context.hex),

@@ -11,6 +11,10 @@ export interface ToolResult {
   readonly text?: string;
   /** Added to the object that `--json` prints. */
   readonly fields?: Readonly<Record<string, unknown>>;
+  /** What a call through `connect` returns. By default `fields.value`, or else `fields`, or else `text`. */
+  readonly value?: unknown;
+  /** What a call through `connect` throws if the exit code is not 0. By default its outcome is unknown. */
+  readonly failure?: RequestFailure;
 }
 
 /** Why a request has no reply. The errors of Ironkeel's clients all have this shape. */
@@ -43,7 +47,7 @@ export const toolResultOf = <A>(
   const { tag, message, known = 'unknown' } = reply.left;
   const error = tag.replace(/(?<=[a-z0-9])(?=[A-Z])/g, '_').toUpperCase();
   const exitCode = exitCodesByTag[tag] ?? usageFailures[tag] ?? exitCodes.inconclusive;
-  return { exitCode, text: message, fields: { error, message, known } };
+  return { exitCode, text: message, fields: { error, message, known }, failure: reply.left };
 };
 
 /** A word's bytes, in UTF-8; with `hex` two digits for each byte, with or without `0x` before them. */
@@ -72,8 +76,9 @@ export const keyText = (key: Uint8Array): string => {
 
 /** Shows keys in ascending order, one on each line, as the JSON field `keys`. With `hex` all are hexadecimal. */
 export const showKeys = (found: readonly Uint8Array[], hex = false): ToolResult => {
-  const keys = found.toSorted(Buffer.compare).map((key) => (hex ? Buffer.from(key).toString('hex') : keyText(key)));
-  return { ...(keys.length > 0 && { text: keys.join('\n') }), fields: { keys } };
+  const value = found.toSorted(Buffer.compare);
+  const keys = value.map((key) => (hex ? Buffer.from(key).toString('hex') : keyText(key)));
+  return { ...(keys.length > 0 && { text: keys.join('\n') }), fields: { keys }, value };
 };
 
 /** Shows a number, a boolean or a string, as the JSON field `value`. */
@@ -83,6 +88,7 @@ export const showValue = (value: boolean | number | string): ToolResult => ({ te
 export const showBytes = (value: Uint8Array | null, hex = false): ToolResult => ({
   text: value === null ? '(nil)' : Buffer.from(value).toString(hex ? 'hex' : 'utf8'),
   fields: valueFields(value),
+  value,
 });
 
 /** Runs `use` with a client that was just opened, and closes the client afterwards. */

@@ -8,10 +8,10 @@ import {
   showValue,
   type ToolResult,
   toolResultOf,
-  withClient,
 } from './answer.js';
 import type { ToolContext } from './context.js';
 import type { ClientOperation, ClientOperations, OperationContext } from './operations.js';
+import { withSharedClient } from './shared-clients.js';
 
 /** A client of a store that maps byte strings to byte strings. */
 export interface StoreClient {
@@ -47,6 +47,7 @@ export interface StoreTool {
 
 /** The operations get, set, del, cas, incr and keys of `tool`. */
 export const storeOperations = (tool: StoreTool): ClientOperations => {
+  const open = (context: OperationContext): ReturnType<StoreTool['open']> => tool.open(context, context.timeoutMs);
   const operation = <A>(
     args: readonly string[],
     request: (store: StoreClient, words: Words, context: OperationContext) => Promise<E.Either<RequestFailure, A>>,
@@ -56,7 +57,7 @@ export const storeOperations = (tool: StoreTool): ClientOperations => {
     application: tool.application,
     run: (context) => {
       const words: Words = [context.bytes(0), context.bytes(1), context.bytes(2)];
-      return withClient(tool.open(context, context.timeoutMs), async (store) =>
+      return withSharedClient(context, open, async (store) =>
         toolResultOf(await request(store, words, context), (value) => show(value, context.hex), tool.exitCodes),
       );
     },

@@ -13,6 +13,13 @@ import {
 import type { SessionChoices } from '../../../src/client/session-port.js';
 import { TimedClient } from '../../../src/client/timed-client.js';
 import { isOutOfMemory, outOfMemoryError } from '../../../src/key-value/quota.js';
+import {
+  asBytes,
+  type BytesOrText,
+  notBytesOrText,
+  type WithText,
+  withBytes,
+} from '../../../src/key-value/text-arguments.js';
 import { E } from '../../../src/spec/prelude.js';
 import {
   type Command,
@@ -82,7 +89,7 @@ type Answer<A> = Promise<E.Either<RequestError, A>>;
 /**
  * One client with a session of its own, which is opened with the first request. Many requests may be outstanding; they
  * are executed in the order in which they were made only if the client was opened as `ordered`. Keys and values must
- * not change until a request ends; what is returned is the caller's own.
+ * not change until a request ends; what is returned is the caller's own. A string stands for its UTF-8 bytes.
  */
 export class KvStoreClient {
   readonly #client: TimedClient<Command, Settlement>;
@@ -114,40 +121,45 @@ export class KvStoreClient {
   }
 
   /** The value; null where the key is absent. */
-  get(key: Uint8Array, options?: RequestOptions): Answer<Uint8Array | null> {
+  get(key: BytesOrText, options?: RequestOptions): Answer<Uint8Array | null> {
     // A copy: whoever keeps a value should not keep the datagram that it came in.
     const own = (o: Outcome) => (o.tag === 'value' ? (o.value === null ? null : new Uint8Array(o.value)) : undefined);
     return this.#ask({ tag: 'get', key }, options, own);
   }
 
   /** The length of the value in bytes; null where the key is absent. */
-  length(key: Uint8Array, options?: RequestOptions): Answer<number | null> {
+  length(key: BytesOrText, options?: RequestOptions): Answer<number | null> {
     return this.#ask({ tag: 'length', key }, options, (o) => (o.tag === 'length' ? o.length : undefined));
   }
 
   /** Writes `value`, always or only where the key is absent or present; whether that took place. */
-  set(key: Uint8Array, value: Uint8Array, options?: RequestOptions & { readonly when?: When }): Answer<boolean> {
+  set(key: BytesOrText, value: BytesOrText, options?: RequestOptions & { readonly when?: When }): Answer<boolean> {
     return this.#ask({ tag: 'set', key, value, when: options?.when ?? 'always' }, options, doneOf);
   }
 
   /** Whether there was a value to delete. */
-  delete(key: Uint8Array, options?: RequestOptions): Answer<boolean> {
+  delete(key: BytesOrText, options?: RequestOptions): Answer<boolean> {
     return this.#ask({ tag: 'delete', key }, options, doneOf);
   }
 
   /** Writes `value` if the key holds `old` (null: if it is absent); whether that took place. */
-  compareAndSet(key: Uint8Array, old: Uint8Array | null, value: Uint8Array, options?: RequestOptions): Answer<boolean> {
+  compareAndSet(
+    key: BytesOrText,
+    old: BytesOrText | null,
+    value: BytesOrText,
+    options?: RequestOptions,
+  ): Answer<boolean> {
     return this.#ask({ tag: 'compareAndSet', key, old, value }, options, doneOf);
   }
 
   /** Adds `by`, a safe integer, to the decimal integer at the key, 0 where it is absent; the sum. */
-  increment(key: Uint8Array, by = 1, options?: RequestOptions): Answer<number> {
+  increment(key: BytesOrText, by = 1, options?: RequestOptions): Answer<number> {
     // A sum may come out as -0, which messages do not know.
     return this.#ask({ tag: 'increment', key, by: by + 0 }, options, numberOf);
   }
 
   /** Appends to the value, empty where the key is absent; the new length in bytes. */
-  append(key: Uint8Array, value: Uint8Array, options?: RequestOptions): Answer<number> {
+  append(key: BytesOrText, value: BytesOrText, options?: RequestOptions): Answer<number> {
     return this.#ask({ tag: 'append', key, value }, options, numberOf);
   }
 
@@ -156,8 +168,8 @@ export class KvStoreClient {
    * none; whether that was so. Fails with `KEYS_APART` where the keys do not live on one host.
    */
   all(
-    writes: readonly [KeyWrite, ...KeyWrite[]],
-    options?: RequestOptions & { readonly expected?: readonly Expected[] },
+    writes: readonly [WithText<KeyWrite>, ...WithText<KeyWrite>[]],
+    options?: RequestOptions & { readonly expected?: readonly WithText<Expected>[] },
   ): Answer<boolean> {
     const { key } = writes[0];
     return this.#ask({ tag: 'together', key, expected: options?.expected ?? [], commands: writes }, options, doneOf);
@@ -167,11 +179,13 @@ export class KvStoreClient {
    * The keys that begin with `prefix`, ascending. It takes a request for each page and range, so it is no snapshot: a
    * key that is written or deleted meanwhile may or may not be listed.
    */
-  async keys(prefix: Uint8Array, options?: RequestOptions): Answer<readonly Uint8Array[]> {
-    const hasPrefix = (key: Uint8Array): boolean => Buffer.compare(key.subarray(0, prefix.length), prefix) === 0;
+  async keys(prefix: BytesOrText, options?: RequestOptions): Answer<readonly Uint8Array[]> {
+    const start = asBytes(prefix);
+    if (!(start instanceof Uint8Array)) return E.left(badArgument(notBytesOrText));
+    const hasPrefix = (key: Uint8Array): boolean => Buffer.compare(key.subarray(0, start.length), start) === 0;
     const found: Uint8Array[] = [];
     // The keys with a prefix are adjacent. Stopping behind them spares the hosts of later ranges, which may be down.
-    for (let from: Uint8Array | null = prefix; from !== null && hasPrefix(from); ) {
+    for (let from: Uint8Array | null = start; from !== null && hasPrefix(from); ) {
       const page: Awaited<Answer<KeysPage>> = await this.#ask(
         { tag: 'keys', key: from, count: wireMax.keys },
         options,
@@ -199,9 +213,14 @@ export class KvStoreClient {
     return fitsMessages(command) ? undefined : badArgument('the commands do not fit in one request');
   }
 
-  #ask<A>(command: Command, options: RequestOptions | undefined, answerIn: (o: Outcome) => A | undefined): Answer<A> {
+  #ask<A>(
+    given: WithText<Command>,
+    options: RequestOptions | undefined,
+    answerIn: (o: Outcome) => A | undefined,
+  ): Answer<A> {
     if (this.#client.closed) return Promise.resolve(E.left(closedError(false)));
     const { timeoutMs = requestTimeoutMsDefault } = options ?? {};
+    const command = withBytes<Command>(given);
     const error = this.#errorIn(command, timeoutMs);
     if (error !== undefined) return Promise.resolve(E.left(error));
     return new Promise((resolve) => {

@@ -1,6 +1,7 @@
 /** What a client knows of commands and their outcomes. */
 
 import { isOutOfMemory } from '../../../src/key-value/quota.js';
+import { notBytesOrText } from '../../../src/key-value/text-arguments.js';
 import { isInt } from '../../../src/network/codec/schema.js';
 import { natMax } from '../../../src/spec/nat.js';
 import {
@@ -53,8 +54,7 @@ export const fits = ({ tag }: Command, outcome: Outcome): boolean =>
   outcome.tag === outcomeTags[tag] ||
   (outcome.tag === 'failed' && (fallible.has(tag) || (storing.has(tag) && isOutOfMemory({ tag }, outcome))));
 
-const bytesProblem = (bytes: unknown): string | undefined =>
-  bytes instanceof Uint8Array ? undefined : 'keys and values must be Uint8Arrays';
+const bytesProblem = (bytes: unknown): string | undefined => (bytes instanceof Uint8Array ? undefined : notBytesOrText);
 
 const isWireInteger = (n: number): boolean => Number.isSafeInteger(n) && !Object.is(n, -0);
 

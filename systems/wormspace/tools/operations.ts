@@ -1,18 +1,21 @@
-/** The operations of `ironkeel client`. Each call opens a new library, so no token outlives a command. */
+/** The operations of `ironkeel client`. No token outlives an operation. */
 import {
   type ClientOperation,
   type ClientOperations,
   exitCodes,
   type OperationContext,
+  type RequestFailure,
   showBytes,
   type ToolResult,
   toolResultOf,
   UsageError,
-  withClient,
+  withSharedClient,
 } from '../../../src/harness/index.js';
 import { E } from '../../../src/host/index.js';
-import { type RegisterReply, WormSpaceClient } from '../client/client.js';
+import { WormSpaceClient } from '../client/client.js';
 import { addressMax, segmentMax, segmentOf } from '../shared/addresses.js';
+
+type Reply<A> = Promise<E.Either<RequestFailure, A>>;
 
 const exitCodesByTag = { Unallocated: exitCodes.usage, Trimmed: exitCodes.usage, Violation: exitCodes.violation };
 
@@ -23,18 +26,20 @@ const numberIn = (name: keyof typeof limits, word = ''): number => {
   throw new UsageError(`${name} must be a whole number from 0 to ${limits[name]}, not "${word}".`);
 };
 
+const open = ({ config, timeoutMs }: OperationContext): ReturnType<typeof WormSpaceClient.open> =>
+  WormSpaceClient.open(config, { timeoutMs });
+
 /** An operation whose first argument is an address or a segment. */
 const operation = <A>(
   args: readonly [keyof typeof limits, ...string[]],
-  call: (client: WormSpaceClient, number: number, context: OperationContext) => RegisterReply<A>,
+  call: (client: WormSpaceClient, number: number, context: OperationContext) => Reply<A>,
   show: (answer: A, hex: boolean) => ToolResult,
 ): ClientOperation => ({
   args,
   run: (context) => {
-    const { config, timeoutMs, hex } = context;
     const number = numberIn(args[0], context.args[0]);
-    return withClient(WormSpaceClient.open(config, { timeoutMs }), async (client) =>
-      toolResultOf(await call(client, number, context), (answer) => show(answer, hex), exitCodesByTag),
+    return withSharedClient(context, open, async (client) =>
+      toolResultOf(await call(client, number, context), (answer) => show(answer, context.hex), exitCodesByTag),
     );
   },
 });
@@ -43,7 +48,7 @@ const writeBatch = async (
   client: WormSpaceClient,
   address: number,
   { args, bytes }: OperationContext,
-): RegisterReply<readonly Uint8Array[]> => {
+): Reply<readonly Uint8Array[]> => {
   const values = args.slice(1).map((_, i) => bytes(i + 1));
   const last = address + values.length - 1;
   if (segmentOf(last) !== segmentOf(address))
@@ -55,12 +60,20 @@ const writeBatch = async (
   const failure = replies[failed];
   if (failure === undefined || E.isRight(failure)) return E.right(replies.filter(E.isRight).map(({ right }) => right));
   const message = `address ${address + failed}: ${failure.left.message}. The other writes of the batch may have succeeded.`;
-  return E.left({ ...failure.left, message });
+  return E.left({
+    ...failure.left,
+    message,
+    ...(replies.some((reply) => E.isRight(reply) || reply.left.known !== 'not executed') && { known: 'unknown' }),
+  });
 };
 
 const showAll = (values: readonly Uint8Array[], hex: boolean): ToolResult => {
   const shown = values.map((value) => showBytes(value, hex));
-  return { text: shown.map(({ text }) => text).join('\n'), fields: { values: shown.map(({ fields }) => fields) } };
+  return {
+    text: shown.map(({ text }) => text).join('\n'),
+    fields: { values: shown.map(({ fields }) => fields) },
+    value: values,
+  };
 };
 
 const captured: ToolResult = { text: '(captured)', fields: { captured: true } };
