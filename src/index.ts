@@ -104,9 +104,9 @@ export {
   type NetworkLimits,
   type SystemShape,
 } from './system/cluster-file/cluster-file.js';
+export { defineSystem } from './system/defaults.js';
 export {
   type Bundle,
-  defineSystem,
   type Runner,
   type SimulationParts,
   type System,
@@ -131,6 +131,8 @@ export { membersOf, rolesOf } from './system/members.js';
 export type { ExploredHosts, ExploredProtocol, Models, ProtocolModel } from './system/models.js';
 export { ModuleFault } from './system/modules.js';
 export type { GatewayParts, RespStoreParts } from './system/serve.js';
+export type { ServiceApi } from './system/service/api.js';
+export { service } from './system/service/service.js';
 export type { ShortExploration } from './system/short-exploration.js';
 export type { ShortSimulation } from './system/short-simulation.js';
 export type { StatusFields, StatusWords as StatusMessages } from './system/status.js';

@@ -28,6 +28,11 @@ export interface ClientWords<M, Asked, Answer> {
    */
   readonly redirect?: (asked: Asked, seqno: number, message: M) => EndPoint | undefined;
   /**
+   * Whether the retries of a request stay with the node that got it, until that node redirects it. Use it if each node
+   * recognizes only its own duplicates, so that a second node would execute the request again.
+   */
+  readonly isPinned?: (asked: Asked) => boolean;
+  /**
    * For transformers: marks one transmission of a request. `transmission` starts at the first `seqno`, and grows with
    * every packet that the client sends, retries included.
    */
@@ -44,10 +49,14 @@ interface Question<Asked> extends Request<Asked>, Retry {
 /** Chooses the node for a request's first transmission or for a timed retry; `undefined` leaves it to the client. */
 type Route = (transmission: 'first' | 'retry') => EndPoint | undefined;
 
+/** Whether a pinned request ends before its deadline, with an unknown outcome. */
+type GivesUp = (node: EndPoint, waitedMs: number) => boolean;
+
 /** The client as a deterministic state machine: a `SessionPort` drives it on a socket, `askingUsers` in simulation. */
 export class AskingCore<M, Asked, Answer> extends RequestCore<M, Asked, AskingOutcome<Answer>> {
   readonly #words: ClientWords<M, Asked, Answer>;
   readonly #route: Route | undefined;
+  readonly #givesUp: GivesUp | undefined;
   #outstanding: Question<Asked> | undefined;
   /** The index of the target that is asked. */
   #target = 0;
@@ -63,11 +72,13 @@ export class AskingCore<M, Asked, Answer> extends RequestCore<M, Asked, AskingOu
     effects: ClientEffects<M, AskingOutcome<Answer>>,
     retries: RetryOptions,
     route?: Route,
+    givesUp?: GivesUp,
   ) {
     super(retries, effects, seqno);
     if (words.targets.length === 0) throw new RangeError('a client needs at least one target node');
     this.#words = words;
     this.#route = route;
+    this.#givesUp = givesUp;
     this.#transmission = seqno;
   }
 
@@ -102,7 +113,7 @@ export class AskingCore<M, Asked, Answer> extends RequestCore<M, Asked, AskingOu
 
   protected takeOverdue(nowMs: number): readonly Ended<AskingOutcome<Answer>>[] {
     const question = this.#outstanding;
-    if (question === undefined || nowMs < question.deadlineMs) return [];
+    if (question === undefined || (nowMs < question.deadlineMs && !this.#isHopeless(question, nowMs))) return [];
     this.#outstanding = undefined;
     this.#askNext();
     return [[question.id, E.left(timedOut(question.timeoutMs, true))]];
@@ -111,10 +122,11 @@ export class AskingCore<M, Asked, Answer> extends RequestCore<M, Asked, AskingOu
   protected askAgain(nowMs: number): void {
     const question = this.#outstanding;
     if (question === undefined || nowMs < question.retryAtMs) return;
-    this.#askNext();
+    const moves = this.#words.isPinned?.(question.asked) !== true;
+    if (moves) this.#askNext();
     this.clock.backOff(question, nowMs);
     this.#redirects = 0;
-    this.#reroute('retry');
+    if (moves) this.#reroute('retry');
     this.#send(question);
   }
 
@@ -127,6 +139,11 @@ export class AskingCore<M, Asked, Answer> extends RequestCore<M, Asked, AskingOu
     const question = this.#outstanding;
     this.#outstanding = undefined;
     return question === undefined ? [] : [[question.id, E.left(closedError(true))]];
+  }
+
+  #isHopeless({ asked, sentAtMs }: Question<Asked>, nowMs: number): boolean {
+    const { isPinned, targets } = this.#words;
+    return isPinned?.(asked) === true && this.#givesUp?.(targets[this.#target] as EndPoint, nowMs - sentAtMs) === true;
   }
 
   #follow(question: Question<Asked>, source: EndPoint, message: M): void {

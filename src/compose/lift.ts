@@ -32,6 +32,7 @@ const table: Required<PartTable> = {
   varying: 'same',
   acceptsByteViews: 'same',
   asks: 'same',
+  api: 'same',
   askArguments: 'same',
   simulationOptions: 'same',
   plain: 'same',

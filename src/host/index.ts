@@ -5,6 +5,7 @@
 export { bootSchema } from '../network/codec/boot-schema.js';
 export { BytePool } from '../network/codec/byte-pool.js';
 export type { Codec } from '../network/codec/codec.js';
+export { messagesOf, S } from '../network/codec/fields.js';
 export {
   type GroupMember,
   type GroupMessage,

@@ -49,6 +49,8 @@ export class SentPackets<M extends { readonly tag: string }> implements SentSet<
   }
 
   /** The packets of one kind, in the order of first sending. The array is the set's own: not to be changed. */
+  tagged<T extends M['tag']>(tag: T): readonly Packet<M & { readonly tag: T }>[];
+  tagged(tag: M['tag']): readonly Packet<M>[];
   tagged(tag: M['tag']): readonly Packet<M>[] {
     return this.#byTag.get(tag) ?? [];
   }

@@ -1,9 +1,12 @@
 /** Which application a cluster replicates: one of IronRSM's own, or one from a module of the user's. */
+
 import { extname } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { fromPlain, toPlain } from '../protocol/values/plain.js';
 import { E } from '../spec/prelude.js';
 import { importApart } from '../system/modules.js';
+import { isService } from '../system/service/api.js';
+import { machineOf } from '../system/service/machine.js';
 import { type AnyApplication, type Application, wholeState } from './shared/application.js';
 import { counter } from './shared/applications/counter.js';
 import { kv } from './shared/applications/kv.js';
@@ -22,6 +25,7 @@ const asText = wholeState<unknown>(
 );
 
 const applicationIn = (exported: unknown): E.Either<string, AnyApplication> => {
+  if (isService(exported)) return applicationIn(machineOf(exported));
   const { name, initial, apply, piece, join } = (exported ?? {}) as Partial<Application<unknown>>;
   if (typeof name !== 'string' || name === '' || typeof apply !== 'function' || initial === undefined)
     return E.left('is not an application: expected an object with name, initial and apply');

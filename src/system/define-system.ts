@@ -2,6 +2,7 @@
  * A system as one value: from what it states once come its nodes, their status, its clients, and every check. What is
  * heavy is loaded when it is used; host code too, so that a node which runs its protocol by itself has none.
  */
+
 import type { AuditedSystem, Audits } from '../checks/audit/index.js';
 import type { Counterexamples } from '../checks/counterexamples/counterexamples.js';
 import type { PlainConstants } from '../checks/counterexamples/plain-constants.js';
@@ -56,6 +57,7 @@ import type { ExploredHosts, ExploredProtocol, Models } from './models.js';
 import { ModuleFault, whyOf } from './modules.js';
 import { withOwnProofs } from './own-proofs.js';
 import { type GatewayParts, type RespStoreParts, type ServedNode, type ServeOptions, serveNode } from './serve.js';
+import type { AnyService } from './service/api.js';
 import { type ShortExploration, shortExploration } from './short-exploration.js';
 import type { ShortSimulation } from './short-simulation.js';
 import type { Snapshots } from './snapshots/snapshots.js';
@@ -99,7 +101,7 @@ export type SimulationParts<T extends SystemTypes> = Pick<SimulatedSystem<T>, 'd
     readonly plain?: PlainConstants<T['constants']>;
   };
 
-/** The argument of `defineSystem`. `T` holds the system's types, which are inferred. */
+/** All parts of a system. `T` holds the system's types, which are inferred. */
 export interface SystemParts<T extends ActionTypes & SystemTypes>
   extends Omit<NodeDefinition<T>, 'codec'>,
     Partial<Omit<SystemShape, 'name' | 'parameters'>>,
@@ -142,6 +144,8 @@ export interface SystemParts<T extends ActionTypes & SystemTypes>
   readonly capabilities?: Capabilities;
   /** Loads what the system adds to the command line. A node never loads it. */
   readonly tools?: () => Promise<SystemTools>;
+  /** The service that it implements, from `service`. `defineSystem` derives `asks` and `clients` from it. */
+  readonly api?: AnyService;
   /** The names of the requests that clients without a session can send, as in `ironkeel client NAME`. */
   readonly asks?: readonly string[];
   /**
@@ -209,6 +213,8 @@ export interface System extends SystemShape, StoredMessages {
   ) => Promise<E.Either<string, readonly (StatusFields | undefined)[]>>;
   /** Asks once what `operation` names; absent where clients need a session. `Left`: one sentence. */
   readonly ask?: (config: ClusterConfig, operation: string, timeoutMs: number) => Promise<E.Either<string, Told>>;
+  /** The service that it implements, if it declares one. */
+  readonly api?: AnyService;
   /** The names of the requests that `ask` takes. */
   readonly asks?: readonly string[];
   /** The arguments of those that have some. */
@@ -323,6 +329,7 @@ class DefinedSystem<T extends ActionTypes & SystemTypes> implements TypedSystem<
   readonly simulationOptions: SimulationOptions;
   readonly asks: readonly string[];
   readonly askArguments: AskArguments;
+  readonly api?: AnyService;
   readonly status?: NonNullable<System['status']>;
   readonly ask?: NonNullable<System['ask']>;
   readonly snapshots?: NonNullable<System['snapshots']>;
@@ -361,6 +368,7 @@ class DefinedSystem<T extends ActionTypes & SystemTypes> implements TypedSystem<
     this.simulationOptions = parts.simulationOptions ?? {};
     this.asks = parts.clients === undefined ? [] : (parts.asks ?? []);
     this.askArguments = parts.clients === undefined ? {} : (parts.askArguments ?? {});
+    if (parts.api !== undefined) this.api = parts.api;
     this.explorations = withNetworks<T>(this, (models) => this.explorationsOf(models));
     if (parts.status !== undefined) this.status = askStatus(this.wireName, this.#nodes.codec, parts.status);
     const { snapshots, members, proofs } = this.parts;
@@ -588,8 +596,8 @@ export const systemOf = <T extends ActionTypes & SystemTypes>(parts: SystemParts
   new DefinedSystem(parts);
 
 /**
- * Combines a protocol, its spec and optionally a host into one system. The command line and the test suites take the
- * result. Throws a `ModuleFault` if a required part is missing.
+ * The long form of the public `defineSystem` (defaults.ts). Built-in systems use it, so that their nodes start without
+ * loading the defaults. Throws a `ModuleFault` if a required part is missing.
  */
 export const defineSystem = <C, H, S, M extends Tagged, Step extends Tagged, G, Spec, SpecStep>(
   parts: SystemParts<Bundle<C, H, S, M, Step, G, Spec, SpecStep>>,

@@ -38,11 +38,12 @@ export interface ShortExploration<T extends SystemTypes> {
 /** Steps of one host, where host code is explored. */
 const stepsMaxDefault = 6;
 
-const nodesOf = (size: number): readonly EndPoint[] =>
+/** The addresses of an explored cluster. */
+export const nodesOf = (size: number): readonly EndPoint[] =>
   Array.from({ length: size }, (_, i) => endPoint(`10.0.0.${i + 1}:7000`));
 
 /** Each request comes from its own client, and is offered to each of `targets`. */
-const requestsOf = <M>(asks: readonly string[], { targets, request }: ClientParts<M>): readonly Packet<M>[] =>
+export const requestsOf = <M>(asks: readonly string[], { targets, request }: ClientParts<M>): readonly Packet<M>[] =>
   asks.flatMap((asked, i) =>
     targets.map((target) => ({ source: endPoint(`10.0.1.${i + 1}:9000`), target, message: request(asked, 1) })),
   );

@@ -5,16 +5,18 @@ import { bootSchema } from '../network/codec/boot-schema.js';
 import { joinSchemas, tagsOf } from '../network/codec/join.js';
 import { type Schema, schema } from '../network/codec/schema.js';
 import type { ActionStep } from '../protocol/actions.js';
-import { type ClusterModel, type Evidence, ofHistory, type Tagged } from '../refinement/cluster/cluster.js';
-import { holds } from '../spec/check.js';
+import type { ClusterModel, Evidence, Tagged } from '../refinement/cluster/cluster.js';
 import type { Members, ParameterTable } from '../spec/constants.js';
 import type { EndPoint } from '../spec/endpoint.js';
-import { O } from '../spec/prelude.js';
 import { type AskArguments, wordsOf } from '../system/ask-words.js';
 import type { ClientParts } from '../system/asked-system.js';
+import { type Promises, withDefaults } from '../system/defaults.js';
 import { type Bundle, type SystemParts, systemOf, type TypedSystem } from '../system/define-system.js';
-import { membersOf } from '../system/members.js';
 import { ModuleFault } from '../system/modules.js';
+import type { Predicates } from '../system/predicates.js';
+import type { AnyService } from '../system/service/api.js';
+import type { Carrier } from '../system/service/clients.js';
+import { definitionOf } from '../system/service/definition.js';
 import type { ShortSimulation } from '../system/short-simulation.js';
 import {
   type ClientMessage,
@@ -23,6 +25,7 @@ import {
   type Handlers,
   handlerProtocol,
 } from './handlers/protocol.js';
+import { adapted, handlerCarrier, outputSchema } from './handlers/service.js';
 
 /** The types of a system of handlers. */
 export type HandlerTypes<S, M, In, Out, P extends ParameterTable, G, Spec, SpecStep> = Bundle<
@@ -53,7 +56,7 @@ export interface HandlerClients<In, Out> {
   readonly call: (input: In) => Call | undefined;
 }
 
-/** The argument of `handlers`. */
+/** The argument of `handlers` for a system without `api`. */
 export interface HandlerParts<S, M extends Tagged, In, Out, P extends ParameterTable, G, Spec, SpecStep>
   extends Handlers<S, M, In, Out, P>,
     Pick<SystemParts<NoInfer<HandlerTypes<S, M, In, Out, P, G, Spec, SpecStep>>>, 'explorations' | 'health'> {
@@ -75,7 +78,24 @@ export interface HandlerParts<S, M extends Tagged, In, Out, P extends ParameterT
     Pick<ShortSimulation<never>, 'liveUnder'>;
 }
 
-const clientSchema = <In, Out>({ input, output }: HandlerClients<In, Out>): Schema<ClientMessage<In, Out>> =>
+/** The argument of `handlers`. */
+interface HandlerDeclaration<S, M extends Tagged, In, Out, P extends ParameterTable, G, Spec, SpecStep>
+  extends Omit<
+      HandlerParts<S, M, In, Out, P, G, Spec, SpecStep>,
+      'invariants' | 'simulation' | keyof Handlers<S, M, In, Out, P>
+    >,
+    Handlers<S, M, In, NoInfer<Out>, P>,
+    Promises<NoInfer<S>> {
+  /** The service that the handlers implement, from `service`. `onInput` gets its requests. It replaces `clients`. */
+  readonly api?: AnyService & { readonly request: Schema<In>; readonly replies?: readonly Out[] };
+  /** By default, runs have up to five nodes, or the least number if that is more, and default parameters. */
+  readonly simulation?: Partial<ShortSimulation<NoInfer<HandlerTypes<S, M, In, Out, P, G, Spec, SpecStep>>>>;
+}
+
+const clientSchema = <In, Out>({
+  input,
+  output,
+}: Pick<HandlerClients<In, Out>, 'input' | 'output'>): Schema<ClientMessage<In, Out>> =>
   schema((S) =>
     S.sum('tag')({
       input: S.struct({ tag: S.literal('input'), seqno: S.nat, input: input(S) }),
@@ -110,24 +130,35 @@ const clientParts = <M extends Tagged, In, Out>(
   };
 };
 
-/** For a system without a spec. Only its invariants and the linearizability of its history are checked. */
-const withoutSpec = <S, M extends Tagged>(name: string): ClusterModel<S, M, null, null, never> => ({
-  history: () => null,
-  remember: () => undefined,
-  invariants: [],
-  refinement: {
-    service: { name, unspecified: true, init: null, next: () => O.none, justifies: () => holds, asked: () => holds },
-    steps: () => [],
-    abstract: () => null,
-  },
-});
+/** The parts that mean the same as in `defineSystem`. */
+const passedOn = [
+  'api',
+  'parameters',
+  'cluster',
+  'simulation',
+  'explorations',
+  'health',
+  'liveUnder',
+  'safeUnder',
+  'sendTo',
+] as const;
+
+const overStates = <S>(
+  predicates: Predicates<ReadonlyMap<EndPoint, S>>,
+): Predicates<ReadonlyMap<EndPoint, { readonly state: S }>> =>
+  Object.fromEntries(
+    Object.entries(predicates).map(([rule, predicate]) => [
+      rule,
+      (nodes) => predicate(new Map([...nodes].map(([node, { state }]) => [node, state]))),
+    ]),
+  );
 
 const reservedTags = ['input', 'output', 'redirect', 'boot'];
 
 const mistakeIn = (parts: Readonly<Record<string, unknown>>, peerTags: readonly string[]): string | undefined => {
-  const missing = ['name', 'nodes', 'init', 'simulation'].find((part) => parts[part] === undefined);
+  const missing = ['name', 'nodes', 'init'].find((part) => parts[part] === undefined);
   if (missing !== undefined) return `handlers needs "${missing}"`;
-  for (const [handler, part] of Object.entries({ onInput: 'clients', onMessage: 'messages' }))
+  for (const [handler, part] of Object.entries({ onInput: parts.clients ? 'clients' : 'api', onMessage: 'messages' }))
     if ((parts[handler] === undefined) !== (parts[part] === undefined))
       return `${parts.name} has only one of "${handler}" and "${part}": give both or neither`;
   const reserved = peerTags.find((tag) => reservedTags.includes(tag));
@@ -148,36 +179,36 @@ export const handlers = <
   Spec = null,
   SpecStep = never,
 >(
-  parts: HandlerParts<S, M, In, Out, P, G, Spec, SpecStep>,
+  parts: HandlerDeclaration<S, M, In, Out, P, G, Spec, SpecStep>,
 ): TypedSystem<HandlerTypes<S, M, In, Out, P, G, Spec, SpecStep>> => {
   type Types = HandlerTypes<S, M, In, Out, P, G, Spec, SpecStep>;
-  type Model = ReturnType<SystemParts<Types>['cluster']>;
-  const { name, nodes, messages, clients, invariants = {}, cluster, simulation, explorations, health } = parts;
+  const { name, nodes, messages, api, clients, invariants = {}, eventually } = parts;
   const peerTags = messages === undefined ? [] : tagsOf(messages);
   const mistake = mistakeIn({ ...parts }, peerTags);
   if (mistake !== undefined) throw new ModuleFault(mistake);
+  const requests =
+    api && definitionOf(api)
+      ? clientSchema({ input: api.request, output: outputSchema })
+      : clients && clientSchema(clients);
   // The system's own messages come last, so that it can add one without renumbering the others.
-  const schemas = [bootSchema, ...(clients ? [clientSchema(clients)] : []), ...(messages ? [messages] : [])];
-  const overStates: Model['invariants'] = Object.entries(invariants).map(([rule, check]) =>
-    ofHistory(rule, name, ({ hosts }) => check(new Map([...hosts].map(([host, { state }]) => [host, state])))),
-  );
-  return systemOf<Types>({
-    ...membersOf(parts.parameters ?? ({} as P), nodes),
-    protocol: handlerProtocol(name, peerTags, parts),
+  const schemas = [bootSchema, ...(requests ? [requests] : []), ...(messages ? [messages] : [])];
+  // A system that describes its own simulation and clients also says whether it has a model.
+  const isShort = api !== undefined || parts.simulation?.liveUnder === undefined;
+  const declaration = {
+    ...(!isShort && { explorations: () => ({}) }),
+    ...Object.fromEntries(passedOn.flatMap((part) => (parts[part] === undefined ? [] : [[part, parts[part]]]))),
+    nodes,
+    protocol: handlerProtocol(name, peerTags, isShort ? adapted(parts, api !== undefined) : parts),
     schema: joinSchemas(...schemas) as Schema<Types['message']>,
-    fixed: ['place'],
-    cluster: (constants) => {
-      const model = cluster?.(constants) ?? (withoutSpec(name) as unknown as Model);
-      return { ...model, invariants: [...model.invariants, ...overStates] };
-    },
+    fixed: ['place'] as const,
+    invariants: overStates(invariants),
+    ...(eventually && { eventually: overStates(eventually) }),
+    ...(requests && { toleratesRetries: true }),
     ...(clients && {
       asks: clients.asks,
       askArguments: clients.askArguments ?? {},
-      clients: (constants) => clientParts<M, In, Out>(clients, constants.nodes),
-      toleratesRetries: true,
+      clients: (constants: Members<P>) => clientParts<M, In, Out>(clients, constants.nodes),
     }),
-    simulation: { nodes: [nodes[0], Math.max(nodes[0], Math.min(nodes[1], 5))], parameters: () => ({}), ...simulation },
-    ...(explorations && { explorations }),
-    ...(health && { health }),
-  });
+  };
+  return systemOf(withDefaults<Types>(declaration, handlerCarrier as unknown as Carrier<Types['message']>));
 };

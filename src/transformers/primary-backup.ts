@@ -5,6 +5,7 @@ import { networks } from '../protocol/network.js';
 import { type EndPoint, endPoint } from '../spec/endpoint.js';
 import { type Bundle, systemOf, type TypedSystem } from '../system/define-system.js';
 import { membersOf } from '../system/members.js';
+import type { ServiceOver } from '../system/service/api.js';
 import { type PairHistory, pairCluster } from './primary-backup/invariants.js';
 import {
   type Entry,
@@ -31,12 +32,14 @@ export type PrimaryBackupTypes<A> = Bundle<
 >;
 
 /**
- * Replicates `machine` on a primary and a backup. The result is called `NAME-primary-backup`. It is safe under every
- * network, and live while both nodes run. Throws a `ModuleFault` if `machine` is not a state machine.
+ * Replicates a service or a state machine on a primary and a backup. The result is called `NAME-primary-backup`. It is
+ * safe under every network, and live while both nodes run. Throws a `ModuleFault` for any other argument.
  */
-export const primaryBackup = <A>(machine: StateMachine<A>): TypedSystem<PrimaryBackupTypes<A>> => {
-  const { agreed, asks, askArguments, words } = stateMachineParts<A, PairMessage>('primaryBackup', machine, (m) =>
-    m.tag === 'reply' ? { ...m, position: m.index } : undefined,
+export const primaryBackup = <A>(given: StateMachine<A> | ServiceOver<A>): TypedSystem<PrimaryBackupTypes<A>> => {
+  const { machine, api, checked, agreed, asks, askArguments, words } = stateMachineParts<A, PairMessage>(
+    'primaryBackup',
+    given,
+    (m) => (m.tag === 'reply' ? { ...m, position: m.index } : undefined),
   );
   return systemOf<PrimaryBackupTypes<A>>({
     ...membersOf(parameterTable, [2, 2]),
@@ -44,7 +47,8 @@ export const primaryBackup = <A>(machine: StateMachine<A>): TypedSystem<PrimaryB
     schema: pairSchema,
     fixed: ['me', 'constants'],
     agreed,
-    cluster: (constants) => pairCluster(machine, constants),
+    cluster: (constants) => checked(pairCluster(machine, constants)),
+    ...(api && { api }),
     health: ({ me, constants: { nodes }, queue, count }) => ({
       members: nodes,
       quorum: 2,

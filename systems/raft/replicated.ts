@@ -71,6 +71,7 @@ type Stored = HostRefinement<HostTypes>['trace'];
 const table: Required<PartTable> = {
   applicationFiles: 'same',
   applications: 'same',
+  api: 'same',
   askArguments: 'same',
   asks: 'same',
   said: 'projected',

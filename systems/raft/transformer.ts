@@ -7,6 +7,7 @@ import {
   E,
   membersOf,
   networks,
+  type ServiceApi,
   systemOf,
   type TypedSystem,
   wordsOf,
@@ -77,11 +78,14 @@ const constantsOf = (cluster: ClusterDescription): E.Either<readonly string[], M
 const noNewcomers: readonly never[] = [];
 
 /**
- * Replicates `machine` with Raft, on 1 to 9 nodes. The result is safe under every network, and live while a majority
- * of the nodes can communicate. Throws a `ModuleFault` if `machine` is not a state machine.
+ * Replicates a service or a state machine with Raft, on 1 to 9 nodes. The result is safe under every network, and live
+ * while a majority of the nodes can communicate. Throws a `ModuleFault` for any other argument.
  */
-export const raft = <A>(machine: StateMachine<A>, options: RaftOptions = {}): TypedSystem<RaftTypes<A>> => {
-  const { agreed, ...raw } = stateMachineParts<A, MachineMessage>('raft', machine, (m) =>
+export const raft = <A>(
+  given: StateMachine<A> | Pick<ServiceApi<A>, 'kind' | 'name' | 'init'>,
+  options: RaftOptions = {},
+): TypedSystem<RaftTypes<A>> => {
+  const { machine, api, checked, agreed, ...raw } = stateMachineParts<A, MachineMessage>('raft', given, (m) =>
     m.tag === 'reply' ? { ...m, position: m.count } : undefined,
   );
   const name = options.name ?? `${machine.name}-raft`;
@@ -92,7 +96,7 @@ export const raft = <A>(machine: StateMachine<A>, options: RaftOptions = {}): Ty
     redirect: (_, seqno, m) => (m.tag === 'redirect' && m.seqno === seqno ? m.leader : undefined),
   });
   const protocol = machineProtocol(name, machine, appliedCodec);
-  const cluster = (constants: MachineConstants) => machineCluster(machine, constants);
+  const cluster = (constants: MachineConstants) => checked(machineCluster(machine, constants));
   return systemOf<RaftTypes<A>>({
     ...members,
     constants: constantsOf,
@@ -114,6 +118,7 @@ export const raft = <A>(machine: StateMachine<A>, options: RaftOptions = {}): Ty
     asks,
     askArguments,
     clients,
+    ...(api && { api }),
     audit: async () => ({ clientMessages: ['request'], requestsIn: () => 1 }),
     claims: { safeUnder: networks, liveUnder: networks },
     simulation: async () =>

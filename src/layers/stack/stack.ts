@@ -27,6 +27,7 @@ const table: Required<PartTable> = {
   administrators: 'same',
   changesAdministrators: 'same',
   asks: 'same',
+  api: 'same',
   askArguments: 'same',
   capabilities: 'same',
   provides: 'same',

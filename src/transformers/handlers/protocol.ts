@@ -30,7 +30,7 @@ export interface NodePlace<P extends ParameterTable> extends Members<P> {
 }
 
 /** What a handler can read and do. The effects take place together with the state that it returns. */
-export interface HandlerContext<M, Out, P extends ParameterTable> extends NodePlace<P> {
+export interface HandlerContext<M, Out, P extends ParameterTable = Record<never, never>> extends NodePlace<P> {
   readonly nowMs: number;
   send(target: EndPoint, message: M): void;
   /** Sends to all other nodes. */

@@ -1,8 +1,19 @@
 /** The parts that every transformer of a state machine shares: its version, and a request language for raw bytes. */
+
 import { isUtf8 } from 'node:buffer';
+import { checkedBy } from '../../checks/simulator/asking-users.js';
+import type { ClusterModel, Tagged } from '../../refinement/cluster/cluster.js';
+import { E } from '../../spec/prelude.js';
 import { type AskArguments, askedOf, wordsOf } from '../../system/ask-words.js';
 import type { ClientParts } from '../../system/asked-system.js';
 import { ModuleFault } from '../../system/modules.js';
+import { type AnyService, isService, type ServiceOver } from '../../system/service/api.js';
+import { serviceInvariants, tagOf, workloadOf } from '../../system/service/clients.js';
+import { definitionOf } from '../../system/service/definition.js';
+import { fromJson } from '../../system/service/language.js';
+import { bytesOf, machineOf, requestIn, textOf } from '../../system/service/machine.js';
+import { positionModelOf } from '../../system/service/model.js';
+import { exampleLines } from '../../system/service/workload.js';
 import type { StateMachine } from '../state-machine.js';
 
 interface MachineRequest {
@@ -18,7 +29,12 @@ interface MachineReply {
   readonly position: number;
 }
 
-interface MachineParts<M> {
+interface MachineParts<A, M extends Tagged> {
+  /** The given state machine, or the one that executes the given service. */
+  readonly machine: StateMachine<A>;
+  readonly api?: AnyService;
+  /** Adds the checks of a service to the system's `cluster` part. */
+  readonly checked: <S, G, Spec, Step>(model: ClusterModel<S, M, G, Spec, Step>) => ClusterModel<S, M, G, Spec, Step>;
   readonly agreed: () => Readonly<Record<string, string>>;
   readonly asks: readonly string[];
   readonly askArguments: AskArguments;
@@ -53,15 +69,54 @@ const assertMachine = (transformer: string, machine: Partial<StateMachine<unknow
     throw new ModuleFault(`${transformer} needs a state machine: pass an object with name, initial and apply`);
 };
 
+/** `raw`, with the requests and the checks of a service. */
+const withService = <A, M extends Tagged>(
+  raw: MachineParts<A, M | MachineRequest>,
+  api: AnyService,
+  replyIn: (message: M | MachineRequest) => MachineReply | undefined,
+): MachineParts<A, M | MachineRequest> => {
+  const service = definitionOf(api);
+  const { language } = service;
+  const valueIn = (message: M | MachineRequest): unknown => {
+    const reply = replyIn(message);
+    return reply && fromJson(textOf(reply.body));
+  };
+  return {
+    ...raw,
+    api,
+    checked: (model) => ({ ...model, invariants: [...serviceInvariants(service, valueIn), ...model.invariants] }),
+    asks: exampleLines(service),
+    askArguments: language.askArguments,
+    words: {
+      ...raw.words,
+      request: (line, seqno) => ({ tag: 'request', seqno, body: bytesOf(language.lineOf(language.parse(line))) }),
+      answer: (line, seqno, message) =>
+        replyIn(message)?.seqno === seqno ? language.resultOf(tagOf(line), valueIn(message)) : undefined,
+      call: ({ message }) => {
+        if (message.tag !== 'request') return undefined;
+        const request = requestIn(language, (message as MachineRequest).body);
+        // An invalid request is refused, but it still takes a position.
+        return E.isLeft(request) ? { op: '', args: [] } : language.callOf(request.right);
+      },
+      workload: workloadOf(service),
+      ...checkedBy(positionModelOf(service)),
+    },
+  };
+};
+
 /**
- * The parts of a system that replicates `machine`, whose clients send `request TEXT` or `request-hex HEX`. `replyIn`
- * recognizes the system's replies. Throws a `ModuleFault` that names `transformer` if `machine` is not a state machine.
+ * The parts of a system that replicates `given`. Clients send the requests of a service, or `request TEXT` and
+ * `request-hex HEX` to a state machine. `replyIn` recognizes the system's replies. Throws a `ModuleFault` that names
+ * `transformer` if `given` is neither.
  */
 export const stateMachineParts = <A, M extends { readonly tag: string }>(
   transformer: string,
-  machine: StateMachine<A>,
+  given: StateMachine<A> | ServiceOver<A>,
   replyIn: (message: M | MachineRequest) => MachineReply | undefined,
-): MachineParts<M | MachineRequest> => {
+): MachineParts<A, M | MachineRequest> => {
+  if (isService(given))
+    return withService(stateMachineParts<A, M>(transformer, machineOf<A>(given), replyIn), given, replyIn);
+  const machine = given;
   assertMachine(transformer, machine as StateMachine<unknown>);
   const reading =
     <R>(read: (reply: MachineReply) => R) =>
@@ -70,6 +125,8 @@ export const stateMachineParts = <A, M extends { readonly tag: string }>(
       return reply?.seqno === seqno ? read(reply) : undefined;
     };
   return {
+    machine,
+    checked: (model) => model,
     agreed: () => ({ 'version of the state machine': String(machine.version ?? 1) }),
     asks: (machine.requests?.length ? machine.requests : ['']).map(askFor),
     askArguments: { request: ['TEXT...'], 'request-hex': ['HEX'] },

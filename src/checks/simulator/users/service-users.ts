@@ -32,6 +32,16 @@ const habitsOf = (random: Random, machines: number, options: DrawOptions, waits:
   ...(waits && { timeoutMs: Infinity, changeShare: 0 }),
 });
 
+/** How long a client waits for a node that is allowed to abandon its request. */
+const abandonedAfterMs = 2000;
+
+/** After the heal, clients have no timeout. A pinned request must still end if its node owes no reply. */
+const givingUp =
+  <M>(request: AcceptedRequest<M, Result>, exceptions: SimulatedService<M>['exceptions']) =>
+  (node: EndPoint, waitedMs: number): boolean =>
+    request.running?.includes(node) === false ||
+    (exceptions?.abandonedRequests !== undefined && waitedMs > abandonedAfterMs);
+
 /**
  * Clients that use every node, follow redirects and write unique values. Spread the result into a simulated cluster,
  * and declare a `workloadVersion` of at least 3. Earlier versions have the clients that their saved runs need.
@@ -46,7 +56,7 @@ export const serviceUsers = <M>(
   const asking = { ...parts, asks, words, result: (answer: Result) => answer };
   if (options.workloadVersion === 1) return askingUsers(random, options, asking);
   const history = new AskingHistory(asking);
-  const workload = new Workload(service, random);
+  const workload = parts.workload?.(random, exceptions?.uniqueValues === undefined) ?? new Workload(service, random);
   const waits = random.chance(waitingShare) && exceptions?.abandonedRequests === undefined && parts.targets.length > 1;
   const movingShare = random.pick([0.1, 0.5, 1]);
   const drawn = random.pick([1, 2, 3, 3, 4]);
@@ -68,12 +78,19 @@ export const serviceUsers = <M>(
         client: (effects, own, before) => {
           before?.close();
           const timing = { ...retries, random: () => own.next() };
-          return new AskingCore(request.words, before?.nextId ?? 1, effects, timing, (transmission) => {
+          const route = (transmission: 'first' | 'retry'): EndPoint | undefined => {
             if (transmission === 'retry') return request.node;
-            return own.chance(role === undefined ? movingShare : movingShareOf[role])
-              ? own.pick(parts.targets)
-              : undefined;
-          });
+            const moves = own.chance(role === undefined ? movingShare : movingShareOf[role]);
+            return moves ? own.pick(parts.targets) : undefined;
+          };
+          return new AskingCore(
+            request.words,
+            before?.nextId ?? 1,
+            effects,
+            timing,
+            route,
+            givingUp(request, exceptions),
+          );
         },
         next: (own) => workload.next(own, role),
         record: (io, user, asked) => {

@@ -1,8 +1,10 @@
 /** A service without sessions, as the simulated and the explored clients see it. */
+
 import type { ClientWords } from '../../../client/asking.js';
 import type { Result } from '../../linearizability/index.js';
 import type { AskingWords } from '../asking-users.js';
 import type { CheckExceptions } from '../exceptions.js';
+import type { Random } from '../random.js';
 
 /** How named requests map to messages, and to the operations of a linearizability model. */
 export interface ClientParts<M>
@@ -10,6 +12,11 @@ export interface ClientParts<M>
     Pick<AskingWords<M, string, Result>, 'model' | 'ownModel' | 'call'> {
   /** Extracts what the checkers record of a reply for the linearizability check. By default, its `answer`. */
   readonly recorded?: ClientWords<M, string, Result>['answer'];
+  /** Generates the requests of one simulated run, in the place of `asks`. With `hasRoles`, some clients only read. */
+  readonly workload?: (
+    random: Random,
+    hasUniqueValues: boolean,
+  ) => { readonly hasRoles: boolean; next(random: Random, role?: 'reader' | 'writer'): string };
 }
 
 /** The requests of a service, and the clients of one of its clusters. */

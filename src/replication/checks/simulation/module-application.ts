@@ -2,6 +2,7 @@
  * Applications from modules of the user's under simulation. The histories of their clients are judged by the
  * application itself, and that it is a function of its arguments by a second copy.
  */
+
 import {
   type Call,
   type CallModel,
@@ -14,6 +15,10 @@ import {
 import { underOtherClock } from '../../../refinement/host/other-clock.js';
 import { equalValues, showValue, toPlain } from '../../../refinement/values/index.js';
 import { E, O } from '../../../spec/prelude.js';
+import { isService } from '../../../system/service/api.js';
+import { type Definition, definitionOf } from '../../../system/service/definition.js';
+import { fromJson } from '../../../system/service/language.js';
+import { assertExercised, trialOf, violationIn } from '../../../system/service/trial.js';
 import { applicationApart } from '../../applications.js';
 import type { AnyApplication } from '../../shared/application.js';
 import { BrokenContract } from '../../shared/contract.js';
@@ -117,6 +122,23 @@ const asOne = (ours: AnyApplication, theirs: AnyApplication): AnyApplication => 
   },
 });
 
+/** Adds the generated requests of a service. A broken invariant or an internal error stops the run. */
+const withServiceChecks = (application: AnyApplication, service: Definition): AnyApplication => {
+  assertExercised(service);
+  const { verdict, sequences } = trialOf(service);
+  return {
+    ...application,
+    requests: sequences.flat().map((request) => service.language.lineOf(request)),
+    apply: (state, request, timeMs) => {
+      const applied = application.apply(state, request, timeMs);
+      const executed = { state: applied.state, reply: fromJson(Buffer.from(applied.reply).toString()) };
+      const violation = E.isLeft(verdict) ? verdict.left : violationIn(service, executed);
+      if (violation === undefined) return applied;
+      throw new BrokenContract(`it breaks the rule "${violation.rule}": ${JSON.stringify(violation.evidence)}`);
+    },
+  };
+};
+
 /**
  * The application in the module at the path `place`, for a simulation: two copies of it, which must answer alike.
  * `Left`: one sentence.
@@ -124,6 +146,8 @@ const asOne = (ours: AnyApplication, theirs: AnyApplication): AnyApplication => 
 export const simulatedApplication = async (place: string): Promise<E.Either<string, AnyApplication>> => {
   const [one, other] = [await applicationApart(place, 'host'), await applicationApart(place, 'judge')];
   if (E.isLeft(one) || E.isLeft(other)) return one;
+  const { api } = one.right as { readonly api?: unknown };
+  if (isService(api)) return E.right(withServiceChecks(asOne(one.right, other.right), definitionOf(api)));
   if ((one.right.requests ?? []).length > 0) return E.right(asOne(one.right, other.right));
   return E.left(
     `${place} cannot be simulated: list the requests that clients may send, as in "requests: ['deposit ann 10', 'balance ann']"`,

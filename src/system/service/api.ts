@@ -1,0 +1,67 @@
+/** The types of a service: typed requests, and what they mean when they execute one at a time. */
+import type { Merged } from '../../network/codec/fields.js';
+import type { Schema } from '../../network/codec/schema.js';
+import type { EndPoint } from '../../spec/endpoint.js';
+
+/** The arguments and the result of each request, by its name. */
+export type ServiceCalls = Readonly<Record<string, { readonly args: unknown; readonly result: unknown }>>;
+
+/** The reply to a request that changed nothing, because the service refused it. */
+export interface Refusal {
+  readonly error: string;
+}
+
+/** A request, as its name in `tag` and its arguments. */
+export type RequestOf<Calls extends ServiceCalls> = {
+  [K in keyof Calls & string]: Merged<{ tag: K } & Calls[K]['args']>;
+}[keyof Calls & string];
+
+/** The reply to any request. */
+export type ReplyOf<Calls extends ServiceCalls> = Calls[keyof Calls]['result'] | Refusal;
+
+/** The messages between clients and a protocol. */
+export type MessageOf<Calls extends ServiceCalls> =
+  | {
+      [K in keyof Calls & string]:
+        | Merged<{ tag: K; seqno: number } & Calls[K]['args']>
+        | { readonly tag: `${K}Reply`; readonly seqno: number; readonly result: Calls[K]['result'] };
+    }[keyof Calls & string]
+  | { readonly tag: 'refused'; readonly seqno: number; readonly error: string }
+  | { readonly tag: 'redirect'; readonly seqno: number; readonly leader: EndPoint };
+
+/** A service whose types are hidden. */
+export interface AnyService {
+  readonly kind: 'service';
+  readonly name: string;
+}
+
+/** A service of which only the type of the state is known. */
+export interface ServiceOver<State> extends AnyService {
+  readonly init: State;
+}
+
+/** The result of `service`. `defineSystem`, `handlers`, `raft`, `primaryBackup` and `connect` take it. */
+export interface ServiceApi<State = unknown, Calls extends ServiceCalls = ServiceCalls> extends AnyService {
+  /** Never present. It carries the types of the requests. */
+  readonly calls?: Calls;
+  /** Never present. It carries the type of any reply. */
+  readonly replies?: readonly ReplyOf<Calls>[];
+  readonly init: State;
+  /** The schema of a request, for messages that forward one. */
+  readonly request: Schema<RequestOf<Calls>>;
+  /** The schema of the messages between clients and a protocol, for `defineSystem`. */
+  readonly messages: Schema<MessageOf<Calls>>;
+  /** Executes one request, and returns the next state and the reply. A request that fails leaves the state as it is. */
+  apply<R extends RequestOf<Calls>>(state: State, request: R): readonly [State, Calls[R['tag']]['result'] | Refusal];
+}
+
+/** A request of a service whose types are hidden. */
+export interface Request {
+  readonly tag: string;
+  readonly [argument: string]: unknown;
+}
+
+export const isService = (value: unknown): value is AnyService => (value as AnyService | undefined)?.kind === 'service';
+
+export const isRefusal = (value: unknown): value is Refusal =>
+  typeof (value as Refusal | undefined)?.error === 'string' && Object.keys(value as Refusal).length === 1;

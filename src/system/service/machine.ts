@@ -1,0 +1,52 @@
+/** A service as a state machine over bytes, which the replication engines take. */
+import type { Evidence } from '../../refinement/cluster/cluster.js';
+import { showValue } from '../../refinement/values/index.js';
+import { E } from '../../spec/prelude.js';
+import { evidenceOf } from '../predicates.js';
+import type { AnyService, Request } from './api.js';
+import { definitionOf, execute } from './definition.js';
+import { jsonOf, type Language, refusal } from './language.js';
+
+const [encoder, decoder] = [new TextEncoder(), new TextDecoder()];
+
+export const bytesOf = (text: string): Uint8Array => encoder.encode(text);
+export const textOf = (bytes: Uint8Array): string => decoder.decode(bytes);
+
+/** `Left` says why the bytes are not a request. */
+export const requestIn = (language: Language, bytes: Uint8Array): E.Either<string, Request> =>
+  E.tryCatch(
+    () => language.parse(textOf(bytes)),
+    (error) => (error as Error).message,
+  );
+
+interface ServiceMachine<A> {
+  readonly api: AnyService;
+  readonly name: string;
+  readonly version: number;
+  readonly initial: A;
+  readonly apply: (state: A, request: Uint8Array) => { readonly state: A; readonly reply: Uint8Array };
+  readonly invariants: Readonly<Record<string, (state: A) => Evidence>>;
+}
+
+/** A request is a line in UTF-8, and a reply is JSON. */
+export const machineOf = <A>(api: AnyService): ServiceMachine<A> => {
+  const service = definitionOf(api);
+  const invariants = Object.entries(service.invariants).map(([rule, predicate]) => [
+    rule,
+    (state: A) => evidenceOf(predicate(state), () => ({ state: showValue(state) })),
+  ]);
+  return {
+    api,
+    name: service.name,
+    version: service.version,
+    initial: service.init as A,
+    apply: (before, bytes) => {
+      const request = requestIn(service.language, bytes);
+      const { state, reply } = E.isLeft(request)
+        ? { state: before, reply: refusal(request.left) }
+        : execute(service, before, request.right);
+      return { state: state as A, reply: bytesOf(jsonOf(reply)) };
+    },
+    invariants: Object.fromEntries(invariants),
+  };
+};

@@ -1,0 +1,136 @@
+/**
+ * Tests a service by itself, on generated sequences of requests. A bug in its own logic needs no cluster, and is
+ * reported with the few requests that cause it.
+ */
+import { Random } from '../../checks/simulator/random.js';
+import { equalValues, showValue } from '../../refinement/values/index.js';
+import { type Check, holds, type Violation } from '../../spec/check.js';
+import { E } from '../../spec/prelude.js';
+import { ModuleFault } from '../modules.js';
+import { evidenceOf } from '../predicates.js';
+import { isRefusal, type Request } from './api.js';
+import { type Definition, type Executed, execute } from './definition.js';
+import { isFailure } from './language.js';
+import { RequestSource } from './workload.js';
+
+const sequenceCount = 100;
+const sequenceLength = 30;
+
+export const noFailureRule = 'no request fails with an internal error';
+
+export interface Trial {
+  readonly verdict: Check;
+  readonly sequences: readonly (readonly Request[])[];
+  /** The names of the requests that succeeded at least once. */
+  readonly accepted: ReadonlySet<string>;
+  /** The names of the requests that changed the state at least once. */
+  readonly writers: ReadonlySet<string>;
+}
+
+const placeOf = (thrown: unknown): string | undefined =>
+  /([^\s(]+:\d+):\d+\)?$/m.exec((thrown as Error | undefined)?.stack ?? '')?.[1];
+
+/** The rule that the outcome of a request breaks, if any. */
+export const violationIn = ({ invariants }: Definition, { state, reply, thrown }: Executed): Violation | undefined => {
+  if (isFailure(reply)) {
+    const at = placeOf(thrown);
+    return { code: 'INVARIANT', rule: noFailureRule, evidence: { ...reply, ...(at && { at }) } };
+  }
+  for (const [rule, predicate] of Object.entries(invariants)) {
+    const evidence = evidenceOf(predicate(state), () => ({ state: showValue(state) }));
+    if (evidence !== undefined) return { code: 'INVARIANT', rule, evidence };
+  }
+  return undefined;
+};
+
+type OnStep = (request: Request, before: unknown, after: Executed) => void;
+
+const run = (service: Definition, requests: readonly Request[], onStep?: OnStep): Violation | undefined => {
+  let last: Executed = { state: service.init, reply: null };
+  for (const request of requests) {
+    const violation = violationIn(service, last);
+    if (violation !== undefined) return violation;
+    const { state } = last;
+    last = execute(service, state, request);
+    onStep?.(request, state, last);
+    const again = execute(service, state, request);
+    if (!equalValues([last.state, last.reply], [again.state, again.reply]))
+      return { code: 'INVARIANT', rule: `${request.tag} depends only on the state and its arguments`, evidence: {} };
+  }
+  return violationIn(service, last);
+};
+
+const shrunk = (service: Definition, requests: readonly Request[], found: Violation): Violation => {
+  for (let i = requests.length - 1; i >= 0; i--) {
+    const fewer = requests.toSpliced(i, 1);
+    const violation = run(service, fewer);
+    if (violation?.rule === found.rule) return shrunk(service, fewer, violation);
+  }
+  const lines = requests.map((request) => service.language.lineOf(request));
+  return { ...found, evidence: { requests: lines.join('; ') || 'none', ...found.evidence } };
+};
+
+const newTrial = (service: Definition): Trial => {
+  const random = new Random(1);
+  const trial = { sequences: [] as Request[][], accepted: new Set<string>(), writers: new Set<string>() };
+  while (trial.sequences.length < sequenceCount) {
+    const source = new RequestSource(service, random);
+    const requests = Array.from({ length: sequenceLength }, () => source.next(random));
+    trial.sequences.push(requests);
+    const violation = run(service, requests, ({ tag }, before, { state, reply }) => {
+      if (!isRefusal(reply)) trial.accepted.add(tag);
+      if (!equalValues(before, state)) trial.writers.add(tag);
+    });
+    if (violation !== undefined) return { ...trial, verdict: E.left(shrunk(service, requests, violation)) };
+  }
+  return { ...trial, verdict: holds };
+};
+
+const trials = new WeakMap<Definition, Trial>();
+
+/** The trial is deterministic, and runs once per process. */
+export const trialOf = (service: Definition): Trial => {
+  const trial = trials.get(service) ?? newTrial(service);
+  trials.set(service, trial);
+  return trial;
+};
+
+/** A check with requests that do nothing would pass any system. Throws a `ModuleFault` that asks for examples then. */
+export const assertExercised = (service: Definition): void => {
+  const { verdict, accepted, writers } = trialOf(service);
+  if (E.isLeft(verdict)) return;
+  for (const [tag, { args, examples, isRead }] of service.requests) {
+    if (args.size === 0 || examples.length > 0 || (accepted.has(tag) && (isRead || writers.has(tag)))) continue;
+    const fix = `add examples: [{ ${[...args.keys()].map((name) => `${name}: ...`).join(', ')} }] to it`;
+    throw new ModuleFault(
+      accepted.has(tag)
+        ? `no generated "${tag}" request changed the state of ${service.name}: ${fix}, or declare it with "read" if it only reads`
+        : `${service.name} refused every generated "${tag}" request, so the checks would not test it: ${fix}`,
+    );
+  }
+};
+
+/** The number of different outcomes over the orders of three requests. More outcomes mean more conflicts. */
+const outcomeCount = (service: Definition, requests: readonly Request[]): number => {
+  const outcomes = ['012', '021', '102', '120', '201', '210'].map((order) => {
+    const replies: unknown[] = [];
+    let state = service.init;
+    for (const i of [...order].map(Number))
+      ({ state, reply: replies[i] } = execute(service, state, requests[i] as Request));
+    return showValue(replies);
+  });
+  return new Set(outcomes).size;
+};
+
+/** Requests for the model checker, as lines. The first three depend on their order as much as possible. */
+export const conflictingLines = (service: Definition, count: number): readonly string[] => {
+  const { sequences, writers } = trialOf(service);
+  const windows = sequences.flatMap((requests) => [requests, requests.slice(3)]);
+  const scores = windows.map((requests) => {
+    const tags = requests.slice(0, 3).map(({ tag }) => tag);
+    const writes = tags.filter((tag) => writers.has(tag)).length;
+    return Math.min(3, outcomeCount(service, requests)) * 4 + Math.min(2, writes) * 2 + new Set(tags).size;
+  });
+  const best = windows[scores.indexOf(Math.max(...scores))] ?? [];
+  return best.slice(0, count).map((request) => service.language.lineOf(request));
+};
