@@ -1,5 +1,5 @@
 /**
- * The sessions of a gateway in a node's process, one for each connection, and how they reach the cluster: the node of
+ * The sessions of a gateway in a node's process, and how they reach the cluster: the node of
  * the process through its door, where nothing is lost and what is sent enters the inbox like any other packet, the
  * others through a socket of the gateway.
  */
@@ -40,7 +40,7 @@ export interface GatewaySession<A, O> {
   close(): void;
 }
 
-/** Idle sessions of closed connections that a gateway keeps for others. */
+/** Idle sessions that a gateway keeps for reuse. */
 const spareMax = 1024;
 
 const tickMs = 10;
@@ -79,7 +79,7 @@ export class GatewaySessions<M, A, O> {
     this.#ticker = setInterval(this.#tick, tickMs);
   }
 
-  /** A session for a connection. */
+  /** Lends an idle session until its `close`. */
   session(): GatewaySession<A, O> {
     const lane = this.#spare.pop() ?? this.#newLane();
     const { core, waiting } = lane;

@@ -1,4 +1,4 @@
-/** What connections to a gateway before IronRSM notice of how sessions end: nothing, unless they were gone for long. */
+/** What connections to a gateway before IronRSM notice of how sessions end: nothing. */
 import { afterEach, describe, expect, it } from 'vitest';
 import { openClientSocket } from '../../src/client/session-port.js';
 import { E } from '../../src/spec/prelude.js';
@@ -15,36 +15,17 @@ const increment = (raw: RawClient, count: number): Promise<void> => raw.says(com
 describe('sessions of a gateway before IronRSM', () => {
   it('live on where connections read much and are then idle', () => incrementAfterReads(40, 1 << 20));
 
-  it.each([
-    ['notices nothing while replicas know what was executed in it', 2],
-    ['is told that an outcome is unknown once they have forgotten that, and goes on', 6],
-  ])('give room to others when idle: their connection %s', async (_, others) => {
-    const { ports } = await startGateways(1, { sessionsMax: 2, sessionIdleMs: 0 });
-    const port = ports[0] ?? 0;
-    const first = client(port);
-    await increment(first, 1);
-    for (let n = 0; n < others; n++) await increment(client(port), n + 2);
-    if (others > 4) {
-      first.socket.write(command('INCR', 'n'));
-      expect(await first.line()).toMatch(/^-ERR SESSION_EXPIRED: .* unknown$/);
-    }
-    await increment(first, others + 2);
-  });
-
-  it('give room to each other, turn by turn, where there are twice as many connections, which notice nothing', async () => {
+  it('serve more connections than the cluster has room for sessions', async () => {
     const sessionsMax = 8;
-    const { ports } = await startGateways(1, { sessionsMax, sessionIdleMs: 0 });
+    const { ports } = await startGateways(1, { sessionsMax });
     const connections = Array.from({ length: 2 * sessionsMax }, () => client(ports[0] ?? 0));
     let count = 0;
     for (let round = 0; round < 3; round++) for (const each of connections) await increment(each, ++count);
   });
 
-  it.each([
-    ['which take the room of idle ones', 0],
-    ['for which there is no room', 60_000],
-  ])('live on while a stranger opens others without end, %s', async (_, sessionIdleMs) => {
+  it('live on while another client opens sessions without end', async () => {
     const sessionsMax = 4;
-    const { cluster, ports } = await startGateways(1, { sessionsMax, sessionIdleMs });
+    const { cluster, ports } = await startGateways(1, { sessionsMax, sessionIdleMs: 600_000 });
     const replica = cluster.configuration.replicas[0];
     const opened = await openClientSocket('ironrsm', rsmCodec, { cluster: clusterName });
     if (E.isLeft(opened) || replica === undefined) throw new Error('no socket');

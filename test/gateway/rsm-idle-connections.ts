@@ -15,6 +15,8 @@ export const incrementAfterReads = async (count: number, replyBytesMax: number):
   const port = ports[0] ?? 0;
   await client(port).says(command('SET', 'big', value), '+OK\r\n');
   const idle = Array.from({ length: count }, () => client(port));
+  // The gateway accepts one connection per turn. Commands that do not overlap would all use the same session.
+  await Promise.all(idle.map((raw) => raw.says(command('PING'), '+PONG\r\n')));
   const read = `$${value.length}\r\n${value}\r\n`;
   await Promise.all(idle.map((raw) => raw.says(command('GETSET', 'big', value), read)));
   const { executor } = cluster.leader().host;

@@ -59,6 +59,8 @@ export class ClientCore extends RequestCore<ServiceMessage, Asked, Outcome> {
   /** Its `bytesMax` falls where the cluster takes less than was believed. */
   #sharing: Sharing;
   #deferred = false;
+  /** When the last request was answered. `Infinity` if it was not, because it may then still execute. */
+  #idleSinceMs = Infinity;
   protected readonly failed = failed;
 
   constructor(options: ClientCoreOptions, effects: ClientEffects) {
@@ -152,14 +154,17 @@ export class ClientCore extends RequestCore<ServiceMessage, Asked, Outcome> {
 
   protected leaveAll(): readonly Ended<Outcome>[] {
     const window = this.#window;
-    this.#window = undefined;
     this.#opener.end();
     const unread = endedAll(this.#reads.takeAll(), failed(closedError(true)));
     if (window === undefined) return unread;
-    // Once: if it is lost, the session ends when there is no room for it.
-    const { id: session, token } = window.session;
-    this.effects.send(this.#leader.targets, { tag: 'close', session, token });
+    this.#closeSession(window);
     return [...unread, ...endedAll(window.all(), failed(closedError(true)))];
+  }
+
+  /** Sends `close` once. If it is lost, the replicas evict the session when they need room. */
+  #closeSession({ session: { id, token } }: Window): void {
+    this.#window = undefined;
+    this.effects.send(this.#leader.targets, { tag: 'close', session: id, token });
   }
 
   /** Sends what waits, as far as the window has room. */
@@ -181,12 +186,15 @@ export class ClientCore extends RequestCore<ServiceMessage, Asked, Outcome> {
   /** Sends what the window has room for; opens a session where there is none. */
   #send(nowMs: number): void {
     const window = this.#window;
-    const { ordered } = this.#options;
+    const { ordered, idleMsMax = Infinity } = this.#options;
     // What is read without the log may find later requests executed, and earlier ones not.
     const mayRead = !ordered || ((window?.size ?? 0) === 0 && this.waiting.every(readsOnly));
     if (mayRead) this.#reads.ask(this.waiting, this.#sharing, nowMs);
     if (this.waiting.empty || (ordered && this.#reads.underWay)) return;
-    if (window === undefined) {
+    // The replicas may have evicted and forgotten an idle session. Every operation in its next request would then fail.
+    const isStale = window !== undefined && nowMs - this.#idleSinceMs >= idleMsMax;
+    if (isStale) this.#closeSession(window);
+    if (window === undefined || isStale) {
       this.#open(nowMs);
       return;
     }
@@ -198,6 +206,7 @@ export class ClientCore extends RequestCore<ServiceMessage, Asked, Outcome> {
       if (operations.length === 0) break;
       const pending = pendingOf(operations);
       window.add(pending);
+      this.#idleSinceMs = Infinity;
       // What was given up is not to happen later, whoever asks on for what shared the request.
       pending.until = this.#log.at(pending.deadlineMs);
       pending.target = target;
@@ -225,6 +234,7 @@ export class ClientCore extends RequestCore<ServiceMessage, Asked, Outcome> {
     this.#hasNoRoom = false;
     this.#opener.end();
     this.#leader.isLed(replica);
+    this.#idleSinceMs = Infinity;
     this.#window = new SessionWindow({ session: { id, token }, next: 1, openedAtMs: nowMs }, this.#options.window);
     this.advance(nowMs);
   }
@@ -237,6 +247,7 @@ export class ClientCore extends RequestCore<ServiceMessage, Asked, Outcome> {
     if (this.#leader.believed === undefined) this.#leader.isLed(replica);
     this.clock.answeredAfter(nowMs - pending.sentAtMs, nowMs);
     this.#members.isServed(replica, nowMs);
+    if (this.#window?.size === 1 && seqno + 1 === this.#window.next) this.#idleSinceMs = nowMs;
     if (value.length === 0) this.#fail(pending, replyTooLarge);
     else this.#onReplies(pending, value);
     this.advance(nowMs);

@@ -27,9 +27,9 @@ export const openRsmGateway = async (
   const transport = await openClientTransport(parts.cluster);
   if (E.isLeft(transport)) return transport;
   const { replicas } = parts.cluster;
-  const { requestBytesMax, sessionWindow: window } = parts.configuration.parameters;
+  const { requestBytesMax, sessionWindow: window, sessionIdleMs: idleMsMax } = parts.configuration.parameters;
   const { opener } = transport.right;
-  const options = { replicas, ordered: true, requestBytesMax, window, ...retries, token: drawToken, opener };
+  const options = { replicas, ordered: true, requestBytesMax, window, idleMsMax, ...retries, token: drawToken, opener };
   return E.right(
     new GatewaySessions(transport.right, parts, {
       codec: serviceCodec,

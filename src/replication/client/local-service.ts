@@ -1,5 +1,6 @@
 /** Connects a gateway to the replica in its process. */
 import type { CommandFailure, LocalService } from '../../client/local-service.js';
+import { gatherTurn } from '../../client/shared-requests.js';
 import { E } from '../../spec/prelude.js';
 import { clientSocketFor } from '../../system/cluster-file/cluster-file.js';
 import type { RespStoreParts } from '../../system/serve.js';
@@ -15,7 +16,10 @@ const replyIn = (outcome: Outcome): Uint8Array | CommandFailure => {
   return tag === 'NoRoom' ? 'overloaded' : 'unavailable';
 };
 
-/** Opens two sessions, so that reads do not queue behind writes. `Left`: one sentence. */
+/**
+ * Opens two sessions, so that reads do not queue behind writes. The commands of one event-loop turn share a request.
+ * `Left`: one sentence.
+ */
 export const openLocalService = async <H extends ServiceRoles>(
   parts: RespStoreParts<ServiceTypes & { readonly host: H }>,
 ): Promise<E.Either<string, LocalService>> => {
@@ -25,17 +29,21 @@ export const openLocalService = async <H extends ServiceRoles>(
   if (E.isLeft(opened)) return opened;
   const gateway = opened.right;
   const [reader, writer] = [gateway.session(), gateway.session()];
+  const send: LocalService['request'] = (command, reads, done) =>
+    (reads ? reader : writer).request(reads ? { reads: command } : command, (outcome) => {
+      if (outcome.tag === 'reply' || outcome.error.tag !== 'ReplyTooLarge') return done(replyIn(outcome));
+      // The commands that shared a request had too long a reply together, and none of them executed.
+      const alone = gateway.session();
+      alone.request(command, (second) => {
+        queueMicrotask(() => alone.close());
+        done(replyIn(second));
+      });
+    });
+  const gather = gatherTurn<Parameters<typeof send>>((calls) => {
+    for (const call of calls) send(...call);
+  });
   return E.right({
-    request: (command, reads, done) =>
-      (reads ? reader : writer).request(reads ? { reads: command } : command, (outcome) => {
-        if (outcome.tag === 'reply' || outcome.error.tag !== 'ReplyTooLarge') return done(replyIn(outcome));
-        // The commands that shared a request had too long a reply together, and none of them executed.
-        const alone = gateway.session();
-        alone.request(command, (second) => {
-          queueMicrotask(() => alone.close());
-          done(replyIn(second));
-        });
-      }),
+    request: (...call) => gather(call),
     state: () => state?.()?.executor.machine.app ?? host.executor.app,
     close: () => gateway.close(),
   });

@@ -26,6 +26,8 @@ export interface ClientCoreOptions extends RetryOptions {
   readonly token: () => number;
   /** How old the news of the members may be while the client is served; without it, it asks only where it must. */
   readonly membersMs?: number;
+  /** An ordered session that was idle for this long is replaced before its next request. By default, it never is. */
+  readonly idleMsMax?: number;
   /** The client's public key, where the cluster has keys. */
   readonly opener?: string;
 }

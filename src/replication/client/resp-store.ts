@@ -1,5 +1,5 @@
 /** The key-value application behind a gateway of the Redis protocol. */
-import type { GatewaySession } from '../../client/gateway-sessions.js';
+import { type SharingSession, shareRequests } from '../../client/shared-requests.js';
 import {
   type RespStore,
   type StoreFailure,
@@ -30,6 +30,7 @@ import {
 import { openRsmGateway } from './gateway.js';
 import { type Outcome, refusedAsTooLarge } from './outcome.js';
 import type { Asked } from './pending.js';
+import { batchFor, logFence } from './resp-batches.js';
 
 const failed = (message: string): StoreFailure => ({ tag: 'failed', error: { message } });
 
@@ -58,7 +59,11 @@ const settlementOf = (reply: E.Either<StoreFailure, KvOperationReply>): StoreSet
 };
 
 /** A session whose commands are operations of the log. */
-const rsmSession = (session: GatewaySession<Asked, Outcome>, requestBytesMax: number): StoreSession => {
+const rsmSession = (
+  session: SharingSession<Asked, Outcome>,
+  requestBytesMax: number,
+  sizeOf: RespStore['sizeOf'],
+): StoreSession => {
   const ask = (command: KvOperation, settled: (reply: E.Either<StoreFailure, KvOperationReply>) => void): void => {
     const operation = operationCodec.encode(command);
     const refused = refusedAsTooLarge(operation, requestBytesMax);
@@ -66,14 +71,16 @@ const rsmSession = (session: GatewaySession<Asked, Outcome>, requestBytesMax: nu
       process.nextTick(() => settled(E.left({ tag: 'failed', error: refused })));
       return;
     }
-    session.request(isReading(command) ? { reads: operation } : operation, (ended) => {
+    const onEnd = (ended: Outcome): void => {
       if (ended.tag === 'failed') settled(E.left(ended));
       else {
         const reply = operationReplyCodec.decode(ended.value);
         if (E.isLeft(reply)) settled(E.left(failed('the reply cannot be decoded')));
         else settled(isOutOfMemory(command, reply.right) ? E.left(storeIsFull) : reply);
       }
-    });
+    };
+    const asked = isReading(command) ? { reads: operation } : operation;
+    session.request(asked, onEnd, batchFor(command, operation.length, sizeOf));
   };
   const answerTo = <T extends KvOperationReply['tag']>(command: KvOperation, tag: T) =>
     new Promise<Extract<KvOperationReply, { tag: T }> | StoreFailure>((resolve) =>
@@ -140,17 +147,19 @@ export const rsmRespStore = async <H extends ServiceRoles>(
   if (E.isLeft(opened)) return opened;
   const gateway = opened.right;
   const { requestBytesMax } = constants.parameters;
+  // The application is kv, as was checked, and its state what this replica executed so far.
+  const sizeOf = guard(
+    (key: Uint8Array) => (host.executor.app as KvState).values.get(stateKey(key))?.length ?? 0,
+    undefined,
+  );
+  const connect = shareRequests(() => gateway.session(), logFence());
   return E.right({
     keyBytesMax,
     valueBytesMax: Math.min(valueBytesMax, requestBytesMax),
-    session: () => rsmSession(gateway.session(), requestBytesMax),
+    session: () => rsmSession(connect(), requestBytesMax, sizeOf),
     // How far an understudy has come is not known here; what it is asked goes through the log as ever.
     loading: guard(() => (hostActs() ? loading(host) : undefined), undefined),
-    // The application is kv, as was checked, and its state what this replica executed so far.
-    sizeOf: guard(
-      (key: Uint8Array) => (host.executor.app as KvState).values.get(stateKey(key))?.length ?? 0,
-      undefined,
-    ),
+    sizeOf,
     close: () => gateway.close(),
   });
 };

@@ -198,6 +198,8 @@ export class ClientCore extends RequestCore<KvMessage, Command, Settlement> {
   #onRefused(window: Window, host: number, pending: Pending, message: Message<'refused'>, nowMs: number): void {
     switch (message.reason) {
       case 'SESSION_EXPIRED':
+        // The reliable host has answered every copy of this request, and executed none.
+        if (this.#options.survivesExpiry && window.size === 1 && !pending.maybeUnheard) pending.sentAtMs = undefined;
         this.#sessions.expired(window, nowMs);
         this.end(this.#abandon(window, nowMs, (lost) => (lost === pending ? sessionExpired : sessionGone)));
         this.advance(nowMs);
@@ -242,6 +244,10 @@ export class ClientCore extends RequestCore<KvMessage, Command, Settlement> {
     if (host === source) return;
     if (pending.key < from || (to !== null && pending.key >= to)) return;
     this.#ranges.learn(from, to, host);
+    if (this.#options.localOnly?.has(pending.asked)) {
+      this.#settle(window, pending, { tag: 'outcome', outcome: { tag: 'failed', error: 'KEYS_APART' } }, nowMs);
+      return;
+    }
     charge(pending, this.#backlogs?.of(host));
     pending.redirects++;
     pending.redirectedAtMs = nowMs;
@@ -337,6 +343,8 @@ export class ClientCore extends RequestCore<KvMessage, Command, Settlement> {
 
   /** Whom to ask: the believed owner of the key, or in its turn another host. */
   #targetOf(pending: Pending): number {
+    const { localOnly, reliableHost } = this.#options;
+    if (reliableHost !== undefined && localOnly?.has(pending.asked)) return reliableHost;
     const believed = this.#ownerOf(pending.key);
     if (!isAstray(pending)) return believed;
     return this.#directory.after(believed, pending.silences / silencesPerHost);

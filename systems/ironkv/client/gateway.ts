@@ -41,7 +41,10 @@ type Opened = Promise<E.Either<string, GatewaySessions<KvMessage, Command, Settl
 const openSessions = async (
   cluster: ClientOptions,
   place: ConstructorParameters<typeof GatewaySessions<KvMessage, Command, Settlement>>[1],
-  chosen: Pick<ClientCoreOptions, 'hosts' | 'window' | 'directory' | 'reliableHost' | 'firstHost' | 'unorderedReads'>,
+  chosen: Pick<
+    ClientCoreOptions,
+    'hosts' | 'window' | 'directory' | 'reliableHost' | 'localOnly' | 'firstHost' | 'unorderedReads'
+  >,
 ): Opened => {
   const transport = await openClientTransport(cluster);
   if (E.isLeft(transport)) return transport;
@@ -50,7 +53,15 @@ const openSessions = async (
     times: new HostTimes(),
     repeats: new Repeats(),
   };
-  const options = { ordered: true, nonce: drawToken, ...retries, paced: true, ...shared, ...chosen };
+  const options = {
+    ordered: true,
+    survivesExpiry: true,
+    nonce: drawToken,
+    ...retries,
+    paced: true,
+    ...shared,
+    ...chosen,
+  };
   return E.right(
     new GatewaySessions(transport.right, place, {
       codec: kvCodec,
@@ -61,11 +72,17 @@ const openSessions = async (
 };
 
 /** The sessions of a gateway in the process of an unreplicated host. `Left`: one sentence. */
-export const openKvGateway = (parts: GatewayParts): Opened => {
+export const openKvGateway = (parts: GatewayParts, localOnly = new WeakSet<Command>()): Opened => {
   const { hosts, parameters } = parts.configuration;
   const directory = new HostDirectory(hosts);
   const reliableHost = directory.learn(parts.me);
-  return openSessions(parts.cluster, parts, { hosts, window: parameters.sessionWindowMax, directory, reliableHost });
+  return openSessions(parts.cluster, parts, {
+    hosts,
+    window: parameters.sessionWindowMax,
+    directory,
+    reliableHost,
+    localOnly,
+  });
 };
 
 /** The sessions of a gateway to replicated groups, of which its own is the first host. `Left`: one sentence. */

@@ -2,6 +2,7 @@
 import type { RetryOptions } from '../../../src/client/retry-clock.js';
 import type * as client from '../../../src/client/session-port.js';
 import type { EndPoint } from '../../../src/spec/endpoint.js';
+import type { Command } from '../shared/commands.js';
 import type { KvMessage } from '../shared/messages.js';
 import type { HostDirectory } from './directory.js';
 import type { HostTimes } from './host-times.js';
@@ -26,6 +27,10 @@ export interface ClientCoreOptions extends RetryOptions {
   readonly nonce: () => number;
   /** The index of the host, if there is one, to and from which nothing is lost or changes its order. */
   readonly reliableHost?: number;
+  /** Commands that go only to `reliableHost`. If it does not own their key, they fail with `KEYS_APART`. */
+  readonly localOnly?: WeakSet<Command>;
+  /** Whether a lone request that only `reliableHost` has seen goes on in a new session if its own has expired. */
+  readonly survivesExpiry?: boolean;
   /** The index of the host to ask first; by default `reliableHost`, or a random one. */
   readonly firstHost?: number;
   /**

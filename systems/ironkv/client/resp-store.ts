@@ -4,9 +4,11 @@ import { E } from '../../../src/spec/prelude.js';
 import { clientSocketFor } from '../../../src/system/cluster-file/cluster-file.js';
 import type { RespStoreParts } from '../../../src/system/serve.js';
 import type { KvTypes } from '../refinement/types.js';
+import type { Command } from '../shared/commands.js';
 import { countKeys, isOwnedBy, openKvGateway, valueBytesAt } from './gateway.js';
 import { Cursors, KvRespSession } from './resp-session.js';
 import { type Nearby, Runs } from './runs.js';
+import { sharedRuns } from './shared-runs.js';
 
 const countKeysTimeoutMs = 1000;
 
@@ -15,7 +17,8 @@ export const kvRespStore = async (of: RespStoreParts<KvTypes>): Promise<E.Either
   const { config, constants, host, hostActs, guard, me, openDoor, timeoutMs } = of;
   // Those with which the cluster began may all have left; this one names the others.
   const cluster = { ...clientSocketFor(config), hosts: [...new Set([...constants.hosts, me])] };
-  const opened = await openKvGateway({ cluster, configuration: constants, me, openDoor, timeoutMs });
+  const localOnly = new WeakSet<Command>();
+  const opened = await openKvGateway({ cluster, configuration: constants, me, openDoor, timeoutMs }, localOnly);
   if (E.isLeft(opened)) return opened;
   const gateway = opened.right;
   const { keyBytesMax, valueBytesMax } = constants.parameters;
@@ -28,11 +31,12 @@ export const kvRespStore = async (of: RespStoreParts<KvTypes>): Promise<E.Either
     owns: guard((key) => hostActs() && isOwnedBy(host, key), false),
     valueAt: guard((key) => host.table.get(key), undefined),
   };
+  const connect = sharedRuns(() => gateway.session(), nearby, localOnly);
   return E.right({
     keyBytesMax,
     valueBytesMax,
     apart: true,
-    session: (onHeldBytes) => new KvRespSession(new Runs(gateway.session(), nearby), parts, onHeldBytes),
+    session: (onHeldBytes) => new KvRespSession(new Runs(connect(), nearby), parts, onHeldBytes),
     sizeOf: guard((key: Uint8Array, slackBytes = 0) => {
       const { longest } = host.table;
       return longest <= slackBytes && isOwnedBy(host, key) ? longest : valueBytesAt(host, key);

@@ -40,7 +40,10 @@ interface Asked<C extends Command = Command> {
   readonly settled: (settlement: Settlement) => void;
 }
 
-type Run = readonly Asked<Get | PlainSet>[];
+/** A command that a run can carry. */
+export type RunCommand = Get | PlainSet;
+
+type Run = readonly Asked<RunCommand>[];
 
 const mayRun = (asked: Asked): asked is Run[number] => asked.command.tag === 'get' || asked.command.tag === 'set';
 
@@ -53,8 +56,8 @@ interface Plan {
 
 const guesses = new BytePool();
 
-/** `undefined` where a value is too long to be guessed. */
-const planOf = (run: Run, nearby: Nearby): Plan | undefined => {
+/** Guesses what the GETs of a run find. Returns `undefined` if a value is too long to be guessed. */
+export const planOf = (run: readonly { readonly command: RunCommand }[], nearby: Nearby): Plan | undefined => {
   const expected: Expected[] = [];
   const commands: PlainSet[] = [];
   const found: (Uint8Array | null)[] = [];

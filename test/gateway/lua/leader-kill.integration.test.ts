@@ -3,9 +3,12 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { Redis } from 'ioredis';
 import { Mutex, RedlockMutex } from 'redis-semaphore';
 import { afterAll, beforeAll, expect, it, onTestFinished, vi } from 'vitest';
+import { newHistory } from '../../../src/harness/history.js';
+import { judgeHistory } from '../../../src/harness/service.js';
 import { askStatus } from '../../../src/replication/client/client.js';
 import { endPoint } from '../../../src/spec/endpoint.js';
 import { E } from '../../../src/spec/prelude.js';
+import { sized } from '../../campaign-size.js';
 import { Bench, logLines, type Running } from '../../cli/command-line.js';
 import { command, RawClient } from '../raw-client.js';
 
@@ -75,6 +78,7 @@ it('the locks of redis-semaphore exclude each other across gateways', async () =
 it('the leader replicates while its scripts loop and allocate without end, and they change nothing', async () => {
   const leader = await findLeader();
   const [looping, allocating, follower] = [redisAt(leader), redisAt(leader), redisAt(leader + 1)];
+  const neighbor = redisAt(leader);
   const write = "redis.call('set', KEYS[1], 1)";
   let isRunning = true;
   const errors = Promise.all([
@@ -87,6 +91,7 @@ it('the leader replicates while its scripts loop and allocate without end, and t
   let commits = 0;
   while (isRunning) {
     commits = await follower.incr('meanwhile');
+    expect(await neighbor.get('meanwhile')).toBe(String(commits));
     await sleep(20);
   }
   expect(await errors).toEqual([
@@ -104,7 +109,40 @@ const addEntry = `
   redis.call('set', KEYS[1], list .. ARGV[1] .. ' ')
   return #list`;
 
-it('fifty clients update one key while the leader is killed, and no acknowledged update is lost or doubled', async () => {
+/** Fifty connections send lone commands, which share requests, until each has had replies after the kill. */
+const recordPlainCommands = async (leader: number, isKilled: () => boolean) => {
+  const history = newHistory();
+  const run = async (client: number): Promise<void> => {
+    let node = client % 3;
+    let redis = redisAt(node);
+    for (let n = client, afterKill = 0; afterKill < sized(4, 200); n++) {
+      const [key, value] = [`plain${(client + 7 * n) % 25}`, String(1e6 * n + 1e3 * client)];
+      const [op, args, send] = (
+        [
+          ['increment', [1], () => redis.incr(key)],
+          ['get', [], () => redis.get(key)],
+          ['set', [value], async () => (await redis.set(key, value)) === 'OK'],
+        ] as const
+      )[(n % 3) as 0 | 1 | 2];
+      // The pause leaves CPU time to the scripts, which decide when the leader is killed.
+      await sleep(sized(100, 0));
+      if (isKilled()) afterKill++;
+      const id = history.call(`client ${client}`, { op, key, args });
+      try {
+        history.returned(id, await send());
+      } catch (error) {
+        expect(node, String(error)).toBe(leader);
+        history.gaveUp(id, Infinity);
+        node = (leader + 1) % 3;
+        redis = redisAt(node);
+      }
+    }
+  };
+  await Promise.all(Array.from({ length: 50 }, (_, client) => run(client)));
+  return history;
+};
+
+it('through a leader kill, fifty scripted updates of one key execute once, and plain commands stay linearizable', async () => {
   const leader = await findLeader();
   const offsets = new Map<string, number>();
   const unknown = new Set<string>();
@@ -140,7 +178,9 @@ it('fifty clients update one key while the leader is killed, and no acknowledged
     await nodes[leader]?.ended;
     isKilled = true;
   };
-  await Promise.all([kill(), ...Array.from({ length: 50 }, (_, client) => update(client))]);
+  const updates = Array.from({ length: 50 }, (_, client) => update(client));
+  const [history] = await Promise.all([recordPlainCommands(leader, () => isKilled), kill(), ...updates]);
+  expect(judgeHistory('table', history)).toBe('linearizable');
 
   const list = (await redisAt(leader + 1).get('list')) ?? '';
   const entries = [...list.matchAll(/\S+/g)].map(({ 0: entry, index }) => [entry, index] as const);

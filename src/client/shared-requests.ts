@@ -1,0 +1,192 @@
+/**
+ * Lets the connections of a gateway share requests, which cost several times as much as a short command.
+ *
+ * A connection borrows a session only while it has commands in flight. The lone commands that arrive in one event-loop
+ * turn borrow one session together, as a batch. Nothing else enters that session meanwhile, so a command never waits
+ * behind another connection's pipeline or slow command.
+ */
+import type { GatewaySession } from './gateway-sessions.js';
+
+/** One command of a batch. Exactly one of its methods must be called, once. */
+export interface BatchMember<A, O> {
+  readonly asked: A;
+  settle(outcome: O): void;
+  /** Sends the command again, in a session of its own. It must be a read, or certain never to execute in the batch. */
+  sendAlone(): void;
+}
+
+/** Sends the commands of two or more connections through an idle session. They may execute in any order. */
+export type SendBatch<A, O> = (session: GatewaySession<A, O>, members: readonly BatchMember<A, O>[]) => void;
+
+/** For a service that may execute an abandoned request until the next request of the same session arrives. */
+export interface Fence<A, O> {
+  /** A request without an effect. */
+  readonly asked: A;
+  isAbandoned(outcome: O): boolean;
+}
+
+/** The ordered session of one connection. */
+export interface SharingSession<A, O> extends GatewaySession<A, O> {
+  /** The command may share a request with other connections' commands that have the same `batch`. */
+  request(asked: A, settled: (outcome: O) => void, batch?: SendBatch<A, O>): void;
+}
+
+/** A replicated service takes this many operations in one request. */
+const batchMax = 64;
+
+interface Command<A, O> {
+  readonly asked: A;
+  readonly settled: (outcome: O) => void;
+}
+
+/** A borrowed session. The last connection to leave returns it. */
+interface Loan<A, O> {
+  readonly session: GatewaySession<A, O>;
+  connections: number;
+}
+
+interface Pool<A, O> {
+  readonly borrow: () => GatewaySession<A, O>;
+  readonly gather: (connection: Connection<A, O>) => void;
+  readonly fence: Fence<A, O> | undefined;
+}
+
+class Connection<A, O> implements SharingSession<A, O> {
+  readonly #pool: Pool<A, O>;
+  /** Set while the first command of `#queue` waits for the end of the turn. */
+  batch: SendBatch<A, O> | undefined;
+  #queue: Command<A, O>[] = [];
+  #loan: Loan<A, O> | undefined;
+  /** Commands in flight in a session that no other connection uses. */
+  #alone = 0;
+  /** A batch or a fence is in flight. A later command would use another session, and could overtake it. */
+  #isBlocked = false;
+  #needsFence = false;
+  #isClosed = false;
+
+  constructor(pool: Pool<A, O>) {
+    this.#pool = pool;
+  }
+
+  request(asked: A, settled: (outcome: O) => void, batch?: SendBatch<A, O>): void {
+    if (this.#isClosed) return;
+    if (this.#queue.push({ asked, settled }) === 1 && batch !== undefined && this.#loan === undefined) {
+      this.batch = batch;
+      this.#pool.gather(this);
+    } else this.advance();
+  }
+
+  close(): void {
+    this.#isClosed = true;
+    // A client may send a command and hang up in the same turn, and expects it to execute.
+    if (this.batch !== undefined) return;
+    this.#queue = [];
+    this.#leave();
+  }
+
+  /** Hands the gathered command to a batch. */
+  join(loan: Loan<A, O>): BatchMember<A, O> {
+    const command = this.#queue.pop() as Command<A, O>;
+    this.#loan = loan;
+    this.#isBlocked = true;
+    return {
+      asked: command.asked,
+      settle: (outcome) => {
+        this.#report(command, outcome);
+        this.#unblock();
+      },
+      sendAlone: () => {
+        this.#queue.unshift(command);
+        this.#unblock();
+      },
+    };
+  }
+
+  /** Sends the queue without sharing, unless it has to wait. */
+  advance(): void {
+    this.batch = undefined;
+    if (this.#isBlocked) return;
+    if (this.#alone === 0 && (this.#isClosed || !this.#needsFence)) this.#leave();
+    if (this.#queue.length === 0) return;
+    this.#loan ??= { session: this.#pool.borrow(), connections: 1 };
+    const { session } = this.#loan;
+    const { fence } = this.#pool;
+    if (fence !== undefined && this.#needsFence && this.#alone === 0) this.#sendFence(session, fence);
+    else for (const command of this.#queue.splice(0)) this.#sendAlone(session, command);
+  }
+
+  #sendAlone(session: GatewaySession<A, O>, command: Command<A, O>): void {
+    this.#alone++;
+    session.request(command.asked, (outcome) => {
+      this.#report(command, outcome);
+      if (--this.#alone === 0) this.advance();
+    });
+  }
+
+  /** Without a fence, a SET that timed out could overwrite the connection's next SET, which uses another session. */
+  #sendFence(session: GatewaySession<A, O>, fence: Fence<A, O>): void {
+    const waiting = this.#queue.length;
+    this.#isBlocked = true;
+    session.request(fence.asked, (outcome) => {
+      this.#needsFence = fence.isAbandoned(outcome);
+      if (this.#needsFence) for (const command of this.#queue.splice(0, waiting)) this.#report(command, outcome);
+      this.#unblock();
+    });
+  }
+
+  #report({ settled }: Command<A, O>, outcome: O): void {
+    if (this.#pool.fence?.isAbandoned(outcome)) this.#needsFence = true;
+    if (!this.#isClosed) settled(outcome);
+  }
+
+  #unblock(): void {
+    this.#isBlocked = false;
+    this.advance();
+  }
+
+  #leave(): void {
+    const loan = this.#loan;
+    this.#loan = undefined;
+    if (loan !== undefined && --loan.connections === 0) loan.session.close();
+  }
+}
+
+/** Returns a function that gathers items, and passes those of one event-loop turn to `flush`. */
+export const gatherTurn = <T>(flush: (items: readonly T[]) => void): ((item: T) => void) => {
+  const items: T[] = [];
+  const flushAll = (): void => flush(items.splice(0));
+  return (item) => {
+    // `nextTick` would run after each socket's data, before the next socket is read.
+    if (items.push(item) === 1) setImmediate(flushAll);
+  };
+};
+
+/** Returns a function that makes the session of a connection. `borrow` lends an idle session until its `close`. */
+export const shareRequests = <A, O>(
+  borrow: () => GatewaySession<A, O>,
+  fence?: Fence<A, O>,
+): (() => SharingSession<A, O>) => {
+  const send = (batch: SendBatch<A, O>, connections: readonly Connection<A, O>[]): void => {
+    if (connections.length === 1) connections[0]?.advance();
+    else {
+      const loan = { session: borrow(), connections: connections.length };
+      const members = connections.map((connection) => connection.join(loan));
+      batch(loan.session, members);
+    }
+  };
+  const gather = gatherTurn<Connection<A, O>>((gathered) => {
+    const batches = new Map<SendBatch<A, O>, Connection<A, O>[]>();
+    for (const connection of gathered) {
+      const { batch } = connection;
+      if (batch === undefined) continue;
+      connection.batch = undefined;
+      const others = batches.get(batch);
+      if (others === undefined) batches.set(batch, [connection]);
+      else others.push(connection);
+    }
+    for (const [batch, connections] of batches)
+      while (connections.length > 0) send(batch, connections.splice(0, batchMax));
+  });
+  const pool = { borrow, gather, fence };
+  return () => new Connection(pool);
+};
