@@ -8,12 +8,15 @@ import { explained } from './deployment/ambiguities.js';
 import { ClusterLayout } from './deployment/cluster-layout.js';
 import type { Deployment } from './deployment/deployment.js';
 import type { LoweredSpec } from './deployment/lowered-spec.js';
+import { argumentCheckOf } from './dry-run/argument-check.js';
 import type { CompiledSpec } from './host/compiled.js';
 import { compiledSpecOf, type GeneratorInput } from './host/generator/module.js';
 import { compileBlock } from './interpreter/blocks.js';
+import { nodeProtocol } from './protocol/protocol.js';
 import type { Machine, NodeConstants, NodeState } from './protocol/state.js';
 import { clusterModelOf } from './refinement.js';
 import type { NodeLayout } from './shared/layout.js';
+import type { ArgumentCheck } from './shared/rejection.js';
 
 export const generatorInputOf = ({ program, instances, labelLowering }: LoweredSpec): GeneratorInput => ({
   path: program.name.span.source.path,
@@ -48,6 +51,7 @@ export class Compilation {
   readonly #layouts = new Map<string, ClusterLayout>();
   readonly #machinesByLayout = new Map<ClusterLayout, readonly Machine[]>();
   readonly #machines = new WeakMap<NodeState['place'], Machine>();
+  readonly #checks = new Map<ClusterLayout, ArgumentCheck>();
 
   constructor(deployment: Deployment) {
     this.deployment = deployment;
@@ -86,6 +90,19 @@ export class Compilation {
     this.#machines.set(place, machine);
     return machine;
   }
+
+  /** The check of untyped arguments, which the host and the protocol share like that of declared types. */
+  readonly checkOf = (constants: NodeConstants): ArgumentCheck => {
+    const layout = this.layoutOf(constants);
+    let check = this.#checks.get(layout);
+    if (check === undefined) {
+      const { name, lowered } = this.deployment;
+      const unchecked = nodeProtocol(name, lowered.instances, (place) => this.machineOf(place));
+      check = argumentCheckOf(layout, constants, unchecked);
+      this.#checks.set(layout, check);
+    }
+    return check;
+  };
 
   /** The host code: the module that the section names as `host`, or else freshly generated code. */
   async hostCode(): Promise<CompiledSpec> {

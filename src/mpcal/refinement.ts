@@ -16,6 +16,7 @@ import type { NodeConstants, NodeState } from './protocol/state.js';
 import { resourceInvariants } from './resources/invariants.js';
 import type { NodeLayout, ProcessState } from './shared/layout.js';
 import type { NodeMessage } from './shared/messages.js';
+import type { ArgumentCheck } from './shared/rejection.js';
 import { DataError } from './values/data.js';
 
 export type NodeTypes = Bundle<
@@ -52,10 +53,12 @@ export const hostedBy = (
   compiled: CompiledSpec,
   layoutOf: (constants: NodeConstants) => ClusterLayout,
   health: CompiledHealth,
+  checkOf: (constants: NodeConstants) => ArgumentCheck,
 ): Hosted<NodeTypes> => ({
   createHost: (constants, me) => {
     const { nodes } = constants;
-    return new CompiledNode(layoutOf(constants).nodes[nodes.indexOf(me)] as NodeLayout, { me, nodes }, compiled);
+    const layout = layoutOf(constants).nodes[nodes.indexOf(me)] as NodeLayout;
+    return new CompiledNode(layout, { me, nodes }, compiled, checkOf(constants));
   },
   // Values are immutable on both sides, so the judge finds what has changed without being told.
   components: [

@@ -35,7 +35,12 @@ export const systemPartsOf = (deployment: Deployment): SystemParts<NodeTypes> =>
   const compilation = new Compilation(deployment);
   const health = healthOf(deployment);
   return {
-    protocol: nodeProtocol(deployment.name, deployment.lowered.instances, (place) => compilation.machineOf(place)),
+    protocol: nodeProtocol(
+      deployment.name,
+      deployment.lowered.instances,
+      (place) => compilation.machineOf(place),
+      compilation.checkOf,
+    ),
     schema: nodeSchema,
     parameters: {},
     constants: (cluster) => compilation.constantsOf(cluster, false),
@@ -43,7 +48,13 @@ export const systemPartsOf = (deployment: Deployment): SystemParts<NodeTypes> =>
     stored: storedForm,
     varying: ['processes', 'variables', 'resources'],
     agreed: () => Object.fromEntries(Array.from(specPartsOf(deployment), ([name, { digest }]) => [name, digest])),
-    host: async () => hostedBy(await compilation.hostCode(), (constants) => compilation.layoutOf(constants), health),
+    host: async () =>
+      hostedBy(
+        await compilation.hostCode(),
+        (constants) => compilation.layoutOf(constants),
+        health,
+        compilation.checkOf,
+      ),
     cluster: (constants) => clusterModelOf(compilation.layoutOf(constants), constants.nodes),
     health: ({ place, dropped }) => health(place.nodes, dropped),
     status: {

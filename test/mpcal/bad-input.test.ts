@@ -59,6 +59,83 @@ describe.each(['host', 'protocol'] as const)('a node that runs its %s', (runner)
   });
 });
 
+/** The first process passes each request through a mailbox to a worker on the last node. */
+const forwarding = (work: string) =>
+  systemWith(
+    `---- MODULE spec ----
+EXTENDS Naturals, Sequences, TLC
+(* --mpcal spec {
+  mapping macro Link {
+    read { await Len($variable) > 0; with (m = Head($variable)) { $variable := Tail($variable); yield m; } }
+    write { yield Append($variable, $value); }
+  }
+  archetype Front(ref requests, ref replies, ref net[_]) variables r; {
+    take: while (TRUE) {
+      r := requests; net[2] := r;
+      answer: with (m = net[1]) { replies := IF r.op = "late" THEN m + r.word ELSE m; }
+    }
+  }
+  archetype Worker(ref net[_]) variables n = 0, q, f = [k \\in {"a"} |-> 5]; {
+    work: while (TRUE) {
+      q := net[2];
+      if (q.op = "bump") { n := n + 1; } else if (q.op = "use") { ${work} };
+      done: net[1] := n;
+    }
+  }
+  variables input, output, network = [i \\in 1..2 |-> <<>>];
+  process (F = 1) == instance Front(ref input, ref output, ref network[_]) mapping network[_] via Link;
+  process (W = 2) == instance Worker(ref network[_]) mapping network[_] via Link;
+} *)
+====`,
+    `deployment:
+  processes: { F: 1, W: NodeCount }
+  resources: { requests: input, replies: output, net: mailbox }
+  clients: { sessions: node, requests: { bump: [word], use: [word], late: [word] } }`,
+  );
+
+describe.each([
+  ['host', 2],
+  ['protocol', 1],
+] as const)('an argument without a type, run by the %s of %i nodes,', (runner, nodes) => {
+  const resultsOf = async (work: string, requests: string): Promise<unknown[]> => {
+    const cluster = await JudgedCluster.start(await forwarding(work), nodes, runner);
+    for (const [i, request] of requests.split(', ').entries()) {
+      cluster.request(i + 1, ...(request.split(' ') as [string, string]));
+      cluster.run();
+    }
+    return cluster.results.map(resultIn);
+  };
+  const bad = { error: expect.stringMatching(/^BAD_REQUEST: the argument word is a string, .*"x"/) };
+
+  it.each([
+    ['is refused if another process computes with it', 'n := n + q.word;', 'use x, bump x', [bad, 1]],
+    ['is refused if that follows another read', 'skip;', 'late x, bump x', [bad, 1]],
+    ['is refused if that takes an earlier request', 'if (n > 0) { n := n * q.word; }', 'bump x, use x', [1, bad]],
+    [
+      'is refused unless the spec knows it',
+      'n := IF q.word = "all" THEN 9 ELSE q.word - 1;',
+      'use x, use all',
+      [bad, 9],
+    ],
+    ['is refused outside a fixed domain', 'n := f[q.word];', 'use x, use a', [bad, 5]],
+    [
+      'is accepted if a later state can have it as a key',
+      'if (n = 2) { f := f @@ (q.word :> 7) }; get: n := f[q.word];',
+      'bump x, bump x, use x',
+      [1, 2, 7],
+    ],
+  ])('%s', async (_, work, requests, results) => {
+    expect(await resultsOf(work, requests)).toEqual(results);
+  });
+
+  it.each([
+    ['assert q.word = "a";', 'the assertion'],
+    ['n := n + "bug";', 'found "bug"'],
+  ])('does not hide the failure of %s', async (work, words) => {
+    await expect(resultsOf(work, 'use x')).rejects.toThrow(words);
+  });
+});
+
 it('the judge refuses a host that rejects a valid request', async () => {
   const cluster = await JudgedCluster.start(await counter(adding, typed), 1);
   const write = vi.spyOn(ClientsHost.prototype, 'write').mockImplementation(() => mismatch(1, 'a bug'));

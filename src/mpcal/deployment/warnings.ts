@@ -28,7 +28,7 @@ const arithmetic = ['add', 'subtract', 'multiply', 'divide', 'modulo', 'less', '
 const operandsOf = (expr: Expr, operators: readonly string[]): readonly Expr[] =>
   expr.kind === 'operator' && operators.includes(expr.name) ? expr.args : [];
 
-/** A request that has reached another process cannot be rejected any more, so a string there would stop the node. */
+/** An argument without a type is a string, so every request that computes with it would fail. */
 const untypedNumbersIn = ({ section, lowered }: Deployment): string[] => {
   const statements = lowered.instances.flatMap(({ labels }) => labels.flatMap(({ body }) => statementsIn(body)));
   const numeric = [...statements.flatMap(expressionsOf), ...lowered.labelLowering.definitions.map(({ body }) => body)]

@@ -6,7 +6,8 @@ import { bootSource } from '../../spec/boot.js';
 import type { Packet } from '../../spec/packet.js';
 import { scrambled } from '../shared/choices.js';
 import { type Addresses, idleLabelsMax, type NodeLayout, type ProcessState, type Variables } from '../shared/layout.js';
-import { type NodeMessage, requestOf, statusOf } from '../shared/messages.js';
+import { type NodeMessage, replyOf, requestOf, statusOf } from '../shared/messages.js';
+import { type ArgumentCheck, errorResult } from '../shared/rejection.js';
 import { dataIn } from '../values/parse.js';
 import { textOf } from '../values/text.js';
 import type { CompiledSpec } from './compiled.js';
@@ -31,15 +32,17 @@ export class CompiledNode implements Host<NodeMessage, ActionRecord> {
   labelCount = 0;
   readonly #layout: NodeLayout;
   readonly #addresses: Addresses;
+  readonly #checkArguments: ArgumentCheck;
   /** Grows whenever something happens that a blocked process may be waiting for. */
   #effects = 0;
   #actionsLeft = 0;
   #isUnfinished = false;
 
-  constructor(layout: NodeLayout, addresses: Addresses, compiled: CompiledSpec) {
+  constructor(layout: NodeLayout, addresses: Addresses, compiled: CompiledSpec, checkArguments: ArgumentCheck) {
     const labels = compiled(layout.runtime);
     this.#layout = layout;
     this.#addresses = addresses;
+    this.#checkArguments = checkArguments;
     this.variables = layout.variables;
     this.resources = new NodeResources(layout, addresses);
     this.processes = layout.processes.map((_, i) => new HostProcess(layout, i, labels, this.resources));
@@ -87,6 +90,12 @@ export class CompiledNode implements Host<NodeMessage, ActionRecord> {
       }
       case 'request': {
         const [clients, request] = [resources.all.find((one) => one.request), requestOf(source, message)];
+        const problem = this.#checkArguments(request);
+        if (problem !== undefined) {
+          this.#drop();
+          resources.sends.push(replyOf(request.client, request.seqno, { result: errorResult(problem) }));
+          return 'refuse';
+        }
         if (clients?.request?.(request) === true) return 'request';
         this.#drop();
         return clients?.refuse?.(request) === true ? 'refuse' : 'request';

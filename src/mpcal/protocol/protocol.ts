@@ -11,6 +11,7 @@ import type { EndPoint } from '../../spec/endpoint.js';
 import type { Instance } from '../program/tree.js';
 import { actionOf } from '../shared/layout.js';
 import { type NodeMessage, requestOf, statusOf } from '../shared/messages.js';
+import { type ArgumentCheck, errorResult } from '../shared/rejection.js';
 import { dataIn } from '../values/parse.js';
 import { findLabel, type LabelWitness, replayLabel, wantsOf } from './labels.js';
 import type { Machine, NodeConstants, NodeState } from './state.js';
@@ -19,6 +20,8 @@ import { type NodeSuccessor, Transaction } from './transaction.js';
 export type NodeProtocol = ActionProtocol<NodeConstants, NodeState, NodeMessage, ActionStep<NodeMessage>>;
 
 type MachineOf = (place: NodeState['place']) => Machine;
+
+type CheckOf = (constants: NodeConstants) => ArgumentCheck;
 
 type Table = Record<string, Action<NodeState, NodeMessage>>;
 
@@ -33,7 +36,7 @@ const droppedIn = (machine: Machine, s: NodeState, nowMs: number): NodeSuccessor
   return transaction.finish();
 };
 
-const packetActions = (machineOf: MachineOf) => ({
+const packetActions = (machineOf: MachineOf, checkOf: CheckOf | undefined) => ({
   boot: onBoot((s, { nowMs, seed }) => {
     const t = new Transaction(machineOf(s.place), s, nowMs);
     for (const index of t.machine.layout.resources.keys()) t.keep(t.enter(index).boot?.(t.state, seed, t));
@@ -51,7 +54,10 @@ const packetActions = (machineOf: MachineOf) => ({
   refuse: onAt('request', (s, { source, message }, nowMs) => {
     const t = new Transaction(machineOf(s.place), s, nowMs);
     const clients = t.machine.layout.resources.find(({ resource }) => resource.model.request !== undefined);
-    if (clients?.resource.model.refuse?.(requestOf(source, message), t) !== true) return undefined;
+    const request = requestOf(source, message);
+    const problem = checkOf?.(s.place)(request);
+    if (problem !== undefined) t.reply(request.client, request.seqno, { result: errorResult(problem) });
+    else if (clients?.resource.model.refuse?.(request, t) !== true) return undefined;
     t.countDropped();
     return t.finish();
   }),
@@ -107,7 +113,12 @@ const labelAction = (machineOf: MachineOf, instance: string, location: string) =
 };
 
 /** `machineOf` gives the interpreted program of a node. */
-export const nodeProtocol = (name: string, instances: readonly Instance[], machineOf: MachineOf): NodeProtocol => {
+export const nodeProtocol = (
+  name: string,
+  instances: readonly Instance[],
+  machineOf: MachineOf,
+  checkOf?: CheckOf,
+): NodeProtocol => {
   const init = ({ nodes, isSimulated }: NodeConstants, me: EndPoint): NodeState => {
     const place = { me, nodes, isSimulated };
     const { processes, variables, resources, cells } = machineOf(place).layout;
@@ -126,6 +137,10 @@ export const nodeProtocol = (name: string, instances: readonly Instance[], machi
       labelAction(machineOf, instance.name, location),
     ]),
   );
-  const table: Table = { ...packetActions(machineOf), ...resourceActions(machineOf), ...Object.fromEntries(labels) };
+  const table: Table = {
+    ...packetActions(machineOf, checkOf),
+    ...resourceActions(machineOf),
+    ...Object.fromEntries(labels),
+  };
   return protocolOf(name, init, table) as unknown as NodeProtocol;
 };

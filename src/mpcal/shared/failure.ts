@@ -16,5 +16,7 @@ export const failAssertion = (text: string, place: string): never => {
 export const inLabel = (error: unknown, instance: string, self: Data, label: string, place?: string): unknown => {
   if (!(error instanceof DataError)) return error;
   const prefix = error instanceof LocatedError || place === undefined ? '' : `${place}: `;
-  return new Error(`${prefix}${error.message}, in the label ${label} of the process ${instance}[${brief(self)}]`);
+  return new Error(`${prefix}${error.message}, in the label ${label} of the process ${instance}[${brief(self)}]`, {
+    cause: error,
+  });
 };

@@ -6,6 +6,12 @@
 import { type Data, DataError, isModelValue, modelValue } from '../values/data.js';
 import { LocatedError } from './failure.js';
 
+/** Why the spec cannot use a request's untyped arguments, in any process (dry-run/argument-check.ts). */
+export type ArgumentCheck = (request: {
+  readonly name: string;
+  readonly args: readonly string[];
+}) => string | undefined;
+
 /** How many labels are tried out after the one that reads a request. */
 export const trialLabelsMax = 16;
 

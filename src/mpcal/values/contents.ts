@@ -1,7 +1,6 @@
 /** Reads the contents of values, whatever their representation, and shows them in TLA+ syntax. */
 import {
   type Data,
-  DataError,
   type Entry,
   isLargeFunction,
   isLargeSet,
@@ -13,12 +12,13 @@ import {
   isShortSequence,
   isSmallFunction,
   isSmallSet,
+  OperandError,
 } from './data.js';
 import { itemsBetween } from './pages.js';
 
 /** Throws the error for a value of the wrong kind. */
 export const mismatch = (value: Data, expected: string): never => {
-  throw new DataError(`found ${brief(value)}; expected ${expected}`);
+  throw new OperandError(`found ${brief(value)}; expected ${expected}`, value);
 };
 
 /** The elements of a sequence. */

@@ -72,6 +72,18 @@ export class DataError extends Error {
   override readonly name: string = 'DataError';
 }
 
+/** An operand has the wrong type, or is not in the domain of the function `indexed`. */
+export class OperandError extends DataError {
+  readonly operand: Data;
+  readonly indexed: Data | undefined;
+
+  constructor(message: string, operand: Data, indexed?: Data) {
+    super(message);
+    this.operand = operand;
+    this.indexed = indexed;
+  }
+}
+
 type Tags = Partial<ModelValue & LongSequence & SmallFunction & LargeFunction & SmallSet & LargeSet>;
 
 const tagsOf = (value: Data): Tags => value as Tags;

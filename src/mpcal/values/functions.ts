@@ -3,7 +3,6 @@ import { PersistentMap } from '../../protocol/maps/persistent-map.js';
 import { brief, elementsOf, entriesOf, mismatch } from './contents.js';
 import {
   type Data,
-  DataError,
   type DataRecord,
   type Entry,
   isFieldName,
@@ -14,6 +13,7 @@ import {
   isShortSequence,
   isSmallFunction,
   type LargeFunction,
+  OperandError,
   smallSizeMax,
 } from './data.js';
 import { byKey, same, search } from './order.js';
@@ -60,7 +60,7 @@ export const lookUp = (f: Data, key: Data): Data | undefined => {
 /** `f[key]`. */
 export const apply = (f: Data, key: Data): Data => {
   const value = lookUp(f, key);
-  if (value === undefined) throw new DataError(`${brief(key)} is not in the domain of ${brief(f)}`);
+  if (value === undefined) throw new OperandError(`${brief(key)} is not in the domain of ${brief(f)}`, key, f);
   return value;
 };
 
