@@ -7,6 +7,7 @@ import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
 import { table } from '../src/system/tools/table.js';
+import { unbundled } from './profile/bundle.js';
 import { type Profile, parts, sharesOf } from './profile/shares.js';
 
 const { values, positionals: folders } = parseArgs({
@@ -22,7 +23,7 @@ const refuse = (sentence: string): never => {
 const profilesIn = (folder: string): readonly Profile[] =>
   (existsSync(folder) ? readdirSync(folder) : [])
     .filter((name) => name.endsWith('.cpuprofile'))
-    .map((name) => JSON.parse(readFileSync(join(folder, name), 'utf8')) as Profile);
+    .map((name) => unbundled(JSON.parse(readFileSync(join(folder, name), 'utf8')) as Profile));
 
 const percent = (share = 0): string => (100 * share).toFixed(0);
 

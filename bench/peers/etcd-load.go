@@ -95,6 +95,10 @@ func main() {
 	pool := make([]*clientv3.Client, *connections)
 	for i := range pool {
 		pool[i] = connect(leader)
+		// The client dials in the background, which must not count as load.
+		if _, err := pool[i].Get(context.Background(), keyOf(0), clientv3.WithSerializable()); err != nil {
+			log.Fatal(err)
+		}
 	}
 	value := strings.Repeat("x", *valueBytes)
 	for record := 0; record < *records; record++ {

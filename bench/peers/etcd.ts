@@ -1,18 +1,29 @@
 /**
  * A closed loop of clients on three etcd nodes. It needs Debian's etcd-server, golang-go and golang-etcd-server-dev.
  */
-import { execFileSync, spawn } from 'node:child_process';
+import { type ChildProcess, execFile, execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { promisify } from 'node:util';
 import { operationsOf } from '../../src/harness/bench/workload.js';
 import { packageRoot } from '../../src/harness/package-root.js';
 import { freePorts, releasePorts } from '../../src/harness/processes/free-ports.js';
 import type { Measurement, Run } from '../raftkvs/measure.js';
 
-/** Without a workload, the clients only write. */
-export type EtcdRun = Omit<Run, 'workload' | 'nodes'> & { readonly workload?: Run['workload'] | undefined };
+/** A workload first writes its records. Without one, the clients repeat `op`, by default a write. */
+export interface EtcdRun extends Omit<Run, 'workload' | 'nodes' | 'durable'> {
+  readonly workload?: Run['workload'] | undefined;
+  readonly op?: 'get' | 'set';
+}
+
+/** The nodes of a cluster that speaks etcd's API. */
+export interface EtcdServers {
+  readonly urls: readonly string[];
+  readonly pids: readonly (number | undefined)[];
+}
 
 /** The Go clients cycle through this many operations, which come from the generator that Ironkeel gets. */
 const operationCount = 200_000;
@@ -22,8 +33,9 @@ const operationCount = 200_000;
  */
 const setUpMsMax = 90_000;
 
-const operationLines = ({ workload, records }: EtcdRun): string => {
-  if (workload === undefined) return Array.from({ length: records }, (_, i) => `write ${i}`).join('\n');
+const operationLines = ({ workload, op, records }: EtcdRun): string => {
+  if (workload === undefined)
+    return Array.from({ length: records }, (_, i) => `${op === 'get' ? 'read' : 'write'} ${i}`).join('\n');
   const line = (kind: string) => (record: number) => ({ asked: `${kind} ${record}`, accept: () => true });
   const next = operationsOf<string, unknown>(workload, records, {
     read: line('read'),
@@ -52,50 +64,119 @@ export const buildEtcdLoad = (): void => {
   isBuilt = true;
 };
 
-/** Starts etcd, measures it, and stops it. */
-export const measureEtcd = async (run: EtcdRun): Promise<Measurement> => {
+/** Loads the leader among `servers`. */
+export const loadEtcd = async ({ urls, pids }: EtcdServers, run: EtcdRun): Promise<Measurement> => {
   buildEtcdLoad();
-  // etcd always writes a log. On tmpfs it is as close to an in-memory node as it gets.
-  const directory = mkdtempSync(
-    join(run.durable ? process.cwd() : process.platform === 'linux' ? '/dev/shm' : tmpdir(), 'etcd-'),
-  );
-  const ports = await freePorts(6);
-  releasePorts(ports);
-  const nodes = [0, 1, 2].map((i) => ({
-    name: `n${i}`,
-    peer: `http://127.0.0.1:${ports[2 * i]}`,
-    client: `http://127.0.0.1:${ports[2 * i + 1]}`,
-  }));
-  const members = nodes.map(({ name, peer }) => `${name}=${peer}`).join();
-  const servers = nodes.map(({ name, peer, client }) => {
-    const flags = [
-      `--name=${name}`,
-      `--data-dir=${join(directory, name)}`,
-      `--listen-peer-urls=${peer}`,
-      `--initial-advertise-peer-urls=${peer}`,
-      `--listen-client-urls=${client}`,
-      `--advertise-client-urls=${client}`,
-      `--initial-cluster=${members}`,
-    ];
-    const server = spawn('etcd', flags, { stdio: 'ignore' });
-    return { server, exited: once(server, 'exit') };
-  });
-  try {
-    const flags = [
-      `-endpoints=${nodes.map(({ client }) => client).join()}`,
-      `-pids=${servers.map(({ server }) => server.pid).join()}`,
-      `-clients=${run.clients}`,
-      `-connections=${Math.min(run.clients, run.connections)}`,
-      `-records=${run.records}`,
-      `-value-bytes=${run.valueBytes}`,
-      `-warm-up=${run.warmUpSeconds}s`,
-      `-measured=${run.seconds}s`,
-    ];
-    const timeout = setUpMsMax + 1000 * Math.ceil(run.warmUpSeconds + run.seconds);
-    return JSON.parse(execFileSync(program, flags, { input: operationLines(run), encoding: 'utf8', timeout }));
-  } finally {
-    for (const { server } of servers) server.kill('SIGKILL');
-    await Promise.all(servers.map(({ exited }) => exited));
-    rmSync(directory, { recursive: true, force: true });
+  const flags = [
+    `-endpoints=${urls.join()}`,
+    `-pids=${pids.join()}`,
+    `-clients=${run.clients}`,
+    `-connections=${Math.min(run.clients, run.connections)}`,
+    `-records=${run.workload === undefined ? 0 : run.records}`,
+    `-value-bytes=${run.valueBytes}`,
+    `-warm-up=${run.warmUpSeconds}s`,
+    `-measured=${run.seconds}s`,
+  ];
+  const timeout = setUpMsMax + 1000 * Math.ceil(run.warmUpSeconds + run.seconds);
+  const loading = promisify(execFile)(program, flags, { timeout });
+  loading.child.stdin?.end(operationLines(run));
+  return JSON.parse((await loading).stdout);
+};
+
+/** A follower forwards a write to a dead leader only once, so the client has to give up and retry. */
+const attemptMs = 100;
+
+/** Posts to etcd's JSON API until that succeeds. */
+const post = async (url: string, body: object): Promise<unknown> => {
+  const deadlineMs = performance.now() + setUpMsMax;
+  for (;;) {
+    try {
+      const response = await fetch(url, {
+        method: 'POST',
+        body: JSON.stringify(body),
+        signal: AbortSignal.timeout(attemptMs),
+      });
+      if (response.ok) return await response.json();
+      throw new Error(await response.text());
+    } catch (cause) {
+      if (performance.now() > deadlineMs) throw new Error(`${url} did not answer`, { cause });
+      await sleep(10);
+    }
   }
 };
+
+/** Three etcd processes on loopback, numbered from 0. */
+export class EtcdCluster implements EtcdServers {
+  readonly urls: readonly string[];
+  readonly #peers: readonly string[];
+  readonly #directory: string;
+  readonly #servers: { readonly child: ChildProcess; readonly exited: Promise<unknown> }[] = [];
+
+  private constructor(ports: readonly number[], directory: string) {
+    const urls = ports.map((port) => `http://127.0.0.1:${port}`);
+    this.urls = urls.slice(0, 3);
+    this.#peers = urls.slice(3);
+    this.#directory = directory;
+  }
+
+  /** Calls `use` with a new cluster that accepts writes, and then deletes the cluster. */
+  static async using<A>(durable: boolean, use: (etcd: EtcdCluster) => Promise<A>): Promise<A> {
+    buildEtcdLoad();
+    // etcd always writes a log. On tmpfs it is as close to an in-memory node as it gets.
+    const within = durable ? process.cwd() : process.platform === 'linux' ? '/dev/shm' : tmpdir();
+    const ports = await freePorts(6);
+    releasePorts(ports);
+    const etcd = new EtcdCluster(ports, mkdtempSync(join(within, 'etcd-')));
+    try {
+      for (const node of etcd.urls.keys()) etcd.start(node);
+      for (const node of etcd.urls.keys()) await etcd.write(node);
+      return await use(etcd);
+    } finally {
+      await Promise.all(etcd.urls.map((_, node) => etcd.kill(node)));
+      rmSync(etcd.#directory, { recursive: true, force: true });
+    }
+  }
+
+  get pids(): EtcdServers['pids'] {
+    return this.#servers.map(({ child }) => child.pid);
+  }
+
+  start(node: number): void {
+    const flags = [
+      `--name=n${node}`,
+      `--data-dir=${join(this.#directory, `n${node}`)}`,
+      `--listen-peer-urls=${this.#peers[node]}`,
+      `--initial-advertise-peer-urls=${this.#peers[node]}`,
+      `--listen-client-urls=${this.urls[node]}`,
+      `--advertise-client-urls=${this.urls[node]}`,
+      `--initial-cluster=${this.#peers.map((peer, i) => `n${i}=${peer}`).join()}`,
+    ];
+    const child = spawn('etcd', flags, { stdio: 'ignore' });
+    this.#servers[node] = { child, exited: once(child, 'exit') };
+  }
+
+  async kill(node: number): Promise<void> {
+    this.#servers[node]?.child.kill('SIGKILL');
+    await this.#servers[node]?.exited;
+  }
+
+  /** Resolves once a write through `node` has succeeded. */
+  async write(node: number): Promise<void> {
+    await post(`${this.urls[node]}/v3/kv/put`, { key: btoa('key'), value: btoa('value') });
+  }
+
+  async findLeader(): Promise<number> {
+    for (const [node, url] of this.urls.entries()) {
+      const status = (await post(`${url}/v3/maintenance/status`, {})) as {
+        leader: string;
+        header: Record<string, string>;
+      };
+      if (status.leader === status.header.member_id) return node;
+    }
+    throw new Error('etcd has no leader');
+  }
+}
+
+/** Starts etcd, measures it, and stops it. */
+export const measureEtcd = (run: EtcdRun & Pick<Run, 'durable'>): Promise<Measurement> =>
+  EtcdCluster.using(run.durable, (etcd) => loadEtcd(etcd, run));

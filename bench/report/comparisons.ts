@@ -1,107 +1,124 @@
-/** What the report compares. Each comparison runs Ironkeel and then its peer. */
-import { type BenchRun, benchedSystem, runBenchmark } from '../../src/cli/commands/bench/run-bench.js';
-import type { MeasuredTime } from '../../src/system/tools/bench.js';
-import { type EtcdRun, measureEtcd } from '../peers/etcd.js';
-import { type Measurement, measure as measureRaftkvs, type Run } from '../raftkvs/measure.js';
-import { type LargeStore, measureLargeStore } from './large-store.js';
-import { ironkeelServer, measureSets, type RespServer, redisServer, using } from './resp-servers.js';
-import { measureClientGet, measureVersion } from './start-up.js';
+/** What the report compares. Each comparison starts its servers once, warms them up, and loads them in turn. */
+import { join } from 'node:path';
+import type { RedisLoad } from '../../src/cli/commands/bench/redis-programs.js';
+import { diskOf } from '../../src/harness/bench/disk.js';
+import { packageRoot } from '../../src/harness/package-root.js';
+import { ProcessCluster } from '../../src/harness/processes/process-cluster.js';
+import { findLeader } from '../../src/replication/tools/leader.js';
+import type { CheckLevel } from '../../src/system/serve.js';
+import { EtcdCluster, type EtcdServers } from '../peers/etcd.js';
+import { etcdFailover, ironkeelFailover } from './failover.js';
+import { etcdFigure, type Load, usingCluster, usingEngine } from './loads.js';
+import { ironkeelServer, measureCommands, redisServer, using } from './resp-servers.js';
+import { measureClientGet } from './start-up.js';
 import type { Figure, Pair, Row } from './table.js';
 
-/** Rows that are measured together, and one round of them. */
-export type Comparison = () => Promise<readonly (readonly [Row, Pair])[]>;
+/** Receives the results. */
+export interface Report {
+  /** Multiplies every duration and count. */
+  readonly scale: number;
+  /** Calls `measure` once per round, or `rounds` times. */
+  add(row: Row, measure: () => Promise<Pair>, rounds?: number): Promise<void>;
+}
 
-const single =
-  (row: Row, measure: () => Promise<Pair>): Comparison =>
-  async () => [[row, await measure()]];
+type Comparison = (report: Report) => Promise<void>;
 
-const figureOf = ({ requestsPerSecond, cpuMicros }: Pick<Measurement, 'requestsPerSecond' | 'cpuMicros'>): Figure => ({
-  value: requestsPerSecond,
-  cpuMicros,
-});
+type Measure = (load: Load) => Promise<Figure>;
 
-const writes = { nodes: 3, clients: 64, records: 1000, valueBytes: 128 } as const;
-const firstSeconds: MeasuredTime = { warmUpSeconds: 1, seconds: 5 };
-const warm: MeasuredTime = { warmUpSeconds: 10, seconds: 5 };
+const warmUpSeconds = 14;
 
-/** etcd is compiled ahead of time, and is at its full rate after this long. */
-const etcdWarmUpSecondsMax = 2;
-
-const etcdFigure = async (run: EtcdRun): Promise<Figure> =>
-  figureOf(await measureEtcd({ ...run, warmUpSeconds: Math.min(run.warmUpSeconds, etcdWarmUpSecondsMax) }));
-
-/** etcd gets the same clients, times and storage. Its clients do not batch, so it keeps 64 of them if Ironkeel's do. */
-const besideEtcd = (system: string, change: Partial<BenchRun>) => async (): Promise<Pair> => {
-  const benched = await benchedSystem(system);
-  const run: BenchRun = {
-    ...writes,
-    ...warm,
-    application: benched.store?.application,
-    check: 'inline',
-    run: 'host',
-    op: 'set',
-    bundle: 1,
-    rate: undefined,
-    timeoutMs: undefined,
-    workload: undefined,
-    ...change,
-  };
-  const result = await runBenchmark(benched, run);
-  if (result.violations > 0) throw new Error(`${system} reported a violation`);
-  const clients = run.bundle > 1 ? writes.clients : run.clients;
-  return {
-    ours: figureOf({ ...result, cpuMicros: result.replicaCpuMicrosPerRequest }),
-    peer: await etcdFigure({ ...run, clients, durable: run.durable === true, connections: 8 }),
-  };
+const loadOf = ({ scale }: Report, change: Partial<Load>): Load => {
+  const load: Load = { op: 'set', clients: 64, connections: 64, warmUpSeconds: 0.4, seconds: 1.5, ...change };
+  return { ...load, warmUpSeconds: scale * load.warmUpSeconds, seconds: scale * load.seconds };
 };
 
-const etcdRow = (title: string): Row => ({ title, peer: 'etcd', unit: '/s' });
-
-const storeKeys = 300_000;
-const storeRows: readonly (readonly [keyof LargeStore, Row])[] = [
-  ['load', { title: 'IronRSM, loading 300,000 keys', peer: 'Redis', unit: 's' }],
-  ['memory', { title: 'IronRSM, memory after the load', peer: 'Redis', unit: 'MB' }],
-  ['restart', { title: 'IronRSM, restart after SIGKILL', peer: 'Redis', unit: 's' }],
-  ['memoryAfterRestart', { title: 'IronRSM, memory after the restart', peer: 'Redis', unit: 'MB' }],
-];
-
-const largeStore: Comparison = async () => {
-  const measure = (server: RespServer): Promise<LargeStore> => measureLargeStore(server, storeKeys);
-  const ours = await using(ironkeelServer('ironrsm', true), measure);
-  const peer = await using(redisServer(true), measure);
-  return storeRows.map(([name, row]) => [row, { ours: ours[name], peer: peer[name] }]);
-};
-
-const ironkvSets = async (): Promise<Pair> => {
-  const measure = (server: RespServer): Promise<Figure> => measureSets(server, { requests: 100_000 });
-  return {
-    ours: await using(ironkeelServer('ironkv', false), measure),
-    peer: await using(redisServer(false), measure),
+/** Both sides get the same load. */
+const besideEtcd = (report: Report, ours: Measure, etcd: EtcdServers) => {
+  const add = (title: string, change: Partial<Load>, rounds?: number): Promise<void> => {
+    const load = loadOf(report, change);
+    const measure = async (): Promise<Pair> => ({ ours: await ours(load), peer: await etcdFigure(etcd, load) });
+    return report.add({ title, peer: 'etcd', unit: '/s' }, measure, rounds);
   };
+  const addWarm = async (title: string, op: Load['op'], seconds: number): Promise<void> => {
+    for (const connections of [8, 64]) await ours(loadOf(report, { op, connections, seconds: seconds / 2 }));
+    for (const connections of [64, 8]) await add(`${title}, ${connections} connections`, { op, connections });
+  };
+  return { add, addWarm };
 };
 
-const raftkvsYcsb = async (): Promise<Pair> => {
-  const run: Run = { ...writes, ...warm, workload: 'a', valueBytes: 1000, connections: 8, durable: false };
-  return { ours: figureOf(await measureRaftkvs(run)), peer: await etcdFigure(run) };
+const redisLoads: Readonly<Record<string, Pick<RedisLoad, 'op' | 'pipeline' | 'requests'>>> = {
+  SET: { op: 'set', pipeline: 1, requests: 15_000 },
+  GET: { op: 'get', pipeline: 1, requests: 20_000 },
+  'SET in pipelines of 16': { op: 'set', pipeline: 16, requests: 32_000 },
+};
+
+const besideRedis = (
+  report: Report,
+  title: string,
+  port: number,
+  pids: readonly (number | undefined)[],
+): Promise<void> =>
+  using(redisServer(true), async (redis) => {
+    for (const [name, { op, pipeline, requests }] of Object.entries(redisLoads)) {
+      const load = { op, pipeline, requests: Math.ceil(report.scale * requests) };
+      await measureCommands(port, pids, { ...load, requests: (name === 'SET' ? 3 : 1) * load.requests });
+      await report.add({ title: `${title}, ${name}`, peer: 'Redis', unit: '/s' }, async () => ({
+        ours: await measureCommands(port, pids, load),
+        peer: await measureCommands(redis.port(), [redis.pid()], load),
+      }));
+    }
+  });
+
+const pidsOf = ({ nodes }: ProcessCluster): (number | undefined)[] => nodes.map(({ pid }) => pid);
+
+const ironrsm: Comparison = (report) =>
+  EtcdCluster.using(true, (etcd) =>
+    usingEngine('ironrsm', { resp: true }, async (measure, cluster) => {
+      const { add, addWarm } = besideEtcd(report, measure, etcd);
+      await add('IronRSM, writes in the first 5 s, 64 connections', { warmUpSeconds: 0, seconds: 5 }, 1);
+      await addWarm('IronRSM, writes', 'set', warmUpSeconds - 5);
+      await add('IronRSM, writes, one client', { clients: 1, connections: 1 });
+      await addWarm('IronRSM, reads', 'get', 3);
+      await besideRedis(report, 'IronRSM, Redis gateway', (await findLeader(cluster)).respPort ?? 0, pidsOf(cluster));
+      await report.add({ title: '`ironkeel client get`', peer: '`node -e 0`', unit: 'ms' }, () =>
+        measureClientGet(cluster),
+      );
+      await report.add({ title: 'IronRSM, leader failover', peer: 'etcd', unit: 'ms' }, async () => ({
+        ours: await ironkeelFailover(cluster),
+        peer: await etcdFailover(etcd),
+      }));
+    }),
+  );
+
+const writesBesideEtcd = (report: Report, title: string, measure: Measure): Promise<void> =>
+  EtcdCluster.using(true, (etcd) =>
+    besideEtcd(report, measure, etcd).addWarm(`${title}, writes`, 'set', warmUpSeconds),
+  );
+
+const engine =
+  (title: string, system: string, check: CheckLevel = 'inline'): Comparison =>
+  (report) =>
+    usingEngine(system, { check }, (measure) => writesBesideEtcd(report, title, measure));
+
+const etcdGateway: Comparison = (report) => {
+  const options = { name: 'report', system: 'ironrsm', application: 'etcd', nodes: 3, check: 'inline' } as const;
+  const starting = ProcessCluster.start({ ...options, serveFlags: () => ['--etcd', '0'], ...diskOf(true).cluster });
+  return usingCluster(starting, (cluster) => {
+    const ports = cluster.nodes.map((node) => node.log().findLast(({ event }) => event === 'ready')?.etcd);
+    const servers = { urls: ports.map((port) => `http://127.0.0.1:${port}`), pids: pidsOf(cluster) };
+    return writesBesideEtcd(report, 'IronRSM, etcd gateway', (load) => etcdFigure(servers, load));
+  });
 };
 
 /** By the name that `--only` takes. */
 export const comparisons: Readonly<Record<string, Comparison>> = {
-  version: single({ title: '`ironkeel --version`', peer: '`node -e 0`', unit: 'ms' }, measureVersion),
-  client: single({ title: '`ironkeel client get`', peer: '`node -e 0`', unit: 'ms' }, measureClientGet),
-  first: single(etcdRow('IronRSM, first 5 s'), besideEtcd('ironrsm', firstSeconds)),
-  warm: single(etcdRow('IronRSM, warm'), besideEtcd('ironrsm', {})),
-  durable: single(etcdRow('IronRSM, warm and durable'), besideEtcd('ironrsm', { durable: true })),
-  unjudged: single(etcdRow('IronRSM, warm, `--check off`'), besideEtcd('ironrsm', { check: 'off' })),
-  batching: single(
-    etcdRow('IronRSM, warm, `--clients 8 --bundle 128`'),
-    besideEtcd('ironrsm', { clients: 8, bundle: 128 }),
-  ),
-  one: single(etcdRow('IronRSM, warm, `--clients 1`'), besideEtcd('ironrsm', { clients: 1 })),
-  store: largeStore,
-  raft: single(etcdRow('Raft, warm'), besideEtcd('raft', {})),
-  wormpaxos: single(etcdRow('WormPaxos, warm'), besideEtcd('wormpaxos', {})),
-  groups: single(etcdRow('Replicated IronKV, one group, warm'), besideEtcd('ironkv-replicated', {})),
-  raftkvs: single(etcdRow('raftkvs, YCSB A, warm'), raftkvsYcsb),
-  ironkv: single({ title: 'IronKV, one host, SET', peer: 'Redis', unit: '/s' }, ironkvSets),
+  ironrsm,
+  etcd: etcdGateway,
+  unjudged: engine('IronRSM, `--check off`', 'ironrsm', 'off'),
+  raft: engine('Raft', 'raft'),
+  wormpaxos: engine('WormPaxos', 'wormpaxos'),
+  groups: engine('Replicated IronKV, one group', 'ironkv-replicated'),
+  raftkvs: engine('raftkvs', join(packageRoot, 'examples/mpcal/raftkvs/cluster.yaml')),
+  ironkv: (report) =>
+    using(ironkeelServer('ironkv', true), (host) => besideRedis(report, 'IronKV, one host', host.port(), [host.pid()])),
 };

@@ -15,13 +15,11 @@ export interface LargeStore {
   readonly memory: Figure;
   /** Seconds from the start of the process until it returns the last key. */
   readonly restart: Figure;
-  readonly memoryAfterRestart: Figure;
 }
 
 /** Time for a checkpoint or a rewrite of the append-only file that the load began. */
 const settleMs = 3000;
 
-/** The form of the keys that `redis-benchmark -r` draws, so that it can overwrite them. */
 const keyOf = (i: number): string => `key:${String(i).padStart(12, '0')}`;
 const storedAt = (i: number): string => String(i).padStart(8, '0').repeat(16);
 
@@ -59,6 +57,5 @@ export const measureLargeStore = async (server: RespServer, keys: number): Promi
   const loaded = await load(server, keys);
   await sleep(settleMs);
   const memory = { value: residentMbOf(server.pid()) };
-  const restarted = await restart(server, keys);
-  return { load: loaded, memory, restart: restarted, memoryAfterRestart: { value: residentMbOf(server.pid()) } };
+  return { load: loaded, memory, restart: await restart(server, keys) };
 };

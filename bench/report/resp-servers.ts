@@ -49,6 +49,7 @@ export const ironkeelServer = async (system: 'ironrsm' | 'ironkv', durable: bool
     nodes: 1,
     check: 'inline',
     resp: true,
+    memoryBytesMax: Number.MAX_SAFE_INTEGER,
     ...diskOf(durable).cluster,
   });
   const node = (): NodeProcess => cluster.nodes[0] as NodeProcess;
@@ -66,7 +67,11 @@ export const ironkeelServer = async (system: 'ironrsm' | 'ironkv', durable: bool
 };
 
 /** Repeats a command until the server gives this reply. Throws after two minutes. */
-export const awaitReply = async (server: RespServer, command: readonly string[], reply: string): Promise<void> => {
+export const awaitReply = async (
+  server: Pick<RespServer, 'port'>,
+  command: readonly string[],
+  reply: string,
+): Promise<void> => {
   const deadline = performance.now() + 120_000;
   for (;;) {
     const { stdout } = await promisify(execFile)('redis-cli', ['-p', String(server.port()), ...command]);
@@ -77,13 +82,16 @@ export const awaitReply = async (server: RespServer, command: readonly string[],
   }
 };
 
-/** The rate of SETs of 128 bytes from 50 connections, after a warm-up of as many. */
-export const measureSets = async (server: RespServer, load: Pick<RedisLoad, 'requests' | 'keys'>): Promise<Figure> => {
-  const sets: RedisLoad = { ...load, port: server.port(), op: 'set', connections: 50, pipeline: 1, valueBytes: 128 };
-  await loadRedis(sets);
-  const cpuBefore = cpuMsOf(server.pid());
-  const { requestsPerSecond } = await loadRedis(sets);
-  return { value: requestsPerSecond, cpuMicros: (1000 * (cpuMsOf(server.pid()) - cpuBefore)) / load.requests };
+/** The rate of commands on 128-byte values from 50 connections, and the CPU time of the processes `pids` for each. */
+export const measureCommands = async (
+  port: number,
+  pids: readonly (number | undefined)[],
+  load: Pick<RedisLoad, 'op' | 'pipeline' | 'requests'>,
+): Promise<Figure> => {
+  const cpuMs = (): number => pids.reduce<number>((sum, pid) => sum + cpuMsOf(pid), 0);
+  const cpuBefore = cpuMs();
+  const { requestsPerSecond, p99Ms } = await loadRedis({ ...load, port, connections: 50, valueBytes: 128 });
+  return { value: requestsPerSecond, cpuMicros: (1000 * (cpuMs() - cpuBefore)) / load.requests, p99Ms };
 };
 
 /** Calls `use` once the server accepts commands, and closes the server afterwards. */

@@ -3,11 +3,11 @@ import { execFile } from 'node:child_process';
 import { promisify } from 'node:util';
 import { medianOf } from '../../src/harness/bench/median.js';
 import { binFile } from '../../src/harness/package-root.js';
-import { ProcessCluster } from '../../src/harness/processes/process-cluster.js';
+import type { ProcessCluster } from '../../src/harness/processes/process-cluster.js';
 import type { Figure, Pair } from './table.js';
 import { childrenCpuMs } from './usage.js';
 
-const repeats = 9;
+const repeats = 3;
 
 /** Loading extra certificates can triple the time of an empty process, which would flatter the ratios. */
 const { NODE_EXTRA_CA_CERTS: _, ...env } = process.env;
@@ -25,23 +25,9 @@ const timeOf = async (args: readonly string[]): Promise<Figure> => {
   return { value: medianOf(times), cpuMicros: (1000 * (childrenCpuMs() - cpuBefore)) / repeats };
 };
 
-const besideEmptyProcess = async (args: readonly string[]): Promise<Pair> => ({
-  ours: await timeOf([binFile, ...args]),
-  peer: await timeOf(['-e', '0']),
-});
-
-/** `ironkeel --version`. */
-export const measureVersion = (): Promise<Pair> => besideEmptyProcess(['--version']);
-
-/** `ironkeel client get` on three IronRSM replicas. */
-export const measureClientGet = async (): Promise<Pair> => {
-  const options = { name: 'report', system: 'ironrsm', application: 'kv', nodes: 3, check: 'inline' } as const;
-  const cluster = await ProcessCluster.start(options);
-  try {
-    const client = ['client', '--config', cluster.configFile];
-    await runNode([binFile, ...client, 'set', 'key', 'value']);
-    return await besideEmptyProcess([...client, 'get', 'key']);
-  } finally {
-    await cluster.stop();
-  }
+/** `ironkeel client get`, after a command that fills the code cache. */
+export const measureClientGet = async ({ configFile }: ProcessCluster): Promise<Pair> => {
+  const client = [binFile, 'client', '--config', configFile];
+  await runNode([...client, 'set', 'key', 'value']);
+  return { ours: await timeOf([...client, 'get', 'key']), peer: await timeOf(['-e', '0']) };
 };

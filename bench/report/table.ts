@@ -6,6 +6,7 @@ export interface Figure {
   readonly value: number;
   /** CPU time of the servers, or of the command, for one operation. */
   readonly cpuMicros?: number | undefined;
+  readonly p99Ms?: number | undefined;
 }
 
 /** Ironkeel and its peer, measured one after the other. */
@@ -32,7 +33,9 @@ const cpuText = (micros: number): string => {
 const figureText = (figures: readonly Figure[], unit: Row['unit']): string => {
   const value = `${rounded(medianOf(figures.map((figure) => figure.value)))}${unit === '/s' ? '' : ' '}${unit}`;
   const cpu = figures.flatMap(({ cpuMicros }) => cpuMicros ?? []);
-  return cpu.length === 0 ? value : `${value} (${cpuText(medianOf(cpu))})`;
+  const p99 = figures.flatMap(({ p99Ms }) => p99Ms ?? []);
+  const latency = p99.length === 0 ? '' : `, p99 ${rounded(medianOf(p99))} ms`;
+  return cpu.length === 0 ? value : `${value} (${cpuText(medianOf(cpu))})${latency}`;
 };
 
 /** A Markdown table. The first of `lines` is its head. */
@@ -56,7 +59,12 @@ export const comparisonTable = (rounds: ReadonlyMap<Row, readonly Pair[]>): stri
           row.unit,
         );
       const ratio = medianOf(ratios);
-      return [row.title, side('ours'), `${row.peer}: ${side('peer')}`, `${rounded(ratio)} (${range})`];
+      return [
+        row.title,
+        side('ours'),
+        `${row.peer}: ${side('peer')}`,
+        pairs.length > 1 ? `${rounded(ratio)} (${range})` : rounded(ratio),
+      ];
     }),
   ]);
 

@@ -1,7 +1,10 @@
 /** Whose time a sample of a CPU profile is. */
-import { existsSync } from 'node:fs';
+import { existsSync, mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import type { Profiler } from 'node:inspector';
-import { describe, expect, it } from 'vitest';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { describe, expect, it, onTestFinished } from 'vitest';
+import { unbundled } from '../../bench/profile/bundle.js';
 import { type Profile, sharesOf } from '../../bench/profile/shares.js';
 
 /** A millisecond in each stack, outermost call first: a file of the checkout, or a name of the runtime. */
@@ -44,6 +47,29 @@ describe('the time of a sample', () => {
     ['clients', ['src/network/sender']],
   ])('is that of %s by the innermost call that tells', (part, stack) => {
     expect(partsOf([profileOf(stack)])).toEqual({ [part]: 1 });
+  });
+
+  it('is host code in every file of a host layer', () => {
+    const files = ['src', 'systems']
+      .flatMap((root) => readdirSync(root, { recursive: true }).map((name) => `${root}/${name}`.replaceAll('\\', '/')))
+      .filter((file) => /\/host(\/.*)?\.ts$/.test(file) && !/^src\/host\/|\/refinement\//.test(file));
+    expect(partsOf([profileOf(...files.map((file) => [loop, file.slice(0, -3)]))])).toEqual({ 'host code': 1 });
+  });
+
+  it('is that of the original module for a call in the bundle', () => {
+    const dist = mkdtempSync(join(tmpdir(), 'ironkeel-profile-'));
+    onTestFinished(() => rmSync(dist, { recursive: true }));
+    mkdirSync(join(dist, 'bundle'));
+    const url = join(dist, 'bundle', 'chunks.js');
+    const sections = [loop, host].map((file, line) => ({
+      offset: { line, column: 0 },
+      map: { version: 3, sources: [`../${file}.js`], names: [], mappings: 'AAAA' },
+    }));
+    writeFileSync(`${url}.map`, JSON.stringify({ version: 3, sections }));
+    const profile = profileOf(['first', 'second']);
+    for (const [lineNumber, node] of profile.nodes.slice(1).entries())
+      Object.assign(node.callFrame, { url, lineNumber });
+    expect(partsOf([unbundled(profile)])).toEqual({ 'host code': 1 });
   });
 
   it('is that of clients where a process only loaded the main loop', () => {

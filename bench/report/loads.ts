@@ -1,0 +1,86 @@
+/** One closed-loop load, for a running cluster of Ironkeel or of etcd. */
+import { setTimeout as sleep } from 'node:timers/promises';
+import { loadCluster } from '../../src/cli/cluster-config.js';
+import { benchedSystem } from '../../src/cli/commands/bench/run-bench.js';
+import { configuredName } from '../../src/cli/systems/systems.js';
+import { contextOf } from '../../src/cli/tool-context.js';
+import { diskOf } from '../../src/harness/bench/disk.js';
+import { ProcessCluster, type ProcessClusterOptions } from '../../src/harness/processes/process-cluster.js';
+import type { LoadSettings } from '../../src/system/tools/bench.js';
+import { type EtcdServers, loadEtcd } from '../peers/etcd.js';
+import type { Figure } from './table.js';
+
+/** Each client has one request in flight. The clients are spread evenly over the connections. */
+export interface Load extends Pick<LoadSettings, 'op' | 'clients' | 'warmUpSeconds' | 'seconds'> {
+  readonly connections: number;
+}
+
+const data = { records: 1000, valueBytes: 128 } as const;
+
+/** Reads find the keys that earlier writes have left. Throws if a request fails. */
+export const etcdFigure = async (servers: EtcdServers, load: Load): Promise<Figure> => {
+  const { requestsPerSecond, cpuMicros, p99Ms, errors } = await loadEtcd(servers, { ...data, ...load });
+  if (errors > 0) throw new Error(`${errors} requests of etcd's client failed`);
+  return { value: requestsPerSecond, cpuMicros, p99Ms };
+};
+
+/** Calls `use`, and then kills the cluster. Throws if a node stopped or reported a violation. */
+export const usingCluster = async (
+  starting: Promise<ProcessCluster>,
+  use: (cluster: ProcessCluster) => Promise<void>,
+): Promise<void> => {
+  const cluster = await starting;
+  try {
+    await use(cluster);
+    const stopped = cluster.nodes.find(({ gone }) => gone);
+    if (stopped !== undefined) throw new Error(`the node ${stopped.id} stopped:\n${stopped.logTail()}`);
+    if ((await cluster.totals()).violations > 0) throw new Error('a node reported a violation');
+  } finally {
+    await cluster.stop(0);
+  }
+};
+
+/** Calls `use` with three durable nodes, and a function that loads them through the system's own client. */
+export const usingEngine = async (
+  name: string,
+  options: Partial<ProcessClusterOptions>,
+  use: (measure: (load: Load) => Promise<Figure>, cluster: ProcessCluster) => Promise<void>,
+): Promise<void> => {
+  const { system, bench, store } = await benchedSystem(name);
+  const starting = ProcessCluster.start({
+    name: 'report',
+    system: configuredName(name),
+    application: store?.application,
+    nodes: 3,
+    groups: system.groups === true ? ['g1', 'g1', 'g1'] : undefined,
+    administrators: bench.administrators ?? 0,
+    parameters: bench.parameters,
+    check: 'inline',
+    ...diskOf(true).cluster,
+    ...options,
+  });
+  await usingCluster(starting, async (cluster) => {
+    const context = contextOf(await loadCluster(cluster.configFile));
+    await use(async (load) => {
+      // A connection is one client object with its own socket, as it is for etcd.
+      const spread = { clients: load.connections, bundle: load.clients / load.connections };
+      const running = await bench.start(context, {
+        ...data,
+        ...load,
+        ...spread,
+        rate: undefined,
+        timeoutMs: undefined,
+        workload: undefined,
+      });
+      await sleep(1000 * load.warmUpSeconds);
+      const before = await cluster.totals();
+      running.measure();
+      await sleep(1000 * load.seconds);
+      const { answered, seconds, p99Ms, errors, failures } = running.result();
+      const after = await cluster.totals();
+      await running.close();
+      if (errors > 0) throw new Error(`requests to ${name} failed: ${JSON.stringify(failures)}`);
+      return { value: answered / seconds, cpuMicros: (1000 * (after.cpuMs - before.cpuMs)) / answered, p99Ms };
+    }, cluster);
+  });
+};
