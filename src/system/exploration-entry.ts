@@ -17,6 +17,8 @@ export interface ExplorationEntry {
   readonly bound: ModelNumber | undefined;
   /** Operations of a log, or sessions; none where the model has none. */
   readonly operations?: ModelNumber;
+  /** Larger numbers for the random behaviors of `ironkeel check`, which need not visit every state. */
+  readonly sampled?: { readonly size?: number; readonly bound?: number; readonly operations?: number };
   readonly make: (size: number, bound: number, operations: number) => Promise<StateModel<never, ActionValue>>;
   /** `make` under another network; `undefined` for a model with a network of its own. `defineSystem` adds it. */
   readonly under?: (

@@ -3,6 +3,7 @@ import type { ProtocolModelParts } from '../checks/explorer/protocol-model.js';
 import type { SystemTypes } from '../refinement/system-types.js';
 import { type EndPoint, endPoint } from '../spec/endpoint.js';
 import type { Packet } from '../spec/packet.js';
+import { E } from '../spec/prelude.js';
 import type { ClientParts } from './asked-system.js';
 import { type ExplorationEntry, entry, hosts, type ModelNumber } from './exploration-entry.js';
 import type { Models } from './models.js';
@@ -57,19 +58,28 @@ export const shortExploration = <T extends SystemTypes>(
   hosted: boolean,
   { size, model }: ShortExploration<T>,
 ): Readonly<Record<string, ExplorationEntry>> => {
-  const partsOf = (count: number) => {
+  const partsOf = (count: number, copies = 1) => {
     const nodes = nodesOf(count);
     const parts = model(nodes);
     const words = clients?.(parts.constants);
-    const clientPackets = words === undefined ? [] : requestsOf(asks, words);
+    const clientPackets =
+      words === undefined ? [] : requestsOf(Array.from({ length: copies }, () => asks).flat(), words);
     const explored = words && { words, asks, oneNodeAtATime: parts.clientPackets === undefined };
     return { name: `${system} with ${count} nodes`, hosts: nodes, clientPackets, clients: explored, ...parts };
   };
+  // A model's own properties may count on its number of requests. If `model` throws, `make` reports that.
+  const own = E.tryCatch(() => model(nodesOf(size.default)), String);
+  const canRepeat = clients !== undefined && E.isRight(own) && !own.right.clientPackets && !own.right.properties;
   return {
     [system]: entry({
       size,
       bound: undefined,
-      make: (count) => models.protocolModel({ copyHistory: structuredClone, ...partsOf(count) }),
+      ...(canRepeat && {
+        operations: { what: 'clients for each request', min: 1, max: 9, default: 1 },
+        sampled: { operations: asks.length > 4 ? 2 : 3 },
+      }),
+      make: (count, _, copies) =>
+        models.protocolModel({ copyHistory: structuredClone, ...partsOf(count, copies || 1) }),
       ...(hosted && {
         hosts: hosts({
           size,

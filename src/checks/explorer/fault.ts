@@ -2,6 +2,8 @@
  * What stops an exploration without saying anything about the model's properties: a model that cannot be explored as it
  * is.
  */
+import { stackOf } from '../../spec/stack.js';
+import { thrownAt } from '../../text/thrown-at.js';
 
 /**
  * Why a model cannot be explored. `not-deterministic` makes the result inconclusive; the others are errors in the
@@ -31,4 +33,10 @@ export const isOutOfMemory = (error: unknown): boolean =>
 export const errorWords = (error: unknown): string => {
   const text = error instanceof Error ? `${error.name}: ${error.message}` : String(error);
   return text.split('\n')[0] ?? text;
+};
+
+/** An exception of a model's code in one line, with its file and line. */
+export const thrownWords = (error: unknown): string => {
+  const place = thrownAt(stackOf(error));
+  return `${errorWords(error)}${place === undefined ? '' : ` (${place})`}`;
 };

@@ -2,7 +2,7 @@
 
 import { equalValues } from '../../refinement/values/index.js';
 import type { ActionValue, StateModel } from './model.js';
-import { initialStatesOf, listedStepsOf } from './steps.js';
+import { initialStatesOf, listedStepsOf, orderedSteps, type Emission } from './steps.js';
 
 /**
  * The states on the way along `actions`, the initial one first; `undefined` where one of them is not possible. Where
@@ -14,10 +14,16 @@ export const follow = <S, A extends ActionValue>(
   initial: readonly S[] = initialStatesOf(model),
 ): readonly S[] | undefined => {
   const stepsFrom = listedStepsOf(model);
+  // Shrinking follows many traces, so only the wanted action's successor is computed where the model allows that.
+  const stepBy = (state: S, action: A): Emission<S, A> | undefined => {
+    const isWanted = (other: A): boolean => equalValues(other, action);
+    if ('successors' in model) return stepsFrom(state).find((step) => isWanted(step.action));
+    return [...orderedSteps(model, state, (all) => [...all].filter(isWanted))][0];
+  };
   for (const first of initial) {
     const states = [first];
     for (const action of actions) {
-      const step = stepsFrom(states.at(-1) as S).find((emission) => equalValues(emission.action, action));
+      const step = stepBy(states.at(-1) as S, action);
       if (step === undefined) break;
       states.push(step.next);
     }

@@ -6,7 +6,7 @@
 import { showValue } from '../../refinement/values/index.js';
 import type { Violation } from '../../spec/check.js';
 import { E } from '../../spec/prelude.js';
-import { errorWords, ModelFault } from './fault.js';
+import { ModelFault, thrownWords } from './fault.js';
 import { type ActionValue, checkOfVerdict, type Property, type StateModel, type Verdict } from './model.js';
 import { shownState } from './shown.js';
 import { emptyTotals, type Totals } from './totals.js';
@@ -57,7 +57,7 @@ const guarded = <S, A extends ActionValue, T>(
     return answer;
   } catch (error) {
     const where = shownState(model, state, stateMax);
-    throw new ModelFault('threw', `${what} threw ${errorWords(error)} in the state ${where}`);
+    throw new ModelFault('threw', `${what} threw ${thrownWords(error)} in the state ${where}`);
   }
 };
 

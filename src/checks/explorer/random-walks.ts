@@ -9,11 +9,12 @@ import { ModelFault } from './fault.js';
 import { follow } from './follow.js';
 import { isWithin, Judge } from './judge.js';
 import type { ActionValue, StateModel } from './model.js';
+import { Priorities } from './priorities.js';
 import { type SearchScope, scopeOf } from './scope.js';
 import { nameOfAction, shownAction, shownState } from './shown.js';
 import { inSlices } from './slices.js';
 import { StateKey } from './state-key.js';
-import { type Emission, initialStatesOf, stepsOf } from './steps.js';
+import { type Emission, initialStatesOf, orderedSteps, stepsOf } from './steps.js';
 import { watchOver } from './watch.js';
 
 /** How far to look; every field may be left out. */
@@ -27,6 +28,10 @@ export interface WalkOptions {
   readonly stepMsMax?: number | undefined;
   /** Stops walking after this long. A violation that was found is still shrunk. */
   readonly timeLimitMs?: number | undefined;
+  /** The monotonic clock of `timeLimitMs`. */
+  readonly nowMs?: () => number;
+  /** Orders the actions of each walk by random priorities, so that some wait long. Needs an `ActionModel`. */
+  readonly priorities?: boolean | undefined;
   /** Stops at the next chance. */
   readonly signal?: AbortSignal;
 }
@@ -99,18 +104,22 @@ class Walks<S, A extends ActionValue> {
     steps = 200,
     timeLimitMs = Infinity,
     signal,
+    priorities = false,
+    nowMs = () => performance.now(),
   }: WalkOptions): Generator<void, Walked<S, A>> {
     const random = new Random(seed);
-    const endMs = performance.now() + timeLimitMs;
+    const endMs = nowMs() + timeLimitMs;
+    const nameOf = (action: A): string => nameOfAction(this.#model, action);
+    const scheduler = priorities ? new Priorities(random, nameOf, this.#first) : undefined;
     let isLate = false;
     const goesOn = (): boolean => {
-      isLate ||= performance.now() >= endMs;
+      isLate ||= nowMs() >= endMs;
       return !isLate && !this.#isInterrupted && signal?.aborted !== true;
     };
     let broken: readonly A[] | undefined;
     while (this.#walks < walks && broken === undefined && goesOn()) {
       this.#walks++;
-      broken = yield* this.#walk(random, steps, goesOn);
+      broken = yield* this.#walk(random, steps, goesOn, scheduler);
       yield;
     }
     const reached = Object.fromEntries(this.#judge.totals.reached);
@@ -128,14 +137,20 @@ class Walks<S, A extends ActionValue> {
   }
 
   /** The actions of a behavior, where they lead to a violation. */
-  *#walk(random: Random, stepsMax: number, goesOn: () => boolean): Generator<void, readonly A[] | undefined> {
+  *#walk(
+    random: Random,
+    stepsMax: number,
+    goesOn: () => boolean,
+    priorities: Priorities<A> | undefined,
+  ): Generator<void, readonly A[] | undefined> {
     this.#model.monitor?.start(this.#judge.totals);
     this.#first = random.pick(this.#initial);
     let state = this.#first;
     const taken: A[] = [];
+    priorities?.beginWalk();
     if (!this.#judge.enter(0, state) && this.#judge.found.length === 0) return undefined;
     while (this.#judge.found.length === 0 && taken.length < stepsMax && goesOn()) {
-      const next = this.#next(random, state);
+      const next = priorities ? this.#nextBy(priorities, random, state) : this.#next(random, state);
       this.#isInterrupted = this.#model.monitor?.expanded(state) === false;
       if (next === undefined) break;
       taken.push(next.action);
@@ -157,13 +172,28 @@ class Walks<S, A extends ActionValue> {
       const instances = this.#walks % 2 === 1 ? oneGroup(random, left, 0) : left;
       const emission = random.pick(oneGroup(random, instances, 1));
       left.splice(left.indexOf(emission), 1);
-      const { action, next } = emission;
-      const known = this.#judge.found.length;
-      const isInside = this.#judge.enter(0, next);
-      this.#judge.step(0, state, action, next);
-      if (isInside || this.#judge.found.length > known) return emission;
+      if (this.#takes(state, emission)) return emission;
     }
     return undefined;
+  }
+
+  /** As `#next`, for the first action in the order of `priorities` that changes the state. */
+  #nextBy(priorities: Priorities<A>, random: Random, state: S): Emission<S, A> | undefined {
+    // In such a model, an action does not identify a step.
+    if ('successors' in this.#model) return this.#next(random, state);
+    for (const emission of orderedSteps(this.#model, state, (actions) => priorities.order(actions)))
+      if (emission.next !== state && this.#takes(state, emission)) return emission;
+    const checksEnds = this.#model.properties.some(({ kind }) => kind === 'noDeadlock');
+    if (checksEnds && this.#isEnd(state, this.#stepsFrom(state))) this.#judge.end(0, state);
+    return undefined;
+  }
+
+  /** Judges a step. The walk takes it if it stays within the bounds or breaks a property. */
+  #takes(state: S, { action, next }: Emission<S, A>): boolean {
+    const known = this.#judge.found.length;
+    const isInside = this.#judge.enter(0, next);
+    this.#judge.step(0, state, action, next);
+    return isInside || this.#judge.found.length > known;
   }
 
   /** Whether no step changes the state. */

@@ -1,7 +1,7 @@
 /** The graph of the states within the bounds: every step that changes the state, by its action instance. */
 
 import type { Graph } from './components.js';
-import { elsewhere, errorWords, ModelFault } from './fault.js';
+import { elsewhere, errorWords, ModelFault, thrownWords } from './fault.js';
 import { IntList } from './int-list.js';
 import type { ActionValue, Fairness, Property, StateModel } from './model.js';
 import { PartPool } from './part-pool.js';
@@ -47,7 +47,7 @@ const labelling = <S, A extends ActionValue>(model: StateModel<S, A>): Pick<Stat
     try {
       return model.fair?.(action) ?? true;
     } catch (error) {
-      throw new ModelFault('threw', `the fairness of ${shownAction(model, action)} threw ${errorWords(error)}`);
+      throw new ModelFault('threw', `the fairness of ${shownAction(model, action)} threw ${thrownWords(error)}`);
     }
   };
 
@@ -94,7 +94,7 @@ export function* stateGraph<S, A extends ActionValue>(
       return mark;
     } catch (error) {
       const where = shownState(model, state, stateMax);
-      throw new ModelFault('threw', `the property "${name}" threw ${errorWords(error)} in the state ${where}`);
+      throw new ModelFault('threw', `the property "${name}" threw ${thrownWords(error)} in the state ${where}`);
     }
   };
 

@@ -1,7 +1,7 @@
 /** The key of a state in the table of states: 64 bits, exact for natural numbers, a fingerprint for anything else. */
 
 import { UnsupportedValue } from '../../refinement/values/index.js';
-import { errorWords, ModelFault } from './fault.js';
+import { errorWords, ModelFault, thrownWords } from './fault.js';
 import { Fingerprint } from './fingerprint.js';
 import { isWithin } from './judge.js';
 import type { ActionValue, StateModel } from './model.js';
@@ -10,7 +10,7 @@ const guarded = <T>(what: string, compute: () => T): T => {
   try {
     return compute();
   } catch (error) {
-    throw new ModelFault('threw', `a state cannot be fingerprinted: ${what} threw ${errorWords(error)}`);
+    throw new ModelFault('threw', `a state cannot be fingerprinted: ${what} threw ${thrownWords(error)}`);
   }
 };
 

@@ -1,7 +1,7 @@
 /** The steps of a model, where one that throws is the model's fault, told with the state that it was taken from. */
 
-import { errorWords, isOutOfMemory, ModelFault } from './fault.js';
-import type { ActionValue, StateModel, SuccessorModel } from './model.js';
+import { isOutOfMemory, ModelFault, thrownWords } from './fault.js';
+import type { ActionModel, ActionValue, StateModel, SuccessorModel } from './model.js';
 import { shownState } from './shown.js';
 import { running, runningStep } from './watch.js';
 
@@ -20,7 +20,7 @@ export const initialStatesOf = <S, A extends ActionValue>({ name, init }: StateM
   try {
     return [...init()];
   } catch (error) {
-    throw new ModelFault('threw', `the initial states of ${name} threw ${errorWords(error)}`);
+    throw new ModelFault('threw', `the initial states of ${name} threw ${thrownWords(error)}`);
   }
 };
 
@@ -43,6 +43,14 @@ const toldSuccessorsOf = <S, A extends ActionValue>(model: StateModel<S, A>): Su
   };
 };
 
+const faultOf = <S, A extends ActionValue>(model: StateModel<S, A>, state: S, error: unknown): unknown =>
+  error instanceof ModelFault || isOutOfMemory(error)
+    ? error
+    : new ModelFault(
+        'threw',
+        `a step from the state ${shownState(model, state, stateMax)} threw ${thrownWords(error)}`,
+      );
+
 /** The successors of a state; throws `ModelFault`. */
 export const stepsOf = <S, A extends ActionValue>(model: StateModel<S, A>): SuccessorModel<S, A>['successors'] => {
   const successors = toldSuccessorsOf(model);
@@ -52,9 +60,7 @@ export const stepsOf = <S, A extends ActionValue>(model: StateModel<S, A>): Succ
     try {
       successors(state, emit);
     } catch (error) {
-      if (error instanceof ModelFault || isOutOfMemory(error)) throw error;
-      const from = shownState(model, state, stateMax);
-      throw new ModelFault('threw', `a step from the state ${from} threw ${errorWords(error)}`);
+      throw faultOf(model, state, error);
     }
   };
 };
@@ -70,3 +76,22 @@ export const listedStepsOf = <S, A extends ActionValue>(
     return emissions;
   };
 };
+
+/** The steps from a state in the order of their actions, computed on demand. Throws `ModelFault`. */
+export function* orderedSteps<S, A extends ActionValue>(
+  model: ActionModel<S, A>,
+  state: S,
+  order: (actions: Iterable<A>) => Iterable<A>,
+): Generator<Emission<S, A>> {
+  running.from = state;
+  try {
+    for (const action of order(model.actions(state))) {
+      running.action = action;
+      const next = model.next(state, action);
+      running.action = undefined;
+      if (next !== undefined) yield { action, next };
+    }
+  } catch (error) {
+    throw faultOf(model, state, error);
+  }
+}

@@ -54,5 +54,6 @@ export const defaultExplorations =
     };
     const bound = { what: 'different packets between nodes', min: 1, max: 1000, default: 30 };
     const operations = { what: 'requests', min: 1, max: 9, default: 3 };
-    return { [name]: entry({ size, bound, ...(clients && { operations }), make, ...(hosts && { hosts }) }) };
+    const sampled = { size: Math.min(most, Math.max(least, 3)), bound: 200, ...(clients && { operations: 6 }) };
+    return { [name]: entry({ size, bound, sampled, ...(clients && { operations }), make, ...(hosts && { hosts }) }) };
   };

@@ -132,5 +132,11 @@ export const conflictingLines = (service: Definition, count: number): readonly s
     return Math.min(3, outcomeCount(service, requests)) * 4 + Math.min(2, writes) * 2 + new Set(tags).size;
   });
   const best = windows[scores.indexOf(Math.max(...scores))] ?? [];
-  return best.slice(0, count).map((request) => service.language.lineOf(request));
+  // One read shows a stale value, but it takes several to see a value go back.
+  const reads = best.filter(({ tag }) => !writers.has(tag));
+  const observers = [reads[0], reads[0], reads[1]].filter((read) => read !== undefined);
+  return best
+    .toSpliced(3, 0, ...observers)
+    .slice(0, count)
+    .map((request) => service.language.lineOf(request));
 };

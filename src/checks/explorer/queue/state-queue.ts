@@ -3,7 +3,7 @@
  * to disk if the model has a codec. Otherwise they are dropped and computed again, because a generic copy would lose
  * classes and object identities on which the model's steps may depend.
  */
-import { errorWords, ModelFault } from '../fault.js';
+import { ModelFault, thrownWords } from '../fault.js';
 import { heapShare } from '../heap.js';
 import type { ActionValue, StateModel } from '../model.js';
 import type { StateTable } from '../state-table.js';
@@ -32,7 +32,7 @@ const byCodec = <T>(convert: () => T): T => {
   try {
     return convert();
   } catch (error) {
-    throw new ModelFault('threw', `the model's codec threw ${errorWords(error)}`);
+    throw new ModelFault('threw', `the model's codec threw ${thrownWords(error)}`);
   }
 };
 
