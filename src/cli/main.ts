@@ -27,6 +27,7 @@ const commands: Readonly<
   group: async () => (await import('./commands/group.js')).registerGroup,
   parameter: async () => (await import('./commands/parameter.js')).registerParameter,
   snapshot: async () => (await import('./commands/snapshot.js')).registerSnapshot,
+  check: async () => (await import('./commands/check.js')).registerCheck,
   simulate: async () => (await import('./commands/simulate.js')).registerSimulate,
   explore: async () => (await import('./commands/explore.js')).registerExplore,
   prove: async () => (await import('./commands/prove.js')).registerProve,

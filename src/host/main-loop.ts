@@ -5,6 +5,7 @@
 
 import type { Violation } from '../spec/check.js';
 import { E } from '../spec/prelude.js';
+import { stackOf } from '../spec/stack.js';
 import { afterOthers, type Host, StopNode } from './host.js';
 import type { Journal } from './journal/journal.js';
 import { PhaseError, type StepRecord } from './step/step-io.js';
@@ -245,6 +246,6 @@ const thrown = (error: unknown): Violation => {
       evidence: { message },
     };
   }
-  const stack = error instanceof Error ? error.stack : undefined;
+  const stack = stackOf(error);
   return { code: 'HOST_THREW', rule: 'a host step ends without an exception', evidence: { message, stack } };
 };

@@ -62,6 +62,23 @@ const kinds: Readonly<Record<string, CheckKind>> = {
   OUT_OF_BUDGET: 'JUDGE',
 };
 
+const checkNames: Readonly<Record<string, string>> = {
+  RC: 'host refinement',
+  RED: 'reduction obligation',
+  INV: 'invariant',
+  REF: 'spec refinement',
+  DUR: 'durability',
+  LIN: 'linearizability',
+  LIVE: 'liveness',
+  SEC: 'unauthorized input',
+  LOG: 'journal integrity',
+  HOST: 'host failure',
+  JUDGE: 'checker failure',
+} satisfies Record<CheckKind, string>;
+
+/** The name of a kind of check in reports for people. Any other text is returned as it is. */
+export const checkName = (kind: string): string => (Object.hasOwn(checkNames, kind) && checkNames[kind]) || kind;
+
 /** The code of a check that gave up. The checkers report it as inconclusive, not as a violation. */
 export const outOfBudget = 'OUT_OF_BUDGET';
 

@@ -140,7 +140,9 @@ describe('an application of the user under simulation', () => {
   it('is caught, saved and replayed where it keeps something beside its state', async () => {
     const file = join(bench.folder, 'found.json');
     const { code, stdout } = await simulate(bench.file('beside.ts', counting('++calls')), '--out', file);
-    expect(stdout).toMatch(/VIOLATION HOST .*its reply to "[ab]" depends on something other than its arguments/);
+    expect(stdout).toMatch(
+      /VIOLATION \(host failure\) .*its reply to "[ab]" depends on something other than its arguments/,
+    );
     expect(code).toBe(1);
     expect(await bench.run('replay', file)).toMatchObject({ code: 1, stdout: expect.stringContaining('reproduced') });
   });

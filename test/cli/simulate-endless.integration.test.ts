@@ -31,7 +31,7 @@ describe('a host of which a step never ends', () => {
   it.each([...campaignOnly('1'), '2'])('is told with seed and node, by %s threads', async (jobs) => {
     const { code, stdout, json } = await ended(...['simulate', 'lock', '--jobs', jobs, '--step-limit', '1']);
     expect(code).toBe(1);
-    expect(stdout).toMatch(/^VIOLATION HOST in seed 1, without faults, step \d+ of 10\.0\.0\.\d:7000: .*HOST_ENDLESS/m);
+    expect(stdout).toMatch(/^VIOLATION \(host failure\) in seed 1, without faults, at n\d: .*HOST_ENDLESS/m);
     const replay = 'ironkeel simulate lock --seed 1 --runs 1 --steps 200 --faults none';
     expect(json.found).toMatchObject([{ code: 'HOST_ENDLESS', seed: 1, replay }]);
   });

@@ -34,7 +34,7 @@ describe('simulate', () => {
     const args = ['simulate', 'lock', '--seed', '5', '--runs', '1', '--thorough'];
     expect((await bench.run(...args)).stdout).toMatch(/all recoverable.*liveness: met/s);
     const { stdout } = await bench.run(...args, '--plant', 'L3');
-    expect(stdout).toMatch(/crash points: \d+\n.*VIOLATION LIVE/s);
+    expect(stdout).toMatch(/crash points: \d+\n.*VIOLATION \(liveness\)/s);
     expect(stdout).not.toContain('liveness: met');
   });
 

@@ -69,7 +69,7 @@ describe('a new project', () => {
 
   it.runIf(isCampaign)('has its judge catch a bug in the host, on nodes too, which go on by the protocol', async () => {
     const [planted] = await follow('A bug in the host');
-    expect(planted).toMatchObject({ code: 1, said: expect.stringContaining('VIOLATION RC') });
+    expect(planted).toMatchObject({ code: 1, said: expect.stringContaining('VIOLATION (host refinement)') });
     const undo = applyDiff(project(), under('A bug in the host', 'diff')[0] ?? '');
     try {
       await follow('The host', async () => {
@@ -82,7 +82,7 @@ describe('a new project', () => {
 
   it.runIf(isCampaign)('has an invariant find a bug in both, whose counterexample is small', async () => {
     const [found, replayed, exported] = await follow('A bug in both');
-    expect(found).toMatchObject({ code: 1, said: expect.stringContaining('VIOLATION INV') });
+    expect(found).toMatchObject({ code: 1, said: expect.stringContaining('VIOLATION (invariant)') });
     const [, steps, recorded] = /: (\d+) steps of .*; (\d+) steps were recorded/.exec(found?.said ?? '') ?? [];
     expect(Number(steps)).toBeLessThanOrEqual(Number(recorded));
     expect(Number(steps)).toBeLessThan(8);
@@ -91,7 +91,7 @@ describe('a new project', () => {
     const undo = under('A bug in both', 'diff').map((diff) => applyDiff(project(), diff));
     const simulated = await outside.run('npx ironkeel simulate ./system.ts --runs 20', 'queue');
     for (const one of undo) one();
-    expect(simulated).toMatchObject({ code: 1, said: expect.stringContaining('VIOLATION INV') });
+    expect(simulated).toMatchObject({ code: 1, said: expect.stringContaining('VIOLATION (invariant)') });
   });
 
   it.runIf(isCampaign)('takes the first change, which the judge asks for in the host', async () => {

@@ -12,6 +12,7 @@ import type { EndPoint } from '../../spec/endpoint.js';
 import { UnsafeInteger } from '../../spec/nat.js';
 import type { Packet } from '../../spec/packet.js';
 import { E } from '../../spec/prelude.js';
+import { stackOf } from '../../spec/stack.js';
 import { type Conduct, ConductJudge } from './conduct.js';
 
 /** A part of a detour: time passes, and the host takes these packets, or a step without any. */
@@ -70,7 +71,7 @@ export class DifferentialTest<T extends HostTypes> {
     } catch (error) {
       // A host may stop on purpose when it finds that it differs from its peers, or that a number is out of bounds.
       if (error instanceof StopNode || error instanceof UnsafeInteger) return holds;
-      const stack = error instanceof Error ? error.stack : undefined;
+      const stack = stackOf(error);
       return violated('HOST_THREW', 'a host step ends without an exception', { message: String(error), stack });
     }
   }

@@ -1,7 +1,14 @@
 /** `ironkeel explore`: all states of a model within bounds, breadth first, with every property judged. */
 
 import { type Command, Option } from 'commander';
-import { type Exploration, ExploreRefusal, explore, exploreInParallel } from '../../checks/explorer/index.js';
+import {
+  type ActionValue,
+  type Exploration,
+  ExploreRefusal,
+  explore,
+  exploreInParallel,
+  type StateModel,
+} from '../../checks/explorer/index.js';
 import { stepMsMaxDefault } from '../../checks/simulator/ends-within.js';
 import { PlantNeeded } from '../../harness/processes/planted-process.js';
 import { networkNames } from '../../protocol/network.js';
@@ -10,6 +17,7 @@ import { conclude, type ExitCode, exitCodes, UsageError, wholeFlag } from '../..
 import { table } from '../../system/tools/table.js';
 import { withJunit } from '../output/junit.js';
 import { ProgressLine } from '../output/progress.js';
+import type { Showing } from '../output/traces/model-lines.js';
 import { explorationPlantNamed } from '../plants/plants.js';
 import {
   explorationNamed,
@@ -112,7 +120,7 @@ export const again = (model: string, request: ModelRequest, entry: ExplorationEn
     .join(' ');
 };
 
-const tell = (result: Exploration, replay: string): void => {
+const tell = (result: Exploration, replay: string, model: Showing): void => {
   const { generated, distinct, depth, seconds, cut, collisionProbability: chance } = result;
   const bounds = cut === 0 ? '' : ` within bounds, ${cut} cut off beyond them`;
   say(
@@ -134,16 +142,16 @@ const tell = (result: Exploration, replay: string): void => {
       : `probability that a hash collision hid a state: at most ${chance.toExponential(1)}`,
   );
   for (const warning of result.warnings ?? []) process.stderr.write(`ironkeel: warning: ${warning}\n`);
-  tellViolations(result.found, replay);
+  tellViolations(result.found, replay, model);
   if (result.fault !== undefined) {
     process.stderr.write(`ironkeel: the model cannot be explored: ${result.fault.sentence}\n`);
-    tellTrace({ trace: result.fault.trace, loopFrom: undefined });
+    tellTrace({ trace: result.fault.trace, loopFrom: undefined }, model);
   }
   for (const { rule, trace } of result.open) {
     say(
       `INCONCLUSIVE: "${rule}": in the second-to-last state, every step that fairness requires leads outside the bounds`,
     );
-    tellTrace({ trace, loopFrom: undefined });
+    tellTrace({ trace, loopFrom: undefined }, model);
   }
   if (result.found.length === 0 && result.fault === undefined) for (const line of scopeLines(result)) say(line);
   if (result.found.length === 0 && result.complete) say(`0 violations; complete${cut === 0 ? '' : ' within bounds'}`);
@@ -167,12 +175,16 @@ export const modelOf = async (name: string, request: ModelRequest): ReturnType<t
   return model;
 };
 
-const run = async (name: string, request: ModelRequest, flags: ExploreFlags): Promise<Exploration> => {
+const run = async (
+  name: string,
+  model: StateModel<never, ActionValue>,
+  request: ModelRequest,
+  flags: ExploreFlags,
+): Promise<Exploration> => {
   const line = new ProgressLine();
   try {
     const options = optionsOf(flags, line);
     const { size, hosts } = request;
-    const model = await modelOf(name, request);
     say(`exploring ${hosts ? 'host code of ' : ''}${name} of size ${size}`);
     if (flags.workers === 1) return await explore(model, options);
     const module = new URL('../systems/explorations.js', import.meta.url).href;
@@ -210,23 +222,25 @@ const runExplore = async (explorations: Explorations, name: string, flags: Explo
   const replay = again(name, request, entry, flags);
   if (flags.random === undefined && (flags.seed ?? flags.steps) !== undefined)
     throw new UsageError('--seed and --steps require --random.');
+  if (flags.random === undefined && flags.priorities) throw new UsageError('--priorities requires --random.');
+  const model = await modelOf(name, request);
   if (flags.random !== undefined) {
     const [walks, seed, steps] = [flags.random, flags.seed ?? 1, flags.steps ?? 200];
-    const same = `${replay} --random ${walks} --seed ${seed} --steps ${steps}`;
-    const model = await modelOf(name, request);
+    const same = `${replay} --random ${walks} --seed ${seed} --steps ${steps}${flags.priorities ? ' --priorities' : ''}`;
     return runRandom(name, model, {
       stepMsMax: flags.stepLimit * 1_000,
       timeLimitMs: flags.timeLimit === undefined ? undefined : flags.timeLimit * 1_000,
       seed,
       walks,
+      priorities: flags.priorities,
       steps,
       json: flags.json === true,
       replay: same,
       traces: flags.traces,
     });
   }
-  const result = await run(name, request, flags);
-  tell(result, replay);
+  const result = await run(name, model, request, flags);
+  tell(result, replay, model);
   if (flags.traces !== undefined) await writeTraces(name, result, flags.traces);
   const { actions, found, fault, open, witnesses, ...counts } = result;
   const fields = {
@@ -315,12 +329,11 @@ export const registerExplore = async (program: Command, argv: readonly string[] 
     )
     .option(
       '--operations <n>',
-      'number of log positions (ironrsm) or sessions (ironkv-sessions)',
+      'number of client requests, log positions (ironrsm) or sessions (ironkv-sessions)',
       wholeFlag('--operations', 1),
     )
     .option('--config <file>', "for FILE.tla: TLC's configuration file (default: FILE.cfg)")
     .option('--library <dir>', 'for FILE.tla: a directory with other modules (repeatable)', appended)
-
     .option('--translate', 'for FILE.tla: translate its PlusCal algorithm, and ignore the translation in the file')
     .option('--plant <bug>', 'inject a known protocol bug, and use bounds large enough to find it')
     .option('--workers <n>', 'worker threads, or auto for one per core', workersFlag, 1)
@@ -340,6 +353,7 @@ export const registerExplore = async (program: Command, argv: readonly string[] 
     .option('--random <n>', 'check this many random behaviors instead of every state', wholeFlag('--random', 1))
     .option('--seed <n>', 'the seed of --random, and of RandomElement in TLA+ (default: 1)', wholeFlag('--seed', 0))
     .option('--steps <n>', 'with --random: steps per behavior (default: 200)', wholeFlag('--steps', 1))
+    .option('--priorities', 'with --random: give packets random priorities, so that some are delayed for long')
     .option('--all', 'continue after a violation, to find every violated property')
     .option(
       '--traces <dir>',

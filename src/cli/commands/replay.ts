@@ -2,15 +2,18 @@
 import type { Command } from 'commander';
 import { isCounterexample } from '../../checks/counterexamples/counterexample.js';
 import { allFaultNames } from '../../checks/simulator/faults/faults.js';
+import { checkName } from '../../refinement/check-kind.js';
 import { isNodeTrace, type NodeTrace, readNodeTrace } from '../../refinement/host/node-trace.js';
 import type { Violation } from '../../spec/check.js';
 import { E } from '../../spec/prelude.js';
 import { mayHaveChanged, whyNotJudged } from '../../system/earlier-files.js';
 import { conclude, exitCodes, UsageError, wholeFlag } from '../../system/tools/outcome.js';
+import { shortNames } from '../output/traces/short-names.js';
 import { violationWords } from '../output/violation-words.js';
 import { moduleOf, systemHelp, systemNames, systemOf } from '../systems/systems.js';
 import { NotExecutable, openCounterexample, readJson } from './counterexamples/counterexample-file.js';
 import { tierFlag } from './simulate/tier-flag.js';
+import { isEndless, traceOf } from './simulate/violation-report.js';
 import { runSimulation } from './simulate.js';
 
 interface ReplayFlags {
@@ -56,7 +59,12 @@ const replayCounterexample = async (path: string, parsed: unknown, { system, jso
   if (E.isLeft(replayed)) throw new NotExecutable(path, replayed.left);
   const { found, steps, traceHash, same, partedAt } = replayed.right;
   say(`${file.system}: ${steps} steps, trace ${traceHash}`);
-  say(`recorded: ${file.violation.check} at ${file.violation.node}: ${violationWords(file.violation)}`);
+  const shown = same && json !== true && !isEndless(file.violation) ? await of.show(file) : undefined;
+  const { trace, shorten } = shown && E.isRight(shown) ? traceOf(shown.right) : { trace: [], shorten: shortNames() };
+  // The file has no stack, and the lines of the code may have moved since.
+  const violation = same && found !== undefined ? found : file.violation;
+  say(shorten(`recorded (${checkName(violation.check)}) at ${violation.node}: ${violationWords(violation)}`));
+  for (const line of trace) say(line);
   if (partedAt !== undefined) {
     say(`inconclusive: two executions diverge at step ${partedAt}: the host code is not deterministic`);
   } else if (same) say('reproduced with the same steps');
@@ -65,7 +73,7 @@ const replayCounterexample = async (path: string, parsed: unknown, { system, jso
   else {
     const what = sameViolation(found, file.violation)
       ? 'the same violation with different steps'
-      : violationWords(found);
+      : shorten(violationWords(found));
     say(`inconclusive: found ${what}; the code has changed since the file was written`);
   }
   if (!same) say(`\`ironkeel inspect ${path}\` lists the steps as they were recorded`);

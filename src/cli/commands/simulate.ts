@@ -11,13 +11,19 @@ import { type AnyFaultName, selectedFaults, selectFaults } from '../../checks/si
 import type { Claims } from '../../checks/simulator/simulated-system.js';
 import type { RunOptions } from '../../checks/simulator/simulator.js';
 import { PlantNeeded } from '../../harness/processes/planted-process.js';
+import { checkName } from '../../refinement/check-kind.js';
 import { conclude, type ExitCode, exitCodes, UsageError, wholeFlag } from '../../system/tools/outcome.js';
 import { cacheDirectory } from '../cache-directory.js';
 import { withJunit } from '../output/junit.js';
 import { violationWords } from '../output/violation-words.js';
 import { plantNamed, steeringOf } from '../plants/plants.js';
 import { simulationNamed, systemArgumentHelp, systemNamed } from '../systems/systems.js';
-import { type Saved, saveCounterexample, shrinkSecondsDefault } from './counterexamples/save-counterexample.js';
+import {
+  makeCounterexample,
+  type Saved,
+  saveCounterexample,
+  shrinkSecondsDefault,
+} from './counterexamples/save-counterexample.js';
 import { runHelp, runnerOf } from './run-flag.js';
 import { checksLine, coverageLines, scopeLines } from './simulate/coverage-lines.js';
 import { faultOptionsFor } from './simulate/fault-flags.js';
@@ -25,6 +31,13 @@ import { type CampaignFlags, faultsFor, isGuided, sameRun, stepsFor, withCampaig
 import { runCampaign } from './simulate/run-campaign.js';
 import { parseSystemOptions } from './simulate/system-options.js';
 import { tiersFor } from './simulate/tier-flag.js';
+import {
+  counterexampleReport,
+  isEndless,
+  lastStepReport,
+  shrinkSecondsForTerminal,
+  type ViolationReport,
+} from './simulate/violation-report.js';
 
 /** The flags of `simulate`. */
 export interface SimulateFlags extends CampaignFlags {
@@ -85,7 +98,13 @@ const doubts = ({ undecided, untried, complete, givenUpIn, runs, unreached }: Ca
 ];
 
 /** Prints the report of a campaign. */
-export const tell = (system: string, result: CampaignResult, seed: number, replay: string | undefined): void => {
+export const tell = (
+  system: string,
+  result: CampaignResult,
+  seed: number,
+  replay: string | undefined,
+  report?: ViolationReport,
+): void => {
   const say = (line: string): void => {
     process.stdout.write(`${line}\n`);
   };
@@ -113,20 +132,31 @@ export const tell = (system: string, result: CampaignResult, seed: number, repla
     if (replay !== undefined) say(`reproduce: ${replay}`);
     return;
   }
-  const where = found.step > 0 ? `step ${found.step} of ${found.node}` : found.node;
+  const { violation, trace, shorten } = report ?? lastStepReport(found);
+  const where = violation.node === 'cluster' ? '' : `, at ${violation.node}`;
   const faults = result.foundIn && selectedFaults(result.foundIn).length === 0 ? ', without faults' : '';
   const mutated = result.foundIn?.mutations === undefined ? '' : ' (mutated)';
-  say(`VIOLATION ${found.check} in seed ${found.seed}${mutated}${faults}, ${where}: ${violationWords(found)}`);
-  for (const line of found.trace.at(-1)?.events ?? []) say(`  ${line}`);
+  const run = `seed ${found.seed}${mutated}${faults}`;
+  say(shorten(`VIOLATION (${checkName(violation.check)}) in ${run}${where}: ${violationWords(violation)}`));
+  for (const line of trace) say(line);
   say(`reproduce: ${replay}`);
 };
 
-/** The counterexample of the first violation, where a file for it was asked for. */
-const save = async (system: string, flags: SimulateFlags, run: RunOptions | undefined): Promise<Saved | undefined> => {
-  const { out: path, plant, application, shrink = true, shrinkLimit = shrinkSecondsDefault } = flags;
-  return path === undefined || run === undefined
-    ? undefined
-    : saveCounterexample({ system, application, run, plant, path, shrinkSeconds: shrink ? shrinkLimit : undefined });
+/** Makes the counterexample of a violation, if it is saved or a person reads it. */
+const counterexampleOf = async (
+  system: string,
+  { out: path, plant, application, shrink = true, shrinkLimit, json, run: runner }: SimulateFlags,
+  { found: [found], foundIn: run }: CampaignResult,
+): Promise<{ readonly report?: ViolationReport | undefined; readonly save?: () => Saved | undefined }> => {
+  const isRead = found !== undefined && json !== true && runner !== 'protocol' && !isEndless(found);
+  if (run === undefined || (path === undefined && !isRead)) return {};
+  const seconds = shrinkLimit ?? (path === undefined ? shrinkSecondsForTerminal : shrinkSecondsDefault);
+  const options = { system, application, run, plant, shrinkSeconds: shrink ? seconds : undefined };
+  const made = await makeCounterexample(options);
+  return {
+    report: isRead ? await counterexampleReport(found, made, options) : undefined,
+    ...(path !== undefined && { save: () => saveCounterexample(made, { ...options, path }) }),
+  };
 };
 
 const campaignOf = (
@@ -204,10 +234,11 @@ export const runSimulation = async (command: string, system: string, flags: Simu
   if (selfTestsCached === true && process.stderr.isTTY)
     process.stderr.write('self-tests skipped: this build has passed them before\n');
   const replay = foundIn && replayCommand(system, flags, foundIn, simulation.claims);
-  tell(system, result, seed, replay);
+  const { report, save } = await counterexampleOf(system, flags, result);
+  tell(system, result, seed, replay, report);
   const found = violations.map((violation) => ({ ...violation, replay }));
   const fields = { system, seed, ...sums, violations: found.length, found };
-  const saved = await save(system, flags, foundIn);
+  const saved = save?.();
   conclude({
     command,
     exitCode: exitCodeOf(result, options.runs),
@@ -233,10 +264,10 @@ export const registerSimulate = (program: Command): void => {
     )
     .option('--plant <bug>', 'inject a known bug (a plant), by ID')
     .option('--out <file>', 'shrink the counterexample of a violation, and save it for replay and trace export')
-    .option('--no-shrink', 'with --out: save the counterexample without shrinking it')
+    .option('--no-shrink', 'do not shrink the counterexample')
     .option(
       '--shrink-limit <s>',
-      `with --out: CPU seconds to spend on shrinking (default: ${shrinkSecondsDefault})`,
+      `CPU seconds to spend on shrinking (default: ${shrinkSecondsForTerminal}, or ${shrinkSecondsDefault} with --out)`,
       wholeFlag('--shrink-limit', 1),
     )
     .option('--json', 'print one JSON object as the last line')

@@ -72,6 +72,7 @@ export const builtInExamples: Readonly<Record<string, readonly string[]>> = {
     '# With the file from "ironkeel snapshot save --help"; repeat for nodes b and c',
     'ironkeel snapshot restore backup.snapshot --config examples/restored.yaml --node a',
   ],
+  'ironkeel check': ['ironkeel check lock --seconds 2'],
   'ironkeel simulate': [
     'ironkeel simulate lock --seed 1 --runs 10',
     '# This lock service does not tolerate duplicated packets; save the counterexample',

@@ -9,6 +9,7 @@ import { type Check, holds, ofKind, violated } from '../../spec/check.js';
 import type { EndPoint } from '../../spec/endpoint.js';
 import type { Packet } from '../../spec/packet.js';
 import { E, O } from '../../spec/prelude.js';
+import { stackOf } from '../../spec/stack.js';
 import type { Transition } from '../host/transition.js';
 import type { ModelOf, SystemTypes } from '../system-types.js';
 import { firstDifference, showValue } from '../values/index.js';
@@ -77,7 +78,10 @@ export class ClusterJudge<T extends SystemTypes> {
     } catch (error) {
       // The ghost history can run a user's application before any host does. A host would stop with the same error.
       if (!(error instanceof StopNode)) throw error;
-      return violated('HOST_THREW', 'a host step ends without an exception', { message: error.message });
+      return violated('HOST_THREW', 'a host step ends without an exception', {
+        message: error.message,
+        stack: stackOf(error),
+      });
     }
   }
 

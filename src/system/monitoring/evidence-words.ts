@@ -5,7 +5,7 @@ const shown = (value: unknown): string =>
   typeof value === 'string' ? value : (JSON.stringify(value) ?? String(value));
 
 /** The component and both values if the evidence names them, then its other fields. Empty if there are none. */
-export const evidenceWords = (evidence: Violation['evidence']): string => {
+export const evidenceParts = (evidence: Violation['evidence']): readonly string[] => {
   const { component, where, host, protocol, stack: _stack, picture: _picture, ...rest } = evidence;
   const parts: string[] = [];
   if (component !== undefined) {
@@ -13,5 +13,8 @@ export const evidenceWords = (evidence: Violation['evidence']): string => {
     parts.push(`in ${shown(component)}${place} the host has ${shown(host)} and the protocol ${shown(protocol)}`);
   }
   for (const [name, value] of Object.entries(rest)) parts.push(`${name}: ${shown(value)}`);
-  return parts.join('; ');
+  return parts;
 };
+
+/** `evidenceParts` on one line. */
+export const evidenceWords = (evidence: Violation['evidence']): string => evidenceParts(evidence).join('; ');

@@ -1,4 +1,6 @@
 /** An executed counterexample in the viewer. */
+
+import { checkName } from '../../../refinement/check-kind.js';
 import { layOut } from '../../../web/trace/layout.js';
 import { stateRows, withDifferences } from '../../../web/trace/state-rows.js';
 import { counted, ioOf, type TraceStep, violationView } from '../../../web/trace/trace.js';
@@ -85,7 +87,7 @@ export const viewableOf = (execution: ShownExecution, facts: PageFacts): Viewabl
     hosts: hosts.map((address) => ({ address })),
     steps: stepsOf(execution),
     decode,
-    violation: found && violationView(found, [`check ${found.check}`, `at ${found.node}`]),
+    violation: found && violationView(found, [checkName(found.check), `at ${found.node}`]),
     failing: found === undefined || failing < 0 ? undefined : { step: failing, verdict: verdictOf(found) },
   });
 };

@@ -1,7 +1,7 @@
 /** What `simulate --out` does with a violation: run its seed again, shrink what happened, save it. */
 
 import { writeCounterexample } from '../../../checks/counterexamples/counterexample.js';
-import type { Made } from '../../../checks/counterexamples/counterexamples.js';
+import type { Counterexamples, Made } from '../../../checks/counterexamples/counterexamples.js';
 import type { RunOptions } from '../../../checks/simulator/simulator.js';
 import { checkedAlone } from '../../../layers/checked-alone.js';
 import { E } from '../../../spec/prelude.js';
@@ -47,21 +47,27 @@ export interface Saved {
   readonly traceHash: string;
 }
 
-/** Runs the seed again, and shrinks what happened. `Left` says why the violation did not recur. */
-export const makeCounterexample = async (options: Omit<SaveOptions, 'path'>): Promise<E.Either<string, Made>> => {
-  const { system, application, run, plant, shrinkSeconds } = options;
-  const shrink = shrinkSeconds === undefined ? undefined : { stepsMax, msMax: 1000 * shrinkSeconds, nowMs: cpuMs };
-  const counterexamples = await (await checkedAlone(await systemNamed(system))).counterexamples(
+/** The counterexamples of a system as the command line names it. */
+export const counterexamplesFor = async ({
+  system,
+  application,
+  plant,
+}: Pick<SaveOptions, 'system' | 'application' | 'plant'>): Promise<Counterexamples> =>
+  (await checkedAlone(await systemNamed(system))).counterexamples(
     application && placeFrom(process.cwd(), application),
     await steeringOf(system, plant),
   );
-  return counterexamples.make(run, { plant, shrink });
+
+/** Runs the seed again, and shrinks what happened. `Left` says why the violation did not recur. */
+export const makeCounterexample = async (options: Omit<SaveOptions, 'path'>): Promise<E.Either<string, Made>> => {
+  const { run, plant, shrinkSeconds } = options;
+  const shrink = shrinkSeconds === undefined ? undefined : { stepsMax, msMax: 1000 * shrinkSeconds, nowMs: cpuMs };
+  return (await counterexamplesFor(options)).make(run, { plant, shrink });
 };
 
-/** Saves a counterexample; tells people about it on stdout. `undefined`: there is none, which is told too. */
-export const saveCounterexample = async (options: SaveOptions): Promise<Saved | undefined> => {
+/** Saves a counterexample, and reports that on stdout. Returns `undefined` if none could be made. */
+export const saveCounterexample = (made: E.Either<string, Made>, options: SaveOptions): Saved | undefined => {
   const { path } = options;
-  const made = await makeCounterexample(options);
   if (E.isLeft(made)) {
     say(`no counterexample saved: ${made.left}; the system is not deterministic`);
     return undefined;

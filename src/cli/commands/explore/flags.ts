@@ -23,6 +23,7 @@ export interface ExploreFlags {
   readonly stepLimit: number;
   readonly all: boolean | undefined;
   readonly random: number | undefined;
+  readonly priorities?: boolean | undefined;
   readonly seed: number | undefined;
   readonly steps: number | undefined;
   readonly traces: string | undefined;

@@ -10,6 +10,7 @@ export interface RandomRequest {
   readonly seed: number;
   readonly walks: number;
   readonly steps: number;
+  readonly priorities: boolean | undefined;
   readonly stepMsMax: number;
   readonly timeLimitMs: number | undefined;
   readonly json: boolean;
@@ -22,7 +23,7 @@ export interface RandomRequest {
 export const runRandom = async (
   system: string,
   model: StateModel<never, ActionValue>,
-  { seed, walks, steps, stepMsMax, timeLimitMs, json, replay, traces }: RandomRequest,
+  { seed, json, replay, traces, ...options }: RandomRequest,
 ): Promise<void> => {
   const interrupted = new AbortController();
   onInterrupt(() => interrupted.abort());
@@ -30,10 +31,10 @@ export const runRandom = async (
     process.stdout.write(`${line}\n`);
   };
   try {
-    const walked = await randomWalks(model, { seed, walks, steps, stepMsMax, timeLimitMs, signal: interrupted.signal });
+    const walked = await randomWalks(model, { ...options, seed, signal: interrupted.signal });
     say(`${model.name}: ${walked.walks} random behaviors, ${walked.steps} steps, from seed ${seed}`);
     for (const [name, count] of Object.entries(walked.reached)) say(`reached: ${name}: ${count} times`);
-    tellViolations(walked.found, replay);
+    tellViolations(walked.found, replay, model);
     const { found, ...counts } = walked;
     if (traces !== undefined) await writeTraces(system, { model: model.name, found, witnesses: {} }, traces);
     if (found.length === 0) for (const line of scopeLines(walked)) say(line);

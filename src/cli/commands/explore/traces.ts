@@ -9,6 +9,8 @@ import {
   traceItf,
   traceTest,
 } from '../../../checks/explorer/index.js';
+import { modelLines, type Showing } from '../../output/traces/model-lines.js';
+import { shortNames } from '../../output/traces/short-names.js';
 import { violationWords } from '../../output/violation-words.js';
 import { importOf } from '../../systems/explorations.js';
 
@@ -16,22 +18,17 @@ const say = (line: string): void => {
   process.stdout.write(`${line}\n`);
 };
 
-/** One state a line, with the actions between. */
-export const tellTrace = ({ trace, loopFrom }: Pick<FoundViolation, 'trace' | 'loopFrom'>): void => {
-  for (const [i, { action, state }] of trace.entries()) {
-    if (i > 0) say(`   ${action ?? ''}`);
-    say(
-      `${String(i).padStart(2)} ${state}${i === loopFrom && i < trace.length - 1 ? '   <- repeats forever from here' : ''}`,
-    );
-  }
+/** Prints the steps of a trace, and what each changed. */
+export const tellTrace = (found: Pick<FoundViolation, 'trace' | 'loopFrom'>, model: Showing): void => {
+  for (const line of modelLines(found, model).map(shortNames())) say(line);
 };
 
 /** Each violation with its trace and the command that shows it again. */
-export const tellViolations = (violations: readonly FoundViolation[], replay: string): void => {
+export const tellViolations = (violations: readonly FoundViolation[], replay: string, model?: Showing): void => {
   for (const found of violations) {
-    say(`VIOLATION: ${violationWords(found)}`);
-    tellTrace(found);
-    say(`reproduce: ${replay}`);
+    const shorten = shortNames();
+    const trace = modelLines(found, model).map(shorten);
+    for (const line of [`VIOLATION: ${shorten(violationWords(found))}`, ...trace, `reproduce: ${replay}`]) say(line);
   }
 };
 

@@ -67,19 +67,25 @@ export const writeItfFiles = (module: string, found: readonly SpecViolation[], d
   }
 };
 
+/** A violation in the JSON output. */
+export const violationJson = (
+  violation: SpecViolation,
+  replay: string,
+): Omit<SpecViolation, 'trace'> & { readonly trace: readonly object[]; readonly replay: string } => ({
+  ...violation,
+  trace: violation.trace.map((state) => ({
+    action: state.action?.name,
+    at: state.action?.at,
+    state: showState(state),
+  })),
+  replay,
+});
+
 /** The fields `violations` and `found` of the JSON output. */
 export const violationFields = (
   found: readonly SpecViolation[],
   replay: string,
 ): Readonly<Record<string, unknown>> => ({
   violations: found.length,
-  found: found.map((violation) => ({
-    ...violation,
-    trace: violation.trace.map((state) => ({
-      action: state.action?.name,
-      at: state.action?.at,
-      state: showState(state),
-    })),
-    replay,
-  })),
+  found: found.map((violation) => violationJson(violation, replay)),
 });

@@ -30,7 +30,7 @@ interface Outcome {
 }
 
 const refuseOtherFlags = (flags: ExploreFlags): void => {
-  const other = (['size', 'bound', 'operations', 'plant', 'inductive', 'hosts', 'network'] as const).find(
+  const other = (['size', 'bound', 'operations', 'plant', 'inductive', 'hosts', 'network', 'priorities'] as const).find(
     (flag) => flags[flag] !== undefined,
   );
   if (other !== undefined)
@@ -90,7 +90,6 @@ const variableOf = (flag: string): [string, string] => {
   return [name, value];
 };
 
-/** Assumptions and initial states are computed in one piece, so V8 itself must watch for Ctrl-C and the time limit. */
 const prepare = ({ path, flags, weakenings }: Request): PreparedSpec | 'time' | 'interrupted' => {
   const { config, library: libraries, translate, property, deadlock, timeLimit } = flags;
   const { data, seed, workers, random, steps = 200 } = flags;
@@ -106,7 +105,12 @@ const prepare = ({ path, flags, weakenings }: Request): PreparedSpec | 'time' | 
   };
   const work = (): PreparedSpec =>
     new PreparedSpec(path, { config, libraries, translate, weakenings, property, deadlock, ...runtime });
-  const limit = timeLimit === undefined ? {} : { timeout: Math.min(timeLimit * 1_000, 2 ** 31 - 1) };
+  return preparedWithin(work, timeLimit);
+};
+
+/** Assumptions and initial states are computed in one piece, so V8 itself must watch for Ctrl-C and the time limit. */
+export const preparedWithin = (work: () => PreparedSpec, seconds?: number): PreparedSpec | 'time' | 'interrupted' => {
+  const limit = seconds === undefined ? {} : { timeout: Math.min(seconds * 1_000, 2 ** 31 - 1) };
   try {
     return runInNewContext('work()', { work }, { breakOnSigint: true, displayErrors: false, ...limit }) as PreparedSpec;
   } catch (error) {

@@ -1,0 +1,54 @@
+/** `ironkeel check`: a few seconds of model checking and simulation, with the verdict first. */
+import { existsSync } from 'node:fs';
+import type { Command } from 'commander';
+import { isModulePath, placeFrom } from '../../system/modules.js';
+import { conclude, UsageError, wholeFlag } from '../../system/tools/outcome.js';
+import { printableLines } from '../../text/printable.js';
+import { withJunit } from '../output/junit.js';
+import { moduleOf, systemArgumentHelp } from '../systems/systems.js';
+import type { CheckOptions } from './check/phases.js';
+
+interface CheckFlags extends CheckOptions {
+  readonly watch?: boolean;
+  readonly json?: boolean;
+  readonly junit?: string;
+}
+
+const secondsDefault = 10;
+
+const watchSystem = async (system: string, { seconds, seed, application, junit, json }: CheckFlags): Promise<void> => {
+  const ofApplication = isModulePath(application ?? '') ? placeFrom(process.cwd(), application ?? '') : undefined;
+  const modules = [moduleOf(system), ofApplication].flatMap((module) => module?.split('#')[0] ?? []);
+  if (modules.length === 0)
+    throw new UsageError(`--watch needs a file to watch, such as ./system.ts, but "${system}" is not one.`);
+  for (const module of modules) if (!existsSync(module)) throw new UsageError(`${module} does not exist.`);
+  const flags = Object.entries({ seconds, seed, application, junit }).flatMap(([flag, value]) =>
+    value === undefined ? [] : [`--${flag}=${value}`],
+  );
+  await (await import('./check/watch.js')).watch(modules, ['check', system, ...flags, ...(json ? ['--json'] : [])]);
+};
+
+const check = async (system: string, flags: CheckFlags): Promise<void> => {
+  if (flags.watch === true) return watchSystem(system, flags);
+  const { exitCode, lines, fields } = await (await import('./check/phases.js')).checkSystem(system, flags);
+  process.stdout.write(`${printableLines(lines.join('\n'))}\n`);
+  conclude({ command: 'check', exitCode, json: flags.json === true, fields: { ...fields, seed: flags.seed } });
+};
+
+/** Adds `check` to the command line. */
+export const registerCheck = (program: Command): void => {
+  withJunit(
+    program
+      .command('check')
+      .argument('<system>', `FILE.tla, ${systemArgumentHelp()}`)
+      .description(
+        'Model-check and simulate a system for a few seconds. Prints the verdict, and then a short trace or what was covered. Exits with 1 on a violation, and with 4 if the result is inconclusive.',
+      )
+      .option('--watch', 'check again whenever a source file of the system changes')
+      .option('--seconds <n>', 'CPU seconds to search for', wholeFlag('--seconds', 1, 86_400), secondsDefault)
+      .option('--seed <n>', 'seed of the random choices', wholeFlag('--seed', 0), 1)
+      .option('--application <module>', 'the application that the system replicates, as for simulate')
+      .option('--json', 'print one JSON object as the last line')
+      .action(check),
+  );
+};

@@ -1,0 +1,101 @@
+/** The simulation of `ironkeel check`: light and full runs with the default faults, for a limited time. */
+import { CampaignFailure, type CampaignResult } from '../../../checks/simulator/campaign/campaign.js';
+import { earlierFailure, timedCampaign } from '../../../checks/simulator/campaign/timed.js';
+import { type AnyFaultName, allFaultNames, selectedFaults } from '../../../checks/simulator/faults/faults.js';
+import { E } from '../../../spec/prelude.js';
+import { ProgressLine } from '../../output/progress.js';
+import { evidenceLines, violationHeadline } from '../../output/violation-words.js';
+import { makeCounterexample } from '../counterexamples/save-counterexample.js';
+import {
+  counterexampleReport,
+  isEndless,
+  lastStepReport,
+  shrinkSecondsForTerminal,
+} from '../simulate/violation-report.js';
+import { planSimulation, replayCommand } from '../simulate.js';
+import { counted, listed, type Phase, workClock } from './phase.js';
+
+/** Why a kind of check applied to no run. */
+const reasons: Readonly<Record<string, string>> = {
+  'host refinement': 'the system has no host code, so its protocol ran alone',
+  invariants: 'the system declares none',
+  'spec refinement': 'the system has no spec',
+  linearizability: 'the clients have no model of the service',
+  liveness: 'no run required progress; see liveUnder',
+};
+
+const goalsShownMax = 5;
+
+/** The extra time for finding a violation again in a shorter run, as a share of the limit. */
+const earlierShare = 0.3;
+
+const namesWhere = (counts: Readonly<Record<string, number>>, happened: boolean): readonly string[] =>
+  Object.keys(counts).filter((name) => (counts[name] !== 0) === happened);
+
+const doubtsOf = ({ undecided, differing, untried, inconclusive, completed = {} }: CampaignResult): string[] => [
+  ...undecided.map(({ seed, why }) => `seed ${seed}: ${why}`),
+  ...differing.map((seed) => `the system is not deterministic: a second run of seed ${seed} differs`),
+  ...(inconclusive === undefined ? listed('requests never completed', namesWhere(completed, false)) : [inconclusive]),
+  ...untried,
+];
+
+const coverageOf = (result: CampaignResult, faults: readonly AnyFaultName[]): Phase => {
+  const { runs, lightRuns = 0, steps, checked = {}, completed, faultsFired, unreached, unreachedActions = [] } = result;
+  const requests = Object.entries(completed ?? {}).map(([name, count]) => `${name} ${count}`);
+  const goals = unreached.filter((goal) => !unreachedActions.includes(goal));
+  const unclaimed = allFaultNames.filter((fault) => !faults.includes(fault));
+  const unfired = faults.filter((fault) => (faultsFired[fault] ?? 0) === 0);
+  return {
+    name: 'simulator',
+    extent: counted(runs, 'simulated run'),
+    details: [
+      `${runs - lightRuns} of them with transport and disk, ${counted(steps, 'step')}`,
+      ...listed('requests completed', requests),
+      ...listed('faults', namesWhere(faultsFired, true)),
+    ],
+    checked: namesWhere(checked, true),
+    notCovered: [
+      ...namesWhere(checked, false).map((check) => `${check}: ${reasons[check] ?? 'it applied to no run'}`),
+      ...listed('faults that the system does not claim to tolerate', unclaimed),
+      ...listed('faults that never struck', unfired),
+      ...listed('goals never reached', goals, goalsShownMax),
+    ],
+    unreachedActions,
+    doubts: doubtsOf(result),
+    fields: { runs, lightRuns, steps, checked, completed, faultsFired, unreached, unreachedActions },
+  };
+};
+
+/** Simulates `system` from `seed` on, and shrinks the first violation. */
+export const simulationPhase = async (
+  system: string,
+  { seed, application }: { readonly seed: number; readonly application?: string | undefined },
+  timeLimitMs: number,
+): Promise<Phase> => {
+  const flags = { seed, application, nodes: undefined, plant: undefined, out: undefined, json: undefined };
+  const { simulation, options } = await planSimulation(system, flags);
+  const [line, clock] = [new ProgressLine(), workClock()];
+  const onRun = ({ runs }: { readonly runs: number }): void => line.show(() => `simulating: ${counted(runs, 'run')}`);
+  const ran = await timedCampaign(simulation, { ...options, onRun }, () => clock() / timeLimitMs)
+    .then(E.right, (error: unknown) => (error instanceof CampaignFailure ? E.left(error) : Promise.reject(error)))
+    .finally(() => line.clear());
+  if (E.isLeft(ran)) return { name: 'simulator', extent: 'no result', error: ran.left.message.split('\n'), fields: {} };
+  const phase = coverageOf(ran.right, selectedFaults(options));
+  const { found: violations, foundIn } = ran.right;
+  if (violations[0] === undefined || foundIn === undefined) return phase;
+  const first = { found: violations[0], run: foundIn };
+  const endMs = clock() + timeLimitMs * earlierShare;
+  const { found, run } = isEndless(first.found)
+    ? first
+    : await earlierFailure(simulation, first, () => clock() < endMs);
+  const subject = { system, application, plant: undefined, run, shrinkSeconds: shrinkSecondsForTerminal };
+  const { violation, trace, shorten } = isEndless(found)
+    ? lastStepReport(found)
+    : await counterexampleReport(found, await makeCounterexample(subject), subject);
+  const replay = replayCommand(system, flags, run, simulation.claims);
+  const headline = shorten(violationHeadline(violation));
+  const lines = [...evidenceLines(violation).map(shorten), '', ...trace];
+  // A check that threw has not passed anything, and has not found anything either.
+  if (found.check === 'JUDGE') return { ...phase, error: [headline, ...lines, `reproduce: ${replay}`] };
+  return { ...phase, finding: { found: { ...found, replay }, headline, lines } };
+};

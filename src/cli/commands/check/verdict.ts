@@ -1,0 +1,73 @@
+/** Combines the phases of `ironkeel check` into one verdict, which is the first line of the report. */
+import { type ExitCode, exitCodes } from '../../../system/tools/outcome.js';
+import { listed, type Phase } from './phase.js';
+
+/** The report, for people and for programs. */
+export interface Verdict {
+  readonly exitCode: ExitCode;
+  readonly lines: readonly string[];
+  readonly fields: Readonly<Record<string, unknown>>;
+}
+
+const codes = {
+  passed: exitCodes.ok,
+  failed: exitCodes.violation,
+  error: exitCodes.internal,
+  inconclusive: exitCodes.inconclusive,
+};
+
+const itemsShownMax = 8;
+
+/** These hold of a system that answers every request wrongly, so they cannot make a pass. */
+const weakChecks: readonly string[] = ['host refinement', 'liveness'];
+
+const indented = (line: string): string => `  ${line}`;
+
+const coverageLines = ({ name, extent, details: [first, ...others] = [], checked }: Phase): readonly string[] => [
+  `${name}: ${extent}${first === undefined ? '' : ` (${first})`}`,
+  ...[...listed('checked', checked, itemsShownMax), ...others].map(indented),
+];
+
+/** `skipped` says which phases did not run, and why. */
+export const verdictOf = (system: string, phases: readonly Phase[], skipped: readonly string[]): Verdict => {
+  const fieldsOf = (name: Phase['name']): unknown => phases.find((phase) => phase.name === name)?.fields ?? null;
+  const counts = {
+    exploration: fieldsOf('model checker'),
+    random: fieldsOf('random search'),
+    simulation: fieldsOf('simulator'),
+  };
+  const verdict = (result: keyof typeof codes, [headline, ...lines]: readonly string[], fields: object): Verdict => ({
+    exitCode: codes[result],
+    lines: [`${result.toUpperCase()} ${system}: ${headline}`, ...lines],
+    fields: { system, result, violations: 0, found: [], ...counts, ...fields },
+  });
+  for (const { name, extent, finding } of phases) {
+    if (finding === undefined) continue;
+    const { headline, lines, found } = finding;
+    const origin = ['', `found by the ${name} after ${extent}`, `reproduce: ${found.replay}`];
+    return verdict('failed', [headline, ...lines, ...origin], { violations: 1, found: [found] });
+  }
+  const error = phases.findLast((phase) => phase.error !== undefined)?.error;
+  if (error !== undefined) return verdict('error', error, { error: error[0] });
+
+  const doubts = phases.flatMap((phase) => phase.doubts ?? []);
+  if (phases.every(({ checked = [] }) => checked.every((check) => weakChecks.includes(check))))
+    doubts.push('no safety property was checked; declare a service, an invariant or a spec');
+  const notCovered = [
+    ...skipped,
+    ...phases.flatMap((phase) => [
+      ...listed(`actions that the ${phase.name} never took`, phase.unreachedActions, itemsShownMax),
+      ...(phase.notCovered ?? []),
+    ]),
+  ];
+  const gaps = notCovered.length === 0 ? [] : ['not covered:', ...notCovered.map(indented)];
+  const coverage = ['', ...phases.flatMap(coverageLines), ...gaps];
+  const [doubt, ...others] = doubts;
+  if (doubt !== undefined)
+    return verdict('inconclusive', [doubt, ...others.map(indented), ...coverage], {
+      notCovered,
+      inconclusive: doubts.join('\n'),
+    });
+  const extent = new Intl.ListFormat('en-GB').format(phases.map((phase) => phase.extent));
+  return verdict('passed', [`no violation in ${extent}`, ...coverage], { notCovered });
+};

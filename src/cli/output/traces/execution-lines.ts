@@ -1,0 +1,66 @@
+/** An executed counterexample as text: what each step received, changed and sent. */
+import type { ShownExecutedStep, ShownExecution } from '../../../checks/counterexamples/counterexamples.js';
+import { brief, stateChanges } from './state-changes.js';
+
+/** A whole run ends in a stall or a failed restart, about which its earlier steps say little. */
+const stepsMax = { schedule: 40, wholeRun: 6 };
+const linesPerPartMax = 12;
+
+const clipped = (lines: readonly string[], what: string): readonly string[] =>
+  lines.length <= linesPerPartMax + 1
+    ? lines
+    : [...lines.slice(0, linesPerPartMax), `(${lines.length - linesPerPartMax} more ${what})`];
+
+/** The host's own records, because the protocol takes no step for an action that it refuses. */
+const actionsOf = ({ watched, transitions }: ShownExecutedStep): readonly string[] => {
+  const recorded = (watched?.actions ?? []).map((record) => (record as { readonly action?: unknown } | null)?.action);
+  const names = recorded.filter((name) => typeof name === 'string');
+  return names.length > 0 ? names : transitions.map(({ step }) => step.tag);
+};
+
+const stepLines = (step: ShownExecutedStep, { decode }: ShownExecution): readonly string[] => {
+  const { scheduled, before, after, watched, transitions, refused } = step;
+  const message = (bytes: Uint8Array): string => {
+    const decoded = decode(bytes);
+    return decoded === undefined ? `${bytes.length} invalid bytes` : brief(decoded);
+  };
+  const receives = scheduled.receives.map(({ source, bytes }) => `receives ${message(bytes)} from ${source}`);
+  if (before === undefined) return receives.map((line) => `${scheduled.node} ${line}`);
+  const targets = new Map<string, string[]>();
+  for (const event of watched?.events ?? []) {
+    if (event.tag !== 'send' && event.tag !== 'self') continue;
+    const text = message(event.bytes);
+    targets.set(text, [...(targets.get(text) ?? []), event.tag === 'send' ? event.target : 'itself']);
+  }
+  const sends = [...targets].map(([text, to]) => `sends ${text} to ${to.join(', ')}`);
+  // A refused step leaves the state as it was, but the reader needs the state that broke the rule.
+  const [was, is] = refused ? [transitions[0]?.before, transitions.at(-1)?.after] : [before, after];
+  const actions = actionsOf(step).join(', ');
+  return [
+    `${scheduled.node} at ${scheduled.timeMs} ms${actions === '' ? '' : `: ${actions}`}`,
+    ...(scheduled.life === undefined ? [] : ['has restarted without its state']),
+    ...clipped(receives, 'packets'),
+    ...clipped(stateChanges(was, is), 'changes'),
+    ...clipped(sends, 'packets'),
+    ...(watched?.threw === true ? ['throws'] : []),
+  ];
+};
+
+/** The first line after its number, and the others indented below it. */
+export const numbered = (number: number, lines: readonly string[]): readonly string[] =>
+  lines.map((line, i) => (i === 0 ? `${String(number).padStart(3)}. ${line}` : `       ${line}`));
+
+/** A heading, and the steps with their full addresses. `recordedSteps` is their number before shrinking. */
+export const executionLines = (execution: ShownExecution, recordedSteps = 0): readonly string[] => {
+  const { steps, window } = execution;
+  if (steps.length === 0) return [];
+  const shown = steps.slice(-(window === undefined ? stepsMax.schedule : stepsMax.wholeRun));
+  const total = steps.length + (window?.leftOut ?? 0);
+  const skipped = total - shown.length;
+  const part = skipped === 0 ? '' : `the last ${shown.length} of `;
+  const origin = recordedSteps > total ? `, shrunk from ${recordedSteps}` : '';
+  return [
+    `trace (${part}${total} ${total === 1 ? 'step' : 'steps'}${origin}):`,
+    ...shown.flatMap((step, i) => numbered(skipped + i + 1, stepLines(step, execution))),
+  ];
+};
