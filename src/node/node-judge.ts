@@ -39,6 +39,8 @@ export interface NodeJudgeParts<T extends HostTypes> {
   readonly service: ServiceCheck<T> | undefined;
   /** Whether the understudy's steps are derived again from their records, as the host's are. */
   readonly rechecksUnderstudy?: boolean;
+  /** As in `HostJudge`. The simulator leaves it off, so that a bug in a map cannot corrupt both sides alike. */
+  readonly sharesValues?: boolean;
 }
 
 /** The judge of one node. */
@@ -53,13 +55,15 @@ export class NodeJudge<T extends HostTypes> {
   #understudy: ReturnType<NonNullable<SystemDefinition<T>['understudy']>> | undefined;
 
   constructor(parts: NodeJudgeParts<T>) {
-    const { definition, me, constants, thoroughness, service } = parts;
+    const { definition, me, constants, thoroughness, service, sharesValues } = parts;
     this.constants = constants;
     this.#parts = parts;
     this.#definition = definition;
     this.#me = me;
     this.#judge =
-      thoroughness === 'off' ? undefined : new HostJudge(definition.refinement, constants, me, thoroughness, service);
+      thoroughness === 'off'
+        ? undefined
+        : new HostJudge(definition.refinement, constants, me, thoroughness, service, sharesValues);
   }
 
   /** The host code. It is created at first use, and again when the node rejoins as a new incarnation. */

@@ -2,6 +2,9 @@
  * One entry of a map as a line of a checkpoint: the JSON array of the map's number, the key and the value's plain form.
  * Most lines of a large state hold a short byte string under a simple key. Those are written and read without JSON.
  */
+
+import { atob, btoa } from 'node:buffer';
+import { stringBytesMax } from '../protocol/maps/bytes-map.js';
 import type { MapKey } from '../protocol/maps/persistent-map.js';
 import { fromPlain, plainText } from '../protocol/values/plain.js';
 import { E } from '../spec/prelude.js';
@@ -26,10 +29,12 @@ const isSimpleText = (text: string): boolean => {
 export class LineBuffer {
   #bytes = Buffer.allocUnsafe(4096);
   #length = 0;
+  /** ASCII lines that follow those in `#bytes`. One native call converts them all. */
+  #pending = '';
 
   /** The bytes collected since the last `take`. */
   get length(): number {
-    return this.#length;
+    return this.#length + this.#pending.length;
   }
 
   /** Adds a line, which is given without its end. */
@@ -55,8 +60,15 @@ export class LineBuffer {
     this.#addBytes(afterValue);
   }
 
+  /** As `addEntry`, for a byte string that is given as a latin1 string. */
+  addTextEntry(map: number, key: string, value: string): void {
+    if (isSimpleText(key)) this.#pending += `[${map},"${key}",{"#bytes":"${btoa(value)}"}]\n`;
+    else this.addLine(`[${map},${JSON.stringify(key)},{"#bytes":"${btoa(value)}"}]`);
+  }
+
   /** Empties the buffer, and returns what it held. The result is valid until the next line is added. */
   take(): Buffer {
+    this.#reserve(0);
     const bytes = this.#bytes.subarray(0, this.#length);
     this.#length = 0;
     return bytes;
@@ -72,19 +84,26 @@ export class LineBuffer {
     this.#length += bytes.length;
   }
 
+  /** Writes the pending lines, and makes room for `length` bytes after them. */
   #reserve(length: number): void {
-    if (this.#length + length <= this.#bytes.length) return;
-    const larger = Buffer.allocUnsafe(2 * this.#length + length);
-    this.#bytes.copy(larger, 0, 0, this.#length);
-    this.#bytes = larger;
+    if (this.length + length > this.#bytes.length) {
+      const larger = Buffer.allocUnsafe(2 * this.length + length);
+      this.#bytes.copy(larger, 0, 0, this.#length);
+      this.#bytes = larger;
+    }
+    if (this.#pending !== '') this.#length += this.#bytes.write(this.#pending, this.#length, 'latin1');
+    this.#pending = '';
   }
 }
 
-/** What a line holds. */
-export type Entry = readonly [map: number, key: MapKey, value: unknown];
+/** What a line holds. With `isText`, the value is a byte string in the form of a latin1 string. */
+export type Entry = readonly [map: number, key: MapKey, value: unknown, isText?: true];
 
 /** Provides the memory for a byte string. */
 export type Allocate = (length: number) => Uint8Array;
+
+/** Whether the map with this number takes short byte strings as latin1 strings. */
+export type TakesText = (map: number) => boolean;
 
 const hasAt = (text: Buffer, at: number, part: Buffer): boolean => {
   for (let i = 0; i < part.length; i++) if (text[at + i] !== part[i]) return false;
@@ -92,7 +111,13 @@ const hasAt = (text: Buffer, at: number, part: Buffer): boolean => {
 };
 
 /** The entry of a line with a short byte string under a simple key; `undefined` for any other line. */
-const readShortEntry = (text: Buffer, start: number, end: number, allocate: Allocate): Entry | undefined => {
+const readShortEntry = (
+  text: Buffer,
+  start: number,
+  end: number,
+  allocate: Allocate,
+  takesText?: TakesText,
+): Entry | undefined => {
   let at = start + 1;
   let map = 0;
   for (let digit = (text[at] as number) - zero; digit >= 0 && digit <= 9; digit = (text[++at] as number) - zero)
@@ -106,8 +131,11 @@ const readShortEntry = (text: Buffer, start: number, end: number, allocate: Allo
   const valueEnd = end - afterValue.length;
   if (valueEnd - valueStart > encodedLength(shortBytesMax)) return undefined;
   if (!hasAt(text, keyEnd, beforeValue) || !hasAt(text, valueEnd, afterValue)) return undefined;
+  const key = text.toString('latin1', keyStart, keyEnd);
+  if (3 * (valueEnd - valueStart) <= 4 * stringBytesMax && takesText?.(map) === true)
+    return [map, key, atob(text.toString('latin1', valueStart, valueEnd)), true];
   const value = decodeBase64(text, valueStart, valueEnd, allocate);
-  return value && [map, text.toString('latin1', keyStart, keyEnd), value];
+  return value && [map, key, value];
 };
 
 /** The value of a plain form. Throws if it is none. */
@@ -118,8 +146,14 @@ export const readValue = (plain: unknown): unknown => {
 };
 
 /** Reads the line from `start` up to `end`, which includes the newline. Throws if it holds no entry. */
-export const readEntry = (text: Buffer, start: number, end: number, allocate: Allocate): Entry => {
-  const short = readShortEntry(text, start, end, allocate);
+export const readEntry = (
+  text: Buffer,
+  start: number,
+  end: number,
+  allocate: Allocate,
+  takesText?: TakesText,
+): Entry => {
+  const short = readShortEntry(text, start, end, allocate, takesText);
   if (short !== undefined) return short;
   const [map, key, plain] = JSON.parse(text.toString('utf8', start, end)) as Entry;
   return [map, key, readValue(plain)];

@@ -295,7 +295,9 @@ const readCheckpoint = <T extends HostTypes>(
   path: string,
 ): E.Either<StorageProblem, Checkpoint> => {
   const pool = definition.acceptsByteViews?.(constants) === true ? new BytePool() : undefined;
-  const read = readSnapshot(disk, path, pool?.take.bind(pool));
+  const { protocol, trace } = replay.refinement;
+  const initial = protocol.init(replay.constants, me);
+  const read = readSnapshot(disk, path, pool?.take.bind(pool), trace.strip(initial));
   if (E.isLeft(read)) {
     const finding = `${path}: ${read.left}`;
     return E.left(read.left === damagedSnapshot ? damaged(finding) : finding);
@@ -315,8 +317,6 @@ const readCheckpoint = <T extends HostTypes>(
     );
   const stored = migrated(definition, constants, read.right.state, protocolVersion, replay.version);
   if (E.isLeft(stored)) return E.left(`${path} cannot be read: ${stored.left}`);
-  const { protocol, trace } = replay.refinement;
-  const initial = protocol.init(replay.constants, me);
   const strange = varying && strangeField(trace.strip(initial), stored.right, varying);
   if (strange === undefined) return E.right({ state: trace.restore(initial, stored.right), nowMs, protocolVersion });
   if (protocolVersion === replay.version)

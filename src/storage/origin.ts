@@ -36,7 +36,7 @@ export const readOrigin = <T extends HostTypes>(
   const unusable = (why: string): E.Either<string, never> =>
     E.left(`the cluster was restored from snapshots, and their copy in ${path} cannot be used (${why})`);
   if (!disk.exists(path)) return unusable('there is no such file');
-  const read = readSnapshot(disk, path);
+  const read = readSnapshot(disk, path, undefined, trace.strip(initial));
   if (E.isLeft(read)) return unusable(read.left);
   const head = read.right.head as OriginHead;
   const { protocolVersion = baseVersion } = head;

@@ -2,21 +2,25 @@
  * A protocol's state in a file: lines of JSON, the shape first, then each entry of its maps in a line of its own, so
  * that neither writing nor reading needs it as one text; the last line has the digest of all before it.
  */
+
 import { createHash } from 'node:crypto';
 import { type Disk, isSystemError, writeAll } from '../host/disk.js';
+import { BytesMap } from '../protocol/maps/bytes-map.js';
 import { MapValue } from '../protocol/maps/map-value.js';
 import { OrderedMap } from '../protocol/maps/ordered-map.js';
 import { type MapKey, PersistentMap } from '../protocol/maps/persistent-map.js';
 import { isPlainObject } from '../protocol/values/kind.js';
 import { toPlain } from '../protocol/values/plain.js';
 import { E } from '../spec/prelude.js';
-import { type Allocate, LineBuffer, readEntry, readValue } from './entry-line.js';
+import { type Allocate, type Entry, LineBuffer, readEntry, readValue } from './entry-line.js';
 
 /** The shape of a state: a map's entries stand in lines that name its number. */
 type Shape =
   | { readonly fields: Readonly<Record<string, Shape>> }
   | { readonly map: number; readonly ordered: boolean }
   | { readonly plain: unknown };
+
+type FirstLine = { readonly head: unknown; readonly shape: Shape };
 
 type Entries = MapValue<string | number, unknown>;
 
@@ -36,9 +40,11 @@ function* piecesOf(head: unknown, state: unknown): Generator<Buffer, Buffer> {
   const lines = new LineBuffer();
   lines.addLine(JSON.stringify({ head, shape: shapeOf(state, maps) }));
   for (const [number, map] of maps.entries()) {
-    for (const [key, value] of map) {
+    const hasTexts = map instanceof BytesMap;
+    for (const [key, value] of hasTexts ? map.asStored() : map) {
       if (lines.length > pieceBytes) yield lines.take();
-      lines.addEntry(number, key, value);
+      if (hasTexts && typeof value === 'string') lines.addTextEntry(number, key as string, value);
+      else lines.addEntry(number, key, value);
     }
   }
   return lines.take();
@@ -181,13 +187,34 @@ export interface Snapshot {
   readonly digest: string;
 }
 
-type Pairs = [MapKey, unknown][];
+type Pairs = (readonly [MapKey, unknown])[];
 
-const built = (shape: Shape, maps: readonly Pairs[]): unknown => {
+/** The entries that were read of each map, by its number. */
+type Collected = (Pairs | BytesMap)[];
+
+/** Starts a `BytesMap` wherever `model` has one. The file does not distinguish it from other maps. */
+const startBytesMaps = (shape: Shape, model: unknown, maps: Collected): void => {
+  if ('map' in shape && !shape.ordered && model instanceof BytesMap) maps[shape.map] = new BytesMap();
+  if (!('fields' in shape) || typeof model !== 'object' || model === null || !isPlainObject(model)) return;
+  for (const [name, part] of Object.entries(shape.fields)) startBytesMaps(part, model[name], maps);
+};
+
+const collect = (maps: Collected, [number, key, value, isText]: Entry): void => {
+  maps[number] ??= [];
+  const map = maps[number];
+  if (Array.isArray(map)) map.push([key, value]);
+  else if (isText) maps[number] = map.putText(key as string, value as string);
+  else if (typeof key === 'string' && value instanceof Uint8Array) maps[number] = map.put(key, value);
+  // An earlier version of the system kept something else in this field.
+  else maps[number] = [...map, [key, value]];
+};
+
+const built = (shape: Shape, maps: Collected): unknown => {
   if ('fields' in shape)
     return Object.fromEntries(Object.entries(shape.fields).map(([name, part]) => [name, built(part, maps)]));
   if ('map' in shape) {
     const pairs = maps[shape.map] ?? [];
+    if (pairs instanceof BytesMap) return pairs;
     return shape.ordered ? OrderedMap.of(pairs as [string, unknown][]) : PersistentMap.of(pairs);
   }
   return readValue(shape.plain);
@@ -197,28 +224,29 @@ const built = (shape: Shape, maps: readonly Pairs[]): unknown => {
 export const damagedSnapshot = 'it is damaged or truncated';
 
 /**
- * Reads what `writeSnapshot` wrote. `allocate` provides the memory of short byte strings in maps. `Left`: why it cannot
- * be read, in one sentence without its first words.
+ * Reads what `writeSnapshot` wrote. `allocate` provides the memory of short byte strings in maps. `model` is a state
+ * of the same system, and shows which maps are `BytesMap`s. `Left`: why the file cannot be read, in one sentence
+ * without its first words.
  */
 export const readSnapshot = (
   disk: Disk,
   path: string,
   allocate: Allocate = (length) => new Uint8Array(length),
+  model?: unknown,
 ): E.Either<string, Snapshot> => {
   const digest = createHash('sha256');
-  const maps: Pairs[] = [];
-  let first: { readonly head: unknown; readonly shape: Shape } | undefined;
+  const maps: Collected = [];
+  const takesText = (map: number): boolean => maps[map] instanceof BytesMap;
+  let first: FirstLine | undefined;
   try {
     const last = readLines(disk, path, (lines) => {
       digest.update(lines);
       for (let start = 0, end = 0; start < lines.length; start = end) {
         end = lines.indexOf(newline, start) + 1;
-        if (first === undefined) first = JSON.parse(lines.toString('utf8', start, end)) as typeof first;
-        else {
-          const [number, key, value] = readEntry(lines, start, end, allocate);
-          maps[number] ??= [];
-          (maps[number] as Pairs).push([key, value]);
-        }
+        if (first === undefined) {
+          first = JSON.parse(lines.toString('utf8', start, end)) as FirstLine;
+          startBytesMaps(first.shape, model, maps);
+        } else collect(maps, readEntry(lines, start, end, allocate, takesText));
       }
     });
     const found = digest.digest('hex');

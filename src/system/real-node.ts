@@ -92,6 +92,7 @@ const judgeFor = async <T extends HostTypes>(
     hostConstants,
     constants: await constantsOf(request, 'judge'),
     thoroughness: check === 'off' ? 'off' : 'changed',
+    sharesValues: true,
     service: check === 'off' ? undefined : definition.service?.(await constantsOf(request, 'service')),
   });
   const init = judge.checkInitialState();

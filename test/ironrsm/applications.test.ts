@@ -2,6 +2,7 @@ import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { arbitraryOf } from '../../src/checks/simulator/arbitrary.js';
 import type { CommandError } from '../../src/key-value/commands.js';
+import { BytesMap } from '../../src/protocol/maps/bytes-map.js';
 import { PersistentMap } from '../../src/protocol/maps/persistent-map.js';
 import { firstDifference } from '../../src/refinement/values/index.js';
 import { counter, decodeCount } from '../../src/replication/shared/applications/counter.js';
@@ -484,7 +485,7 @@ describe('the key-value application', () => {
     const [piece] = piecesOf(state, 1_000_000) as [Uint8Array];
     for (const held of [state, right(kv.join(kv.initial, piece))]) {
       expect(held.values.get('k')).toEqual(new Uint8Array(small));
-      for (const value of held.values.values())
+      for (const value of BytesMap.borrowed(held.values).values())
         expect(value.buffer.byteLength).toBeLessThanOrEqual(2 * value.length + keyBytesMax);
     }
   });

@@ -1,9 +1,11 @@
 /** States in files: what is read is what was written, or nothing. */
+
 import { mkdtempSync, readdirSync, readFileSync, rmSync, truncateSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, it } from 'vitest';
 import { systemDisk } from '../../src/host/disk.js';
+import { BytesMap } from '../../src/protocol/maps/bytes-map.js';
 import { OrderedMap } from '../../src/protocol/maps/ordered-map.js';
 import { PersistentMap } from '../../src/protocol/maps/persistent-map.js';
 import { equalValues } from '../../src/refinement/values/index.js';
@@ -39,6 +41,30 @@ it('gives back the state, large ones too', () => {
     expect(equalValues(read.right.state, stateOf(entries))).toBe(true);
   }
   expect(readdirSync(folder)).toEqual(['state']);
+});
+
+it('writes the same file for a BytesMap as for any map, and reads one where the model has it', () => {
+  const lengths = Array.from({ length: 600 }, (_, length) => length);
+  const plain = PersistentMap.of(
+    lengths.map((length) => [
+      `${length}${['', '', '"', 'ÿ\n'][length % 4]}`,
+      Uint8Array.from({ length }, (_, i) => 7 * i),
+    ]),
+  );
+  const values = [...plain].reduce((map, [key, value]) => map.put(key, value), new BytesMap());
+  const older = PersistentMap.of<string, unknown>([...plain, ['text', 'no bytes']]);
+  const [path, plainPath] = [join(folder, 'state'), join(folder, 'plain')];
+  const state = { app: { values }, other: values, empty: new BytesMap(), older };
+  writeSnapshot(systemDisk, path, null, state);
+  writeSnapshot(systemDisk, plainPath, null, { ...state, app: { values: plain }, other: plain });
+  expect(readFileSync(path).equals(readFileSync(plainPath))).toBe(true);
+  const model = { app: { values: new BytesMap() }, empty: new BytesMap(), older: new BytesMap() };
+  const read = readSnapshot(systemDisk, path, undefined, model);
+  if (E.isLeft(read)) throw new Error(read.left);
+  const found = read.right.state as typeof state;
+  expect(equalValues(found, state)).toBe(true);
+  expect(found.app.values.adoptIfEqual(values)).toBe(true);
+  expect([found.empty, found.other, found.older].map((map) => map instanceof BytesMap)).toEqual([true, false, false]);
 });
 
 it('refuses a file that is cut off or changed, wherever', () => {

@@ -35,6 +35,15 @@ export interface MapPart<K extends MapKey, V> {
 /** Writes that a map puts off, at most. */
 const deferredMax = 1024;
 
+/**
+ * Deferred writes of all maps are numbered, and this table holds the last number for each class of hashes. A lookup
+ * need not search writes that began after that number.
+ */
+const lastWrites = new Float64Array(16 * deferredMax);
+let writeCount = 0;
+
+const slotOf = (hash: number): number => hash & (lastWrites.length - 1);
+
 /** A write that is not in the trie yet, behind the earlier ones. */
 class Deferred<K extends MapKey, V> {
   readonly hash: number;
@@ -43,6 +52,8 @@ class Deferred<K extends MapKey, V> {
   readonly earlier: Deferred<K, V> | undefined;
   /** How many they are, with this one. */
   readonly length: number;
+  /** The number of the earliest. */
+  readonly first: number;
 
   constructor(key: K, value: V, earlier: Deferred<K, V> | undefined) {
     this.hash = hashOf(key);
@@ -50,6 +61,8 @@ class Deferred<K extends MapKey, V> {
     this.value = value;
     this.earlier = earlier;
     this.length = (earlier?.length ?? 0) + 1;
+    lastWrites[slotOf(this.hash)] = ++writeCount;
+    this.first = earlier?.first ?? writeCount;
   }
 }
 
@@ -65,7 +78,7 @@ export class PersistentMap<K extends MapKey, V> extends MapValue<K, V> {
   private count: number;
   private deferred: Deferred<K, V> | undefined;
 
-  private constructor(trie: Node<K, V>, count: number, deferred?: Deferred<K, V>) {
+  protected constructor(trie: Node<K, V> = emptyNode, count = 0, deferred?: Deferred<K, V>) {
     super();
     this.trie = trie;
     this.count = count;
@@ -109,7 +122,8 @@ export class PersistentMap<K extends MapKey, V> extends MapValue<K, V> {
 
   /** A map with the keys of `map`, and `change` applied to each value. Throws if `change` returns `undefined`. */
   static mapValues<K extends MapKey, V, W>(map: PersistentMap<K, V>, change: (value: V) => W): PersistentMap<K, W> {
-    return new PersistentMap(mapTrie(map.root, change), map.size);
+    const { root, size } = hasTrie(map) ? map : PersistentMap.of<K, V>(map);
+    return new PersistentMap(mapTrie(root, change), size);
   }
 
   /** The value at `key`, or `undefined` if there is none. */
@@ -118,11 +132,25 @@ export class PersistentMap<K extends MapKey, V> extends MapValue<K, V> {
   }
 
   /** As `get`, for a read between two calls of `put`: their writes still share one draft. */
-  static peek<K extends MapKey, V>(map: PersistentMap<K, V>, key: K): V | undefined {
+  protected static peek<K extends MapKey, V>(map: PersistentMap<K, V>, key: K): V | undefined {
     const hash = hashOf(key);
-    for (let write = map.deferred; write !== undefined; write = write.earlier)
-      if (write.hash === hash && write.key === key) return write.value;
+    let write = map.deferred;
+    if (write !== undefined && (lastWrites[slotOf(hash)] as number) >= write.first)
+      for (; write !== undefined; write = write.earlier)
+        if (write.hash === hash && write.key === key) return write.value;
     return lookup(map.trie, 0, hash, key);
+  }
+
+  /** Whether both are one trie with equal deferred writes. Such maps are equal, so only one needs to do the writes. */
+  protected static haveSameWrites<K extends MapKey, V>(
+    a: PersistentMap<K, V>,
+    b: PersistentMap<K, V>,
+    equal: (a: V, b: V) => boolean,
+  ): boolean {
+    if (a.trie !== b.trie) return false;
+    for (let x = a.deferred, y = b.deferred; x !== y; x = x.earlier, y = y.earlier)
+      if (x === undefined || y === undefined || x.key !== y.key || !equal(x.value, y.value)) return false;
+    return true;
   }
 
   override has(key: K): boolean {
@@ -172,7 +200,7 @@ export class PersistentMap<K extends MapKey, V> extends MapValue<K, V> {
 
   /** As of every map; what both share costs nothing. */
   override diff(other: MapValue<K, V>): readonly K[] {
-    if (!(other instanceof PersistentMap)) return super.diff(other);
+    if (!(hasTrie(this) && hasTrie(other))) return super.diff(other);
     const keys: K[] = [];
     diffTries(this.root, other.root, 0, keys);
     return keys;
@@ -184,14 +212,14 @@ export class PersistentMap<K extends MapKey, V> extends MapValue<K, V> {
     otherBefore: MapValue<K, V>,
     onReplaced: OnReplaced<V>,
   ): ChangedKeys<K> | undefined {
-    if (!(before instanceof PersistentMap && other instanceof PersistentMap && otherBefore instanceof PersistentMap))
+    if (!(hasTrie(this) && hasTrie(before) && hasTrie(other) && hasTrie(otherBefore)))
       return super.diffBeside(before, other, otherBefore, onReplaced);
     const diff = new PairedDiff<K, V>(onReplaced);
     return diff.walk(before.root, this.root, otherBefore.root, other.root, 0) ? [diff.aKeys, diff.bKeys] : undefined;
   }
 
   override equals(other: MapValue<K, V>, equal: (a: V, b: V) => boolean): boolean {
-    if (!(other instanceof PersistentMap)) return super.equals(other, equal);
+    if (!(hasTrie(this) && hasTrie(other))) return super.equals(other, equal);
     return this.size === other.size && equalTries(this.root, other.root, equal);
   }
 
@@ -248,6 +276,10 @@ export class PersistentMap<K extends MapKey, V> extends MapValue<K, V> {
     return this.entries();
   }
 }
+
+/** A subclass keeps its entries elsewhere. */
+const hasTrie = <K extends MapKey, V>(map: MapValue<K, V>): map is PersistentMap<K, V> =>
+  map.constructor === PersistentMap;
 
 /** The edit of single changes. One serves all: no change runs foreign code, so no two are ever under way at once. */
 const single = new Edit(false);

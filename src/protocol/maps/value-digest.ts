@@ -3,6 +3,7 @@
  * accident, and are not made to withstand an adversary. Of a large `PersistentMap` or byte string a digest takes in one
  * part, another each turn, so that it costs the same however much there is. Arrays and ordered maps are taken whole.
  */
+import { BytesMap } from './bytes-map.js';
 import { MapValue } from './map-value.js';
 import { PersistentMap } from './persistent-map.js';
 
@@ -38,6 +39,22 @@ class Lanes {
     let b = this.#b;
     for (let i = from; i < to; i += 4) {
       const word = bytes[i]! | (bytes[i + 1]! << 8) | (bytes[i + 2]! << 16) | (bytes[i + 3]! << 24);
+      a = Math.imul(a ^ word, 0x85ebca6b);
+      a ^= a >>> 15;
+      b = Math.imul(b ^ word, 0xc2b2ae35);
+      b ^= b >>> 13;
+    }
+    this.#a = a;
+    this.#b = b;
+  }
+
+  /** As `feedWords` from 0 on, for bytes in the form of a latin1 string. */
+  feedTextWords(text: string, to: number): void {
+    let a = this.#a;
+    let b = this.#b;
+    for (let i = 0; i < to; i += 4) {
+      const low = text.charCodeAt(i) | (text.charCodeAt(i + 1) << 8);
+      const word = low | (text.charCodeAt(i + 2) << 16) | (text.charCodeAt(i + 3) << 24);
       a = Math.imul(a ^ word, 0x85ebca6b);
       a ^= a >>> 15;
       b = Math.imul(b ^ word, 0xc2b2ae35);
@@ -113,6 +130,16 @@ const leafDigest = (value: unknown, salt: number, turn: number): number => {
   return lanes.digest;
 };
 
+/** The `leafDigest` of the bytes that a `BytesMap` stores as `text`. They always fit in one window. */
+const storedTextDigest = (text: string, salt: number): number => {
+  lanes.start(salt, 3);
+  lanes.feed(text.length);
+  const wordsEnd = text.length - (text.length % 4);
+  lanes.feedTextWords(text, wordsEnd);
+  for (let i = wordsEnd; i < text.length; i++) lanes.feed(text.charCodeAt(i));
+  return lanes.digest;
+};
+
 /** Entries of a map that one turn takes in, about. */
 const entriesPerTurn = 1024;
 
@@ -126,7 +153,7 @@ const isLeaf = (value: unknown): boolean => typeof value !== 'object' || value =
 interface Begun {
   readonly entries: Iterator<readonly [string | number, unknown]>;
   readonly salt: number;
-  readonly isMap: boolean;
+  readonly kind: 'fields' | 'map' | 'storedBytes';
 }
 
 /** `valueDigest` in instalments, for who must not pause for all of it. The value must not change meanwhile. */
@@ -149,8 +176,10 @@ export class Digestion {
       if (left <= 0) return undefined;
       const { done, value: entry } = begun.entries.next();
       if (done === true) this.#begun.pop();
+      else if (begun.kind === 'storedBytes' && typeof entry[1] === 'string')
+        this.#sum = bothDigests(this.#sum, storedTextDigest(entry[1], saltOf(begun.salt, entry[0])));
       // A field without a value is none, as in most forms in which a state travels.
-      else if (begun.isMap || entry[1] !== undefined) this.#takeIn(entry[1], saltOf(begun.salt, entry[0]));
+      else if (begun.kind !== 'fields' || entry[1] !== undefined) this.#takeIn(entry[1], saltOf(begun.salt, entry[0]));
     }
   }
 
@@ -161,10 +190,12 @@ export class Digestion {
   /** What stands for `value` itself, beside its entries. */
   #begin(value: unknown, salt: number): string {
     if (value instanceof MapValue) {
-      this.#begun.push({ entries: entriesAt(value, this.#turn)[Symbol.iterator](), salt, isMap: true });
+      const map = value instanceof BytesMap ? value.asStored() : value;
+      const kind = map === value ? 'map' : 'storedBytes';
+      this.#begun.push({ entries: entriesAt(map, this.#turn)[Symbol.iterator](), salt, kind });
       return `map of ${value.size}`;
     }
-    this.#begun.push({ entries: Object.entries(value as object).values(), salt, isMap: false });
+    this.#begun.push({ entries: Object.entries(value as object).values(), salt, kind: 'fields' });
     return Array.isArray(value) ? 'list' : 'fields';
   }
 }

@@ -2,6 +2,7 @@
  * The comparison of a host with the protocol, component by component, at the cost of what changed (docs/reduction.md,
  * "Judging by the change").
  */
+
 import type { Touch } from '../../host/step/step-io.js';
 import type { MapValue } from '../../protocol/maps/map-value.js';
 import { type Check, holds, violated } from '../../spec/check.js';
@@ -15,6 +16,7 @@ import {
   showValue,
 } from '../values/index.js';
 import { differenceAtPlace, isSmall, type Place, placesIn } from '../values/places.js';
+import { shareEqualMaps } from '../values/share.js';
 import type { Component, TableComponent } from './host-refinement.js';
 import { union } from './key-union.js';
 
@@ -102,6 +104,7 @@ const partsBy = <H, S>(components: readonly Component<H, S>[]): ((state: S) => r
  */
 export class ComponentComparison<H, S> {
   readonly #components: readonly Component<H, S>[];
+  readonly #sharesValues: boolean;
   readonly #indexOf: ReadonlyMap<string, number>;
   readonly #partsOf: (state: S) => readonly unknown[];
   /** Whether a component is looked at even where neither side says that it changed. */
@@ -115,7 +118,9 @@ export class ComponentComparison<H, S> {
   #slice: { readonly index: number; readonly entries: Iterator<unknown> } | undefined;
   #nextSlice = 0;
 
-  constructor(components: readonly Component<H, S>[]) {
+  /** With `sharesValues`, the host adopts each of the protocol's `BytesMap`s that it has computed too. */
+  constructor(components: readonly Component<H, S>[], sharesValues = false) {
+    this.#sharesValues = sharesValues;
     this.#components = components;
     this.#indexOf = new Map(components.map((c, i): [string, number] => [c.name, i]));
     this.#partsOf = partsBy(components);
@@ -127,6 +132,7 @@ export class ComponentComparison<H, S> {
   /** Everything, on both sides. */
   full(host: H, state: S): Check {
     for (const [i, c] of this.#components.entries()) {
+      if (this.#sharesValues && c.kind === 'persistent') shareEqualMaps(undefined, c.protocol(state), c.host(host));
       const check = compareWhole(c, host, state);
       if (E.isLeft(check)) return check;
       if (c.kind === 'persistent') this.#hostLast[i] = c.host(host);
@@ -186,6 +192,7 @@ export class ComponentComparison<H, S> {
         const hostWas = this.#hostLast[i];
         const hostIs = c.host(host);
         this.#hostLast[i] = hostIs;
+        if (this.#sharesValues && !shareEqualMaps(was, is, hostIs)) return compareWhole(c, host, after);
         // Declared, and still the same value: if anything changed, it was written in place.
         if (this.#touched[i] && hostWas === hostIs) return compareWhole(c, host, after);
         if (equalChanges(was, is, hostWas, hostIs)) return holds;
@@ -228,7 +235,7 @@ export class ComponentComparison<H, S> {
       return compareSizes(c, host, (value as Table).size);
     }
     if (c.kind === 'persistent' && !isSmall(value)) {
-      this.#slice = { index, entries: placesIn(value) };
+      this.#slice = { index, entries: placesIn(value, [], c.host(host)) };
       return comparePlaces(c.name, [[]], c.host(host), value);
     }
     return compareWhole(c, host, after);

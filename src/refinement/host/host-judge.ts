@@ -53,16 +53,18 @@ export class HostJudge<T extends HostTypes> {
   /** The states before the last steps: persistent values, so that keeping them costs what changed. */
   readonly #earlier = new StepWindow<T['state']>(traceStepsMax, traceBytesMax);
 
+  /** With `sharesValues`, host and judge keep one copy of the key-value application's values (docs/reduction.md). */
   constructor(
     refinement: HostRefinement<T>,
     constants: T['constants'],
     me: EndPoint,
     thoroughness: Thoroughness = 'changed',
     service?: ServiceCheck<T>,
+    sharesValues = false,
   ) {
     this.#refinement = refinement;
     this.#me = me;
-    this.#comparison = new ComponentComparison(refinement.components);
+    this.#comparison = new ComponentComparison(refinement.components, sharesValues);
     this.#thoroughness = thoroughness;
     this.#service = service;
     this.#state = refinement.protocol.init(constants, me);

@@ -1,5 +1,7 @@
 /** Copies of protocol values, for a host that writes into what it holds. */
+
 import { BytePool } from '../../network/codec/byte-pool.js';
+import { BytesMap } from '../../protocol/maps/bytes-map.js';
 import { OrderedMap } from '../../protocol/maps/ordered-map.js';
 import { type MapKey, PersistentMap } from '../../protocol/maps/persistent-map.js';
 import { kindIfAny } from '../../protocol/values/kind.js';
@@ -25,6 +27,7 @@ export const copied = (value: unknown): unknown => {
     case 'object':
       return Object.fromEntries(Object.entries(v.value).map(([name, part]) => [name, copied(part)]));
     case 'map':
+      if (v.value instanceof BytesMap) return v.value.copy();
       if (v.value instanceof PersistentMap) return PersistentMap.mapValues(v.value, copied);
       return v.value instanceof OrderedMap
         ? OrderedMap.of(copiedEntries(v.value as OrderedMap<unknown>))

@@ -1,4 +1,5 @@
 /** Where two protocol values differ, for messages in words, and whether a change was made on both sides. */
+import { BytesMap } from '../../protocol/maps/bytes-map.js';
 import { MapValue } from '../../protocol/maps/map-value.js';
 import { isPlainObject, kindOf, type PlainObject } from '../../protocol/values/kind.js';
 import { equalValues } from './equality.js';
@@ -118,6 +119,7 @@ const equalReplacements = (aBefore: unknown, a: unknown, bBefore: unknown, b: un
 
 const equalChangesOfMaps = (aBefore: Table, a: Table, bBefore: Table, b: Table): boolean => {
   if (a.size !== b.size) return false;
+  if (a instanceof BytesMap && a.isSharedWith(b)) return true;
   const isEqualAt = (key: string | number): boolean => {
     const value = a.get(key);
     if (!hasParts(value)) return equalValues(value, b.get(key));

@@ -1,4 +1,5 @@
 /** A large value as many small comparisons, however its maps, arrays and objects are nested. */
+import { BytesMap } from '../../protocol/maps/bytes-map.js';
 import { MapValue } from '../../protocol/maps/map-value.js';
 import { isPlainObject, kindOf, type PlainObject } from '../../protocol/values/kind.js';
 import { type Difference, firstDifference } from './difference.js';
@@ -30,14 +31,14 @@ const partsOf = (value: unknown): Parts | undefined => {
 };
 
 const partAt = (value: unknown, key: string | number): unknown => {
-  if (value instanceof MapValue) return (value as Table).get(key);
+  if (value instanceof MapValue) return BytesMap.borrowed(value as Table).get(key);
   return typeof value === 'object' && value !== null && Object.hasOwn(value, key)
     ? (value as PlainObject)[key]
     : undefined;
 };
 
 const entriesOf = (value: unknown): Iterable<readonly [string | number, unknown]> => {
-  if (value instanceof MapValue) return value as Table;
+  if (value instanceof MapValue) return BytesMap.borrowed(value as Table);
   if (Array.isArray(value)) return value.entries();
   return partsOf(value) === undefined ? [] : Object.entries(value as PlainObject);
 };
@@ -55,12 +56,16 @@ const roomBeside = (value: unknown, room: number): number => {
 /** Whether `value` has few parts; in time that does not grow with its maps and arrays. */
 export const isSmall = (value: unknown): boolean => roomBeside(value, smallPartsMax) >= 0;
 
-/** The places of the parts of `value`, and so on within each that is not small. Holds `value` until the last. */
-export function* placesIn(value: unknown, place: Place = []): Generator<Place> {
+/**
+ * The places of the parts of `value`, and so on within each that is not small. Skips the entries of a map that `other`
+ * shares. Holds `value` and `other` until the last place.
+ */
+export function* placesIn(value: unknown, place: Place = [], other?: unknown): Generator<Place> {
+  if (value instanceof BytesMap && value.isSharedWith(other)) return;
   for (const [key, part] of entriesOf(value)) {
     const inner = [...place, key];
     yield inner;
-    if (!isSmall(part)) yield* placesIn(part, inner);
+    if (!isSmall(part)) yield* placesIn(part, inner, partAt(other, key));
   }
 }
 

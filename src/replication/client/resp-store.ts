@@ -1,4 +1,5 @@
 /** The key-value application behind a gateway of the Redis protocol. */
+
 import { type SharingSession, shareRequests } from '../../client/shared-requests.js';
 import {
   type RespStore,
@@ -9,6 +10,7 @@ import {
   storeIsFull,
 } from '../../gateway/store.js';
 import { isOutOfMemory } from '../../key-value/quota.js';
+import { BytesMap } from '../../protocol/maps/bytes-map.js';
 import { positions } from '../../protocol/maps/persistent-map.js';
 import { E } from '../../spec/prelude.js';
 import { clientSocketFor } from '../../system/cluster-file/cluster-file.js';
@@ -149,7 +151,7 @@ export const rsmRespStore = async <H extends ServiceRoles>(
   const { requestBytesMax } = constants.parameters;
   // The application is kv, as was checked, and its state what this replica executed so far.
   const sizeOf = guard(
-    (key: Uint8Array) => (host.executor.app as KvState).values.get(stateKey(key))?.length ?? 0,
+    (key: Uint8Array) => BytesMap.sizeAt((host.executor.app as KvState).values, stateKey(key))?.length ?? 0,
     undefined,
   );
   const connect = shareRequests(() => gateway.session(), logFence());

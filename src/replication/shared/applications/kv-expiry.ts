@@ -1,6 +1,8 @@
 /** Removes the expired keys of the key-value application in bulk, when the log executes a tick. */
+
 import { isOver } from '../../../key-value/applied.js';
 import { charged, type Quota } from '../../../key-value/quota.js';
+import { BytesMap } from '../../../protocol/maps/bytes-map.js';
 import type { PersistentMap } from '../../../protocol/maps/persistent-map.js';
 import type { Expiry } from '../application.js';
 import { type Watched, withoutVersion } from './kv-versions.js';
@@ -53,7 +55,7 @@ export const kvExpiry: Expiry<Swept> = {
   sweep: (state, timeMs) => {
     const { expired, position } = inspect(state, sweptPerTick, timeMs);
     let { watched, quota } = state;
-    for (const key of expired) quota = charged(quota, key, state.values.get(key), undefined);
+    for (const key of expired) quota = charged(quota, key, BytesMap.sizeAt(state.values, key), undefined);
     for (const key of expired) watched = withoutVersion(watched, key);
     const values = without(state.values, expired);
     return {

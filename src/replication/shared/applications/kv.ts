@@ -2,6 +2,7 @@
  * The key-value application: byte strings by key, whose TTLs end by the log's time, and several commands at one
  * moment.
  */
+
 import { type Applied as AppliedToKey, applied, isOver } from '../../../key-value/applied.js';
 import { textOfKey } from '../../../key-value/commands.js';
 import { charged, exceeds, outOfMemory, type Quota, withLimit } from '../../../key-value/quota.js';
@@ -9,6 +10,7 @@ import { isChange } from '../../../key-value/versions.js';
 import { BytePool } from '../../../network/codec/byte-pool.js';
 import { codecOf } from '../../../network/codec/message-codec.js';
 import { type Schema, schema } from '../../../network/codec/schema.js';
+import { BytesMap, stringBytesMax } from '../../../protocol/maps/bytes-map.js';
 import { PersistentMap } from '../../../protocol/maps/persistent-map.js';
 import { equalBytes } from '../../../spec/bytes.js';
 import { E } from '../../../spec/prelude.js';
@@ -72,12 +74,14 @@ export const stateKey = textOfKey;
 /** Values that the state keeps. */
 const pool = new BytePool();
 
-/** Bytes of a value that is nearly always a view of its batch, and so is copied without asking for its buffer. */
-const shortBytesMax = 256;
-
-/** `value` for the state: a copy where it may be a view of a much larger buffer, which the state would keep alive. */
-const kept = (value: Uint8Array): Uint8Array =>
-  value.length <= shortBytesMax || value.buffer.byteLength > 2 * value.length ? pool.copy(value) : value;
+/**
+ * `value`, or a copy if it may be a view of a much larger buffer, which the state would keep alive. A `BytesMap` copies
+ * short values itself. A state from a trace or from a user's code can have an ordinary map.
+ */
+const kept = (value: Uint8Array, values: KvState['values']): Uint8Array => {
+  if (value.length <= stringBytesMax) return values instanceof BytesMap ? value : pool.copy(value);
+  return value.buffer.byteLength > 2 * value.length ? pool.copy(value) : value;
+};
 
 /** A draft keeps up to 1,024 replaced values in memory, so longer values are written at once. */
 const draftedBytesMax = 1024;
@@ -99,10 +103,10 @@ const answer = ({ state, reply, timeless }: Told): Applied<KvState> => ({ state,
 
 const storedAt = (state: KvState, key: string, endsBefore: number, made: AppliedToKey): KvState => {
   const { value, endsAtMs } = made;
-  const values = value === undefined ? state.values.delete(key) : state.values.set(key, kept(value));
+  const values = value === undefined ? state.values.delete(key) : state.values.set(key, kept(value, state.values));
   let { ends } = state;
   if (endsAtMs !== endsBefore) ends = endsAtMs === Infinity ? ends.delete(key) : ends.set(key, endsAtMs);
-  const quota = state.quota && charged(state.quota, key, state.values.get(key), value);
+  const quota = state.quota && charged(state.quota, key, BytesMap.sizeAt(state.values, key), value);
   return stateOf(values, ends, state.swept, withoutVersion(state.watched, key), quota);
 };
 
@@ -117,9 +121,9 @@ const afterPlainSet = ({ values, ends, swept, watched, quota }: KvState, command
   if (command.tag !== 'set' || !isBlind(command) || ends.size > 0 || command.value.length > draftedBytesMax)
     return undefined;
   const key = stateKey(command.key);
-  const after = quota && charged(quota, key, PersistentMap.peek(values, key), command.value);
+  const after = quota && charged(quota, key, BytesMap.sizeAt(values, key), command.value);
   if (exceeds(quota, after)) return undefined;
-  return stateOf(values.put(key, kept(command.value)), ends, swept, withoutVersion(watched, key), after);
+  return stateOf(values.put(key, kept(command.value, values)), ends, swept, withoutVersion(watched, key), after);
 };
 
 /** The state after a write that left the value and TTL of `key` as they were. */
@@ -130,7 +134,7 @@ const rewritten = (state: KvState, key: string): KvState => {
 
 const applyToKey = (state: KvState, command: KvKeyCommand, timeMs: number): Told & { readonly reply: KvKeyReply } => {
   const key = stateKey(command.key);
-  const value = isBlind(command) ? undefined : state.values.get(key);
+  const value = isBlind(command) ? undefined : BytesMap.borrowed(state.values).get(key);
   const endsAtMs = state.ends.size === 0 ? Infinity : (state.ends.get(key) ?? Infinity);
   const made = applied({ value, endsAtMs }, command, { timeMs, valueBytesMax });
   // `===` would look into the value of before, which lies cold in memory.
@@ -152,7 +156,7 @@ const applyVersions = (before: KvState, keys: readonly Uint8Array[], timeMs: num
     const endsAtMs = ends.get(key) ?? Infinity;
     timeless &&= endsAtMs === Infinity;
     if (isOver({ endsAtMs }, timeMs)) {
-      quota = charged(quota, key, values.get(key), undefined);
+      quota = charged(quota, key, BytesMap.sizeAt(values, key), undefined);
       values = values.delete(key);
       ends = ends.delete(key);
       watched = withoutVersion(watched, key) ?? watched;
@@ -219,7 +223,7 @@ const applyAll = (
 };
 
 const keysAt = (state: KvState, from: number, count: number, timeMs: number): Told => {
-  const { entries, next } = state.values.partFrom(from, count);
+  const { entries, next } = BytesMap.borrowed(state.values).partFrom(from, count);
   const keys: Uint8Array[] = [];
   for (const [key] of entries) {
     if (!isOver({ endsAtMs: state.ends.get(key) ?? Infinity }, timeMs)) keys.push(keyBytesOf(key));
@@ -240,7 +244,7 @@ const swept = (state: KvState, timeMs: number): KvState => {
   let { values, ends, watched, quota } = state;
   for (const [key, endsAtMs] of entries) {
     if (!isOver({ endsAtMs }, timeMs)) continue;
-    quota = charged(quota, key, values.get(key), undefined);
+    quota = charged(quota, key, BytesMap.sizeAt(values, key), undefined);
     values = values.delete(key);
     ends = ends.delete(key);
     watched = withoutVersion(watched, key);
@@ -288,7 +292,7 @@ const applyMany = (before: KvState, requests: readonly Uint8Array[], timeMs: num
   if (state.ends.size > 0 || replies.length === requests.length) return { state, replies };
   const bounds = { timeMs, valueBytesMax };
   let { watched, quota } = state;
-  const values = state.values.withMutations((draft) => {
+  const values = BytesMap.borrowed(state.values).withMutations((draft) => {
     for (let bytes = 0; replies.length < requests.length && bytes < valueBytesMax; ) {
       const command = operationCodec.decode(requests[replies.length] as Uint8Array);
       if (E.isLeft(command) || !('key' in command.right)) return;
@@ -300,7 +304,7 @@ const applyMany = (before: KvState, requests: readonly Uint8Array[], timeMs: num
       if (exceeds(quota, after)) return;
       quota = after;
       if (made.value === undefined) draft.delete(key);
-      else if (!Object.is(made.value, value)) draft.set(key, kept(made.value));
+      else if (!Object.is(made.value, value)) draft.set(key, kept(made.value, state.values));
       if (isChange(command.right, made.outcome)) watched = withoutVersion(watched, key);
       const reply = bytesOf(made.outcome);
       replies.push(reply);
@@ -350,7 +354,7 @@ const valuesPiece = (
   after: Uint8Array | null,
   bytesMax: number,
 ): Piece | undefined => {
-  const walk = values.entriesAfter(after === null ? undefined : stateKey(after));
+  const walk = BytesMap.borrowed(values).entriesAfter(after === null ? undefined : stateKey(after));
   if (walk === undefined) return undefined;
   const entries: KvEntry[] = [];
   const encoded = (): Uint8Array => pieceCodec.encode({ swept: sweptTo, entries });
@@ -406,7 +410,8 @@ const join = (state: KvState, bytes: Uint8Array): E.Either<string, KvState> => {
   const { entries, swept: sweptTo } = decoded.right;
   const values = state.values.withMutations((draft) => {
     // Copies: a value must not keep the whole piece alive.
-    for (const { key, value } of entries) draft.set(stateKey(key), pool.copy(value));
+    for (const { key, value } of entries)
+      draft.set(stateKey(key), value.length > stringBytesMax ? pool.copy(value) : kept(value, state.values));
   });
   const ends = state.ends.withMutations((draft) => {
     for (const { key, endsAtMs } of entries) if (endsAtMs !== null) draft.set(stateKey(key), endsAtMs);
@@ -415,7 +420,7 @@ const join = (state: KvState, bytes: Uint8Array): E.Either<string, KvState> => {
   return isWhole ? E.right(stateOf(values, ends, sweptTo, state.watched, state.quota)) : E.left('a key appears twice');
 };
 
-const initial: KvState = { values: PersistentMap.empty(), ends: PersistentMap.empty(), swept: 0 };
+const initial: KvState = { values: new BytesMap(), ends: PersistentMap.empty(), swept: 0 };
 
 /** The key-value application. A request that is no command is answered with an error, never an exception. */
 export const kv = {
@@ -443,6 +448,6 @@ export const kv = {
   quota: {
     of: ({ quota }: KvState): Quota | undefined => quota,
     set: (state: KvState, limitBytes: number): KvState =>
-      withQuota(state, withLimit(state.quota, limitBytes, state.values)),
+      withQuota(state, withLimit(state.quota, limitBytes, BytesMap.borrowed(state.values))),
   },
 } satisfies Application<KvState> & Pick<AnyApplication, 'upgraded' | 'expiry' | 'quota'>;

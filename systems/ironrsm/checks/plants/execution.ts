@@ -122,8 +122,8 @@ const execution: readonly RsmPlant[] = [
       },
       {
         file: 'src/replication/shared/applications/kv.js',
-        find: 'const kept = (value) =>',
-        replace: 'const kept = () => Buffer.from(String(Date.now())); (value) =>',
+        find: 'const kept = (value, values) =>',
+        replace: 'const kept = () => Buffer.from(String(Date.now())); (value, values) =>',
       },
     ],
     hunt: quick,
