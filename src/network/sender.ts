@@ -1,5 +1,7 @@
 /** The way of messages out of a node: small ones bundled per destination, large ones handed over to be paced. */
+
 import { addressOf, type EndPoint, portOf } from '../spec/endpoint.js';
+import { largeMessageBytes } from '../spec/large-requests.js';
 import type { NetworkCounters } from './counters.js';
 import {
   type Ack,
@@ -19,7 +21,7 @@ import { chunkAt, chunkableBytesMax } from './large-messages/chunk.js';
 import type { Sent } from './large-messages/flight.js';
 import type { Lane, PacingLimits } from './large-messages/lane.js';
 import { Outgoing } from './large-messages/outgoing.js';
-import { orderedBytesMax, SendOrder } from './large-messages/send-order.js';
+import { SendOrder } from './large-messages/send-order.js';
 import { type TransportSizes, transportSizes } from './sizes.js';
 import type { TransportTime } from './transport-time.js';
 
@@ -221,7 +223,7 @@ export class Sender {
   }
 
   #emitChunks({ target }: Outbox, message: Uint8Array, untilMs = this.#orderEndsMs): void {
-    if (this.#orderMsMax === 0 || message.length > orderedBytesMax) {
+    if (this.#orderMsMax === 0 || message.length > largeMessageBytes) {
       this.#large.push([target, message]);
       return;
     }

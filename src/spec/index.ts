@@ -24,7 +24,7 @@ export {
 } from './constants.js';
 export { addressOf, type EndPoint, endPoint, namelessProblem, parseEndPoint, portOf } from './endpoint.js';
 export { groupAddress, groupNameOf, groupsOf, isGroupName, type NodeGroup } from './groups.js';
-export { isAnnouncedSize } from './large-requests.js';
+export { isAnnouncedSize, largeMessageBytes } from './large-requests.js';
 export { libraryCaller } from './library.js';
 export { add, natMax, successor, UnsafeInteger } from './nat.js';
 export type { IoEvent, Packet } from './packet.js';

@@ -3,7 +3,10 @@
  * size. A member of an earlier release just answers it, so this needs no protocol version.
  */
 
-const [bytesMin, bytesMax] = [512 * 1024, 40 * 1024 * 1024];
+/** The size from which a message is slow to deliver and to handle. The transport lets later messages overtake it. */
+export const largeMessageBytes = 512 * 1024;
+
+const bytesMax = 40 * 1024 * 1024;
 
 /** Whether a request of this size is announced, and so whether this nonce is an announcement. */
-export const isAnnouncedSize = (bytes: number): boolean => bytes >= bytesMin && bytes <= bytesMax;
+export const isAnnouncedSize = (bytes: number): boolean => bytes >= largeMessageBytes && bytes <= bytesMax;

@@ -8,9 +8,6 @@ import { Alarm, type TransportTime } from '../transport-time.js';
 import type { Flight } from './flight.js';
 import type { PacingLimits } from './lane.js';
 
-/** A longer message takes too long to wait for. */
-export const orderedBytesMax = 512 * 1024;
-
 const messageOverheadBytes = 128;
 
 /** The messages of one flush. They may delay later ones until `untilMs`. */

@@ -2,10 +2,8 @@
  * Keeps a leader from sending a large append again while the transport is still delivering it. Each heartbeat overtakes
  * such an append, and the follower reports a gap. Another copy for each report would delay the first one without end.
  */
+import { largeMessageBytes } from '../../../src/host/index.js';
 import type { Entry } from '../shared/messages.js';
-
-/** The transport lets later messages overtake one of this size. */
-export const largeBytes = 512 * 1024;
 
 /** A generous estimate of the time that a busy server needs to receive, store and apply `bytes`. */
 export const handlingMs = (bytes: number): number => Math.ceil(bytes / 2048);
@@ -24,7 +22,7 @@ export class LargeAppends {
   sent(peer: Follower, entries: readonly Entry[], nowMs: number): void {
     let bytes = 0;
     for (const { data } of entries) bytes += data.length;
-    if (bytes < largeBytes) return;
+    if (bytes < largeMessageBytes) return;
     const unacknowledged = [...(this.#inFlight.get(peer) ?? [])].filter(([index]) => index > peer.match);
     this.#inFlight.set(peer, new Map(unacknowledged).set(peer.next, nowMs + handlingMs(bytes)));
   }

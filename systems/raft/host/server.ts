@@ -1,10 +1,10 @@
 /** The mutable state of a Raft server, which the parts of its host share (README.md, "State"). */
 
-import { type ActionRecord, drawInt, type EndPoint, type StepIo } from '../../../src/host/index.js';
+import { type ActionRecord, drawInt, type EndPoint, largeMessageBytes, type StepIo } from '../../../src/host/index.js';
 import { type Measurement, measuredSince, type SeenBatch } from '../../../src/replication/shared/index.js';
 import { type CoreParameters, clockLagPeriodMs, type Image, type Pieces } from '../shared/core.js';
 import type { Config, Cursor, Entry, Peer, PeerMessage, ServerId } from '../shared/messages.js';
-import { handlingMs, largeBytes } from './large-appends.js';
+import { handlingMs } from './large-appends.js';
 import { Log } from './log.js';
 
 /** What the core does with the I/O of a step. */
@@ -200,7 +200,8 @@ export class Server {
   /** An entry was appended. */
   observeEntry({ stamp, data }: Entry): void {
     this.observeStamp(stamp);
-    if (data.length >= largeBytes) this.busyUntilMs = Math.max(this.busyUntilMs, this.now + handlingMs(data.length));
+    if (data.length >= largeMessageBytes)
+      this.busyUntilMs = Math.max(this.busyUntilMs, this.now + handlingMs(data.length));
     if (this.lastBatch !== undefined && data.length > 0) this.lastBatch = { stamp, atMs: this.now };
   }
 
