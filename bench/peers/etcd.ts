@@ -86,15 +86,18 @@ export const loadEtcd = async ({ urls, pids }: EtcdServers, run: EtcdRun): Promi
 /** A follower forwards a write to a dead leader only once, so the client has to give up and retry. */
 const attemptMs = 100;
 
+/** An election is over after this many attempts. Later ones wait longer, in case the disk is slow. */
+const shortAttempts = 50;
+
 /** Posts to etcd's JSON API until that succeeds. */
 const post = async (url: string, body: object): Promise<unknown> => {
   const deadlineMs = performance.now() + setUpMsMax;
-  for (;;) {
+  for (let attempt = 0; ; attempt++) {
     try {
       const response = await fetch(url, {
         method: 'POST',
         body: JSON.stringify(body),
-        signal: AbortSignal.timeout(attemptMs),
+        signal: AbortSignal.timeout(attempt < shortAttempts ? attemptMs : 5000),
       });
       if (response.ok) return await response.json();
       throw new Error(await response.text());
