@@ -6,7 +6,7 @@ import { configuredName } from '../../src/cli/systems/systems.js';
 import { contextOf } from '../../src/cli/tool-context.js';
 import { diskOf } from '../../src/harness/bench/disk.js';
 import { ProcessCluster, type ProcessClusterOptions } from '../../src/harness/processes/process-cluster.js';
-import type { LoadSettings } from '../../src/system/tools/bench.js';
+import type { LoadSettings, MeasuredLoad } from '../../src/system/tools/bench.js';
 import { type EtcdServers, loadEtcd } from '../peers/etcd.js';
 import type { Figure } from './table.js';
 
@@ -37,6 +37,16 @@ export const usingCluster = async (
     if ((await cluster.totals()).violations > 0) throw new Error('a node reported a violation');
   } finally {
     await cluster.stop(0);
+  }
+};
+
+/** New clients first find the leader and open sessions. etcd's clients also connect before the clock starts. */
+const awaitReplies = async (running: MeasuredLoad, count: number): Promise<void> => {
+  for (let ended = 0; ended < count; ) {
+    running.measure();
+    await sleep(20);
+    const { answered, errors } = running.result();
+    ended += answered + errors;
   }
 };
 
@@ -72,6 +82,7 @@ export const usingEngine = async (
         timeoutMs: undefined,
         workload: undefined,
       });
+      await awaitReplies(running, 2 * load.clients);
       await sleep(1000 * load.warmUpSeconds);
       const before = await cluster.totals();
       running.measure();
