@@ -1,12 +1,17 @@
 /** The operations of a system, for `ironkeel client` and for `connect`. */
+import { existsSync } from 'node:fs';
+import type { Result } from '../checks/linearizability/index.js';
 import { E } from '../spec/prelude.js';
 import { askedOf, askForms } from '../system/ask-words.js';
 import type { ClusterConfig } from '../system/cluster-file/cluster-file.js';
 import type { System } from '../system/define-system.js';
-import type { RequestFailure } from '../system/tools/answer.js';
+import { importModule, isModulePath } from '../system/modules.js';
+import { type AnyService, isService } from '../system/service/api.js';
+import type { RequestFailure, ToolResult } from '../system/tools/answer.js';
 import { type ClientOperation, type ClientOperations, fitsArguments } from '../system/tools/operations.js';
 import { exitCodes, UsageError } from '../system/tools/outcome.js';
 import { storeOperations } from '../system/tools/store.js';
+import type { LoadedCluster } from './cluster-config.js';
 import { toolsOf } from './tool-context.js';
 
 /** The timeout of an operation that has none of its own. */
@@ -17,6 +22,15 @@ const refusalOf = (message: string): RequestFailure =>
   message.startsWith('BAD_REQUEST: ')
     ? { tag: 'BadArgument', known: 'not executed', message }
     : { tag: 'Refused', known: 'executed', message };
+
+const showResult = (value: Result): ToolResult => {
+  if (typeof value !== 'object' || value === null) return { text: String(value ?? '(nil)'), fields: { value } };
+  return {
+    exitCode: exitCodes.usage,
+    text: value.error,
+    failure: refusalOf(value.error),
+  };
+};
 
 /** One of a system's `asks` as an operation. */
 const askOperation = (name: string, argumentNames: readonly string[]): ClientOperation => ({
@@ -31,22 +45,56 @@ const askOperation = (name: string, argumentNames: readonly string[]): ClientOpe
         fields: { ...reply.left },
         failure: { tag: 'Failed', ...reply.left },
       };
-    const value = reply.right;
-    if (typeof value !== 'object' || value === null) return { text: String(value ?? '(nil)'), fields: { value } };
-    return {
-      exitCode: exitCodes.usage,
-      text: value.error,
-      failure: refusalOf(value.error),
-    };
+    return showResult(reply.right);
   },
 });
 
-/** The operations of `system`, by name. */
-export const operationsOf = async (system: System): Promise<ClientOperations> => {
+/** The service that the cluster implements or replicates, if any. Throws a `UsageError`. */
+export const serviceOf = async ({
+  system,
+  config: { application = '' },
+}: LoadedCluster): Promise<AnyService | undefined> => {
+  // A client's machine need not have the application's module.
+  if (system.api !== undefined || !isModulePath(application) || !existsSync(application.replace(/#.*/, '')))
+    return system.api;
+  const [file = '', name = 'default'] = application.split('#');
+  const loaded = await importModule(file);
+  if (E.isLeft(loaded)) throw new UsageError(`${loaded.left}.`);
+  const exported = loaded.right[name];
+  return isService(exported) ? exported : undefined;
+};
+
+/** The requests of a service that is a cluster's application. The engine's operation `request` carries each. */
+const applicationOperations = async (api: AnyService, request: ClientOperation): Promise<ClientOperations> => {
+  const language = (await import('../system/service/definition.js')).languageOf(api);
+  const operation = (name: string, args: readonly string[]): ClientOperation => ({
+    args,
+    run: async (context) => {
+      const line = E.tryCatch(
+        () => language.lineOf(language.parse(askedOf([name, ...context.args]))),
+        (error) => (error as Error).message,
+      );
+      if (E.isLeft(line)) throw new UsageError(`The arguments are not valid for ${api.name}: ${line.left}.`);
+      const result = await request.run({
+        ...context,
+        args: [line.right],
+        bytes: () => Buffer.from(line.right),
+        hex: false,
+      });
+      return result.failure === undefined ? showResult(language.resultIn(name, result.text ?? '')) : result;
+    },
+  });
+  return Object.fromEntries(Object.entries(language.askArguments).map(([name, args]) => [name, operation(name, args)]));
+};
+
+/** The operations of `system`, by name. `api` is the result of `serviceOf`. */
+export const operationsOf = async (system: System, api?: AnyService): Promise<ClientOperations> => {
   const { store, operations } = await toolsOf(system);
   const asks = Object.fromEntries(
     Object.entries(askForms(system)).map(([name, args]) => [name, askOperation(name, args)]),
   );
+  const request = system.applicationFiles ? operations?.request : undefined;
+  if (api && request) return { request, ...(await applicationOperations(api, request)) };
   return { ...asks, ...(store && storeOperations(store)), ...operations };
 };
 

@@ -4,7 +4,7 @@ import { AskingClient } from '../client/asking-client.js';
 import { badArgument, closedError } from '../client/failure.js';
 import type { Codec } from '../network/codec/codec.js';
 import { E } from '../spec/prelude.js';
-import type { ClientParts } from '../system/asked-system.js';
+import { type ClientParts, liveFirst } from '../system/asked-system.js';
 import { type ClusterConfig, clientSocketFor } from '../system/cluster-file/cluster-file.js';
 import type { RequestFailure } from '../system/tools/answer.js';
 
@@ -16,12 +16,21 @@ interface PooledClient {
   requests: number;
 }
 
+const closeAll = async (clients: readonly PooledClient[]): Promise<void> => {
+  const opened = await Promise.all(clients.map(({ opening }) => opening));
+  await Promise.all(opened.filter(E.isRight).map(({ right }) => right.close()));
+};
+
 /** Opens a socket whenever all others are busy. Requests that never overlap all come from the first one. */
 export class AskingPool<M> {
   readonly #config: ClusterConfig;
   readonly #codec: Codec<M>;
   readonly #parts: ClientParts<M>;
   readonly #clients = new Set<PooledClient>();
+  /** Clients that take no more requests, and close after their last one. */
+  readonly #retired = new Set<PooledClient>();
+  /** Shared by the clients that open while it is pending. */
+  #survey: Promise<ClientParts<M>> | undefined;
   #isClosed = false;
 
   constructor(config: ClusterConfig, codec: Codec<M>, parts: ClientParts<M>) {
@@ -47,14 +56,19 @@ export class AskingPool<M> {
     }
     const reply = await opened.right.ask(request, timeoutMs);
     client.requests--;
+    // A pinned request cannot leave a node that has stopped. Without new clients, each socket would lose one there.
+    if (E.isLeft(reply) && this.#clients.has(client) && this.#parts.isPinned?.(request)) {
+      for (const other of this.#clients) this.#retired.add(other);
+      this.#clients.clear();
+    }
+    await closeAll([...this.#retired].filter((other) => other.requests === 0 && this.#retired.delete(other)));
     return reply;
   }
 
   /** Fails the requests in flight, and closes the sockets. */
   async close(): Promise<void> {
     this.#isClosed = true;
-    const opened = await Promise.all([...this.#clients].map(({ opening }) => opening));
-    await Promise.all(opened.filter(E.isRight).map(({ right }) => right.close()));
+    await closeAll([...this.#clients, ...this.#retired]);
   }
 
   #leastBusy(): PooledClient {
@@ -68,6 +82,9 @@ export class AskingPool<M> {
 
   async #open(): PooledClient['opening'] {
     const config = this.#config;
-    return AskingClient.open(config.wireName ?? config.system, this.#codec, this.#parts, clientSocketFor(config));
+    this.#survey ??= liveFirst(config, this.#parts);
+    const parts = await this.#survey;
+    this.#survey = undefined;
+    return AskingClient.open(config.wireName ?? config.system, this.#codec, parts, clientSocketFor(config));
   }
 }

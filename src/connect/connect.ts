@@ -1,6 +1,7 @@
 /** `connect`: one client for every system (docs/guides/client-library.md). */
 import { fileURLToPath } from 'node:url';
-import type { Connection, ConnectOptions, Opener } from './connection.js';
+import type { AnyService, ServiceCalls } from '../system/service/api.js';
+import type { Connection, ConnectOptions, Opener, ServiceMethods } from './connection.js';
 
 /**
  * This module reaches the built-in systems, which import the entry point that exports `connect`. A literal specifier
@@ -12,9 +13,13 @@ const openerModule = './open.js';
  * Opens a client of the cluster that the configuration file describes. It sends nothing until the first call, so the
  * nodes need not be running yet. Throws if the configuration, the system's module or the key cannot be used.
  */
-export async function connect(configFile: string | URL, options: ConnectOptions = {}): Promise<Connection> {
+export const connect = async <Calls extends ServiceCalls = Record<never, never>>(
+  configFile: string | URL,
+  options: ConnectOptions & { readonly api?: (AnyService & { readonly calls?: Calls }) | undefined } = {},
+): Promise<Connection & ServiceMethods<Calls>> => {
   const path = configFile instanceof URL ? fileURLToPath(configFile) : configFile;
   if (typeof path !== 'string')
     throw new TypeError("connect takes the path of a cluster configuration, as in connect('cluster.yaml')");
-  return ((await import(openerModule)) as Opener).open(path, options);
-}
+  const { open } = (await import(openerModule)) as Opener;
+  return (await open(path, options)) as Connection & ServiceMethods<Calls>;
+};

@@ -1,6 +1,7 @@
 /** The options and the result of `connect`. */
 import type { E } from '../spec/prelude.js';
 import type { System } from '../system/define-system.js';
+import type { AnyService, ServiceCalls } from '../system/service/api.js';
 import type { CallError } from './call-error.js';
 
 /** The settings of calls. */
@@ -13,6 +14,8 @@ export interface CallSettings {
 
 /** The options of `connect`. */
 export interface ConnectOptions extends CallSettings {
+  /** The cluster's service, which gives the connection a typed method for each request. */
+  readonly api?: AnyService | undefined;
   /** The file of this client's secret key, for a cluster that accepts only listed clients. */
   readonly keyFile?: string | undefined;
   /** The cluster's system, if the program has imported it. The configuration's module is then not loaded. */
@@ -35,6 +38,13 @@ export interface Connection {
   /** Fails the calls in flight and closes the sockets, so that the process can exit. May be called again. */
   close(): Promise<void>;
 }
+
+/** A method for each request of a service. A request with the name of a member of `Connection` needs `call`. */
+export type ServiceMethods<Calls extends ServiceCalls> = {
+  readonly [Name in Exclude<keyof Calls, keyof Connection>]: (
+    ...args: keyof Calls[Name]['args'] extends never ? [args?: Record<string, never>] : [args: Calls[Name]['args']]
+  ) => Promise<Calls[Name]['result']>;
+};
 
 /** The module that opens connections. */
 export interface Opener {

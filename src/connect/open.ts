@@ -1,14 +1,18 @@
 /** Opens a connection: loads the configuration, the system and the key as the command line does. */
 import { clusterFrom, configText, type LoadedCluster } from '../cli/cluster-config.js';
-import { operationsOf } from '../cli/operations.js';
+import { operationsOf, serviceOf } from '../cli/operations.js';
 import { timeoutProblem } from '../client/failure.js';
 import { E } from '../spec/prelude.js';
 import { readClusterConfig, withClientKey } from '../system/cluster-file/client-config.js';
 import type { ClusterConfig } from '../system/cluster-file/cluster-file.js';
+import { isModulePath } from '../system/modules.js';
+import type { AnyService } from '../system/service/api.js';
+import { type Definition, definitionOf } from '../system/service/definition.js';
 import type { ClientOperation, ClientOperations } from '../system/tools/operations.js';
 import { UsageError } from '../system/tools/outcome.js';
 import { Caller } from './caller.js';
-import type { CallSettings, Connection, ConnectOptions, Opener } from './connection.js';
+import type { CallArgument, CallSettings, Connection, ConnectOptions, Opener } from './connection.js';
+import { positionalArguments, withService } from './service-calls.js';
 
 const settingNames = ['timeoutMs', 'bytes'];
 
@@ -52,33 +56,62 @@ const status: ClientOperation = {
   },
 };
 
-const connectionOf = (caller: Caller, operations: Connection['operations'], settings: CallSettings): Connection => {
-  const tryCall = ((name, ...args) => caller.call(name, args, settings)) as Connection['tryCall'];
-  return {
-    operations,
-    tryCall,
-    call: async (name, ...args) => {
-      const outcome = await tryCall<never>(name, ...args);
-      if (E.isLeft(outcome)) throw outcome.left;
-      return outcome.right;
-    },
-    with: (changed) => {
-      assertOptions(changed, settingNames);
-      return connectionOf(caller, operations, { ...settings, ...changed });
-    },
-    close: () => caller.close(),
+/** What all results of `with` share. */
+interface Shared extends Pick<Connection, 'operations' | 'close'> {
+  readonly run: Caller['call'];
+  readonly service: Definition | undefined;
+}
+
+const methodsOf = (service: Definition, call: Connection['call']): object =>
+  Object.fromEntries(
+    [...service.requests.keys()].map((name) => [
+      name,
+      async (named: unknown) => call(name, ...(positionalArguments(service, name, named) as CallArgument[])),
+    ]),
+  );
+
+const connectionOf = (shared: Shared, settings: CallSettings): Connection => {
+  const { run, service, operations, close } = shared;
+  const tryCall = ((name, ...args) => run(name, args, settings)) as Connection['tryCall'];
+  const call: Connection['call'] = async (name, ...args) => {
+    const outcome = await tryCall<never>(name, ...args);
+    if (E.isLeft(outcome)) throw outcome.left;
+    return outcome.right;
   };
+  const withSettings = (changed: CallSettings): Connection => {
+    assertOptions(changed, settingNames);
+    return connectionOf(shared, { ...settings, ...changed });
+  };
+  return { ...(service && methodsOf(service, call)), operations, call, tryCall, with: withSettings, close };
+};
+
+/** The given service must be the cluster's. Another one could send requests that mean something else there. */
+const serviceFor = async (loaded: LoadedCluster, given: AnyService | undefined): Promise<AnyService | undefined> => {
+  const own = await serviceOf(loaded);
+  if (given === undefined) return own;
+  const { name } = definitionOf(given);
+  const { system, application = '' } = loaded.config;
+  if (own === undefined ? isModulePath(application) : own.name === name) return given;
+  throw new UsageError(
+    `"api" is the service ${name}, but the cluster runs ${own?.name ?? system}. Pass the cluster's service, or omit "api".`,
+  );
 };
 
 /** The work of `connect`. */
 export const open: Opener['open'] = async (path, options) => {
-  assertOptions(options, ['system', 'keyFile', ...settingNames]);
+  if ('kind' in options || 'parts' in options)
+    throw new TypeError('The second argument of connect holds options: write { api } or { system }.');
+  assertOptions(options, ['api', 'system', 'keyFile', ...settingNames]);
   const { system, config } = await load(path, options);
-  const operations: ClientOperations = { status, ...(await operationsOf(system)) };
+  const api = await serviceFor({ system, config }, options.api);
+  const service = api && definitionOf(api);
+  const operations: ClientOperations = { status, ...(await operationsOf(system, api)) };
   const offered = Object.entries(operations)
     .filter(([, { application = config.application }]) => application === config.application)
     .map(([name, { args = [] }]) => [name, args]);
   const problems = new Set<string>();
   const caller = new Caller({ system, config: reportingTo(problems, config) }, operations, problems);
-  return connectionOf(caller, Object.fromEntries(offered), options);
+  const call = caller.call.bind(caller);
+  const run = service === undefined ? call : withService(service, call);
+  return connectionOf({ run, service, operations: Object.fromEntries(offered), close: () => caller.close() }, options);
 };

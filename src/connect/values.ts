@@ -39,7 +39,7 @@ const failureIn = ({ exitCode, failure, text = 'the operation failed' }: ToolRes
   if (failure === undefined) return { tag: 'Failed', known: 'unknown', message: text };
   // The stores refuse a command, such as the increment of a word, with this exit code and without changing anything.
   const isRefusal = exitCode === exitCodes.usage && 'error' in failure && failure.error !== 'UNREADABLE_REPLY';
-  return { known: isRefusal ? 'not executed' : 'unknown', ...failure };
+  return isRefusal ? { known: 'not executed', ...failure, tag: 'Refused' } : { known: 'unknown', ...failure };
 };
 
 /** The value or the failure in an operation's result. Unless `bytes` is set, valid UTF-8 becomes a string. */

@@ -5,8 +5,10 @@ import { tmpdir } from 'node:os';
 import { dirname, join, resolve } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { promisify } from 'node:util';
-import { describe, expect, it, onTestFinished } from 'vitest';
+import { describe, expect, expectTypeOf, it, onTestFinished } from 'vitest';
+import { api as register } from '../../examples/abd.js';
 import { store } from '../../examples/handlers-store.js';
+import { api } from '../../examples/seats.js';
 import { ProcessCluster, type ProcessClusterOptions } from '../../src/harness/processes/process-cluster.js';
 import { CallError, type Connection, connect, readClusterConfig } from '../../src/index.js';
 import { newKeyFile } from '../../src/system/key-file.js';
@@ -67,7 +69,7 @@ describe('connect', () => {
     const sums = await Promise.all(upTo(500).map(() => client.call<number>('incr', 'n')));
     expect(sums.sort((a, b) => a - b)).toEqual(upTo(500));
     for (const i of upTo(12)) expect(await client.with({ timeoutMs: timeoutMs + i }).call('get', 'n')).toBe('500');
-    await expect(client.call('incr', 'a')).rejects.toMatchObject({ known: 'not executed' });
+    await expect(client.call('incr', 'a')).rejects.toMatchObject({ tag: 'Refused', known: 'not executed' });
     await expect(client.call('set', 'a', null)).rejects.toMatchObject(badArgument('null'));
     await expect(client.call('set', 'a', undefined as never)).rejects.toMatchObject(badArgument('2 is undefined'));
     await expect(client.call('set', 'a', new Map())).rejects.toMatchObject(badArgument('is a Map'));
@@ -106,9 +108,39 @@ describe('connect', () => {
       [['balance', 'r1/a'], 5],
     ],
   ];
-  it.each(sized(few, [...few, ...more]))('reaches %j', async (options, ...calls) => {
+  it.for(sized(few, [...few, ...more]))('reaches %j', async ([options, ...calls]) => {
     const { client } = await start(options);
     for (const [words, result] of calls) expect(await client.call(...words)).toEqual(result);
+  });
+
+  it.each<Options>([
+    { system: resolve('examples/seats.ts') },
+    { system: 'ironrsm', application: `${resolve('examples/seats.ts')}#api` },
+  ])('has a typed method for each request of a service, on $system', async (options) => {
+    const { configFile } = await startCluster(options);
+    const seats = closedAtEnd(await connect(configFile, { api, timeoutMs }));
+    expectTypeOf(seats.with({}).cancel).toEqualTypeOf<(args: { readonly seat: number }) => Promise<boolean>>();
+    expect(await seats.book({ seat: 7, guest: 'a "b"' })).toBe('ok');
+    expect(await seats.with({}).list()).toEqual([{ seat: 7, guest: 'a "b"' }]);
+    const taken = { tag: 'Refused', known: 'not executed', message: 'seat 7 is taken' };
+    await expect(seats.book({ seat: 7, guest: 'c' })).rejects.toMatchObject(taken);
+    await expect(seats.cancel({ seat: 501 })).rejects.toMatchObject(badArgument('"seat" of cancel'));
+    await expect(seats.cancel(7 as never)).rejects.toMatchObject(badArgument('cancel({ seat })'));
+    await expect(seats.call('cancel', 'x')).rejects.toMatchObject(badArgument('"seat" of cancel'));
+    const untyped = closedAtEnd(await connect(configFile, { timeoutMs }));
+    expect([await untyped.call('cancel', '7'), await untyped.call('list')]).toEqual([true, []]);
+    await expect(connect(configFile, { api: register })).rejects.toThrow('the cluster runs seats');
+  });
+
+  it('moves on from a node that has stopped, although writes stay with one node', async () => {
+    const cluster = await startCluster({ system: resolve('examples/abd.ts'), nodes: 3 });
+    const client = closedAtEnd(await connect(cluster.configFile, { api: register, timeoutMs }));
+    await Promise.all(upTo(sized(4, 100)).map((i) => client.write({ value: `${i}` })));
+    await cluster.node('r1').end('SIGKILL');
+    await expect
+      .poll(() => client.with({ timeoutMs: 500 }).write({ value: 'null' }), { timeout: timeoutMs })
+      .toBe('ok');
+    expect(await client.read()).toBe('null');
   });
 
   it("reaches a user's module with a key, and says what is known of each failure", async () => {
@@ -146,7 +178,7 @@ describe('connect', () => {
     const refused = closedAtEnd(await connect(configFile, { keyFile: keyBeside(configFile, 'other'), timeoutMs: 100 }));
     await expect.poll(() => refused.call('get', 'k').catch(String), { timeout: timeoutMs }).toMatch(/\bkey\b/);
 
-    await cluster.node('r1').stop();
+    await cluster.node('r1').end('SIGKILL');
     const inFlight = client.tryCall('get', 'k');
     const late = client.with({ timeoutMs: 20 }).call('get', 'k');
     await expect(late).rejects.toBeInstanceOf(CallError);

@@ -40,10 +40,10 @@ afterAll(() => {
 
 it('plain JavaScript: the program in the client guide stores a value in three replicas', async () => {
   const [program = ''] = programsIn('docs/guides/client-library.md');
-  file('client.js', onOurPorts(program));
+  file('client.js', program.replace('cluster.yaml', 'replicas.yaml'));
   file('replicas.yaml', onOurPorts(installed('examples/three-replicas.yaml')));
   await outside.follow(serving('replicas.yaml'), 'mine', async () => {
-    expect(await outside.run('node client.js', 'mine')).toEqual({ code: 0, said: 'stored\n' });
+    expect(await outside.run('node client.js', 'mine')).toEqual({ code: 0, said: 'hello\n' });
     const read = await outside.run('npx ironkeel client --config replicas.yaml get greeting', 'mine');
     expect(read).toEqual({ code: 0, said: 'hello\n' });
   });

@@ -3,7 +3,7 @@ import type { Command } from 'commander';
 import { bytesOf, type ToolResult } from '../../system/tools/answer.js';
 import { conclude, UsageError, wholeFlag } from '../../system/tools/outcome.js';
 import type { LoadedCluster } from '../cluster-config.js';
-import { chosenOperation, operationsOf, timeoutMsDefault } from '../operations.js';
+import { chosenOperation, operationsOf, serviceOf, timeoutMsDefault } from '../operations.js';
 import { type ClientClusterFlags, keyFlag, loadAsClient } from '../own-key.js';
 import { contextOf, printResult } from '../tool-context.js';
 
@@ -20,7 +20,9 @@ const runOperation = async (
   args: readonly string[],
   { timeout, absent = false, hex = false }: ClientFlags,
 ): Promise<ToolResult> => {
-  const operation = chosenOperation(await operationsOf(loaded.system), loaded.config, name, args.length, absent);
+  // Raw bytes need no declaration, so this operation works even if the application's module cannot be loaded here.
+  const api = name === 'request' ? undefined : await serviceOf(loaded);
+  const operation = chosenOperation(await operationsOf(loaded.system, api), loaded.config, name, args.length, absent);
   return operation.run({
     ...contextOf(loaded),
     args,
